@@ -15,8 +15,10 @@ cpp = meson.get_compiler('cpp')
 add_project_arguments('-std=c++23', '-DMSGPACK_NO_BOOST', language: 'cpp')
 # -g1: lines and names in a backtrace and a profile, at three quarters of the compiler's time.
 # -fPIC: for programs too, so that one precompiled header fits everything (src/meson.build); ccache wants to see its text.
+# -fno-semantic-interposition: with -fPIC alone GCC inlines no function that another file can call.
 if programs
-  add_project_arguments('-g1', '-fPIC', cpp.get_supported_arguments('-fpch-preprocess'), language: 'cpp')
+  add_project_arguments('-g1', '-fPIC', '-fno-semantic-interposition',
+    cpp.get_supported_arguments('-fpch-preprocess'), language: 'cpp')
 endif
 # Files that are compiled together see each other's constants: there it is no fault that a local name is one of those.
 shadow = get_option('unity') == 'on' ? '-Wshadow=local' : '-Wshadow'

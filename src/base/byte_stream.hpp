@@ -3,6 +3,7 @@
 #include <array>
 #include <bit>
 #include <cstdint>
+#include <cstring>
 #include <utility>
 
 #include "base/bytes.hpp"
@@ -16,36 +17,50 @@ inline std::uint64_t little_endian(std::uint64_t value) {
   return std::endian::native == std::endian::little ? value : std::byteswap(value);
 }
 
+inline void store_fixed64(char* at, std::uint64_t value) {
+  value = little_endian(value);
+  std::memcpy(at, &value, sizeof value);
+}
+
 /// Appends integers and bytes to a string: the alphabet of every encoding of our own. Integers
 /// are LEB128 (seven bits a byte, low ones first) or eight bytes, low ones first.
 class ByteWriter {
  public:
   /// `bytes_max` is what will be written at most: taken once, so that writing never reallocates.
-  explicit ByteWriter(std::size_t bytes_max) { out_.reserve(bytes_max); }
+  explicit ByteWriter(std::size_t bytes_max) { grow(bytes_max); }
+  /// Goes on behind `before`, in its memory.
+  ByteWriter(Bytes&& before, std::size_t bytes_max) : out_(std::move(before)), size_(out_.size()) { grow(bytes_max); }
 
-  void byte(std::uint8_t value) { out_.push_back(static_cast<char>(value)); }
+  void byte(std::uint8_t value) { *next(1) = static_cast<char>(value); }
   void varint(std::uint64_t value) {
-    char buffer[varint_bytes_max];
-    std::size_t size = 0;
-    for (; value >= 0x80; value >>= 7) buffer[size++] = static_cast<char>(value | 0x80);
-    buffer[size++] = static_cast<char>(value);
-    out_.append(buffer, size);
+    char* at = next((static_cast<std::size_t>(std::bit_width(value | 1)) + 6) / 7);
+    for (; value >= 0x80; value >>= 7) *at++ = static_cast<char>(value | 0x80);
+    *at = static_cast<char>(value);
   }
-  void fixed64(std::uint64_t value) {
-    const auto bytes = std::bit_cast<std::array<char, 8>>(little_endian(value));
-    out_.append(bytes.data(), bytes.size());
-  }
-  void bytes(BytesView bytes) { out_.append(bytes); }
+  void fixed64(std::uint64_t value) { store_fixed64(next(sizeof value), value); }
+  void bytes(BytesView bytes) { bytes.copy(next(bytes.size()), bytes.size()); }
   /// A length and the bytes.
-  void sized_bytes(BytesView bytes) {
-    varint(bytes.size());
-    out_.append(bytes);
+  void sized_bytes(BytesView sized) {
+    varint(sized.size());
+    bytes(sized);
   }
 
-  Bytes take() && { return std::move(out_); }
+  Bytes take() && {
+    out_.erase(size_);
+    return std::move(out_);
+  }
 
  private:
+  /// Where the next `size` bytes go.
+  char* next(std::size_t size) {
+    if (out_.size() - size_ < size) [[unlikely]]
+      grow(size);
+    return out_.data() + std::exchange(size_, size_ + size);
+  }
+  [[gnu::noinline]] void grow(std::size_t more) { resize_for_overwrite(out_, size_ + more); }
+
   Bytes out_;
+  std::size_t size_{};  ///< so much of it is written
 };
 
 /// Reads what a ByteWriter wrote, from anybody. The first thing that is wrong makes it fail for
@@ -75,16 +90,16 @@ class ByteReader {
     return 0;
   }
   std::uint64_t fixed64() {
-    std::array<char, 8> buffer{};
-    bytes(buffer.size()).copy(buffer.data(), buffer.size());
-    return little_endian(std::bit_cast<std::uint64_t>(buffer));
+    std::uint64_t value = 0;
+    if (const BytesView found = bytes(sizeof value); !found.empty()) std::memcpy(&value, found.data(), sizeof value);
+    return little_endian(value);
   }
   BytesView bytes(std::uint64_t size) {
     if (size > rest_.size()) {
       fail();
       return {};
     }
-    const BytesView taken = rest_.substr(0, static_cast<std::size_t>(size));
+    const BytesView taken(rest_.data(), static_cast<std::size_t>(size));
     rest_.remove_prefix(static_cast<std::size_t>(size));
     return taken;
   }

@@ -10,4 +10,9 @@ namespace starling {
 using Bytes = std::string;
 using BytesView = std::string_view;
 
+/// As resize(), but new bytes are not set: the caller writes them before anything reads them.
+inline void resize_for_overwrite(Bytes& bytes, std::size_t size) {
+  bytes.resize_and_overwrite(size, [size](char*, std::size_t) { return size; });
+}
+
 }  // namespace starling

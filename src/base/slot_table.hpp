@@ -19,7 +19,9 @@ class SlotTable {
 
   explicit SlotTable(std::uint64_t random_start) : next_((random_start >> (slot_bits + 1)) + 1) {}
 
-  std::uint64_t insert(T item) {
+  std::uint64_t insert(T item) { return emplace(std::move(item)); }
+  template <class... Arguments>
+  std::uint64_t emplace(Arguments&&... arguments) {
     std::uint32_t slot{};
     if (free_.empty()) {
       slot = static_cast<std::uint32_t>(slots_.size());
@@ -29,7 +31,7 @@ class SlotTable {
       slot = free_.back();
       free_.pop_back();
     }
-    slots_[slot].item.emplace(std::move(item));
+    slots_[slot].item.emplace(std::forward<Arguments>(arguments)...);
     ++size_;
     return name(slot);
   }

@@ -71,6 +71,7 @@ struct Run {
 
 std::vector<Run> runs_of(const Bitmap& bitmap) {
   std::vector<Run> runs;
+  if (bitmap.isEmpty()) return runs;
   for (auto it = bitmap.begin(); it != bitmap.end();) {
     const std::uint32_t first = *it;
     const std::uint32_t last = end_of_run(bitmap, first);

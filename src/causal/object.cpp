@@ -39,7 +39,8 @@ namespace {
 
 /// Of both, sorted; each leaves those that the other's context covers and the other has not.
 std::vector<Sibling> join_siblings(Object& x, Object& y) {
-  if (x.siblings.empty()) {  // As in most merges: one of the two has no row.
+  const auto is_replaced = [&](const Sibling& ours) { return y.context.covers(ours.dot) && !y.find(ours.dot); };
+  if (x.siblings.empty() || (x.siblings.size() == 1 && is_replaced(x.siblings.front()))) {  // as in most merges
     std::erase_if(y.siblings, [&](const Sibling& theirs) { return x.context.covers(theirs.dot); });
     return std::move(y.siblings);
   }

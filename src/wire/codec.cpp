@@ -30,9 +30,10 @@ void append(const T& value, Bytes& out, Version version) {
 template <class T>
 Result<T> decode(BytesView bytes, const char* what, Version version) {
   FieldReader reader(bytes, version);
-  T value;
-  read(reader, value);
-  if (!reader.finished()) return fail(ErrorCode::malformed, fmt::format("{} bytes that are no {}", bytes.size(), what));
+  Result<T> value;
+  read(reader, *value);
+  if (!reader.finished())
+    value = fail(ErrorCode::malformed, fmt::format("{} bytes that are no {}", bytes.size(), what));
   return value;
 }
 

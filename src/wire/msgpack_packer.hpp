@@ -13,7 +13,12 @@ namespace starling::wire {
 class BytesSink {
  public:
   explicit BytesSink(Bytes& out) : out_(out) {}
-  void write(const char* data, std::size_t size) { out_.append(data, size); }
+  void write(const char* data, std::size_t size) {
+    constexpr std::size_t following = 256;  // the fields behind a large value must not move it
+    if (size == 1) return out_.push_back(*data);
+    if (size > following && size > out_.capacity() - out_.size()) out_.reserve(out_.size() + size + following);
+    out_.append(data, size);
+  }
 
  private:
   Bytes& out_;
