@@ -146,6 +146,11 @@ const api::ClientOptions& Background::options() const { return running_->options
 bool Background::on_own_thread() const { return running_->on_own_thread(); }
 bool Background::was_disturbed() const { return running_->dispatcher->was_disturbed(); }
 
+/// A forked child takes no lock of its parent's client: the thread that held it is not there.
+std::unique_ptr<Call> Background::new_call() const {
+  return running_->is_a_parents() ? std::make_unique<Call>() : running_->dispatcher->new_call();
+}
+
 void Background::submit(std::unique_ptr<Call> call) {
   if (running_->is_a_parents())
     return call->finish(refuse(api::ErrorCode::invalid,

@@ -21,6 +21,7 @@ class Background {
   Background& operator=(const Background&) = delete;
 
   const api::ClientOptions& options() const;
+  std::unique_ptr<Call> new_call() const;
   void submit(std::unique_ptr<Call> call);
   bool on_own_thread() const;
   bool was_disturbed() const;  ///< see Dispatcher

@@ -53,7 +53,7 @@ void Dispatcher::start(std::unique_ptr<Call> call) {
   do ++last_msgid_;
   while (last_msgid_ == 0 || calls_.contains(last_msgid_));
   Call& entered = enter(last_msgid_, std::move(call));
-  if (entered.retry_at <= Loop::now()) attempt(last_msgid_, entered);
+  if (entered.retry_at <= entered.began || entered.retry_at <= Loop::now()) attempt(last_msgid_, entered);
 }
 
 Call& Dispatcher::enter(std::uint32_t msgid, std::unique_ptr<Call> call) {
@@ -138,7 +138,7 @@ void Dispatcher::finish_failed(std::uint32_t msgid, Call& call, api::Error error
 
 void Dispatcher::finish(std::uint32_t msgid, api::Result<wire::Reader> result) {
   // Out of the map first: who hears of it may start the next call.
-  const std::unique_ptr<Call> call = take_out(msgid);
+  std::unique_ptr<Call> call = take_out(msgid);
   if (options_.on_event) {
     const Duration took = Loop::now() - call->began;
     tell({.kind = api::Client::Event::Kind::ended,
@@ -148,6 +148,7 @@ void Dispatcher::finish(std::uint32_t msgid, api::Result<wire::Reader> result) {
           .took = std::chrono::duration_cast<std::chrono::microseconds>(took)});
   }
   hand_over(*call, std::move(result));
+  spare_calls_.keep(std::move(call));
 }
 
 void Dispatcher::hand_over(Call& call, api::Result<wire::Reader> result) {

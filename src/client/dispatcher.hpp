@@ -11,6 +11,7 @@
 #include "client/cluster_view.hpp"
 #include "client/endpoint.hpp"
 #include "client/loop.hpp"
+#include "client/spare_calls.hpp"
 #include "starling/client.hpp"
 
 namespace starling::client {
@@ -22,6 +23,8 @@ class Dispatcher final : private Endpoint::Listener {
  public:
   Dispatcher(Loop& loop, const api::ClientOptions& options, std::vector<HostPort> configured, Random random);
 
+  /// For any thread.
+  std::unique_ptr<Call> new_call() { return spare_calls_.take(); }
   void start(std::unique_ptr<Call> call);
   /// Ends every call; a write that was sent ends in doubt.
   void stop();
@@ -85,6 +88,7 @@ class Dispatcher final : private Endpoint::Listener {
   using Calls = std::unordered_map<std::uint32_t, std::unique_ptr<Call>>;
   Calls calls_;                          ///< by msgid
   std::vector<Calls::node_type> spare_;  ///< entries of calls that have ended, for the next ones
+  SpareCalls spare_calls_;
   std::uint32_t last_msgid_{};
   std::size_t next_endpoint_{};  ///< who is first asked where it does not matter
   std::atomic<Instant> disturbed_{};

@@ -63,7 +63,7 @@ struct Client::Impl {
   }
 
   std::unique_ptr<Call> new_call(std::string_view method, Repeat repeat, milliseconds timeout) const {
-    auto call = std::make_unique<Call>();
+    auto call = background.new_call();
     call->method = method;
     call->repeat = repeat;
     call->attempt_timeout = timeout_of(timeout);
@@ -92,7 +92,7 @@ struct Client::Impl {
   void read(std::string_view method, std::string_view key, const ReadOptions& options, auto decode, auto then,
             Large large = Large::refused, milliseconds pause = {}) {
     auto call = call_on_key(method, options.bucket, key, Repeat::always, options.timeout);
-    call->params = pack_read(key, options, terms_of(*call), large);
+    call->params = pack_read(key, options, terms_of(*call), large, std::move(call->params));
     call->stop = options.stop;
     call->retry_at = call->began + pause;
     submit(std::move(call), decode, std::move(then));
@@ -101,7 +101,7 @@ struct Client::Impl {
   void put(std::string_view key, std::string_view value, const WriteOptions& options, std::uint64_t request_id,
            Callback<Written> then) {
     auto call = call_on_key("kv.put", options.bucket, key, Repeat::by_request_id, options.timeout);
-    call->params = pack_put(key, value, options, terms_of(*call, request_id));
+    call->params = pack_put(key, value, options, terms_of(*call, request_id), std::move(call->params));
     call->stop = options.stop;
     submit(std::move(call), decode_written, std::move(then));
   }

@@ -62,9 +62,8 @@ class OptionsMap {
 
 /// One array of `items` byte strings and the options.
 template <class... Items>
-Bytes pack_params(const OptionsMap& options, Items... items) {
+Bytes pack_params_in(Bytes params, const OptionsMap& options, Items... items) {
   constexpr std::size_t head = 5;  // of an array, a map or a byte string, at the most
-  Bytes params;
   params.reserve(2 * head + options.size() + (0 + ... + (head + std::string_view(items).size())));
   wire::BytesSink sink(params);
   wire::Packer packer(sink);
@@ -72,6 +71,11 @@ Bytes pack_params(const OptionsMap& options, Items... items) {
   (wire::pack_bin(packer, items), ...);
   options.finish(packer, params);
   return params;
+}
+
+template <class... Items>
+Bytes pack_params(const OptionsMap& options, Items... items) {
+  return pack_params_in({}, options, items...);
 }
 
 void add_write(OptionsMap& map, const api::WriteOptions& options, const RequestTerms& terms) {
@@ -100,21 +104,22 @@ Bytes pack_hello(std::string_view client_name) {
   return pack_params(map);
 }
 
-Bytes pack_read(std::string_view key, const api::ReadOptions& options, const RequestTerms& terms, Large large) {
+Bytes pack_read(std::string_view key, const api::ReadOptions& options, const RequestTerms& terms, Large large,
+                Bytes memory) {
   OptionsMap map;
   map.add_bytes("bucket", options.bucket);
   map.add_level("r", options.r);
   if (options.trace) map.add_flag("trace");
   if (large == Large::told) map.add_flag("large");
   map.add_terms(terms);
-  return pack_params(map, key);
+  return pack_params_in(std::move(memory), map, key);
 }
 
 Bytes pack_put(std::string_view key, std::string_view value, const api::WriteOptions& options,
-               const RequestTerms& terms) {
+               const RequestTerms& terms, Bytes memory) {
   OptionsMap map;
   add_write(map, options, terms);
-  return pack_params(map, key, value);
+  return pack_params_in(std::move(memory), map, key, value);
 }
 
 Bytes pack_remove(std::string_view key, const api::WriteOptions& options, const RequestTerms& terms) {

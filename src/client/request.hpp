@@ -30,10 +30,11 @@ enum class Large : std::uint8_t {
 void append_request(Bytes& out, std::uint32_t msgid, std::string_view method, BytesView params);
 
 Bytes pack_hello(std::string_view client_name);
+/// The result is made in `memory`, which is empty and may have room.
 Bytes pack_read(std::string_view key, const api::ReadOptions& options, const RequestTerms& terms,
-                Large large = Large::refused);
+                Large large = Large::refused, Bytes memory = {});
 Bytes pack_put(std::string_view key, std::string_view value, const api::WriteOptions& options,
-               const RequestTerms& terms);
+               const RequestTerms& terms, Bytes memory = {});
 Bytes pack_remove(std::string_view key, const api::WriteOptions& options, const RequestTerms& terms);
 /// A part of a large value.
 Bytes pack_read_part(std::string_view handle, std::uint64_t offset, std::uint64_t length, const RequestTerms& terms);

@@ -48,5 +48,14 @@ class ClientLibrary(harness.SystemTest):
         self.outcome()
 
 
+class Costs(harness.SystemTest):
+    def test_a_call_allocates_its_callback_and_its_result_and_no_more(self):
+        said = subprocess.run([os.environ["CALL_COSTS"], addresses_of([self.lone_node()]), "30000"], check=True,
+                              stdout=subprocess.PIPE, timeout=harness.PATIENCE).stdout
+        allocations = {line["call"]: line["allocations"] for line in map(json.loads, said.splitlines())}
+        self.assertLess(allocations["put"], 2.5)  # callback, context
+        self.assertLess(allocations["get"], 4.5)  # callback, context, the list of values, the value
+
+
 if __name__ == "__main__":
     harness.main()

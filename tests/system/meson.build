@@ -52,10 +52,12 @@ test('system change commands', python,
   timeout: patience)
 
 steady_writer = executable('steady_writer', 'steady_writer.cpp', dependencies: client)
+call_costs = executable('call_costs', 'call_costs.cpp', dependencies: client)
 test('system client library', python,
   args: files('client_library_test.py'),
-  env: {'KVNODE': kvnode.full_path(), 'STEADY_WRITER': steady_writer.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
-  depends: [kvnode, steady_writer],
+  env: {'KVNODE': kvnode.full_path(), 'STEADY_WRITER': steady_writer.full_path(), 'CALL_COSTS': call_costs.full_path(),
+        'PYTHONDONTWRITEBYTECODE': '1'},
+  depends: [kvnode, steady_writer, call_costs],
   suite: 'system',
   timeout: patience)
 
@@ -78,8 +80,8 @@ test('system ring change', python,
 test('system chaos', python,
   args: files('chaos_test.py'),
   env: {'KVNODE': kvnode.full_path(), 'KVBENCH': kvbench.full_path(), 'KVCHAOS': meson.project_source_root() / 'tools/kvchaos',
-        'PYTHONDONTWRITEBYTECODE': '1'},
-  depends: [kvnode, kvbench],
+        'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+  depends: [kvnode, kvbench, kvcli],
   suite: ['system', 'measuring'],
   is_parallel: false,
   priority: -1,
