@@ -5,6 +5,7 @@
 
 #include "base/planted.hpp"
 #include "causal/codec.hpp"
+#include "ring/reserved_bucket.hpp"
 #include "storage/records.hpp"
 #include "storage/row.hpp"
 #include "storage/shard.hpp"
@@ -37,7 +38,9 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   const Place place = place_of(put.partition, put.key, object, exists);
   causal::PartitionState& state = slot(put.partition).state;
   replaced_.look_at(slot(put.partition).life, put.key, object);
-  auto outcome = causal::apply_put(state, std::move(object), put.context, std::move(put.sibling), random_);
+  // On a full disk the entry of an upload is put once more.
+  causal::Sibling sibling = ring::is_upload_entry(put.key.bytes) ? put.sibling : std::move(put.sibling);
+  auto outcome = causal::apply_put(state, std::move(object), put.context, std::move(sibling), random_);
   if (!outcome.repeated) replaced_.settle(outcome.filled);
   PutAnswer answer{.dot = outcome.dot,
                    .siblings = live_siblings(outcome.filled),

@@ -2,6 +2,7 @@
 
 #include "causal/codec.hpp"
 #include "contract/store.hpp"
+#include "ring/reserved_bucket.hpp"
 
 /// What a shard does on a full disk, where its engine holds a reserve.
 namespace starling::test {
@@ -53,6 +54,19 @@ TEST_CASE_FIXTURE(FullStore,
   CHECK_FALSE(get("new").live());
   CHECK_FALSE(get("theirs").live());
   CHECK_FALSE(shard().poisoned());
+}
+
+TEST_CASE_FIXTURE(FullStore, "an upload is marked as unused, without which its chunks would never go") {
+  const auto reserved = [](BytesView prefix, auto command) {
+    command.key = *ring::Key::make(ring::reserved_bucket, prefix);
+    return command;
+  };
+  const Put mark = reserved(ring::entry_prefix, put_command("k", "unused"));
+  fill(true);
+  REQUIRE(run(mark));
+  CHECK(std::get<GetAnswer>(*run(Get{here, mark.key})).object.siblings.at(0).value == "unused");
+  CHECK(run(reserved(ring::entry_prefix, from_elsewhere("k", false))));
+  CHECK(is_refused(run(reserved(ring::chunk_prefix, put_command("k", "bytes")))));
 }
 
 TEST_CASE_FIXTURE(FullStore, "whoever looks for room is told whether there is any") {

@@ -5,13 +5,13 @@
 namespace starling::gateway::large {
 
 ring::Key key_of_chunk(const UploadId& upload, std::uint64_t number) {
-  Bytes key = "c" + encode(upload);
+  Bytes key = Bytes(ring::chunk_prefix) + encode(upload);
   append_number(key, number);
   return ring::Key::make(ring::reserved_bucket, key).value();
 }
 
 ring::Key key_of_entry(const UploadId& upload) {
-  return ring::Key::make(ring::reserved_bucket, Bytes(entry_prefix) + encode(upload)).value();
+  return ring::Key::make(ring::reserved_bucket, Bytes(ring::entry_prefix) + encode(upload)).value();
 }
 
 }  // namespace starling::gateway::large

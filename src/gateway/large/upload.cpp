@@ -61,6 +61,7 @@ void Upload::write(BytesView bytes) {
   ensure(bytes.size() <= wants(), "an upload was given more than it wants");
   while (!bytes.empty()) {
     const std::size_t taken = std::min(bytes.size(), chunk_bytes - gathered_.size());
+    gathered_.reserve(chunk_bytes);
     gathered_.append(bytes.substr(0, taken));
     bytes.remove_prefix(taken);
     if (gathered_.size() == chunk_bytes) send_gathered();
