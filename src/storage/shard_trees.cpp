@@ -49,7 +49,10 @@ Shard::Outcome<Answer> Shard::execute(const BuildTree& build) {
                      .rows_max = tree_rows_,
                      .damage = RowPage::Damage::passed_over,
                      .damage_met = &slot(build.partition).damaged};
-  auto read_to = page.read(*engine_, [&](const ring::Key& key, const causal::Object& object, std::size_t) {
+  constexpr std::size_t step_bytes = 1024 * 1024;  // requests wait for each step
+  std::size_t bytes = 0;
+  auto read_to = page.read(*engine_, [&](const ring::Key& key, const causal::Object& object, std::size_t row_bytes) {
+    if (std::exchange(bytes, bytes + row_bytes) >= step_bytes) return RowPage::Verdict::no_room;
     index->add(key, share_of(key.token, object));
     return RowPage::Verdict::taken;
   });

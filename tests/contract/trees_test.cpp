@@ -274,5 +274,13 @@ FOR_EACH_DISK("a damaged row makes the tree another one, and fails the search fo
   CHECK_FALSE(store.shard().poisoned());
 }
 
+FOR_EACH_DISK("a step of building a tree reads few rows where they are large") {
+  Store<Disk> store;
+  for (const char* name : {"a", "b"}) REQUIRE(store.put(name, Bytes(1024 * 1024, 'v')));
+  CHECK_FALSE(build_on(store));
+  build(store);
+  CHECK(survey(store).live == 2);
+}
+
 }  // namespace
 }  // namespace starling::test
