@@ -16,7 +16,7 @@ void for_each_shown(Object& object, Take take) {
   std::vector<std::uint64_t> shown;
   for (auto& sibling : object.siblings) {
     if (sibling.tombstone || std::find(shown.begin(), shown.end(), sibling.request) != shown.end()) continue;
-    if (sibling.request != 0) shown.push_back(sibling.request);
+    if (sibling.request != 0 && &sibling != &object.siblings.back()) shown.push_back(sibling.request);
     take(sibling);
   }
 }

@@ -23,15 +23,15 @@ Result<void> InFlight::admit(std::size_t bytes, port::Outbox& out) const {
               fmt::format("{} requests with {} bytes are under way on this node; try again later", size(), bytes_));
 }
 
-void InFlight::start(Request request, std::size_t bytes, Instant deadline, const View& view, port::Outbox& out,
+void InFlight::start(Request&& request, std::size_t bytes, Instant deadline, const View& view, port::Outbox& out,
                      bool traced) {
-  const auto number = works_.insert(Work{std::move(request), bytes, deadline, deadline});
+  const auto number = works_.emplace(std::move(request), bytes, deadline);
   if (traced) works_.find(number)->trace = std::make_unique<Trace>(self_, view.now);
   bytes_ += bytes;
   react(number, view, out, [](auto& begun, Step& step) { return begun.begin(step); });
 }
 
-void InFlight::on_storage(std::uint64_t number, Result<storage::Answer> answer, const View& view, port::Outbox& out) {
+void InFlight::on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const View& view, port::Outbox& out) {
   if (Trace* trace = trace_of(number)) trace->answered(view.now, self_, answer ? nullptr : &answer.error());
   react(number, view, out, [&](auto& request, Step& step) {
     if constexpr (requires { request.on_storage(std::move(answer), step); })

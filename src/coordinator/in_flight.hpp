@@ -49,7 +49,7 @@ class InFlight {
   /// `overloaded` where one more request of so many bytes would be too much.
   Result<void> admit(std::size_t bytes, port::Outbox& out) const;
   /// `traced`: the answer is to say what was done for the request.
-  void start(Request request, std::size_t bytes, Instant deadline, const View& view, port::Outbox& out,
+  void start(Request&& request, std::size_t bytes, Instant deadline, const View& view, port::Outbox& out,
              bool traced = false);
 
   template <class Reply>
@@ -62,7 +62,7 @@ class InFlight {
         return Progress::waiting;
     });
   }
-  void on_storage(std::uint64_t number, Result<storage::Answer> answer, const View& view, port::Outbox& out);
+  void on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const View& view, port::Outbox& out);
   void on_timer(std::uint64_t number, const View& view, port::Outbox& out);
   void on_peer_lost(NodeId peer, const View& view, port::Outbox& out);
   void on_ring(const View& view, port::Outbox& out);
@@ -72,6 +72,9 @@ class InFlight {
 
  private:
   struct Work {
+    Work(Request&& begun, std::size_t size, Instant until)
+        : request(std::move(begun)), bytes(size), deadline(until), wake(until) {}
+
     Request request;
     std::size_t bytes{};
     Instant deadline;

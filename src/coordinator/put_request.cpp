@@ -77,7 +77,7 @@ std::vector<NodeId> PutRequest::unreachable(const Step& step) const {
   return nodes;
 }
 
-Progress PutRequest::on_storage(Result<storage::Answer> answer, Step& step) {
+Progress PutRequest::on_storage(Result<storage::Answer>&& answer, Step& step) {
   if (committed_) return on_merged(answer.has_value(), step);
   if (!answer) {
     if (meaning_of(answer.error().code).may_have_happened)
@@ -92,6 +92,7 @@ Progress PutRequest::on_storage(Result<storage::Answer> answer, Step& step) {
   siblings_ = put->siblings;
   context_ = std::move(put->context);
   object_ = std::move(put->object);
+  acked_.reserve(set_->replicas.size());
   acked_.push_back(step.self);
   replicate(step);
   return conclude(step);

@@ -26,7 +26,7 @@ class PutRequest {
   PutRequest(Requester requester, Write write) : requester_(requester), write_(std::move(write)) {}
 
   Progress begin(Step& step);
-  Progress on_storage(Result<storage::Answer> answer, Step& step);
+  Progress on_storage(Result<storage::Answer>&& answer, Step& step);
   Progress on_message(NodeId from, const wire::MergeReply& reply, Step& step);
   Progress on_peer_lost(NodeId peer, Step& step);
   Progress on_ring(Step& step);

@@ -37,7 +37,7 @@ void Read::on_ring(const Step& step) {
   if (attempt_ && step.view.ring.version(attempt_->partition) != attempt_->version) outdated_ = true;
 }
 
-Read::Outcome Read::on_storage(Result<storage::Answer> answer, Step& step) {
+Read::Outcome Read::on_storage(Result<storage::Answer>&& answer, Step& step) {
   const auto place = awaited(step.self);
   if (!place) return std::nullopt;
   if (!answer) return failed(*place, answer.error().code, step);

@@ -30,7 +30,7 @@ class Read {
 
   /// Asks whom the ring names now; may be called again, under a new number.
   Outcome begin(Step& step);
-  Outcome on_storage(Result<storage::Answer> answer, Step& step);
+  Outcome on_storage(Result<storage::Answer>&& answer, Step& step);
   Outcome on_reply(NodeId from, wire::ReadReply reply, Step& step);
   Outcome on_late(Step& step);
   Outcome on_peer_lost(NodeId peer, Step& step);

@@ -46,6 +46,7 @@ void Arguments::read_options(BytesView encoded) {
   const std::size_t count = reader.map();
   if (!reader.ok()) return fail(ErrorCode::malformed, "the options must be a map");
   if (count > options_max) return fail(ErrorCode::invalid, fmt::format("at most {} options", options_max));
+  options_.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
     const BytesView name = reader.bytes();
     if (!reader.ok()) return fail(ErrorCode::malformed, "the name of an option must be a str");

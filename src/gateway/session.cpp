@@ -154,7 +154,7 @@ void Session::serve(std::uint64_t msgid, BytesView method, BytesView params, std
   waiting.bytes = params.size() / requests.size();
   for (port::ClientRequest& request : requests) {
     in_flight_bytes_ += waiting.bytes;
-    asked.push_back({.id = waiting_.insert(waiting), .request = std::move(request)});
+    asked.emplace_back(waiting_.insert(waiting), std::move(request));
     ++waiting.item;
   }
 }

@@ -36,6 +36,8 @@ struct Config {
   port::QuorumLevel read;          ///< what `standard` means
   port::QuorumLevel write;
   Duration timeout = 2s;
+  /// Bytes per second of large values, beside small requests.
+  std::uint64_t large_rate = 16ULL << 20;
   Duration actor_patience = 3s;  ///< after a start, for the other replicas to confirm our actors
   Duration handoff_period = 5s;  ///< between two looks at who is owed hints
   membership::Profile gossip;

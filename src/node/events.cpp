@@ -22,7 +22,9 @@ void EventDispatch::operator()(port::TimerElapsed&& event) {
   switch (event.ticket.room) {
     case port::Room::membership: return rooms.membership.on_timer(event.ticket.number, now, out);
     case port::Room::topology: return rooms.founding.on_timer(event.ticket, now, out);
-    case port::Room::node: return rooms.on_node_timer(event.ticket, now, out);
+    case port::Room::node:
+      if (auto asked = rooms.chunk_pace.on_timer(event.ticket)) return begin(*std::move(asked));
+      return rooms.on_node_timer(event.ticket, now, out);
     default:
       if (rooms.cluster) on_timer(*rooms.cluster, event.ticket);
   }
@@ -57,7 +59,7 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
              out);
 }
 
-void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer> answer) const {
+void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>&& answer) const {
   switch (ticket.room) {
     case port::Room::topology: return cluster.changes.on_saved(cluster, answer, now, out);
     case port::Room::coordinator:
@@ -75,6 +77,10 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
 }
 
 void EventDispatch::operator()(port::ClientAsked&& event) {
+  if (!rooms.chunk_pace.holds_back(event, rooms.config.large_rate, rooms.tickets, now, out)) begin(std::move(event));
+}
+
+void EventDispatch::begin(port::ClientAsked&& event) const {
   std::visit(InquiryDispatch{rooms, event.token, event.wall, now, out}, std::move(event.request));
 }
 

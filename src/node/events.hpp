@@ -21,8 +21,9 @@ struct EventDispatch {
   void operator()(port::StopAsked&& event);
 
  private:
+  void begin(port::ClientAsked&& event) const;
   void on_timer(Cluster& cluster, port::Ticket ticket) const;
-  void on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer> answer) const;
+  void on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>&& answer) const;
 };
 
 }  // namespace starling::node

@@ -2,7 +2,7 @@ node_report = files('report/change_reply.cpp', 'report/change_status.cpp', 'repo
   'report/levels_problem.cpp',
   'report/node_names.cpp', 'report/repair_report.cpp', 'report/repair_words.cpp', 'report/status.cpp')
 node_lib = static_library('node',
-  'attendance.cpp', 'change_requests.cpp', 'cluster.cpp', 'disk_watch.cpp', 'events.cpp', 'forced_removal.cpp', 'fork.cpp', 'inquiries.cpp', 'lone_cluster.cpp',
+  'attendance.cpp', 'change_requests.cpp', 'chunk_pace.cpp', 'cluster.cpp', 'disk_watch.cpp', 'events.cpp', 'forced_removal.cpp', 'fork.cpp', 'inquiries.cpp', 'lone_cluster.cpp',
   'memory_of_cluster.cpp', 'messages.cpp', 'node.cpp', 'peer_book.cpp', 'quorum_watch.cpp', 'reaches.cpp',
   'request_troubles.cpp', 'ring_changes.cpp', 'rooms.cpp', 'start.cpp', 'stranger.cpp', node_report,
   include_directories: src_include,

@@ -33,7 +33,7 @@ std::string Node::older_member(wire::Version version) const {
   return {};
 }
 
-void Node::step(port::Event event, Instant now, port::Outbox& out) {
+void Node::step(port::Event&& event, Instant now, port::Outbox& out) {
   if (rooms_->life == Rooms::Life::halted) return;
   const std::size_t effects_before = out.effects().size();
   std::visit(EventDispatch{*rooms_, now, out}, std::move(event));
@@ -48,6 +48,7 @@ void Node::step(const ConfigChanged& event, Instant now, port::Outbox& out) {
   config.read = changed.read;
   config.write = changed.write;
   config.timeout = changed.timeout;
+  config.large_rate = changed.large_rate;
   config.transfer.rate = changed.transfer.rate;
   config.transfer.leftover_grace = changed.transfer.leftover_grace;
   config.repair.interval = changed.repair.interval;

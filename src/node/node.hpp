@@ -30,7 +30,7 @@ class Node {
 
   /// Once, before the first step: arms the first timers.
   void start(Instant now, port::Outbox& out);
-  void step(port::Event event, Instant now, port::Outbox& out);
+  void step(port::Event&& event, Instant now, port::Outbox& out);
   void step(const ConfigChanged& event, Instant now, port::Outbox& out);
 
   /// What people call another node; empty where that is not known.

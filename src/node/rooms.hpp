@@ -5,6 +5,7 @@
 #include <string>
 
 #include "membership/membership.hpp"
+#include "node/chunk_pace.hpp"
 #include "node/cluster.hpp"
 #include "node/disk_watch.hpp"
 #include "node/memory_of_cluster.hpp"
@@ -53,6 +54,7 @@ struct Rooms {
   membership::Membership membership;
   recovery::LifeCheck life_check;
   recovery::Recovering recovering;
+  ChunkPace chunk_pace;
   DiskWatch disk;
   RequestTroubles troubles;
   Stranger stranger;

@@ -69,19 +69,19 @@ struct Effect : std::variant<SendMessage, SendToAddress, SendDatagram, Introduce
 /// Where a step leaves its effects, in order. The driver drains it after each step.
 class Outbox {
  public:
-  void send(NodeId to, wire::Message message) { add(SendMessage{to, std::move(message)}); }
+  void send(NodeId to, wire::Message message);
   void send(Address to, wire::Message message) { add(SendToAddress{to, std::move(message)}); }
   void send_datagram(Address to, Bytes bytes) { add(SendDatagram{to, std::move(bytes)}); }
   void arm(Ticket ticket, Instant at) { add(ArmTimer{ticket, at}); }
-  void store(Ticket ticket, storage::Command command) { add(Store{ticket, std::move(command)}); }
-  void answer(ClientToken token, ClientReply reply) { add(AnswerClient{token, std::move(reply)}); }
+  void store(Ticket ticket, storage::Command command);
+  void answer(ClientToken token, ClientReply reply);
   void notice(NoticeKind kind, Severity severity = Severity::count, NodeId about = {}, std::string detail = {}) {
     add(Notice{kind, severity, about, std::move(detail)});
   }
   void count(NoticeKind kind, std::uint64_t times) {
     if (times > 0) add(Notice{.kind = kind, .about = {}, .detail = {}, .partition = {}, .times = times});
   }
-  void add(Effect effect) { effects_.push_back(std::move(effect)); }
+  void add(Effect effect);
 
   std::vector<Effect>& effects() { return effects_; }
   /// Forgets what was drained, keeps the memory.

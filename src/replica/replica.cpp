@@ -33,8 +33,8 @@ bool expired(const Request& request, port::Outbox& out) {
   return true;
 }
 
-Result<ring::Key> key_of(BytesView bytes, PartitionId partition, const ring::Ring& ring) {
-  auto key = ring::Key::from_bytes(Bytes(bytes));
+Result<ring::Key> key_of(Bytes bytes, PartitionId partition, const ring::Ring& ring) {
+  auto key = ring::Key::from_bytes(std::move(bytes));
   if (key && ring.partition_of(key->token) != partition)
     return fail(ErrorCode::malformed, "a request for a key of another partition");
   return key;
@@ -75,7 +75,7 @@ SenderRing Replica::on_message(NodeId from, wire::ReadRequest request, const rin
   const auto bytes = request.key.size();
   if (auto admitted = admit(request.epoch, request.partition, bytes, ring, out); !admitted)
     return refuse(from, request, std::move(admitted.error()), ring, out);
-  auto key = key_of(request.key, request.partition, ring);
+  auto key = key_of(std::move(request.key), request.partition, ring);
   if (!key) return refuse(from, request, std::move(key.error()), ring, out);
   const Waiting waiting{request.full ? Kind::read_in_full : Kind::read_digest, from, request.request, now + request.ttl,
                         bytes};
@@ -92,7 +92,7 @@ SenderRing Replica::on_message(NodeId from, wire::MergeRequest request, const ri
   const auto bytes = request.key.size() + request.object.size();
   if (auto admitted = admit(request.epoch, request.partition, bytes, ring, out); !admitted)
     return refuse(from, request, std::move(admitted.error()), ring, out);
-  auto key = key_of(request.key, request.partition, ring);
+  auto key = key_of(std::move(request.key), request.partition, ring);
   if (!key) return refuse(from, request, std::move(key.error()), ring, out);
   if (planted(Bug::acknowledged_early)) out.send(from, wire::MergeReply{.request = request.request});
   store({Kind::merge, from, request.request, now + request.ttl, bytes},

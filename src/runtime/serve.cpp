@@ -47,6 +47,7 @@ node::Config node_config(const Settings& settings, const Doors& doors, std::vect
           .read = settings.quorum.read,
           .write = settings.quorum.write,
           .timeout = settings.quorum.timeout,
+          .large_rate = settings.large_values.busy_rate_bytes,
           .gossip = settings.gossip_profile(),
           .transfer = {.rate = settings.transfer.rate_bytes, .leftover_grace = settings.transfer.grace},
           .repair = {.interval = settings.repair.interval,

@@ -72,6 +72,9 @@ struct Settings {
     Duration grace = 1h;                      ///< a former owner keeps what it has handed over for so long
   } transfer;
   struct {
+    std::uint64_t busy_rate_bytes = 16ULL << 20;
+  } large_values;
+  struct {
     GossipPace pace = GossipPace::lan;
     std::optional<Duration> probe_period;  ///< the profile's, unless said otherwise
     std::optional<Duration> probe_timeout;

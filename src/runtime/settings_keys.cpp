@@ -215,6 +215,10 @@ std::vector<Key> healing_keys() {
       key(
           "transfer.grace", DurationForm{0s, year}, [](auto& s) -> auto& { return s.transfer.grace; },
           "A node keeps what it has handed over for at least so long before it deletes it."),
+      key(
+          "large_values.busy_rate", SizeForm{1 << 20}, [](auto& s) -> auto& { return s.large_values.busy_rate_bytes; },
+          "While this node serves small requests, so much per second of large values goes in and out through it. More "
+          "makes these faster and small requests slower."),
   });
 }
 
