@@ -20,7 +20,7 @@ class Driver {
   /// A connection that is being made; none if that cannot even begin.
   virtual std::unique_ptr<Socket> dial(const Address& to) = 0;
   /// MessageArrived, PeerConnected and PeerDisconnected, for the node.
-  virtual void tell(port::Event event) = 0;
+  virtual void tell(port::Event&& event) = 0;
   virtual void notice(const port::Notice& notice) = 0;
   /// A line for operators.
   virtual void log(port::Severity severity, std::string_view sentence) = 0;

@@ -133,20 +133,21 @@ void Link::on_bytes(BytesView bytes) {
   if (!up_ && reader_.buffered() == 0) speaker_ = wire::recognise(bytes);
   const bool between_frames = reader_.buffered() == 0;
   reader_.feed(bytes);
-  if (between_frames && up_) waiting_since_ = driver_.now();
+  const Instant now = driver_.now();
+  if (between_frames && up_) waiting_since_ = now;
   while (!refused_) {
     auto body = reader_.next();
     if (!body) return refuse(body.error());
     if (!*body) return;
     if (up_)
-      on_frame(**body);
+      on_frame(**body, now);
     else
       on_hello_frame(**body);
   }
 }
 
-void Link::on_frame(BytesView body) {
-  waiting_since_ = driver_.now();
+void Link::on_frame(BytesView body, Instant now) {
+  waiting_since_ = now;
   auto message = wire::decode_message(body, version_);
   if (!message) return refuse(message.error());
   if (!is_for_link(*message)) owner_.on_message(*this, std::move(*message));

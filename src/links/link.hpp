@@ -24,7 +24,7 @@ class LinkOwner {
   virtual bool wants(Link& link) = 0;
   /// The hellos are exchanged.
   virtual void on_up(Link& link) = 0;
-  virtual void on_message(Link& link, wire::Message message) = 0;
+  virtual void on_message(Link& link, wire::Message&& message) = 0;
   /// The other end, which we dialled, wants a hello of version 1, and closes: it is to be dialled again with that.
   virtual void on_older(Link& link) = 0;
   /// The other end cannot be talked with, in words (another cluster, another version, no peer at all).
@@ -84,7 +84,7 @@ class Link final {
   bool is_silent(Instant now);
   /// A question of the other link, or its answer to ours.
   bool is_for_link(const wire::Message& message);
-  void on_frame(BytesView body);
+  void on_frame(BytesView body, Instant now);
   void on_hello_frame(BytesView body);
   void refuse(const Error& error);
 

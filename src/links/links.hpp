@@ -63,7 +63,7 @@ class Links final : private LinkOwner {
 
   bool wants(Link& link) override;
   void on_up(Link& link) override;
-  void on_message(Link& link, wire::Message message) override;
+  void on_message(Link& link, wire::Message&& message) override;
   void on_older(Link& link) override;
   void on_refused(Link& link, const Error& error) override;
   void on_lost(Link& link, std::string_view why) override;

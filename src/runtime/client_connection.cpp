@@ -22,7 +22,7 @@ ClientConnection::ClientConnection(Loop& loop, StreamQueue& queue, ClientConnect
 
 Result<> ClientConnection::accept(uv_stream_t* listener) { return stream_.accept(listener); }
 
-void ClientConnection::reply(std::uint64_t id, port::ClientReply reply) {
+void ClientConnection::reply(std::uint64_t id, port::ClientReply&& reply) {
   conversation_->reply(id, std::move(reply));
   go_on();
 }

@@ -15,7 +15,7 @@ class ClientConnection;
 class ClientConnectionOwner {
  public:
   virtual ~ClientConnectionOwner() = default;
-  virtual void on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest request) = 0;
+  virtual void on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest&& request) = 0;
   virtual void on_gone(ClientConnection& connection, std::string_view why) = 0;
 };
 
@@ -28,7 +28,7 @@ class ClientConnection final : private StreamOwner {
                    std::unique_ptr<gateway::Conversation> conversation);
 
   Result<> accept(uv_stream_t* listener);
-  void reply(std::uint64_t id, port::ClientReply reply);
+  void reply(std::uint64_t id, port::ClientReply&& reply);
   /// One last error, then the connection closes.
   void refuse(const Error& error);
   bool closing() const { return stream_.closing(); }

@@ -28,10 +28,10 @@ Result<> Clients::listen(const Address& at, std::string_view purpose, Greet gree
   return {};
 }
 
-void Clients::answer(port::ClientToken token, port::ClientReply reply) {
+void Clients::answer(port::ClientToken token, port::ClientReply&& reply) {
   const Asked* asked = asked_.find(token.value);
   if (asked == nullptr) return;
-  requests_.on_answered(asked->kind, loop_.now() - asked->since, reply);
+  requests_.on_answered(asked->kind, loop_.lately() - asked->since, reply);
   if (auto* connection = connections_.find(asked->connection)) (*connection)->reply(asked->id, std::move(reply));
   asked_.erase(token.value);
 }
@@ -65,15 +65,15 @@ void Clients::cut_off(ClientConnection& connection, std::string_view why) {
   connections_.erase(connection.number());
 }
 
-void Clients::on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest request) {
+void Clients::on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest&& request) {
   if (asked_.size() >= limits_.in_flight_max) {
     const Error error{ErrorCode::overloaded,
                       fmt::format("{} requests are under way on this node; try again later", limits_.in_flight_max)};
     return connection.reply(id, port::Failure{error, {}});
   }
   const port::ClientToken token{
-      asked_.insert({connection.number(), id, RequestMetrics::kind_of(request), loop_.now()})};
-  sink_.handle(port::ClientAsked{token, std::move(request), wall_time()});
+      asked_.insert({connection.number(), id, RequestMetrics::kind_of(request), loop_.lately()})};
+  sink_.handle(port::Event(std::in_place_type<port::ClientAsked>, token, std::move(request), wall_time()));
 }
 
 void Clients::on_gone(ClientConnection& connection, std::string_view) {

@@ -34,7 +34,7 @@ class Clients final : public ClientConnectionOwner {
   using Greet = std::function<std::unique_ptr<gateway::Conversation>()>;
   /// `purpose`: for the words where that cannot be done.
   Result<> listen(const Address& at, std::string_view purpose, Greet greet);
-  void answer(port::ClientToken token, port::ClientReply reply);
+  void answer(port::ClientToken token, port::ClientReply&& reply);
   /// Cuts off whoever is overdue. To be called a few times per second.
   void tick();
   void stop_listening() { listeners_.clear(); }
@@ -56,7 +56,7 @@ class Clients final : public ClientConnectionOwner {
     Instant since;
   };
 
-  void on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest request) override;
+  void on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest&& request) override;
   void on_gone(ClientConnection& connection, std::string_view why) override;
   void take_in(uv_stream_t* listener, const Greet& greet);
   void turn_away(ClientConnection& connection);

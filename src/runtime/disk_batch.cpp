@@ -50,7 +50,7 @@ void split(DiskBatch& waiting, DiskBatch& next, auto chosen) {
 
 }  // namespace
 
-void DiskBatch::add(port::Ticket ticket, storage::Command command) {
+void DiskBatch::add(port::Ticket ticket, storage::Command&& command) {
   tickets.push_back(ticket);
   rows += rows_of(command);
   if (const std::size_t bytes = large_bytes_of(command); bytes > 0) {

@@ -16,7 +16,7 @@ struct DiskBatch {
   std::size_t large{};        ///< commands that write a large value
   std::size_t large_bytes{};  ///< of those values
 
-  void add(port::Ticket ticket, storage::Command command);
+  void add(port::Ticket ticket, storage::Command&& command);
   void append(DiskBatch& other);
   std::size_t size() const { return tickets.size(); }
   bool empty() const { return tickets.empty(); }

@@ -5,17 +5,28 @@
 #include <algorithm>
 #include <utility>
 
+#include "ring/reserved_bucket.hpp"
+
 namespace starling::runtime {
 
 namespace {
 /// After so long without work there is time for the larger housekeeping.
 constexpr Duration idle_after = 1s;
+/// Between two steps of it.
+constexpr Duration chore_pause = 3ms;
 /// A commit costs as much CPU as many writes. When commands come in numbers, waiting for more of
 /// them saves more than it delays: the longer the more of them came the last time, so one that
 /// comes alone is not kept waiting at all.
 constexpr std::size_t worth_a_commit = 32;
 constexpr Duration patience_per_command = 32us;
 constexpr Duration patience_max = 1ms;
+
+/// A chunk is none: it is seldom in memory, and a download would keep the loop from its other sockets to its end.
+bool is_quick_read(const storage::Command& command) {
+  if (const auto* get = std::get_if<storage::Get>(&command)) return !ring::is_chunk(get->key.bytes);
+  const auto* get = std::get_if<storage::GetDigest>(&command);
+  return get != nullptr && !ring::is_chunk(get->key.bytes);
+}
 }  // namespace
 
 DiskThread::DiskThread(Loop& loop, EventSink& sink, ShardLane& lane, std::function<void(Error)> broken)
@@ -39,7 +50,7 @@ DiskThread::~DiskThread() {
   thread_.join();
 }
 
-void DiskThread::submit(port::Ticket ticket, storage::Command command) { submitted_.add(ticket, std::move(command)); }
+void DiskThread::submit(port::Ticket ticket, storage::Command&& command) { submitted_.add(ticket, std::move(command)); }
 
 void DiskThread::hand_over() {
   while (read_here()) {
@@ -48,17 +59,15 @@ void DiskThread::hand_over() {
 }
 
 bool DiskThread::read_here() {
-  const auto wants_read = [](const storage::Command& command) {
-    return std::holds_alternative<storage::Get>(command) || std::holds_alternative<storage::GetDigest>(command);
-  };
-  if (std::none_of(submitted_.commands.begin(), submitted_.commands.end(), wants_read)) return false;
+  if (std::none_of(submitted_.commands.begin(), submitted_.commands.end(), is_quick_read)) return false;
   {
     const auto inside = lane_.try_enter();
     if (!inside) return false;
     std::swap(reading_, submitted_);
+    if (std::ranges::all_of(reading_.commands, is_quick_read)) lane_.expect(reading_.commands);
     for (std::size_t i = 0; i < reading_.commands.size(); ++i) {
-      if (wants_read(reading_.commands[i]) && lane_.may_read(reading_.commands[i]))
-        read_.push_back({reading_.tickets[i], lane_.read(reading_.commands[i])});
+      if (is_quick_read(reading_.commands[i]) && lane_.may_read(reading_.commands[i]))
+        read_.emplace_back(reading_.tickets[i], lane_.read(reading_.commands[i]));
       else
         submitted_.add(reading_.tickets[i], std::move(reading_.commands[i]));
     }
@@ -76,21 +85,21 @@ void DiskThread::pass_on() {
   {
     const std::lock_guard lock(queues_);
     waiting_.append(submitted_);
-    wake = waiting_.rows >= wake_at_;
+    wake = wake_at_ != never && is_enough(wake_at_);
     if (wake) wake_at_ = never;
   }
   if (wake) work_arrived_.notify_one();
 }
 
 void DiskThread::take_answers() {
-  std::vector<port::StorageAnswered> answers;
   std::optional<Error> failure;
   {
     const std::lock_guard lock(queues_);
-    answers.swap(answered_);
+    taken_.swap(answered_);
     failure = std::exchange(housekeeping_failure_, std::nullopt);
   }
-  for (port::StorageAnswered& answer : answers) sink_.handle(std::move(answer));
+  for (port::StorageAnswered& answer : taken_) sink_.handle(std::move(answer));
+  taken_.clear();
   if (failure) broken_(std::move(*failure));
 }
 
@@ -105,12 +114,10 @@ void DiskThread::work() {
 
 bool DiskThread::wait_for_work(DiskBatch& batch) {
   std::unique_lock lock(queues_);
-  if (!sleep_until(lock, 1, idle_after)) {
+  for (Duration pause = idle_after; !sleep_until(lock, 1, has_chores_ ? chore_pause : pause); pause = 1h) {
     lock.unlock();
     keep_house(storage::Engine::Pace::idle);
     lock.lock();
-    while (!sleep_until(lock, 1, 1h)) {
-    }
   }
   if (last_batch_ > 1)
     sleep_until(lock, worth_a_commit, std::min(patience_max, patience_per_command * static_cast<int>(last_batch_)));
@@ -120,9 +127,15 @@ bool DiskThread::wait_for_work(DiskBatch& batch) {
   return !batch.empty();
 }
 
+/// Large values make a commit worth its cost by themselves, and reads alone need none.
+bool DiskThread::is_enough(std::size_t rows) const {
+  return waiting_.rows >= rows || waiting_.large > 0 ||
+         (!waiting_.empty() && std::ranges::all_of(waiting_.commands, storage::is_read));
+}
+
 /// False when so many rows have not come in time.
 bool DiskThread::sleep_until(std::unique_lock<std::mutex>& lock, std::size_t rows, Duration at_most) {
-  const auto enough = [&] { return waiting_.rows >= rows || ending_; };
+  const auto enough = [&] { return is_enough(rows) || ending_; };
   if (enough()) return true;
   wake_at_ = rows;
   const bool came = work_arrived_.wait_for(lock, at_most, enough);
@@ -133,13 +146,14 @@ bool DiskThread::sleep_until(std::unique_lock<std::mutex>& lock, std::size_t row
 void DiskThread::answer(const DiskBatch& batch, std::vector<Result<storage::Answer>> answers) {
   {
     const std::lock_guard lock(queues_);
-    for (std::size_t i = 0; i < answers.size(); ++i) answered_.push_back({batch.tickets[i], std::move(answers[i])});
+    for (std::size_t i = 0; i < answers.size(); ++i) answered_.emplace_back(batch.tickets[i], std::move(answers[i]));
   }
   uv_async_send(answers_ready_.get());
 }
 
 void DiskThread::keep_house(storage::Engine::Pace pace) {
   auto kept = lane_.maintain(pace);
+  has_chores_ = kept.value_or(false);
   // A full disk is told to whoever writes next; everything else means that the engine is lost.
   if (kept || kept.error().code == ErrorCode::disk_full) return;
   {

@@ -28,7 +28,7 @@ class DiskThread {
   /// Finishes what was handed over, then ends the thread.
   ~DiskThread();
 
-  void submit(port::Ticket ticket, storage::Command command);
+  void submit(port::Ticket ticket, storage::Command&& command);
   /// Hands over what was submitted. Reads are answered here and now if the lane is free, and may
   /// lead to further submissions, which are handed over as well.
   void hand_over();
@@ -36,6 +36,7 @@ class DiskThread {
  private:
   static constexpr std::size_t never = SIZE_MAX;
 
+  bool is_enough(std::size_t rows) const;
   // On the loop:
   bool read_here();
   void pass_on();
@@ -53,6 +54,7 @@ class DiskThread {
   DiskBatch submitted_;
   DiskBatch reading_;
   std::vector<port::StorageAnswered> read_;
+  std::vector<port::StorageAnswered> taken_;
 
   std::mutex queues_;
   std::condition_variable work_arrived_;
@@ -60,6 +62,7 @@ class DiskThread {
   std::size_t wake_at_ = never;  ///< for how many rows that wait it is worth waking the thread
   std::size_t last_batch_ = 0;
   bool small_before_ = false;  ///< the last batch had other commands than writes of large values
+  bool has_chores_ = false;    ///< housekeeping goes on as soon as there is a pause
   bool ending_ = false;
   std::vector<port::StorageAnswered> answered_;
   std::optional<Error> housekeeping_failure_;

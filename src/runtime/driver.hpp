@@ -44,7 +44,7 @@ class Driver final : public EventSink {
   /// Asks the node to say goodbye; run() of the loop returns when it has.
   void stop();
 
-  void handle(port::Event event) override { events_.push_back(std::move(event)); }
+  void handle(port::Event&& event) override { events_.push_back(std::move(event)); }
   /// Why the loop was stopped.
   const std::optional<port::Halt>& halted() const { return halted_; }
 

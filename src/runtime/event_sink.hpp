@@ -8,7 +8,7 @@ namespace starling::runtime {
 class EventSink {
  public:
   virtual ~EventSink() = default;
-  virtual void handle(port::Event event) = 0;
+  virtual void handle(port::Event&& event) = 0;
 };
 
 }  // namespace starling::runtime

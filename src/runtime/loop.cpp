@@ -27,6 +27,6 @@ void Loop::run() { uv_run(&loop_, UV_RUN_DEFAULT); }
 
 void Loop::stop() { uv_stop(&loop_); }
 
-Instant Loop::now() const { return Instant{Duration(static_cast<std::int64_t>(uv_hrtime() - started_ns_))}; }
+Instant Loop::now() const { return lately_ = Instant{Duration(static_cast<std::int64_t>(uv_hrtime() - started_ns_))}; }
 
 }  // namespace starling::runtime

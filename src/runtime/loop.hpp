@@ -29,12 +29,15 @@ class Loop {
 
   uv_loop_t* get() { return &loop_; }
   Instant now() const;
+  /// What now() said last: one look at the clock serves all messages that are read or written together.
+  Instant lately() const { return lately_; }
   /// One buffer for every datagram of the loop.
   uv_buf_t read_buffer() { return uv_buf_init(buffer_.data(), buffer_.size()); }
 
  private:
   uv_loop_t loop_;
   std::uint64_t started_ns_;
+  mutable Instant lately_;
   std::function<void()> turn_end_;
   std::array<char, 64 * 1024> buffer_;
   std::unique_ptr<Handle<uv_prepare_t>> before_poll_;

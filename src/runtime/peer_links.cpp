@@ -27,9 +27,9 @@ std::unique_ptr<links::Socket> PeerLinks::dial(const Address& to) {
   return socket;
 }
 
-void PeerLinks::tell(port::Event event) {
+void PeerLinks::tell(port::Event&& event) {
   if (const auto* arrived = std::get_if<port::MessageArrived>(&event))
-    answer_times_.on_arrived(arrived->from, arrived->message, now());
+    answer_times_.on_arrived(arrived->from, arrived->message, loop_.lately());
   sink_.handle(std::move(event));
 }
 

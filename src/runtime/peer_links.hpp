@@ -23,7 +23,7 @@ class PeerLinks final : private links::Driver {
   /// Hellos name this cluster from now on; links to nodes of others are closed.
   void join(ClusterId cluster) { links_.join(cluster); }
   void send(NodeId to, const wire::Message& message) {
-    answer_times_.on_sent(to, message, now());
+    answer_times_.on_sent(to, message, loop_.lately());
     count(message, links_.send(to, message));
   }
   void send(const Address& to, const wire::Message& message) { count(message, links_.send(to, message)); }
@@ -38,7 +38,7 @@ class PeerLinks final : private links::Driver {
  private:
   Instant now() const override { return loop_.now(); }
   std::unique_ptr<links::Socket> dial(const Address& to) override;
-  void tell(port::Event event) override;
+  void tell(port::Event&& event) override;
   void notice(const port::Notice& notice) override { log_.notice(notice); }
   void log(port::Severity severity, std::string_view sentence) override;
 

@@ -20,20 +20,19 @@ std::optional<PartitionId> partition_of(const storage::Command& command) {
 
 }  // namespace
 
-ShardLane::ShardLane(storage::Engine& engine, storage::Shard& shard)
-    : engine_(engine), shard_(shard), readable_(dynamic_cast<storage::ReadableWhileWaiting*>(&engine)) {
-  if (readable_) readable_->wait_by([this](const std::function<Result<>()>& wait) { return wait_outside(wait); });
+ShardLane::ShardLane(storage::Engine& engine, storage::Shard& shard) : engine_(engine), shard_(shard) {
+  engine_.wait_by([this](const std::function<Result<>()>& wait) { return wait_outside(wait); });
 }
 
-ShardLane::~ShardLane() {
-  if (readable_) readable_->wait_by({});
-}
+ShardLane::~ShardLane() { engine_.wait_by({}); }
 
 std::vector<Result<storage::Answer>> ShardLane::run(std::span<storage::Command> commands) {
   const std::lock_guard inside(inside_);
+  is_at_work_ = true;
   running_ = commands;
   auto answers = shard_.run(commands);
   running_ = {};
+  is_at_work_ = false;
   return answers;
 }
 
@@ -49,7 +48,7 @@ Result<> ShardLane::wait_outside(const std::function<Result<>()>& wait) {
     const auto partition = partition_of(command);
     if (partition) unsynced_.push_back(*partition);
   }
-  const bool may_leave = !running_.empty() && unsynced_.size() == running_.size();
+  const bool may_leave = is_at_work_ && unsynced_.size() == running_.size();
   if (may_leave) inside_.unlock();
   auto done = wait();
   if (may_leave) inside_.lock();
@@ -57,9 +56,13 @@ Result<> ShardLane::wait_outside(const std::function<Result<>()>& wait) {
   return done;
 }
 
-Result<> ShardLane::maintain(storage::Engine::Pace pace) {
+Result<bool> ShardLane::maintain(storage::Engine::Pace pace) {
   const std::lock_guard inside(inside_);
-  return engine_.maintain(pace);
+  is_at_work_ = true;
+  auto kept = engine_.maintain(pace);
+  is_at_work_ = false;
+  if (!kept) return std::unexpected(std::move(kept.error()));
+  return engine_.has_chores();
 }
 
 }  // namespace starling::runtime

@@ -7,7 +7,6 @@
 
 #include "storage/engine.hpp"
 #include "storage/shard.hpp"
-#include "storage/waiting.hpp"
 
 namespace starling::runtime {
 
@@ -30,11 +29,13 @@ class ShardLane {
   std::unique_lock<std::mutex> try_enter() { return {inside_, std::try_to_lock}; }
   /// Only while holding what try_enter() gave, as long as that is held. For a Get or a GetDigest.
   bool may_read(const storage::Command& command) const;
+  void expect(std::span<const storage::Command> commands) { shard_.expect(commands); }
   Result<storage::Answer> read(const storage::Command& command) { return shard_.read(command); }
 
   /// One transaction, one commit.
   std::vector<Result<storage::Answer>> run(std::span<storage::Command> commands);
-  Result<> maintain(storage::Engine::Pace pace);
+  /// A step of housekeeping. True: there is more to do.
+  Result<bool> maintain(storage::Engine::Pace pace);
 
  private:
   Result<> wait_outside(const std::function<Result<>()>& wait);
@@ -42,7 +43,7 @@ class ShardLane {
   std::mutex inside_;
   storage::Engine& engine_;
   storage::Shard& shard_;
-  storage::ReadableWhileWaiting* readable_;    ///< the engine, if it is one
+  bool is_at_work_{};                          ///< the disk thread is; a start and a stop commit without the lane
   std::span<const storage::Command> running_;  ///< empty between batches
   std::vector<PartitionId> unsynced_;          ///< of the commit that waits for the disk
 };

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "base/ids.hpp"
+#include "base/prefetch.hpp"
 #include "ring/key.hpp"
 
 namespace starling::storage {
@@ -24,6 +25,8 @@ class DigestCache {
   /// Room for so many keys at most, and for a few at least. Memory is taken as it fills.
   explicit DigestCache(std::size_t entries);
 
+  /// It is looked for, or kept, next.
+  void expect(Token token) const { prefetch(&group_of(token), 1); }
   /// 0: not known.
   std::uint64_t find(Token token) const;
   /// 0 forgets it. The one that has been there longest gives way.

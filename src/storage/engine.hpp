@@ -50,6 +50,13 @@ class Engine {
   /// Back to the last commit. Harmless without a transaction.
   virtual void rollback() = 0;
 
+  /// Calls `wait`, which only calls the file system: another thread may read meanwhile.
+  using WaitForDisk = std::function<Result<>(const std::function<Result<>()>& wait)>;
+  /// From now on the engine waits in this way, if it can be read meanwhile. An empty function ends that.
+  virtual void wait_by(const WaitForDisk&) {}
+
+  /// Rows of these tokens are read next. Memory and disks find many at once in little more time than one.
+  virtual void expect(std::span<const Token>) {}
   /// False when there is no such row; `row` is then empty.
   virtual Result<bool> get(const ring::Key& key, Bytes& row) = 0;
   /// The caller has read before it writes, and says what it found: an engine need not look again.
@@ -118,6 +125,8 @@ class Engine {
   enum class Pace : std::uint8_t { busy, idle };
   /// Housekeeping between batches: cheap when there is nothing to do. `idle`: nobody waits.
   virtual Result<> maintain(Pace pace) = 0;
+  /// The last maintain() has left work for the next one, since each takes a short step.
+  virtual bool has_chores() const { return false; }
   /// Reads everything and looks for damage. A crash is no reason to: it takes as long as there is data.
   virtual Result<> check() = 0;
   virtual EngineStats stats() const = 0;

@@ -7,6 +7,7 @@
 #include "base/ensure.hpp"
 #include "base/hash.hpp"
 #include "base/planted.hpp"
+#include "base/prefetch.hpp"
 
 namespace starling::storage {
 
@@ -98,10 +99,14 @@ std::size_t MerkleTree::leaf_of(Token token) const {
 void MerkleTree::change(Token token, const RowShare& before, const RowShare& after) {
   const std::size_t leaf = leaf_of(token);
   sums_[leaf] += after.sum - before.sum;
-  spent_rows_[leaf] += after.spent - before.spent;
+  if (after.spent != before.spent) spent_rows_[leaf] += after.spent - before.spent;
   root_ += after.sum - before.sum;
   live_ += std::uint64_t{after.live} - before.live;
   spent_ += std::uint64_t{after.spent} - before.spent;
+}
+
+void MerkleTree::expect(Token token) const {
+  if (partition_.contains(token)) prefetch(&sums_[leaf_of(token)], 1);
 }
 
 void MerkleTree::fit() {

@@ -58,6 +58,8 @@ class MerkleTree {
 
   /// A row of a token of the partition has become another one.
   void change(Token token, const RowShare& before, const RowShare& after);
+  /// A row of this token changes next.
+  void expect(Token token) const;
   /// Joins leaves until there are as few as its siblings need.
   void fit();
   bool outgrown() const;

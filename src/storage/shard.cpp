@@ -5,6 +5,7 @@
 
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
+#include "base/prefetch.hpp"
 #include "ring/reserved_bucket.hpp"
 #include "ring/ring.hpp"
 #include "storage/kept_state.hpp"
@@ -41,6 +42,7 @@ std::vector<Result<Answer>> Shard::run(std::span<Command> commands) {
   std::vector<Result<Answer>> answers;
   answers.reserve(commands.size());
   if (poison_ || std::ranges::all_of(commands, is_read)) {
+    expect(commands);
     for (const Command& command : commands) answers.push_back(poison_ ? std::unexpected(*poison_) : read(command));
     return answers;
   }
@@ -68,8 +70,33 @@ Result<Answer> Shard::read(const Command& command) {
   return std::unexpected(*poison_);
 }
 
+void Shard::expect(std::span<const Command> commands) {
+  if (commands.size() < 2 || poison_) return;
+  expected_.clear();
+  const auto expect_row = [&](const auto* command, bool is_written) {
+    if (command == nullptr || command->partition.value >= slots_.size()) return;
+    const Token token = command->key.token;
+    const Slot& slot = slots_[command->partition.value];
+    expected_.push_back(token);
+    const auto seen = slot.state.seen().base().entries();
+    prefetch(seen.data(), seen.size_bytes());
+    if (is_written) digests_.expect(token);
+    if (is_written && slot.index) slot.index->tree().expect(token);
+  };
+  for (const Command& command : commands) {
+    expect_row(std::get_if<Get>(&command), false);
+    expect_row(std::get_if<Put>(&command), true);
+    expect_row(std::get_if<Merge>(&command), true);
+    if (const auto* get = std::get_if<GetDigest>(&command)) digests_.expect(get->key.token);
+  }
+  if (expected_.size() > 1) engine_->expect(expected_);
+}
+
 Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>>& answers) {
-  for (Command& command : commands) {
+  constexpr std::size_t expected_at_once = 32;
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    if (i % expected_at_once == 0) expect(commands.subspan(i, std::min(expected_at_once, commands.size() - i)));
+    Command& command = commands[i];
     if (may_look_for_new_rows(command))
       if (auto written = write_new_rows(); !written) return written;
     auto outcome = std::visit([this](auto& any) { return execute(any); }, command);
@@ -87,6 +114,7 @@ bool Shard::may_look_for_new_rows(const Command& command) const {
 }
 
 Result<> Shard::write_new_rows() {
+  if (new_rows_.empty()) return {};
   for (const auto& [partition, rows] : std::exchange(new_rows_, {}))
     if (auto inserted = engine_->insert_all(rows); !inserted) return inserted;
   return {};
@@ -122,11 +150,12 @@ Result<> Shard::load_states() {
 
 Result<> Shard::save_touched_states() {
   saving_.clear();
-  for (const PartitionId partition : std::exchange(touched_, {})) {
+  for (const PartitionId partition : touched_) {
     Slot& slot = slots_[partition.value];
     slot.touched = false;
     saving_.emplace_back(partition, slot.going ? encode_going(partition) : encode_kept(partition, slot.state));
   }
+  touched_.clear();
   return saving_.empty() ? Result<>{} : engine_->save_states(saving_);
 }
 

@@ -23,7 +23,7 @@ struct ShardOptions {
   std::size_t digests = 1U << 20;       ///< of so many keys it remembers the digest; 16 MiB
   std::size_t replaced = 1U << 17;      ///< so many replaced writes it knows again; 2 MiB
   std::uint64_t hints_max = 1'000'000;  ///< for all nodes together
-  std::size_t tree_rows = 2'000;        ///< read in one step of building a Merkle tree
+  std::size_t tree_rows = 500;          ///< read in one step of building a Merkle tree
 };
 
 /// True for commands that change nothing: they need no commit, and may be run one by one.
@@ -52,6 +52,8 @@ class Shard {
   std::vector<Result<Answer>> run(std::span<Command> commands);
   /// One command for which is_read() holds, without a transaction.
   Result<Answer> read(const Command& command);
+  /// These are executed next: what they need of memory and disk is fetched for all at once.
+  void expect(std::span<const Command> commands);
 
   bool poisoned() const { return poison_.has_value(); }
   /// Those that are built, for mark_clean_stop(): what is committed after that they know nothing of.
@@ -183,6 +185,7 @@ class Shard {
   std::optional<Error> poison_;
   Bytes row_;                             ///< kept for its memory
   std::vector<Engine::StateRow> saving_;  ///< likewise
+  std::vector<Token> expected_;           ///< likewise
 };
 
 }  // namespace starling::storage

@@ -268,5 +268,19 @@ TEST_CASE("large rows and small ones of the same commits are read as they were w
   for (int often = 0; often < 100; ++often) REQUIRE(all_are_there(**engine, rows));
 }
 
+TEST_CASE("a log has chores until the room of what was replaced is free, and none after that") {
+  Logged log;
+  log.write(0, 100, 3000);
+  REQUIRE(log.engine().maintain(Engine::Pace::busy));
+  log.write(0, 100, 10);
+  int steps = 0;
+  do REQUIRE(log.engine().maintain(Engine::Pace::idle));
+  while (log.engine().has_chores() && ++steps < 1000);
+  CHECK(steps > 10);
+  CHECK(steps < 1000);
+  CHECK(log.engine().stats().file_bytes < 20'000);
+  CHECK(log.whole_rows(100, 10) == 100);
+}
+
 }  // namespace
 }  // namespace starling::test

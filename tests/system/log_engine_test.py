@@ -47,6 +47,15 @@ class LogEngine(harness.SystemTest):
                 self.assertEqual([client.value(f"key-{i}") for i in range(200)], [b"value-%d" % i for i in range(200)])
                 client.put("key-0", "value-0", context=client.get("key-0")[b"context"])
 
+    def test_the_room_of_deleted_values_comes_back_though_nothing_more_is_written(self):
+        node = self.lone_node(storage__engine="log")
+        with node.connect() as client:
+            for number in range(60):
+                client.put(f"key {number}", bytes(4 << 20))
+            for number in range(60):
+                client.call("kv.delete", f"key {number}", {})
+        self.wait_until(lambda: len(list(node.directory.glob("data/starling.log/segment-*"))) <= 3)
+
     def convert(self, node, engine):
         return subprocess.run([harness.KVNODE, "--node.data_dir", node.directory / "data", "--convert-storage", engine],
                               capture_output=True, text=True, timeout=harness.PATIENCE)

@@ -1,6 +1,7 @@
 #include "storage/log/cleaner.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/byte_stream.hpp"
@@ -21,6 +22,28 @@ Bytes encode_oldest(std::uint32_t segment) {
   ByteWriter out(varint_bytes_max);
   out.varint(segment);
   return std::move(out).take();
+}
+
+/// Entries of one table that follow each other: its index looks them up together.
+struct Run {
+  static constexpr std::size_t size_max = 32;
+  std::array<Entry, size_max> entries;
+  std::array<SlotId, size_max> ids;
+  std::array<std::uint32_t, size_max> bytes{};
+  std::size_t size{};
+};
+
+Run take_run(BytesView& entries) {
+  Run run;
+  for (BytesView rest = entries; !rest.empty() && run.size < Run::size_max; entries = rest, ++run.size) {
+    const auto entry = take_entry(rest);
+    ensure(entry.has_value(), "what a whole frame holds is whole");
+    if (run.size > 0 && entry->table != run.entries.front().table) break;
+    run.entries[run.size] = *entry;
+    run.ids[run.size] = entry->id;
+    run.bytes[run.size] = static_cast<std::uint32_t>(entries.size() - rest.size());
+  }
+  return run;
 }
 
 }  // namespace
@@ -72,13 +95,15 @@ Result<std::uint32_t> Cleaner::move_piece(std::uint32_t segment, std::uint64_t b
 }
 
 Result<> Cleaner::move(const Log::FrameAt& frame, std::uint32_t segment, std::uint32_t offset) {
+  offset += frame_header_bytes;
   for (BytesView rest = frame.entries; !rest.empty();) {
-    const auto before = static_cast<std::uint32_t>(frame.entries.size() - rest.size());
-    const auto entry = take_entry(rest);
-    ensure(entry.has_value(), "what a whole frame holds is whole");
-    const Place place = store_.index(entry->table).find(entry->id);
-    if (place.segment != segment || place.offset != offset + frame_header_bytes + before) continue;
-    if (auto written = store_.write(*entry); !written) return written;
+    const Run run = take_run(rest);
+    std::array<Place, Run::size_max> newest;
+    store_.index(run.entries.front().table).find_all({run.ids.data(), run.size}, newest);
+    for (std::size_t i = 0; i < run.size; offset += run.bytes[i++]) {
+      if (newest[i].segment != segment || newest[i].offset != offset) continue;
+      if (auto written = store_.write(run.entries[i]); !written) return written;
+    }
   }
   return {};
 }

@@ -61,12 +61,17 @@ class DiskFile final : public File {
     return posix_fadvise(file_.number(), static_cast<off_t>(at), static_cast<off_t>(size), POSIX_FADV_WILLNEED) == 0;
   }
 
+  /// Much is written in pieces, and the disk begins with each while the next one is copied. Errors of that are told by
+  /// the next sync.
   Result<> write(std::uint64_t at, BytesView bytes) override {
+    constexpr std::size_t piece_bytes = 256 * 1024;
     while (!bytes.empty()) {
-      const ssize_t put = pwrite(file_.number(), bytes.data(), bytes.size(), static_cast<off_t>(at));
+      const std::size_t piece = bytes.size() < 2 * piece_bytes ? bytes.size() : piece_bytes - at % piece_bytes;
+      const ssize_t put = pwrite(file_.number(), bytes.data(), piece, static_cast<off_t>(at));
       if (put < 0 && errno == EINTR) continue;
       if (put < 0) return failed("cannot write to", path_, errno);
       bytes.remove_prefix(static_cast<std::size_t>(put));
+      if (!bytes.empty()) sync_file_range(file_.number(), static_cast<off_t>(at), put, SYNC_FILE_RANGE_WRITE);
       at += static_cast<std::uint64_t>(put);
     }
     return {};

@@ -22,20 +22,19 @@ std::uint64_t lead_of(BytesView entry) {
 
 std::uint32_t append_entry(Bytes& to, const Entry& entry) {
   const std::size_t from = to.size();
-  ByteWriter fields(lead_bytes + fields_bytes_max);
-  fields.fixed64(0);
-  fields.byte(static_cast<std::uint8_t>(entry.table.kind) | (entry.erased ? erased_bit : 0));
-  if (entry.table.kind == TableId::Kind::hints) fields.fixed64(entry.table.target.value);
-  fields.fixed64(entry.id.token.value);
-  fields.varint(entry.id.ordinal);
-  fields.varint(entry.key.size());
-  to.append(std::move(fields).take()).append(entry.key).append(entry.row);
+  ByteWriter out(std::move(to), lead_bytes + fields_bytes_max + entry.key.size() + entry.row.size());
+  out.fixed64(0);
+  out.byte(static_cast<std::uint8_t>(entry.table.kind) | (entry.erased ? erased_bit : 0));
+  if (entry.table.kind == TableId::Kind::hints) out.fixed64(entry.table.target.value);
+  out.fixed64(entry.id.token.value);
+  out.varint(entry.id.ordinal);
+  out.sized_bytes(entry.key);
+  out.bytes(entry.row);
+  to = std::move(out).take();
 
   const std::size_t size = to.size() - from;
   ensure(size <= 0xffff'ffffULL, "an entry is smaller than 4 GiB");
-  ByteWriter lead(lead_bytes);
-  lead.fixed64(lead_of(BytesView(to).substr(from)));
-  to.replace(from, lead_bytes, std::move(lead).take());
+  store_fixed64(&to[from], lead_of(BytesView(to).substr(from)));
   return static_cast<std::uint32_t>(size);
 }
 

@@ -14,12 +14,6 @@ constexpr std::uint64_t format = 0x31'676f'6c72'6174'73ULL;  // "starlog1"
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::uint64_t segment_bits = 0xffff;  // of a mark: those of the segment's number
 
-void put_checksum(Bytes& bytes, std::uint64_t checksum) {
-  ByteWriter out(checksum_bytes);
-  out.fixed64(checksum);
-  bytes.replace(0, checksum_bytes, std::move(out).take());
-}
-
 }  // namespace
 
 std::uint64_t make_mark(std::uint64_t random, std::uint32_t segment) {
@@ -37,7 +31,7 @@ Bytes encode_head(Head& head) {
   Bytes bytes = std::move(out).take();
   bytes.resize(head_bytes);
   head.checksum = hash64(BytesView(bytes).substr(checksum_bytes));
-  put_checksum(bytes, head.checksum);
+  store_fixed64(bytes.data(), head.checksum);
   return bytes;
 }
 
@@ -62,7 +56,7 @@ std::uint64_t seal_frame(Bytes& bytes, std::uint64_t mark, const Frame& frame) {
     out.fixed64(value);
   bytes.replace(0, frame_header_bytes, std::move(out).take());
   const std::uint64_t checksum = hash64(BytesView(bytes).substr(checksum_bytes));
-  put_checksum(bytes, checksum);
+  store_fixed64(bytes.data(), checksum);
   bytes.resize((bytes.size() + frame_unit - 1) / frame_unit * frame_unit);
   return checksum;
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/prefetch.hpp"
+
 namespace starling::storage::log {
 
 namespace {
@@ -13,56 +15,96 @@ constexpr std::size_t leaves_max = 512;
 bool comes_before(const SlotId& one, const SlotId& other) {
   return one.token == other.token ? one.ordinal < other.ordinal : one.token.value < other.token.value;
 }
+
+/// Tokens are hashes: a token is where it would be among `count` that are spread evenly, or a few places away.
+std::size_t guess_place(Token token, Token lowest, Token highest, std::size_t count) {
+  if (token <= lowest || count == 0) return 0;
+  if (token >= highest) return count - 1;
+  const auto above_lowest = [&](Token other) { return static_cast<double>(other.value - lowest.value); };
+  return static_cast<std::size_t>(above_lowest(token) / above_lowest(highest) * static_cast<double>(count - 1));
+}
 }  // namespace
 
 Index::Index() : branches_(1) { branches_.front().children.resize(1); }
 
-/// Tokens are hashes: an id is where it would be if they were spread evenly, or a few places away. Where they are not,
-/// the strides grow.
+/// Where the guess is far off, the strides grow.
 template <class Child>
-std::size_t Index::first_from(const std::vector<Child>& children, SlotId id) {
-  if (children.empty() || !comes_before(children.front().id, id)) return 0;
-  if (comes_before(children.back().id, id)) return children.size();
-  const std::uint64_t lowest = children.front().id.token.value;
-  const std::uint64_t width = children.back().id.token.value - lowest;
-  const double share = width == 0 ? 0.5 : static_cast<double>(id.token.value - lowest) / static_cast<double>(width);
-  std::size_t below = 0;  // children[below].id < id <= children[from].id
-  std::size_t from = children.size() - 1;
-  const std::size_t guess = std::min(from, static_cast<std::size_t>(share * static_cast<double>(from)));
-  std::size_t stride = 2;
-  if (comes_before(children[guess].id, id)) {
-    for (below = guess; from - below > stride && comes_before(children[below + stride].id, id); stride *= 2)
-      below += stride;
-    from = std::min(from, below + stride);
+std::size_t Index::first_from(const std::vector<Child>& children, SlotId id, std::size_t guess) {
+  if (children.empty()) return 0;
+  const auto is_before = [&](std::size_t at) { return comes_before(children[at].id, id); };
+  std::size_t low = guess;  // the answer is one of low..high
+  std::size_t high = guess;
+  std::size_t stride = 4;
+  if (is_before(guess)) {
+    for (++low; low + stride < children.size() && is_before(low + stride); stride *= 2) low += stride + 1;
+    high = std::min(children.size(), low + stride);
   } else {
-    for (from = guess; from - below > stride && !comes_before(children[from - stride].id, id); stride *= 2)
-      from -= stride;
-    below = from - std::min(stride, from - below);
+    for (; high > stride && !is_before(high - stride - 1); stride *= 2) high -= stride + 1;
+    low = high - std::min(high, stride);
   }
-  while (from - below > 1) {
-    const std::size_t middle = below + (from - below) / 2;
-    (comes_before(children[middle].id, id) ? below : from) = middle;
+  while (high - low > 8) {
+    const std::size_t middle = low + (high - low) / 2;
+    (is_before(middle) ? low : high) = middle;
   }
-  return from;
+  std::size_t first = low;
+  for (std::size_t at = low; at < high; ++at) first += is_before(at) ? 1 : 0;  // no branch to mispredict
+  return first;
 }
 
 template <class Child>
 std::size_t Index::last_up_to(const std::vector<Child>& children, SlotId id) {
-  const std::size_t from = first_from(children, id);
+  const std::size_t guess = guess_place(id.token, children.front().id.token, children.back().id.token, children.size());
+  const std::size_t from = first_from(children, id, guess);
   return from < children.size() && children[from].id == id ? from : from - 1;
 }
 
-Index::Spot Index::spot_of(SlotId id) const {
+/// The next leaf tells where this one ends, so that none of its slots is read yet.
+Index::Spot Index::near(SlotId id) const {
   const std::size_t branch = last_up_to(branches_, id);
   const auto& leaves = branches_[branch].children;
   const std::size_t leaf = last_up_to(leaves, id);
-  return {branch, leaf, first_from(leaves[leaf].children, id)};
+  const auto& [lowest, slots] = leaves[leaf];
+  const SlotId highest = leaf + 1 < leaves.size() ? leaves[leaf + 1].id : slots.empty() ? lowest : slots.back().id;
+  return {static_cast<std::uint32_t>(branch), static_cast<std::uint16_t>(leaf),
+          static_cast<std::uint16_t>(guess_place(id.token, lowest.token, highest.token, slots.size()))};
+}
+
+Index::Spot Index::spot_from(Spot near, SlotId id) const {
+  near.slot = static_cast<std::uint16_t>(first_from(leaf_at(near), id, near.slot));
+  remembered(id) = {id.token, near};
+  return near;
+}
+
+Index::Spot Index::spot_of(SlotId id) const {
+  const auto& [token, spot] = remembered(id);
+  return token == id.token && holds(spot, id) ? spot : spot_from(near(id), id);
+}
+
+bool Index::holds(const Spot& at, SlotId id) const {
+  return at.leaf < branches_[at.branch].children.size() && at.slot < leaf_at(at).size() &&
+         leaf_at(at)[at.slot].id == id;
 }
 
 Place Index::find(SlotId id) const {
   const Spot at = spot_of(id);
-  const auto& slots = branches_[at.branch].children[at.leaf].children;
-  return at.slot < slots.size() && slots[at.slot].id == id ? slots[at.slot].place : Place{};
+  return holds(at, id) ? leaf_at(at)[at.slot].place : Place{};
+}
+
+void Index::find_all(std::span<const SlotId> ids, std::span<Place> places) const {
+  constexpr std::size_t around = 6;  // slots, by which most guesses are off at most
+  std::array<Spot, 32> spots;
+  for (std::size_t done = 0; done < ids.size(); done += spots.size()) {
+    const auto some = ids.subspan(done, std::min(spots.size(), ids.size() - done));
+    for (std::size_t i = 0; i < some.size(); ++i) {
+      const auto& slots = leaf_at(spots[i] = near(some[i]));
+      const std::size_t first = spots[i].slot - std::min<std::size_t>(spots[i].slot, around);
+      prefetch(slots.data() + first, std::min(2 * around, slots.size() - first) * sizeof(Slot));
+    }
+    for (std::size_t i = 0; i < some.size(); ++i) {
+      const Spot at = spot_from(spots[i], some[i]);
+      places[done + i] = holds(at, some[i]) ? leaf_at(at)[at.slot].place : Place{};
+    }
+  }
 }
 
 Place Index::set(SlotId id, Place place) {

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
-#include <memory>
+#include <cstdint>
+#include <span>
 #include <vector>
 
 #include "storage/log/place.hpp"
@@ -13,7 +15,7 @@ namespace starling::storage::log {
 class Index {
  public:
   struct Slot {
-    SlotId id;
+    [[no_unique_address]] SlotId id;  ///< `place` begins in its padding
     Place place;
   };
 
@@ -21,6 +23,8 @@ class Index {
 
   /// Nowhere where there is none.
   Place find(SlotId id) const;
+  /// The same for many, whose waits for memory overlap.
+  void find_all(std::span<const SlotId> ids, std::span<Place> places) const;
   /// Returns what was there before. Nowhere removes it.
   Place set(SlotId id, Place place);
   std::size_t size() const { return size_; }
@@ -48,22 +52,34 @@ class Index {
 
   /// Where an id stands, or would.
   struct Spot {
-    std::size_t branch{};
-    std::size_t leaf{};
-    std::size_t slot{};
+    std::uint32_t branch{};
+    std::uint16_t leaf{};
+    std::uint16_t slot{};
+  };
+  struct Found {
+    Token token;
+    Spot spot;
   };
 
   template <class Child>
-  static std::size_t first_from(const std::vector<Child>& children, SlotId id);
+  static std::size_t first_from(const std::vector<Child>& children, SlotId id, std::size_t guess);
   template <class Child>
   static std::size_t last_up_to(const std::vector<Child>& children, SlotId id);
   template <class Child>
   static void split(std::vector<Node<Child>>& nodes, std::size_t at);
+  /// The right leaf, and a guess at the slot.
+  Spot near(SlotId id) const;
+  Spot spot_from(Spot near, SlotId id) const;
   Spot spot_of(SlotId id) const;
+  bool holds(const Spot& at, SlotId id) const;
+  Found& remembered(SlotId id) const { return found_[id.token.value % found_.size()]; }
+  const std::vector<Slot>& leaf_at(const Spot& at) const { return branches_[at.branch].children[at.leaf].children; }
   void erase(const Spot& at);
 
   std::vector<Branch> branches_;  ///< the first one, and its first leaf, stay
   std::size_t size_{};
+  /// Where ids stood lately, and may stand still: a write looks its key up several times.
+  mutable std::array<Found, 256> found_{};
 };
 
 }  // namespace starling::storage::log

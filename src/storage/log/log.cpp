@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/prefetch.hpp"
 #include "base/random.hpp"
 #include "storage/log/file_names.hpp"
 #include "storage/log/recovery.hpp"
@@ -111,14 +112,15 @@ Result<> Log::create(std::uint32_t number) {
 Result<std::unique_ptr<File>> Log::create_file(const Head& head, BytesView bytes) {
   const std::string name = name_of(segment_prefix, head.segment);
   const bool is_new = free_.empty();
-  auto done = is_new ? Result<>{} : files_->sync_names();
+  const auto sync_names = [this] { return files_->sync_names(); };
+  auto done = is_new ? Result<>{} : wait_for(sync_names);
   auto file = done ? files_->open(is_new ? name : free_.back()) : std::unexpected(done.error());
   if (!file) return file;
   done = is_new ? find_room(bytes.size(), [&] { return (*file)->write(0, bytes); }) : (*file)->write(0, bytes);
-  if (done) done = (*file)->sync();
+  if (done) done = wait_for([&] { return (*file)->sync(); });
   if (done && !is_new) done = files_->rename(free_.back(), name);
   if (done && !is_new) free_.pop_back();
-  if (done) done = files_->sync_names();
+  if (done) done = wait_for(sync_names);
   if (!done) return std::unexpected(std::move(done.error()));
   return file;
 }
@@ -130,7 +132,7 @@ Result<> Log::append(Bytes& frame) {
   const std::uint64_t end = segment.end + frame.size();
   ensure(end <= std::numeric_limits<std::uint32_t>::max(), "a segment is smaller than 4 GiB");
   fill_ahead(segment, end);
-  const auto done = find_room(frame.size(), [&] { return segment.file->write(segment.end, frame); });
+  const auto done = find_room(frame.size(), [&] { return write(segment, segment.end, frame); });
   if (done) add_to_copy(segment, frame);
   frame.resize(size);
   if (!done) return done;
@@ -142,20 +144,27 @@ Result<> Log::append(Bytes& frame) {
   return {};
 }
 
+Result<> Log::write(Segment& segment, std::uint64_t at, BytesView bytes) {
+  const auto call = [&] { return segment.file->write(at, bytes); };
+  return bytes.size() < large_bytes ? call() : wait_for(call);
+}
+
 /// A sync of a file that has grown takes nearly twice as long. Where there is no room it grows with each frame. It does
-/// so with large ones too: zeros would double what is written.
+/// so with large ones too, and for a while after them: zeros would double what is written.
 void Log::fill_ahead(Segment& segment, std::uint64_t end) {
-  const bool is_large = end - segment.end >= options_.fill_bytes;
-  if (is_large || end <= segment.file_bytes || end >= options_.segment_bytes) return;
+  constexpr std::uint32_t a_while = 64;  // frames
+  if (unfilled_frames_ > 0) --unfilled_frames_;
+  if (end - segment.end >= std::min(options_.fill_bytes, large_bytes)) unfilled_frames_ = a_while;
+  if (unfilled_frames_ > 0 || end <= segment.file_bytes || end >= options_.segment_bytes) return;
   const std::uint64_t wanted = std::min(end + options_.fill_bytes, options_.segment_bytes);
-  if (segment.file->write(end, Bytes(wanted - end, '\0'))) segment.file_bytes = wanted;
+  if (write(segment, end, Bytes(wanted - end, '\0'))) segment.file_bytes = wanted;
 }
 
 Result<> Log::sync() {
   Segment& segment = segments_.rbegin()->second;
   if (is_broken_) return fail(ErrorCode::storage_failed, "a sync of the log has failed before");
   if (proven_ == segment.end) return {};
-  auto synced = segment.file->sync();
+  auto synced = wait_for([&] { return segment.file->sync(); });
   is_broken_ = !synced;
   if (synced) proven_ = segment.end;
   return synced;
@@ -188,16 +197,20 @@ Result<> Log::read(const Place& place, Bytes& to) {
   return read(segments_.at(place.segment), place.offset, place.size, to);
 }
 
-/// Where the first few are in memory the others probably are, and need not be asked for.
+/// To ask the system for an entry that it has in memory costs as much as to read it. So while it has had the last ones,
+/// it is asked for a sample only.
 void Log::fetch(std::span<const Place> places) {
-  constexpr std::size_t few = 4;
-  std::size_t asked_for = 0;
-  for (std::size_t i = 0; i < places.size() && (i < few || asked_for != 0); ++i) {
-    Segment& segment = segments_.at(places[i].segment);
-    if (!segment.copy.find(places[i].offset, places[i].size).empty()) continue;
-    const auto file = open_file(segment);
-    if (!file) return;  // the read will say so
-    asked_for += (*file)->fetch(places[i].offset, places[i].size) ? 1 : 0;
+  constexpr std::size_t prefetched_bytes_max = 512;
+  constexpr std::uint64_t sample = 16;
+  for (const Place& place : places) {
+    Segment& segment = segments_.at(place.segment);
+    if (const BytesView known = segment.copy.find(place.offset, place.size); !known.empty()) {
+      prefetch(known.data(), std::min(known.size(), prefetched_bytes_max));
+    } else if (++found_in_a_row_ < sample || found_in_a_row_ % sample == 0) {
+      const auto file = open_file(segment);
+      if (!file) return;  // the read will say so
+      if ((*file)->fetch(place.offset, place.size)) found_in_a_row_ = 0;
+    }
   }
 }
 
@@ -218,7 +231,7 @@ Result<> Log::read(Segment& segment, std::uint64_t from, std::uint64_t size, Byt
     to = known;
     return {};
   }
-  to.resize(size);
+  resize_for_overwrite(to, size);
   const auto file = open_file(segment);
   return file ? (*file)->read(from, to) : std::unexpected(file.error());
 }
@@ -330,7 +343,7 @@ Result<> Log::remove_before(std::uint32_t number) {
     const auto kept = keep_free(*segment, sizes[*segment]);
     if (!kept) return std::unexpected(kept.error());
     if (*kept) continue;
-    if (auto removed = files_->remove(name); !removed) return removed;
+    if (auto removed = wait_for([&] { return files_->remove(name); }); !removed) return removed;
   }
   return {};
 }

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/engine.hpp"
 #include "storage/log/entry.hpp"
 #include "storage/log/files.hpp"
 #include "storage/log/frame.hpp"
@@ -72,9 +73,14 @@ class Log {
   /// All that was appended is on the disk.
   Result<> sync();
 
+  void wait_by(const Engine::WaitForDisk& wait) { wait_by_ = wait; }
+  /// Makes a slow call of the file system, while another thread may read entries. It must change nothing that reads
+  /// look at.
+  Result<> wait_for(const std::function<Result<>()>& call) { return wait_by_ ? wait_by_(call) : call(); }
+
   /// The bytes of an entry.
   Result<> read(const Place& place, Bytes& to);
-  /// These are going to be read, soon and in this order: the disk looks for all of them at once.
+  /// These are going to be read, soon and in this order: memory and disk look for all of them at once.
   void fetch(std::span<const Place> places);
   /// The frame at this place, which is before the end of the segment: its entries, and where the next one is.
   struct FrameAt {
@@ -107,6 +113,7 @@ class Log {
   Result<> create(std::uint32_t segment);
   Result<std::unique_ptr<File>> create_file(const Head& head, BytesView bytes);
   Result<bool> keep_free(std::uint32_t segment, std::uint64_t file_bytes);
+  Result<> write(Segment& segment, std::uint64_t at, BytesView bytes);
   void fill_ahead(Segment& segment, std::uint64_t end);
   Result<> secure_end();
   Result<File*> open_file(Segment& segment);
@@ -121,16 +128,19 @@ class Log {
 
   Files* files_;
   LogOptions options_;
+  Engine::WaitForDisk wait_by_;
   std::map<std::uint32_t, Segment> segments_;
   LastFrame last_;
   std::uint32_t proven_{};  ///< so much of the newest segment is on the disk, and all of the others
   std::uint64_t bytes_{};   ///< of all segments
   std::uint64_t written_{};
-  bool is_broken_{};  ///< a sync has failed
+  std::uint32_t unfilled_frames_{};  ///< so many more are written with no zeros ahead of them
+  bool is_broken_{};                 ///< a sync has failed
   std::size_t open_files_{};
-  std::uint64_t cached_{};         ///< bytes of copies
-  Bytes free_copy_;                ///< memory of one that is not needed any more
-  std::vector<std::string> free_;  ///< names of files for the next segments
+  std::uint64_t found_in_a_row_{};  ///< entries that were fetched since one had to come from the disk
+  std::uint64_t cached_{};          ///< bytes of copies
+  Bytes free_copy_;                 ///< memory of one that is not needed any more
+  std::vector<std::string> free_;   ///< names of files for the next segments
   SpareRoom spare_room_;
   bool uses_spare_room_{};
 };

@@ -30,6 +30,9 @@ constexpr std::uint64_t fill_bytes_of(std::uint64_t segment_bytes) {
 /// Of an index, written to the disk before anything else is done.
 constexpr std::size_t slots_at_once = 10'000;
 
+/// So many bytes are written to the log, for each slot of the indexes, before these are saved again.
+constexpr std::uint64_t written_for_a_slot = 120;
+
 /// The row of a hint: its partition, then the payload.
 Bytes encode_hint(PartitionId partition, BytesView payload) {
   ByteWriter out(varint_bytes_max + payload.size());
@@ -57,12 +60,7 @@ struct LogEngine::State {
   std::uint64_t segment_bytes;
   Bytes entry;  ///< read last
   std::uint64_t commits{};
-  WaitForDisk wait_by{};
 
-  Result<> sync() {
-    const auto wait = [this] { return store->sync(); };
-    return wait_by ? wait_by(wait) : wait();
-  }
   Result<> put(TableId table, const ring::Key& key, BytesView row) {
     const auto found = store->find(table, key, entry);
     if (!found) return std::unexpected(found.error());
@@ -119,16 +117,18 @@ Result<> LogEngine::begin_on_reserve() {
 
 Result<> LogEngine::commit() {
   auto committed = state_->room.commit();
-  if (committed && state_->durability == Durability::full) committed = state_->sync();
+  if (committed && state_->durability == Durability::full) committed = state_->store->sync();
   if (committed) ++state_->commits;
   return committed;
 }
 
 void LogEngine::rollback() { state_->store->rollback(); }
 
-void LogEngine::wait_by(WaitForDisk wait) { state_->wait_by = std::move(wait); }
+void LogEngine::wait_by(const WaitForDisk& wait) { state_->store->log().wait_by(wait); }
 
 // --- Rows -------------------------------------------------------------------------------------
+
+void LogEngine::expect(std::span<const Token> tokens) { state_->store->expect(rows, tokens); }
 
 Result<bool> LogEngine::get(const ring::Key& key, Bytes& row) {
   row.clear();
@@ -250,8 +250,12 @@ Result<> LogEngine::maintain(Pace pace) {
   if (!kept || state_->room.is_full()) return kept;
   std::size_t slots = 0;
   for (const auto& [table, index] : store.indexes()) slots += index.size();
-  const std::uint64_t worth_it = std::max(4 * state_->segment_bytes, 5 * sizeof(log::Index::Slot) * slots);
+  const std::uint64_t worth_it = std::max(4 * state_->segment_bytes, written_for_a_slot * slots);
   return store.saves_index() || store.unsaved_bytes() > worth_it ? store.save_index(slots_at_once) : Result<>{};
+}
+
+bool LogEngine::has_chores() const {
+  return state_->room.is_cleaning() || (state_->store->saves_index() && !state_->room.is_full());
 }
 
 Result<> LogEngine::check() { return state_->store->log().check(); }

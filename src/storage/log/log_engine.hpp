@@ -5,7 +5,6 @@
 
 #include "storage/engine.hpp"
 #include "storage/log/files.hpp"
-#include "storage/waiting.hpp"
 
 namespace starling::storage {
 
@@ -18,7 +17,7 @@ struct LogEngineOptions {
 };
 
 /// Everything in one log, and where it stands in memory (docs/storage-log.md).
-class LogEngine final : public Engine, public ReadableWhileWaiting {
+class LogEngine final : public Engine {
  public:
   static Result<std::unique_ptr<LogEngine>> open(std::unique_ptr<log::Files> files, const LogEngineOptions& options);
   /// What can be read of a damaged one, for salvage(): nothing may be written to it.
@@ -30,8 +29,9 @@ class LogEngine final : public Engine, public ReadableWhileWaiting {
   Result<> begin_on_reserve() override;
   Result<> commit() override;
   void rollback() override;
-  void wait_by(WaitForDisk wait) override;
+  void wait_by(const WaitForDisk& wait) override;
 
+  void expect(std::span<const Token> tokens) override;
   Result<bool> get(const ring::Key& key, Bytes& row) override;
   Result<> insert(const ring::Key& key, BytesView row) override;
   Result<> update(const ring::Key& key, BytesView row) override;
@@ -53,6 +53,7 @@ class LogEngine final : public Engine, public ReadableWhileWaiting {
 
   Result<> look_for_room() override;
   Result<> maintain(Pace pace) override;
+  bool has_chores() const override;
   Result<> check() override;
   EngineStats stats() const override;
 

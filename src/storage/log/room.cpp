@@ -7,6 +7,9 @@ namespace starling::storage::log {
 
 namespace {
 
+/// A log that takes no writes may serve reads, and these wait for each step of the cleaner.
+constexpr std::uint64_t idle_step_bytes = 128 * 1024;
+
 std::unexpected<Error> full() { return fail(ErrorCode::disk_full, "the disk is full"); }
 
 }  // namespace
@@ -75,9 +78,11 @@ Result<> Room::look() {
 Result<> Room::maintain(Engine::Pace pace) {
   const bool is_short_of_room = full_ && store_.log().spare_room().held() < spare_bytes_;
   std::uint64_t bytes = 4 * std::exchange(written_, 0);
-  if (is_short_of_room || pace == Engine::Pace::idle) bytes = std::max(bytes, segment_bytes_);
+  if (pace == Engine::Pace::idle) bytes = std::max(bytes, std::min(segment_bytes_, idle_step_bytes));
+  if (is_short_of_room) bytes = std::max(bytes, segment_bytes_);
   if (!is_short_of_room && !too_long()) return {};
   const auto cleaned = clean(bytes);
+  has_cleaned_ = cleaned.value_or(false);
   worth_a_look_ = true;
   // A full disk is told to the next write; a start goes on.
   if (cleaned || cleaned.error().code == ErrorCode::disk_full) return {};

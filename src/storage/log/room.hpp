@@ -27,6 +27,8 @@ class Room {
   bool is_full() const { return full_; }
   Result<> look();
   Result<> maintain(Engine::Pace pace);
+  /// The last maintain() has cleaned a part of the log, which is still too long.
+  bool is_cleaning() const { return has_cleaned_ && too_long(); }
 
  private:
   void on_full();
@@ -40,6 +42,7 @@ class Room {
   std::uint64_t segment_bytes_;
   std::uint64_t spare_bytes_;
   std::uint64_t written_{};  ///< since the log was cleaned
+  bool has_cleaned_{};
   bool full_{};
   bool worth_a_look_{};
 };

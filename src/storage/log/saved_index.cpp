@@ -89,14 +89,18 @@ Result<> IndexWriter::write(Bytes frame) {
   end_ += frame.size();
   if (!done || end_ - synced_ < sync_bytes) return done;
   synced_ = end_;
-  return file_->sync();
+  return log_->wait_for([this] { return file_->sync(); });
 }
 
 /// The file counts from its last frame on, and speaks of entries that are on the disk by then.
 Result<> IndexWriter::finish() {
   auto done = log_->sync();
   if (done) done = write(Bytes(frame_header_bytes, '\0'));
-  if (done) done = file_->sync();
+  return done ? log_->wait_for([this] { return replace_older(); }) : done;
+}
+
+Result<> IndexWriter::replace_older() {
+  auto done = file_->sync();
   if (done) done = files_->sync_names();
   if (!done) return done;
   const auto numbers = saved_numbers(*files_);

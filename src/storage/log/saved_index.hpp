@@ -32,6 +32,7 @@ class IndexWriter {
   IndexWriter(Files& files, Log& log, std::uint32_t number) : files_(&files), log_(&log), number_(number) {}
   Result<> write(Bytes frame);
   Result<> finish();
+  Result<> replace_older();
 
   Files* files_;
   Log* log_;

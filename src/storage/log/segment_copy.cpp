@@ -1,15 +1,29 @@
 #include "storage/log/segment_copy.hpp"
 
+#include <sys/mman.h>
+
 #include <algorithm>
 #include <iterator>
+#include <memory>
 #include <utility>
 
 namespace starling::storage::log {
+
+namespace {
+
+/// Entries are read at random, and each would be a miss of the TLB.
+void want_huge_pages(void* memory, std::size_t bytes) {
+  constexpr std::size_t page_bytes = 2 * 1024 * 1024;
+  if (std::align(page_bytes, page_bytes, memory, bytes)) madvise(memory, bytes - bytes % page_bytes, MADV_HUGEPAGE);
+}
+
+}  // namespace
 
 void SegmentCopy::begin(Bytes memory, std::uint64_t bytes_max) {
   memory_ = std::move(memory);
   memory_.clear();
   memory_.reserve(bytes_max);
+  want_huge_pages(memory_.data(), memory_.capacity());
   pieces_.assign(1, {});
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/release.hpp"
 #include "storage/log/file_names.hpp"
 
 namespace starling::storage::log {
@@ -55,7 +56,7 @@ Result<std::unique_ptr<Store>> Store::open_damaged(std::unique_ptr<Files> files,
 Result<> Store::begin() {
   ensure(!in_transaction_ && !is_damaged_, "one transaction at a time, and none in a damaged log");
   if (auto ready = log_->prepare(); !ready) return ready;
-  if (frame_.capacity() > frame_bytes_kept) frame_ = {};
+  if (frame_.capacity() > frame_bytes_kept) release(frame_);
   frame_.assign(frame_header_bytes, '\0');
   changes_.clear();
   in_transaction_ = true;
@@ -180,6 +181,20 @@ const Index& Store::index(TableId table) const {
   return found == indexes_.end() ? empty : found->second;
 }
 
+bool Store::is_in_frame(const Place& place) const {
+  const Place frame = frame_place();
+  return place.segment == frame.segment && place.offset >= frame.offset;
+}
+
+void Store::expect(TableId table, std::span<const Token> tokens) {
+  std::vector<SlotId> ids(tokens.size());
+  std::ranges::transform(tokens, ids.begin(), [](Token token) { return SlotId{token}; });
+  std::vector<Place> places(ids.size());
+  index(table).find_all(ids, places);
+  std::erase_if(places, [&](const Place& place) { return !place || is_in_frame(place); });
+  log_->fetch(places);
+}
+
 Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, Bytes& bytes) {
   Result<std::optional<Entry>> found;
   index(table).visit_from({key.token}, [&](const Index::Slot& slot) {
@@ -195,9 +210,8 @@ Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, By
 }
 
 Result<Entry> Store::read(const Place& place, Bytes& bytes) {
-  const Place frame = frame_place();
-  if (place.segment == frame.segment && place.offset >= frame.offset)
-    bytes.assign(frame_, place.offset - frame.offset, place.size);
+  if (is_in_frame(place))
+    bytes.assign(frame_, place.offset - frame_place().offset, place.size);
   else if (auto got = log_->read(place, bytes); !got)
     return std::unexpected(std::move(got.error()));
   BytesView rest = bytes;
@@ -233,10 +247,9 @@ Result<> Store::scan(TableId table, const ring::Key* after, Token last, const En
 void Store::fetch(const Index& index, SlotId first, Token last, std::size_t count) {
   std::vector<Place> places;
   places.reserve(count);
-  const Place frame = frame_place();
   index.visit_from(first, [&](const Index::Slot& slot) {
     if (slot.id.token > last || places.size() == count) return false;
-    if (slot.place.segment != frame.segment || slot.place.offset < frame.offset) places.push_back(slot.place);
+    if (!is_in_frame(slot.place)) places.push_back(slot.place);
     return true;
   });
   log_->fetch(places);
@@ -254,12 +267,13 @@ Result<bool> Store::show(std::vector<Place>& places, const ring::Key* after, con
     places.clear();
     for (const auto& [key, place] : ordered) places.push_back(place);
   }
-  for (const Place& place : std::exchange(places, {})) {
+  for (const Place& place : places) {
     const auto entry = read(place, shown_);
     if (!entry) return std::unexpected(entry.error());
     if (after != nullptr && entry->id.token == after->token && entry->key <= after->bytes) continue;
     if (!visit(*entry)) return false;
   }
+  places.clear();
   return true;
 }
 

@@ -43,6 +43,8 @@ class Store {
   /// All keys that have these tokens.
   Result<> erase_range(TableId table, Token first, Token last);
 
+  /// Keys of these tokens are looked up next.
+  void expect(TableId table, std::span<const Token> tokens);
   /// The entry of a key. It stands in `bytes`.
   Result<std::optional<Entry>> find(TableId table, const ring::Key& key, Bytes& bytes);
   /// The entry at a place of an index, in `bytes`.
@@ -83,6 +85,7 @@ class Store {
   std::optional<SlotId> only_id(TableId table, Token token) const;
   SlotId free_id(TableId table, Token token) const;
   Result<> scan(TableId table, const ring::Key* after, Token last, const EntryVisitor& visit);
+  bool is_in_frame(const Place& place) const;
   void fetch(const Index& index, SlotId first, Token last, std::size_t count);
   Result<bool> show(std::vector<Place>& places, const ring::Key* after, const EntryVisitor& visit);
   void set(TableId table, SlotId id, Place place);

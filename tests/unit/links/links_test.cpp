@@ -43,7 +43,7 @@ class FakeSocket final : public Socket {
 struct Node : Driver {
   Instant now() const override { return time; }
   std::unique_ptr<Socket> dial(const Address& to) override { return make(to); }
-  void tell(port::Event event) override { told.push_back(std::move(event)); }
+  void tell(port::Event&& event) override { told.push_back(std::move(event)); }
   void notice(const port::Notice&) override {}
   void log(port::Severity, std::string_view) override {}
 

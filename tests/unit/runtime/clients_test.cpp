@@ -24,7 +24,7 @@ struct Port final : EventSink {
     REQUIRE(clients.listen(address, "clients", [] { return std::make_unique<gateway::Session>(); }));
     REQUIRE(clients.listen(http, "HTTP", [] { return std::make_unique<gateway::http::Session>(); }));
   }
-  void handle(port::Event event) override { asked.push_back(std::get<port::ClientAsked>(std::move(event)).token); }
+  void handle(port::Event&& event) override { asked.push_back(std::get<port::ClientAsked>(std::move(event)).token); }
   void turn() {
     uv_run(loop.get(), UV_RUN_NOWAIT);
     if (answering)

@@ -26,7 +26,7 @@ storage::Command reads(const std::string& name) { return storage::Get{PartitionI
 /// Commands whose tickets are their places.
 struct Waiting {
   Waiting(std::initializer_list<storage::Command> commands) {
-    for (const auto& command : commands) batch.add({port::Room::replica, number++}, command);
+    for (const auto& command : commands) batch.add({port::Room::replica, number++}, storage::Command(command));
   }
   std::vector<std::uint64_t> next(bool small_before = false) {
     DiskBatch next;

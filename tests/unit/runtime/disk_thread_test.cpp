@@ -5,6 +5,7 @@
 #include <future>
 #include <thread>
 
+#include "ring/reserved_bucket.hpp"
 #include "storage/boot.hpp"
 #include "storage/memory/memory_engine.hpp"
 
@@ -32,7 +33,7 @@ struct Disk final : EventSink {
     REQUIRE(storage::boot(engine, random, storage::Durability::full));
     return storage::Shard::open(engine, random).value();
   }
-  void handle(port::Event event) override { answers.push_back(std::get<port::StorageAnswered>(std::move(event))); }
+  void handle(port::Event&& event) override { answers.push_back(std::get<port::StorageAnswered>(std::move(event))); }
   void wait_for(std::size_t count) {
     const Instant give_up = loop.now() + 60s;
     while (answers.size() < count && loop.now() < give_up) uv_run(loop.get(), UV_RUN_NOWAIT);
@@ -70,6 +71,15 @@ TEST_CASE("a read is answered within the turn when nobody is in the lane") {
   thread.hand_over();
   REQUIRE(disk.answers.size() == 1);
   CHECK(std::holds_alternative<storage::GetAnswer>(*disk.answers[0].answer));
+}
+
+TEST_CASE("a chunk is read by the disk thread, so that the loop's turn ends in the middle of a download") {
+  Disk disk;
+  DiskThread thread(disk.loop, disk, disk.lane, [](Error) {});
+  thread.submit(ticket(1), storage::Get{PartitionId{0}, *ring::Key::make(ring::reserved_bucket, ring::chunk_prefix)});
+  thread.hand_over();
+  CHECK(disk.answers.empty());
+  disk.wait_for(1);
 }
 
 TEST_CASE("a read does not wait for the lane: the disk thread takes it over") {

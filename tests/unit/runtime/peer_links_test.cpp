@@ -27,7 +27,7 @@ struct End final : EventSink {
     REQUIRE(links.listen(address));
   }
 
-  void handle(port::Event event) override {
+  void handle(port::Event&& event) override {
     if (auto* arrived = std::get_if<port::MessageArrived>(&event))
       heard.push_back(std::get<wire::StreamPing>(arrived->message).sequence);
     else if (auto* up = std::get_if<port::PeerConnected>(&event))

@@ -15,7 +15,7 @@ namespace {
 class FirstSeeds final : public EventSink {
  public:
   explicit FirstSeeds(Loop& loop) : loop_(loop) {}
-  void handle(port::Event event) override {
+  void handle(port::Event&& event) override {
     seeds = std::get<port::SeedsResolved>(event).seeds;
     loop_.stop();
   }

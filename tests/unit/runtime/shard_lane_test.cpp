@@ -124,3 +124,20 @@ TEST_CASE("nothing is read while a commit waits that may have changed any partit
   one.disk.go_on.set_value();
   writer.join();
 }
+
+TEST_CASE("keys are read while housekeeping waits for the disk") {
+  SlowLane one;
+  for (int i = 0; i < 40; ++i) {
+    storage::Command command = storage::SaveRecord{.name = "name", .bytes = Bytes(1024 * 1024, 'v')};
+    REQUIRE(one.lane.run({&command, 1}).front());
+  }
+  one.disk.slow = true;
+  std::thread cleaner([&] { CHECK(one.lane.maintain(storage::Engine::Pace::idle)); });
+  one.disk.waits.get_future().wait();
+  if (const auto inside = one.lane.try_enter(); inside)
+    CHECK(one.lane.read(storage::Get{PartitionId{0}, key_of_lane()}));
+  else
+    FAIL_CHECK("the lane is taken");
+  one.disk.go_on.set_value();
+  cleaner.join();
+}

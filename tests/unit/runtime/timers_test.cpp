@@ -14,7 +14,7 @@ namespace {
 port::Ticket timer(std::uint64_t number) { return {port::Room::node, number}; }
 
 struct Collector final : EventSink {
-  void handle(port::Event event) override { events.push_back(std::move(event)); }
+  void handle(port::Event&& event) override { events.push_back(std::move(event)); }
   std::vector<port::Event> events;
 };
 

@@ -62,4 +62,23 @@ TEST_CASE("an index that is filled in order holds everything, and goes on taking
   CHECK(std::next(all.begin(), 777)->first == SlotId{Token{777}});
 }
 
+TEST_CASE("many ids are found together as they are one by one, however their tokens are spread") {
+  Random random(2);
+  for (const std::uint64_t shifts : {1U, 64U}) {
+    Index index;
+    Model model;
+    std::vector<SlotId> ids{SlotId{}, {Token{~std::uint64_t{0}}}};
+    for (std::uint32_t i = 1; i <= 120'000; ++i) {  // more than one branch holds
+      const std::uint64_t hash = random.next();
+      const SlotId id = ids.emplace_back(Token{hash >> random.below(shifts)});
+      if (i % 4 != 0) index.set(id, model[id] = {1, i, 1});
+    }
+    std::vector<Place> places(ids.size());
+    index.find_all(ids, places);
+    std::size_t wrong = 0;
+    for (std::size_t i = 0; i < ids.size(); ++i) wrong += places[i] != model[ids[i]] || places[i] != index.find(ids[i]);
+    CHECK(wrong == 0);
+  }
+}
+
 }  // namespace
