@@ -134,6 +134,8 @@ void Availability::look(World& world) {
       continue;
     }
     const bool is_news = ended_.insert(host).second;
+    // A node that has never run holds no reserve, and cannot write down who it is.
+    if (!world.host(host).has_run() && world.host(host).disk().ailment() == Ailment::full) continue;
     const bool forgets = std::ranges::find(world.losses(), host, &Loss::host) != world.losses().end();
     if (is_news && !forgets && !is_copy(world, host) && conditions_.disk_works(host, world.now() - grace_.mended))
       verdict_.report("availability", 0, fmt::format("n{} ended though its disk works: {}", host, halted->why));
