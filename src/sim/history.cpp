@@ -1,7 +1,6 @@
 #include "sim/history.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>
@@ -34,8 +33,13 @@ std::optional<std::size_t> History::key_of(BytesView name) {
 }
 
 Bytes History::value_of(OpId put) const {
-  if (ops[put].adds.empty()) return fmt::format("{}:", put) + Bytes(std::max(put * 37 % 150, ops[put].bytes), 'v');
-  return fmt::format("{}: {}", put, fmt::join(ops[put].adds, " "));
+  Bytes value = std::to_string(put) + ':';
+  if (ops[put].adds.empty()) value.append(std::max(put * 37 % 150, ops[put].bytes), 'v');
+  for (const OpId add : ops[put].adds) {
+    const fmt::format_int digits(add);
+    (value += ' ').append(digits.data(), digits.size());
+  }
+  return value;
 }
 
 std::optional<OpId> History::writer_of(std::size_t key, BytesView value) const {

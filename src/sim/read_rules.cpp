@@ -15,30 +15,31 @@ class ReadCheck {
     for (const Bytes& bytes : read_.phantoms) report(fmt::format("returned {} bytes that nobody wrote", bytes.size()));
     if (read_.repeats) report("returned a value twice");
     OpSet values = key_.none();
-    for (OpId value : read_.values) values.insert(key_.place(value));
-    for (OpId value : read_.values) check_value(value);
+    for (OpId value : read_.values) values.insert(places_.emplace_back(key_.place(value)));
+    for (std::size_t place : places_) check_value(place);
     const OpSet gone = key_.accounted_for(values, read_.ended);
     for (std::size_t write = 0; write < key_.size(); ++write)
       if (promises_.is_shown_to(read_, key_.op(write))) check_shown(write, gone);
   }
 
  private:
-  void check_value(OpId value) {
-    const Op& put = key_.op(key_.place(value));
+  void check_value(std::size_t place) {
+    const OpId value = key_.id(place);
+    const Op& put = key_.op(place);
     if (put.outcome == Outcome::refused || put.began > read_.ended)
       report(fmt::format("returned value {}, whose put was refused", value));
-    for (OpId other : read_.values)
-      if (key_.must_replace(key_.place(other)).contains(key_.place(value)))
-        report(fmt::format("returned {} and what was written over it, {}", value, other));
+    for (std::size_t other : places_)
+      if (key_.must_replace(other).contains(place))
+        report(fmt::format("returned {} and what was written over it, {}", value, key_.id(other)));
   }
 
   void check_shown(std::size_t write, const OpSet& gone) {
     if (read_.empty_context) report(fmt::format("has no context, after #{}", key_.id(write)));
     if (key_.op(write).kind == Op::Kind::put && !gone.contains(write))
       report(fmt::format("lacks value {}, acknowledged before it began", key_.id(write)));
-    for (OpId value : read_.values)
-      if (key_.must_replace(write).contains(key_.place(value)))
-        report(fmt::format("returned {}, which #{} had been written over", value, key_.id(write)));
+    for (std::size_t place : places_)
+      if (key_.must_replace(write).contains(place))
+        report(fmt::format("returned {}, which #{} had been written over", key_.id(place), key_.id(write)));
   }
 
   void report(std::string_view what) {
@@ -49,6 +50,7 @@ class ReadCheck {
   const Promises& promises_;
   std::size_t at_;
   const Op& read_;
+  std::vector<std::size_t> places_;  ///< of the values that it returned
   Verdict& verdict_;
 };
 

@@ -15,7 +15,9 @@ World::World(WorldConfig config)
 }
 
 Address World::address_of(std::size_t host) {
-  return *parse_address(fmt::format("10.0.{}.{}:4702", host / 200, host % 200 + 1));
+  const auto byte = [](std::size_t number) { return static_cast<std::uint8_t>(number); };
+  return {.ip = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 0, byte(host / 200), byte(host % 200 + 1)},
+          .port = 4702};
 }
 
 Host& World::add_host(std::vector<Address> seeds) {

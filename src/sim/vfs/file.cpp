@@ -8,7 +8,7 @@ namespace starling::sim::vfs {
 void File::apply(const Change& change, Bytes& to) {
   if (change.truncates) return to.resize(change.at);
   to.resize(std::max<std::uint64_t>(to.size(), change.at + change.bytes.size()));
-  std::ranges::copy(change.bytes, to.begin() + static_cast<std::ptrdiff_t>(change.at));
+  change.bytes.copy(to.data() + change.at, change.bytes.size());
 }
 
 void File::write(std::uint64_t at, BytesView bytes) {
