@@ -11,6 +11,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration connecting_max = 10s;
+/// A look at a connection is a call of the kernel.
+constexpr Duration look_period = 50ms;
 constexpr Duration expiry_period = 100ms;
 /// After its own time-out a node has this long to say so.
 constexpr Duration grace = 1s;
@@ -55,7 +57,10 @@ void Run::begin() {
 
 void Run::on_tick() {
   Instant now = client::Loop::now();
-  lanes_.tick(now);
+  if (now >= next_look_) {
+    lanes_.tick(now);
+    next_look_ = now + look_period;
+  }
   if (!pace_ && now - begun_ > connecting_max) {
     trouble_ = "not all connections could be made: " + lanes_.why_not();
     return loop_.stop();

@@ -71,6 +71,7 @@ class Run final : private client::Endpoint::Listener {
   std::optional<tools::Interrupt> interrupt_;  ///< likewise: before that, Ctrl-C ends the program
   Instant begun_;
   Instant last_expiry_;
+  Instant next_look_;
   std::string trouble_;
   client::Ticker ticker_;
 };
