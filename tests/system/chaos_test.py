@@ -18,6 +18,16 @@ class Chaos(unittest.TestCase):
         self.assertIn("0 stale reads", done.stdout)
         self.assertIn("0 lost", done.stdout)
 
+    def test_kills_lose_nothing(self):
+        done = self.run_recipe("kills", "--time", "6")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertRegex(done.stdout, r"kills: 0 lost of [1-9]\d+ keys")
+
+    def test_large_values_come_back_as_they_were(self):
+        done = self.run_recipe("upload", "--size", "9")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("9 MiB, medians of 5", done.stdout)
+
     def test_an_outage_is_healed(self):
         done = self.run_recipe("outage", "--missed", "3000")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

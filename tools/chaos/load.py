@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import itertools
 import json
 import random
 import signal
@@ -10,6 +11,7 @@ import sys
 import threading
 import time
 
+from chaos.cluster import Cluster
 from chaos.nodes import RpcError
 from chaos.programs import program
 
@@ -125,3 +127,39 @@ class Writers:
             thread.join()
         if self.checked != len(self.threads):
             raise AssertionError("not all writers could read back what they wrote")
+
+
+class Witness:
+    """Writes each of its keys once, so that no later write can hide the loss of an earlier one."""
+
+    AT_ONCE = 10
+
+    def __init__(self, cluster: Cluster):
+        self.cluster = cluster
+        self.acknowledged: list[str] = []
+        self.stopping = threading.Event()
+        self.thread = threading.Thread(target=self.write, daemon=True)
+        self.thread.start()
+
+    def write(self) -> None:
+        numbers = itertools.count()
+        while not self.stopping.wait(0.05):
+            with contextlib.suppress(OSError, RpcError), random.choice(self.cluster.members).connect(10) as client:
+                while not self.stopping.wait(0.02):
+                    keys = [f"once {next(numbers)}" for _ in range(self.AT_ONCE)]
+                    answers = client.call("kv.mput", [[key, key] for key in keys], {})
+                    self.acknowledged += [key for key, (error, _) in zip(keys, answers) if error is None]
+
+    def end(self) -> list[str]:
+        """The keys that were acknowledged and are not there."""
+        self.stopping.set()
+        self.thread.join()
+        lost = []
+        for first in range(0, len(self.acknowledged), 500):
+            keys = self.acknowledged[first:first + 500]
+            for key, (error, answer) in zip(keys, self.cluster.call("kv.mget", keys, {})):
+                if error is not None:
+                    answer = self.cluster.call("kv.get", key, {})
+                if key.encode() not in answer[b"values"]:
+                    lost.append(key)
+        return lost

@@ -1,12 +1,13 @@
 """What is done to a cluster, in phases that the bench takes note of."""
 
+import argparse
 import random
 import sqlite3
 import time
 
-from chaos import disaster
-from chaos.cluster import kill_for
-from chaos.load import bench, load_keys
+from chaos import disaster, large
+from chaos.cluster import Cluster, kill_for
+from chaos.load import Bench, Witness, bench, load_keys
 
 QUIET = "quiet"
 HEALING = "it comes back"
@@ -96,6 +97,46 @@ def storm(cluster, load, plan):
             time.sleep(chance.uniform(0, 2))
         cluster.wait_until_settled()
     rest(load, 5)
+
+
+def kills(cluster: Cluster, load: Bench, plan: argparse.Namespace) -> None:
+    """Every few seconds one node is killed, or two, or all at once."""
+    chance = random.Random(plan.seed)
+    witness = Witness(cluster)
+    killed = 0
+    until = time.monotonic() + plan.time
+    with load.phase("kills"):
+        while time.monotonic() < until:
+            time.sleep(chance.uniform(1, 4))
+            victims = chance.sample(cluster.members, chance.choice([1, 1, 1, 2, 3]))
+            for node in victims:
+                node.process.kill()
+            for node in victims:
+                node.process.wait()
+                node.launch()
+            for node in victims:
+                node.wait_for("ready:")
+            killed += len(victims)
+    rest(load, 5)
+    lost = witness.end()
+    print(f"{killed} kills: {len(lost)} lost of {len(witness.acknowledged)} keys that were written once")
+    if lost:
+        raise AssertionError(f"acknowledged writes are gone: {lost[:5]}")
+
+
+def uploads(cluster: Cluster, load: Bench, plan: argparse.Namespace) -> None:
+    """Large values go in and out at once, beside small requests."""
+    file = large.random_file(cluster, plan.size)
+    rest(load, 10)
+    large.at_once(cluster, load, "uploads", lambda key: large.upload(cluster, key, file), plan.size)
+    rest(load, 5)
+    large.at_once(cluster, load, "downloads", lambda key: large.download(cluster, key), plan.size)
+    rest(load, 5)
+
+
+def upload(cluster: Cluster, plan: argparse.Namespace) -> None:
+    """One large value goes in and out while no client asks anything else."""
+    large.alone(cluster, plan.size)
 
 
 def backup(cluster, load, plan):

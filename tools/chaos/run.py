@@ -89,7 +89,7 @@ def run(arguments: argparse.Namespace) -> int:
     try:
         cluster = Cluster(directory, arguments.keys, **recipes.SETTINGS.get(arguments.recipe, {}))
         load_keys(cluster, arguments.keys)
-        recipe = run_alone if arguments.recipe in ("transfer", "deletes") else run_under_load
+        recipe = run_alone if arguments.recipe in ("transfer", "deletes", "upload") else run_under_load
         return recipe(arguments, cluster)
     except AssertionError as failure:
         print(f"kvchaos: {failure}", file=sys.stderr)
