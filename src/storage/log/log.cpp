@@ -206,11 +206,13 @@ void Log::fetch(std::span<const Place> places) {
     Segment& segment = segments_.at(place.segment);
     if (const BytesView known = segment.copy.find(place.offset, place.size); !known.empty()) {
       prefetch(known.data(), std::min(known.size(), prefetched_bytes_max));
-    } else if (++found_in_a_row_ < sample || found_in_a_row_ % sample == 0) {
-      const auto file = open_file(segment);
-      if (!file) return;  // the read will say so
-      if ((*file)->fetch(place.offset, place.size)) found_in_a_row_ = 0;
+      continue;
     }
+    ++found_in_a_row_;
+    if (found_in_a_row_ > sample && found_in_a_row_ % sample != 0) continue;
+    const auto file = open_file(segment);
+    if (!file) return;  // the read will say so
+    if ((*file)->fetch(place.offset, place.size)) found_in_a_row_ = 0;
   }
 }
 
