@@ -30,7 +30,7 @@ void Handoff::on_ring(const View& view, port::Outbox& out) {
 }
 
 void Handoff::on_connected(NodeId peer, const View&, port::Outbox& out) {
-  if (owed_.contains(peer)) look(out);
+  if (hint_left_ || owed_.contains(peer)) look(out);
 }
 
 void Handoff::on_peer_lost(NodeId peer) {

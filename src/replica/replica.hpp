@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "base/error.hpp"
 #include "base/ids.hpp"
@@ -55,12 +56,15 @@ class Replica {
     wire::RequestId request;
     Instant deadline;
     std::size_t bytes{};
+    Epoch version{};               ///< of the partition, and ...
+    std::vector<NodeId> owners{};  ///< ... who has it, where storage looks for strays
   };
 
   Result<void> admit(Epoch version, PartitionId partition, std::size_t bytes, const ring::Ring& ring,
                      port::Outbox& out) const;
   Result<void> admit_payload(const wire::StandInRequest& request, const ring::Ring& ring, port::Outbox& out) const;
   Result<void> admit(std::size_t bytes, port::Outbox& out) const;
+  void show_stray(const Waiting& waiting, const storage::Answer& answer, port::Outbox& out) const;
   void store(Waiting waiting, storage::Command command, port::Outbox& out);
 
   Config config_;

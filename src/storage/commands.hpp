@@ -63,9 +63,13 @@ struct Merge {
   PartitionId partition;
   ring::Key key;
   Bytes object;  ///< filled and encoded
+  bool looks_for_strays{};
 };
 struct MergeAnswer {
   bool changed{};
+  /// The joined state, where strays were looked for and it has one: a sibling that the sender has not seen, and that
+  /// may be the first attempt of a repeated write (storage/replaced_writes.hpp).
+  std::optional<Merge> with_stray{};
 };
 
 /// Reads rows of one partition in (token, key) order, tombstone-only ones included (a reader that

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted.hpp"
+#include "base/request_name.hpp"
 #include "causal/codec.hpp"
 #include "ring/reserved_bucket.hpp"
 #include "storage/records.hpp"
@@ -23,6 +24,12 @@ constexpr std::size_t passed_for_a_look = 8;
 std::uint32_t live_siblings(const causal::Object& object) {
   return static_cast<std::uint32_t>(
       std::ranges::count_if(object.siblings, [](const auto& sibling) { return !sibling.tombstone; }));
+}
+
+bool has_stray(const causal::Object& joined, const causal::VersionVector& seen_by_sender) {
+  return joined.siblings.size() > 1 && std::ranges::any_of(joined.siblings, [&](const auto& sibling) {
+           return names_single_write(sibling.request) && !seen_by_sender.covers(sibling.dot);
+         });
 }
 
 }  // namespace
@@ -62,10 +69,19 @@ Shard::Outcome<Answer> Shard::execute(Merge& merge) {
   if (auto may = may_be_used(merge.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
   auto incoming = causal::decode_filled_object(merge.object);
   if (!incoming) return Result<Answer>(std::unexpected(std::move(incoming.error())));
+  const auto seen_by_sender = merge.looks_for_strays ? incoming->context : causal::VersionVector();
   const auto changed = this->merge(merge.partition, merge.key, *std::move(incoming), Incoming::one);
   if (!changed) return std::unexpected(changed.error());
   if (!*changed) return Result<Answer>(std::unexpected(changed->error()));
-  return MergeAnswer{.changed = **changed};
+  MergeAnswer answer{.changed = **changed};
+  if (!merge.looks_for_strays) return answer;
+  auto joined = load(merge.partition, merge.key);
+  if (!joined) return std::unexpected(std::move(joined.error()));
+  if (*joined && has_stray((*joined)->object, seen_by_sender)) {
+    const causal::Object filled = causal::fill(std::move((*joined)->object), slot(merge.partition).state.seen());
+    answer.with_stray = Merge{merge.partition, merge.key, causal::encode(filled)};
+  }
+  return answer;
 }
 
 Shard::Outcome<Answer> Shard::execute(MergePage& page) {

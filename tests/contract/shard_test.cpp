@@ -143,6 +143,26 @@ FOR_EACH_DISK("a replaced write that comes once more, from a node that hung, is 
   CHECK(ours.values("k") == Values{"new", "old"});  // what clients name themselves may be another write
 }
 
+FOR_EACH_DISK("a hint brings to light the first attempt of a write that a killed replica has sent to no other") {
+  Store<Disk> ours, killed(Durability::full, 8);
+  Put attempt = ours.put_command("k", "old");
+  attempt.sibling.request = single_write + 7;
+  REQUIRE(killed.run(attempt).has_value());
+  REQUIRE(ours.put("k", "new", std::get<PutAnswer>(ours.run(attempt).value()).context).has_value());
+  const auto deliver = [&](bool as_hint) {
+    const Merge merge{here, named("k"), causal::encode(ours.get("k")), as_hint};
+    return std::get<MergeAnswer>(killed.run(merge).value()).with_stray;
+  };
+  CHECK_FALSE(deliver(false).has_value());
+  REQUIRE(ours.run(deliver(true).value()).has_value());
+
+  ours.crash();  // it does not know the replaced write any more, and need not
+  REQUIRE(ours.run(Merge{here, named("k"), causal::encode(killed.get("k"))}).has_value());
+  CHECK(ours.values("k") == Values{"new"});
+  CHECK_FALSE(deliver(true).has_value());
+  CHECK(killed.values("k") == Values{"new"});
+}
+
 FOR_EACH_DISK("one commit serves a whole batch, and reads need none") {
   Store<Disk> store;
   Peer peer;

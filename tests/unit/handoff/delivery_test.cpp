@@ -38,6 +38,16 @@ TEST_CASE("nothing is offered to a node that cannot be reached, and all of it wh
   CHECK(world.count<wire::HandoffOffer>() == 1);
 }
 
+TEST_CASE("a node that is back before its hints were counted is offered them at once too") {
+  World world;
+  world.start();
+  world.owe(away, 1);
+  port::Outbox out;
+  world.handoff.on_hint_left(world.view(), out);
+  world.connect(away);
+  CHECK(world.count<wire::HandoffOffer>() == 1);
+}
+
 TEST_CASE("a node that is told to wait asks again with the next period") {
   World world;
   world.owe(away, 1);

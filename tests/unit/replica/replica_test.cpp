@@ -336,3 +336,20 @@ TEST_CASE("of a key that is too large for a message a reader gets the first sibl
   is_first_part(reply.rows[0].object);
   CHECK(reply.complete_to == key.bytes);
 }
+
+TEST_CASE("a stray sibling that a hint meets is sent to the other replicas, in a merge that leads to no further one") {
+  Fixture back;
+  auto hint = merge();
+  hint.background = true;
+  back.ask(hint);
+  CHECK(back.command<storage::Merge>().looks_for_strays);
+  back.storage_answers(storage::MergeAnswer{.with_stray = storage::Merge{hint.partition, key, "joined"}});
+  REQUIRE(back.out.effects().size() == 2);  // and the reply
+  const auto& sent = std::get<port::SendMessage>(back.out.effects().front());
+  CHECK(sent.to == peer);
+
+  Fixture other;
+  other.ask(std::get<wire::MergeRequest>(sent.message));
+  CHECK(other.command<storage::Merge>().object == "joined");
+  CHECK_FALSE(other.command<storage::Merge>().looks_for_strays);
+}
