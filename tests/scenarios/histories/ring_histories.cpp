@@ -77,13 +77,13 @@ std::vector<Violation> ignorant_source() {
   HistoryScene scene(204);
   const HostIndex lacks_it = scene.owners[0], has_it = scene.owners[1], dead = scene.owners[2];
   scene.world.host(lacks_it).disk().stall(1s);
-  scene.put(has_it, 0);
+  scene.put(dead, 0);
   scene.world.host(lacks_it).kill();  // what waited for the disk is gone
   scene.world.run_for(2s);
+  scene.world.host(dead).kill();  // and with it the hint
   scene.world.host(lacks_it).start();
-  REQUIRE(scene.all_well(20s));
-  scene.world.host(dead).kill();
   scene.world.run_for(20s);
+  REQUIRE(scene.world.host(lacks_it).ready());
   scene.order(has_it, HistoryScene::Kind::remove, {dead});
   std::optional<ring::Ring> ring;
   const auto changed = [&] {
