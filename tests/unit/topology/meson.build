@@ -5,4 +5,4 @@ test('unit topology', executable('unit_topology', 'conductor_test.cpp',
 test('unit topology planted', executable('unit_topology_planted', 'register_planted_test.cpp',
   dependencies: [sim, test_main]), suite: 'unit')
 test('unit topology stages', executable('unit_topology_stages', 'stages_model.cpp', 'stages_model_test.cpp',
-  dependencies: [ring, fmt, test_main]), suite: 'unit')
+  dependencies: [ring, fmt, optimised_test_main]), suite: 'unit')
