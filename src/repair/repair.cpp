@@ -233,8 +233,11 @@ void Repair::heed(NodeId peer, Comparison::Difference difference, Step& step) {
   auto& [ours, theirs] = difference;
   const Share share{peer, ours.partition};
   PeerView& view = views_.of(peer, ours.partition);
-  view.differs = true;
+  const bool differed = std::exchange(view.differs, true);
   const bool may_lack = !ours.seen.covers(theirs.seen);
+  // The peer says nothing when a write arrives that was on its way there. If it has to pull, it looks before we do.
+  if (!differed && !may_lack && !theirs.seen.covers(ours.seen))
+    looks_.at_latest(peer, step.view.now + 4 * config_.settle);
   if (!may_lack) views_.catch_up(peer, ours.partition, step.view.ring);
   if (may_lack && !transfer_.arrivals().misses(ours.partition))
     note_gap(share, theirs.seen, step.view.now + config_.settle);

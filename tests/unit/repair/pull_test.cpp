@@ -54,6 +54,19 @@ TEST_CASE("what arrives between the two looks is not pulled") {
   CHECK(world.sent<wire::PullRequest>() == 0);
 }
 
+TEST_CASE("a write that was under way at a look does not count as a difference until the next interval") {
+  HealingWorld world({.interval = 10min, .settle = 1s});
+  const Bytes written = world.put(a, 1);
+  world.merge(b, 1, written);
+  world.start();
+  while (world.sent<wire::RepairViews>() < 3) world.pass(10ms);
+  world.merge(c, 1, written);
+  world.pass(10s);
+  REQUIRE(world.sent<wire::PullRequest>() == 0);
+  for (const NodeId node : {a, b, c})
+    for (const auto& pair : world.at(node).repair.status(world.view()).pairs) CHECK_FALSE(pair.differs);
+}
+
 TEST_CASE("a pair of nodes compares 256 equal partitions with little more than a kilobyte") {
   HealingWorld world(quick, 256);
   for (int key = 0; key < 500; ++key) world.put_everywhere(key);
