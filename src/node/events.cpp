@@ -64,7 +64,8 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
     case port::Room::topology: return cluster.changes.on_saved(cluster, answer, now, out);
     case port::Room::coordinator:
       return cluster.coordinator.on_storage(ticket.number, std::move(answer), cluster.view(now), out);
-    case port::Room::replica: return cluster.replica.on_storage(ticket.number, std::move(answer), now, out);
+    case port::Room::replica:
+      return cluster.replica.on_storage(ticket.number, std::move(answer), cluster.view(now).ring, now, out);
     case port::Room::handoff: return cluster.handoff.on_storage(ticket, std::move(answer), cluster.view(now), out);
     case port::Room::transfer: return cluster.transfer.on_storage(ticket, std::move(answer), cluster.view(now), out);
     case port::Room::repair: return cluster.repair.on_storage(ticket, std::move(answer), cluster.view(now), out);

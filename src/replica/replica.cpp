@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "base/planted.hpp"
@@ -97,9 +96,7 @@ SenderRing Replica::on_message(NodeId from, wire::MergeRequest request, const ri
   auto key = key_of(std::move(request.key), request.partition, ring);
   if (!key) return refuse(from, request, std::move(key.error()), ring, out);
   if (planted(Bug::acknowledged_early)) out.send(from, wire::MergeReply{.request = request.request});
-  Waiting waiting{Kind::merge, from, request.request, now + request.ttl, bytes, request.epoch};
-  if (request.background) std::ranges::copy(ring.owners(request.partition), std::back_inserter(waiting.owners));
-  store(std::move(waiting),
+  store({Kind::merge, from, request.request, now + request.ttl, bytes},
         storage::Merge{request.partition, std::move(*key), std::move(request.object), request.background}, out);
   return SenderRing::known;
 }
@@ -140,33 +137,35 @@ SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const rin
 
 void Replica::store(Waiting waiting, storage::Command command, port::Outbox& out) {
   bytes_ += waiting.bytes;
-  const auto number = waiting_.insert(std::move(waiting));
+  const auto number = waiting_.insert(waiting);
   out.store({port::Room::replica, number}, std::move(command));
 }
 
 /// The other replicas know a replaced write only for a while, and anti-entropy may come later than that. These merges
-/// are not marked as background, so that none of them leads to another. Their replies are for no request.
-void Replica::show_stray(const Waiting& waiting, const storage::Answer& answer, port::Outbox& out) const {
+/// are not marked as background, so that one leads to another only where a sibling goes. Their replies are for no
+/// request.
+void Replica::show_to_others(const storage::Answer& answer, const ring::Ring& ring, port::Outbox& out) const {
   const auto* merged = std::get_if<storage::MergeAnswer>(&answer);
-  if (merged == nullptr || !merged->with_stray || merged->with_stray->object.size() > wire::object_bytes_max) return;
-  const storage::Merge& state = *merged->with_stray;
-  for (const NodeId owner : waiting.owners)
+  if (merged == nullptr || !merged->to_show || merged->to_show->object.size() > wire::object_bytes_max) return;
+  const storage::Merge& state = *merged->to_show;
+  for (const NodeId owner : ring.owners(state.partition))
     if (owner != self_)
       out.send(owner, wire::MergeRequest{.request = {},
-                                         .epoch = waiting.version,
+                                         .epoch = ring.version(state.partition),
                                          .partition = state.partition,
                                          .key = state.key.bytes,
                                          .object = state.object,
                                          .ttl = 2s});
 }
 
-void Replica::on_storage(std::uint64_t number, Result<storage::Answer> answer, Instant now, port::Outbox& out) {
-  Waiting* found = waiting_.find(number);
+void Replica::on_storage(std::uint64_t number, Result<storage::Answer> answer, const ring::Ring& ring, Instant now,
+                         port::Outbox& out) {
+  const Waiting* found = waiting_.find(number);
   if (found == nullptr) return;
-  const Waiting waiting = std::move(*found);
+  const Waiting waiting = *found;
   waiting_.erase(number);
   bytes_ -= waiting.bytes;
-  if (answer) show_stray(waiting, *answer, out);
+  if (answer) show_to_others(*answer, ring, out);
   if (now >= waiting.deadline) return out.notice(port::NoticeKind::work_expired);
   if (!answer && (waiting.kind == Kind::merge || waiting.kind == Kind::payload))
     report_malformed(waiting.from, answer.error(), out);

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <vector>
 
 #include "base/error.hpp"
 #include "base/ids.hpp"
@@ -43,7 +42,8 @@ class Replica {
   SenderRing on_message(NodeId from, wire::StandInRequest request, const ring::Ring& ring, Instant now,
                         port::Outbox& out);
   SenderRing on_message(NodeId from, wire::ScanRequest request, const ring::Ring& ring, Instant now, port::Outbox& out);
-  void on_storage(std::uint64_t number, Result<storage::Answer> answer, Instant now, port::Outbox& out);
+  void on_storage(std::uint64_t number, Result<storage::Answer> answer, const ring::Ring& ring, Instant now,
+                  port::Outbox& out);
 
   std::size_t in_flight() const { return waiting_.size(); }
 
@@ -56,15 +56,13 @@ class Replica {
     wire::RequestId request;
     Instant deadline;
     std::size_t bytes{};
-    Epoch version{};               ///< of the partition, and ...
-    std::vector<NodeId> owners{};  ///< ... who has it, where storage looks for strays
   };
 
   Result<void> admit(Epoch version, PartitionId partition, std::size_t bytes, const ring::Ring& ring,
                      port::Outbox& out) const;
   Result<void> admit_payload(const wire::StandInRequest& request, const ring::Ring& ring, port::Outbox& out) const;
   Result<void> admit(std::size_t bytes, port::Outbox& out) const;
-  void show_stray(const Waiting& waiting, const storage::Answer& answer, port::Outbox& out) const;
+  void show_to_others(const storage::Answer& answer, const ring::Ring& ring, port::Outbox& out) const;
   void store(Waiting waiting, storage::Command command, port::Outbox& out);
 
   Config config_;

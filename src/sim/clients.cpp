@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/request_name.hpp"
+
 namespace starling::sim {
 
 namespace {
@@ -26,6 +28,9 @@ port::QuorumLevel level(Op::Strength strength) {
   }
   return {};
 }
+
+/// Every second one is of the kind that the client library makes.
+std::uint64_t request_id_of(std::uint64_t random) { return random % 2 == 0 ? single_write | random >> 12 : random; }
 
 ring::Key key_of(std::size_t key) { return *ring::Key::make("", History::key_name(key)); }
 
@@ -145,7 +150,7 @@ OpId Clients::write(Op op, HostIndex host, const Known& over) {
                            .timeout = habits(op.client).patience,
                            .sloppy = op.sloppy};
   if (!over.context.empty()) request.context = over.context;
-  if (habits(op.client).attempts > 1) request.request_id = random_.nonzero();
+  if (habits(op.client).attempts > 1) request.request_id = request_id_of(random_.nonzero());
   const bool counts = op.kind == Op::Kind::put && op.key < workload_.counters;
   if (counts) op.adds = over.adds;
   const OpId id = note(std::move(op));

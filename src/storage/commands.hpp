@@ -67,9 +67,9 @@ struct Merge {
 };
 struct MergeAnswer {
   bool changed{};
-  /// The joined state, where strays were looked for and it has one: a sibling that the sender has not seen, and that
-  /// may be the first attempt of a repeated write (storage/replaced_writes.hpp).
-  std::optional<Merge> with_stray{};
+  /// The joined state, where the other replicas should get it (storage/replaced_writes.hpp): a stray was looked for and
+  /// may be there, or one was dropped. No dot tells them of a drop.
+  std::optional<Merge> to_show{};
 };
 
 /// Reads rows of one partition in (token, key) order, tombstone-only ones included (a reader that

@@ -146,8 +146,8 @@ class Shard {
   Slot& slot(PartitionId partition);
   void touch(PartitionId partition);
   Outcome<Stored> load(PartitionId partition, const ring::Key& key);
-  enum class Incoming : std::uint8_t { one, of_many, of_many_new };
-  Outcome<bool> merge(PartitionId partition, const ring::Key& key, causal::Object object, Incoming incoming);
+  enum class Incoming : std::uint8_t { one, hinted, of_many, of_many_new };
+  Outcome<MergeAnswer> merge(PartitionId partition, const ring::Key& key, causal::Object object, Incoming incoming);
   Result<std::vector<bool>> may_be_there(const std::vector<ScannedRow>& rows);
   bool is_going(PartitionId partition) const;
   Result<> may_be_used(PartitionId partition) const;

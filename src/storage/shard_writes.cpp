@@ -69,19 +69,11 @@ Shard::Outcome<Answer> Shard::execute(Merge& merge) {
   if (auto may = may_be_used(merge.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
   auto incoming = causal::decode_filled_object(merge.object);
   if (!incoming) return Result<Answer>(std::unexpected(std::move(incoming.error())));
-  const auto seen_by_sender = merge.looks_for_strays ? incoming->context : causal::VersionVector();
-  const auto changed = this->merge(merge.partition, merge.key, *std::move(incoming), Incoming::one);
-  if (!changed) return std::unexpected(changed.error());
-  if (!*changed) return Result<Answer>(std::unexpected(changed->error()));
-  MergeAnswer answer{.changed = **changed};
-  if (!merge.looks_for_strays) return answer;
-  auto joined = load(merge.partition, merge.key);
-  if (!joined) return std::unexpected(std::move(joined.error()));
-  if (*joined && has_stray((*joined)->object, seen_by_sender)) {
-    const causal::Object filled = causal::fill(std::move((*joined)->object), slot(merge.partition).state.seen());
-    answer.with_stray = Merge{merge.partition, merge.key, causal::encode(filled)};
-  }
-  return answer;
+  auto merged = this->merge(merge.partition, merge.key, *std::move(incoming),
+                            merge.looks_for_strays ? Incoming::hinted : Incoming::one);
+  if (!merged) return std::unexpected(std::move(merged.error()));
+  if (!*merged) return Result<Answer>(std::unexpected(std::move(merged->error())));
+  return **std::move(merged);
 }
 
 Shard::Outcome<Answer> Shard::execute(MergePage& page) {
@@ -92,9 +84,9 @@ Shard::Outcome<Answer> Shard::execute(MergePage& page) {
   for (std::size_t i = 0; i < page.rows.size(); ++i) {
     ScannedRow& row = page.rows[i];
     const Incoming incoming = (*there)[i] ? Incoming::of_many : Incoming::of_many_new;
-    const auto changed = merge(page.partition, row.key, std::move(row.object), incoming);
-    if (!changed) return std::unexpected(changed.error());
-    if (!*changed && !passed_over) passed_over = changed->error();
+    const auto merged = merge(page.partition, row.key, std::move(row.object), incoming);
+    if (!merged) return std::unexpected(merged.error());
+    if (!*merged && !passed_over) passed_over = merged->error();
   }
   if (passed_over) return Result<Answer>(std::unexpected(*std::move(passed_over)));
   if (!page.seen) return Done{};
@@ -128,29 +120,33 @@ Result<std::vector<bool>> Shard::may_be_there(const std::vector<ScannedRow>& row
   return there;
 }
 
-Shard::Outcome<bool> Shard::merge(PartitionId partition, const ring::Key& key, causal::Object object,
-                                  Incoming incoming) {
+Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key& key, causal::Object object,
+                                         Incoming incoming) {
   auto found = incoming == Incoming::of_many_new ? Outcome<Stored>(Stored{}) : load(partition, key);
   if (!found) return std::unexpected(std::move(found.error()));
-  if (!*found) return Result<bool>(std::unexpected(std::move(found->error())));
+  if (!*found) return Result<MergeAnswer>(std::unexpected(std::move(found->error())));
   auto& [stored, exists] = **found;
   if (auto can = check_join(stored, slot(partition).state.seen(), object); !can)
-    return Result<bool>(std::unexpected(std::move(can.error())));
+    return Result<MergeAnswer>(std::unexpected(std::move(can.error())));
 
   Place place = place_of(partition, key, stored, exists);
-  place.asked_for &= incoming == Incoming::one || exists;
+  place.asked_for &= incoming == Incoming::one || incoming == Incoming::hinted || exists;
   place.can_wait = incoming == Incoming::of_many_new;
   if (planted(Bug::leaf_not_updated)) place.share.reset();
   causal::PartitionState& state = slot(partition).state;
   replaced_.look_at(slot(partition).life, key, stored, object);
+  const auto seen_by_sender = incoming == Incoming::hinted ? object.context : causal::VersionVector();
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
-  outcome.changed |= replaced_.settle(outcome.filled);
-  if ((outcome.changed || outcome.learned) && !planted(Bug::seen_not_saved)) touch(partition);
-  if (outcome.changed) {
+  const bool dropped = replaced_.settle(outcome.filled);
+  MergeAnswer answer{.changed = outcome.changed || dropped};
+  if (dropped || (incoming == Incoming::hinted && has_stray(outcome.filled, seen_by_sender)))
+    answer.to_show = Merge{partition, key, causal::encode(outcome.filled)};
+  if ((answer.changed || outcome.learned) && !planted(Bug::seen_not_saved)) touch(partition);
+  if (answer.changed) {
     if (auto kept = keep(place, causal::strip(std::move(outcome.filled), state.seen())); !kept)
       return std::unexpected(std::move(kept.error()));
   }
-  return outcome.changed;
+  return answer;
 }
 
 Shard::Outcome<Answer> Shard::execute(const DoubtActors& doubt) {

@@ -151,7 +151,7 @@ FOR_EACH_DISK("a hint brings to light the first attempt of a write that a killed
   REQUIRE(ours.put("k", "new", std::get<PutAnswer>(ours.run(attempt).value()).context).has_value());
   const auto deliver = [&](bool as_hint) {
     const Merge merge{here, named("k"), causal::encode(ours.get("k")), as_hint};
-    return std::get<MergeAnswer>(killed.run(merge).value()).with_stray;
+    return std::get<MergeAnswer>(killed.run(merge).value()).to_show;
   };
   CHECK_FALSE(deliver(false).has_value());
   REQUIRE(ours.run(deliver(true).value()).has_value());
@@ -161,6 +161,22 @@ FOR_EACH_DISK("a hint brings to light the first attempt of a write that a killed
   CHECK(ours.values("k") == Values{"new"});
   CHECK_FALSE(deliver(true).has_value());
   CHECK(killed.values("k") == Values{"new"});
+}
+
+FOR_EACH_DISK("a replica that drops a stray has the others drop it too, since all have seen the same writes by then") {
+  Store<Disk> ours, killed(Durability::full, 8);
+  Put attempt = ours.put_command("k", "old");
+  attempt.sibling.request = single_write + 7;
+  REQUIRE(killed.run(attempt).has_value());
+  REQUIRE(ours.put("k", "new", std::get<PutAnswer>(ours.run(attempt).value()).context).has_value());
+  const auto shown_by = [](auto& replica, Merge merge) { return std::get<MergeAnswer>(*replica.run(merge)).to_show; };
+
+  const auto with_stray = shown_by(killed, {here, named("k"), causal::encode(ours.get("k")), true});
+  const auto without = shown_by(ours, with_stray.value());
+  REQUIRE(without.has_value());
+  CHECK_FALSE(shown_by(killed, *without).has_value());
+  CHECK(killed.values("k") == Values{"new"});
+  CHECK_FALSE(shown_by(ours, *with_stray).has_value());
 }
 
 FOR_EACH_DISK("one commit serves a whole batch, and reads need none") {

@@ -70,7 +70,7 @@ struct Fixture {
   void storage_answers(Result<storage::Answer> answer, Duration later = 1ms) {
     const auto number = ticket().number;
     out.clear();
-    replica.on_storage(number, std::move(answer), start + later, out);
+    replica.on_storage(number, std::move(answer), ours, start + later, out);
   }
   port::Ticket ticket() const { return effect<port::Store>().ticket; }
   template <class Command>
@@ -285,7 +285,7 @@ TEST_CASE("beyond its bounds a replica says overloaded at once, and has room aga
   fixture.ask(merge());
   CHECK(fixture.reply<wire::MergeReply>().error->code == ErrorCode::overloaded);
   CHECK_FALSE(fixture.stored_anything());
-  fixture.replica.on_storage(first, storage::GetAnswer{value}, start, fixture.out);
+  fixture.replica.on_storage(first, storage::GetAnswer{value}, ours, start, fixture.out);
   fixture.out.clear();
   fixture.ask(merge());
   CHECK(fixture.stored_anything());
@@ -305,8 +305,8 @@ TEST_CASE("an answer of storage that nobody waits for is ignored") {
   const auto number = fixture.ticket().number;
   fixture.storage_answers(storage::GetAnswer{value});
   fixture.out.clear();
-  fixture.replica.on_storage(number, storage::GetAnswer{value}, start, fixture.out);
-  fixture.replica.on_storage(number + 1, storage::GetAnswer{value}, start, fixture.out);
+  fixture.replica.on_storage(number, storage::GetAnswer{value}, ours, start, fixture.out);
+  fixture.replica.on_storage(number + 1, storage::GetAnswer{value}, ours, start, fixture.out);
   CHECK(fixture.out.effects().empty());
 }
 
@@ -343,7 +343,7 @@ TEST_CASE("a stray sibling that a hint meets is sent to the other replicas, in a
   hint.background = true;
   back.ask(hint);
   CHECK(back.command<storage::Merge>().looks_for_strays);
-  back.storage_answers(storage::MergeAnswer{.with_stray = storage::Merge{hint.partition, key, "joined"}});
+  back.storage_answers(storage::MergeAnswer{.to_show = storage::Merge{hint.partition, key, "joined"}});
   REQUIRE(back.out.effects().size() == 2);  // and the reply
   const auto& sent = std::get<port::SendMessage>(back.out.effects().front());
   CHECK(sent.to == peer);
