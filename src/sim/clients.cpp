@@ -154,7 +154,7 @@ OpId Clients::write(Op op, HostIndex host, const Known& over) {
   const bool counts = op.kind == Op::Kind::put && op.key < workload_.counters;
   if (counts) op.adds = over.adds;
   const OpId id = note(std::move(op));
-  if (counts) history_.ops[id].adds.insert(id);
+  if (counts) history_.ops[id].adds.join(Adds(id));
   if (!request.tombstone) request.value = history_.value_of(id);
   return pursue(id, host, std::move(request));
 }
@@ -227,7 +227,7 @@ void Clients::conclude(OpId id) {
 
 void Clients::on_read(OpId id, const port::GetReply& reply) {
   Op& op = history_.ops[id];
-  std::set<OpId> adds;
+  Adds adds;
   for (const Bytes& value : reply.values) {
     const auto writer = history_.writer_of(op.key, value);
     if (!writer) {
@@ -235,7 +235,7 @@ void Clients::on_read(OpId id, const port::GetReply& reply) {
       continue;
     }
     op.repeats |= !op.values.insert(*writer).second;
-    adds.insert(history_.ops[*writer].adds.begin(), history_.ops[*writer].adds.end());
+    adds.join(history_.ops[*writer].adds);
   }
   op.empty_context = reply.context.empty();
   learn(op, {.context = reply.context, .covers = op.values, .adds = std::move(adds)});

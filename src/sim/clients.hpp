@@ -43,7 +43,7 @@ class Clients {
   struct Known {
     Bytes context;
     std::set<OpId> covers;
-    std::set<OpId> adds;
+    Adds adds;
     Instant since;
   };
   /// What an operation asks for, and what its client does when it is over.

@@ -34,7 +34,7 @@ class EndCheck {
       report("no phantom", fmt::format("holds value {}, whose put was refused", *writer));
     values_.insert(key_.place(*writer));
     places_.insert(key_.place(*writer));
-    sum_.insert(history_.ops[*writer].adds.begin(), history_.ops[*writer].adds.end());
+    sum_.join(history_.ops[*writer].adds);
   }
 
   void check_antichain(std::size_t write) {
@@ -74,7 +74,7 @@ class EndCheck {
   Verdict& verdict_;
   OpSet values_;
   std::set<std::size_t> places_;  ///< the same
-  std::set<OpId> sum_;            ///< all adds in all values, where the key is a counter
+  Adds sum_;                      ///< all adds in all values, where the key is a counter
 };
 
 }  // namespace

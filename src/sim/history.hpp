@@ -9,6 +9,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/time.hpp"
+#include "sim/adds.hpp"
 #include "sim/links.hpp"
 
 namespace starling::sim {
@@ -43,7 +44,7 @@ struct Op {
   bool stood_in{};        ///< some did, where it was acknowledged
   std::set<OpId> covers;  ///< of a write: the puts that its context covers, as far as the client has read them
   bool unread{};          ///< of a delete: without a context; the node read for it, and the client knows not what
-  std::set<OpId> adds;    ///< of a put to a counter: all the adds that its value holds, its own among them
+  Adds adds;              ///< of a put to a counter: all the adds that its value holds, its own among them
   std::size_t bytes{};    ///< of a put: its value is at least so long
   std::optional<Duration> patience;  ///< the time-out that its client asked for
   Instant began;

@@ -18,8 +18,7 @@ class ReadCheck {
     for (OpId value : read_.values) values.insert(places_.emplace_back(key_.place(value)));
     for (std::size_t place : places_) check_value(place);
     const OpSet gone = key_.accounted_for(values, read_.ended);
-    for (std::size_t write = 0; write < key_.size(); ++write)
-      if (promises_.is_shown_to(read_, key_.op(write))) check_shown(write, gone);
+    for (std::size_t write = 0; write < key_.size(); ++write) check_shown(write, gone);
   }
 
  private:
@@ -33,12 +32,16 @@ class ReadCheck {
         report(fmt::format("returned {} and what was written over it, {}", value, key_.id(other)));
   }
 
+  /// Whether the read had to show the write takes longest to find out, and is asked last.
   void check_shown(std::size_t write, const OpSet& gone) {
-    if (read_.empty_context) report(fmt::format("has no context, after #{}", key_.id(write)));
-    if (key_.op(write).kind == Op::Kind::put && !gone.contains(write))
+    const Op& op = key_.op(write);
+    if (!op.is_write() || op.ended >= read_.began) return;
+    const auto is_due = [&] { return promises_.is_shown_to(read_, op); };
+    if (read_.empty_context && is_due()) report(fmt::format("has no context, after #{}", key_.id(write)));
+    if (op.kind == Op::Kind::put && !gone.contains(write) && is_due())
       report(fmt::format("lacks value {}, acknowledged before it began", key_.id(write)));
     for (std::size_t place : places_)
-      if (key_.must_replace(write).contains(place))
+      if (key_.must_replace(write).contains(place) && is_due())
         report(fmt::format("returned {}, which #{} had been written over", key_.id(place), key_.id(write)));
   }
 

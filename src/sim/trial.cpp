@@ -1,6 +1,7 @@
 #include "sim/trial.hpp"
 
 #include <fmt/format.h>
+#include <malloc.h>
 
 #include <algorithm>
 
@@ -250,7 +251,14 @@ class Trial {
 
 Duration length_of(const TrialConfig& config) { return config.faults_for * setting_of(config).slowness; }
 
-TrialResult run_trial(const TrialConfig& config) { return Trial(config).run(); }
+TrialResult run_trial(const TrialConfig& config) {
+#ifdef __GLIBC__
+  // By itself glibc gets fresh pages from the kernel for each large value, which takes half the time of such a run.
+  mallopt(M_MMAP_MAX, 0);
+  mallopt(M_TRIM_THRESHOLD, 1 << 30);
+#endif
+  return Trial(config).run();
+}
 
 std::map<std::size_t, Fault> faults_of(const TrialConfig& config) { return Trial(config).faults(); }
 

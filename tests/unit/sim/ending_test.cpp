@@ -28,9 +28,9 @@ struct EndOfKey {
   }
   OpId count(std::set<OpId> covers) {
     const OpId id = put(std::move(covers));
-    history.ops[id].adds = {id};
+    history.ops[id].adds = Adds(id);
     for (OpId over : history.ops[id].covers)
-      history.ops[id].adds.insert(history.ops[over].adds.begin(), history.ops[over].adds.end());
+      history.ops[id].adds.join(history.ops[over].adds);
     return id;
   }
 
@@ -81,7 +81,7 @@ TEST_CASE_FIXTURE(EndOfKey, "an acknowledged add that the sum lacks is a loss, a
   const OpId b = count({a});
   all_hold({b});
   CHECK(verdict() == "kept");
-  history.ops[b].adds = {b};  // its client read a, and forgot what a had counted
+  history.ops[b].adds = Adds(b);  // its client read a, and forgot what a had counted
   ending.holdings.clear();
   all_hold({b});
   CHECK(verdict() == "no loss");

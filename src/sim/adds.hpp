@@ -1,0 +1,34 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <utility>
+#include <vector>
+
+namespace starling::sim {
+
+/// The adds that a value of a counter holds, each named by its put. They are thousands, and every request copies them.
+class Adds {
+ public:
+  Adds() = default;
+  explicit Adds(std::size_t put) : puts_{put} {}
+
+  void join(const Adds& other) {
+    std::vector<std::size_t> both;
+    both.reserve(std::max(puts_.size(), other.puts_.size()) + 1);
+    std::ranges::set_union(puts_, other.puts_, std::back_inserter(both));
+    puts_ = std::move(both);
+  }
+
+  bool contains(std::size_t put) const { return std::ranges::binary_search(puts_, put); }
+  bool empty() const { return puts_.empty(); }
+  std::size_t size() const { return puts_.size(); }
+  auto begin() const { return puts_.begin(); }
+  auto end() const { return puts_.end(); }
+
+ private:
+  std::vector<std::size_t> puts_;  ///< sorted
+};
+
+}  // namespace starling::sim
