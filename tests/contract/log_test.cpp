@@ -21,12 +21,14 @@ using storage::LogEngine;
 /// A log in small segments. Keys are numbers, and come in the order of their tokens.
 class Logged {
  public:
-  Logged() { open(); }
+  explicit Logged(const storage::LogEngineOptions& options = {.segment_bytes = 4096, .cache_bytes = 0, .seed = 1})
+      : options_(options) {
+    open();
+  }
   ~Logged() { engine_.reset(); }
 
   Result<> open() {
-    auto opened =
-        LogEngine::open(std::make_unique<LogFiles>(mount), {.segment_bytes = 4096, .cache_bytes = 0, .seed = 1});
+    auto opened = LogEngine::open(std::make_unique<LogFiles>(mount), options_);
     if (!opened) return std::unexpected(std::move(opened.error()));
     engine_ = *std::move(opened);
     return {};
@@ -76,6 +78,7 @@ class Logged {
     return Bytes(bytes, static_cast<char>('a' + number % 26));
   }
 
+  storage::LogEngineOptions options_;
   std::unique_ptr<LogEngine> engine_;
 };
 
@@ -266,6 +269,40 @@ TEST_CASE("large rows and small ones of the same commits are read as they were w
   engine = open();
   REQUIRE(engine);
   for (int often = 0; often < 100; ++often) REQUIRE(all_are_there(**engine, rows));
+}
+
+TEST_CASE("a segment that is read often comes into memory piece by piece, also while it is written to") {
+  Logged log({.segment_bytes = 4 << 20, .cache_bytes = 8 << 20, .seed = 1});
+  log.write(0, 2000);
+  log.close();
+  REQUIRE(log.open());
+  const auto calls_for = [&](std::uint64_t rows) {
+    std::uint64_t calls = 0;
+    log.mount.on_call = [&] { ++calls; };
+    CHECK(log.whole_rows(rows) == rows);
+    log.mount.on_call = {};
+    return calls;
+  };
+  calls_for(1000);
+  log.write(2000, 2010);
+  CHECK(calls_for(2010) > 0);
+  for (int round = 0; round < 10; ++round) calls_for(2010);
+  log.write(2010, 2020);
+  CHECK(calls_for(2020) == 0);
+}
+
+TEST_CASE("small commits between large ones do not make the file grow") {
+  Logged log({.segment_bytes = 16 << 20, .seed = 1});
+  const auto file_bytes = [&] {
+    return log.mount.files().file(log.mount.files().find(log.files("segment-").back()).value()).bytes().size();
+  };
+  log.write(0, 1);
+  for (int round = 0; round < 5; ++round) {
+    log.write(0, 1, 300'000);
+    const auto before = file_bytes();
+    log.write(1, 10);
+    CHECK(file_bytes() == before);
+  }
 }
 
 TEST_CASE("a log has chores until the room of what was replaced is free, and none after that") {

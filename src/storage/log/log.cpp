@@ -92,7 +92,7 @@ Result<> Log::create(std::uint32_t number) {
   if (!size) return std::unexpected(size.error());
   segment.file_bytes = *size;
   if (make_room_in_memory(segment)) {
-    if (!segments_.empty()) keep_free_copy(segments_.rbegin()->second.copy.shrink());
+    if (!segments_.empty() && loading_ != newest()) keep_free_copy(segments_.rbegin()->second.copy.shrink());
     begin_copy(segment, options_.segment_bytes + options_.fill_bytes);
     segment.copy.add(0, head);
     cached_ += head.size();
@@ -149,14 +149,16 @@ Result<> Log::write(Segment& segment, std::uint64_t at, BytesView bytes) {
   return bytes.size() < large_bytes ? call() : wait_for(call);
 }
 
-/// A sync of a file that has grown takes nearly twice as long. Where there is no room it grows with each frame. It does
-/// so with large ones too, and for a while after them: zeros would double what is written.
+/// A sync of a file that has grown takes nearly twice as long. Where there is no room it grows with each frame. Zeros
+/// would double what is written of large frames, so among these there are only enough for the small ones between them.
 void Log::fill_ahead(Segment& segment, std::uint64_t end) {
-  constexpr std::uint32_t a_while = 64;  // frames
-  if (unfilled_frames_ > 0) --unfilled_frames_;
-  if (end - segment.end >= std::min(options_.fill_bytes, large_bytes)) unfilled_frames_ = a_while;
-  if (unfilled_frames_ > 0 || end <= segment.file_bytes || end >= options_.segment_bytes) return;
-  const std::uint64_t wanted = std::min(end + options_.fill_bytes, options_.segment_bytes);
+  constexpr std::uint64_t a_while = 64;  // frames
+  const bool is_large = end - segment.end >= std::min(options_.fill_bytes, large_bytes);
+  const bool follows_large = small_frames_ == 0;
+  small_frames_ = is_large ? 0 : small_frames_ + 1;
+  if ((is_large && follows_large) || end <= segment.file_bytes || end >= options_.segment_bytes) return;
+  const std::uint64_t ahead = small_frames_ < a_while ? options_.fill_bytes / 16 : options_.fill_bytes;
+  const std::uint64_t wanted = std::min(end + ahead, options_.segment_bytes);
   if (write(segment, end, Bytes(wanted - end, '\0'))) segment.file_bytes = wanted;
 }
 
@@ -216,26 +218,47 @@ void Log::fetch(std::span<const Place> places) {
   }
 }
 
-/// A segment of which small entries are read often is read as a whole once, where there is memory for it.
 Result<> Log::read(Segment& segment, std::uint64_t from, std::uint64_t size, Bytes& to) {
-  constexpr std::uint64_t often = 1000;
-  const bool is_wanted = !segment.copy.has_begun() && size < large_bytes && ++segment.reads % often == 0;
-  if (is_wanted && make_room_in_memory(segment)) {
-    Bytes all(segment.end, '\0');
-    const auto file = open_file(segment);
-    if (!file) return std::unexpected(file.error());
-    if (auto got = (*file)->read(0, all); !got) return got;
-    begin_copy(segment, std::max<std::uint64_t>(segment.end, options_.segment_bytes + options_.fill_bytes));
-    segment.copy.add(0, all);
-    cached_ += segment.end;
-  }
   if (const BytesView known = segment.copy.find(from, size); !known.empty()) {
     to = known;
     return {};
   }
+  if (size < large_bytes)
+    if (auto loaded = on_missed(segment); !loaded) return loaded;
+  return read_file(segment, from, size, to);
+}
+
+Result<> Log::read_file(Segment& segment, std::uint64_t from, std::uint64_t size, Bytes& to) {
   resize_for_overwrite(to, size);
   const auto file = open_file(segment);
   return file ? (*file)->read(from, to) : std::unexpected(file.error());
+}
+
+/// A segment of which small entries are read often gets a copy, where there is memory for it. Requests wait meanwhile,
+/// so one segment is loaded at a time, and a piece of it with every few reads.
+Result<> Log::on_missed(Segment& segment) {
+  constexpr std::uint64_t often = 1000;
+  constexpr std::uint64_t reads_for_a_piece = 16;
+  ++segment.reads;
+  if (loading_) return segment.reads % reads_for_a_piece == 0 ? load_piece(segments_.at(*loading_)) : Result<>{};
+  if (segment.copy.has_begun() || segment.reads % often != 0 || !make_room_in_memory(segment)) return {};
+  begin_copy(segment, std::max<std::uint64_t>(segment.end, options_.segment_bytes + options_.fill_bytes));
+  loading_ = segment.head.segment;
+  return {};
+}
+
+Result<> Log::load_piece(Segment& segment) {
+  constexpr std::uint64_t piece_bytes = 32 * 1024;
+  const std::uint64_t from = segment.copy.bytes();
+  Bytes piece;
+  if (auto got = read_file(segment, from, std::min(piece_bytes, segment.end - from), piece); !got) return got;
+  segment.copy.add(from, piece);
+  const std::uint64_t reached = segment.copy.bytes();
+  cached_ += reached - from;
+  if (reached > from && reached < segment.end) return {};
+  loading_.reset();
+  if (segment.head.segment != newest()) keep_free_copy(segment.copy.shrink());
+  return {};
 }
 
 /// Clients need descriptors too. Where all that may be open are, the others are closed.
@@ -271,7 +294,7 @@ void Log::begin_copy(Segment& segment, std::uint64_t bytes_max) {
 }
 
 void Log::add_to_copy(Segment& segment, BytesView frame) {
-  if (!segment.copy.has_begun()) return;
+  if (!segment.copy.has_begun() || loading_ == segment.head.segment) return;
   const std::uint64_t before = segment.copy.bytes();
   if (frame.size() < large_bytes) {
     segment.copy.add(segment.end, frame);
@@ -287,6 +310,7 @@ void Log::add_to_copy(Segment& segment, BytesView frame) {
 }
 
 void Log::forget_copy(Segment& segment) {
+  if (loading_ == segment.head.segment) loading_.reset();
   cached_ -= segment.copy.bytes();
   keep_free_copy(segment.copy.end());
 }

@@ -33,7 +33,7 @@ struct Segment {
   std::uint32_t end{};         ///< of the last frame
   std::uint64_t file_bytes{};  ///< that are there at least
   SegmentCopy copy;            ///< of all but large entries, if it has begun
-  std::uint64_t reads{};       ///< of small entries from the file, while there is no copy
+  std::uint64_t reads{};       ///< of small entries from the file
 };
 
 /// The frame that the next one names; at the beginning of a segment its head.
@@ -118,6 +118,9 @@ class Log {
   Result<> secure_end();
   Result<File*> open_file(Segment& segment);
   Result<> read(Segment& segment, std::uint64_t from, std::uint64_t size, Bytes& to);
+  Result<> read_file(Segment& segment, std::uint64_t from, std::uint64_t size, Bytes& to);
+  Result<> on_missed(Segment& segment);
+  Result<> load_piece(Segment& segment);
   void begin_copy(Segment& segment, std::uint64_t bytes_max);
   void add_to_copy(Segment& segment, BytesView frame);
   void forget_copy(Segment& segment);
@@ -134,13 +137,14 @@ class Log {
   std::uint32_t proven_{};  ///< so much of the newest segment is on the disk, and all of the others
   std::uint64_t bytes_{};   ///< of all segments
   std::uint64_t written_{};
-  std::uint32_t unfilled_frames_{};  ///< so many more are written with no zeros ahead of them
-  bool is_broken_{};                 ///< a sync has failed
+  std::uint64_t small_frames_{};  ///< that were written since the last large one
+  bool is_broken_{};              ///< a sync has failed
   std::size_t open_files_{};
-  std::uint64_t found_in_a_row_{};  ///< entries that were fetched since one had to come from the disk
-  std::uint64_t cached_{};          ///< bytes of copies
-  Bytes free_copy_;                 ///< memory of one that is not needed any more
-  std::vector<std::string> free_;   ///< names of files for the next segments
+  std::uint64_t found_in_a_row_{};        ///< entries that were fetched since one had to come from the disk
+  std::uint64_t cached_{};                ///< bytes of copies
+  std::optional<std::uint32_t> loading_;  ///< the segment whose copy has not reached its end yet
+  Bytes free_copy_;                       ///< memory of one that is not needed any more
+  std::vector<std::string> free_;         ///< names of files for the next segments
   SpareRoom spare_room_;
   bool uses_spare_room_{};
 };

@@ -11,7 +11,8 @@ namespace starling::storage::log {
 
 namespace {
 
-/// Entries are read at random, and each would be a miss of the TLB.
+/// Entries are read at random, and each would be a miss of the TLB. This is for memory that is in use already, which
+/// the kernel joins in the background: in a virtual machine the first touch of a huge page can take milliseconds.
 void want_huge_pages(void* memory, std::size_t bytes) {
   constexpr std::size_t page_bytes = 2 * 1024 * 1024;
   if (std::align(page_bytes, page_bytes, memory, bytes)) madvise(memory, bytes - bytes % page_bytes, MADV_HUGEPAGE);
@@ -23,7 +24,6 @@ void SegmentCopy::begin(Bytes memory, std::uint64_t bytes_max) {
   memory_ = std::move(memory);
   memory_.clear();
   memory_.reserve(bytes_max);
-  want_huge_pages(memory_.data(), memory_.capacity());
   pieces_.assign(1, {});
 }
 
@@ -44,8 +44,9 @@ BytesView SegmentCopy::find(std::uint64_t offset, std::uint64_t size) const {
 }
 
 Bytes SegmentCopy::shrink() {
-  if (memory_.size() > memory_.capacity() / 2) return {};
-  return std::exchange(memory_, Bytes(BytesView(memory_)));
+  if (memory_.size() <= memory_.capacity() / 2) return std::exchange(memory_, Bytes(BytesView(memory_)));
+  want_huge_pages(memory_.data(), memory_.size());
+  return {};
 }
 
 Bytes SegmentCopy::end() {
