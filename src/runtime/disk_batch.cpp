@@ -38,16 +38,6 @@ const ring::Key* written_key(const storage::Command& command) {
   return nullptr;
 }
 
-/// Moves out what `chosen` says, asked for each command in order.
-void split(DiskBatch& waiting, DiskBatch& next, auto chosen) {
-  DiskBatch rest;
-  for (std::size_t i = 0; i < waiting.size(); ++i) {
-    DiskBatch& into = chosen(waiting.commands[i]) ? next : rest;
-    into.add(waiting.tickets[i], std::move(waiting.commands[i]));
-  }
-  std::swap(waiting, rest);
-}
-
 }  // namespace
 
 void DiskBatch::add(port::Ticket ticket, storage::Command&& command) {
@@ -75,6 +65,15 @@ void DiskBatch::clear() {
   tickets.clear();
   commands.clear();
   rows = large = large_bytes = 0;
+}
+
+void split(DiskBatch& waiting, DiskBatch& next, const std::function<bool(const storage::Command&)>& chosen) {
+  DiskBatch rest;
+  for (std::size_t i = 0; i < waiting.size(); ++i) {
+    DiskBatch& into = chosen(waiting.commands[i]) ? next : rest;
+    into.add(waiting.tickets[i], std::move(waiting.commands[i]));
+  }
+  std::swap(waiting, rest);
 }
 
 void take_next(DiskBatch& waiting, DiskBatch& next, bool small_before) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <vector>
 
 #include "port/event.hpp"
@@ -22,6 +23,9 @@ struct DiskBatch {
   bool empty() const { return tickets.empty(); }
   void clear();
 };
+
+/// Moves out what `chosen` says, asked for each command in order.
+void split(DiskBatch& waiting, DiskBatch& next, const std::function<bool(const storage::Command&)>& chosen);
 
 /// Moves from `waiting` to `next`, which is empty, what the disk thread is to do next. Small requests do not wait for
 /// large ones: reads go first, as if they had come before all that is not answered yet, and a commit takes a few large

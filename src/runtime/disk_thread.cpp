@@ -36,6 +36,7 @@ DiskThread::DiskThread(Loop& loop, EventSink& sink, ShardLane& lane, std::functi
         });
       }) {
   answers_ready_->data = this;
+  lane_.before_waiting = [this] { read_before_waiting(); };
   thread_ = std::thread([this] { work(); });
   pthread_setname_np(thread_.native_handle(), "disk");
 }
@@ -48,6 +49,7 @@ DiskThread::~DiskThread() {
   }
   work_arrived_.notify_one();
   thread_.join();
+  lane_.before_waiting = {};
 }
 
 void DiskThread::submit(port::Ticket ticket, storage::Command&& command) { submitted_.add(ticket, std::move(command)); }
@@ -110,6 +112,21 @@ void DiskThread::work() {
     batch.clear();
     keep_house(storage::Engine::Pace::busy);
   }
+}
+
+/// What the loop would have read itself, had the lane been free.
+void DiskThread::read_before_waiting() {
+  const auto may_read = [&](const storage::Command& one) { return is_quick_read(one) && lane_.may_read(one); };
+  DiskBatch reads;
+  {
+    const std::lock_guard lock(queues_);
+    if (std::ranges::none_of(waiting_.commands, may_read)) return;
+    split(waiting_, reads, may_read);
+  }
+  lane_.expect(reads.commands);
+  std::vector<Result<storage::Answer>> answers;
+  for (const storage::Command& command : reads.commands) answers.push_back(lane_.read(command));
+  answer(reads, std::move(answers));
 }
 
 bool DiskThread::wait_for_work(DiskBatch& batch) {

@@ -43,6 +43,7 @@ class DiskThread {
   void take_answers();
   // On the thread:
   void work();
+  void read_before_waiting();
   bool wait_for_work(DiskBatch& batch);
   bool sleep_until(std::unique_lock<std::mutex>& lock, std::size_t rows, Duration at_most);
   void answer(const DiskBatch& batch, std::vector<Result<storage::Answer>> answers);

@@ -49,6 +49,7 @@ Result<> ShardLane::wait_outside(const std::function<Result<>()>& wait) {
     if (partition) unsynced_.push_back(*partition);
   }
   const bool may_leave = is_at_work_ && unsynced_.size() == running_.size();
+  if (may_leave && before_waiting) before_waiting();
   if (may_leave) inside_.unlock();
   auto done = wait();
   if (may_leave) inside_.lock();

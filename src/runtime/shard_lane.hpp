@@ -32,6 +32,9 @@ class ShardLane {
   void expect(std::span<const storage::Command> commands) { shard_.expect(commands); }
   Result<storage::Answer> read(const storage::Command& command) { return shard_.read(command); }
 
+  /// Called by the disk thread before it steps out. It may read as if it held what try_enter() gives.
+  std::function<void()> before_waiting;
+
   /// One transaction, one commit.
   std::vector<Result<storage::Answer>> run(std::span<storage::Command> commands);
   /// A step of housekeeping. True: there is more to do.

@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "runtime/disk_thread.hpp"
 #include "storage/boot.hpp"
 #include "storage/log/disk_files.hpp"
 #include "storage/log/log_engine.hpp"
@@ -21,6 +22,7 @@ namespace {
 struct SlowDisk {
   std::atomic<bool> slow;
   std::promise<void> waits, go_on;
+  std::function<void()> before_next_write;
 };
 
 class SlowFile final : public storage::log::File {
@@ -29,7 +31,10 @@ class SlowFile final : public storage::log::File {
   Result<std::uint64_t> size() override { return file_->size(); }
   Result<> read(std::uint64_t at, std::span<char> to) override { return file_->read(at, to); }
   bool fetch(std::uint64_t at, std::uint64_t size) override { return file_->fetch(at, size); }
-  Result<> write(std::uint64_t at, BytesView bytes) override { return file_->write(at, bytes); }
+  Result<> write(std::uint64_t at, BytesView bytes) override {
+    if (disk_.before_next_write) std::exchange(disk_.before_next_write, {})();
+    return file_->write(at, bytes);
+  }
   Result<> grow(std::uint64_t size) override { return file_->grow(size); }
   Result<> truncate(std::uint64_t size) override { return file_->truncate(size); }
   Result<> sync() override {
@@ -140,4 +145,33 @@ TEST_CASE("keys are read while housekeeping waits for the disk") {
     FAIL_CHECK("the lane is taken");
   one.disk.go_on.set_value();
   cleaner.join();
+}
+
+TEST_CASE("a read that found the disk thread in the lane does not wait for its commit") {
+  struct Answers final : runtime::EventSink {
+    void handle(port::Event&& event) override {
+      numbers.push_back(std::get<port::StorageAnswered>(event).ticket.number);
+    }
+    std::vector<std::uint64_t> numbers;
+  } answers;
+  SlowLane one;
+  std::promise<void> inside, asked;
+  one.disk.slow = true;
+  one.disk.before_next_write = [&] {
+    inside.set_value();
+    asked.get_future().wait();
+  };
+  runtime::Loop loop;
+  runtime::DiskThread thread(loop, answers, one.lane, [](const Error&) {});
+  thread.submit({.number = 1}, write_to(PartitionId{0}));
+  thread.hand_over();
+  inside.get_future().wait();
+  thread.submit({.number = 2}, storage::Get{PartitionId{0}, key_of_lane()});
+  thread.submit({.number = 3}, storage::Get{PartitionId{1}, ring::Key::make("", "other").value()});
+  thread.hand_over();
+  asked.set_value();
+  one.disk.waits.get_future().wait();
+  uv_run(loop.get(), UV_RUN_NOWAIT);
+  CHECK(answers.numbers == std::vector<std::uint64_t>{3});
+  one.disk.go_on.set_value();
 }

@@ -29,8 +29,7 @@ struct EndOfKey {
   OpId count(std::set<OpId> covers) {
     const OpId id = put(std::move(covers));
     history.ops[id].adds = Adds(id);
-    for (OpId over : history.ops[id].covers)
-      history.ops[id].adds.join(history.ops[over].adds);
+    for (OpId over : history.ops[id].covers) history.ops[id].adds.join(history.ops[over].adds);
     return id;
   }
 
