@@ -4,6 +4,7 @@ import collections
 import contextlib
 import itertools
 import json
+import os
 import random
 import signal
 import subprocess
@@ -36,9 +37,16 @@ def bench(cluster, keys, *words, **options):
     return subprocess.Popen(command, stdout=subprocess.PIPE, text=True, **options)
 
 
-def load_keys(cluster, keys):
-    if bench(cluster, keys, "--workload", "load", "--closed").wait() != 0:
+def load_keys(cluster, keys, value_size=100):
+    pipeline = 8 if value_size <= 1000 else 1
+    if bench(cluster, keys, "--workload", "load", "--closed", "--value-size", value_size, "--pipeline", pipeline).wait() != 0:
         raise AssertionError("not all keys could be loaded")
+
+
+def stolen_seconds() -> float:
+    """For so long each processor of this virtual machine had work, and the host did not let it run."""
+    with open("/proc/stat", encoding="ascii") as counts:
+        return int(counts.readline().split()[8]) / os.sysconf("SC_CLK_TCK") / (os.cpu_count() or 1)
 
 
 class Bench:
@@ -47,6 +55,7 @@ class Bench:
     def __init__(self, cluster, keys, rate):
         self.seconds = []  # (when, what kvbench said of the second before)
         self.phases = []  # (name, from, to)
+        self.stolen_in = collections.Counter()  # seconds, by the name of the phase
         self.words = []  # that kvbench had to say besides
         self.process = bench(cluster, keys, "--workload", "a", "--rate", rate, "--time", "6000m", "--every", "1s",
                              stderr=subprocess.PIPE)
@@ -67,8 +76,9 @@ class Bench:
     @contextlib.contextmanager
     def phase(self, name):
         print(f"kvchaos: {name}", file=sys.stderr, flush=True)
-        begun = time.monotonic()
+        begun, stolen = time.monotonic(), stolen_seconds()
         yield
+        self.stolen_in[name] += stolen_seconds() - stolen
         self.phases.append((name, begun, time.monotonic()))
 
     def end(self):
@@ -83,6 +93,10 @@ class Bench:
             if any(name in names and begun < at - 0.5 <= ended for name, begun, ended in self.phases):
                 times.update({duration: count for duration, count in second[kind]})
         return times
+
+    def stolen(self, names: list[str]) -> float:
+        """Where this share is above 1 %, the 99th percentile tells of the host."""
+        return sum(self.stolen_in[name] for name in names) / (self.length(names) or 1)
 
     def length(self, names):
         return sum(ended - begun for name, begun, ended in self.phases if name in names)

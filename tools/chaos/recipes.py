@@ -5,7 +5,7 @@ import random
 import sqlite3
 import time
 
-from chaos import disaster, large
+from chaos import capacity, disaster, large
 from chaos.cluster import Cluster, kill_for
 from chaos.load import Bench, Witness, bench, load_keys
 
@@ -137,6 +137,25 @@ def uploads(cluster: Cluster, load: Bench, plan: argparse.Namespace) -> None:
 def upload(cluster: Cluster, plan: argparse.Namespace) -> None:
     """One large value goes in and out while no client asks anything else."""
     large.alone(cluster, plan.size)
+
+
+def peak(cluster: Cluster, load: Bench, plan: argparse.Namespace) -> None:
+    """Replicas are compared and a node joins, at a rate that keeps the cleaners of the logs at work."""
+    rest(load, plan.time / 3)
+    with load.phase("replicas are compared"):
+        for _ in range(round(plan.time / 6)):
+            for node in cluster.members:
+                ask(node, "repair.now")
+            time.sleep(1)
+    with load.phase("a node joins"):
+        cluster.join()
+        cluster.wait_until_settled()
+    rest(load, plan.time / 6, "after the join")
+
+
+def costs(cluster: Cluster, plan: argparse.Namespace) -> None:
+    """What requests, starts and a join take with so much data."""
+    capacity.costs(cluster, plan)
 
 
 def backup(cluster, load, plan):

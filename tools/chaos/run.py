@@ -6,7 +6,7 @@ import shutil
 import sys
 import tempfile
 
-from chaos import disaster, recipes
+from chaos import capacity, disaster, recipes
 from chaos.cluster import Cluster
 from chaos.load import Bench, Writers, load_keys
 from chaos.traffic import Traffic, row_bytes
@@ -21,13 +21,13 @@ def row(load: Bench, name: str, phases: list[str]) -> None:
         times, quiet = load.times(kind, phases), load.times(kind, [recipes.QUIET])
         p99 = times.percentile(0.99)
         cells += [f"{times.percentile(0.5):.1f}", f"{p99:.1f}", f"{p99 / (quiet.percentile(0.99) or 1):.2f}"]
-    print(f"| {name} | {load.length(phases):.0f} s | {' | '.join(cells)} |")
+    print(f"| {name} | {load.length(phases):.0f} s | {' | '.join(cells)} | {load.stolen(phases):.1%} |")
 
 
 def report(load: Bench, writers: Writers) -> None:
     names = list(dict.fromkeys(name for name, _, _ in load.phases))
-    print("| | took | reads p50 | p99, ms | × quiet | writes p50 | p99, ms | × quiet |")
-    print("|---|---|---|---|---|---|---|---|")
+    print("| | took | reads p50 | p99, ms | × quiet | writes p50 | p99, ms | × quiet | CPU stolen |")
+    print("|---|---|---|---|---|---|---|---|---|")
     for name in names:
         row(load, name, [name])
     row(load, "all but quiet", [name for name in names if name != recipes.QUIET])
@@ -56,8 +56,9 @@ def report_healing(load: Bench, cluster: Cluster, missed: int) -> None:
 
 def run_under_load(arguments: argparse.Namespace, cluster: Cluster) -> int:
     traffic = Traffic(cluster) if arguments.recipe == "changes" else None
+    rate = capacity.high_rate(cluster, arguments) if arguments.recipe == "peak" else arguments.rate
     writers = Writers(cluster)
-    load = Bench(cluster, arguments.keys, arguments.rate)
+    load = Bench(cluster, arguments.keys, rate)
     getattr(recipes, arguments.recipe)(cluster, load, arguments)
     load.end()
     writers.end()
@@ -85,11 +86,12 @@ def run_alone(arguments: argparse.Namespace, cluster: Cluster) -> int:
 def run(arguments: argparse.Namespace) -> int:
     """The exit status."""
     directory = pathlib.Path(tempfile.mkdtemp(prefix="starling-chaos-", dir=arguments.dir))
+    settings = recipes.SETTINGS.get(arguments.recipe, {}) | dict(arguments.set)
     cluster = None
     try:
-        cluster = Cluster(directory, arguments.keys, **recipes.SETTINGS.get(arguments.recipe, {}))
-        load_keys(cluster, arguments.keys)
-        recipe = run_alone if arguments.recipe in ("transfer", "deletes", "upload") else run_under_load
+        cluster = Cluster(directory, arguments.keys, **settings)
+        load_keys(cluster, arguments.keys, arguments.value_size)
+        recipe = run_alone if arguments.recipe in ("transfer", "deletes", "upload", "costs") else run_under_load
         return recipe(arguments, cluster)
     except AssertionError as failure:
         print(f"kvchaos: {failure}", file=sys.stderr)

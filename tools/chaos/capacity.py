@@ -1,0 +1,52 @@
+"""What a cluster does near its limits: with many keys, and at a high rate."""
+
+import argparse
+import json
+import time
+from collections.abc import Callable
+from typing import Any
+
+from chaos.cluster import Cluster
+from chaos.load import bench
+
+SHARE_OF_HIGHEST = 0.7
+
+
+def closed_loop(cluster: Cluster, plan: argparse.Namespace, workload: str, *words: object) -> dict[str, Any]:
+    """What kvbench reports of a sixth of the plan's time."""
+    processes = ",".join(str(node.process.pid) for node in cluster.members)
+    with bench(cluster, plan.keys, "--workload", workload, "--closed", "--time", f"{plan.time / 6 * 1000:.0f}ms",
+               "--cpu-of", processes, *words) as running:
+        said = running.stdout.read()
+    if running.returncode != 0:
+        raise AssertionError(f"kvbench --workload {workload} has failed: {said}")
+    report: dict[str, Any] = json.loads(said)
+    return report
+
+
+def high_rate(cluster: Cluster, plan: argparse.Namespace) -> int:
+    highest = closed_loop(cluster, plan, "a")["per_second"]
+    print(f"the highest rate is {highest:,.0f} requests a second; {SHARE_OF_HIGHEST:.0%} of that are offered")
+    return round(SHARE_OF_HIGHEST * highest)
+
+
+def timed(name: str, *steps: Callable[[], object]) -> None:
+    begun = time.monotonic()
+    for step in steps:
+        step()
+    print(f"{name}: {time.monotonic() - begun:.1f} s", flush=True)
+
+
+def costs(cluster: Cluster, plan: argparse.Namespace) -> None:
+    for workload in ("get", "put"):
+        begun = time.monotonic()
+        report = closed_loop(cluster, plan, workload, "--value-size", plan.value_size)
+        print(f"{workload}: {report['cpu_us_per_operation']:.1f} µs of CPU, {report['per_second']:,.0f} a second")
+    print(f"the scan of all keys before the puts: {time.monotonic() - begun - report['seconds']:.1f} s")
+    node = cluster.members[-1]
+    print(f"memory of a node: {node.resident_bytes() >> 20} MiB")
+    node.kill()
+    timed("a start after kill -9", lambda: node.start("ready:"))
+    node.stop()
+    timed("a start after a clean stop", lambda: node.start("ready:"))
+    timed("a fourth node joins", cluster.join, cluster.wait_until_settled)
