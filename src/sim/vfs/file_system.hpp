@@ -36,6 +36,8 @@ class FileSystem {
   void lose_power(Fate fate);
   /// What is there as it is, as after a backup that was put back.
   void sync_all();
+  /// Frees the files that were removed. None of them may be open, and the names must be synced.
+  void forget_nameless();
 
  private:
   struct NameChange {
@@ -44,7 +46,6 @@ class FileSystem {
     std::string before;          ///< the name that it had, if it was renamed
   };
   static void apply(const NameChange& change, std::map<std::string, FileId>& to);
-  void forget_nameless();
 
   std::map<FileId, File> files_;
   std::map<std::string, FileId> names_;

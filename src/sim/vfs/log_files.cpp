@@ -97,8 +97,10 @@ Result<> LogFiles::rename(const std::string& from, const std::string& to) {
 
 Result<> LogFiles::sync_names() {
   auto begun = begin(Call::sync);
-  if (begun) mount_.files().sync_names();
-  return begun;
+  if (!begun) return begun;
+  mount_.files().sync_names();
+  mount_.files().forget_nameless();
+  return {};
 }
 
 }  // namespace starling::sim::vfs

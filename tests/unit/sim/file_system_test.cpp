@@ -4,6 +4,8 @@
 
 #include <set>
 
+#include "sim/vfs/log_files.hpp"
+
 namespace starling::sim::vfs {
 namespace {
 
@@ -19,6 +21,16 @@ FileSystem holding(BytesView bytes) {
   files.file(files.create("f")).write(0, bytes);
   files.sync_all();
   return files;
+}
+
+TEST_CASE("a file that a log has removed for good takes no memory") {
+  Mount mount;
+  LogFiles files(mount);
+  REQUIRE(files.open("f"));
+  const FileId id = mount.files().find("f").value();
+  REQUIRE(files.remove("f"));
+  REQUIRE(files.sync_names());
+  CHECK_THROWS(mount.files().file(id));
 }
 
 TEST_CASE("what is written is read at once, and survives the power if it was synced") {
