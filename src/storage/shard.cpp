@@ -89,6 +89,9 @@ void Shard::expect(std::span<const Command> commands) {
     expect_row(std::get_if<Merge>(&command), true);
     if (const auto* get = std::get_if<GetDigest>(&command)) digests_.expect(get->key.token);
   }
+  for (const Command& command : commands)
+    if (const auto* get = std::get_if<GetDigest>(&command); get != nullptr && digests_.find(get->key.token) == 0)
+      expected_.push_back(get->key.token);
   if (expected_.size() > 1) engine_->expect(expected_);
 }
 
