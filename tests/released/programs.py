@@ -16,6 +16,8 @@ ROOT = Path(__file__).resolve().parent.parent.parent
 BUILD = ROOT / os.environ.get("BUILD", "build")
 RELEASE = "fbcf285"
 PROGRAMS = ("kvnode", "kvcli")
+NAMES_CLASH = {"ring": "src/ring", "repair": "src/repair", "gateway": "src/gateway", "runtime": "src/runtime",
+               "kvcli": "tools"}
 SKIPPED = 77  # the exit code by which Meson knows a test that cannot run here
 
 
@@ -55,6 +57,18 @@ def run(*command: str | Path, **options: object) -> None:
         raise Missing(f"'{' '.join(map(str, command))}' failed: {(done.stderr or done.stdout)[-1000:]}")
 
 
+def configure(source: Path) -> None:
+    """To be built soon: hardly optimised, and all files of a target as one where their names allow."""
+    (source / "src/sim/meson.build").write_text("sim = disabler()\n")  # it takes single objects out of libraries
+    (source / "tests/meson.build").write_text("")
+    for target, folder in NAMES_CLASH.items():
+        file = source / folder / "meson.build"
+        before, name, rest = file.read_text().partition(f"('{target}',")
+        file.write_text(before + name + rest.replace("dependencies:", "override_options: 'unity=off', dependencies:", 1))
+    run("meson", "setup", "build", "--unity=on", "--unity-size=100", "-Dwerror=false", "-Dbuildtype=custom",
+        "-Doptimization=g", cwd=source)
+
+
 def build(folder: Path) -> None:
     """Minutes of compiling, once for each build directory."""
     if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{RELEASE}^{{commit}}"], capture_output=True,
@@ -66,7 +80,7 @@ def build(folder: Path) -> None:
     source.mkdir()
     run("git", "-C", ROOT, "archive", "--output", folder / "source.tar", RELEASE)
     run("tar", "-xf", folder / "source.tar", "-C", source)
-    run("meson", "setup", "build", cwd=source)
+    configure(source)
     run("ninja", "-C", "build", *(f"tools/{name}" for name in PROGRAMS), cwd=source)
     for name in PROGRAMS:
         put(folder, name, (source / "build/tools" / name).read_bytes())

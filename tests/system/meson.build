@@ -1,6 +1,6 @@
 # Real processes on real sockets and disks. How long they take is the machine's affair: only one that hangs takes half an
-# hour. So two run at a time, but for those that measure latencies or offer a load at a fixed rate: these have the machine
-# for themselves, at the end, and are of the suite `measuring` too.
+# hour. So several run at a time, but for the one that measures latencies: it has the machine for itself, at the end, and
+# is of the suite `measuring` too.
 patience = 1800
 # Debian's own Python first: that is the one which has python3-msgpack.
 python = find_program('/usr/bin/python3', 'python3')
@@ -82,9 +82,8 @@ test('system chaos', python,
   env: {'KVNODE': kvnode.full_path(), 'KVBENCH': kvbench.full_path(), 'KVCHAOS': meson.project_source_root() / 'tools/kvchaos',
         'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
   depends: [kvnode, kvbench, kvcli],
-  suite: ['system', 'measuring'],
-  is_parallel: false,
-  priority: -1,
+  suite: 'system',
+  priority: 1,
   timeout: patience)
 
 test('system compare', python,

@@ -37,16 +37,32 @@ def timed(name: str, *steps: Callable[[], object]) -> None:
     print(f"{name}: {time.monotonic() - begun:.1f} s", flush=True)
 
 
+def rest(cluster: Cluster) -> None:
+    """Until the nodes have nothing to do."""
+    def is_idle() -> bool:
+        before = sum(node.cpu_seconds() for node in cluster.members)
+        time.sleep(2)
+        return bool(sum(node.cpu_seconds() for node in cluster.members) - before < 0.1)
+
+    cluster.wait_until(is_idle, "the nodes come to rest")
+
+
+def tell(report: dict[str, Any]) -> None:
+    print(f"{report['workload']}: {report['cpu_us_per_operation']:.1f} µs of CPU, {report['per_second']:,.0f} a second")
+
+
 def costs(cluster: Cluster, plan: argparse.Namespace) -> None:
-    for workload in ("get", "put"):
-        begun = time.monotonic()
-        report = closed_loop(cluster, plan, workload, "--value-size", plan.value_size)
-        print(f"{workload}: {report['cpu_us_per_operation']:.1f} µs of CPU, {report['per_second']:,.0f} a second")
-    print(f"the scan of all keys before the puts: {time.monotonic() - begun - report['seconds']:.1f} s")
+    begun = time.monotonic()
+    puts = closed_loop(cluster, plan, "put", "--value-size", plan.value_size)  # which scans for contexts first
+    print(f"a scan of all keys: {time.monotonic() - begun - puts['seconds']:.1f} s")
+    tell(puts)
+    rest(cluster)
+    tell(closed_loop(cluster, plan, "get"))
     node = cluster.members[-1]
     print(f"memory of a node: {node.resident_bytes() >> 20} MiB")
     node.kill()
     timed("a start after kill -9", lambda: node.start("ready:"))
+    timed("its Merkle trees, and 2 s of rest", lambda: rest(cluster))
     node.stop()
     timed("a start after a clean stop", lambda: node.start("ready:"))
     timed("a fourth node joins", cluster.join, cluster.wait_until_settled)

@@ -127,11 +127,11 @@ def kills(cluster: Cluster, load: Bench, plan: argparse.Namespace) -> None:
 def uploads(cluster: Cluster, load: Bench, plan: argparse.Namespace) -> None:
     """Large values go in and out at once, beside small requests."""
     file = large.random_file(cluster, plan.size)
-    rest(load, 10)
+    rest(load, plan.time / 6)
     large.at_once(cluster, load, "uploads", lambda key: large.upload(cluster, key, file), plan.size)
-    rest(load, 5)
+    rest(load, plan.time / 12)
     large.at_once(cluster, load, "downloads", lambda key: large.download(cluster, key), plan.size)
-    rest(load, 5)
+    rest(load, plan.time / 12)
 
 
 def upload(cluster: Cluster, plan: argparse.Namespace) -> None:
