@@ -1,6 +1,8 @@
-"""All stores in turn, round after round."""
+"""All stores run at once, and take turns at each load: the speed of a shared machine changes within minutes."""
 
 import argparse
+import contextlib
+import functools
 import os
 import pathlib
 import shutil
@@ -9,13 +11,13 @@ import statistics
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from chaos.programs import program
 from comparison import debian, table
 from comparison.counters import Background, Device, descendants, resident_bytes, watch_background
 from comparison.etcd import Etcd
-from comparison.loads import LOADS, VALUES
+from comparison.loads import LOADS, VALUES, Load
 from comparison.measure import fill, measure
 from comparison.outage import longest_pause
 from comparison.redis import Redis
@@ -23,6 +25,7 @@ from comparison.starling import Starling
 from comparison.store import Store
 
 Start = Callable[[pathlib.Path], Store]
+AT_REST = 0.06  # of all processors' time
 
 
 def say(words: str) -> None:
@@ -59,6 +62,8 @@ class Comparison:
         self.loads = LOADS + ([] if arguments.no_values else VALUES)
         self.stores: dict[str, table.Results] = {}
         self.backgrounds: list[Background] = []
+        self.running: list[Store] = []
+        self.complete = True
 
     def synced_append(self) -> float:
         """Milliseconds, the median."""
@@ -71,39 +76,62 @@ class Comparison:
                 times.append(time.monotonic() - begun)
         return statistics.median(times) * 1000
 
-    def turn(self, start: Start) -> bool:
-        """One store, from an empty directory to its end. Whether it did all; the others go on in any case."""
-        background = watch_background(self.device, 2)
-        self.backgrounds.append(background)
-        directory = pathlib.Path(tempfile.mkdtemp(dir=self.directory))
+    @contextlib.contextmanager
+    def or_without(self, store: Store | None) -> Iterator[None]:
+        """The others go on where one store fails."""
         try:
-            self.measure_all(start(directory), background)
+            yield
         except (AssertionError, OSError, RuntimeError) as failure:
             say(str(failure))
-            return False
-        finally:
-            end_processes()
-            shutil.rmtree(directory, ignore_errors=True)
-        return True
+            self.complete = False
+            self.running = [other for other in self.running if other is not store]
 
-    def measure_all(self, store: Store, background: Background) -> None:
-        results = self.stores.setdefault(store.title, table.Results(store.copies, store.threads))
-        rates: dict[str, float] = {}
+    def in_turn(self, act: Callable[[Store], object], value_bytes: int = 0) -> None:
+        for store in self.running:
+            if value_bytes <= store.value_bytes_max:
+                with self.or_without(store):
+                    act(store)
+
+    def start(self, start: Start) -> None:
+        with self.or_without(None):
+            store = start(pathlib.Path(tempfile.mkdtemp(dir=self.directory)))
+            self.running.append(store)
+            self.stores[store.title] = table.Results(store.copies, store.threads)
+
+    def measure_all(self) -> None:
         filled = 0
         for load in self.loads:
-            if load.value_bytes > store.value_bytes_max:
-                continue
             if load.value_bytes != filled:
-                fill(store, load, self.arguments.keys)
+                say(f"writing {load.keys(self.arguments.keys):,} values of {load.value_bytes:,} bytes")
+                self.in_turn(functools.partial(fill, load=load, keys=self.arguments.keys), load.value_bytes)
                 filled = load.value_bytes
-            figures = measure(store, load, self.arguments.keys, self.arguments.time, self.device, background, rates)
-            rates[load.name] = figures.rate
-            results.loads.setdefault(load.name, []).append(figures)
-            say(f"{store.title}, {load.name}: {figures.cpu:.1f} µs, {figures.rate:,.0f}/s, p99 {figures.p99:.1f} ms")
+            for _ in range(self.arguments.rounds):
+                self.in_turn(functools.partial(self.measure, load=load), load.value_bytes)
             if load == LOADS[-1]:
-                results.resident.append(resident_bytes(store.processes()))
-        results.pauses.append(longest_pause(store))
-        say(f"{store.title}: writes stopped for {results.pauses[-1]:.2f} s")
+                self.in_turn(lambda store: self.stores[store.title].resident.append(resident_bytes(store.processes())))
+        self.in_turn(self.measure_outage)
+
+    def wait_for_rest(self) -> Background:
+        """A store may go on working after its turn. A machine that stays busy is measured all the same."""
+        for _ in range(round(4 * self.arguments.time)):
+            background = watch_background(self.device, 0.5)
+            if background.busy < AT_REST:
+                break
+        self.backgrounds.append(background)
+        return background
+
+    def measure(self, store: Store, load: Load) -> None:
+        results = self.stores[store.title]
+        rates = {name: results.median(name, "rate") or 0 for name in results.loads}
+        background = self.wait_for_rest()
+        figures = measure(store, load, self.arguments.keys, self.arguments.time, self.device, background, rates)
+        results.loads.setdefault(load.name, []).append(figures)
+        say(f"{store.title}, {load.name}: {figures.cpu:.1f} µs, {figures.rate:,.0f}/s, p99 {figures.p99:.1f} ms")
+
+    def measure_outage(self, store: Store) -> None:
+        pause = longest_pause(store)
+        self.stores[store.title].pauses.append(pause)
+        say(f"{store.title}: writes stopped for {pause:.2f} s")
 
     def report(self, synced: float) -> None:
         names = [load.name for load in self.loads]
@@ -145,16 +173,14 @@ def run(arguments: argparse.Namespace) -> int:
         comparison = Comparison(arguments, directory)
         synced = comparison.synced_append()
         stores = starts(arguments)
-        complete = True
         try:
-            for number in range(arguments.rounds):
-                for name, start in stores.items():
-                    say(f"round {number + 1} of {arguments.rounds}: {name}")
-                    complete = comparison.turn(start) and complete
+            for start in stores.values():
+                comparison.start(start)
+            comparison.measure_all()
         finally:  # what was measured before Ctrl-C is worth something too
             if any(results.loads for results in comparison.stores.values()):
                 comparison.report(synced)
-        return 0 if complete else 1
+        return 0 if comparison.complete else 1
     except KeyboardInterrupt:
         return 130
     except (AssertionError, OSError) as failure:
