@@ -64,7 +64,8 @@ def configure(source: Path) -> None:
     for target, folder in NAMES_CLASH.items():
         file = source / folder / "meson.build"
         before, name, rest = file.read_text().partition(f"('{target}',")
-        file.write_text(before + name + rest.replace("dependencies:", "override_options: 'unity=off', dependencies:", 1))
+        rest = rest.replace("dependencies:", "override_options: 'unity=off', dependencies:", 1)
+        file.write_text(before + name + rest)
     run("meson", "setup", "build", "--unity=on", "--unity-size=100", "-Dwerror=false", "-Dbuildtype=custom",
         "-Doptimization=g", cwd=source)
 
