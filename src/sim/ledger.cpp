@@ -26,7 +26,8 @@ void Ledger::on_committed(const storage::Command& command, const Result<storage:
   if (reap && answer) on_reaped(*reap, std::get<storage::ReapAnswer>(*answer));
   const auto* save = std::get_if<storage::SaveRecord>(&command);
   if (save && answer) on_saved(*save);
-  if (put && !answer && answer.error().code == ErrorCode::storage_failed) ++in_doubt_[put->partition];
+  if (put && !answer && answer.error().code == ErrorCode::storage_failed)
+    in_doubt_[put->partition].insert(put->sibling.request);
 }
 
 void Ledger::on_put(const storage::Put& put, const storage::PutAnswer& answer) {
@@ -41,8 +42,10 @@ bool Ledger::on_issued(PartitionId partition, causal::Dot dot, std::uint64_t req
   if (!fresh && request != 0 && known->second == request) return false;
   known->second = request;
   std::uint64_t& last = issued_[{partition, dot.actor}];
+  // So does one whose failed commit has reached the disk: that dot is in a gap, and was told to no other request.
+  if (fresh && request != 0 && dot.n < last && in_doubt_[partition].contains(request)) return false;
   const bool twice = dot.n <= last && !forgotten_by_all({partition, dot});
-  if (twice || dot.n > last + 1 + in_doubt_[partition])
+  if (twice || dot.n > last + 1 + in_doubt_[partition].size())
     violations_.push_back(
         {"no dot twice",
          fmt::format("partition {}: actor {} issued {} after {}", partition.value, to_string(dot.actor), dot.n, last),

@@ -52,7 +52,7 @@ class Ledger {
   std::map<std::pair<PartitionId, ActorId>, std::uint64_t> highest_;  ///< before a directory was rolled back, too
   std::map<Issued, std::uint64_t> requests_;                          ///< that the dots were issued for
   std::set<Issued> witnessed_;                                        ///< by another replica
-  std::map<PartitionId, std::uint64_t> in_doubt_;
+  std::map<PartitionId, std::multiset<std::uint64_t>> in_doubt_;      ///< requests of puts whose commit has failed
   std::map<ring::Key, PartitionId> keys_;                                            ///< that were written
   std::map<std::pair<ring::Key, std::uint64_t>, std::vector<causal::Dot>> digests_;  ///< of which live dots
   std::map<std::pair<ClusterId, Epoch>, Bytes> rings_;

@@ -23,8 +23,9 @@ struct Ledgers {
     ledger.on_committed(storage::Merge{.partition = partition, .object = causal::encode(object)},
                         storage::MergeAnswer{.changed = true});
   }
-  void fail_to_commit() {
-    ledger.on_committed(storage::Put{.partition = partition}, fail(ErrorCode::storage_failed, "no disk"));
+  void fail_to_commit(std::uint64_t request = 0) {
+    ledger.on_committed(storage::Put{.partition = partition, .sibling = {.request = request}},
+                        fail(ErrorCode::storage_failed, "no disk"));
   }
 
   std::vector<Loss> losses;
@@ -57,6 +58,25 @@ TEST_CASE_FIXTURE(Ledgers, "a request that comes again is told its dot") {
   CHECK(ledger.violations().empty());
   issue(1, 66);
   CHECK(ledger.violations().size() == 1);
+}
+
+TEST_CASE_FIXTURE(Ledgers, "a request whose commit has failed may find its dot in the gap, and nowhere else") {
+  issue(1, 44);
+  fail_to_commit(55);
+  issue(3, 66);
+  SUBCASE("its own") {
+    issue(2, 55);
+    issue(4, 77);
+    CHECK(ledger.violations().empty());
+  }
+  SUBCASE("that of another request") {
+    issue(1, 55);
+    CHECK(ledger.violations().size() == 1);
+  }
+  SUBCASE("another request in the gap") {
+    issue(2, 77);
+    CHECK(ledger.violations().size() == 1);
+  }
 }
 
 TEST_CASE_FIXTURE(Ledgers, "a directory that was rolled back may issue again what nobody else has seen, and no more") {
