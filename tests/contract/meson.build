@@ -2,7 +2,7 @@ test('contract storage',
   executable('contract_storage', 'boot_test.cpp', 'engine_test.cpp', 'hints_test.cpp', 'pages_test.cpp', 'partitions_test.cpp', 'reaping_test.cpp', 'renaming_test.cpp', 'reserve_test.cpp',
     'shard_test.cpp', 'trees_test.cpp',
     dependencies: [storage, fmt, rapidcheck, test_main]),
-  suite: 'contract', timeout: 120)
+  suite: 'contract', timeout: 240)  # it waits for a real disk
 # The suites of faults run on each engine that has files. What a damaged file of SQLite gives up is told by one of them.
 faults = static_library('faults', 'flipped_bits_test.cpp', 'full_disk_test.cpp', 'io_error_test.cpp', 'machine.cpp', 'power_loss_test.cpp',
   'script.cpp', 'survivor.cpp', dependencies: [storage, sim_vfs, fmt, optimised_test_main])
