@@ -143,12 +143,18 @@ FOR_EACH_DISK("a replaced write that comes once more, from a node that hung, is 
   CHECK(ours.values("k") == Values{"new", "old"});  // what clients name themselves may be another write
 }
 
-FOR_EACH_DISK("a hint brings to light the first attempt of a write that a killed replica has sent to no other") {
-  Store<Disk> ours, killed(Durability::full, 8);
+/// Both take an attempt of one write, and only ours learns that it was replaced.
+template <class Disk>
+void leave_stray(Store<Disk>& killed, Store<Disk>& ours) {
   Put attempt = ours.put_command("k", "old");
   attempt.sibling.request = single_write + 7;
   REQUIRE(killed.run(attempt).has_value());
   REQUIRE(ours.put("k", "new", std::get<PutAnswer>(ours.run(attempt).value()).context).has_value());
+}
+
+FOR_EACH_DISK("a hint brings to light the first attempt of a write that a killed replica has sent to no other") {
+  Store<Disk> ours, killed(Durability::full, 8);
+  leave_stray(killed, ours);
   const auto deliver = [&](bool as_hint) {
     const Merge merge{here, named("k"), causal::encode(ours.get("k")), as_hint};
     return std::get<MergeAnswer>(killed.run(merge).value()).to_show;
@@ -165,10 +171,7 @@ FOR_EACH_DISK("a hint brings to light the first attempt of a write that a killed
 
 FOR_EACH_DISK("a replica that drops a stray has the others drop it too, since all have seen the same writes by then") {
   Store<Disk> ours, killed(Durability::full, 8);
-  Put attempt = ours.put_command("k", "old");
-  attempt.sibling.request = single_write + 7;
-  REQUIRE(killed.run(attempt).has_value());
-  REQUIRE(ours.put("k", "new", std::get<PutAnswer>(ours.run(attempt).value()).context).has_value());
+  leave_stray(killed, ours);
   const auto shown_by = [](auto& replica, Merge merge) { return std::get<MergeAnswer>(*replica.run(merge)).to_show; };
 
   const auto with_stray = shown_by(killed, {here, named("k"), causal::encode(ours.get("k")), true});

@@ -53,7 +53,7 @@ def tell(report: dict[str, Any]) -> None:
 
 def costs(cluster: Cluster, plan: argparse.Namespace) -> None:
     begun = time.monotonic()
-    puts = closed_loop(cluster, plan, "put", "--value-size", plan.value_size)  # which scans for contexts first
+    puts = closed_loop(cluster, plan, "put", "--value-size", plan.bytes)  # which scans for contexts first
     print(f"a scan of all keys: {time.monotonic() - begun - puts['seconds']:.1f} s")
     tell(puts)
     rest(cluster)

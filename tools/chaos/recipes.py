@@ -140,7 +140,7 @@ def upload(cluster: Cluster, plan: argparse.Namespace) -> None:
 
 
 def peak(cluster: Cluster, load: Bench, plan: argparse.Namespace) -> None:
-    """Replicas are compared and a node joins, at a rate that keeps the cleaners of the logs at work."""
+    """Replicas are compared and a node joins, near the highest rate."""
     rest(load, plan.time / 3)
     with load.phase("replicas are compared"):
         for _ in range(round(plan.time / 6)):

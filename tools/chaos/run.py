@@ -86,11 +86,11 @@ def run_alone(arguments: argparse.Namespace, cluster: Cluster) -> int:
 def run(arguments: argparse.Namespace) -> int:
     """The exit status."""
     directory = pathlib.Path(tempfile.mkdtemp(prefix="starling-chaos-", dir=arguments.dir))
-    settings = recipes.SETTINGS.get(arguments.recipe, {}) | dict(arguments.set)
+    settings = recipes.SETTINGS.get(arguments.recipe, {}) | dict(arguments.node)
     cluster = None
     try:
         cluster = Cluster(directory, arguments.keys, **settings)
-        load_keys(cluster, arguments.keys, arguments.value_size)
+        load_keys(cluster, arguments.keys, arguments.bytes)
         recipe = run_alone if arguments.recipe in ("transfer", "deletes", "upload", "costs") else run_under_load
         return recipe(arguments, cluster)
     except AssertionError as failure:

@@ -19,7 +19,6 @@ class Load(NamedTuple):
         return max(min(most, STORED_MAX // self.value_bytes), 4 * self.connections)
 
 
-SHARE_OF_HIGHEST = 0.7
 FIRST = "write, 64 connections"
 
 LOADS = [

@@ -7,9 +7,10 @@ import threading
 import time
 from typing import NamedTuple
 
+from chaos.capacity import SHARE_OF_HIGHEST
 from chaos.load import Times
 from comparison.counters import TICKS, Background, Device, cpu_seconds, thread_ticks
-from comparison.loads import SHARE_OF_HIGHEST, Load
+from comparison.loads import Load
 from comparison.store import Store
 
 EVERY = 0.5  # seconds, of the reports of a program that loads

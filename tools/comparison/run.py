@@ -108,7 +108,7 @@ class Comparison:
             for _ in range(self.arguments.rounds):
                 self.in_turn(functools.partial(self.measure, load=load), load.value_bytes)
             if load == LOADS[-1]:
-                self.in_turn(lambda store: self.stores[store.title].resident.append(resident_bytes(store.processes())))
+                self.in_turn(self.measure_memory)
         self.in_turn(self.measure_outage)
 
     def wait_for_rest(self) -> Background:
@@ -128,9 +128,12 @@ class Comparison:
         results.loads.setdefault(load.name, []).append(figures)
         say(f"{store.title}, {load.name}: {figures.cpu:.1f} µs, {figures.rate:,.0f}/s, p99 {figures.p99:.1f} ms")
 
+    def measure_memory(self, store: Store) -> None:
+        self.stores[store.title].resident = resident_bytes(store.processes()) / (1 << 20)
+
     def measure_outage(self, store: Store) -> None:
         pause = longest_pause(store)
-        self.stores[store.title].pauses.append(pause)
+        self.stores[store.title].pause = pause
         say(f"{store.title}: writes stopped for {pause:.2f} s")
 
     def report(self, synced: float) -> None:
@@ -144,7 +147,7 @@ class Comparison:
                 print("\n".join(table.stages(title, results, [load.name for load in LOADS])), end="\n\n")
         rounds = max(len(figures) for results in self.stores.values() for figures in results.loads.values())
         print(f"{self.arguments.keys:,} keys, values of 100 bytes where nothing else is said, medians of "
-              f"{rounds}. On {table.machine(synced)}. {table.others(self.backgrounds)}.")
+              f"{rounds} for each load. On {table.machine(synced)}. {table.others(self.backgrounds)}.")
 
 
 def end_processes() -> None:

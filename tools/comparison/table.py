@@ -1,4 +1,4 @@
-"""The tables, in Markdown. Each figure is the median of all rounds."""
+"""The tables, in Markdown. Each figure of a load is the median of all rounds."""
 
 import os
 import pathlib
@@ -9,7 +9,6 @@ from collections.abc import Callable, Iterable
 from comparison.counters import Background
 from comparison.measure import Figures
 
-MEBIBYTE = 1 << 20
 BUSY = 0.9  # of one processor: then the program that loads is the limit
 
 
@@ -20,8 +19,8 @@ class Results:
         self.copies = copies
         self.threads = threads
         self.loads: dict[str, list[Figures]] = {}
-        self.resident: list[int] = []
-        self.pauses: list[float] = []
+        self.resident: float | None = None  # MiB
+        self.pause: float | None = None  # seconds
 
     def median(self, load: str, figure: str) -> float | None:
         values = [getattr(figures, figure) for figures in self.loads.get(load, [])]
@@ -55,13 +54,9 @@ def short(stores: dict[str, Results], loads: list[str], clusters: bool) -> list[
     lines += [row([load, *(cell(results, load) for results in stores.values())]) for load in loads]
     if clusters:
         lines += [line("copies of a write", lambda results: results.copies),
-                  line("memory of all servers", lambda results: f"{number(median(results.resident, MEBIBYTE))} MiB"),
-                  line("writes stop when a server is killed", lambda results: f"{number(median(results.pauses))} s")]
+                  line("memory of all servers", lambda results: f"{number(results.resident)} MiB"),
+                  line("writes stop when a server is killed", lambda results: f"{number(results.pause)} s")]
     return lines
-
-
-def median(values: list[int] | list[float], unit: int = 1) -> float | None:
-    return statistics.median(values) / unit if values else None
 
 
 def whole(stores: dict[str, Results], loads: list[str]) -> list[str]:
