@@ -84,7 +84,7 @@ class Sending {
       if (interrupt_.came()) return stop(progress, [] { return ExitCode::error; });
       if (got < 0) return stop(progress, [this] { return refuse_file(path_, "read"); });
       const auto written = upload_.write({room.data(), static_cast<std::size_t>(got)});
-      keep();
+      if (kept_.empty() || upload_.stored() >= kept_bytes_ + keep_every) keep();
       if (!written) return stop(progress, [&] { return report(written.error()); });
       if (!upload_.token().empty()) progress.show(upload_.stored());
     }
@@ -102,12 +102,15 @@ class Sending {
 
  private:
   static constexpr off_t small_value_max = 8 * 1024 * 1024;
+  /// To keep a token costs the disk a write and a discard. From an older one the nodes find the end themselves.
+  static constexpr std::uint64_t keep_every = 64 * 1024 * 1024;
 
   std::uint64_t size() const { return input_.is_regular() ? static_cast<std::uint64_t>(input_.about.st_size) : 0; }
 
   void keep() {
     if (!place_ || upload_.token() == kept_) return;
     kept_ = upload_.token();
+    kept_bytes_ = upload_.stored();
     place_->keep(kept_);
   }
 
@@ -115,6 +118,7 @@ class Sending {
   Moved<api::Written> stop(TransferProgress& progress, Tell tell) {
     progress.clear();
     const ExitCode code = tell();
+    keep();
     if (!kept_.empty())
       say(fmt::format("{} of {} bytes are stored, and no value yet: the same command goes on there", upload_.stored(),
                       size()));
@@ -127,6 +131,7 @@ class Sending {
   api::Upload upload_;
   std::optional<UploadPlace> place_;
   std::string kept_;  ///< the token
+  std::uint64_t kept_bytes_{};
 };
 
 }  // namespace
