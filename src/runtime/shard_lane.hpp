@@ -17,7 +17,7 @@ namespace starling::runtime {
 /// read, if and only if the disk thread is not inside. It never waits for its turn.
 ///
 /// While a commit waits for the disk its thread steps out, if the engine lets it. What the commit has changed could
-/// still be lost, so nothing is read then of the partitions that it is about.
+/// still be lost, so nothing is read then of the partitions that it is about. The same holds while it reads a chunk.
 class ShardLane {
  public:
   ShardLane(storage::Engine& engine, storage::Shard& shard);
@@ -27,7 +27,7 @@ class ShardLane {
 
   /// Empty when somebody else is inside.
   std::unique_lock<std::mutex> try_enter() { return {inside_, std::try_to_lock}; }
-  /// Only while holding what try_enter() gave, as long as that is held. For a Get or a GetDigest.
+  /// Only while holding what try_enter() gave, as long as that is held. For a Get or a GetDigest, of no chunk.
   bool may_read(const storage::Command& command) const;
   void expect(std::span<const storage::Command> commands) { shard_.expect(commands); }
   Result<storage::Answer> read(const storage::Command& command) { return shard_.read(command); }

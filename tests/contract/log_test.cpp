@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/random.hpp"
+#include "ring/reserved_bucket.hpp"
 #include "sim/vfs/log_files.hpp"
 #include "storage/log/log_engine.hpp"
 #include "storage/memory/memory_engine.hpp"
@@ -155,6 +156,28 @@ TEST_CASE("what was written after the index was saved is there after a crash") {
   REQUIRE(log.open());
   CHECK(log.whole_rows(60) == 60);
   CHECK(log.engine().check());
+}
+
+TEST_CASE("among chunks the index is saved eight times as seldom, and a start after a crash finds them all") {
+  Logged log({.segment_bytes = ring::chunk_bytes});
+  const auto key = [](int number) {
+    return ring::Key::make(ring::reserved_bucket, "c" + std::to_string(number)).value();
+  };
+  const auto chunk = [](int number) { return Bytes(ring::chunk_bytes, static_cast<char>(number)); };
+  for (int number = 1; number <= 40; ++number) {
+    REQUIRE(log.engine().begin());
+    REQUIRE(log.engine().insert(key(number), chunk(number)));
+    REQUIRE(log.engine().commit());
+    REQUIRE(log.engine().maintain(Engine::Pace::busy));
+    CHECK(log.files("index-").empty() == (number < 32));
+  }
+  log.kill();
+  REQUIRE(log.open());
+  for (int number = 1; number <= 40; ++number) {
+    Bytes row;
+    CHECK(log.engine().get(key(number), row).value());
+    CHECK((row == chunk(number)));
+  }
 }
 
 TEST_CASE("a saved index that is damaged is not used") {

@@ -27,6 +27,7 @@ class OpenLogFile final : public storage::log::File {
   }
 
   bool fetch(std::uint64_t, std::uint64_t) override { return false; }
+  void evict(std::uint64_t, std::uint64_t) override {}
 
   Result<> write(std::uint64_t at, BytesView bytes) override {
     if (is_dead()) return failed();

@@ -61,6 +61,10 @@ class DiskFile final : public File {
     return posix_fadvise(file_.number(), static_cast<off_t>(at), static_cast<off_t>(size), POSIX_FADV_WILLNEED) == 0;
   }
 
+  void evict(std::uint64_t at, std::uint64_t size) override {
+    posix_fadvise(file_.number(), static_cast<off_t>(at), static_cast<off_t>(size), POSIX_FADV_DONTNEED);
+  }
+
   /// Much is written in pieces, and the disk begins with each while the next one is copied. Errors of that are told by
   /// the next sync.
   Result<> write(std::uint64_t at, BytesView bytes) override {

@@ -22,6 +22,8 @@ class File {
   virtual Result<> read(std::uint64_t at, std::span<char> to) = 0;
   /// These bytes are going to be read. Asks the disk for them without waiting; false if they are in memory.
   virtual bool fetch(std::uint64_t at, std::uint64_t size) = 0;
+  /// These bytes are on the disk, and the system has better use for the memory that it keeps them in.
+  virtual void evict(std::uint64_t at, std::uint64_t size) = 0;
   /// Some of them may be there after an error.
   virtual Result<> write(std::uint64_t at, BytesView bytes) = 0;
   /// The file grows to so many bytes, which have their room on the disk from then on.

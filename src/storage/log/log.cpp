@@ -15,12 +15,12 @@
 
 namespace starling::storage::log {
 
-namespace {
-
-/// From this size on entries are in no copy: the system's memory has them too, and the copy is worth more to others.
-constexpr std::uint64_t large_bytes = 64 * 1024;
-
-}  // namespace
+Log::Log(Files& files, const LogOptions& options)
+    : files_(&files),
+      options_(options),
+      cache_({.cache_bytes = options.cache_bytes,
+              .segment_bytes = options.segment_bytes,
+              .copy_bytes = options.segment_bytes + options.fill_bytes}) {}
 
 Result<Log> Log::open(Files& files, const LogOptions& options, const std::optional<LogStart>& start,
                       const EntryVisitor& visit) {
@@ -36,7 +36,6 @@ Result<Log> Log::open(Files& files, const LogOptions& options, const std::option
   for (const auto& [number, segment] : log.segments_) {
     log.bytes_ += segment.end;
     if (!start || number > start->segment) log.written_ += segment.end;
-    log.cached_ += segment.copy.bytes();
   }
   const auto names = files.names();
   if (!names) return std::unexpected(names.error());
@@ -91,12 +90,7 @@ Result<> Log::create(std::uint32_t number) {
   const auto size = segment.file->size();
   if (!size) return std::unexpected(size.error());
   segment.file_bytes = *size;
-  if (make_room_in_memory(segment)) {
-    if (!segments_.empty() && loading_ != newest()) keep_free_copy(segments_.rbegin()->second.copy.shrink());
-    begin_copy(segment, options_.segment_bytes + options_.fill_bytes);
-    segment.copy.add(0, head);
-    cached_ += head.size();
-  }
+  cache_.on_created(number, head);
   ++open_files_;
   last_ = {.checksum = segment.head.checksum};
   proven_ = segment.end;
@@ -133,7 +127,7 @@ Result<> Log::append(Bytes& frame) {
   ensure(end <= std::numeric_limits<std::uint32_t>::max(), "a segment is smaller than 4 GiB");
   fill_ahead(segment, end);
   const auto done = find_room(frame.size(), [&] { return write(segment, segment.end, frame); });
-  if (done) add_to_copy(segment, frame);
+  if (done) cache_.on_appended(newest(), segment.end, frame);
   frame.resize(size);
   if (!done) return done;
   bytes_ += end - segment.end;
@@ -162,11 +156,24 @@ void Log::fill_ahead(Segment& segment, std::uint64_t end) {
   if (write(segment, end, Bytes(wanted - end, '\0'))) segment.file_bytes = wanted;
 }
 
+void Log::mark_cold(const Place& place) {
+  if (!cold_.empty() && cold_.back().offset + cold_.back().size == place.offset)
+    cold_.back().size += place.size;
+  else
+    cold_.push_back(place);
+}
+
 Result<> Log::sync() {
   Segment& segment = segments_.rbegin()->second;
   if (is_broken_) return fail(ErrorCode::storage_failed, "a sync of the log has failed before");
   if (proven_ == segment.end) return {};
-  auto synced = wait_for([&] { return segment.file->sync(); });
+  auto synced = wait_for([&] {
+    auto done = segment.file->sync();
+    if (done)
+      for (const Place& place : cold_) segment.file->evict(place.offset, place.size);
+    return done;
+  });
+  cold_.clear();
   is_broken_ = !synced;
   if (synced) proven_ = segment.end;
   return synced;
@@ -196,7 +203,30 @@ Result<> Log::find_room(std::uint64_t bytes, const Act& act) {
 // --- Reading ----------------------------------------------------------------------------------
 
 Result<> Log::read(const Place& place, Bytes& to) {
-  return read(segments_.at(place.segment), place.offset, place.size, to);
+  if (const BytesView known = cache_.find(place); !known.empty()) {
+    to = known;
+    return {};
+  }
+  const Place piece = place.size < large_bytes ? cache_.on_missed(place.segment, end_of(place.segment)) : Place{};
+  if (piece)
+    if (auto loaded = load_into_cache(piece); !loaded) return loaded;
+  return read_file(place, to);
+}
+
+Result<> Log::read_cold(const Place& place, Bytes& to) {
+  if (place.size < large_bytes) return read(place, to);
+  Segment& segment = segments_.at(place.segment);
+  if (auto opened = open_file(segment); !opened) return std::unexpected(std::move(opened.error()));
+  const std::shared_ptr<File> file = segment.file;  // another read may close the segment meanwhile
+  Bytes bytes = std::exchange(to, {});
+  resize_for_overwrite(bytes, place.size);
+  auto done = wait_for([&] {
+    auto got = file->read(place.offset, bytes);
+    file->evict(place.offset, place.size);
+    return got;
+  });
+  to = std::move(bytes);
+  return done;
 }
 
 /// To ask the system for an entry that it has in memory costs as much as to read it. So while it has had the last ones,
@@ -205,60 +235,31 @@ void Log::fetch(std::span<const Place> places) {
   constexpr std::size_t prefetched_bytes_max = 512;
   constexpr std::uint64_t sample = 16;
   for (const Place& place : places) {
-    Segment& segment = segments_.at(place.segment);
-    if (const BytesView known = segment.copy.find(place.offset, place.size); !known.empty()) {
+    if (const BytesView known = cache_.find(place); !known.empty()) {
       prefetch(known.data(), std::min(known.size(), prefetched_bytes_max));
       continue;
     }
     ++found_in_a_row_;
     if (found_in_a_row_ > sample && found_in_a_row_ % sample != 0) continue;
-    const auto file = open_file(segment);
+    const auto file = open_file(segments_.at(place.segment));
     if (!file) return;  // the read will say so
     if ((*file)->fetch(place.offset, place.size)) found_in_a_row_ = 0;
   }
 }
 
-Result<> Log::read(Segment& segment, std::uint64_t from, std::uint64_t size, Bytes& to) {
-  if (const BytesView known = segment.copy.find(from, size); !known.empty()) {
-    to = known;
-    return {};
-  }
-  if (size < large_bytes)
-    if (auto loaded = on_missed(segment); !loaded) return loaded;
-  return read_file(segment, from, size, to);
+Result<> Log::read_file(const Place& place, Bytes& to) {
+  resize_for_overwrite(to, place.size);
+  const auto file = open_file(segments_.at(place.segment));
+  return file ? (*file)->read(place.offset, to) : std::unexpected(file.error());
 }
 
-Result<> Log::read_file(Segment& segment, std::uint64_t from, std::uint64_t size, Bytes& to) {
-  resize_for_overwrite(to, size);
-  const auto file = open_file(segment);
-  return file ? (*file)->read(from, to) : std::unexpected(file.error());
-}
-
-/// A segment of which small entries are read often gets a copy, where there is memory for it. Requests wait meanwhile,
-/// so one segment is loaded at a time, and a piece of it with every few reads.
-Result<> Log::on_missed(Segment& segment) {
-  constexpr std::uint64_t often = 1000;
-  constexpr std::uint64_t reads_for_a_piece = 16;
-  ++segment.reads;
-  if (loading_) return segment.reads % reads_for_a_piece == 0 ? load_piece(segments_.at(*loading_)) : Result<>{};
-  if (segment.copy.has_begun() || segment.reads % often != 0 || !make_room_in_memory(segment)) return {};
-  begin_copy(segment, std::max<std::uint64_t>(segment.end, options_.segment_bytes + options_.fill_bytes));
-  loading_ = segment.head.segment;
-  return {};
-}
-
-Result<> Log::load_piece(Segment& segment) {
-  constexpr std::uint64_t piece_bytes = 32 * 1024;
-  const std::uint64_t from = segment.copy.bytes();
-  Bytes piece;
-  if (auto got = read_file(segment, from, std::min(piece_bytes, segment.end - from), piece); !got) return got;
-  segment.copy.add(from, piece);
-  const std::uint64_t reached = segment.copy.bytes();
-  cached_ += reached - from;
-  if (reached > from && reached < segment.end) return {};
-  loading_.reset();
-  if (segment.head.segment != newest()) keep_free_copy(segment.copy.shrink());
-  return {};
+Result<> Log::load_into_cache(Place piece) {
+  const std::uint32_t end = end_of(piece.segment);
+  piece.size = std::min(piece.size, end - piece.offset);
+  Bytes bytes;
+  auto got = read_file(piece, bytes);
+  if (got) cache_.on_loaded(bytes, end, piece.segment == newest());
+  return got;
 }
 
 /// Clients need descriptors too. Where all that may be open are, the others are closed.
@@ -277,55 +278,12 @@ Result<File*> Log::open_file(Segment& segment) {
   return segment.file.get();
 }
 
-/// At the cost of segments that are older: they are the next to go anyway.
-bool Log::make_room_in_memory(const Segment& segment) {
-  const std::uint64_t wanted = std::max<std::uint64_t>(segment.end, options_.segment_bytes);
-  if (wanted > options_.cache_bytes) return false;
-  for (auto& [number, older] : segments_) {
-    if (cached_ + wanted <= options_.cache_bytes) return true;
-    if (number >= segment.head.segment) return false;
-    forget_copy(older);
-  }
-  return cached_ + wanted <= options_.cache_bytes;
-}
-
-void Log::begin_copy(Segment& segment, std::uint64_t bytes_max) {
-  segment.copy.begin(std::exchange(free_copy_, {}), bytes_max);
-}
-
-void Log::add_to_copy(Segment& segment, BytesView frame) {
-  if (!segment.copy.has_begun() || loading_ == segment.head.segment) return;
-  const std::uint64_t before = segment.copy.bytes();
-  if (frame.size() < large_bytes) {
-    segment.copy.add(segment.end, frame);
-  } else {
-    for (std::size_t at = frame_header_bytes; at < frame.size();) {
-      const std::size_t size = entry_size(frame.substr(at));
-      if (size == 0) break;  // the rest fills up the frame
-      if (size < large_bytes) segment.copy.add(segment.end + at, frame.substr(at, size));
-      at += size;
-    }
-  }
-  cached_ += segment.copy.bytes() - before;
-}
-
-void Log::forget_copy(Segment& segment) {
-  if (loading_ == segment.head.segment) loading_.reset();
-  cached_ -= segment.copy.bytes();
-  keep_free_copy(segment.copy.end());
-}
-
-/// For the next one: given back in such pieces it would be scattered.
-void Log::keep_free_copy(Bytes memory) {
-  if (memory.capacity() > free_copy_.capacity()) free_copy_ = std::move(memory);
-}
-
 Result<Log::FrameAt> Log::read_frame(std::uint32_t number, std::uint32_t offset) {
   Segment& segment = segments_.at(number);
   Bytes bytes;
-  auto done = read(segment, offset, frame_header_bytes, bytes);
+  auto done = read({number, offset, frame_header_bytes}, bytes);
   const std::uint32_t size = done ? frame_size(bytes) : 0;
-  if (done && size <= segment.end - offset) done = read(segment, offset, size, bytes);
+  if (done && size <= segment.end - offset) done = read({number, offset, size}, bytes);
   if (!done) return std::unexpected(std::move(done.error()));
   const auto frame = open_frame(bytes, segment.head.mark);
   if (!frame)
@@ -336,7 +294,7 @@ Result<Log::FrameAt> Log::read_frame(std::uint32_t number, std::uint32_t offset)
 
 Result<> Log::check() {
   for (auto& [number, segment] : segments_) {
-    forget_copy(segment);
+    cache_.forget(number);
     for (std::uint32_t at = head_bytes; at < segment.end;) {
       const auto frame = read_frame(number, at);
       if (!frame) return std::unexpected(frame.error());
@@ -357,7 +315,7 @@ Result<> Log::remove_before(std::uint32_t number) {
   while (oldest() < number) {
     sizes.emplace(oldest(), segments_.begin()->second.file_bytes);
     bytes_ -= segments_.begin()->second.end;
-    forget_copy(segments_.begin()->second);
+    cache_.forget(oldest());
     open_files_ -= segments_.begin()->second.file ? 1 : 0;
     segments_.erase(segments_.begin());
   }

@@ -13,7 +13,7 @@
 #include "storage/log/entry.hpp"
 #include "storage/log/files.hpp"
 #include "storage/log/frame.hpp"
-#include "storage/log/segment_copy.hpp"
+#include "storage/log/segment_cache.hpp"
 #include "storage/log/spare_room.hpp"
 
 namespace starling::storage::log {
@@ -28,12 +28,10 @@ struct LogOptions {
 
 /// A file of the log.
 struct Segment {
-  std::unique_ptr<File> file;  ///< while it is open: that of the newest one always is
+  std::shared_ptr<File> file;  ///< while it is open: that of the newest one always is
   Head head;
   std::uint32_t end{};         ///< of the last frame
   std::uint64_t file_bytes{};  ///< that are there at least
-  SegmentCopy copy;            ///< of all but large entries, if it has begun
-  std::uint64_t reads{};       ///< of small entries from the file
 };
 
 /// The frame that the next one names; at the beginning of a segment its head.
@@ -68,6 +66,8 @@ class Log {
   Place next() const { return {.segment = newest(), .offset = segments_.rbegin()->second.end}; }
   /// `frame` has room for a header, and then its entries. After a failure the log is as it was.
   Result<> append(Bytes& frame);
+  /// This entry of the last frame is seldom read: it leaves the system's memory with the next sync.
+  void mark_cold(const Place& place);
   /// Behind all that was appended.
   LogStart end() const;
   /// All that was appended is on the disk.
@@ -80,6 +80,8 @@ class Log {
 
   /// The bytes of an entry.
   Result<> read(const Place& place, Bytes& to);
+  /// The same for one that is seldom read, through wait_for(). Other reads may use `to` meanwhile.
+  Result<> read_cold(const Place& place, Bytes& to);
   /// These are going to be read, soon and in this order: memory and disk look for all of them at once.
   void fetch(std::span<const Place> places);
   /// The frame at this place, which is before the end of the segment: its entries, and where the next one is.
@@ -108,7 +110,7 @@ class Log {
   void use_spare_room(bool may) { uses_spare_room_ = may; }
 
  private:
-  Log(Files& files, const LogOptions& options) : files_(&files), options_(options) {}
+  Log(Files& files, const LogOptions& options);
 
   Result<> create(std::uint32_t segment);
   Result<std::unique_ptr<File>> create_file(const Head& head, BytesView bytes);
@@ -117,20 +119,14 @@ class Log {
   void fill_ahead(Segment& segment, std::uint64_t end);
   Result<> secure_end();
   Result<File*> open_file(Segment& segment);
-  Result<> read(Segment& segment, std::uint64_t from, std::uint64_t size, Bytes& to);
-  Result<> read_file(Segment& segment, std::uint64_t from, std::uint64_t size, Bytes& to);
-  Result<> on_missed(Segment& segment);
-  Result<> load_piece(Segment& segment);
-  void begin_copy(Segment& segment, std::uint64_t bytes_max);
-  void add_to_copy(Segment& segment, BytesView frame);
-  void forget_copy(Segment& segment);
-  void keep_free_copy(Bytes memory);
-  bool make_room_in_memory(const Segment& segment);
+  Result<> read_file(const Place& place, Bytes& to);
+  Result<> load_into_cache(Place piece);
   template <class Act>
   Result<> find_room(std::uint64_t bytes, const Act& act);
 
   Files* files_;
   LogOptions options_;
+  SegmentCache cache_;
   Engine::WaitForDisk wait_by_;
   std::map<std::uint32_t, Segment> segments_;
   LastFrame last_;
@@ -138,13 +134,11 @@ class Log {
   std::uint64_t bytes_{};   ///< of all segments
   std::uint64_t written_{};
   std::uint64_t small_frames_{};  ///< that were written since the last large one
+  std::vector<Place> cold_;       ///< in the newest segment, since the last sync
   bool is_broken_{};              ///< a sync has failed
   std::size_t open_files_{};
-  std::uint64_t found_in_a_row_{};        ///< entries that were fetched since one had to come from the disk
-  std::uint64_t cached_{};                ///< bytes of copies
-  std::optional<std::uint32_t> loading_;  ///< the segment whose copy has not reached its end yet
-  Bytes free_copy_;                       ///< memory of one that is not needed any more
-  std::vector<std::string> free_;         ///< names of files for the next segments
+  std::uint64_t found_in_a_row_{};  ///< entries that were fetched since one had to come from the disk
+  std::vector<std::string> free_;   ///< names of files for the next segments
   SpareRoom spare_room_;
   bool uses_spare_room_{};
 };

@@ -5,6 +5,7 @@
 
 #include "base/byte_stream.hpp"
 #include "base/hash.hpp"
+#include "ring/reserved_bucket.hpp"
 #include "storage/log/room.hpp"
 #include "storage/log/store.hpp"
 
@@ -131,8 +132,9 @@ void LogEngine::wait_by(const WaitForDisk& wait) { state_->store->log().wait_by(
 void LogEngine::expect(std::span<const Token> tokens) { state_->store->expect(rows, tokens); }
 
 Result<bool> LogEngine::get(const ring::Key& key, Bytes& row) {
+  using enum log::Store::Heat;
+  const auto found = state_->store->find(rows, key, state_->entry, ring::is_chunk(key.bytes) ? cold : warm);
   row.clear();
-  const auto found = state_->store->find(rows, key, state_->entry);
   if (!found) return std::unexpected(found.error());
   if (*found) row = (*found)->row;
   return found->has_value();
@@ -242,7 +244,8 @@ Result<> LogEngine::save_record(const std::string& name, BytesView bytes) {
 
 Result<> LogEngine::look_for_room() { return state_->room.look(); }
 
-/// The indexes are saved so often that it adds a sixth to what is written, or a few segments.
+/// The indexes are saved so often that it adds a sixth to what is written, or after a few segments. Of these
+/// a chunk counts an eighth: a start passes it quickly.
 Result<> LogEngine::maintain(Pace pace) {
   log::Store& store = *state_->store;
   auto kept = state_->room.maintain(pace);
@@ -250,7 +253,8 @@ Result<> LogEngine::maintain(Pace pace) {
   if (!kept || state_->room.is_full()) return kept;
   std::size_t slots = 0;
   for (const auto& [table, index] : store.indexes()) slots += index.size();
-  const std::uint64_t worth_it = std::max(4 * state_->segment_bytes, written_for_a_slot * slots);
+  const std::uint64_t few_segments = 4 * state_->segment_bytes + store.unsaved_chunk_bytes() / 8 * 7;
+  const std::uint64_t worth_it = std::max(few_segments, written_for_a_slot * slots);
   return store.saves_index() || store.unsaved_bytes() > worth_it ? store.save_index(slots_at_once) : Result<>{};
 }
 

@@ -12,7 +12,6 @@ class SegmentCopy {
  public:
   /// `memory` is what another one has left, for so many bytes at least.
   void begin(Bytes memory, std::uint64_t bytes_max);
-  bool has_begun() const { return !pieces_.empty(); }
 
   /// What stands in the segment from `offset` on, behind all that was added before. Passed over where no memory is
   /// left.

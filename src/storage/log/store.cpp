@@ -7,6 +7,7 @@
 
 #include "base/ensure.hpp"
 #include "base/release.hpp"
+#include "ring/reserved_bucket.hpp"
 #include "storage/log/file_names.hpp"
 
 namespace starling::storage::log {
@@ -59,6 +60,7 @@ Result<> Store::begin() {
   if (frame_.capacity() > frame_bytes_kept) release(frame_);
   frame_.assign(frame_header_bytes, '\0');
   changes_.clear();
+  chunks_.clear();
   in_transaction_ = true;
   return {};
 }
@@ -67,6 +69,10 @@ Result<> Store::commit() {
   ensure(in_transaction_, "no transaction to commit");
   if (!changes_.empty())
     if (auto written = log_->append(frame_); !written) return written;
+  for (const Place& place : chunks_) {
+    log_->mark_cold(place);
+    unsaved_chunk_bytes_ += place.size;
+  }
   changes_.clear();
   in_transaction_ = false;
   return {};
@@ -88,6 +94,7 @@ Result<> Store::save_index(std::size_t slots) {
     if (!begun) return begun.error().code == ErrorCode::disk_full ? Result<>{} : std::unexpected(begun.error());
     index_writer_.emplace(*std::move(begun));
     saved_ = written;
+    unsaved_chunk_bytes_ = 0;
   }
   const auto whole = index_writer_->step(indexes_, slots);
   if (whole && !*whole) return {};
@@ -131,6 +138,7 @@ Result<> Store::write(const Entry& entry) {
   Place place = frame_place();
   place.offset += static_cast<std::uint32_t>(frame_.size());
   place.size = append_entry(frame_, entry);
+  if (entry.table.kind == TableId::Kind::rows && ring::is_chunk(entry.key)) chunks_.push_back(place);
   set(entry.table, entry.id, entry.erased ? Place{} : place);
   return {};
 }
@@ -195,11 +203,11 @@ void Store::expect(TableId table, std::span<const Token> tokens) {
   log_->fetch(places);
 }
 
-Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, Bytes& bytes) {
+Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, Bytes& bytes, Heat heat) {
   Result<std::optional<Entry>> found;
   index(table).visit_from({key.token}, [&](const Index::Slot& slot) {
     if (slot.id.token != key.token) return false;
-    auto entry = read(slot.place, bytes);
+    auto entry = read(slot.place, bytes, heat);
     if (!entry)
       found = std::unexpected(std::move(entry.error()));
     else if (entry->key == key.bytes)
@@ -209,10 +217,10 @@ Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, By
   return found;
 }
 
-Result<Entry> Store::read(const Place& place, Bytes& bytes) {
+Result<Entry> Store::read(const Place& place, Bytes& bytes, Heat heat) {
   if (is_in_frame(place))
     bytes.assign(frame_, place.offset - frame_place().offset, place.size);
-  else if (auto got = log_->read(place, bytes); !got)
+  else if (auto got = heat == Heat::cold ? log_->read_cold(place, bytes) : log_->read(place, bytes); !got)
     return std::unexpected(std::move(got.error()));
   BytesView rest = bytes;
   if (const auto entry = take_entry(rest)) return *entry;

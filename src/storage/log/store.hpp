@@ -45,10 +45,12 @@ class Store {
 
   /// Keys of these tokens are looked up next.
   void expect(TableId table, std::span<const Token> tokens);
+  /// A cold entry comes from the disk, and another thread may read meanwhile (Log::read_cold()).
+  enum class Heat : std::uint8_t { warm, cold };
   /// The entry of a key. It stands in `bytes`.
-  Result<std::optional<Entry>> find(TableId table, const ring::Key& key, Bytes& bytes);
+  Result<std::optional<Entry>> find(TableId table, const ring::Key& key, Bytes& bytes, Heat heat = Heat::warm);
   /// The entry at a place of an index, in `bytes`.
-  Result<Entry> read(const Place& place, Bytes& bytes);
+  Result<Entry> read(const Place& place, Bytes& bytes, Heat heat = Heat::warm);
   using EntryVisitor = std::function<bool(const Entry& entry)>;
   /// All of a table in the order of tokens and keys, until `visit` returns false. It must change nothing.
   Result<> scan(TableId table, const EntryVisitor& visit) {
@@ -65,6 +67,8 @@ class Store {
   bool saves_index() const { return index_writer_.has_value(); }
   /// That were written to the log since then.
   std::uint64_t unsaved_bytes() const { return log_->written() - saved_; }
+  /// Those of them that are chunks, and were written since the start.
+  std::uint64_t unsaved_chunk_bytes() const { return unsaved_chunk_bytes_; }
 
   const Index& index(TableId table) const;
   const Indexes& indexes() const { return indexes_; }
@@ -95,12 +99,14 @@ class Store {
   Indexes indexes_;
   std::optional<IndexWriter> index_writer_;
   std::uint64_t saved_{};  ///< of what the log has written
+  std::uint64_t unsaved_chunk_bytes_{};
   std::uint64_t live_bytes_{};
   bool is_damaged_{};
   bool in_transaction_{};
   Bytes frame_;
   std::vector<Change> changes_;
-  Bytes shown_;  ///< the entry that a scan is at
+  std::vector<Place> chunks_;  ///< in the frame: an upload is not to push small values out of the system's memory
+  Bytes shown_;                ///< the entry that a scan is at
 };
 
 }  // namespace starling::storage::log

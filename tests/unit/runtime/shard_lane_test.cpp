@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "ring/reserved_bucket.hpp"
 #include "runtime/disk_thread.hpp"
 #include "storage/boot.hpp"
 #include "storage/log/disk_files.hpp"
@@ -22,14 +23,19 @@ namespace {
 struct SlowDisk {
   std::atomic<bool> slow;
   std::promise<void> waits, go_on;
-  std::function<void()> before_next_write;
+  std::function<void()> before_next_write, before_next_read;
+  std::uint64_t evicted{};  ///< bytes
 };
 
 class SlowFile final : public storage::log::File {
  public:
   SlowFile(std::unique_ptr<storage::log::File> file, SlowDisk& disk) : file_(std::move(file)), disk_(disk) {}
   Result<std::uint64_t> size() override { return file_->size(); }
-  Result<> read(std::uint64_t at, std::span<char> to) override { return file_->read(at, to); }
+  Result<> read(std::uint64_t at, std::span<char> to) override {
+    if (disk_.before_next_read) std::exchange(disk_.before_next_read, {})();
+    return file_->read(at, to);
+  }
+  void evict(std::uint64_t, std::uint64_t size) override { disk_.evicted += size; }
   bool fetch(std::uint64_t at, std::uint64_t size) override { return file_->fetch(at, size); }
   Result<> write(std::uint64_t at, BytesView bytes) override {
     if (disk_.before_next_write) std::exchange(disk_.before_next_write, {})();
@@ -69,6 +75,8 @@ class SlowFiles final : public storage::log::Files {
 };
 
 ring::Key key_of_lane() { return ring::Key::make("", "k").value(); }
+ring::Key key_of_a_chunk() { return ring::Key::make(ring::reserved_bucket, ring::chunk_prefix).value(); }
+Bytes value_in(const storage::Answer& answer) { return std::get<storage::GetAnswer>(answer).object.siblings[0].value; }
 storage::Command write_to(PartitionId partition) {
   return storage::Put{.partition = partition, .key = key_of_lane(), .context = {}, .sibling = {}, .siblings_max = 100};
 }
@@ -82,6 +90,11 @@ struct SlowLane {
     Random random(1);
     REQUIRE(storage::boot(*opened, random, storage::Durability::full));
     return opened;
+  }
+  storage::Answer run(storage::Command command) { return lane.run({&command, 1}).front().value(); }
+  void put(PartitionId partition, const ring::Key& key, const Bytes& value) {
+    run(storage::Put{
+        .partition = partition, .key = key, .context = {}, .sibling = {.value = value}, .siblings_max = 1});
   }
 
   test::TempDirectory place;
@@ -145,6 +158,34 @@ TEST_CASE("keys are read while housekeeping waits for the disk") {
     FAIL_CHECK("the lane is taken");
   one.disk.go_on.set_value();
   cleaner.join();
+}
+
+TEST_CASE("keys are read while a chunk comes from the disk") {
+  SlowLane one;
+  const Bytes chunk(ring::chunk_bytes, 'c');
+  one.put(PartitionId{0}, key_of_a_chunk(), chunk);
+  one.put(PartitionId{1}, key_of_lane(), "small");
+  Bytes meanwhile;
+  one.disk.before_next_read = [&] {
+    std::jthread loop([&] {
+      if (const auto inside = one.lane.try_enter(); inside)
+        meanwhile = value_in(one.lane.read(storage::Get{PartitionId{1}, key_of_lane()}).value());
+    });
+  };
+  CHECK(value_in(one.run(storage::Get{PartitionId{0}, key_of_a_chunk()})) == chunk);
+  CHECK(meanwhile == "small");
+}
+
+TEST_CASE("a chunk leaves the system's memory when it is written and when it is read, and another value stays") {
+  SlowLane one;
+  const Bytes value(ring::chunk_bytes, 'c');
+  one.put(PartitionId{0}, key_of_a_chunk(), value);
+  CHECK(one.disk.evicted / value.size() == 1);
+  one.run(storage::Get{PartitionId{0}, key_of_a_chunk()});
+  CHECK(one.disk.evicted / value.size() == 2);
+  one.put(PartitionId{0}, key_of_lane(), value);
+  one.run(storage::Get{PartitionId{0}, key_of_lane()});
+  CHECK(one.disk.evicted / value.size() == 2);
 }
 
 TEST_CASE("a read that found the disk thread in the lane does not wait for its commit") {

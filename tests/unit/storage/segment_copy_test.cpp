@@ -32,7 +32,7 @@ TEST_CASE("the memory of a copy that holds little is the next one's, and what it
   copy.add(6, Bytes(1000, 'x'));
   CHECK(copy.find(6, 1).empty());
   copy.end();
-  CHECK_FALSE(copy.has_begun());
+  CHECK(copy.bytes() == 0);
   CHECK(copy.find(0, 6).empty());
 }
 

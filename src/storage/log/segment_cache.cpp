@@ -1,0 +1,96 @@
+#include "storage/log/segment_cache.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/log/entry.hpp"
+#include "storage/log/frame.hpp"
+
+namespace starling::storage::log {
+
+BytesView SegmentCache::find(const Place& place) const {
+  const auto copy = copies_.find(place.segment);
+  return copy == copies_.end() ? BytesView() : copy->second.find(place.offset, place.size);
+}
+
+void SegmentCache::on_created(std::uint32_t segment, BytesView head) {
+  if (!make_room(segment, head_bytes)) return;
+  const auto before = copies_.find(segment - 1);
+  if (before != copies_.end() && loading_ != before->first) keep_free(before->second.shrink());
+  add(begin(segment, head_bytes), 0, head);
+}
+
+void SegmentCache::on_appended(std::uint32_t segment, std::uint32_t offset, BytesView frame) {
+  const auto copy = copies_.find(segment);
+  if (copy == copies_.end() || loading_ == segment) return;
+  if (frame.size() < large_bytes) return add(copy->second, offset, frame);
+  for (std::size_t at = frame_header_bytes; at < frame.size();) {
+    const std::size_t size = entry_size(frame.substr(at));
+    if (size == 0) break;  // the rest fills up the frame
+    if (size < large_bytes) add(copy->second, offset + at, frame.substr(at, size));
+    at += size;
+  }
+}
+
+void SegmentCache::forget(std::uint32_t segment) {
+  if (loading_ == segment) loading_.reset();
+  misses_.erase(segment);
+  auto copy = copies_.extract(segment);
+  if (!copy) return;
+  bytes_ -= copy.mapped().bytes();
+  keep_free(copy.mapped().end());
+}
+
+/// Requests wait for the loading. So one segment is loaded at a time, and a piece of it with every few misses.
+Place SegmentCache::on_missed(std::uint32_t segment, std::uint32_t end) {
+  constexpr std::uint64_t often = 1000;
+  constexpr std::uint64_t misses_for_a_piece = 16;
+  constexpr std::uint32_t bytes_of_a_piece = 32 * 1024;
+  const std::uint64_t misses = ++misses_[segment];
+  if (loading_ && misses % misses_for_a_piece == 0)
+    return {*loading_, static_cast<std::uint32_t>(copies_.at(*loading_).bytes()), bytes_of_a_piece};
+  if (loading_ || misses % often != 0 || copies_.contains(segment) || !make_room(segment, end)) return {};
+  begin(segment, end);
+  loading_ = segment;
+  return {};
+}
+
+void SegmentCache::on_loaded(BytesView piece, std::uint32_t end, bool is_newest) {
+  SegmentCopy& copy = copies_.at(loading_.value());
+  const std::uint64_t from = copy.bytes();
+  add(copy, from, piece);
+  if (copy.bytes() > from && copy.bytes() < end) return;
+  loading_.reset();
+  if (!is_newest) keep_free(copy.shrink());
+}
+
+/// At the cost of segments that are older: they are the next to go anyway.
+bool SegmentCache::make_room(std::uint32_t segment, std::uint32_t end) {
+  const std::uint64_t wanted = std::max<std::uint64_t>(end, options_.segment_bytes);
+  if (wanted > options_.cache_bytes) return false;
+  while (bytes_ + wanted > options_.cache_bytes) {
+    const std::uint32_t oldest = copies_.begin()->first;
+    if (oldest >= segment) return false;
+    forget(oldest);
+  }
+  return true;
+}
+
+SegmentCopy& SegmentCache::begin(std::uint32_t segment, std::uint32_t end) {
+  SegmentCopy& copy = copies_[segment];
+  copy.begin(std::exchange(free_, {}), std::max<std::uint64_t>(end, options_.copy_bytes));
+  return copy;
+}
+
+void SegmentCache::add(SegmentCopy& copy, std::uint64_t offset, BytesView bytes) {
+  const std::uint64_t before = copy.bytes();
+  copy.add(offset, bytes);
+  bytes_ += copy.bytes() - before;
+}
+
+/// For the next copy: given back in such pieces the memory would be scattered.
+void SegmentCache::keep_free(Bytes memory) {
+  if (memory.capacity() > free_.capacity()) free_ = std::move(memory);
+}
+
+}  // namespace starling::storage::log
