@@ -1,43 +1,90 @@
 #include "node/chunk_pace.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "ring/reserved_bucket.hpp"
 
 namespace starling::node {
 
+namespace {
+
+/// A client's piece has several chunks, which may wait one after the other: each gets this part of its time-out.
+constexpr int parts_of_timeout = 16;
+
+Duration time_for_a_chunk(std::uint64_t rate) {
+  return std::max(Duration(1), Duration(1'000'000'000 * ring::chunk_bytes / rate));
+}
+
+}  // namespace
+
 void ChunkPace::on_served(BytesView key, Instant now) {
+  if (ring::is_chunk(key)) shares_until_ = now + lately;
+  count(key, now);
+}
+
+void ChunkPace::count(BytesView key, Instant now) {
   if (key.starts_with(ring::reserved_bucket) || ++requests_ < requests_min) return;
   if (now - counted_from_ <= lately) serves_until_ = now + lately;
   requests_ = 0;
   counted_from_ = now;
 }
 
-bool ChunkPace::holds_back(port::ClientAsked& asked, std::uint64_t rate, port::Tickets& tickets, Instant now,
-                           port::Outbox& out) {
-  Instant turn = now;
+bool ChunkPace::has_to_wait(BytesView key, Instant now) const { return now < serves_until_ && ring::is_chunk(key); }
+
+bool ChunkPace::holds_back(port::ClientAsked& asked, const Step& step) {
   if (const auto* get = std::get_if<port::GetRequest>(&asked.request))
-    turn = turn_of(get->key.bytes, get->timeout, rate, now);
-  else if (const auto* put = std::get_if<port::PutRequest>(&asked.request))
-    turn = turn_of(put->key.bytes, put->timeout, rate, now);
-  if (turn <= now) return false;
-  const port::Ticket ticket = tickets.next();
-  held_.emplace(ticket, std::move(asked));
-  out.arm(ticket, turn);
+    return hold_until(turn_of(get->key.bytes, get->timeout, asked.wall, step), asked, step);
+  if (const auto* put = std::get_if<port::PutRequest>(&asked.request))
+    return hold_until(turn_of(put->key.bytes, put->timeout, asked.wall, step), asked, step);
+  return false;
+}
+
+Instant ChunkPace::turn_of(BytesView key, std::optional<Duration> timeout, WallTime wall, const Step& step) {
+  count(key, step.now);
+  if (!has_to_wait(key, step.now)) return step.now;
+  const Instant turn = take_turn(wall, step);
+  return timeout ? std::min(turn, step.now + *timeout / parts_of_timeout) : turn;
+}
+
+/// The day is cut into rounds. Each member has one turn in a round, at its place among the members.
+Instant ChunkPace::take_turn(WallTime wall, const Step& step) {
+  const auto members = step.ring.members();
+  const auto sharing = step.now < shares_until_ ? std::ssize(step.ring.preference_list({})) : 1;
+  const Duration round = time_for_a_chunk(step.rate) * sharing;
+  const auto place = std::ranges::find(members, step.self, &ring::Member::id) - members.begin();
+  const Duration own = round * place / std::ssize(members);
+
+  const Instant earliest = std::max(step.now, last_turn_ + round / 2);
+  const Duration time_of_day = std::chrono::milliseconds(wall.unix_ms) % 24h + (earliest - step.now);
+  last_turn_ = std::min(earliest + (own + round - time_of_day % round) % round, step.now + wait_max);
+  return last_turn_;
+}
+
+/// The coordinator has stored the chunk. The other replicas follow in the order of their list, before the next chunk.
+bool ChunkPace::holds_back(port::MessageArrived& arrived, const Step& step) {
+  const auto* merge = std::get_if<wire::MergeRequest>(&arrived.message);
+  if (merge == nullptr || merge->background || !has_to_wait(merge->key, step.now)) return false;
+  if (merge->partition.value >= step.ring.partitions()) return false;  // the replica refuses it
+  const ring::PreferenceList owners = step.ring.owners(merge->partition);
+  const auto copies = std::ssize(owners);
+  const auto behind =
+      (std::ranges::find(owners, step.self) - std::ranges::find(owners, arrived.from) + copies) % copies;
+  const Duration all = std::min({time_for_a_chunk(step.rate), replica_wait_max, merge->ttl / parts_of_timeout});
+  return hold_until(step.now + all * behind / (copies + 1), arrived, step);
+}
+
+template <class Event>
+bool ChunkPace::hold_until(Instant turn, Event& event, const Step& step) {
+  if (turn <= step.now) return false;
+  const port::Ticket ticket = step.tickets.next();
+  held_.emplace(ticket, std::move(event));
+  step.out.arm(ticket, turn);
   return true;
 }
 
-/// A client's piece has several chunks, which may wait one after the other: each gets a small part of its time.
-Instant ChunkPace::turn_of(BytesView key, std::optional<Duration> timeout, std::uint64_t rate, Instant now) {
-  on_served(key, now);
-  if (now >= serves_until_ || !ring::is_chunk(key)) return now;
-  const Instant turn = std::clamp(next_turn_, now, now + wait_max);
-  next_turn_ = turn + Duration(1'000'000'000 * ring::chunk_bytes / rate);
-  return timeout ? std::min(turn, now + *timeout / 16) : turn;
-}
-
-std::optional<port::ClientAsked> ChunkPace::on_timer(port::Ticket ticket) {
+std::optional<ChunkPace::Held> ChunkPace::on_timer(port::Ticket ticket) {
   auto held = held_.extract(ticket);
   if (!held) return std::nullopt;
   return std::move(held.mapped());

@@ -5,7 +5,17 @@
 
 namespace starling::node {
 
+template <class Event>
+bool EventDispatch::is_held_back(Event& event) const {
+  return rooms.cluster && rooms.chunk_pace.holds_back(event, {rooms.cluster->ring(), rooms.boot.node,
+                                                              rooms.config.large_rate, rooms.tickets, now, out});
+}
+
 void EventDispatch::operator()(port::MessageArrived&& event) {
+  if (!is_held_back(event)) begin(std::move(event));
+}
+
+void EventDispatch::begin(port::MessageArrived&& event) const {
   const CommonMessages common{rooms, event.from, now, out};
   if (rooms.cluster)
     std::visit(ClusterMessages{common, *rooms.cluster}, std::move(event.message));
@@ -23,7 +33,8 @@ void EventDispatch::operator()(port::TimerElapsed&& event) {
     case port::Room::membership: return rooms.membership.on_timer(event.ticket.number, now, out);
     case port::Room::topology: return rooms.founding.on_timer(event.ticket, now, out);
     case port::Room::node:
-      if (auto asked = rooms.chunk_pace.on_timer(event.ticket)) return begin(*std::move(asked));
+      if (auto held = rooms.chunk_pace.on_timer(event.ticket))
+        return std::visit([this](auto& due) { begin(std::move(due)); }, *held);
       return rooms.on_node_timer(event.ticket, now, out);
     default:
       if (rooms.cluster) on_timer(*rooms.cluster, event.ticket);
@@ -78,7 +89,7 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
 }
 
 void EventDispatch::operator()(port::ClientAsked&& event) {
-  if (!rooms.chunk_pace.holds_back(event, rooms.config.large_rate, rooms.tickets, now, out)) begin(std::move(event));
+  if (!is_held_back(event)) begin(std::move(event));
 }
 
 void EventDispatch::begin(port::ClientAsked&& event) const {

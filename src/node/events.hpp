@@ -21,6 +21,9 @@ struct EventDispatch {
   void operator()(port::StopAsked&& event);
 
  private:
+  template <class Event>
+  bool is_held_back(Event& event) const;
+  void begin(port::MessageArrived&& event) const;
   void begin(port::ClientAsked&& event) const;
   void on_timer(Cluster& cluster, port::Ticket ticket) const;
   void on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>&& answer) const;

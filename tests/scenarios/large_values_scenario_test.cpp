@@ -182,6 +182,24 @@ TEST_CASE("an upload goes on at another node when its node is killed in the midd
   }
 }
 
+TEST_CASE("beside small requests an upload keeps its pace, and is whole although a replica is killed") {
+  Scene scene(37, 3);
+  Viewer viewer{scene.world};
+  const Bytes bytes = film(1);
+  viewer.after_answer = [&] {
+    for (std::size_t i = 0; i < 60; ++i)
+      scene.world.host(i % 3).ask(port::GetRequest{.key = viewer.key}, [](const std::optional<port::ClientReply>&) {});
+    if (viewer.answers == 30) scene.world.host(2).kill();
+  };
+  const Instant before = scene.world.now();
+  const UploadToken token = viewer.upload(bytes, 5);
+  CHECK(scene.world.now() - before > 500ms);  // 9 MiB at 16 a second
+  REQUIRE(viewer.commit(token));
+  scene.world.heal();
+  viewer.host = 2;
+  CHECK(viewer.read(viewer.get().values.at(0)) == bytes);
+}
+
 TEST_CASE("a value is there whole or not at all when the node that commits it is killed") {
   int there = 0;
   for (std::size_t moment = 0; moment < 3; ++moment) {

@@ -9,12 +9,20 @@ using node::ChunkPace;
 
 namespace {
 
-/// At a hundred chunks a second.
+/// At a hundred chunks a second, on one of four members that all have a copy.
 struct Paced {
   /// How long a read of the key waits.
   Duration ask(const ring::Key& key, std::optional<Duration> timeout = {}) {
-    port::ClientAsked asked{{++token}, port::GetRequest{.key = key, .timeout = timeout}, {}};
-    return pace.holds_back(asked, 100 * ring::chunk_bytes, tickets, now, out) ? timer().at - now : Duration::zero();
+    port::ClientAsked asked{{++token}, port::GetRequest{.key = key, .timeout = timeout}, wall};
+    return wait_of(asked);
+  }
+  /// How long a write waits that another replica has coordinated.
+  Duration receive(NodeId from, wire::MergeRequest request) {
+    port::MessageArrived arrived{from, std::move(request)};
+    return wait_of(arrived);
+  }
+  Duration wait_of(auto& event) {
+    return pace.holds_back(event, {ring, self, rate, tickets, now, out}) ? timer().at - now : Duration::zero();
   }
   void serve_small(Duration distance) {
     for (int i = 0; i < 2 * ChunkPace::requests_min; ++i, now = now + distance) REQUIRE(ask(small) == 0ms);
@@ -23,6 +31,12 @@ struct Paced {
 
   const ring::Key small = *ring::Key::make("", "c");
   const ring::Key chunk = *ring::Key::make(ring::reserved_bucket, ring::chunk_prefix);
+  const ring::Ring ring =
+      ring::Ring::make({9}, {1}, 4, {{.id = {1}}, {.id = {2}}, {.id = {3}}, {.id = {4}}}, {{{1}, {2}, {3}, {4}}})
+          .value();
+  NodeId self{1};
+  std::uint64_t rate = 100 * ring::chunk_bytes;
+  WallTime wall{1'700'000'000'000};
   ChunkPace pace;
   port::Tickets tickets{port::Room::node};
   port::Outbox out;
@@ -48,13 +62,63 @@ TEST_CASE_FIXTURE(Paced, "small requests of other nodes' clients count too") {
   for (const Duration wait : {0ms, 10ms}) CHECK(ask(chunk) == wait);
 }
 
+TEST_CASE_FIXTURE(Paced, "a node takes its share of the rate for as long as other nodes send it chunks") {
+  serve_small(1ms);
+  pace.on_served(chunk.bytes, now);
+  for (const Duration wait : {0ms, 40ms, 80ms}) CHECK(ask(chunk) == wait);
+  serve_small(30ms);
+  for (const Duration wait : {0ms, 10ms, 20ms}) CHECK(ask(chunk) == wait);
+}
+
+TEST_CASE_FIXTURE(Paced, "each member has its turns at times of the day of its own") {
+  self = {3};
+  wall.unix_ms += 7;
+  serve_small(1ms);
+  pace.on_served(chunk.bytes, now);
+  for (const Duration wait : {13ms, 53ms}) CHECK(ask(chunk) == wait);
+}
+
+TEST_CASE_FIXTURE(Paced, "a clock that jumps neither stops chunks nor lets them come together") {
+  serve_small(1ms);
+  Duration before = ask(chunk);
+  for (const std::uint64_t unix_ms : {0ULL, 4ULL, 9'000'000'000'009ULL, 86'399'999ULL, 1ULL}) {
+    wall = {unix_ms};
+    const Duration wait = ask(chunk);
+    CHECK(wait - before >= 5ms);
+    CHECK(wait - before <= 15ms);
+    before = wait;
+  }
+}
+
+TEST_CASE_FIXTURE(Paced, "beside small requests the replicas of a chunk store it one after the other") {
+  const wire::MergeRequest write{.key = chunk.bytes, .ttl = 1s};
+  CHECK(receive({3}, write) == 0ms);
+  serve_small(1ms);
+  for (const auto& [replica, wait] : {std::pair{NodeId{4}, 2ms}, {{1}, 4ms}, {{2}, 6ms}}) {
+    self = replica;
+    CHECK(receive({3}, write) == wait);
+  }
+  const auto due = std::get<port::MessageArrived>(pace.on_timer(timer().ticket).value());
+  CHECK(std::get<wire::MergeRequest>(due.message) == write);
+  rate = ring::chunk_bytes;
+  CHECK(receive({3}, write) < ChunkPace::replica_wait_max);
+}
+
+TEST_CASE_FIXTURE(Paced, "a replica holds back no small write, no repair, and nothing that it will refuse") {
+  serve_small(1ms);
+  CHECK(receive({3}, {.key = small.bytes, .ttl = 1s}) == 0ms);
+  CHECK(receive({3}, {.key = chunk.bytes, .ttl = 1s, .background = true}) == 0ms);
+  CHECK(receive({3}, {.key = chunk.bytes, .ttl = 0s}) == 0ms);
+  CHECK(receive({3}, {.partition = {1}, .key = chunk.bytes, .ttl = 1s}) == 0ms);
+}
+
 TEST_CASE_FIXTURE(Paced, "a chunk that waits is given back once, by its own timer") {
   serve_small(1ms);
   ask(chunk);
   ask(chunk);
   CHECK_FALSE(pace.on_timer(tickets.next()));
   CHECK_FALSE(pace.idle());
-  CHECK(pace.on_timer(timer().ticket).value().token.value == token);
+  CHECK(std::get<port::ClientAsked>(pace.on_timer(timer().ticket).value()).token.value == token);
   CHECK_FALSE(pace.on_timer(timer().ticket));
   CHECK(pace.idle());
 }
