@@ -1,3 +1,4 @@
+#include "ring/reserved_bucket.hpp"
 #include "world.hpp"
 
 using namespace starling;
@@ -310,6 +311,25 @@ TEST_CASE("the hedge goes out sooner once answers have been quick") {
   CHECK(world.noticed(port::NoticeKind::read_hedged) == 0);
   world.pass(2ms);
   CHECK(world.noticed(port::NoticeKind::read_hedged) == 1);
+}
+
+TEST_CASE("a chunk is not late by the measure of small values, nor does it change that measure") {
+  World world;
+  for (int i = 0; i < 5'000; ++i) {
+    world.messages.clear();
+    world.get("k");
+    world.storage_answers(got(old_value));
+    world.reply(second, digest(world.sent_to<wire::ReadRequest>(second), old_value));
+  }
+  const ring::Key chunk = *ring::Key::make(ring::reserved_bucket, ring::chunk_prefix);
+  for (int i = 0; i < 100; ++i) world.get(chunk);
+  world.pass(249ms);
+  CHECK(world.noticed(port::NoticeKind::read_hedged) == 0);
+  world.pass(1ms);
+  CHECK(world.noticed(port::NoticeKind::read_hedged) == 100);
+  world.get("k");
+  world.pass(3ms);
+  CHECK(world.noticed(port::NoticeKind::read_hedged) == 101);
 }
 
 TEST_CASE("a lost hedge does not end a read that can still be answered") {

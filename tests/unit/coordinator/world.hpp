@@ -65,8 +65,9 @@ class World : public port::Peers {
   View view() const { return {.ring = ring, .peers = *this, .now = now, .owed = &owed}; }
 
   // What the world does.
-  void get(BytesView key, port::QuorumLevel r = {}) {
-    coordinator.on_client(token(), port::GetRequest{.key = key_of(key), .r = r}, view(), out);
+  void get(BytesView key, port::QuorumLevel r = {}) { get(key_of(key), r); }
+  void get(const ring::Key& key, port::QuorumLevel r = {}) {
+    coordinator.on_client(token(), port::GetRequest{.key = key, .r = r}, view(), out);
     gather();
   }
   void ask(port::GetRequest request) {
