@@ -19,7 +19,8 @@ struct Instant {
   friend constexpr Duration operator-(Instant a, Instant b) { return a.since_start - b.since_start; }
 };
 
-/// Milliseconds since 1970 as this machine believes them. Only last-write-wins, expiry and humans use it.
+/// Milliseconds since 1970 as this machine believes them. Only last-write-wins, expiry, the turns of
+/// chunks and humans use it.
 struct WallTime {
   std::uint64_t unix_ms{};
   friend constexpr auto operator<=>(const WallTime&, const WallTime&) = default;

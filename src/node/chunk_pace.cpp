@@ -44,12 +44,17 @@ bool ChunkPace::holds_back(port::ClientAsked& asked, const Step& step) {
 Instant ChunkPace::turn_of(BytesView key, std::optional<Duration> timeout, WallTime wall, const Step& step) {
   count(key, step.now);
   if (!has_to_wait(key, step.now)) return step.now;
-  const Instant turn = take_turn(wall, step);
-  return timeout ? std::min(turn, step.now + *timeout / parts_of_timeout) : turn;
+  const Duration wait = timeout ? std::min(wait_max, *timeout / parts_of_timeout) : wait_max;
+  const Instant latest = step.now + wait;
+  Instant turn = std::min(next_turn(wall, step), latest);
+  // Where half of that time is taken, chunks move closer together: else they would all begin at its end.
+  if (const Duration left = latest - last_turn_; left < wait / 2) turn = std::min(turn, latest - left * 15 / 16);
+  last_turn_ = std::max(last_turn_, turn);
+  return turn;
 }
 
 /// The day is cut into rounds. Each member has one turn in a round, at its place among the members.
-Instant ChunkPace::take_turn(WallTime wall, const Step& step) {
+Instant ChunkPace::next_turn(WallTime wall, const Step& step) const {
   const auto members = step.ring.members();
   const auto sharing = step.now < shares_until_ ? std::ssize(step.ring.preference_list({})) : 1;
   const Duration round = time_for_a_chunk(step.rate) * sharing;
@@ -58,8 +63,7 @@ Instant ChunkPace::take_turn(WallTime wall, const Step& step) {
 
   const Instant earliest = std::max(step.now, last_turn_ + round / 2);
   const Duration time_of_day = std::chrono::milliseconds(wall.unix_ms) % 24h + (earliest - step.now);
-  last_turn_ = std::min(earliest + (own + round - time_of_day % round) % round, step.now + wait_max);
-  return last_turn_;
+  return earliest + (own + round - time_of_day % round) % round;
 }
 
 /// The coordinator has stored the chunk. The other replicas follow in the order of their list, before the next chunk.

@@ -54,7 +54,7 @@ class ChunkPace {
   bool has_to_wait(BytesView key, Instant now) const;
   /// When a client's request for this key may begin.
   Instant turn_of(BytesView key, std::optional<Duration> timeout, WallTime wall, const Step& step);
-  Instant take_turn(WallTime wall, const Step& step);
+  Instant next_turn(WallTime wall, const Step& step) const;
   template <class Event>
   bool hold_until(Instant turn, Event& event, const Step& step);
 

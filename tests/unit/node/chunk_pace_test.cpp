@@ -123,6 +123,16 @@ TEST_CASE_FIXTURE(Paced, "a chunk that waits is given back once, by its own time
   CHECK(pace.idle());
 }
 
+TEST_CASE_FIXTURE(Paced, "more chunks than can wait at this rate move closer together, and still begin one by one") {
+  serve_small(1ms);
+  Duration before = ask(chunk);
+  for (int i = 0; i < 115; ++i) {
+    const Duration wait = ask(chunk);
+    CHECK(wait - before >= 1ms);
+    before = wait;
+  }
+}
+
 TEST_CASE_FIXTURE(Paced, "however many chunks there are, none waits for long, nor for much of its time-out") {
   serve_small(1ms);
   for (int i = 0; i < 1000; ++i) ask(chunk);
