@@ -4,6 +4,7 @@ test('the house is in shape', lint, args: meson.project_source_root(), suite: 'l
 test('nobody but the simulator has planted bugs', find_program('planted.py'),
   args: [meson.project_build_root(), kvnode, kvcli, kvbench, kvsim], suite: 'lint')
 test('a question or a typo starts no build', find_program('typed'), suite: 'lint')
+test('libraries go where Debian has them', find_program('library_directory'), suite: 'lint', timeout: 300)
 
 # On the source files that are newer than these linters.
 newer = find_program('newer.py')
