@@ -1,6 +1,7 @@
 """What an operator does with a server: asks it for help, and starts it wrong."""
 
 import os
+import shutil
 import subprocess
 
 import harness
@@ -49,7 +50,8 @@ class Operator(harness.SystemTest):
         node = self.node("other")
         for directory in locked, locked / "data":
             node.settings["node.data_dir"] = str(directory)
-            said = self.refused(*node.command()[1:], user="nobody", group="nogroup", extra_groups=[])
+            copy = shutil.copy(harness.KVNODE, self.root)  # a clone in /root is closed to other users
+            said = self.refused(*node.command()[1:], executable=copy, user="nobody", group="nogroup", extra_groups=[])
             self.assertIn(f"{directory}", said)
             self.assertIn("nobody", said)
 
