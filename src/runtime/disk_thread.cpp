@@ -22,6 +22,7 @@ constexpr Duration patience_per_command = 32us;
 constexpr Duration patience_max = 1ms;
 
 /// A chunk is none: it is seldom in memory, and a download would keep the loop from its other sockets to its end.
+/// The log also leaves the lane to read a chunk, which only the disk thread may do.
 bool is_quick_read(const storage::Command& command) {
   if (const auto* get = std::get_if<storage::Get>(&command)) return !ring::is_chunk(get->key.bytes);
   const auto* get = std::get_if<storage::GetDigest>(&command);

@@ -97,6 +97,19 @@ class LargeValues(harness.SystemTest):
                 self.assertGreater(time.monotonic() - began, 1)
         self.assertEqual(self.sum_of("copy"), film)
 
+    def test_an_upload_is_whole_after_kvcli_was_killed_beyond_the_place_that_it_kept(self):
+        node = self.lone_node()
+        self.environment["STARLING_NODE"] = address(node)
+        film = self.file("film", 200 * MEBIBYTE)
+        putting = self.start("put", "film", "--file", "film")
+        self.wait_until(lambda: list(pathlib.Path(node.settings["node.data_dir"]).glob("*/segment-*03")), every=0.01)
+        putting.kill()
+        putting.communicate(timeout=harness.PATIENCE)
+        self.assertTrue(list(self.root.glob("starling/uploads/*")))
+        self.run_cli("put", "film", "--file", "film")
+        self.run_cli("get", "film", "-o", "copy")
+        self.assertEqual(self.sum_of("copy"), film)
+
     def test_both_directions_go_on_after_an_interruption(self):
         film = self.file("film", 200 * MEBIBYTE)
         putting = self.start("put", "film", "--file", "film")
