@@ -7,7 +7,8 @@ import tempfile
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent / "tools"))
-from chaos.nodes import KVNODE, PATIENCE, PORTS, Client, Node, RpcError, looks  # noqa: E402, F401
+from chaos.nodes import KVNODE, PATIENCE, Client, Node, RpcError, looks  # noqa: E402, F401
+from chaos.ports import PORTS  # noqa: E402, F401
 
 # What the product gives a request and a silent member by itself is too little where any process may stand still for
 # seconds. Tests of these times set their own.

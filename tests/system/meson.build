@@ -5,7 +5,7 @@ patience = 1800
 # Debian's own Python first: that is the one which has python3-msgpack.
 python = find_program('/usr/bin/python3', 'python3')
 foreach name : ['log_engine', 'moving', 'one_node', 'addresses', 'operator', 'reload', 'three_nodes', 'healing', 'hostile_clients',
-                 'strangers', 'service_manager', 'http', 'large_http', 'recipes', 'openapi', 'page', 'metrics']
+                 'strangers', 'service_manager', 'http', 'large_http', 'recipes', 'openapi', 'page', 'metrics', 'ports']
   measuring = name == 'hostile_clients'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),

@@ -4,7 +4,6 @@ import contextlib
 import itertools
 import os
 import pathlib
-import random
 import shutil
 import signal
 import socket
@@ -14,6 +13,7 @@ import time
 
 import msgpack
 
+from chaos.ports import PORTS
 from chaos.programs import program
 
 KVNODE = program("kvnode")
@@ -86,24 +86,6 @@ def looks(every, patience=PATIENCE):
     for _ in range(round(patience / every)):
         yield
         time.sleep(every)
-
-
-def free_ports():
-    """Ports that were free a moment ago, each of them once. None is of the range out of which the kernel gives outgoing
-    connections theirs: one of those may be gone before a node listens there, or while it is killed and started."""
-    first, last = map(int, pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split())
-    ports = [port for port in range(10_000, 65_536) if not first <= port <= last] or list(range(10_000, 65_536))
-    random.shuffle(ports)  # others on this machine may be looking for some as well
-    for port in ports:
-        try:
-            with socket.create_server(("127.0.0.1", port)), socket.socket(type=socket.SOCK_DGRAM) as datagrams:
-                datagrams.bind(("127.0.0.1", port))
-        except OSError:
-            continue
-        yield port
-
-
-PORTS = free_ports()
 
 
 class Node:

@@ -5,7 +5,7 @@ import json
 import pathlib
 import urllib.request
 
-from chaos.nodes import PORTS
+from chaos.ports import PORTS
 from chaos.programs import program
 from comparison import debian
 from comparison.loads import Load

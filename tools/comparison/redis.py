@@ -4,7 +4,7 @@ import pathlib
 import socket
 from typing import NamedTuple
 
-from chaos.nodes import PORTS
+from chaos.ports import PORTS
 from chaos.programs import program
 from comparison import debian
 from comparison.loads import Load
