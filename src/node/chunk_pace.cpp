@@ -47,8 +47,9 @@ Instant ChunkPace::turn_of(BytesView key, std::optional<Duration> timeout, WallT
   const Duration wait = timeout ? std::min(wait_max, *timeout / parts_of_timeout) : wait_max;
   const Instant latest = step.now + wait;
   Instant turn = std::min(next_turn(wall, step), latest);
-  // Where half of that time is taken, chunks move closer together: else they would all begin at its end.
-  if (const Duration left = latest - last_turn_; left < wait / 2) turn = std::min(turn, latest - left * 15 / 16);
+  // Where little of that time is left, chunks move closer together: else they would all begin at its end. They meet
+  // those of other nodes then.
+  if (const Duration left = latest - last_turn_; left < wait / 8) turn = std::min(turn, latest - left * 15 / 16);
   last_turn_ = std::max(last_turn_, turn);
   return turn;
 }

@@ -123,6 +123,12 @@ TEST_CASE_FIXTURE(Paced, "a chunk that waits is given back once, by its own time
   CHECK(pace.idle());
 }
 
+TEST_CASE_FIXTURE(Paced, "the chunks of eight uploads keep to the turns of their node") {
+  serve_small(1ms);
+  pace.on_served(chunk.bytes, now);
+  for (int i = 0; i < 12; ++i) CHECK(ask(chunk, 10s) == i * 40ms);
+}
+
 TEST_CASE_FIXTURE(Paced, "more chunks than can wait at this rate move closer together, and still begin one by one") {
   serve_small(1ms);
   Duration before = ask(chunk);
