@@ -108,7 +108,8 @@ void add_partition_problems(port::StatusReply& status) {
                                            status.partitions_below_quorum, status.partitions),
                                "start the nodes named above again; until then reads with r=one may still be answered"});
   if (status.partitions_degraded > 0)
-    status.problems.push_back({fmt::format("{} of {} partitions lack a replica: they serve at quorum, but not at all",
+    status.problems.push_back({fmt::format("{} of {} partitions lack a replica: they serve at quorum, but refuse "
+                                           "requests that ask for all replicas",
                                            status.partitions_degraded, status.partitions),
                                "start the nodes named above again"});
 }
