@@ -146,6 +146,9 @@ void Cluster::see_to_losses(Instant now, port::Outbox& out) {
 void Cluster::see_to_the_lost(Instant now, port::Outbox& out) {
   if (auto heard = membership.newer_epoch()) book.on_epoch_seen(heard->from, heard->epoch, now, out);
   for (const NodeId node : membership.take_lost()) coordinator.on_peer_lost(node, view(now), out);
+}
+
+void Cluster::see_to_the_unhinted(Instant now, port::Outbox& out) {
   for (const NodeId node : coordinator.take_unhinted()) repair.on_hint_refused(node, view(now), out);
 }
 

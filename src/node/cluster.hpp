@@ -56,9 +56,10 @@ struct Cluster {
 
   /// What follows from a step: a later life of this node is known, something was lost, the ring changes.
   void after_step(Instant now, port::Outbox& out);
-  /// Requests do not wait for a member that is gone until their time is up; what a node missed is delivered one day, or
-  /// found by comparing where no hint had room.
+  /// Requests do not wait for a member that is gone until their time is up.
   void see_to_the_lost(Instant now, port::Outbox& out);
+  /// What a node missed is found by comparing where no hint had room.
+  void see_to_the_unhinted(Instant now, port::Outbox& out);
 
   // Of the node, which has them in no cluster too.
   const Config& config;

@@ -2,8 +2,27 @@
 
 #include "node/inquiries.hpp"
 #include "node/messages.hpp"
+#include "port/asker.hpp"
 
 namespace starling::node {
+
+bool is_routine(const port::Event& event) {
+  using port::Room;
+  if (const auto* asked = std::get_if<port::ClientAsked>(&event))
+    return std::holds_alternative<port::GetRequest>(asked->request) ||
+           std::holds_alternative<port::PutRequest>(asked->request);
+  if (const auto* stored = std::get_if<port::StorageAnswered>(&event))
+    return stored->answer && (stored->ticket.room == Room::coordinator || stored->ticket.room == Room::replica);
+  const auto* arrived = std::get_if<port::MessageArrived>(&event);
+  if (arrived == nullptr) return false;
+  const auto is_for_coordinator = [](const auto* reply) {
+    return reply != nullptr && !reply->error && port::asker_of(reply->request) == Room::coordinator;
+  };
+  const wire::Message& message = arrived->message;
+  return std::holds_alternative<wire::ReadRequest>(message) || std::holds_alternative<wire::MergeRequest>(message) ||
+         is_for_coordinator(std::get_if<wire::ReadReply>(&message)) ||
+         is_for_coordinator(std::get_if<wire::MergeReply>(&message));
+}
 
 template <class Event>
 bool EventDispatch::is_held_back(Event& event) const {

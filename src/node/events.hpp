@@ -4,6 +4,9 @@
 
 namespace starling::node {
 
+/// Whether the event is a step of a get or a put. These steps change nothing but requests, rows and hints.
+bool is_routine(const port::Event& event);
+
 /// Hands one event to the room that knows. Nothing is decided here.
 struct EventDispatch {
   Rooms& rooms;

@@ -36,8 +36,12 @@ std::string Node::older_member(wire::Version version) const {
 void Node::step(port::Event&& event, Instant now, port::Outbox& out) {
   if (rooms_->life == Rooms::Life::halted) return;
   const std::size_t effects_before = out.effects().size();
+  const bool routine = rooms_->life == Rooms::Life::ready && is_routine(event);
   std::visit(EventDispatch{*rooms_, now, out}, std::move(event));
-  rooms_->after_step(effects_before, now, out);
+  if (routine)
+    rooms_->see_to_requests(effects_before, now, out);
+  else
+    rooms_->after_step(effects_before, now, out);
 }
 
 void Node::step(const ConfigChanged& event, Instant now, port::Outbox& out) {

@@ -62,9 +62,14 @@ void Rooms::after_step(std::size_t effects_before, Instant now, port::Outbox& ou
     start.take_place(*this, *cluster, now, out);
     cluster->see_to_the_lost(now, out);
   }
+  see_to_requests(effects_before, now, out);
+  if (life == Life::stopping) finish_stop(now, out);
+}
+
+void Rooms::see_to_requests(std::size_t effects_before, Instant now, port::Outbox& out) {
+  if (cluster) cluster->see_to_the_unhinted(now, out);
   const bool hint_left = heed_effects(effects_before, now, out);
   if (hint_left) cluster->handoff.on_hint_left(cluster->view(now), out);
-  if (life == Life::stopping) finish_stop(now, out);
 }
 
 /// True if a hint was left, which only rooms of a cluster do.

@@ -31,6 +31,8 @@ struct Rooms {
   /// What follows from the step that has just been made: a cluster was founded, the actors are
   /// confirmed, a member was lost, the last work before a stop is done.
   void after_step(std::size_t effects_before, Instant now, port::Outbox& out);
+  /// The part of that which can follow from a routine step (events.hpp): hints, and failures that the status tells.
+  void see_to_requests(std::size_t effects_before, Instant now, port::Outbox& out);
   void stop(Instant now, port::Outbox& out);
   void halt(std::string why, port::Outbox& out);
   void on_life_call(Address from, const wire::LifeCall& call, Instant now, port::Outbox& out);
