@@ -94,7 +94,10 @@ Progress PutRequest::on_storage(Result<storage::Answer>&& answer, Step& step) {
   object_ = std::move(put->object);
   acked_.reserve(set_->replicas.size());
   acked_.push_back(step.self);
-  replicate(step);
+  if (step.view.ring.version(write_.partition) == version_)
+    replicate(step);
+  else
+    replicate_anew(step);
   return conclude(step);
 }
 
@@ -107,12 +110,17 @@ Progress PutRequest::on_merged(bool merged, Step& step) {
   return conclude(step);
 }
 
-/// To those who have not got it, as the ring has them now: that may have changed since the write began.
-void PutRequest::replicate(Step& step) {
+/// To the replicas as the ring has them now: that may have changed since the write began.
+void PutRequest::replicate_anew(Step& step) {
   rings_differ_ = false;
   const Epoch before = version_;
   if (auto chosen = choose_replicas(step); !chosen) return;  // The list has become shorter than W: as before, then.
   forget_acks_of_former_owners(before);
+  replicate(step);
+}
+
+/// To the chosen replicas that have not got it.
+void PutRequest::replicate(Step& step) {
   for (std::uint32_t place = 0; place < set_->replicas.size(); ++place) {
     const NodeId node = set_->replicas[place];
     if (has_acked(node)) {
@@ -179,13 +187,13 @@ Progress PutRequest::on_vote(NodeId voter, bool yes, Step& step) {
 /// Once answered nobody waits for others: what they lack they get by hints and transfer.
 Progress PutRequest::on_ring(Step& step) {
   if (!committed_ || answered_ || step.view.ring.version(write_.partition) == version_) return Progress::waiting;
-  replicate(step);
+  replicate_anew(step);
   return conclude(step);
 }
 
 Progress PutRequest::on_late(Step& step) {
   if (!rings_differ_ || answered_) return Progress::waiting;
-  replicate(step);
+  replicate_anew(step);
   return conclude(step);
 }
 
