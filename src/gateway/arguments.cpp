@@ -35,7 +35,7 @@ Arguments::Arguments(BytesView params, std::size_t positional_count) {
                                            positional_count, count));
   } else {
     for (std::size_t i = 0; i < positional_count; ++i) positional_[i] = reader.skip();
-    if (count > positional_count) read_options(reader.skip());
+    if (count > positional_count) read_options(reader.rest());
   }
 }
 
@@ -54,6 +54,7 @@ void Arguments::read_options(BytesView encoded) {
       return fail(ErrorCode::malformed, fmt::format("the option {} is there twice", quoted(name)));
     options_.emplace_back(name, reader.skip());
   }
+  if (!reader.ok()) fail(ErrorCode::malformed, "the options must be a map");
 }
 
 void Arguments::fail(ErrorCode code, std::string message) {

@@ -27,6 +27,11 @@ struct Head {
   Kind kind{Kind::cut};
   std::uint8_t size{};     ///< bytes of the head itself
   std::uint64_t number{};  ///< the value · bytes that follow · items · entries
+
+  /// The values that follow as parts of this one.
+  std::uint64_t items() const { return kind == Kind::array ? number : kind == Kind::map ? 2 * number : 0; }
+  /// The bytes of the value, without those of its items.
+  std::uint64_t own_bytes() const { return size + (kind == Kind::bytes ? number : 0); }
 };
 
 namespace detail {
@@ -52,16 +57,9 @@ Head wide_head(Kind kind, BytesView bytes) {
   return {kind, 1 + sizeof(Int), static_cast<std::uint64_t>(value)};
 }
 
-}  // namespace detail
-
-inline Head read_head(BytesView bytes) {
-  using detail::wide_head;
-  if (bytes.empty()) return {};
+/// Of bytes that begin with 0xc0 or more.
+[[gnu::noinline]] inline Head read_marked_head(BytesView bytes) {
   const auto marker = static_cast<std::uint8_t>(bytes.front());
-  if (marker < 0x80) return {Kind::natural, 1, marker};
-  if (marker < 0x90) return {Kind::map, 1, marker & 0x0fU};
-  if (marker < 0xa0) return {Kind::array, 1, marker & 0x0fU};
-  if (marker < 0xc0) return {Kind::bytes, 1, marker & 0x1fU};
   if (marker >= 0xe0) return {Kind::negative, 1, static_cast<std::uint64_t>(static_cast<std::int8_t>(marker))};
   switch (marker) {
     case 0xc0: return {Kind::nil, 1, 0};
@@ -89,6 +87,18 @@ inline Head read_head(BytesView bytes) {
     case 0xdf: return wide_head<std::uint32_t>(Kind::map, bytes);
     default: return {Kind::forbidden, 1, 0};
   }
+}
+
+}  // namespace detail
+
+/// Most heads are one byte that has the number in it. A call would cost more than to read it.
+[[gnu::always_inline]] inline Head read_head(BytesView bytes) {
+  if (bytes.empty()) return {};
+  const auto marker = static_cast<std::uint8_t>(bytes.front());
+  if (marker >= 0xc0) return detail::read_marked_head(bytes);
+  if (marker < 0x80) return {Kind::natural, 1, marker};
+  if (marker >= 0xa0) return {Kind::bytes, 1, marker & 0x1fU};
+  return {marker < 0x90 ? Kind::map : Kind::array, 1, marker & 0x0fU};
 }
 
 }  // namespace starling::wire

@@ -6,14 +6,12 @@ BytesView Reader::skip() {
   const BytesView from = rest_;
   // Counts instead of recursing, so that depth costs nothing.
   for (std::uint64_t wanted = 1; wanted > 0 && ok_; --wanted) {
-    switch (peek()) {
-      case Kind::cut:
-      case Kind::forbidden: fail(); break;
-      case Kind::bytes: bytes(); break;
-      case Kind::array: wanted += array(); break;
-      case Kind::map: wanted += 2 * map(); break;
-      default: rest_.remove_prefix(read_head(rest_).size); break;
-    }
+    const Head head = read_head(rest_);
+    wanted += head.items();
+    if (head.kind == Kind::cut || head.kind == Kind::forbidden || head.own_bytes() > rest_.size())
+      fail();
+    else
+      rest_.remove_prefix(head.own_bytes());
   }
   return ok_ ? from.substr(0, from.size() - rest_.size()) : BytesView{};
 }

@@ -87,7 +87,7 @@ inline BytesView Reader::bytes() {
 }
 
 inline bool Reader::nil() {
-  if (peek() != Kind::nil) return false;
+  if (!rest_.starts_with('\xc0')) return false;
   rest_.remove_prefix(1);
   return true;
 }

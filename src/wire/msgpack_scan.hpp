@@ -31,12 +31,12 @@ class MsgpackScan {
   void restart();
 
  private:
-  Result<void> enter(const Head& head);
-
   ScanLimits limits_;
-  std::size_t at_{};                 ///< may lie behind what has arrived: the end of a str or bin
-  std::uint64_t wanted_{};           ///< values still to come, over all open containers
-  std::vector<std::uint64_t> open_;  ///< how many each open container still wants
+  std::size_t at_{};        ///< may lie behind what has arrived: the end of a str or bin
+  std::uint64_t wanted_{};  ///< values still to come, over all open containers
+  /// For each container, how many values are wanted behind it: it has ended once no more than these are. Those that
+  /// have ended go when the next one begins.
+  std::vector<std::uint64_t> open_;
 };
 
 }  // namespace starling::wire

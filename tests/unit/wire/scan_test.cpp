@@ -96,6 +96,13 @@ TEST_CASE("eight deep is allowed, nine is not, five million are refused at the n
   CHECK(is_malformed(scan(Bytes(8, '\x91') + '\x90')));
 }
 
+TEST_CASE("the depth of a container does not depend on those that ended before it") {
+  for (std::size_t before = 0; before <= 7; ++before) {
+    CHECK(ends_at(scan('\x92' + nested(before) + nested(7)), before + 10));
+    CHECK(is_malformed(scan('\x92' + nested(before) + nested(8))));
+  }
+}
+
 TEST_CASE("a map wants two values for each entry") {
   CHECK(ends_at(scan("\x82\x01\x02\x03\x04"), 5));
   CHECK(is_incomplete(scan("\x82\x01\x02\x03")));
