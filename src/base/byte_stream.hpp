@@ -75,19 +75,8 @@ class ByteReader {
     return one.empty() ? 0 : static_cast<std::uint8_t>(one[0]);
   }
   std::uint64_t varint() {
-    std::uint64_t value = 0;
-    for (std::size_t i = 0; i < rest_.size() && i < varint_bytes_max; ++i) {
-      const auto part = static_cast<std::uint8_t>(rest_[i]);
-      value |= std::uint64_t{part & 0x7fU} << (7 * i);
-      if (part >= 0x80) continue;
-      const bool longer_than_needed = part == 0 && i > 0;
-      const bool beyond_64_bits = part > 1 && i + 1 == varint_bytes_max;
-      if (longer_than_needed || beyond_64_bits) break;
-      rest_.remove_prefix(i + 1);
-      return value;
-    }
-    fail();
-    return 0;
+    const bool is_short = !rest_.empty() && static_cast<std::uint8_t>(rest_.front()) < 0x80;
+    return is_short ? byte() : long_varint();
   }
   std::uint64_t fixed64() {
     std::uint64_t value = 0;
@@ -124,6 +113,24 @@ class ByteReader {
   bool finished() const { return !failed_ && rest_.empty(); }
 
  private:
+  [[gnu::noinline]] std::uint64_t long_varint() {
+    std::uint64_t value = 0;
+#pragma GCC unroll 10
+    for (std::size_t i = 0; i < varint_bytes_max; ++i) {
+      if (i == rest_.size()) break;
+      const auto part = static_cast<std::uint8_t>(rest_[i]);
+      value |= std::uint64_t{part & 0x7fU} << (7 * i);
+      if (part >= 0x80) continue;
+      const bool longer_than_needed = part == 0 && i > 0;
+      const bool beyond_64_bits = part > 1 && i + 1 == varint_bytes_max;
+      if (longer_than_needed || beyond_64_bits) break;
+      rest_.remove_prefix(i + 1);
+      return value;
+    }
+    fail();
+    return 0;
+  }
+
   BytesView rest_;
   bool failed_{};
 };

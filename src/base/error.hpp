@@ -42,8 +42,7 @@ struct Error {
 template <class T = void>
 using Result = std::expected<T, Error>;
 
-[[nodiscard]] inline std::unexpected<Error> fail(ErrorCode code, std::string message) {
-  return std::unexpected(Error{code, std::move(message)});
-}
+/// Cold: the compiler moves the code that leads to a failure out of the way of the code that succeeds.
+[[nodiscard, gnu::cold]] std::unexpected<Error> fail(ErrorCode code, std::string message);
 
 }  // namespace starling
