@@ -1,6 +1,7 @@
 #include "causal/context_token.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/byte_stream.hpp"
@@ -16,11 +17,14 @@ constexpr BytesView purpose = "starling context";
 BytesView view(const Mac& mac) { return {reinterpret_cast<const char*>(mac.data()), mac.size()}; }
 
 Mac mac_of_context(const Secret& secret, Token key, BytesView vector) {
-  ByteWriter out(purpose.size() + 8 + vector.size());
-  out.bytes(purpose);
-  out.fixed64(key.value);
-  out.bytes(vector);
-  return mac_of(secret, std::move(out).take());
+  const std::size_t size = purpose.size() + sizeof key.value + vector.size();
+  std::array<char, 256> usual;  // for 17 actors
+  Bytes longer(size > usual.size() ? size : 0, '\0');
+  char* text = longer.empty() ? usual.data() : longer.data();
+  purpose.copy(text, purpose.size());
+  store_fixed64(text + purpose.size(), key.value);
+  vector.copy(text + size - vector.size(), vector.size());
+  return mac_of(secret, {text, size});
 }
 
 /// Takes as long wherever the difference is, so that a tag cannot be guessed byte by byte.

@@ -28,6 +28,17 @@ TEST_CASE("a context comes back as it was given out") {
   CHECK(*opened == some_context());
 }
 
+TEST_CASE("the tag of a context covers its purpose, its key and all of its vector, whatever the length") {
+  VersionVector context;
+  for (std::uint64_t actor = 1; actor <= 40; ++actor) {
+    context.advance({{actor}, actor});
+    const Bytes token = seal_context(secret, key, context);
+    const Bytes vector = token.substr(sizeof(Mac));
+    const Mac mac = mac_of(secret, "starling context" + Bytes("\x4d\0\0\0\0\0\0\0", 8) + vector);
+    CHECK(token == Bytes(mac.begin(), mac.end()) + vector);
+  }
+}
+
 TEST_CASE("no context is the context of one who has seen nothing") {
   CHECK(open_context(secret, key, "")->empty());
 }
