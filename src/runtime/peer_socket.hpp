@@ -25,6 +25,8 @@ class PeerSocket final : public links::Socket, private StreamOwner {
  private:
   void on_connected() override { link_->on_connected(); }
   void on_bytes(BytesView bytes) override { link_->on_bytes(bytes); }
+  /// A turn of the loop may have hundreds of messages for one node.
+  std::size_t kept_output_bytes() const override { return 128 * 1024; }
   void on_broken(std::string_view why) override { link_->on_broken(why); }
 
   links::Link* link_ = nullptr;

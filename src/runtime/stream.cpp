@@ -16,8 +16,6 @@ namespace starling::runtime {
 
 namespace {
 
-/// What an idle connection may keep of its output buffer.
-constexpr std::size_t kept_capacity_max = 2 * 1024;
 /// How long the other end may take none of the bytes that it was sent before the kernel gives it up.
 constexpr unsigned user_timeout_ms = 30'000;
 constexpr unsigned keepalive_s = 15;
@@ -158,7 +156,7 @@ void Stream::on_written(std::ptrdiff_t result) {
   const auto taken = static_cast<std::size_t>(std::max<std::ptrdiff_t>(result, 0));
   if (taken < output_.size()) return wait_for_socket(taken);
   output_.clear();
-  if (output_.capacity() > kept_capacity_max) release(output_);
+  if (output_.capacity() > owner_.kept_output_bytes()) release(output_);
   owner_.on_taken(taken);
   if (closing_) say_goodbye();
 }

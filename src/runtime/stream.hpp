@@ -29,6 +29,8 @@ class StreamOwner {
   virtual void before_write(Bytes&) {}
   /// The kernel has taken so many bytes.
   virtual void on_taken(std::size_t) {}
+  /// So much of its output buffer the stream keeps from one write to the next. Most connections are idle.
+  virtual std::size_t kept_output_bytes() const { return 2 * 1024; }
   /// The other side sends no more. True: it is still to be told something, and then the stream closes.
   virtual bool on_end() { return false; }
   /// No more will come, and nothing more can be sent. Told once, never from within a call of the owner.
