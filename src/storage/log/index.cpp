@@ -23,6 +23,13 @@ std::size_t guess_place(Token token, Token lowest, Token highest, std::size_t co
   const auto above_lowest = [&](Token other) { return static_cast<double>(other.value - lowest.value); };
   return static_cast<std::size_t>(above_lowest(token) / above_lowest(highest) * static_cast<double>(count - 1));
 }
+
+template <class Child>
+void prefetch_around(const std::vector<Child>& children, std::size_t guess) {
+  constexpr std::size_t around = 6;  // places, by which most guesses are off at most
+  const std::size_t first = guess - std::min(guess, around);
+  prefetch(children.data() + first, std::min(2 * around, children.size() - first) * sizeof(Child));
+}
 }  // namespace
 
 Index::Index() : branches_(1) { branches_.front().children.resize(1); }
@@ -52,20 +59,28 @@ std::size_t Index::first_from(const std::vector<Child>& children, SlotId id, std
 }
 
 template <class Child>
-std::size_t Index::last_up_to(const std::vector<Child>& children, SlotId id) {
-  const std::size_t guess = guess_place(id.token, children.front().id.token, children.back().id.token, children.size());
+std::size_t Index::last_up_to(const std::vector<Child>& children, SlotId id, std::size_t guess) {
   const std::size_t from = first_from(children, id, guess);
   return from < children.size() && children[from].id == id ? from : from - 1;
 }
 
+/// The next branch tells where this one ends, so that none of its leaves is read yet.
+Index::Spot Index::guess_leaf(SlotId id) const {
+  const std::size_t guess = guess_place(id.token, Token{}, branches_.back().id.token, branches_.size());
+  const std::size_t branch = last_up_to(branches_, id, guess);
+  const auto& [lowest, leaves] = branches_[branch];
+  const SlotId highest = branch + 1 < branches_.size() ? branches_[branch + 1].id : leaves.back().id;
+  return {static_cast<std::uint32_t>(branch),
+          static_cast<std::uint16_t>(guess_place(id.token, lowest.token, highest.token, leaves.size()))};
+}
+
 /// The next leaf tells where this one ends, so that none of its slots is read yet.
-Index::Spot Index::near(SlotId id) const {
-  const std::size_t branch = last_up_to(branches_, id);
-  const auto& leaves = branches_[branch].children;
-  const std::size_t leaf = last_up_to(leaves, id);
+Index::Spot Index::guess_slot(Spot guess, SlotId id) const {
+  const auto& leaves = branches_[guess.branch].children;
+  const std::size_t leaf = last_up_to(leaves, id, guess.leaf);
   const auto& [lowest, slots] = leaves[leaf];
   const SlotId highest = leaf + 1 < leaves.size() ? leaves[leaf + 1].id : slots.empty() ? lowest : slots.back().id;
-  return {static_cast<std::uint32_t>(branch), static_cast<std::uint16_t>(leaf),
+  return {guess.branch, static_cast<std::uint16_t>(leaf),
           static_cast<std::uint16_t>(guess_place(id.token, lowest.token, highest.token, slots.size()))};
 }
 
@@ -77,7 +92,7 @@ Index::Spot Index::spot_from(Spot near, SlotId id) const {
 
 Index::Spot Index::spot_of(SlotId id) const {
   const auto& [token, spot] = remembered(id);
-  return token == id.token && holds(spot, id) ? spot : spot_from(near(id), id);
+  return token == id.token && holds(spot, id) ? spot : spot_from(guess_slot(guess_leaf(id), id), id);
 }
 
 bool Index::holds(const Spot& at, SlotId id) const {
@@ -91,14 +106,16 @@ Place Index::find(SlotId id) const {
 }
 
 void Index::find_all(std::span<const SlotId> ids, std::span<Place> places) const {
-  constexpr std::size_t around = 6;  // slots, by which most guesses are off at most
   std::array<Spot, 32> spots;
   for (std::size_t done = 0; done < ids.size(); done += spots.size()) {
     const auto some = ids.subspan(done, std::min(spots.size(), ids.size() - done));
     for (std::size_t i = 0; i < some.size(); ++i) {
-      const auto& slots = leaf_at(spots[i] = near(some[i]));
-      const std::size_t first = spots[i].slot - std::min<std::size_t>(spots[i].slot, around);
-      prefetch(slots.data() + first, std::min(2 * around, slots.size() - first) * sizeof(Slot));
+      spots[i] = guess_leaf(some[i]);
+      prefetch_around(branches_[spots[i].branch].children, spots[i].leaf);
+    }
+    for (std::size_t i = 0; i < some.size(); ++i) {
+      spots[i] = guess_slot(spots[i], some[i]);
+      prefetch_around(leaf_at(spots[i]), spots[i].slot);
     }
     for (std::size_t i = 0; i < some.size(); ++i) {
       const Spot at = spot_from(spots[i], some[i]);

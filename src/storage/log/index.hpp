@@ -64,11 +64,13 @@ class Index {
   template <class Child>
   static std::size_t first_from(const std::vector<Child>& children, SlotId id, std::size_t guess);
   template <class Child>
-  static std::size_t last_up_to(const std::vector<Child>& children, SlotId id);
+  static std::size_t last_up_to(const std::vector<Child>& children, SlotId id, std::size_t guess);
   template <class Child>
   static void split(std::vector<Node<Child>>& nodes, std::size_t at);
-  /// The right leaf, and a guess at the slot.
-  Spot near(SlotId id) const;
+  /// The right branch, and a guess at the leaf.
+  Spot guess_leaf(SlotId id) const;
+  /// From there the right leaf, and a guess at the slot.
+  Spot guess_slot(Spot guess, SlotId id) const;
   Spot spot_from(Spot near, SlotId id) const;
   Spot spot_of(SlotId id) const;
   bool holds(const Spot& at, SlotId id) const;
