@@ -5,7 +5,7 @@ patience = 1800
 # Debian's own Python first: that is the one which has python3-msgpack.
 python = find_program('/usr/bin/python3', 'python3')
 foreach name : ['log_engine', 'moving', 'one_node', 'addresses', 'operator', 'reload', 'three_nodes', 'healing', 'hostile_clients',
-                 'strangers', 'service_manager', 'http', 'large_http', 'recipes', 'openapi', 'page', 'metrics', 'ports']
+                 'strangers', 'service_manager', 'http', 'large_http', 'recipes', 'openapi', 'metrics', 'ports']
   measuring = name == 'hostile_clients'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
@@ -34,7 +34,7 @@ test('system cli', python,
   priority: 1,
   timeout: patience)
 
-foreach name : ['backup', 'completion', 'export', 'large_values']
+foreach name : ['backup', 'completion', 'export', 'large_values', 'page']
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
     env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},

@@ -3,11 +3,13 @@
 import json
 import pathlib
 import random
+import subprocess
 import unittest
 import urllib.request
 
 import browser
 import harness
+from chaos.programs import program
 
 PLACEMENT = json.loads((pathlib.Path(__file__).resolve().parent.parent / "conformance/placement.json").read_text())
 
@@ -53,6 +55,55 @@ class Page(harness.SystemTest):
         self.wait_for_text("h1", "All is well")
         self.first.kill()
         self.wait_for_text("h1", "This node does not answer")
+
+    def by_the_page(self):
+        """How many members are alive and how many are down, and how many hints wait."""
+        rows = self.page.run("""[...document.querySelectorAll('#members tbody tr')].map(row =>
+            [row.querySelector('.state').innerText, row.lastChild.firstChild.textContent])""")
+        states = [state for state, _ in rows]
+        return states.count("alive"), states.count("down"), sum(int(hints) for _, hints in rows if hints != "–")
+
+    def by_kvcli(self):
+        def ask(*words):
+            command = [program("kvcli"), "-n", self.first.settings["listen.client"], "-t", "60s", "-f", "json", *words]
+            return json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout)
+        states = [member["state"] for member in ask("status")["members"]]
+        hints = sum(peer["hints_owed"] for peer in ask("repair", "status")["peers"])
+        return states.count("alive"), states.count("dead"), hints
+
+    def by_the_metrics(self):
+        with urllib.request.urlopen(self.url + "metrics", timeout=harness.PATIENCE) as answer:
+            lines = answer.read().decode().splitlines()
+        return tuple(sum(float(line.split()[-1]) for line in lines if line.startswith(name)) for name in
+                     ('starling_members{state="alive"}', 'starling_members{state="dead"}', "starling_hints{"))
+
+    def test_it_tells_the_same_as_kvcli_and_the_metrics(self):
+        def all_tell(*figures):
+            for told in (self.by_the_page, self.by_kvcli, self.by_the_metrics):
+                with self.subTest(told.__name__, figures=figures):
+                    self.wait_until(lambda: told() == figures)
+        others = self.start(3)
+        all_tell(3, 0, 0)
+        others[-1].kill()
+        with self.first.connect() as client:
+            for number in range(7):
+                client.put(f"missed {number}", "value")
+        all_tell(2, 1, 7)
+        others[-1].start("ready:")
+        all_tell(3, 0, 0)
+
+    def test_it_shows_where_another_node_sees_a_member_otherwise(self):
+        self.start(3)
+        self.wait_for_text("#whose", "2 other nodes agree")
+        shown = self.page.run("""{
+            const status = structuredClone(known.status);
+            const idOf = name => status.members.find(member => member.name === name).id;
+            status.others.find(other => other.node === idOf("node2")).missed = [idOf("node3")];
+            showMembers({ status, ring: known.ring, nodes: nodesOf(status, known.ring, known.repair) });
+            [document.querySelector(`#members [data-node="${idOf("node3")}"]`).innerText, byId("whose").innerText];
+        }""")
+        self.assertIn("node2 does not reach it", shown[0])
+        self.assertIn("Some nodes see them otherwise", shown[1])
 
     def test_a_node_in_no_cluster_says_how_to_found_one(self):
         http = f"127.0.0.1:{next(harness.PORTS)}"
