@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::string_literals;
 
-constexpr std::uint8_t data = 0, headers = 1, settings = 4;
+constexpr std::uint8_t data_frame = 0, headers_frame = 1, settings_frame = 4;
 
 std::string frame(std::uint8_t type, std::uint8_t flags, std::uint8_t stream, const std::string& content) {
   return "\0\0"s + static_cast<char>(content.size()) + static_cast<char>(type) + static_cast<char>(flags) + "\0\0\0"s +
@@ -70,11 +70,12 @@ TEST_CASE("a request to etcd ends with its stream, and an answer without a messa
   std::string out;
   etcd.ask(std::array{"a"s, "b"s}, out);
   CHECK(out.find("/etcdserverpb.KV/Put") != std::string::npos);
-  const std::string answers = frame(headers, 4, 1, "ok") + frame(data, 0, 1, "message") + frame(headers, 5, 1, "end");
+  const std::string answers =
+      frame(headers_frame, 4, 1, "ok") + frame(data_frame, 0, 1, "message") + frame(headers_frame, 5, 1, "end");
   CHECK(etcd.hear(answers.substr(0, 12), out) == 11);
   CHECK(etcd.hear(answers.substr(11), out) == answers.size() - 11);
   CHECK(!etcd.answered());
-  const std::string refusal = frame(headers, 5, 3, "no");
+  const std::string refusal = frame(headers_frame, 5, 3, "no");
   CHECK(etcd.hear(refusal, out) == refusal.size());
   CHECK(etcd.answered());
   CHECK(etcd.failed() == 1);
@@ -83,8 +84,8 @@ TEST_CASE("a request to etcd ends with its stream, and an answer without a messa
 TEST_CASE("settings of etcd are acknowledged") {
   Etcd etcd({.reads = true, .value = {}});
   std::string out;
-  etcd.hear(frame(settings, 0, 0, ""), out);
-  CHECK(out == frame(settings, 1, 0, ""));
+  etcd.hear(frame(settings_frame, 0, 0, ""), out);
+  CHECK(out == frame(settings_frame, 1, 0, ""));
 }
 
 }  // namespace
