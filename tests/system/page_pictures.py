@@ -1,0 +1,71 @@
+#!/usr/bin/python3
+"""Takes the pictures of the page that docs/http.md shows, of a real cluster under a small load. Needs chromium and pngquant."""
+
+import pathlib
+import subprocess
+import sys
+import tempfile
+import time
+
+sys.dont_write_bytecode = True
+import harness  # noqa: E402
+from browser import Browser  # noqa: E402
+from chaos.load import bench, load_keys  # noqa: E402
+
+DOCS = pathlib.Path(__file__).resolve().parent.parent.parent / "docs"
+WIDTH = 1080
+KEYS = 2000
+CURVES_AFTER = 30  # seconds, in which the page gathers its curves
+
+
+class Nodes(list):
+    """What chaos.load needs of a cluster: all clients ask the node that serves the page."""
+
+    def addresses(self) -> str:
+        return self[0].settings["listen.client"]
+
+
+def take(page: Browser, name: str, headline: str, dark: bool = False, after: float = 0) -> None:
+    page.shape(WIDTH, 900, dark)
+    if not any(headline in page.run("document.querySelector('h1')?.innerText ?? ''") for _ in harness.looks(0.2)):
+        sys.exit(f"the page never says '{headline}'")
+    time.sleep(after)
+    subprocess.run(["pngquant", "--force", "--output", DOCS / name, "-"], input=page.picture(), check=True)
+
+
+def take_all(directory: str, nodes: Nodes, page: Browser) -> None:
+    http = f"127.0.0.1:{next(harness.PORTS)}"
+    for name in ("ada", "bea", "cleo", "dora"):
+        more = {} if nodes else {"listen__http": http}
+        nodes.append(harness.Node(directory, name, cluster__init="false", **more).start())
+    with nodes[0].connect() as client:
+        client.call("cluster.init", [node.peer for node in nodes])
+    for node in nodes:
+        node.wait_for("ready:")
+    load_keys(nodes, KEYS, 1000)
+    with bench(nodes, KEYS, "--workload", "a", "--value-size", 1000, "--rate", 140, "--time", "10m") as load:
+        try:
+            page.open(f"http://{http}/")
+            take(page, "page.png", "All is well", after=CURVES_AFTER)
+            nodes[2].kill()
+            take(page, "page-down.png", "cleo is down", dark=True, after=7)
+            nodes[2].start("ready:")
+            nodes.append(harness.Node(directory, "emil", cluster__seeds=nodes[0].peer, transfer__rate="64KiB").start())
+            take(page, "page-joining.png", "emil is joining", after=15)
+        finally:
+            load.kill()
+
+
+def main() -> None:
+    nodes, page = Nodes(), Browser()
+    with tempfile.TemporaryDirectory(prefix="starling-pictures.") as directory:
+        try:
+            take_all(directory, nodes, page)
+        finally:
+            page.close()
+            for node in nodes:
+                node.kill()
+
+
+if __name__ == "__main__":
+    main()
