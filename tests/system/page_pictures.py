@@ -51,7 +51,7 @@ def take_all(directory: str, nodes: Nodes, page: Browser) -> None:
             take(page, "page-down.png", "cleo is down", dark=True, after=7)
             nodes[2].start("ready:")
             nodes.append(harness.Node(directory, "emil", cluster__seeds=nodes[0].peer, transfer__rate="64KiB").start())
-            take(page, "page-joining.png", "emil is joining", after=15)
+            take(page, "page-joining.png", "emil is joining", after=9)
         finally:
             load.kill()
 

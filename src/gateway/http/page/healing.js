@@ -24,7 +24,7 @@ function showChange(change, nodes) {
     html("ul", { class: "newcomers" }, change.newcomers.map(newcomer => newcomerElement(newcomer, nodes))));
 }
 
-function showRepair(repair) {
+function showRepair(repair, change) {
   if (!repair) return show("repair", html("dt", {}, "Known when the node serves"));
   const owed = repair.peers.reduce((sum, peer) => sum + peer.hints_owed, 0);
   const copies = repair.partitions.flatMap(partition => partition.copies);
@@ -32,6 +32,7 @@ function showRepair(repair) {
   const verified = copies.filter(copy => copy.verified_ms_ago !== undefined);
   const oldest = Math.max(...verified.map(copy => copy.verified_ms_ago));
   const tombstones = repair.partitions.reduce((sum, partition) => sum + partition.tombstones, 0);
+  const remedy = change ? "new owners are still fetching theirs" : "this is being repaired";
   const fact = (name, words, more) => [html("dt", {}, name), html("dd", {}, words, more ? html("small", {}, more) : "")];
   show("repair",
     fact("Hints", owed ? `${counted(owed, "write")} kept for nodes that missed them` : "No node has missed a write"),
@@ -39,7 +40,7 @@ function showRepair(repair) {
       fact("Compared", verified.length < copies.length ? `${plain.format(verified.length)} of ${counted(copies.length, "copy", "copies")}` :
         `All ${counted(copies.length, "copy", "copies")} that other nodes have too`,
         `${verified.length ? `the longest ago ${lasting(oldest)}; ` : ""}each is due every ${lasting(repair.interval_ms)}`),
-      fact("Differences", differing ? `${counted(differing, "copy", "copies")} differed; this is being repaired` : "None found"),
+      fact("Differences", differing ? `${counted(differing, "copy", "copies")} differed; ${remedy}` : "None found"),
     ],
     fact("Fetched", repair.rows_pulled ? `${counted(repair.rows_pulled, "key")}, ${sized(repair.bytes_pulled)}` : "Nothing had to be"),
     tombstones ? fact("Deletes", `${counted(tombstones, "deleted key")} that some replica has not heard of yet`) : []);

@@ -52,7 +52,7 @@ function showAll() {
   showRingOfNodes();
   showMembers(known);
   showRequests(measures.points);
-  showRepair(repair);
+  showRepair(repair, status.change);
 }
 
 function showSilence() {
