@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Takes the pictures of the page that docs/http.md shows, of a real cluster under a small load. Needs chromium and pngquant."""
+"""Takes the pictures that docs/http.md shows, of a real cluster under a small load. Needs chromium and pngquant."""
 
 import pathlib
 import subprocess
