@@ -48,7 +48,8 @@ wire::Datagram Courier::envelope(const Letter& letter) const {
 
 wire::Version Courier::version_for(NodeId reader) const {
   const wire::MemberUpdate* member = view_.find(reader);
-  return member ? std::min(member->speaks, view_.self().statement().speaks) : wire::oldest_version;
+  if (!member || member->state != wire::MemberState::alive) return wire::oldest_version;
+  return std::min(member->speaks, view_.self().statement().speaks);
 }
 
 void Courier::add_updates(const Letter& letter, std::size_t room, wire::Version version,

@@ -39,7 +39,7 @@ class Courier {
 
  private:
   wire::Datagram envelope(const Letter& letter) const;
-  /// The newest that both speak; the oldest to an address of which we know nothing.
+  /// The newest that both speak, if the reader is known to be alive. Any other may run an older release by now.
   wire::Version version_for(NodeId reader) const;
   void add_updates(const Letter& letter, std::size_t room, wire::Version version,
                    std::vector<wire::MemberUpdate>& updates);

@@ -108,7 +108,8 @@ void LoneMember::collect() {
     if (auto* datagram = std::get_if<port::SendDatagram>(&effect)) {
       auto decoded = wire::decode_datagram(datagram->bytes);
       ensure(decoded.has_value(), "we sent what nobody can read");
-      sent.push_back({datagram->to, std::move(*decoded), datagram->bytes.size()});
+      sent.push_back({datagram->to, std::move(*decoded), datagram->bytes.size(),
+                      wire::decode_datagram(datagram->bytes, wire::oldest_version).has_value()});
     } else if (auto* message = std::get_if<port::SendMessage>(&effect)) {
       messages.emplace_back(message->to, std::move(message->message));
     } else if (auto* aimed = std::get_if<port::SendToAddress>(&effect)) {

@@ -19,6 +19,7 @@ class LoneMember {
     Address to;
     wire::Datagram datagram;
     std::size_t bytes{};
+    bool oldest_release_reads{};
   };
 
   explicit LoneMember(std::size_t peers, membership::Profile profile = membership::Profile::lan());

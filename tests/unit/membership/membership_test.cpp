@@ -117,6 +117,27 @@ TEST_CASE("a member restarted at another address is the same member, introduced 
   CHECK(member.view_of(LoneMember::peer(0)).name == "renamed");
 }
 
+TEST_CASE("a member that is not known to be alive may be back as an older release, and can read what it is sent") {
+  for (const MemberState state : {MemberState::left, MemberState::dead, MemberState::suspect}) {
+    CAPTURE(state);
+    LoneMember member(2);
+    const NodeId missed = LoneMember::peer(0), present = LoneMember::peer(1);
+    member.room.on_ring(Epoch{1}, {LoneMember::us(), missed, present});
+    member.say(present, wire::Gossip{}, {LoneMember::statement(missed, state)});
+    REQUIRE(member.view_of(missed).state != MemberState::alive);
+    member.forget();
+
+    member.say(missed, wire::Ping{1, {}});
+    member.run_answered_for(3s);
+    std::set<NodeId> readers;
+    for (const auto& sent : member.sent) {
+      readers.insert(LoneMember::node_at(sent.to));
+      CHECK(sent.oldest_release_reads == (LoneMember::node_at(sent.to) == missed));
+    }
+    CHECK(readers == std::set{missed, present});
+  }
+}
+
 TEST_CASE("known members are introduced at the start, and are no news to anybody") {
   LoneMember member(3);
   CHECK(member.introductions.size() == 3);
