@@ -29,7 +29,7 @@ foreach name, rooms : fuzzers
     name + '_fuzz.cpp', further_sources.get(name, []), fuzzing ? 'libfuzzer.cpp' : 'replay.cpp',
     include_directories: include_directories('..'),
     link_args: fuzzing ? ['-fsanitize=fuzzer'] : [],
-    dependencies: [rooms, unoptimised])
+    dependencies: [rooms, unoptimised, quickly_linked])
   if not fuzzing
     test('fuzz ' + name, program, args: meson.current_source_dir() / 'corpus' / name, suite: 'fuzz')
   endif

@@ -20,6 +20,8 @@ ALONE = ("src/runtime/packets.cpp",)
 WHAT_IS_READ = ("-I", "-iquote", "-isystem", "-D", "-std=")
 # The simulator's, which has the core a second time.
 NOT_THE_PRODUCT = "-DSTARLING_PLANTED_BUGS"
+# Clang is faster with them.
+HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
 
 
 def flags(build: Path, folder: str) -> list[str]:
@@ -58,7 +60,7 @@ def tidy(build: Path, files: list[str]) -> int:
             return subprocess.run(
                 ["nice", "-n", "19", PROGRAM, "--quiet", f"--config-file={Path.cwd()}/.clang-tidy",
                  f"--line-filter={only}", together.name, "--", *flags(build, folder), "-Wno-everything"],
-                cwd=build, capture_output=True, text=True, check=False)
+                cwd=build, env={**os.environ, **HUGE_PAGES}, capture_output=True, text=True, check=False)
 
     sources = [name for name in files if name.endswith(".cpp") and name not in ALONE]
     groups = [[name for name in sources if name.startswith(f"{folder}/")] for folder in FOLDERS]
