@@ -20,6 +20,9 @@ bool is_any_of(const Command& command) {
   return (std::holds_alternative<Reads>(command) || ...);
 }
 
+/// Another thread has written them. Beyond the first ones the processor fetches ahead by itself.
+void expect_bytes(BytesView bytes) { prefetch(bytes.data(), std::min<std::size_t>(bytes.size(), 256)); }
+
 }  // namespace
 
 bool is_read(const Command& command) {
@@ -80,6 +83,7 @@ void Shard::expect(std::span<const Command> commands) {
     expected_.push_back(token);
     const auto seen = slot.state.seen().base().entries();
     prefetch(seen.data(), seen.size_bytes());
+    expect_bytes(command->key.bytes);
     if (is_written) digests_.expect(token);
     if (is_written && slot.index) slot.index->tree().expect(token);
   };
@@ -88,6 +92,8 @@ void Shard::expect(std::span<const Command> commands) {
     expect_row(std::get_if<Put>(&command), true);
     expect_row(std::get_if<Merge>(&command), true);
     if (const auto* get = std::get_if<GetDigest>(&command)) digests_.expect(get->key.token);
+    if (const auto* put = std::get_if<Put>(&command)) expect_bytes(put->sibling.value);
+    if (const auto* merge = std::get_if<Merge>(&command)) expect_bytes(merge->object);
   }
   for (const Command& command : commands)
     if (const auto* get = std::get_if<GetDigest>(&command); get != nullptr && digests_.find(get->key.token) == 0)
