@@ -71,6 +71,9 @@ if programs
   sqlite = dependency('sqlite3', include_type: 'system')
   tomlplusplus = dependency('tomlplusplus', include_type: 'system')
   cli11 = dependency('CLI11', include_type: 'system')
+  # The loop and the disk thread free what the other has allocated, which the C library's allocator does slowly.
+  sanitized = get_option('fuzzers') or get_option('b_sanitize') != 'none'
+  jemalloc = dependency('jemalloc', required: get_option('jemalloc').disable_auto_if(sanitized))
   if get_option('tools')
     libedit = dependency('libedit', include_type: 'system')
   endif

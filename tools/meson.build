@@ -5,7 +5,7 @@ tools_include = declare_dependency(compile_args: '-iquote' + meson.current_sourc
 
 version = static_library('version', 'version.cpp', cpp_args: tool_args, implicit_include_directories: false)
 
-kvnode = executable('kvnode', 'kvnode.cpp', cpp_args: tool_args, dependencies: [runtime, cli11, fmt],
+kvnode = executable('kvnode', 'kvnode.cpp', cpp_args: tool_args, dependencies: [jemalloc, runtime, cli11, fmt],
   implicit_include_directories: false,
   install: true)
 

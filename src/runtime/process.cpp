@@ -11,10 +11,18 @@
 #include <atomic>
 #include <csignal>
 #include <cstddef>
+#include <cstdint>
 #include <cstdlib>
 #include <cstring>
 
 #include "base/ensure.hpp"
+
+/// Of jemalloc, where the program is linked with it: its options, and the call that changes them.
+extern "C" {
+const char* malloc_conf = "oversize_threshold:0";
+[[gnu::weak]] int mallctl(const char* name, void* before, std::size_t* before_size, void* after,
+                          std::size_t after_size);
+}
 
 namespace starling::runtime {
 
@@ -32,8 +40,11 @@ void end_if_asked_again(int) {
 }
 
 /// Values of some hundred KiB come and go all the time. By itself glibc gets fresh pages from the kernel for each of
-/// them, which takes several times as long as all that is done with the bytes.
+/// them, which takes several times as long as all that is done with the bytes. jemalloc does the same from 8 MiB of
+/// free memory on. Without that threshold it gives back what has not been used for ten seconds.
 void keep_freed_memory() {
+  std::size_t never = SIZE_MAX;  // its first arena is made before `malloc_conf` counts
+  if (mallctl != nullptr) mallctl("arena.0.oversize_threshold", nullptr, nullptr, &never, sizeof never);
 #ifdef __GLIBC__
   mallopt(M_MMAP_THRESHOLD, 32 * 1024 * 1024);
   mallopt(M_TRIM_THRESHOLD, 32 * 1024 * 1024);

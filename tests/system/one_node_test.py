@@ -1,5 +1,7 @@
 """One node alone: it starts, serves, stops, keeps its data, and refuses what it must in words."""
 
+import os
+import pathlib
 import signal
 import socket
 import subprocess
@@ -101,6 +103,23 @@ class OneNode(harness.SystemTest):
         self.assertLess(grown, 32 << 20)
         for client in clients:
             client.close()
+
+    def test_reads_of_a_large_value_use_the_same_memory_again(self):
+        node = self.lone_node()
+        size, reads = 8_000_000, 30
+
+        def fresh_pages():
+            return int(pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rsplit(")", 1)[1].split()[7])
+
+        with node.connect() as client:
+            client.put("k", b"v" * size)
+            client.value("k")
+            before = fresh_pages()
+            for _ in range(reads):
+                self.assertEqual(len(client.value("k")), size)
+        taken = (fresh_pages() - before) * os.sysconf("SC_PAGE_SIZE")
+        print(f"a read of {size} bytes takes {taken // reads} bytes from the kernel")
+        self.assertLess(taken, reads * size)
 
 
 class Configuration(harness.SystemTest):
