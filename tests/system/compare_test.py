@@ -10,6 +10,8 @@ import time
 import unittest
 
 COMPARE = os.environ["COMPARE"]
+sys.path.insert(0, os.path.dirname(COMPARE))
+from comparison.loads import LOADS  # noqa: E402
 
 
 class Compare(unittest.TestCase):
@@ -40,6 +42,9 @@ class Compare(unittest.TestCase):
         self.assertIn("| writes stop when a server is killed | ", tables)
         self.assertEqual(list(self.directory.iterdir()), [])
         self.assertEqual(self.of_its_nodes(), [])
+
+    def test_the_loads_have_as_many_keys_as_the_tables_say(self):
+        self.assertEqual({load.keys(10_000_000) for load in LOADS}, {10_000_000})
 
     def test_ctrl_c_leaves_no_process_and_no_directory(self):
         with self.start() as compare:

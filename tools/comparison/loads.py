@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 VALUE_BYTES = 100
-STORED_MAX = 128 << 20  # bytes of all values of one size
+STORED_MAX = 128 << 20  # bytes of all larger values of one size
 
 
 class Load(NamedTuple):
@@ -15,7 +15,9 @@ class Load(NamedTuple):
     paced_by: str = ""  # open loop, at 70 % of the rate that this load had
 
     def keys(self, most: int) -> int:
-        """Large values are fewer."""
+        """Values that are larger than the usual ones are fewer."""
+        if self.value_bytes <= VALUE_BYTES:
+            return max(most, 4 * self.connections)
         return max(min(most, STORED_MAX // self.value_bytes), 4 * self.connections)
 
 
