@@ -27,4 +27,8 @@ std::size_t descriptors_for_clients(std::size_t all) {
   return std::max(all / 2, all - std::min(all, reserve));
 }
 
+std::size_t descriptors_for_log(std::size_t all, std::size_t clients_max) {
+  return (all - std::min(clients_max, descriptors_for_clients(all))) / 2;
+}
+
 }  // namespace starling::runtime

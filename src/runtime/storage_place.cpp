@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <system_error>
 
+#include "runtime/clients.hpp"
+#include "runtime/descriptors.hpp"
+
 namespace starling::runtime {
 
 namespace {
@@ -43,6 +46,7 @@ storage::LogEngineOptions log_options(const Settings& settings, std::uint64_t se
   return {.durability = settings.storage.durability,
           .segment_bytes = reserve_bytes / segments_in_reserve,
           .cache_bytes = settings.storage.cache_bytes - settings.storage.digest_bytes(),
+          .open_files_max = descriptors_for_log(descriptors_max(), ClientLimits{}.connections_max),
           .reserve_bytes = reserve_bytes,
           .seed = seed};
 }

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include <filesystem>
 #include <set>
 #include <string>
 #include <vector>
@@ -7,9 +8,11 @@
 #include "base/random.hpp"
 #include "ring/reserved_bucket.hpp"
 #include "sim/vfs/log_files.hpp"
+#include "storage/log/disk_files.hpp"
 #include "storage/log/log_engine.hpp"
 #include "storage/memory/memory_engine.hpp"
 #include "storage/salvage.hpp"
+#include "support/temp_directory.hpp"
 
 /// What the log engine makes of the files that it finds.
 namespace starling::test {
@@ -325,6 +328,31 @@ TEST_CASE("small commits between large ones do not make the file grow") {
     const auto before = file_bytes();
     log.write(1, 10);
     CHECK(file_bytes() == before);
+  }
+}
+
+TEST_CASE("a log holds no more segments open than it may, and all of them where it may") {
+  const TempDirectory place;
+  const auto descriptors = [] { return std::ranges::distance(std::filesystem::directory_iterator("/proc/self/fd")); };
+  constexpr std::uint64_t segments = 300;
+  for (const std::size_t most : {8, 1000}) {
+    auto files = storage::log::open_disk_files(place.path() / std::to_string(most)).value();
+    const auto before = descriptors();
+    const auto open_segments = [&] { return static_cast<std::size_t>(descriptors() - before); };
+    const auto engine =
+        LogEngine::open(std::move(files), {.segment_bytes = 4096, .cache_bytes = 0, .open_files_max = most}).value();
+    Bytes row(4096, 'r');
+    for (std::uint64_t number = 0; number < segments; ++number) {
+      REQUIRE(engine->begin());
+      REQUIRE(engine->insert({.bytes = "key", .token = Token{number}}, row));
+      REQUIRE(engine->commit());
+      REQUIRE(open_segments() <= most);
+    }
+    for (std::uint64_t number = 0; number < segments; ++number) {
+      REQUIRE(engine->get({.bytes = "key", .token = Token{number}}, row).value());
+      REQUIRE(open_segments() <= most);
+    }
+    if (most > segments) CHECK(open_segments() == segments);
   }
 }
 

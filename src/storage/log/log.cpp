@@ -84,6 +84,7 @@ Result<> Log::create(std::uint32_t number) {
                   .head = {.segment = number, .mark = make_mark(random.next(), number), .previous = last_.checksum},
                   .end = head_bytes};
   const Bytes head = encode_head(segment.head);
+  make_room_for_file();
   auto file = create_file(segment.head, head);
   if (!file) return std::unexpected(std::move(file.error()));
   segment.file = *std::move(file);
@@ -262,15 +263,17 @@ Result<> Log::load_into_cache(Place piece) {
   return got;
 }
 
-/// Clients need descriptors too. Where all that may be open are, the others are closed.
+/// At the limit of open files, all but the newest are closed.
+void Log::make_room_for_file() {
+  if (open_files_ < options_.open_files_max) return;
+  for (auto& [number, other] : segments_)
+    if (number != newest()) other.file.reset();
+  open_files_ = 1;
+}
+
 Result<File*> Log::open_file(Segment& segment) {
-  constexpr std::size_t open_files_max = 256;
   if (segment.file) return segment.file.get();
-  if (open_files_ >= open_files_max) {
-    for (auto& [number, other] : segments_)
-      if (number != newest()) other.file.reset();
-    open_files_ = 1;
-  }
+  make_room_for_file();
   auto file = files_->open(name_of(segment_prefix, segment.head.segment));
   if (!file) return std::unexpected(std::move(file.error()));
   segment.file = *std::move(file);

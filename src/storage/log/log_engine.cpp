@@ -75,6 +75,7 @@ Result<std::unique_ptr<LogEngine>> LogEngine::open(std::unique_ptr<log::Files> f
   auto store = log::Store::open(std::move(files), {.segment_bytes = options.segment_bytes,
                                                    .fill_bytes = fill_bytes_of(options.segment_bytes),
                                                    .cache_bytes = options.cache_bytes,
+                                                   .open_files_max = options.open_files_max,
                                                    .has_spare_room = options.reserve_bytes != 0,
                                                    .seed = options.seed});
   if (!store) return std::unexpected(std::move(store.error()));
@@ -86,7 +87,8 @@ Result<std::unique_ptr<LogEngine>> LogEngine::open(std::unique_ptr<log::Files> f
 
 Result<std::unique_ptr<LogEngine>> LogEngine::open_damaged(std::unique_ptr<log::Files> files,
                                                            const LogEngineOptions& options) {
-  auto store = log::Store::open_damaged(std::move(files), {.segment_bytes = options.segment_bytes});
+  auto store = log::Store::open_damaged(
+      std::move(files), {.segment_bytes = options.segment_bytes, .open_files_max = options.open_files_max});
   if (!store) return std::unexpected(std::move(store.error()));
   log::Room room(**store, options.segment_bytes, 0);
   return std::unique_ptr<LogEngine>(new LogEngine(

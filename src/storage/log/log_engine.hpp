@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 
@@ -12,6 +13,7 @@ struct LogEngineOptions {
   Durability durability = Durability::full;
   std::uint64_t segment_bytes = 16ULL << 20;  ///< of a file of the log, about
   std::uint64_t cache_bytes = 256ULL << 20;   ///< of memory, beside the index
+  std::size_t open_files_max = 256;           ///< of segments; beyond that a read opens its segment first
   std::uint64_t reserve_bytes{};              ///< held on the disk for what makes room when it is full; 0: none
   std::uint64_t seed{};                       ///< what no client can guess
 };
