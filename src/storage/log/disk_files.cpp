@@ -116,6 +116,7 @@ class DiskFiles final : public Files {
     const fs::path path = directory_ / name;
     Descriptor file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
     if (file.number() < 0) return failed("cannot open", path, errno);
+    fcntl(file.number(), F_SETFL, O_NOATIME);  // Reads are cheaper. Only the file's owner may ask for it.
     return std::make_unique<DiskFile>(std::move(file), path);
   }
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <unordered_map>
 
 #include "storage/log/place.hpp"
 #include "storage/log/segment_copy.hpp"
@@ -44,7 +45,7 @@ class SegmentCache {
 
   Options options_;
   std::map<std::uint32_t, SegmentCopy> copies_;
-  std::map<std::uint32_t, std::uint64_t> misses_;
+  std::unordered_map<std::uint32_t, std::uint64_t> misses_;
   std::uint64_t bytes_{};                 ///< of all copies
   std::optional<std::uint32_t> loading_;  ///< the segment whose copy has not reached its end yet
   Bytes free_;                            ///< memory of a copy that has ended
