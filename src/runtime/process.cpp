@@ -17,9 +17,10 @@
 
 #include "base/ensure.hpp"
 
-/// Of jemalloc, where the program is linked with it: its options, and the call that changes them.
+/// Of jemalloc, where the program is linked with it: its options, and the call that changes them. With huge pages
+/// a look at a random key misses the TLB less often. Debian's kernel gives them unasked, many others only on request.
 extern "C" {
-const char* malloc_conf = "oversize_threshold:0";
+const char* malloc_conf = "oversize_threshold:0,thp:always";
 [[gnu::weak]] int mallctl(const char* name, void* before, std::size_t* before_size, void* after,
                           std::size_t after_size);
 }

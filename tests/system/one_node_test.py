@@ -1,11 +1,11 @@
 """One node alone: it starts, serves, stops, keeps its data, and refuses what it must in words."""
 
 import os
-import pathlib
 import signal
 import socket
 import subprocess
 import time
+from unittest import mock
 
 import msgpack
 
@@ -105,19 +105,16 @@ class OneNode(harness.SystemTest):
             client.close()
 
     def test_reads_of_a_large_value_use_the_same_memory_again(self):
-        node = self.lone_node()
+        with mock.patch.dict(os.environ, MALLOC_CONF="thp:never"):  # a huge page would count as one fault
+            node = self.lone_node()
         size, reads = 8_000_000, 30
-
-        def fresh_pages():
-            return int(pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rsplit(")", 1)[1].split()[7])
-
         with node.connect() as client:
             client.put("k", b"v" * size)
             client.value("k")
-            before = fresh_pages()
+            before = node.page_faults()
             for _ in range(reads):
                 self.assertEqual(len(client.value("k")), size)
-        taken = (fresh_pages() - before) * os.sysconf("SC_PAGE_SIZE")
+        taken = (node.page_faults() - before) * os.sysconf("SC_PAGE_SIZE")
         print(f"a read of {size} bytes takes {taken // reads} bytes from the kernel")
         self.assertLess(taken, reads * size)
 

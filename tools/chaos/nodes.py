@@ -187,6 +187,13 @@ class Node:
         pages = int(pathlib.Path(f"/proc/{self.process.pid}/statm").read_text().split()[1])
         return pages * os.sysconf("SC_PAGE_SIZE")
 
+    def counts(self) -> list[str]:
+        """The fields of proc_pid_stat(5), from the state on."""
+        return pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
+
+    def page_faults(self) -> int:
+        return int(self.counts()[7])
+
     def cpu_seconds(self):
-        fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
+        fields = self.counts()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
