@@ -51,6 +51,7 @@ void add_what(CLI::App& app, Plan& plan) {
   app.add_option("--value-size", plan.value_bytes, "Bytes of a value; stale reads are told from 8 on")
       ->check(CLI::Range(0, 8 << 20))
       ->capture_default_str();
+  app.add_flag("--uniform", plan.uniform, "Draw all keys equally often, also in the workloads of YCSB");
   app.add_option("--bucket", plan.bucket, "The bucket of the keys; the default one if left out");
   app.add_option("--seed", plan.seed, "The same seed draws the same keys")->capture_default_str();
 }

@@ -31,6 +31,8 @@ class Mix {
   std::uint64_t keys() const { return keys_; }
 
  private:
+  std::uint64_t any_key();
+
   Workload workload_;
   Random random_;
   std::uint64_t keys_;

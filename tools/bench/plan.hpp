@@ -32,6 +32,7 @@ struct Plan {
   std::uint64_t operations{};        ///< 0: as many as `time` holds
   std::chrono::milliseconds time{};  ///< 0: until `operations` are done
   std::uint64_t keys = 1'000'000;
+  bool uniform{};  ///< all keys are equally likely, also where the workload is zipfian
   std::size_t value_bytes = 100;
   std::uint32_t connections = 64;
   std::uint32_t pipeline = 1;  ///< operations under way per connection

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <algorithm>
 #include <set>
+#include <vector>
 
 #include "bench/histogram.hpp"
 #include "bench/keys.hpp"
@@ -84,6 +86,17 @@ TEST_CASE("a load inserts every key once") {
   }
   CHECK(keys.size() == 100);
   CHECK(*keys.rbegin() == 99);
+}
+
+TEST_CASE("a workload of YCSB has hot keys, unless its keys are to be uniform") {
+  for (const Workload workload : {Workload::a, Workload::b, Workload::c, Workload::f}) {
+    for (const bool uniform : {false, true}) {
+      Mix mix({.workload = workload, .keys = 1000, .uniform = uniform});
+      std::vector<int> draws(1000);
+      for (int i = 0; i < 10'000; ++i) ++draws.at(mix.draw().key);
+      CHECK((std::ranges::max(draws) < 50) == uniform);
+    }
+  }
 }
 
 TEST_CASE("the latest keys are read most, and inserts make new ones") {
