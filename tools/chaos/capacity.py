@@ -10,6 +10,9 @@ from chaos.cluster import Cluster
 from chaos.load import bench
 
 SHARE_OF_HIGHEST = 0.7
+# A request that is due does not wait in kvbench for a free connection: that would close the loop. So many requests at
+# once would pile up siblings on hot keys.
+MANY_CLIENTS = ("--pipeline", 16, "--uniform")
 
 
 def closed_loop(cluster: Cluster, plan: argparse.Namespace, workload: str, *words: object) -> dict[str, Any]:
@@ -25,7 +28,7 @@ def closed_loop(cluster: Cluster, plan: argparse.Namespace, workload: str, *word
 
 
 def high_rate(cluster: Cluster, plan: argparse.Namespace) -> int:
-    highest = closed_loop(cluster, plan, "a")["per_second"]
+    highest = closed_loop(cluster, plan, "a", *MANY_CLIENTS)["per_second"]
     print(f"the highest rate is {highest:,.0f} requests a second; {SHARE_OF_HIGHEST:.0%} of that are offered")
     return round(SHARE_OF_HIGHEST * highest)
 

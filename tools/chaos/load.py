@@ -52,13 +52,13 @@ def stolen_seconds() -> float:
 class Bench:
     """kvbench: half reads, half updates, at a rate that waits for nobody. It does not try again what failed."""
 
-    def __init__(self, cluster, keys, rate):
+    def __init__(self, cluster, keys, rate, *words):
         self.seconds = []  # (when, what kvbench said of the second before)
         self.phases = []  # (name, from, to)
         self.stolen_in = collections.Counter()  # seconds, by the name of the phase
         self.words = []  # that kvbench had to say besides
         self.process = bench(cluster, keys, "--workload", "a", "--rate", rate, "--time", "6000m", "--every", "1s",
-                             stderr=subprocess.PIPE)
+                             *words, stderr=subprocess.PIPE)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
         while not self.seconds:

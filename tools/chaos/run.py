@@ -56,9 +56,10 @@ def report_healing(load: Bench, cluster: Cluster, missed: int) -> None:
 
 def run_under_load(arguments: argparse.Namespace, cluster: Cluster) -> int:
     traffic = Traffic(cluster) if arguments.recipe == "changes" else None
-    rate = capacity.high_rate(cluster, arguments) if arguments.recipe == "peak" else arguments.rate
+    peak = arguments.recipe == "peak"
+    rate = capacity.high_rate(cluster, arguments) if peak else arguments.rate
     writers = Writers(cluster)
-    load = Bench(cluster, arguments.keys, rate)
+    load = Bench(cluster, arguments.keys, rate, *(capacity.MANY_CLIENTS if peak else ()))
     getattr(recipes, arguments.recipe)(cluster, load, arguments)
     load.end()
     writers.end()
