@@ -10,6 +10,7 @@ import signal
 import socket
 import subprocess
 import threading
+import time
 import unittest
 
 import msgpack
@@ -55,7 +56,7 @@ class ToldNode:
             pass
 
     def answer(self, method, params):
-        if method not in ("hello", "cluster.ring", "cluster.status"):
+        if method not in ("hello", "cluster.ring", "cluster.status", "cluster.members", "repair.status", "repair.now"):
             self.asked.append((method, params[:-1], {k: v for k, v in params[-1].items() if k != "timeout_ms"}))
         told = self.answers[method]
         try:
@@ -145,6 +146,23 @@ class Commands(unittest.TestCase):
         self.assertIn("at least: 2 now, 3 afterwards", out)
         out, _ = self.run_on(node, "-f", "json", "cluster", "join", "n4", "--dry-run")
         self.assertEqual(json.loads(out)["moves"][0]["bytes"], 1200000000)
+
+    def test_repair_now_sees_a_comparison_that_was_quicker_than_the_answer_about_it(self):
+        compared = []
+
+        def compare(_):
+            compared.append(time.monotonic())
+            return {"partitions": 1}
+
+        def tell_late(_):
+            time.sleep(0.5)
+            copy = {"node": ident("n2"), "verified_ms_ago": int(1000 * (time.monotonic() - compared[0]))}
+            return {"peers": [{"node": ident("n2"), "reachable": True}],
+                    "partitions": [{"partition": 0, "copies": [copy]}]}
+
+        node = self.told(repair_now=compare, repair_status=tell_late,
+                         cluster_members=lambda _: [member("n1", node.address)])
+        self.assertEqual(self.run_on(node, "repair", "now")[0], "Verified: 1 copies hold the same.\n")
 
     def test_a_plan_asks_for_the_change_that_it_names(self):
         node = self.told(cluster_plan=report(), cluster_leave=report(), cluster_replace=report())

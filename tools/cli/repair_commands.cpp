@@ -158,17 +158,19 @@ class Everybody {
     return most;
   }
 
-  /// Copies that were verified within so long, and all that can be: those of reachable replicas.
+  /// Copies that were verified since then, and all that can be: those of reachable replicas.
   struct Count {
     std::size_t verified{};
     std::size_t all{};
     std::size_t unreachable{};
   };
-  api::Result<Count> count(std::optional<std::uint32_t> partition, milliseconds within) {
+  api::Result<Count> count(std::optional<std::uint32_t> partition, Clock::time_point since) {
     Count count;
     for (api::Client& client : clients_) {
       api::Result<RepairStatus> status = client.repair_status();
       if (!status) return std::unexpected(std::move(status).error());
+      // After the answer: the node has told the ages as of a moment before it.
+      const auto within = std::chrono::ceil<milliseconds>(Clock::now() - since);
       for (const auto& one : status->partitions)
         if (!partition || one.partition == *partition) add(*status, one, within, count);
     }
@@ -244,8 +246,7 @@ ExitCode repair_now(Session& session, const RepairNowArguments& arguments) {
   Everybody::Count last;
   Clock::time_point moved = Clock::now();
   for (;;) {
-    const auto within = std::chrono::duration_cast<milliseconds>(Clock::now() - begun);
-    auto count = everybody.count(arguments.partition, within);
+    auto count = everybody.count(arguments.partition, begun);
     if (!count) {
       progress.clear();
       return report(count.error());
