@@ -90,7 +90,7 @@ void InquiryDispatch::operator()(port::RepairNowRequest&& request) {
     }
     std::erase_if(partitions, [&](PartitionId one) { return one != *request.partition; });
   }
-  if (!partitions.empty()) cluster.repair.repair_now(partitions, cluster.view(now), out);
+  if (!partitions.empty()) cluster.repair.on_order(partitions, cluster.view(now), out);
   out.answer(client, port::RepairNowReply{static_cast<std::uint32_t>(partitions.size())});
 }
 

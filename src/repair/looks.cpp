@@ -1,6 +1,7 @@
 #include "repair/looks.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace starling::repair {
 
@@ -40,6 +41,10 @@ void Looks::at_latest(NodeId peer, Instant at) {
   it->second.missed = true;
 }
 
+void Looks::twice(NodeId peer) {
+  if (const auto it = peers_.find(peer); it != peers_.end()) it->second.twice = true;
+}
+
 std::optional<Instant> Looks::due() const {
   std::optional<Instant> due;
   for (const auto& [id, peer] : peers_) {
@@ -56,7 +61,7 @@ void Looks::on_timer(Step& step) {
       again(id, step);
     }
     if (!peer.look.idle() || peer.next > step.view.now) continue;
-    peer.next = next_after(id, step);
+    peer.next = std::exchange(peer.twice, false) ? step.view.now + step.config.settle : next_after(id, step);
     if (!step.view.peers.reachable(id)) continue;
     peer.missed = false;
     peer.look.begin(step);

@@ -26,6 +26,8 @@ class Looks {
   /// Something has been found or done there: look once more when it has settled.
   void again(NodeId peer, Step& step) { at_latest(peer, step.view.now + step.config.settle); }
   void at_latest(NodeId peer, Instant at);
+  /// The next look is followed by another one, when things have settled.
+  void twice(NodeId peer);
 
   std::optional<Instant> due() const;
   void on_timer(Step& step);
@@ -38,6 +40,7 @@ class Looks {
     Look look;
     Instant next;
     bool missed{};  ///< we were to look, and it could not be reached since
+    bool twice{};
   };
 
   bool leads(NodeId peer) const { return self_ < peer; }

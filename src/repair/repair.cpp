@@ -9,6 +9,15 @@ namespace starling::repair {
 
 using transfer::Pull;
 
+namespace {
+
+/// No partitions stand for all of them.
+bool is_concerned(NodeId peer, const std::vector<PartitionId>& partitions, const ring::Ring& ring) {
+  return partitions.empty() || std::ranges::any_of(partitions, [&](auto one) { return ring.owns(peer, one); });
+}
+
+}  // namespace
+
 Repair::Repair(Config config, const storage::BootRecord& boot, const transfer::Transfer& transfer, Random random)
     : config_(config),
       self_(boot.node),
@@ -89,13 +98,17 @@ void Repair::on_hint_refused(NodeId peer, const View& view, port::Outbox& out) {
 
 void Repair::repair_now(const std::vector<PartitionId>& partitions, const View& view, port::Outbox& out) {
   Step now = step(view, out);
-  for (const NodeId peer : view.ring.neighbours_of(self_)) {
-    const bool shares = std::ranges::any_of(partitions, [&](auto one) { return view.ring.owns(peer, one); });
-    if (partitions.empty() || shares) looks_.at_latest(peer, view.now);
-  }
+  for (const NodeId peer : view.ring.neighbours_of(self_))
+    if (is_concerned(peer, partitions, view.ring)) looks_.at_latest(peer, view.now);
   asked_while_building_ |= trees_.building();
   do_what_is_due(now);
   go_on(now);
+}
+
+void Repair::on_order(const std::vector<PartitionId>& partitions, const View& view, port::Outbox& out) {
+  for (const NodeId peer : view.ring.neighbours_of(self_))
+    if (is_concerned(peer, partitions, view.ring)) looks_.twice(peer);
+  repair_now(partitions, view, out);
 }
 
 /// The tree of a partition that still comes would be built row by row.

@@ -76,6 +76,9 @@ class Repair {
 
   /// Looks at once at all that own one of these partitions too; none: of all partitions.
   void repair_now(const std::vector<PartitionId>& partitions, const View& view, port::Outbox& out);
+  /// The same for an operator, and once more a little later. The kvcli of release 0.1.0 overlooks a comparison that
+  /// follows its order sooner than the nodes answer its questions, and would wait for the next one.
+  void on_order(const std::vector<PartitionId>& partitions, const View& view, port::Outbox& out);
   /// Partitions in which damaged rows were met. Told once.
   std::vector<PartitionId> take_damaged();
   /// These have lost something: with whom we had caught up does not count any more, and what is under way is given up.

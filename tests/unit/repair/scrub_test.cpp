@@ -35,6 +35,21 @@ TEST_CASE("a node that is restarted often reads all its partitions too") {
   CHECK(world.trees_dropped[a] == in_turn(2));
 }
 
+TEST_CASE("an operator's order has replicas compared at once, and once more when things have settled") {
+  HealingWorld world(hourly);
+  world.start();
+  world.pass(1min);
+  const auto looks = [&] { return world.at(a).notices[port::NoticeKind::repair_looked]; };
+  const auto before = looks();
+  world.act(a, [&](Replica& replica, port::Outbox& out) { replica.repair.on_order({}, world.view(), out); });
+  world.settle();
+  CHECK(looks() == before + 2);
+  world.pass(hourly.settle);
+  CHECK(looks() == before + 4);
+  world.pass(1min);
+  CHECK(looks() == before + 4);
+}
+
 TEST_CASE("shorter periods count at once for nodes that run") {
   HealingWorld world(hourly);
   world.start();
