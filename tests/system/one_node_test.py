@@ -90,8 +90,14 @@ class OneNode(harness.SystemTest):
         self.assertIn(first.settings["listen.client"], refused.stderr)
         self.assertIn("in use", refused.stderr)
 
+    def node_with_small_pages(self):
+        """A huge page counts as one fault, and hides what the node takes of it later."""
+        options = filter(None, [os.environ.get("MALLOC_CONF"), "thp:never"])
+        with mock.patch.dict(os.environ, MALLOC_CONF=",".join(options)):
+            return self.lone_node()
+
     def test_a_thousand_idle_connections_cost_little_memory(self):
-        node = self.lone_node()
+        node = self.node_with_small_pages()
         with node.connect() as client:
             client.put("k", "v" * 100)
         before = node.resident_bytes()
@@ -105,8 +111,7 @@ class OneNode(harness.SystemTest):
             client.close()
 
     def test_reads_of_a_large_value_use_the_same_memory_again(self):
-        with mock.patch.dict(os.environ, MALLOC_CONF="thp:never"):  # a huge page would count as one fault
-            node = self.lone_node()
+        node = self.node_with_small_pages()
         size, reads = 8_000_000, 30
         with node.connect() as client:
             client.put("k", b"v" * size)

@@ -10,8 +10,8 @@ from chaos.cluster import Cluster
 from chaos.load import bench
 
 SHARE_OF_HIGHEST = 0.7
-# A request that is due does not wait in kvbench for a free connection: that would close the loop. So many requests at
-# once would pile up siblings on hot keys.
+# Up to 1,024 requests are under way, so that nodes which fall behind can take more into one commit. Further ones wait
+# in kvbench. The keys are uniform, since so many writes at once would pile up siblings on hot keys.
 MANY_CLIENTS = ("--pipeline", 16, "--uniform")
 
 
