@@ -79,7 +79,7 @@ void pack_ring(Packer& packer, const port::RingReply& reply) {
     pack_member(packer, member_of_ring(member, reply.members), member.standing);
   fields.array("assignment", ring->partitions());
   pack_assignment(packer, *ring);
-  const auto moving = ring->moving_partitions();
+  const auto& moving = ring->moving_partitions();
   fields.array("moving", moving.size());
   for (const PartitionId partition : moving) pack_moving(packer, *ring, partition);
 }

@@ -76,7 +76,7 @@ Result<Ring> begin_change(const Ring& settled, std::vector<Member> members, cons
   parts.next = next;
   auto changing = Ring::make(parts);
   if (!changing) return changing;
-  const auto moving = changing->moving_partitions();
+  const auto& moving = changing->moving_partitions();
   for (const PartitionId partition : moving) parts.versions[partition.value] = parts.epoch;
   if (moving.empty()) {
     parts.present = next;

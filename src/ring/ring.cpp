@@ -94,6 +94,9 @@ Result<Ring> Ring::make(RingParts parts) {
   if (!next) return std::unexpected(next.error());
   ring.next_ = *std::move(next);
   if (auto fine = ring.check_moves(); !fine) return std::unexpected(fine.error());
+  for (std::uint32_t p = 0; p < ring.partitions_; ++p)
+    if (const PartitionId partition{static_cast<std::uint16_t>(p)}; ring.moving(partition))
+      ring.moving_.push_back(partition);
   return ring;
 }
 
@@ -231,13 +234,6 @@ PreferenceList Ring::fetchers(PartitionId partition) const {
   if (!leaver(partition)) return {};
   const auto stay = write_lists(partition)[1];
   return {stay.begin(), stay.end()};
-}
-
-std::vector<PartitionId> Ring::moving_partitions() const {
-  std::vector<PartitionId> partitions;
-  for (std::uint32_t p = 0; p < partitions_; ++p)
-    if (const PartitionId partition{static_cast<std::uint16_t>(p)}; moving(partition)) partitions.push_back(partition);
-  return partitions;
 }
 
 std::vector<PartitionId> Ring::partitions_of(NodeId node) const {

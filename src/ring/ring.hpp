@@ -94,7 +94,7 @@ class Ring {
   std::optional<NodeId> newcomer(PartitionId partition) const;
   /// Who is in the present list only.
   std::optional<NodeId> leaver(PartitionId partition) const;
-  std::vector<PartitionId> moving_partitions() const;
+  const std::vector<PartitionId>& moving_partitions() const { return moving_; }
   /// Whoever must hold all of it before reads go by the next list: the newcomer; where nobody comes, those who stay. A
   /// write may lie at a majority of the present list and at a minority of the shorter next one.
   PreferenceList fetchers(PartitionId partition) const;
@@ -129,6 +129,7 @@ class Ring {
   std::vector<Member> members_;
   Lists present_;
   Lists next_;  ///< the same as `present_` where the ring is settled
+  std::vector<PartitionId> moving_;
   std::vector<Epoch> versions_;
   std::vector<LineageId> lineages_;
 };

@@ -30,7 +30,7 @@ port::ChangeStatus::Newcomer newcomer_of(const Cluster& cluster, NodeId node, co
 port::ChangeStatus change_of(const Cluster& cluster, const ring::Ring& ring, Instant now) {
   port::ChangeStatus change{.stage = ring.stage(), .since = now - cluster.conductor.since()};
   std::map<NodeId, std::uint32_t> newcomers;
-  const auto moving = ring.moving_partitions();
+  const auto& moving = ring.moving_partitions();
   change.moving = static_cast<std::uint32_t>(moving.size());
   for (const PartitionId partition : moving)
     if (const auto node = ring.newcomer(partition)) ++newcomers[*node];
