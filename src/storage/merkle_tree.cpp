@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <numeric>
 
 #include "base/ensure.hpp"
 #include "base/hash.hpp"
@@ -24,11 +25,17 @@ std::uint32_t token_bits(TokenRange partition) {
   return static_cast<std::uint32_t>(std::bit_width(partition.last.value - partition.first.value));
 }
 
-/// Every leaf becomes the sum of two.
+/// 2^bits leaves, each the sum of equally many of these.
 template <class Number>
-void halve(std::vector<Number>& leaves) {
-  for (std::size_t i = 0; i < leaves.size() / 2; ++i) leaves[i] = leaves[2 * i] + leaves[2 * i + 1];
-  leaves.resize(leaves.size() / 2);
+std::vector<Number> joined(const std::vector<Number>& leaves, std::uint32_t bits) {
+  std::vector<Number> sums(std::size_t{1} << bits);
+  const std::size_t each = leaves.size() >> bits;
+  const Number* next = leaves.data();
+  for (Number& sum : sums) {
+    sum = std::reduce(next, next + each);
+    next += each;
+  }
+  return sums;
 }
 
 }  // namespace
@@ -110,23 +117,16 @@ void MerkleTree::expect(Token token) const {
 }
 
 void MerkleTree::fit() {
-  for (; bits_ > bits_min && live_ <= live_per_leaf << (bits_ - 1); --bits_) {
-    halve(sums_);
-    halve(spent_rows_);
-  }
-  sums_.shrink_to_fit();
-  spent_rows_.shrink_to_fit();
+  while (bits_ > bits_min && live_ <= live_per_leaf << (bits_ - 1)) --bits_;
+  sums_ = joined(sums_, bits_);
+  spent_rows_ = joined(spent_rows_, bits_);
 }
 
 bool MerkleTree::outgrown() const {
   return bits_ < std::min(bits_max, token_bits(partition_)) && live_ > live_per_leaf_max << bits_;
 }
 
-std::vector<std::uint64_t> MerkleTree::fold(std::uint32_t bits) const {
-  std::vector<std::uint64_t> sums = sums_;
-  for (std::uint32_t now = bits_; now > bits; --now) halve(sums);
-  return sums;
-}
+std::vector<std::uint64_t> MerkleTree::fold(std::uint32_t bits) const { return joined(sums_, std::min(bits, bits_)); }
 
 std::optional<TokenRange> MerkleTree::next_spent(Token from) const {
   if (spent_ == 0) return std::nullopt;
