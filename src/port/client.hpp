@@ -69,9 +69,18 @@ struct InitRequest {
   std::vector<Address> peers;
 };
 
-using ClientRequest =
-    std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest, InfoRequest,
-                 StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest>;
+/// No alias: what copies, moves and destroys any kind is compiled in client.cpp alone.
+struct ClientRequest
+    : std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest, InfoRequest,
+                   StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest> {
+  using variant::variant;
+  ClientRequest();
+  ClientRequest(const ClientRequest&);
+  ClientRequest(ClientRequest&&) noexcept;
+  ClientRequest& operator=(const ClientRequest&);
+  ClientRequest& operator=(ClientRequest&&) noexcept;
+  ~ClientRequest();
+};
 
 /// One thing that was done for a request, for those who wonder why it is slow.
 struct TraceStep {
@@ -168,7 +177,16 @@ struct Failure {
   std::vector<TraceStep> trace{};
 };
 
-using ClientReply = std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply,
-                                 StatsReply, InitReply, RepairStatusReply, RepairNowReply, ChangeReply, Failure>;
+/// No alias: what copies, moves and destroys any kind is compiled in client.cpp alone.
+struct ClientReply : std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply,
+                                  StatsReply, InitReply, RepairStatusReply, RepairNowReply, ChangeReply, Failure> {
+  using variant::variant;
+  ClientReply();
+  ClientReply(const ClientReply&);
+  ClientReply(ClientReply&&) noexcept;
+  ClientReply& operator=(const ClientReply&);
+  ClientReply& operator=(ClientReply&&) noexcept;
+  ~ClientReply();
+};
 
 }  // namespace starling::port
