@@ -22,7 +22,7 @@ struct LogOptions {
   std::uint64_t segment_bytes = 16ULL << 20;  ///< a segment that has reached them gets no more frames
   std::uint64_t fill_bytes = 256ULL << 10;    ///< so far ahead of its end it is filled with zeros
   std::uint64_t cache_bytes{};                ///< of memory, for segments that are read: the newest ones
-  std::size_t open_files_max = 256;           ///< of segments
+  std::size_t open_files_max{};               ///< of segments
   bool has_spare_room{};
   std::uint64_t seed{};  ///< what no client can guess
 };
