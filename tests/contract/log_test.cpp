@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <set>
 #include <string>
@@ -183,6 +184,40 @@ TEST_CASE("among chunks the index is saved eight times as seldom, and a start af
   }
 }
 
+TEST_CASE("while writes go on the index is saved at their pace, and in a pause at once") {
+  constexpr std::uint64_t keys = 40'000;
+  Logged log({.segment_bytes = 256 * 1024});
+  const auto rounds = [&](Engine::Pace pace, int count) {
+    for (int round = 0; round < count; ++round) REQUIRE(log.engine().maintain(pace));
+  };
+  log.write(0, keys, 100);
+  rounds(Engine::Pace::busy, 100);
+  REQUIRE(log.files("index-").size() == 1);
+  CHECK(log.engine().has_chores());
+
+  SUBCASE("writes") {
+    log.write(keys, keys + keys / 5, 100);
+    rounds(Engine::Pace::busy, 10);
+  }
+  SUBCASE("a pause") { rounds(Engine::Pace::idle, 10); }
+  CHECK_FALSE(log.engine().has_chores());
+  log.kill();
+  REQUIRE(log.open());
+  CHECK(log.whole_rows(keys, 100) == keys);
+}
+
+TEST_CASE("a clean stop while the index is being saved leaves one that has the last writes too") {
+  Logged log;
+  log.write(0, 40);
+  REQUIRE(log.engine().maintain(Engine::Pace::busy));
+  REQUIRE(log.engine().has_chores());
+  log.write(40, 80);
+  log.close();
+  const auto segments = log.files("segment-");
+  log.flip(segments[segments.size() - 2], 1000);  // a start that read it would fail
+  CHECK(log.open());
+}
+
 TEST_CASE("a saved index that is damaged is not used") {
   for (const std::uint64_t byte : {std::uint64_t{3}, std::uint64_t{40}, std::uint64_t{300}, std::uint64_t{700}}) {
     Logged log;
@@ -230,6 +265,25 @@ TEST_CASE("a log that is written over and over stays short, and what was erased 
   CHECK(log.whole_rows(20) == 10);
   CHECK(log.engine().stats().file_bytes < 10 * 4096);
   CHECK(log.files("segment-").size() < 10);
+}
+
+TEST_CASE("the cleaner's work is spread evenly over the writes, not done a segment at a time") {
+  constexpr std::uint64_t keys = 2000;
+  Logged log({.segment_bytes = 128 * 1024});
+  log.write(0, keys);
+  Random random(1);
+  int left_alone = 0;
+  int left_alone_max = 0;
+  for (int round = 0; round < 10'000; ++round) {
+    const std::uint64_t key = random.below(keys);
+    log.write(key, key + 1);
+    const std::uint64_t before = log.engine().stats().file_bytes;
+    REQUIRE(log.engine().maintain(Engine::Pace::busy));
+    const bool is_steady = round > 5000;
+    left_alone = is_steady && log.engine().stats().file_bytes == before ? left_alone + 1 : 0;
+    left_alone_max = std::max(left_alone_max, left_alone);
+  }
+  CHECK(left_alone_max < 40);  // of the 220 writes that fill a segment
 }
 
 TEST_CASE("the room that is held for a full disk is there after a loss of power") {

@@ -20,6 +20,8 @@ class Cleaner {
   /// Goes through so many bytes of the log, or a little more. False where only the newest segment is left. `disk_full`
   /// leaves what it has not moved yet as it is.
   Result<bool> clean(std::uint64_t bytes);
+  /// Bytes of the oldest segment that it has gone through. Nothing lives in them, and they go with the segment.
+  std::uint64_t passed() const { return segment_ == store_.log().oldest() ? offset_ - head_bytes : 0; }
 
  private:
   Result<std::uint32_t> move_piece(std::uint32_t segment, std::uint64_t bytes);

@@ -32,7 +32,9 @@ constexpr std::uint64_t fill_bytes_of(std::uint64_t segment_bytes) {
 constexpr std::size_t slots_at_once = 10'000;
 
 /// So many bytes are written to the log, for each slot of the indexes, before these are saved again.
-constexpr std::uint64_t written_for_a_slot = 120;
+constexpr std::uint64_t written_for_a_slot = 100;
+/// And so many while they are saved, if writes go on without a pause. All at once, it would leave requests in a queue.
+constexpr std::uint64_t written_while_a_slot_is_saved = 20;
 
 /// The row of a hint: its partition, then the payload.
 Bytes encode_hint(PartitionId partition, BytesView payload) {
@@ -101,9 +103,15 @@ LogEngine::LogEngine(std::unique_ptr<State> state) : state_(std::move(state)) {}
 LogEngine::~LogEngine() {
   rollback();
   log::Store& store = *state_->store;
-  if (store.is_damaged() || store.unsaved_bytes() == 0 || state_->room.is_full()) return;
-  for (bool more = true; more; more = store.saves_index())
-    if (!store.save_index(slots_at_once)) return;
+  if (store.is_damaged() || state_->room.is_full()) return;
+  const auto save_all = [&] {
+    for (bool more = true; more; more = store.saves_index())
+      if (!store.save_index(slots_at_once)) return false;
+    return true;
+  };
+  // An index that is being saved lacks what was written since it was begun.
+  if (store.saves_index() && !save_all()) return;
+  if (store.unsaved_bytes() > 0) save_all();
 }
 
 // --- Transactions -----------------------------------------------------------------------------
@@ -253,11 +261,15 @@ Result<> LogEngine::maintain(Pace pace) {
   auto kept = state_->room.maintain(pace);
   if (kept && pace == Pace::idle) kept = store.sync();
   if (!kept || state_->room.is_full()) return kept;
+  if (store.saves_index()) {
+    const bool is_ahead = store.saved_slots() * written_while_a_slot_is_saved > store.unsaved_bytes();
+    return is_ahead && pace == Pace::busy ? Result<>{} : store.save_index(slots_at_once);
+  }
   std::size_t slots = 0;
   for (const auto& [table, index] : store.indexes()) slots += index.size();
   const std::uint64_t few_segments = 4 * state_->segment_bytes + store.unsaved_chunk_bytes() / 8 * 7;
   const std::uint64_t worth_it = std::max(few_segments, written_for_a_slot * slots);
-  return store.saves_index() || store.unsaved_bytes() > worth_it ? store.save_index(slots_at_once) : Result<>{};
+  return store.unsaved_bytes() > worth_it ? store.save_index(slots_at_once) : Result<>{};
 }
 
 bool LogEngine::has_chores() const {

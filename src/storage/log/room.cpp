@@ -80,7 +80,8 @@ Result<> Room::maintain(Engine::Pace pace) {
   std::uint64_t bytes = 4 * std::exchange(written_, 0);
   if (pace == Engine::Pace::idle) bytes = std::max(bytes, std::min(segment_bytes_, idle_step_bytes));
   if (is_short_of_room) bytes = std::max(bytes, segment_bytes_);
-  if (!is_short_of_room && !too_long()) return {};
+  const bool is_due = pace == Engine::Pace::idle || full_ ? too_long() : is_behind();
+  if (!is_short_of_room && !is_due) return {};
   const auto cleaned = clean(bytes);
   has_cleaned_ = cleaned.value_or(false);
   worth_a_look_ = true;

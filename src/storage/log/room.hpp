@@ -34,7 +34,10 @@ class Room {
   void on_full();
   Result<bool> clean(std::uint64_t bytes);
   std::uint64_t garbage() const { return store_.log().bytes() - store_.live_bytes(); }
-  bool too_long() const { return garbage() > store_.live_bytes() / 2 + 2 * segment_bytes_; }
+  std::uint64_t garbage_allowed() const { return store_.live_bytes() / 2 + 2 * segment_bytes_; }
+  bool too_long() const { return garbage() > garbage_allowed(); }
+  /// The cleaner has not kept up with the writes. Only then does it delay them: its work is spread evenly over them.
+  bool is_behind() const { return garbage() > garbage_allowed() + cleaner_.passed(); }
   bool hold(std::uint64_t bytes);
 
   Store& store_;

@@ -76,6 +76,7 @@ Result<bool> IndexWriter::step(const Indexes& indexes, std::size_t slots) {
     out.fixed64(slot.place.segment | std::uint64_t{slot.place.offset} << 32);
     out.varint(slot.place.size);
     out.varint(slot.id.ordinal);
+    ++saved_slots_;
     return true;
   });
   auto written = write(std::move(out).take());

@@ -25,6 +25,7 @@ class IndexWriter {
 
   /// So many slots more. True when all are saved; the files before this one are gone then.
   Result<bool> step(const Indexes& indexes, std::size_t slots);
+  std::uint64_t saved_slots() const { return saved_slots_; }
   /// The file goes.
   Result<> give_up();
 
@@ -41,6 +42,7 @@ class IndexWriter {
   std::uint64_t end_{};
   std::uint64_t synced_{};
   std::uint64_t last_checksum_{};
+  std::uint64_t saved_slots_{};
   TableId table_;               ///< where it has got to
   std::optional<SlotId> next_;  ///< of that table; nothing: all of it is saved
 };

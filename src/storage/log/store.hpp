@@ -65,7 +65,9 @@ class Store {
   Result<> save_index(std::size_t slots);
   /// The indexes are being saved.
   bool saves_index() const { return index_writer_.has_value(); }
-  /// That were written to the log since then.
+  /// How far that has got.
+  std::uint64_t saved_slots() const { return index_writer_ ? index_writer_->saved_slots() : 0; }
+  /// That were written to the log since the last saving began.
   std::uint64_t unsaved_bytes() const { return log_->written() - saved_; }
   /// Those of them that are chunks, and were written since the start.
   std::uint64_t unsaved_chunk_bytes() const { return unsaved_chunk_bytes_; }
