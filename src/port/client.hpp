@@ -69,18 +69,9 @@ struct InitRequest {
   std::vector<Address> peers;
 };
 
-/// No alias: what copies, moves and destroys any kind is compiled in client.cpp alone.
-struct ClientRequest
-    : std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest, InfoRequest,
-                   StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest> {
-  using variant::variant;
-  ClientRequest();
-  ClientRequest(const ClientRequest&);
-  ClientRequest(ClientRequest&&) noexcept;
-  ClientRequest& operator=(const ClientRequest&);
-  ClientRequest& operator=(ClientRequest&&) noexcept;
-  ~ClientRequest();
-};
+using ClientRequest =
+    std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest, InfoRequest,
+                 StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest>;
 
 /// One thing that was done for a request, for those who wonder why it is slow.
 struct TraceStep {
@@ -177,16 +168,7 @@ struct Failure {
   std::vector<TraceStep> trace{};
 };
 
-/// No alias: what copies, moves and destroys any kind is compiled in client.cpp alone.
-struct ClientReply : std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply,
-                                  StatsReply, InitReply, RepairStatusReply, RepairNowReply, ChangeReply, Failure> {
-  using variant::variant;
-  ClientReply();
-  ClientReply(const ClientReply&);
-  ClientReply(ClientReply&&) noexcept;
-  ClientReply& operator=(const ClientReply&);
-  ClientReply& operator=(ClientReply&&) noexcept;
-  ~ClientReply();
-};
+using ClientReply = std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply,
+                                 StatsReply, InitReply, RepairStatusReply, RepairNowReply, ChangeReply, Failure>;
 
 }  // namespace starling::port
