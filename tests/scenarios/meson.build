@@ -5,18 +5,11 @@ foreach name : ['budget', 'checked', 'chunks', 'commit', 'download', 'entry', 'e
   large_values += meson.project_source_root() / 'src/gateway/large' / name + '.cpp'
 endforeach
 
-scenarios = executable('scenarios', large_values,
+test('scenarios', executable('scenarios', large_values,
   'damage_scenario_test.cpp', 'durability_scenario_test.cpp', 'founding_scenario_test.cpp', 'healing_scenario_test.cpp', 'hundred_join_test.cpp', 'hundred_nodes_test.cpp', 'joining_scenario_test.cpp', 'large_keys_scenario_test.cpp', 'large_values_scenario_test.cpp', 'lineage_scenario_test.cpp',
   'membership_scenario_test.cpp', 'moving_scenario_test.cpp', 'operator_scenario_test.cpp', 'repair_scenario_test.cpp', 'riak_scenario_test.cpp',
   'ring_change_scenario_test.cpp', 'seeds_test.cpp', 'sqlite_scenario_test.cpp',
-  dependencies: [sim, optimised_test_main])
-# Three parts of about a minute each, which run side by side and begin first.
-foreach name, which : {
-    'scenarios': '--source-file-exclude=*/hundred_*_test.cpp,*/seeds_test.cpp',
-    'scenarios of a hundred nodes': '--source-file=*/hundred_*_test.cpp',
-    'scenarios from seeds': '--source-file=*/seeds_test.cpp'}
-  test(name, scenarios, args: which, suite: 'scenarios', priority: 2, timeout: 300)
-endforeach
+  dependencies: [sim, optimised_test_main]), suite: 'scenarios', priority: 2, timeout: 300)  # the longest begins first
 
 # Prints how each bug was caught: by which seed, or by a history of its own.
 histories = files('histories/availability_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/ring_histories.cpp')
