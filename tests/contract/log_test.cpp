@@ -218,6 +218,58 @@ TEST_CASE("a clean stop while the index is being saved leaves one that has the l
   CHECK(log.open());
 }
 
+TEST_CASE("no step of saving an index syncs or frees much of a file, and a crash at any of them loses nothing") {
+  constexpr std::uint64_t keys = 200'000;
+  constexpr std::uint64_t much = 1536 * 1024;
+  Logged log({.segment_bytes = 1024 * 1024});
+  log.write(0, keys, 10);
+  log.close();
+  REQUIRE(log.open());
+  const std::string older = log.files("index-").front();
+  const auto size_of = [&](const std::string& name) {
+    const auto id = log.mount.files().find(name);
+    return id ? log.mount.files().file(*id).bytes().size() : 0;
+  };
+  REQUIRE(size_of(older) > 2 * much);
+  log.write(0, keys, 10);
+  REQUIRE(log.engine().maintain(Engine::Pace::busy));
+  const std::string newer = log.files("index-").back();
+  REQUIRE(newer != older);
+
+  bool crashes = false;
+  SUBCASE("to its end") {}
+  SUBCASE("until the older one is cut") { crashes = true; }
+  for (const std::uint64_t whole = size_of(older); log.engine().has_chores() && !(crashes && size_of(older) < whole);) {
+    const std::uint64_t before = size_of(older);
+    REQUIRE(log.engine().maintain(Engine::Pace::idle));
+    CHECK(before - size_of(older) < much);
+    File left = log.mount.files().file(log.mount.files().find(newer).value());
+    Fate fate = Fate::nothing_survives();
+    left.lose_power(fate);
+    CHECK(size_of(newer) - left.bytes().size() < much);
+  }
+  CHECK(log.files("index-").size() == (crashes ? 2 : 1));
+  log.kill();
+  log.flip(log.files("segment-").front(), 1000);  // a start that read it would fail
+  REQUIRE(log.open());
+  CHECK(log.whole_rows(keys, 10) >= keys - 1);
+}
+
+TEST_CASE("on a full disk an index that is half saved gives its room back") {
+  Logged log({.segment_bytes = 256 * 1024, .reserve_bytes = 32'768});
+  log.write(0, 40'000, 100);
+  REQUIRE(log.engine().maintain(Engine::Pace::busy));
+  REQUIRE(log.files("index-").size() == 1);
+  log.mount.capacity = log.mount.files().bytes();
+  REQUIRE(log.engine().begin());
+  REQUIRE(log.engine().save_record("name", Bytes(50'000, 'x')));
+  REQUIRE_FALSE(log.engine().commit());
+  log.engine().rollback();
+  REQUIRE(log.engine().maintain(Engine::Pace::busy));
+  CHECK(log.files("index-").empty());
+  CHECK(log.engine().look_for_room());
+}
+
 TEST_CASE("a saved index that is damaged is not used") {
   for (const std::uint64_t byte : {std::uint64_t{3}, std::uint64_t{40}, std::uint64_t{300}, std::uint64_t{700}}) {
     Logged log;

@@ -258,7 +258,8 @@ Result<> LogEngine::look_for_room() { return state_->room.look(); }
 /// a chunk counts an eighth: a start passes it quickly.
 Result<> LogEngine::maintain(Pace pace) {
   log::Store& store = *state_->store;
-  auto kept = state_->room.maintain(pace);
+  auto kept = state_->room.is_full() ? store.give_up_saving() : Result<>{};
+  if (kept) kept = state_->room.maintain(pace);
   if (kept && pace == Pace::idle) kept = store.sync();
   if (!kept || state_->room.is_full()) return kept;
   if (store.saves_index()) {
@@ -272,9 +273,7 @@ Result<> LogEngine::maintain(Pace pace) {
   return store.unsaved_bytes() > worth_it ? store.save_index(slots_at_once) : Result<>{};
 }
 
-bool LogEngine::has_chores() const {
-  return state_->room.is_cleaning() || (state_->store->saves_index() && !state_->room.is_full());
-}
+bool LogEngine::has_chores() const { return state_->room.is_cleaning() || state_->store->saves_index(); }
 
 Result<> LogEngine::check() { return state_->store->log().check(); }
 

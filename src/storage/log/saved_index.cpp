@@ -16,7 +16,8 @@ namespace {
 
 /// Stands for the mark of a segment: this file has frames too, but nothing in them comes from a client.
 constexpr std::uint64_t index_mark = 0x31'7865'646e'69ULL;  // "index1"
-constexpr std::uint64_t sync_bytes = 4 * 1024 * 1024;
+/// So much of a file is synced or freed at a time, while writes wait. Either takes some milliseconds.
+constexpr std::uint64_t step_bytes = 512 * 1024;
 constexpr std::size_t slot_bytes_max = 16 + 2 * varint_bytes_max;
 
 /// The numbers of the files that hold indexes, the newest first.
@@ -34,10 +35,13 @@ Result<std::vector<std::uint32_t>> saved_numbers(Files& files) {
 
 // --- Writing ----------------------------------------------------------------------------------
 
+IndexWriter::IndexWriter(Files& files, Log& log, std::vector<std::uint32_t> older)
+    : files_(&files), log_(&log), older_(std::move(older)), number_(older_.empty() ? 1 : older_.front() + 1) {}
+
 Result<IndexWriter> IndexWriter::begin(Files& files, Log& log) {
-  const auto numbers = saved_numbers(files);
+  auto numbers = saved_numbers(files);
   if (!numbers) return std::unexpected(numbers.error());
-  IndexWriter writer(files, log, numbers->empty() ? 1 : numbers->front() + 1);
+  IndexWriter writer(files, log, *std::move(numbers));
   auto file = files.open(name_of(index_prefix, writer.number_));
   if (!file) return std::unexpected(std::move(file.error()));
   writer.file_ = *std::move(file);
@@ -59,9 +63,10 @@ Result<IndexWriter> IndexWriter::begin(Files& files, Log& log) {
 /// Each frame has slots of one table. One without any is the last one.
 Result<bool> IndexWriter::step(const Indexes& indexes, std::size_t slots) {
   const auto at = next_ ? indexes.find(table_) : indexes.upper_bound(table_);
-  if (at == indexes.end()) {
-    auto done = finish();
-    return done ? Result<bool>(true) : std::unexpected(std::move(done.error()));
+  if (is_whole_ || at == indexes.end()) {
+    auto done = is_whole_ ? Result<>{} : finish();
+    if (done && !older_.empty()) done = log_->wait_for([this] { return shorten_older(); });
+    return done ? Result<bool>(older_.empty()) : std::unexpected(std::move(done.error()));
   }
   table_ = at->first;
   ByteWriter out(frame_header_bytes + 9 + slots * slot_bytes_max);
@@ -88,7 +93,7 @@ Result<> IndexWriter::write(Bytes frame) {
   last_checksum_ = seal_frame(frame, index_mark, {.previous = last_checksum_});
   auto done = file_->write(end_, frame);
   end_ += frame.size();
-  if (!done || end_ - synced_ < sync_bytes) return done;
+  if (!done || end_ - synced_ < step_bytes) return done;
   synced_ = end_;
   return log_->wait_for([this] { return file_->sync(); });
 }
@@ -97,23 +102,28 @@ Result<> IndexWriter::write(Bytes frame) {
 Result<> IndexWriter::finish() {
   auto done = log_->sync();
   if (done) done = write(Bytes(frame_header_bytes, '\0'));
-  return done ? log_->wait_for([this] { return replace_older(); }) : done;
+  if (done) done = log_->wait_for([this] { return file_->sync(); });
+  if (done) done = log_->wait_for([this] { return files_->sync_names(); });
+  is_whole_ = done.has_value();
+  return done;
 }
 
-Result<> IndexWriter::replace_older() {
-  auto done = file_->sync();
-  if (done) done = files_->sync_names();
-  if (!done) return done;
-  const auto numbers = saved_numbers(*files_);
-  if (!numbers) return std::unexpected(numbers.error());
-  for (const std::uint32_t number : *numbers)
-    if (done && number < number_) done = files_->remove(name_of(index_prefix, number));
-  return done;
+Result<> IndexWriter::shorten_older() {
+  const std::string name = name_of(index_prefix, older_.back());
+  const auto file = files_->open(name);
+  const auto size = file ? (*file)->size() : std::unexpected(file.error());
+  if (!size) return std::unexpected(size.error());
+  if (*size > step_bytes) return (*file)->truncate(*size - step_bytes);
+  older_.pop_back();
+  return files_->remove(name);
 }
 
 Result<> IndexWriter::give_up() {
   file_.reset();
-  return files_->remove(name_of(index_prefix, number_));
+  if (!is_whole_) return files_->remove(name_of(index_prefix, number_));
+  for (const std::uint32_t number : older_)
+    if (auto removed = files_->remove(name_of(index_prefix, number)); !removed) return removed;
+  return {};
 }
 
 // --- Reading ----------------------------------------------------------------------------------

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "storage/log/index.hpp"
 #include "storage/log/log.hpp"
@@ -23,21 +24,23 @@ class IndexWriter {
   /// Of a log without a transaction.
   static Result<IndexWriter> begin(Files& files, Log& log);
 
-  /// So many slots more. True when all are saved; the files before this one are gone then.
+  /// So many slots more. Once all are saved, a piece of the files before this one goes. True when these are gone.
   Result<bool> step(const Indexes& indexes, std::size_t slots);
   std::uint64_t saved_slots() const { return saved_slots_; }
-  /// The file goes.
+  /// Ends at once, and leaves one index: the file goes unless it is whole.
   Result<> give_up();
 
  private:
-  IndexWriter(Files& files, Log& log, std::uint32_t number) : files_(&files), log_(&log), number_(number) {}
+  IndexWriter(Files& files, Log& log, std::vector<std::uint32_t> older);
   Result<> write(Bytes frame);
   Result<> finish();
-  Result<> replace_older();
+  Result<> shorten_older();
 
   Files* files_;
   Log* log_;
+  std::vector<std::uint32_t> older_;  ///< the numbers of the files before this one, the newest first
   std::uint32_t number_;
+  bool is_whole_{};
   std::unique_ptr<File> file_;
   std::uint64_t end_{};
   std::uint64_t synced_{};

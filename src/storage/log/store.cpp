@@ -98,9 +98,14 @@ Result<> Store::save_index(std::size_t slots) {
   }
   const auto whole = index_writer_->step(indexes_, slots);
   if (whole && !*whole) return {};
+  if (!whole && whole.error().code == ErrorCode::disk_full) return give_up_saving();
+  index_writer_.reset();
+  return whole ? Result<>{} : std::unexpected(whole.error());
+}
+
+Result<> Store::give_up_saving() {
   auto writer = std::exchange(index_writer_, std::nullopt);
-  if (whole) return {};
-  return whole.error().code == ErrorCode::disk_full ? writer->give_up() : std::unexpected(whole.error());
+  return writer ? writer->give_up() : Result<>{};
 }
 
 // --- Changes ----------------------------------------------------------------------------------

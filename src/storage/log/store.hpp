@@ -63,6 +63,8 @@ class Store {
 
   /// Saves so many slots of the indexes for the next start, from where the last call has got to.
   Result<> save_index(std::size_t slots);
+  /// For the room that it takes. Harmless where nothing is being saved.
+  Result<> give_up_saving();
   /// The indexes are being saved.
   bool saves_index() const { return index_writer_.has_value(); }
   /// How far that has got.
