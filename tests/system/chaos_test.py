@@ -9,8 +9,8 @@ KVCHAOS = os.environ["KVCHAOS"]
 
 
 class Chaos(unittest.TestCase):
-    def run_recipe(self, *words, status=0):
-        done = subprocess.run([sys.executable, KVCHAOS, *words, "--keys", "3000", "--rate", "200"], capture_output=True, text=True)
+    def run_recipe(self, *words, status=0, rate=("--rate", "200")):
+        done = subprocess.run([sys.executable, KVCHAOS, *words, "--keys", "3000", *rate], capture_output=True, text=True)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done
 
@@ -32,8 +32,9 @@ class Chaos(unittest.TestCase):
         self.assertRegex(done.stdout, r"8 uploads of 9 MiB at once: \d+ MiB/s(.|\n)*\| downloads \|")
 
     def test_a_join_at_a_high_rate_loses_nothing(self):
-        done = self.run_recipe("peak", "--time", "6")
+        done = self.run_recipe("peak", "--time", "6", rate=())
         self.assertIn("| a node joins |", done.stdout)
+        self.assertRegex(done.stdout, r"the highest rate of 4 nodes on this machine is [1-9]")
 
     def test_costs_are_told(self):
         done = self.run_recipe("costs", "--time", "3", "--bytes", "10", "--node", "storage.engine=sqlite")

@@ -27,10 +27,21 @@ def closed_loop(cluster: Cluster, plan: argparse.Namespace, workload: str, *word
     return report
 
 
+def highest_rate(cluster: Cluster, plan: argparse.Namespace) -> float:
+    return float(closed_loop(cluster, plan, "a", *MANY_CLIENTS)["per_second"])
+
+
 def high_rate(cluster: Cluster, plan: argparse.Namespace) -> int:
-    highest = closed_loop(cluster, plan, "a", *MANY_CLIENTS)["per_second"]
+    highest = highest_rate(cluster, plan)
     print(f"the highest rate is {highest:,.0f} requests a second; {SHARE_OF_HIGHEST:.0%} of that are offered")
     return round(SHARE_OF_HIGHEST * highest)
+
+
+def tell_share(cluster: Cluster, plan: argparse.Namespace, offered: int) -> None:
+    """On one machine a node that joins brings no processor along, and more nodes gather less into each call."""
+    highest = highest_rate(cluster, plan)
+    print(f"the highest rate of {len(cluster.members)} nodes on this machine is {highest:,.0f} requests a second; "
+          f"{offered:,} were offered, {offered / highest:.0%} of that")
 
 
 def timed(name: str, *steps: Callable[[], object]) -> None:

@@ -12,6 +12,7 @@ from chaos.load import Bench, Writers, load_keys
 from chaos.traffic import Traffic, row_bytes
 
 PARTITIONS = 256  # as nodes have it by default
+USUAL_RATE = 1000
 
 
 def row(load: Bench, name: str, phases: list[str]) -> None:
@@ -57,7 +58,9 @@ def report_healing(load: Bench, cluster: Cluster, missed: int) -> None:
 def run_under_load(arguments: argparse.Namespace, cluster: Cluster) -> int:
     traffic = Traffic(cluster) if arguments.recipe == "changes" else None
     peak = arguments.recipe == "peak"
-    rate = capacity.high_rate(cluster, arguments) if peak else arguments.rate
+    rate = arguments.rate
+    if rate is None:
+        rate = capacity.high_rate(cluster, arguments) if peak else USUAL_RATE
     writers = Writers(cluster)
     load = Bench(cluster, arguments.keys, rate, *(capacity.MANY_CLIENTS if peak else ()))
     getattr(recipes, arguments.recipe)(cluster, load, arguments)
@@ -68,6 +71,8 @@ def run_under_load(arguments: argparse.Namespace, cluster: Cluster) -> int:
     print("kvchaos: do all replicas hold the same?", file=sys.stderr, flush=True)
     cluster.wait_until_alike()
     report(load, writers)
+    if peak:
+        capacity.tell_share(cluster, arguments, rate)
     if traffic:
         report_traffic(traffic, cluster)
     if arguments.recipe == "outage":
