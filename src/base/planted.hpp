@@ -31,6 +31,7 @@ enum class Bug : std::uint8_t {
   tombstone_counted,
   reaped_without_proof,
   full_disk_not_started,
+  unsynced_dot_forgotten,
 
   // replica
   acknowledged_early,
@@ -58,6 +59,7 @@ enum class Bug : std::uint8_t {
   suspect_asked_first,
   silence_awaited,
   late_commit_unowed,
+  unsynced_put_counted,
 
   // membership
   suspicion_not_refuted,

@@ -13,8 +13,8 @@ namespace starling::causal {
 /// issues dots, how many it has issued, and what it has seen. Durable in the same transaction as
 /// the rows it speaks of.
 ///
-/// A dot is never issued twice. Where that cannot be proven (an unclean stop without full
-/// durability, a directory that was copied or rolled back, a peer that knows a higher counter of
+/// A dot is never issued twice. Where that cannot be proven (an unclean stop that may have lost
+/// a commit, a directory that was copied or rolled back, a peer that knows a higher counter of
 /// ours than we do) the actor is in doubt, and the next put mints a new one.
 ///
 /// Invariant: an actor that is not in doubt has issued exactly 1..counter, and all of it is seen.

@@ -86,6 +86,7 @@ Progress PutRequest::on_storage(Result<storage::Answer>&& answer, Step& step) {
       refuse(requester_, std::move(answer.error()), step.out);
     return Progress::finished;
   }
+  if (auto* unsynced = std::get_if<storage::UnsyncedPut>(&*answer)) return on_unsynced(std::move(*unsynced), step);
   auto* put = std::get_if<storage::PutAnswer>(&*answer);
   ensure(put != nullptr, "storage answered a put with something else");
   committed_ = true;
@@ -93,12 +94,26 @@ Progress PutRequest::on_storage(Result<storage::Answer>&& answer, Step& step) {
   context_ = std::move(put->context);
   object_ = std::move(put->object);
   acked_.reserve(set_->replicas.size());
-  acked_.push_back(step.self);
-  if (step.view.ring.version(write_.partition) == version_)
-    replicate(step);
-  else
+  acked_.insert(acked_.begin(), step.self);
+  if (rings_differ_ || step.view.ring.version(write_.partition) != version_)
     replicate_anew(step);
+  else if (sent_)
+    set_->acks.yes(*set_->replicas.place_of(step.self));
+  else
+    replicate(step);
+  sent_ = true;
   return conclude(step);
+}
+
+/// Under another ring the write waits for its commit.
+Progress PutRequest::on_unsynced(storage::UnsyncedPut&& put, Step& step) {
+  if (planted(Bug::unsynced_put_counted))
+    return on_storage(storage::PutAnswer{.siblings = 2, .object = put.object}, step);
+  if (step.view.ring.version(write_.partition) != version_) return Progress::waiting;
+  object_ = std::move(put.object);
+  sent_ = true;
+  replicate(step);
+  return Progress::waiting;
 }
 
 /// It has been put once more where it was put in the first place: under a later version of the partition.
@@ -126,7 +141,7 @@ void PutRequest::replicate(Step& step) {
     if (has_acked(node)) {
       set_->acks.yes(place);
     } else if (node == step.self) {
-      step.out.store(step.ticket(), storage::Merge{write_.partition, write_.key, object_});
+      if (committed_) step.out.store(step.ticket(), storage::Merge{write_.partition, write_.key, object_});
     } else if (!step.reachable(node) || object_.size() > wire::object_bytes_max) {
       set_->acks.no(place);  // what is too large for a message goes by a hint, in parts
     } else {
@@ -165,7 +180,7 @@ void PutRequest::enlist_stand_ins(Step& step) {
 
 Progress PutRequest::on_message(NodeId from, const wire::MergeReply& reply, Step& step) {
   const bool behind_or_ahead = reply.error && reply.error->code == ErrorCode::stale_ring;
-  if (!behind_or_ahead || answered_ || !committed_) return on_vote(from, !reply.error, step);
+  if (!behind_or_ahead || answered_ || !sent_) return on_vote(from, !reply.error, step);
   rings_differ_ = true;
   step.wake_after(step.config.ring_retry);
   return Progress::waiting;
@@ -174,7 +189,7 @@ Progress PutRequest::on_message(NodeId from, const wire::MergeReply& reply, Step
 Progress PutRequest::on_peer_lost(NodeId peer, Step& step) { return on_vote(peer, false, step); }
 
 Progress PutRequest::on_vote(NodeId voter, bool yes, Step& step) {
-  if (!committed_ || voter == step.self) return Progress::waiting;
+  if (!sent_ || voter == step.self) return Progress::waiting;
   if (const auto place = set_->replicas.place_of(voter)) {
     const bool news = yes ? set_->acks.yes(*place) : set_->acks.no(*place);
     if (yes && news) acked_.push_back(voter);
@@ -192,7 +207,7 @@ Progress PutRequest::on_ring(Step& step) {
 }
 
 Progress PutRequest::on_late(Step& step) {
-  if (!rings_differ_ || answered_) return Progress::waiting;
+  if (!committed_ || !rings_differ_ || answered_) return Progress::waiting;
   replicate_anew(step);
   return conclude(step);
 }
@@ -210,6 +225,7 @@ void PutRequest::on_deadline(Step& step) {
 }
 
 Progress PutRequest::conclude(Step& step) {
+  if (!committed_) return Progress::waiting;
   if (!answered_) enlist_stand_ins(step);
   if (!answered_) answer_when_decided(step);
   if (!answered_) return Progress::waiting;

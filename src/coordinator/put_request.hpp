@@ -16,6 +16,9 @@ namespace starling::coordinator {
 /// §4.6). Before the command has gone to storage nothing has happened, after it a failure is in doubt unless storage
 /// says that it refused.
 ///
+/// Where storage tells of the put before its sync, the state goes to the other replicas then, and all disks work at
+/// once. Their votes are counted, and nothing is decided before our own commit.
+///
 /// When the ring changes on the way, the write goes on under the new one: to those who have not got it yet. An
 /// acknowledgement counts as long as its node has gone on owning the partition.
 ///
@@ -36,6 +39,7 @@ class PutRequest {
  private:
   Result<void> enough(const Step& step) const;
   Result<> choose_replicas(const Step& step);
+  Progress on_unsynced(storage::UnsyncedPut&& put, Step& step);
   Progress on_merged(bool merged, Step& step);
   void replicate_anew(Step& step);
   void replicate(Step& step);
@@ -61,6 +65,7 @@ class PutRequest {
   Bytes object_;                       ///< until we have answered
   std::vector<NodeId> hinted_;         ///< they could not be reached when the write began
   bool rings_differ_{};                ///< a replica refused because it goes by another ring
+  bool sent_{};                        ///< to the other replicas
   bool committed_{};
   bool answered_{};
   std::uint32_t siblings_{};

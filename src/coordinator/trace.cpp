@@ -51,6 +51,11 @@ void Trace::answered(Instant now, NodeId node, const Error* error) {
       error == nullptr ? "has answered" : fmt::format("refuses: {} {}", name_of(error->code), error->message));
 }
 
+void Trace::stored(Instant now, const Result<storage::Answer>& answer) {
+  if (answer && std::holds_alternative<storage::UnsyncedPut>(*answer)) return add(now, self_, "syncs its disk");
+  answered(now, self_, answer ? nullptr : &answer.error());
+}
+
 void Trace::follow(port::Outbox& out, std::size_t from, Instant now) {
   for (port::Effect& effect : std::span(out.effects()).subspan(from)) {
     std::optional<std::string> what;

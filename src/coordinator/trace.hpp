@@ -15,8 +15,10 @@ class Trace {
   Trace(NodeId self, Instant begun) : self_(self), begun_(begun) {}
 
   void add(Instant now, NodeId node, std::string what);
-  /// A replica or this node's storage has answered.
+  /// A replica has answered.
   void answered(Instant now, NodeId node, const Error* error);
+  /// This node's storage has.
+  void stored(Instant now, const Result<storage::Answer>& answer);
   /// What was asked of replicas and storage since `from` in the outbox. The answer to the client takes the trace along.
   void follow(port::Outbox& out, std::size_t from, Instant now);
 

@@ -37,7 +37,7 @@ Cluster::Cluster(Rooms& rooms, ring::Ring ring)
       transfer(config.transfer, boot.node, Random(boot.nonce)),
       repair(config.repair, boot, transfer, rooms.random.fork()),
       coordinator(coordinator_config(config), boot.node, record.secret, rooms.random.fork()),
-      actor_check(boot.node, config.actor_patience, tickets),
+      actor_check(boot.node, config.actor_patience, tickets, boot.retired),
       actor_witness(tickets),
       fenced(rooms.memory.fenced) {
   book.open(std::move(ring));

@@ -58,14 +58,15 @@ void ActorCheck::on_stored(port::Ticket ticket, const Result<storage::Answer>& a
   }
   if (stage_ != Stage::listing) return;
   stage_ = Stage::asking;
+  ++question_.value;
   if (const auto* actors = std::get_if<storage::ListActorsAnswer>(&*answer)) divide(actors->claims, ring);
+  divide(retired_, ring);
   if (waiting_.empty()) return conclude(out);
   ask_all(now, out);
 }
 
 /// Each neighbour is asked about the partitions that it holds too, or may have been entrusted with a write of.
 void ActorCheck::divide(const std::vector<storage::ActorClaim>& claims, const ring::Ring& ring) {
-  ++question_.value;
   const auto ask = [&](NodeId node, const wire::ActorCheck::Claim& claim) {
     if (node == self_) return;
     waiting_.try_emplace(node, wire::ActorCheck{.request = question_, .claims = {}})

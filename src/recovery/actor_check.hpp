@@ -2,6 +2,7 @@
 
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "port/outbox.hpp"
@@ -18,8 +19,9 @@ namespace starling::recovery {
 /// (riak_kv #679, #1094, #1643.)
 class ActorCheck {
  public:
-  ActorCheck(NodeId self, Duration patience, port::Tickets& tickets)
-      : self_(self), patience_(patience), tickets_(tickets) {}
+  /// `retired`: actors that issue no more. The others are asked about them too, since that shows a rollback.
+  ActorCheck(NodeId self, Duration patience, port::Tickets& tickets, std::vector<storage::ActorClaim> retired = {})
+      : self_(self), patience_(patience), tickets_(tickets), retired_(std::move(retired)) {}
 
   void start(Instant now, port::Outbox& out);
   /// Others may hold our partitions now, and who held them may be gone: they are asked instead, within the same time.
@@ -51,6 +53,7 @@ class ActorCheck {
   NodeId self_;
   Duration patience_;
   port::Tickets& tickets_;
+  std::vector<storage::ActorClaim> retired_;
   Stage stage_{Stage::idle};
   Waiting waiting_;
   wire::RequestId question_;  ///< the last one; answers to earlier ones may be about less

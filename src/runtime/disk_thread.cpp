@@ -109,7 +109,7 @@ void DiskThread::take_answers() {
 void DiskThread::work() {
   DiskBatch batch;
   while (wait_for_work(batch)) {
-    answer(batch, lane_.run(batch.commands));
+    answer(batch, lane_.run(batch.commands, [&](storage::UnsyncedPuts puts) { tell(batch, std::move(puts)); }));
     batch.clear();
     keep_house(storage::Engine::Pace::busy);
   }
@@ -165,6 +165,15 @@ void DiskThread::answer(const DiskBatch& batch, std::vector<Result<storage::Answ
   {
     const std::lock_guard lock(queues_);
     for (std::size_t i = 0; i < answers.size(); ++i) answered_.emplace_back(batch.tickets[i], std::move(answers[i]));
+  }
+  uv_async_send(answers_ready_.get());
+}
+
+void DiskThread::tell(const DiskBatch& batch, storage::UnsyncedPuts puts) {
+  if (puts.empty()) return;
+  {
+    const std::lock_guard lock(queues_);
+    for (auto& [place, put] : puts) answered_.emplace_back(batch.tickets[place], storage::Answer(std::move(put)));
   }
   uv_async_send(answers_ready_.get());
 }

@@ -47,6 +47,7 @@ class DiskThread {
   bool wait_for_work(DiskBatch& batch);
   bool sleep_until(std::unique_lock<std::mutex>& lock, std::size_t rows, Duration at_most);
   void answer(const DiskBatch& batch, std::vector<Result<storage::Answer>> answers);
+  void tell(const DiskBatch& batch, storage::UnsyncedPuts puts);
   void keep_house(storage::Engine::Pace pace);
 
   EventSink& sink_;

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <system_error>
 
 #include "base/hash.hpp"
@@ -31,13 +32,23 @@ storage::CheckMark check_mark_of(const Settings& settings) {
   return storage::CheckMark(options);
 }
 
+/// The kernel draws an id at each start. 0 where it does not tell, and after a failure of storage: the kernel may have
+/// dropped what it could not sync.
+std::uint64_t machine_start(const Settings& settings) {
+  if (check_mark_of(settings).is_set()) return 0;
+  std::string id;
+  std::getline(std::ifstream("/proc/sys/kernel/random/boot_id"), id);
+  return id.empty() ? 0 : hash64(id);
+}
+
 /// A copy of a directory was made later. A disk that is moved to another machine keeps number and time.
 storage::Place place_of(const Settings& settings) {
   struct statx directory {};
   if (statx(AT_FDCWD, settings.node.data_dir.c_str(), 0, STATX_INO | STATX_BTIME, &directory) != 0) return {};
   const auto& born = directory.stx_btime;
   return {.now = hash64(fmt::format("{} {}.{}", directory.stx_ino, born.tv_sec, born.tv_nsec)),
-          .formerly = hash64(fmt::format("{} {}", settings.listen.peer, directory.stx_ino))};
+          .formerly = hash64(fmt::format("{} {}", settings.listen.peer, directory.stx_ino)),
+          .machine = machine_start(settings)};
 }
 
 Result<std::unique_ptr<storage::Engine>> open_file(const storage::SqliteOptions& options) {
@@ -91,7 +102,7 @@ Result<OpenStorage> begin_life(Result<std::unique_ptr<storage::Engine>> engine, 
   if (auto forked = fork(**engine, settings.cluster.fork); !forked) return std::unexpected(std::move(forked.error()));
   const auto left_alone = leave_lone_cluster(**engine, settings, random);
   if (!left_alone) return std::unexpected(left_alone.error());
-  auto boot = storage::boot(**engine, random, settings.storage.durability, place_of(settings));
+  auto boot = storage::boot(**engine, random, settings.storage.durability, place_of(settings), sending_of(settings));
   if (!boot) return std::unexpected(std::move(boot.error()));
   return OpenStorage{*std::move(engine), *std::move(boot), *left_alone};
 }

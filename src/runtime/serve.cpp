@@ -12,6 +12,7 @@
 #include "runtime/process.hpp"
 #include "runtime/resolver.hpp"
 #include "runtime/start_job.hpp"
+#include "runtime/storage_place.hpp"
 #include "runtime/wait_for_doors.hpp"
 #include "storage/boot.hpp"
 #include "storage/shard.hpp"
@@ -199,7 +200,10 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
 
   Log log(settings.log.level, settings.log.format, to_string(boot.node));
   report_boot(boot, left_alone, log);
-  ShardLane lane(*engine, *shard);
+  const storage::Sending sending = sending_of(settings);
+  if (settings.storage.send_before_sync && sending == storage::Sending::after_sync)
+    log.warning("storage.send_before_sync has no effect: it needs the log engine and storage.durability = \"full\"");
+  ShardLane lane(*engine, *shard, sending);
   auto ran = run({settings, again, log_file}, doors, lane, boot, log, random, start);
   if (shard->poisoned()) {
     doubt_storage(settings);

@@ -171,13 +171,21 @@ std::vector<Key> storage_keys() {
           ChoiceForm<EngineKind>{
               {"log", EngineKind::log}, {"sqlite", EngineKind::sqlite}, {"memory", EngineKind::memory}},
           [](auto& s) -> auto& { return s.storage.engine; },
-          "\"log\" and \"sqlite\" keep data on disk, each directory with the one that it began with. \"log\" is faster and "
-          "takes about 35 bytes of memory for each key, \"sqlite\" next to none. \"memory\" forgets all at the end: for "
+          "\"log\" and \"sqlite\" keep data on disk, each directory with the one that it began with. \"log\" is faster "
+          "and "
+          "takes about 35 bytes of memory for each key, \"sqlite\" next to none. \"memory\" forgets all at the end: "
+          "for "
           "caches and tests."),
       key(
           "storage.durability", ChoiceForm<Durability>{{"full", Durability::full}, {"normal", Durability::normal}},
           [](auto& s) -> auto& { return s.storage.durability; },
           "\"full\": an acknowledged write survives the loss of power. \"normal\": only the death of the process."),
+      key(
+          "storage.send_before_sync", ChoiceForm<bool, KeyKind::flag>{{"true", true}, {"false", false}},
+          [](auto& s) -> auto& { return s.storage.send_before_sync; },
+          "Whether a write goes to the other replicas while this node syncs it. The client then waits for one sync "
+          "instead of two, and the write is as durable. Each loss of power then makes contexts about 10 bytes longer, "
+          "for good. For the log engine."),
       key(
           "storage.cache", SizeForm{1 << 20}, [](auto& s) -> auto& { return s.storage.cache_bytes; },
           "Memory for what is read and written often: parts of the log, or pages of SQLite's file."),

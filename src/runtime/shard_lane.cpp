@@ -20,17 +20,20 @@ std::optional<PartitionId> partition_of(const storage::Command& command) {
 
 }  // namespace
 
-ShardLane::ShardLane(storage::Engine& engine, storage::Shard& shard) : engine_(engine), shard_(shard) {
+ShardLane::ShardLane(storage::Engine& engine, storage::Shard& shard, storage::Sending sending)
+    : engine_(engine), shard_(shard), sending_(sending) {
   engine_.wait_by([this](const std::function<Result<>()>& wait) { return wait_outside(wait); });
 }
 
 ShardLane::~ShardLane() { engine_.wait_by({}); }
 
-std::vector<Result<storage::Answer>> ShardLane::run(std::span<storage::Command> commands) {
+std::vector<Result<storage::Answer>> ShardLane::run(std::span<storage::Command> commands, const Unsynced& unsynced) {
   const std::lock_guard inside(inside_);
   is_at_work_ = true;
   running_ = commands;
-  auto answers = shard_.run(commands);
+  auto answers = shard_.write(commands);
+  if (unsynced && sending_ == storage::Sending::before_sync) unsynced(storage::unsynced_puts(commands, answers));
+  shard_.sync(answers);
   running_ = {};
   is_at_work_ = false;
   return answers;

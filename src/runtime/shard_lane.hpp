@@ -5,8 +5,10 @@
 #include <span>
 #include <vector>
 
+#include "storage/boot.hpp"
 #include "storage/engine.hpp"
 #include "storage/shard.hpp"
+#include "storage/unsynced_puts.hpp"
 
 namespace starling::runtime {
 
@@ -20,7 +22,8 @@ namespace starling::runtime {
 /// still be lost, so nothing is read then of the partitions that it is about. The same holds while it reads a chunk.
 class ShardLane {
  public:
-  ShardLane(storage::Engine& engine, storage::Shard& shard);
+  /// `sending`: as the shard's directory was booted.
+  ShardLane(storage::Engine& engine, storage::Shard& shard, storage::Sending sending = storage::Sending::after_sync);
   ~ShardLane();
   ShardLane(const ShardLane&) = delete;
   ShardLane& operator=(const ShardLane&) = delete;
@@ -35,8 +38,10 @@ class ShardLane {
   /// Called by the disk thread before it steps out. It may read as if it held what try_enter() gives.
   std::function<void()> before_waiting;
 
+  /// Is told of puts that may go to the other replicas before the sync.
+  using Unsynced = std::function<void(storage::UnsyncedPuts)>;
   /// One transaction, one commit.
-  std::vector<Result<storage::Answer>> run(std::span<storage::Command> commands);
+  std::vector<Result<storage::Answer>> run(std::span<storage::Command> commands, const Unsynced& unsynced = {});
   /// A step of housekeeping. True: there is more to do.
   Result<bool> maintain(storage::Engine::Pace pace);
 
@@ -46,6 +51,7 @@ class ShardLane {
   std::mutex inside_;
   storage::Engine& engine_;
   storage::Shard& shard_;
+  storage::Sending sending_;
   bool is_at_work_{};                          ///< the disk thread is; a start and a stop commit without the lane
   std::span<const storage::Command> running_;  ///< empty between batches
   std::vector<PartitionId> unsynced_;          ///< of the commit that waits for the disk

@@ -32,6 +32,11 @@ EngineKind engine_of(const Settings& settings) {
   return settings.storage.engine;
 }
 
+storage::Sending sending_of(const Settings& settings) {
+  const bool can = engine_of(settings) == EngineKind::log && settings.storage.durability == storage::Durability::full;
+  return can && settings.storage.send_before_sync ? storage::Sending::before_sync : storage::Sending::after_sync;
+}
+
 storage::SqliteOptions sqlite_options(const Settings& settings) {
   return {.directory = settings.node.data_dir,
           .durability = settings.storage.durability,

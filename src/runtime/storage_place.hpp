@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "runtime/settings.hpp"
+#include "storage/boot.hpp"
 #include "storage/log/log_engine.hpp"
 #include "storage/sqlite/sqlite_engine.hpp"
 
@@ -14,6 +15,8 @@ inline constexpr const char* log_directory = "starling.log";
 
 /// A data directory goes on with the engine that it has.
 EngineKind engine_of(const Settings& settings);
+/// Only the log engine with full durability has a sync to send before.
+storage::Sending sending_of(const Settings& settings);
 
 storage::SqliteOptions sqlite_options(const Settings& settings);
 /// `seed`: what no client can guess.

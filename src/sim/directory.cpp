@@ -17,11 +17,16 @@ class MemoryDirectory final : public Directory {
  public:
   Result<storage::Engine*> open() override { return &engine_; }
   void close() override {}
-  void crash() override { engine_.crash(); }
+  void crash() override {
+    engine_.crash();
+    ++machine_starts_;
+  }
+  std::uint64_t machine_starts() const override { return machine_starts_; }
 
   DirectoryCopy copy() const override { return {.memory = engine_}; }
   void restore(const DirectoryCopy& copy) override {
     engine_ = copy.memory;
+    engine_.crash();
     ail(ailment_);
   }
   void ail(Ailment ailment) override {
@@ -37,6 +42,7 @@ class MemoryDirectory final : public Directory {
  private:
   storage::MemoryEngine engine_;
   Ailment ailment_{};
+  std::uint64_t machine_starts_ = 1;
 };
 
 using Opened = Result<std::unique_ptr<storage::Engine>>;
@@ -70,12 +76,15 @@ class FileDirectory final : public Directory {
   }
   void close() override { engine_.reset(); }
   void crash() override {
-    if (random_.chance(1, 2))
+    if (random_.chance(1, 2)) {
       mount_.kill_process();
-    else
+    } else {
       mount_.lose_power(draw_fate());
+      ++machine_starts_;
+    }
     engine_.reset();
   }
+  std::uint64_t machine_starts() const override { return machine_starts_; }
 
   DirectoryCopy copy() const override { return {.files = mount_.files()}; }
   void restore(const DirectoryCopy& copy) override {
@@ -111,6 +120,7 @@ class FileDirectory final : public Directory {
   Random random_;
   vfs::Mount mount_;
   std::unique_ptr<storage::Engine> engine_;
+  std::uint64_t machine_starts_ = 1;
 };
 
 }  // namespace

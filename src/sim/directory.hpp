@@ -40,6 +40,8 @@ class Directory {
   virtual void close() = 0;
   /// The process is gone at once, and perhaps the power with it: what was not durable may be lost.
   virtual void crash() = 0;
+  /// One more after each crash that the machine's memory did not outlive.
+  virtual std::uint64_t machine_starts() const = 0;
 
   /// Also while a process works on it.
   virtual DirectoryCopy copy() const = 0;

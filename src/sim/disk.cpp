@@ -1,9 +1,10 @@
 #include "sim/disk.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "storage/boot.hpp"
+#include "storage/unsynced_puts.hpp"
 
 namespace starling::sim {
 
@@ -20,7 +21,8 @@ Result<storage::BootRecord> Disk::boot() {
   auto engine = directory_->open();
   if (!engine) return std::unexpected(std::move(engine.error()));
   engine_ = *engine;
-  auto record = storage::boot(*engine_, random_, storage::Durability::full, {.now = place_});
+  auto record = storage::boot(*engine_, random_, storage::Durability::full,
+                              {.now = place_, .machine = directory_->machine_starts()}, sending_);
   if (!record) return record;
   auto shard = storage::Shard::open(*engine_, random_.fork(), {.digests = 16}, std::move(record->trees));
   if (!shard) return std::unexpected(shard.error());
@@ -42,6 +44,7 @@ void Disk::begin() {
       speed_.commit_min + Duration(random_.below(1 + static_cast<std::uint64_t>(speed_.commit_spread.count())));
   if (random_.chance(speed_.slow_per_mille, 1000))
     takes += Duration(random_.below(1 + static_cast<std::uint64_t>(speed_.slow_max.count())));
+  if (sending_ == storage::Sending::before_sync) write_and_tell();
   agenda_.after(takes, [this, life = life_] {
     if (life == life_) run();
   });
@@ -66,16 +69,33 @@ void Disk::go_on_when_stall_ends() {
   });
 }
 
+/// All the time that the batch takes is then that of its sync.
+void Disk::write_and_tell() {
+  if (std::ranges::none_of(running_, [](const auto& one) { return std::holds_alternative<storage::Put>(one); })) return;
+  const std::vector<storage::Command> asked = running_;
+  unsynced_ = shard_->write(running_);
+  if (on_committed)
+    for (std::size_t i = 0; i < asked.size(); ++i) on_committed(asked[i], unsynced_[i]);
+  for (auto& [place, put] : storage::unsynced_puts(running_, unsynced_))
+    answer({running_tickets_[place]}, {storage::Answer(std::move(put))});
+}
+
+void Disk::answer(std::vector<port::Ticket> tickets, std::vector<Result<storage::Answer>> answers) {
+  agenda_.after(hop, [this, life = life_, tickets = std::move(tickets), answers = std::move(answers)]() mutable {
+    for (std::size_t i = 0; i < tickets.size() && life == life_; ++i) on_answered(tickets[i], std::move(answers[i]));
+  });
+}
+
 void Disk::commit() {
-  std::vector<storage::Command> asked = on_committed ? running_ : std::vector<storage::Command>{};
-  std::vector<Result<storage::Answer>> answers = shard_->run(running_);
-  for (std::size_t i = 0; i < asked.size(); ++i) on_committed(asked[i], answers[i]);
-  agenda_.after(hop,
-                [this, life = life_, tickets = std::move(running_tickets_), answers = std::move(answers)]() mutable {
-                  if (life != life_) return;
-                  for (std::size_t i = 0; i < tickets.size() && life == life_; ++i)
-                    on_answered(tickets[i], std::move(answers[i]));
-                });
+  std::vector<Result<storage::Answer>> answers = std::exchange(unsynced_, {});
+  if (answers.empty()) {
+    const std::vector<storage::Command> asked = on_committed ? running_ : std::vector<storage::Command>{};
+    answers = shard_->run(running_);
+    for (std::size_t i = 0; i < asked.size(); ++i) on_committed(asked[i], answers[i]);
+  } else {
+    shard_->sync(answers);
+  }
+  answer(std::move(running_tickets_), std::move(answers));
   running_.clear();
   running_tickets_.clear();
   worked_at_ = agenda_.now();
@@ -104,6 +124,7 @@ void Disk::keep_house_when_idle() {
 }
 
 void Disk::stop() {
+  if (shard_) shard_->sync(unsynced_);
   closed_in_order_ = shard_ && !shard_->poisoned() && storage::mark_clean_stop(*engine_, shard_->trees());
   closed_in_order_ ? directory_->close() : directory_->crash();
   leave();
@@ -125,6 +146,7 @@ void Disk::leave() {
   waiting_tickets_.clear();
   running_.clear();
   running_tickets_.clear();
+  unsynced_.clear();
 }
 
 void Disk::use(EngineKind kind) {

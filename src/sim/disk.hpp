@@ -9,7 +9,7 @@
 #include "port/event.hpp"
 #include "sim/agenda.hpp"
 #include "sim/directory.hpp"
-#include "storage/boot_record.hpp"
+#include "storage/boot.hpp"
 #include "storage/shard.hpp"
 
 namespace starling::sim {
@@ -26,10 +26,14 @@ struct DiskSpeed {
 /// A machine's disk and the thread that works on it, as the runtime has them: it takes all that
 /// waits, runs it as one transaction, and answers when that is committed. The directory outlives
 /// the process; what waited or ran when the process died was never committed.
+///
+/// A disk that sends before its syncs writes a batch with puts at once, and syncs it when its time is over. A crash
+/// between the two may lose what other nodes have heard of.
 class Disk {
  public:
   using Answered = std::function<void(port::Ticket, Result<storage::Answer>)>;
   /// Sees every command and its answer in the moment of the commit, whether or not the node lives to hear it.
+  /// Of a batch that is told of before its sync: when it is written.
   using Committed = std::function<void(const storage::Command&, const Result<storage::Answer>&)>;
 
   Disk(Agenda& agenda, Random random)
@@ -38,6 +42,8 @@ class Disk {
   }
   /// Another engine, and an empty directory. Without a process.
   void use(EngineKind kind);
+  /// Without a process.
+  void send(storage::Sending sending) { sending_ = sending; }
 
   /// A process starts, and opens the directory.
   Result<storage::BootRecord> boot();
@@ -81,7 +87,9 @@ class Disk {
   void begin();
   void run();
   void go_on_when_stall_ends();
+  void write_and_tell();
   void commit();
+  void answer(std::vector<port::Ticket> tickets, std::vector<Result<storage::Answer>> answers);
   void leave();
   void keep_house(storage::Engine::Pace pace);
   void keep_house_when_idle();
@@ -91,6 +99,7 @@ class Disk {
   std::uint64_t place_;
   Random directory_random_;
   DiskSpeed speed_;
+  storage::Sending sending_{};
   Ailment ailment_{};
   Instant stalled_until_;
   bool held_{};  ///< what runs would have been committed if it were not for the stall
@@ -101,6 +110,7 @@ class Disk {
   std::vector<storage::Command> waiting_;
   std::vector<port::Ticket> running_tickets_;
   std::vector<storage::Command> running_;
+  std::vector<Result<storage::Answer>> unsynced_;  ///< the answers to these, if they are written already
   std::uint64_t life_{};
   bool closed_in_order_{};
   Instant worked_at_;

@@ -33,6 +33,7 @@ Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted) 
   if (ring_changes) draw_changes(random);
   if (random.chance(1, 3)) node.speaks = wire::oldest_version;
   if (!ring_changes && random.chance(1, 4)) goes_on = went_on;
+  if (Random(~seed * 5).chance(1, 3)) sending = storage::Sending::before_sync;
 }
 
 void Setting::draw_changes(Random& random) {

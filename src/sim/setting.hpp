@@ -5,6 +5,7 @@
 #include "base/random.hpp"
 #include "node/config.hpp"
 #include "sim/workload.hpp"
+#include "storage/boot.hpp"
 
 namespace starling::sim {
 
@@ -24,6 +25,7 @@ struct Setting {
   int slowness = 1;   ///< so many times more time for as many operations: enough for nodes to be given up
   bool supervised{};  ///< who stops by itself is started again
   bool ring_changes{};
+  storage::Sending sending{};
   Duration goes_on{};  ///< for so long after the last fault clients do
   node::Config node;
   std::uint32_t loyal_percent = 0;  ///< of the clients

@@ -33,7 +33,11 @@ class Trial {
   explicit Trial(const TrialConfig& config)
       : config_(config),
         setting_(setting_of(config)),
-        world_({.seed = config.seed, .hosts = setting_.hosts, .engine = config.engine, .node = setting_.node}),
+        world_({.seed = config.seed,
+                .hosts = setting_.hosts,
+                .engine = config.engine,
+                .sending = setting_.sending,
+                .node = setting_.node}),
         spare_(world_.add_host().index()),
         forgetful_(world_.random().below(setting_.hosts)),
         reserves_(add_reserves()),

@@ -16,6 +16,7 @@ struct WorldConfig {
   std::size_t hosts = 3;
   std::size_t spare = 0;  ///< of these hosts, the last ones: switched off until they are put to use
   EngineKind engine = EngineKind::memory;
+  storage::Sending sending{};
   node::Config node;  ///< names and addresses are filled in
 };
 

@@ -20,6 +20,11 @@ namespace {
 constexpr const char* clean_stop_record = "storage.clean_stop";
 constexpr const char* place_record = "storage.disk";
 constexpr const char* former_place_record = "storage.place";  ///< for release 0.1
+/// There during a life whose dots may leave the node before they are on its disk. It says how many
+/// of each actor; with one, also on which start of the machine.
+constexpr const char* unsynced_record = "storage.unsynced_dots";
+const Bytes encoded_one = "one";
+const Bytes encoded_any = "any";
 const Bytes encoded_whole = "whole";
 const Bytes encoded_torn = "torn";
 
@@ -47,8 +52,8 @@ Result<> write_at_any_rate(Engine& engine, const Write& write) {
 /// One boot under way: what was found, and whether it can be trusted.
 class Booting {
  public:
-  Booting(Engine& engine, Random& random, Durability durability, Place place)
-      : engine_(engine), random_(random), durability_(durability), place_(place) {}
+  Booting(Engine& engine, Random& random, Durability durability, Place place, Sending sending)
+      : engine_(engine), random_(random), durability_(durability), place_(place), sending_(sending) {}
 
   Result<BootRecord> run() {
     Result<> done = read_records();
@@ -76,6 +81,7 @@ class Booting {
         boot_.damage.push_back(fmt::format("the record \"{}\" was damaged", name));
     }
     find_identity();
+    find_unsynced_dots();
     find_place();
     find_losses();
     if (!boot_.lost.empty()) boot_.trees.clear();
@@ -99,7 +105,22 @@ class Booting {
     boot_.nonce = random_.nonzero();
     boot_.unclean_stop = !boot_.fresh && !stop;
     if (stop) boot_.trees = decode_trees(stop.mapped());
-    doubt_all_ |= boot_.unclean_stop && durability_ == Durability::normal;
+  }
+
+  /// Earlier releases kept no record: their durability is taken to be the present one.
+  void find_unsynced_dots() {
+    const auto record = boot_.records.extract(unsynced_record);
+    if (!boot_.unclean_stop) return;
+    doubt_all_ |= durability_ == Durability::normal;
+    if (!record || planted(Bug::unsynced_dot_forgotten)) return;
+    const bool only_killed = place_.machine != 0 && record.mapped() == encoded_one + encoded(place_.machine);
+    doubt_all_ |= !only_killed;
+    lacks_one_dot_at_most_ = record.mapped().starts_with(encoded_one);
+  }
+
+  Bytes unsynced_dots() const {
+    if (durability_ == Durability::normal) return encoded_any;
+    return sending_ == Sending::before_sync ? encoded_one + encoded(place_.machine) : Bytes();
   }
 
   void find_place() {
@@ -142,6 +163,7 @@ class Booting {
     if (done && place_.formerly != 0) done = save_sealed_record(engine_, former_place_record, encoded(place_.formerly));
     if (done && boot_.elsewhere)
       done = save_sealed_record(engine_, moved_record, boot_.whole ? encoded_whole : encoded_torn);
+    if (done) done = save_sealed_record(engine_, unsynced_record, unsynced_dots());
     if (done) done = engine_.save_record(clean_stop_record, {});
     return done;
   }
@@ -159,6 +181,8 @@ class Booting {
       if (!kept)
         boot_.damage.push_back(fmt::format("what partition {} has seen was damaged: it starts anew", partition.value));
       causal::PartitionState next = std::move(kept).value_or(KeptState{}).state;
+      if (lacks_one_dot_at_most_ && next.actor())
+        boot_.retired.push_back({partition, *next.actor(), next.counter() + 1});
       next.doubt_actor();
       changed_.emplace_back(partition, encode_kept(partition, next));
     }
@@ -169,15 +193,17 @@ class Booting {
   Random& random_;
   Durability durability_;
   Place place_;
+  Sending sending_;
   BootRecord boot_;
   std::vector<Engine::StateRow> changed_;
   bool doubt_all_{};
+  bool lacks_one_dot_at_most_{};  ///< of each actor, unless the directory was rolled back
 };
 
 }  // namespace
 
-Result<BootRecord> boot(Engine& engine, Random& random, Durability durability, Place place) {
-  return Booting(engine, random, durability, place).run();
+Result<BootRecord> boot(Engine& engine, Random& random, Durability durability, Place place, Sending sending) {
+  return Booting(engine, random, durability, place, sending).run();
 }
 
 Result<> mark_clean_stop(Engine& engine, const KeptTrees& trees) {

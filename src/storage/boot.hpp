@@ -13,7 +13,11 @@ namespace starling::storage {
 struct Place {
   std::uint64_t now{};
   std::uint64_t formerly{};  ///< the same place as an earlier release has named it
+  std::uint64_t machine{};   ///< this start of the operating system, whose memory keeps what is written and not synced
 };
+
+/// When the first replica of a put sends it to the others (unsynced_puts.hpp).
+enum class Sending : std::uint8_t { after_sync, before_sync };
 
 /// Opens a data directory for one life of a node, before its shard. Durably, in one transaction:
 /// an identity where there is none, the next generation, the mark of a clean stop taken away.
@@ -23,11 +27,14 @@ struct Place {
 ///
 /// It begins on a full disk too, if the engine holds a reserve there.
 ///
-/// After an unclean stop with `normal` durability every actor is in doubt. What cannot be read never stops a node from
-/// starting and never lets it issue a dot twice: the identity is kept twice, an unreadable copy is replaced from the
-/// other and puts all actors in doubt; an unreadable partition state starts anew without an actor; an unreadable record
-/// is dropped. Each such thing is told in BootRecord::damage.
-Result<BootRecord> boot(Engine& engine, Random& random, Durability durability, Place place = {});
+/// After an unclean stop of a life with `normal` durability every actor is in doubt: other replicas may know dots that
+/// this directory has lost. The same holds for a life that sent before its syncs, unless the machine has outlived it.
+///
+/// What cannot be read never stops a node from starting and never lets it issue a dot twice: the identity is kept
+/// twice, an unreadable copy is replaced from the other and puts all actors in doubt; an unreadable partition state
+/// starts anew without an actor; an unreadable record is dropped. Each such thing is told in BootRecord::damage.
+Result<BootRecord> boot(Engine& engine, Random& random, Durability durability, Place place = {},
+                        Sending sending = Sending::after_sync);
 
 /// The very last act of an orderly stop: the next boot need not doubt anything, and finds the trees.
 Result<> mark_clean_stop(Engine& engine, const KeptTrees& trees = {});

@@ -7,7 +7,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
-
+#include "storage/actor_claim.hpp"
 #include "storage/kept_trees.hpp"
 
 namespace starling::storage {
@@ -31,8 +31,10 @@ struct BootRecord {
   bool whole{true};       ///< if so: the last life has closed it in good order, before it was moved or copied
   bool disk_full{};       ///< writes are refused, until there is room
   std::map<std::string, Bytes> records;
-  KeptTrees trees;                  ///< of the rows, if the last stop was a clean one
-  std::vector<TokenRange> lost;     ///< rows may be missing here, and nobody has told the partitions yet
+  KeptTrees trees;               ///< of the rows, if the last stop was a clean one
+  std::vector<TokenRange> lost;  ///< rows may be missing here, and nobody has told the partitions yet
+  std::vector<ActorClaim>
+      retired;  ///< actors that this boot has put in doubt, and how far other replicas may know them
   std::vector<std::string> damage;  ///< what could not be read and how it was replaced, in words for the log
 };
 

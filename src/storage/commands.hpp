@@ -11,6 +11,7 @@
 #include "base/ids.hpp"
 #include "causal/object.hpp"
 #include "ring/key.hpp"
+#include "storage/actor_claim.hpp"
 #include "storage/healing_commands.hpp"
 
 /// What the core asks of storage and what comes back: plain values. The core sends a command as
@@ -56,6 +57,10 @@ struct PutAnswer {
   causal::VersionVector context;  ///< of the result, filled
   Bytes object;                   ///< the result, filled and encoded: what the other replicas merge
   std::vector<KeptHint> hints;    ///< one for each of `hinted`
+};
+/// May come before the answer to a put, with the same ticket: the put is written, and its sync is under way.
+struct UnsyncedPut {
+  Bytes object;  ///< as in the answer
 };
 
 /// Joins another replica's state into ours. Durable when answered. `malformed` for bytes that are no object.
@@ -177,11 +182,6 @@ struct MoveHints {
 
 /// Which of these actors have we seen further than their owner says it has issued? In a payload that is
 /// kept for another node, too.
-struct ActorClaim {
-  PartitionId partition;
-  ActorId actor;
-  std::uint64_t counter{};
-};
 struct CheckActors {
   std::vector<ActorClaim> claims;
 };
@@ -228,7 +228,7 @@ struct Command : std::variant<Get, GetDigest, Put, Merge, Scan, KeepHint, KeepPa
 struct Answer : std::variant<Done, GetAnswer, DigestAnswer, PutAnswer, MergeAnswer, ScanAnswer, HintsAnswer,
                              CountHintsAnswer, ListHintsAnswer, CheckActorsAnswer, ListActorsAnswer, SurveyAnswer,
                              BuildTreeAnswer, SumLeavesAnswer, ScanUnseenAnswer, ListDigestsAnswer, ReapAnswer,
-                             RecoverAnswer, ListPartitionsAnswer, MeasureAnswer, DropPartitionAnswer> {
+                             RecoverAnswer, ListPartitionsAnswer, MeasureAnswer, DropPartitionAnswer, UnsyncedPut> {
   using variant::variant;
   Answer();
   Answer(const Answer&);

@@ -47,6 +47,10 @@ class Engine {
   /// there is no reserve.
   virtual Result<> begin_on_reserve() = 0;
   virtual Result<> commit() = 0;
+  /// commit() in two halves. After the first one the transaction has its room, and a crash may still lose it. Only
+  /// reads come between the two. An engine that cannot part them does all in the first one.
+  virtual Result<> commit_unsynced() { return commit(); }
+  virtual Result<> sync() { return {}; }
   /// Back to the last commit. Harmless without a transaction.
   virtual void rollback() = 0;
 

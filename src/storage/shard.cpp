@@ -42,6 +42,13 @@ Result<Shard> Shard::open(Engine& engine, Random random, const ShardOptions& opt
 // --- Batches ----------------------------------------------------------------------------------
 
 std::vector<Result<Answer>> Shard::run(std::span<Command> commands) {
+  auto answers = write(commands);
+  sync(answers);
+  return answers;
+}
+
+std::vector<Result<Answer>> Shard::write(std::span<Command> commands) {
+  ensure(!is_unsynced_, "a batch is synced before the next one is written");
   std::vector<Result<Answer>> answers;
   answers.reserve(commands.size());
   if (poison_ || std::ranges::all_of(commands, is_read)) {
@@ -52,9 +59,20 @@ std::vector<Result<Answer>> Shard::run(std::span<Command> commands) {
   auto done = engine_->begin();
   const bool refused = !done && done.error().code == ErrorCode::disk_full;
   if (done) done = transact(commands, answers);
+  if (done) done = engine_->commit_unsynced();
+  is_unsynced_ = done.has_value();
   if (done) return answers;
   if (!refused) undo(done.error());
   return answer_failed(done.error(), commands);
+}
+
+/// Other replicas may know of the batch by now, so it cannot be undone like one that found no room.
+void Shard::sync(std::span<Result<Answer>> answers) {
+  if (!std::exchange(is_unsynced_, false)) return;
+  const auto synced = engine_->sync();
+  if (synced) return;
+  poison(synced.error());
+  std::ranges::fill(answers, Result<Answer>(std::unexpected(*poison_)));
 }
 
 Result<Answer> Shard::read(const Command& command) {
@@ -113,8 +131,7 @@ Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>
     answers.push_back(*std::move(outcome));
   }
   if (auto written = write_new_rows(); !written) return written;
-  if (auto saved = save_touched_states(); !saved) return saved;
-  return engine_->commit();
+  return save_touched_states();
 }
 
 bool Shard::may_look_for_new_rows(const Command& command) const {

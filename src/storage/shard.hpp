@@ -32,7 +32,7 @@ bool is_read(const Command& command);
 /// Executes commands on one engine, and keeps the states of its partitions in memory.
 ///
 /// - A batch is one transaction with one commit (group commit); the states it touched are saved
-///   with it. No answer may leave before run() has returned.
+///   with it. No answer may leave before run() has returned, but for unsynced_puts().
 /// - A command that fails for a reason of its own (malformed, too many siblings, a damaged row)
 ///   leaves no trace, and the others go on.
 /// - `disk_full` fails the writes of the batch, undoes them, and answers its reads. What makes room is done all
@@ -50,6 +50,9 @@ class Shard {
 
   /// Takes what it needs out of the commands. One answer for each, in their order.
   std::vector<Result<Answer>> run(std::span<Command> commands);
+  /// run() in two halves. The answers of the first one are final after the second one. Only reads come between them.
+  std::vector<Result<Answer>> write(std::span<Command> commands);
+  void sync(std::span<Result<Answer>> answers);
   /// One command for which is_read() holds, without a transaction.
   Result<Answer> read(const Command& command);
   /// These are executed next: what they need of memory and disk is fetched for all at once.
@@ -130,7 +133,7 @@ class Shard {
   Outcome<Answer> execute(const LookForRoom& look);
   Outcome<Answer> execute(const DropPartition& drop);
 
-  /// In a transaction that has begun. One answer for each command, if all of it goes well.
+  /// In a transaction that has begun, up to its commit. One answer for each command, if all of it goes well.
   Result<> transact(std::span<Command> commands, std::vector<Result<Answer>>& answers);
   void undo(const Error& failure);
   std::vector<Result<Answer>> answer_failed(const Error& failure, std::span<Command> commands);
@@ -183,6 +186,7 @@ class Shard {
   /// dots must not issue them again.
   std::map<PartitionId, causal::VersionVector> payload_dots_;
   std::optional<Error> poison_;
+  bool is_unsynced_{};                    ///< a batch is written, and waits for sync()
   Bytes row_;                             ///< kept for its memory
   std::vector<Engine::StateRow> saving_;  ///< likewise
   std::vector<Token> expected_;           ///< likewise

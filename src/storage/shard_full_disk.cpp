@@ -57,7 +57,9 @@ void Shard::make_room(std::span<Command> commands, std::span<Result<Answer>> ans
   }
   const auto run_on_reserve = [&](std::size_t first, std::size_t count) {
     std::vector<Result<Answer>> done;
-    if (const auto went = transact(std::span(chosen).subspan(first, count), done); !went) return undo(went.error());
+    auto went = transact(std::span(chosen).subspan(first, count), done);
+    if (went) went = engine_->commit();
+    if (!went) return undo(went.error());
     for (std::size_t i = 0; i < count; ++i) answers[places[first + i]] = std::move(done[i]);
   };
   if (chosen.empty() || !begin_on_reserve()) return;

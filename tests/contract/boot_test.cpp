@@ -65,6 +65,43 @@ FOR_EACH_DISK("with normal durability an unclean stop puts every actor in doubt,
   CHECK(store.put("k", "v")->dot.actor != first);
 }
 
+FOR_EACH_DISK("the settings of the life that crashed say whether its actors are in doubt") {
+  for (const auto& [durability, sending] :
+       {std::pair{Durability::normal, Sending::after_sync}, std::pair{Durability::full, Sending::before_sync}}) {
+    Store<Disk> store;
+    store.configure(durability, sending);
+    store.stop_and_start();
+    const auto first = store.put("k", "v")->dot.actor;
+    store.configure(Durability::full, Sending::after_sync);
+    store.crash();
+    const auto second = store.put("k", "v")->dot.actor;
+    CHECK(second != first);
+    store.crash();
+    CHECK(store.put("k", "v")->dot.actor == second);
+  }
+}
+
+FOR_EACH_DISK(
+    "a node that sends before its syncs retires its actors when the machine fails, and allows for a lost dot") {
+  Store<Disk> store;
+  store.configure(Durability::full, Sending::before_sync);
+  store.start_machine();
+  store.stop_and_start();
+  const auto first = store.put("k", "v")->dot.actor;
+  store.start_machine();
+  store.stop_and_start();
+  store.crash();  // of the process alone
+  CHECK(store.boot().retired.empty());
+  CHECK(store.put("k", "v")->dot == causal::Dot{first, 2});
+  store.start_machine();
+  store.crash();
+  CHECK_FALSE(store.claim().has_value());
+  REQUIRE(store.boot().retired.size() == 1);
+  CHECK(store.boot().retired[0].partition == here);
+  CHECK(store.boot().retired[0].actor == first);
+  CHECK(store.boot().retired[0].counter == 3);
+}
+
 FOR_EACH_DISK("a directory that was open when it was moved or copied is the same node, and its actors are in doubt") {
   Store<Disk> store;
   const auto node = store.boot().node;

@@ -50,6 +50,13 @@ class Store {
 
   /// Of the directory, from the next start on.
   void move_to(std::uint64_t place) { place_ = place; }
+  /// Likewise.
+  void start_machine() { ++machine_; }
+  /// Likewise.
+  void configure(storage::Durability durability, storage::Sending sending) {
+    durability_ = durability;
+    sending_ = sending;
+  }
 
   Result<storage::Answer> run(storage::Command command) {
     std::vector<storage::Command> batch;
@@ -85,7 +92,7 @@ class Store {
 
  private:
   void start() {
-    auto booted = storage::boot(disk_.engine(), random_, durability_, {.now = place_});
+    auto booted = storage::boot(disk_.engine(), random_, durability_, {.now = place_, .machine = machine_}, sending_);
     ensure(booted.has_value(), "a boot that works");
     boot_ = *std::move(booted);
     auto opened = storage::Shard::open(disk_.engine(), random_.fork(),
@@ -96,6 +103,8 @@ class Store {
   }
 
   storage::Durability durability_;
+  storage::Sending sending_{};
+  std::uint64_t machine_{};
   std::uint64_t place_ = 1;
   Disk disk_;
   Random random_;

@@ -103,3 +103,48 @@ TEST_CASE("a copied directory issues dots under actors of its own, also while no
   REQUIRE(scene.world.run_until([&] { return copy.up() != scene.world.host(2).up(); }, 60s));
   scene.check_promises();
 }
+
+TEST_CASE("a put that is sent before its sync waits for one slow disk instead of two") {
+  const auto time_of_a_put = [](bool before_sync) {
+    Scene scene(17, 3);
+    if (before_sync) scene.send_before_sync();
+    for (HostIndex host = 0; host < 3; ++host) scene.world.host(host).disk().speed() = {10ms, 0ms};
+    scene.world.run_for(5s);
+    const Op& put = scene.history.ops[scene.put(0, 0)];
+    return put.ended - put.began;
+  };
+  CHECK(time_of_a_put(false) > 20ms);
+  CHECK(time_of_a_put(true) < 15ms);
+}
+
+TEST_CASE("a node that sends before its syncs tells a lost sync from a rollback") {
+  Scene scene(18, 3);
+  scene.send_before_sync();
+  Host& host = scene.world.host(0);
+  scene.put(0, 0, Op::Strength::all);
+  const DirectoryCopy old_copy = host.disk().copy();
+  std::vector<OpId> puts;
+  bool is_rolled_back = false;
+
+  SUBCASE("it loses power while the others commit its put") {
+    host.disk().stall(1h);
+    puts.push_back(scene.clients.put(0, 0, 0, Op::Strength::majority, true));
+    scene.world.run_for(50ms);
+    host.kill();
+    host.disk().stall(0s);
+    CHECK(scene.done(puts.back()).outcome == Outcome::in_doubt);
+  }
+  SUBCASE("its directory is older by two puts") {
+    for (int i = 0; i < 2; ++i) puts.push_back(scene.put(0, 0, Op::Strength::all));
+    host.kill();
+    host.disk().restore(old_copy);
+    is_rolled_back = true;
+  }
+  host.start();
+  REQUIRE(scene.all_well(20s));
+  CHECK((host.noticed(port::NoticeKind::recovering) > 0) == is_rolled_back);
+  puts.push_back(scene.put(0, 0, Op::Strength::all));
+  const Op& read = scene.get_of_all(1, 0);
+  for (const OpId put : puts) CHECK(read.values.contains(put));
+  scene.check_promises();
+}

@@ -12,5 +12,6 @@ test('scenarios', executable('scenarios', large_values,
   dependencies: [sim, optimised_test_main]), suite: 'scenarios', priority: 2, timeout: 300)  # the longest begins first
 
 # Prints how each bug was caught: by which seed, or by a history of its own.
-histories = files('histories/availability_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/ring_histories.cpp')
+histories = files('histories/availability_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/ring_histories.cpp',
+  'histories/unsynced_histories.cpp')
 test('mutants', executable('mutants', 'mutants_test.cpp', histories, dependencies: [sim, fmt, optimised_test_main]), suite: 'scenarios', priority: 1, timeout: 600)

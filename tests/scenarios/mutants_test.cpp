@@ -21,7 +21,7 @@ constexpr std::uint64_t seeds = 500;
 /// Seeds that have found a bug. The search for it begins there, and goes on through all others: a change of the core
 /// moves where bugs show. For a bug that is not here it begins at 1.
 constexpr auto found_by = std::to_array<std::pair<Bug, std::uint64_t>>({
-    {Bug::actor_reused, 16},           {Bug::digest_over_values, 38},       {Bug::tombstone_dropped, 387},
+    {Bug::actor_reused, 16},           {Bug::digest_over_values, 108},      {Bug::tombstone_dropped, 387},
     {Bug::batch_not_undone, 26},       {Bug::digest_outdated, 138},         {Bug::tombstone_counted, 5},
     {Bug::reaped_without_proof, 9},    {Bug::full_disk_not_started, 6},     {Bug::acknowledged_early, 91},
     {Bug::seen_joined_before_rows, 6}, {Bug::not_found_without_context, 9}, {Bug::read_by_one_fewer, 4},

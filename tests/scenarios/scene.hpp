@@ -45,6 +45,16 @@ struct Scene {
     return world.run_until([&] { return world.all_ready() && world.all_see_all(); }, within);
   }
 
+  /// All nodes are started anew with this setting.
+  void send_before_sync() {
+    for (HostIndex host = 0; host < world.hosts(); ++host) {
+      world.host(host).kill();
+      world.host(host).disk().send(storage::Sending::before_sync);
+    }
+    world.start_all();
+    REQUIRE(all_well(20s));
+  }
+
   /// The operation, and how it went, once it is answered.
   const Op& done(OpId id) {
     REQUIRE(world.run_until([&] { return clients.idle(); }, 30s));

@@ -9,7 +9,30 @@ from three_nodes_test import Workload
 
 class LogEngine(harness.SystemTest):
     def test_nodes_are_killed_and_stopped_and_whatever_was_acknowledged_is_there(self):
-        nodes = self.cluster(storage__engine="log")
+        self.kill_and_stop(self.cluster(storage__engine="log"))
+
+    def test_nodes_that_send_before_their_syncs_lose_nothing_either(self):
+        nodes = self.cluster(storage__engine="log", storage__send_before_sync="true")
+        with nodes[0].connect() as client:
+            trace = client.call("kv.put", "traced", "value", {"trace": True})[b"trace"]
+        self.assertEqual([step[b"what"] for step in trace[:5]], [
+            b"writes to its disk", b"syncs its disk", b"is sent the write", b"is sent the write", b"has answered"])
+        self.kill_and_stop(nodes)
+
+    def test_a_killed_node_that_sends_before_its_syncs_keeps_its_contexts_short(self):
+        node = self.lone_node(storage__engine="log", storage__send_before_sync="true")
+        lengths = set()
+        for _ in range(3):
+            with node.connect() as client:
+                lengths.add(len(client.put("key", "value", context=client.get("key")[b"context"])[b"context"]))
+            node.kill()
+            node.start("ready:")
+        self.assertEqual(len(lengths), 1)
+
+    def test_a_node_says_where_sending_before_the_sync_has_no_effect(self):
+        self.lone_node(storage__engine="sqlite", storage__send_before_sync="true").wait_for("has no effect")
+
+    def kill_and_stop(self, nodes):
         load = Workload(nodes, connections=8)
         for life in range(6):
             time.sleep(1)

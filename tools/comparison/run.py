@@ -38,6 +38,9 @@ def starts(arguments: argparse.Namespace) -> dict[str, Start]:
     chosen: dict[str, Start] = {}
     if "log" in arguments.stores:
         chosen["log"] = lambda directory: Starling("Starling, log", directory, keys, storage__engine="log")
+    if "before-sync" in arguments.stores:
+        chosen["before-sync"] = lambda directory: Starling("Starling, before sync", directory, keys,
+                                                           storage__engine="log", storage__send_before_sync="true")
     if "sqlite" in arguments.stores:
         chosen["sqlite"] = lambda directory: Starling("Starling, SQLite", directory, keys, storage__engine="sqlite")
     if "redis" in arguments.stores:

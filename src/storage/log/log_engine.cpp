@@ -127,10 +127,16 @@ Result<> LogEngine::begin_on_reserve() {
 }
 
 Result<> LogEngine::commit() {
-  auto committed = state_->room.commit();
-  if (committed && state_->durability == Durability::full) committed = state_->store->sync();
-  if (committed) ++state_->commits;
-  return committed;
+  auto written = commit_unsynced();
+  return written ? sync() : written;
+}
+
+Result<> LogEngine::commit_unsynced() { return state_->room.commit(); }
+
+Result<> LogEngine::sync() {
+  auto synced = state_->durability == Durability::full ? state_->store->sync() : Result<>{};
+  if (synced) ++state_->commits;
+  return synced;
 }
 
 void LogEngine::rollback() { state_->store->rollback(); }

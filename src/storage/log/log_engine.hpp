@@ -30,6 +30,8 @@ class LogEngine final : public Engine {
   Result<> begin() override;
   Result<> begin_on_reserve() override;
   Result<> commit() override;
+  Result<> commit_unsynced() override;
+  Result<> sync() override;
   void rollback() override;
   void wait_by(const WaitForDisk& wait) override;
 

@@ -45,11 +45,20 @@ Result<> MemoryEngine::look_for_room() {
 }
 
 Result<> MemoryEngine::commit() {
+  auto written = commit_unsynced();
+  return written ? sync() : written;
+}
+
+Result<> MemoryEngine::commit_unsynced() {
   ensure(in_transaction_, "no transaction to commit");
   if (commit_failure_) return std::unexpected(*commit_failure_);
   if (!on_reserve_)
     if (auto room = look_for_room(); !room) return room;
   in_transaction_ = false;
+  return {};
+}
+
+Result<> MemoryEngine::sync() {
   undo_.clear();
   ++commits_;
   return {};

@@ -20,6 +20,8 @@ class MemoryEngine final : public Engine {
   Result<> begin() override;
   Result<> begin_on_reserve() override;
   Result<> commit() override;
+  Result<> commit_unsynced() override;
+  Result<> sync() override;
   void rollback() override;
 
   Result<bool> get(const ring::Key& key, Bytes& row) override;
@@ -46,7 +48,7 @@ class MemoryEngine final : public Engine {
   Result<> check() override { return {}; }
   EngineStats stats() const override;
 
-  /// The process dies here: what was not committed is gone.
+  /// The process dies here: what was not committed and synced is gone.
   void crash() { rollback(); }
   /// From now on every commit fails so, and keeps nothing; nullopt: works again.
   void fail_commits(std::optional<Error> error) { commit_failure_ = std::move(error); }

@@ -36,5 +36,7 @@ std::vector<Violation> restart_between_writes();
 std::vector<Violation> slow_way();
 std::vector<Violation> late_commit();
 std::vector<Violation> frozen_replica();
+std::vector<Violation> dot_of_a_lost_sync();
+std::vector<Violation> acknowledged_before_the_sync();
 
 }  // namespace starling::sim

@@ -26,7 +26,7 @@ port::Ticket ticket(std::uint64_t number) { return {port::Room::replica, number}
 
 /// A shard in memory, a loop, and what the disk thread answers.
 struct Disk final : EventSink {
-  Disk() : shard(open()), lane(engine, shard) {}
+  explicit Disk(storage::Sending sending = {}) : shard(open()), lane(engine, shard, sending) {}
 
   storage::Shard open() {
     Random random(1);
@@ -62,6 +62,23 @@ TEST_CASE("what is handed over in one turn is one commit, answered in order") {
     CHECK(disk.answers[i].answer.has_value());
   }
   CHECK(disk.engine.stats().commits == commits + 1);
+}
+
+TEST_CASE("before a sync the loop is told of the first put of each partition, where the node sends so") {
+  Disk disk(storage::Sending::before_sync);
+  DiskThread thread(disk.loop, disk, disk.lane, [](Error) {});
+  storage::Command elsewhere = put("c");
+  std::get<storage::Put>(elsewhere).partition = PartitionId{1};
+  thread.submit(ticket(0), put("a"));
+  thread.submit(ticket(1), put("b"));
+  thread.submit(ticket(2), std::move(elsewhere));
+  thread.hand_over();
+  disk.wait_for(5);
+  const auto object_at = [&](std::size_t i) { return std::get<storage::PutAnswer>(*disk.answers[i].answer).object; };
+  CHECK(disk.answers[0].ticket == ticket(0));
+  CHECK(std::get<storage::UnsyncedPut>(*disk.answers[0].answer).object == object_at(2));
+  CHECK(disk.answers[1].ticket == ticket(2));
+  CHECK(std::get<storage::UnsyncedPut>(*disk.answers[1].answer).object == object_at(4));
 }
 
 TEST_CASE("a read is answered within the turn when nobody is in the lane") {

@@ -1,0 +1,22 @@
+#include "storage/unsynced_puts.hpp"
+
+#include <bitset>
+
+#include "ring/reserved_bucket.hpp"
+#include "ring/ring.hpp"
+
+namespace starling::storage {
+
+UnsyncedPuts unsynced_puts(std::span<const Command> commands, std::span<const Result<Answer>> answers) {
+  UnsyncedPuts puts;
+  std::bitset<ring::partitions_max> has_issued;
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    const auto* put = std::get_if<Put>(&commands[i]);
+    if (put == nullptr || !answers[i] || has_issued.test(put->partition.value)) continue;
+    has_issued.set(put->partition.value);
+    if (!ring::is_chunk(put->key.bytes)) puts.emplace_back(i, UnsyncedPut{std::get<PutAnswer>(*answers[i]).object});
+  }
+  return puts;
+}
+
+}  // namespace starling::storage

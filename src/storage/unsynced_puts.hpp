@@ -1,0 +1,23 @@
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "base/error.hpp"
+#include "storage/commands.hpp"
+
+namespace starling::storage {
+
+/// Each with its place in the batch.
+using UnsyncedPuts = std::vector<std::pair<std::size_t, UnsyncedPut>>;
+
+/// Of a batch that is written and not synced yet: the puts that may go to the other replicas now. The node must have
+/// booted with `Sending::before_sync`.
+///
+/// These are the first put of each partition. So other replicas know at most one dot of an actor that its disk lacks,
+/// and a higher counter still shows a directory that was rolled back. Chunks keep their own pace (node/chunk_pace.hpp).
+UnsyncedPuts unsynced_puts(std::span<const Command> commands, std::span<const Result<Answer>> answers);
+
+}  // namespace starling::storage
