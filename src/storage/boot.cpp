@@ -20,8 +20,8 @@ namespace {
 constexpr const char* clean_stop_record = "storage.clean_stop";
 constexpr const char* place_record = "storage.disk";
 constexpr const char* former_place_record = "storage.place";  ///< for release 0.1
-/// There during a life whose dots may leave the node before they are on its disk. It says how many
-/// of each actor; with one, also on which start of the machine.
+/// There during a life whose dots may leave the node before they are on its disk. It says how many of each actor:
+/// any number, or one, followed by Place::machine.
 constexpr const char* unsynced_record = "storage.unsynced_dots";
 const Bytes encoded_one = "one";
 const Bytes encoded_any = "any";
@@ -75,10 +75,12 @@ class Booting {
     if (!loaded) return std::unexpected(std::move(loaded.error()));
     boot_.fresh = loaded->empty();
     for (auto& [name, sealed] : *loaded) {
-      if (const auto bytes = unseal(sealed, hash64(name)))
+      if (const auto bytes = unseal(sealed, hash64(name))) {
         boot_.records.emplace(name, *bytes);
-      else
-        boot_.damage.push_back(fmt::format("the record \"{}\" was damaged", name));
+        continue;
+      }
+      boot_.damage.push_back(fmt::format("the record \"{}\" was damaged", name));
+      if (name == unsynced_record) boot_.records.emplace(name, encoded_any);
     }
     find_identity();
     find_unsynced_dots();

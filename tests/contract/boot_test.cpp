@@ -102,6 +102,16 @@ FOR_EACH_DISK(
   CHECK(store.boot().retired[0].counter == 3);
 }
 
+FOR_EACH_DISK("where the record of unsynced dots is damaged, a crash puts every actor in doubt") {
+  Store<Disk> store;
+  store.configure(Durability::full, Sending::before_sync);
+  store.stop_and_start();
+  REQUIRE(store.put("k", "v").has_value());
+  flip_record(store.disk().engine(), "storage.unsynced_dots");
+  store.crash();
+  CHECK_FALSE(store.claim().has_value());
+}
+
 FOR_EACH_DISK("a directory that was open when it was moved or copied is the same node, and its actors are in doubt") {
   Store<Disk> store;
   const auto node = store.boot().node;
