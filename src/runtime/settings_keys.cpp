@@ -172,10 +172,8 @@ std::vector<Key> storage_keys() {
               {"log", EngineKind::log}, {"sqlite", EngineKind::sqlite}, {"memory", EngineKind::memory}},
           [](auto& s) -> auto& { return s.storage.engine; },
           "\"log\" and \"sqlite\" keep data on disk, each directory with the one that it began with. \"log\" is faster "
-          "and "
-          "takes about 35 bytes of memory for each key, \"sqlite\" next to none. \"memory\" forgets all at the end: "
-          "for "
-          "caches and tests."),
+          "and takes about 35 bytes of memory for each key, \"sqlite\" next to none. \"memory\" forgets all at the "
+          "end: for caches and tests."),
       key(
           "storage.durability", ChoiceForm<Durability>{{"full", Durability::full}, {"normal", Durability::normal}},
           [](auto& s) -> auto& { return s.storage.durability; },

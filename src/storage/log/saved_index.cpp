@@ -16,7 +16,7 @@ namespace {
 
 /// Stands for the mark of a segment: this file has frames too, but nothing in them comes from a client.
 constexpr std::uint64_t index_mark = 0x31'7865'646e'69ULL;  // "index1"
-/// So much of a file is synced or freed at a time, while writes wait. Either takes some milliseconds.
+/// So much of a file is synced or freed at a time, while writes wait.
 constexpr std::uint64_t step_bytes = 512 * 1024;
 constexpr std::size_t slot_bytes_max = 16 + 2 * varint_bytes_max;
 
