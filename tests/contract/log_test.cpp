@@ -403,6 +403,27 @@ TEST_CASE("large rows and small ones of the same commits are read as they were w
   for (int often = 0; often < 100; ++often) REQUIRE(all_are_there(**engine, rows));
 }
 
+TEST_CASE("the small rows of a large commit are read from memory, on both sides of a large row") {
+  Logged log({.segment_bytes = 1 << 20, .cache_bytes = 4 << 20, .seed = 1});
+  Engine& engine = log.engine();
+  constexpr std::uint64_t rows = 600;
+  constexpr std::uint64_t large = 200;
+  const auto key = [](std::uint64_t n) { return ring::Key{.bytes = std::to_string(n), .token = Token{n}}; };
+  const auto row = [](std::uint64_t n) { return Bytes(n == large ? 100'000 : 500, static_cast<char>(n)); };
+  REQUIRE(engine.begin());
+  for (std::uint64_t n = 0; n < rows; ++n) REQUIRE(engine.insert(key(n), row(n)));
+  REQUIRE(engine.commit());
+  for (std::uint64_t n = 0; n < rows; ++n) {
+    bool asked_the_file = false;
+    log.mount.on_call = [&] { asked_the_file = true; };
+    Bytes found;
+    CHECK(engine.get(key(n), found).value());
+    log.mount.on_call = {};
+    CHECK((found == row(n)));
+    CHECK(asked_the_file == (n == large));
+  }
+}
+
 TEST_CASE("a segment that is read often comes into memory piece by piece, also while it is written to") {
   Logged log({.segment_bytes = 4 << 20, .cache_bytes = 8 << 20, .seed = 1});
   log.write(0, 2000);

@@ -20,16 +20,20 @@ void SegmentCache::on_created(std::uint32_t segment, BytesView head) {
   add(begin(segment, head_bytes), 0, head);
 }
 
+/// Only large entries are left out. Each gap makes one more piece of the copy, and every read searches the pieces.
 void SegmentCache::on_appended(std::uint32_t segment, std::uint32_t offset, BytesView frame) {
   const auto copy = copies_.find(segment);
   if (copy == copies_.end() || loading_ == segment) return;
-  if (frame.size() < large_bytes) return add(copy->second, offset, frame);
-  for (std::size_t at = frame_header_bytes; at < frame.size();) {
+  std::size_t from = 0;
+  for (std::size_t at = frame_header_bytes; at + large_bytes <= frame.size();) {
     const std::size_t size = entry_size(frame.substr(at));
-    if (size == 0) break;  // the rest fills up the frame
-    if (size < large_bytes) add(copy->second, offset + at, frame.substr(at, size));
+    if (size >= large_bytes) {
+      add(copy->second, offset + from, frame.substr(from, at - from));
+      from = at + size;
+    }
     at += size;
   }
+  add(copy->second, offset + from, frame.substr(from));
 }
 
 void SegmentCache::forget(std::uint32_t segment) {
