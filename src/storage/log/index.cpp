@@ -105,18 +105,15 @@ Place Index::find(SlotId id) const {
   return holds(at, id) ? leaf_at(at)[at.slot].place : Place{};
 }
 
+/// Prefetches have loops of their own: their misses of the TLB overlap only where no search stands between them.
 void Index::find_all(std::span<const SlotId> ids, std::span<Place> places) const {
   std::array<Spot, 32> spots;
   for (std::size_t done = 0; done < ids.size(); done += spots.size()) {
     const auto some = ids.subspan(done, std::min(spots.size(), ids.size() - done));
-    for (std::size_t i = 0; i < some.size(); ++i) {
-      spots[i] = guess_leaf(some[i]);
-      prefetch_around(branches_[spots[i].branch].children, spots[i].leaf);
-    }
-    for (std::size_t i = 0; i < some.size(); ++i) {
-      spots[i] = guess_slot(spots[i], some[i]);
-      prefetch_around(leaf_at(spots[i]), spots[i].slot);
-    }
+    for (std::size_t i = 0; i < some.size(); ++i) spots[i] = guess_leaf(some[i]);
+    for (std::size_t i = 0; i < some.size(); ++i) prefetch_around(branches_[spots[i].branch].children, spots[i].leaf);
+    for (std::size_t i = 0; i < some.size(); ++i) spots[i] = guess_slot(spots[i], some[i]);
+    for (std::size_t i = 0; i < some.size(); ++i) prefetch_around(leaf_at(spots[i]), spots[i].slot);
     for (std::size_t i = 0; i < some.size(); ++i) {
       const Spot at = spot_from(spots[i], some[i]);
       places[done + i] = holds(at, some[i]) ? leaf_at(at)[at.slot].place : Place{};
