@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
+#include "base/prefetch.hpp"
 
 namespace starling {
 
@@ -30,6 +31,7 @@ class SlotTable {
     } else {
       slot = free_.back();
       free_.pop_back();
+      if (!free_.empty()) fetch(free_.back());
     }
     slots_[slot].item.emplace(std::forward<Arguments>(arguments)...);
     ++size_;
@@ -40,6 +42,11 @@ class SlotTable {
   T* find(std::uint64_t number) {
     const std::uint32_t slot = slot_of(number);
     return slot < slots_.size() && slots_[slot].item && slots_[slot].number == number ? &*slots_[slot].item : nullptr;
+  }
+
+  /// The thing of this number is used next: all of it comes into the processor's cache at once.
+  void expect(std::uint64_t number) const {
+    if (slot_of(number) < slots_.size()) fetch(slot_of(number));
   }
 
   /// The same thing under a new number, so that answers to the old one are no longer taken for its own.
@@ -75,6 +82,7 @@ class SlotTable {
     std::optional<T> item;
   };
 
+  void fetch(std::uint32_t slot) const { prefetch(&slots_[slot], sizeof(Slot)); }
   std::uint64_t name(std::uint32_t slot) { return slots_[slot].number = next_++ << slot_bits | slot; }
 
   std::vector<Slot> slots_;

@@ -32,6 +32,7 @@ void InFlight::start(Request&& request, std::size_t bytes, Instant deadline, con
 }
 
 void InFlight::on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const View& view, port::Outbox& out) {
+  works_.expect(number);
   if (Trace* trace = trace_of(number)) trace->stored(view.now, answer);
   react(number, view, out, [&](auto& request, Step& step) {
     if constexpr (requires { request.on_storage(std::move(answer), step); })

@@ -54,6 +54,7 @@ class InFlight {
 
   template <class Reply>
   void on_message(NodeId from, Reply reply, const View& view, port::Outbox& out) {
+    works_.expect(reply.request.value);
     if (Trace* trace = trace_of(reply.request.value)) trace->answered(view.now, from, error_in(reply));
     react(reply.request.value, view, out, [&](auto& request, Step& step) {
       if constexpr (requires { request.on_message(from, std::move(reply), step); })
