@@ -161,21 +161,26 @@ bool DiskThread::sleep_until(std::unique_lock<std::mutex>& lock, std::size_t row
   return came;
 }
 
-void DiskThread::answer(const DiskBatch& batch, std::vector<Result<storage::Answer>> answers) {
+template <class Leave>
+void DiskThread::leave_for_loop(const Leave& leave) {
   {
     const std::lock_guard lock(queues_);
-    for (std::size_t i = 0; i < answers.size(); ++i) answered_.emplace_back(batch.tickets[i], std::move(answers[i]));
+    leave();
   }
   uv_async_send(answers_ready_.get());
 }
 
+void DiskThread::answer(const DiskBatch& batch, std::vector<Result<storage::Answer>> answers) {
+  leave_for_loop([&] {
+    for (std::size_t i = 0; i < answers.size(); ++i) answered_.emplace_back(batch.tickets[i], std::move(answers[i]));
+  });
+}
+
 void DiskThread::tell(const DiskBatch& batch, storage::UnsyncedPuts puts) {
   if (puts.empty()) return;
-  {
-    const std::lock_guard lock(queues_);
+  leave_for_loop([&] {
     for (auto& [place, put] : puts) answered_.emplace_back(batch.tickets[place], storage::Answer(std::move(put)));
-  }
-  uv_async_send(answers_ready_.get());
+  });
 }
 
 void DiskThread::keep_house(storage::Engine::Pace pace) {
@@ -183,11 +188,7 @@ void DiskThread::keep_house(storage::Engine::Pace pace) {
   has_chores_ = kept.value_or(false);
   // A full disk is told to whoever writes next; everything else means that the engine is lost.
   if (kept || kept.error().code == ErrorCode::disk_full) return;
-  {
-    const std::lock_guard lock(queues_);
-    housekeeping_failure_ = std::move(kept.error());
-  }
-  uv_async_send(answers_ready_.get());
+  leave_for_loop([&] { housekeeping_failure_ = std::move(kept.error()); });
 }
 
 }  // namespace starling::runtime

@@ -46,6 +46,9 @@ class DiskThread {
   void read_before_waiting();
   bool wait_for_work(DiskBatch& batch);
   bool sleep_until(std::unique_lock<std::mutex>& lock, std::size_t rows, Duration at_most);
+  /// Calls it with the queues locked, and then wakes the loop.
+  template <class Leave>
+  void leave_for_loop(const Leave& leave);
   void answer(const DiskBatch& batch, std::vector<Result<storage::Answer>> answers);
   void tell(const DiskBatch& batch, storage::UnsyncedPuts puts);
   void keep_house(storage::Engine::Pace pace);
