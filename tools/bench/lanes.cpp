@@ -5,9 +5,10 @@
 namespace starling::bench {
 
 Lanes::Lanes(client::Loop& loop, client::Endpoint::Listener& listener, const std::vector<client::HostPort>& nodes,
-             std::uint32_t connections, api::RingInfo ring) {
+             std::uint32_t connections, std::uint32_t pipeline, api::RingInfo ring)
+    : pipeline_(pipeline) {
   for (std::uint32_t i = 0; i < connections; ++i) {
-    all_.push_back(&lanes_.emplace_back(loop, listener, nodes[i % nodes.size()]));
+    all_.lanes.push_back(&lanes_.emplace_back(loop, listener, nodes[i % nodes.size()]));
   }
   view_.learn(std::move(ring));
 }
@@ -28,14 +29,21 @@ void Lanes::map_members() {
   of_member_.assign(view_.members().size(), {});
   for (std::size_t member = 0; member < of_member_.size(); ++member) {
     for (Lane& lane : lanes_)
-      if (lane.endpoint.node_id() == view_.members()[member].id) of_member_[member].push_back(&lane);
+      if (lane.endpoint.node_id() == view_.members()[member].id) of_member_[member].lanes.push_back(&lane);
   }
 }
 
 Lane* Lanes::choose(Token token) {
   for (std::uint32_t member : view_.replicas_of(token))
-    if (Lane* lane = least_busy(of_member_[member])) return lane;
-  return least_busy(all_);
+    if (Lane* lane = next_of(of_member_[member])) return lane;
+  return next_of(all_);
+}
+
+Lane* Lanes::next_of(Choice& choice) {
+  const Lane* last = choice.last;
+  const bool is_filling = last && last->endpoint.usable() && last->in_flight > 0 && last->in_flight < pipeline_;
+  if (!is_filling) choice.last = least_busy(choice.lanes);
+  return choice.last;
 }
 
 Lane* Lanes::least_busy(const std::vector<Lane*>& lanes) {

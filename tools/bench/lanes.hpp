@@ -25,13 +25,14 @@ struct Lane {
 class Lanes {
  public:
   Lanes(client::Loop& loop, client::Endpoint::Listener& listener, const std::vector<client::HostPort>& nodes,
-        std::uint32_t connections, api::RingInfo ring);
+        std::uint32_t connections, std::uint32_t pipeline, api::RingInfo ring);
 
   /// Opens what is not open.
   void tick(Instant now);
   bool all_usable() const;
   bool any_usable() const;
-  /// The one with least to do at a replica of the key; null while no connection is usable.
+  /// A lane to a replica of the key; null while no connection is usable. A lane gets requests until its pipeline is
+  /// full, so that they go in one packet. Then comes the one with least to do.
   Lane* choose(Token token);
   /// Who is who, once lanes have greeted.
   void map_members();
@@ -39,12 +40,19 @@ class Lanes {
   std::string why_not() const;
 
  private:
+  struct Choice {
+    std::vector<Lane*> lanes;
+    Lane* last{};
+  };
+
+  Lane* next_of(Choice& choice);
   Lane* least_busy(const std::vector<Lane*>& lanes);
 
   std::deque<Lane> lanes_;
-  std::vector<Lane*> all_;
+  std::uint32_t pipeline_;
+  Choice all_;
   client::ClusterView view_;
-  std::vector<std::vector<Lane*>> of_member_;
+  std::vector<Choice> of_member_;
   std::size_t turn_{};  ///< so that equals are chosen one after the other
 };
 

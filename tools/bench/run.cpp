@@ -24,7 +24,7 @@ Run::Run(const Plan& plan, std::vector<client::HostPort> nodes, api::RingInfo ri
       ledger_(ledger),
       mix_(plan),
       request_ids_(ledger.next_version()),
-      lanes_(loop_, *this, nodes, plan.connections, std::move(ring)),
+      lanes_(loop_, *this, nodes, plan.connections, plan.pipeline, std::move(ring)),
       operations_(plan.in_flight_max()),
       stretches_(plan.stretch, plan.json),
       ticker_(loop_, [this] { on_tick(); }) {
