@@ -424,6 +424,20 @@ TEST_CASE("the small rows of a large commit are read from memory, on both sides 
   }
 }
 
+TEST_CASE("of a commit that is larger than its segment, memory has as much as fits") {
+  Logged log({.segment_bytes = 1 << 20, .cache_bytes = 4 << 20, .seed = 1});
+  REQUIRE(log.engine().begin());
+  for (std::uint64_t n = 0; n < 4000; ++n)
+    REQUIRE(log.engine().insert({.bytes = std::to_string(n), .token = Token{n}}, Bytes(500, char('a' + n % 26))));
+  REQUIRE(log.engine().commit());
+  std::uint64_t calls = 0;
+  log.mount.on_call = [&] { ++calls; };
+  CHECK(log.whole_rows(1500) == 1500);
+  log.mount.on_call = {};
+  CHECK(calls == 0);
+  CHECK(log.whole_rows(4000) == 4000);
+}
+
 TEST_CASE("a segment that is read often comes into memory piece by piece, also while it is written to") {
   Logged log({.segment_bytes = 4 << 20, .cache_bytes = 8 << 20, .seed = 1});
   log.write(0, 2000);

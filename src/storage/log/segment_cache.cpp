@@ -27,9 +27,10 @@ void SegmentCache::on_appended(std::uint32_t segment, std::uint32_t offset, Byte
   std::size_t from = 0;
   for (std::size_t at = frame_header_bytes; at + large_bytes <= frame.size();) {
     const std::size_t size = entry_size(frame.substr(at));
-    if (size >= large_bytes) {
+    const bool is_large = size >= large_bytes;
+    if (is_large || at - from >= large_bytes) {  // in parts, since the copy may lack room for all
       add(copy->second, offset + from, frame.substr(from, at - from));
-      from = at + size;
+      from = is_large ? at + size : at;
     }
     at += size;
   }

@@ -28,8 +28,7 @@ void SegmentCopy::begin(Bytes memory, std::uint64_t bytes_max) {
 }
 
 void SegmentCopy::add(std::uint64_t offset, BytesView bytes) {
-  bytes = bytes.substr(0, memory_.capacity() - memory_.size());
-  if (bytes.empty()) return;
+  if (bytes.empty() || memory_.capacity() - memory_.size() < bytes.size()) return;
   const Piece& last = pieces_.back();
   if (offset - last.offset != memory_.size() - last.at) pieces_.push_back({.offset = offset, .at = memory_.size()});
   memory_ += bytes;

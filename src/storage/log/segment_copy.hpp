@@ -13,8 +13,8 @@ class SegmentCopy {
   /// `memory` is what another one has left, for so many bytes at least.
   void begin(Bytes memory, std::uint64_t bytes_max);
 
-  /// What stands in the segment from `offset` on, behind all that was added before: as much of it as there is memory
-  /// for.
+  /// What stands in the segment from `offset` on, behind all that was added before. Passed over where no memory is
+  /// left.
   void add(std::uint64_t offset, BytesView bytes);
   /// Nothing where the copy lacks a part of it.
   BytesView find(std::uint64_t offset, std::uint64_t size) const;
