@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <cstring>
 
 #include <msgpack.hpp>
 
@@ -14,13 +15,24 @@ class BytesSink {
  public:
   explicit BytesSink(Bytes& out) : out_(out) {}
   void write(const char* data, std::size_t size) {
-    constexpr std::size_t following = 256;  // the fields behind a large value must not move it
     if (size == 1) return out_.push_back(*data);
-    if (size > following && size > out_.capacity() - out_.size()) out_.reserve(out_.size() + size + following);
-    out_.append(data, size);
+    if (size == 0) return;
+    if (size > out_.capacity() - out_.size()) [[unlikely]]
+      grow(size);
+    const std::size_t at = out_.size();
+    resize_for_overwrite(out_, at + size);
+    // msgpack-c has just stored a marker and a number. One load of both would wait until they are in the cache.
+    char* to = out_.data() + at;
+    *to = *data;
+    std::memcpy(to + 1, data + 1, size - 1);
   }
 
  private:
+  [[gnu::noinline]] void grow(std::size_t more) {
+    constexpr std::size_t following = 256;  // the fields behind a large value must not move it
+    out_.reserve(out_.size() + more + (more > following ? following : 0));
+  }
+
   Bytes& out_;
 };
 using Packer = msgpack::packer<BytesSink>;
