@@ -1,6 +1,7 @@
 #include "storage/shard.hpp"
 
 #include <algorithm>
+#include <concepts>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -18,6 +19,16 @@ namespace {
 template <class... Reads>
 bool is_any_of(const Command& command) {
   return (std::holds_alternative<Reads>(command) || ...);
+}
+
+template <class Visit>
+void for_each_of_one_key(std::span<const Command> commands, const Visit& visit) {
+  for (const Command& command : commands) {
+    if (const auto* get = std::get_if<Get>(&command)) visit(*get);
+    if (const auto* get = std::get_if<GetDigest>(&command)) visit(*get);
+    if (const auto* put = std::get_if<Put>(&command)) visit(*put);
+    if (const auto* merge = std::get_if<Merge>(&command)) visit(*merge);
+  }
 }
 
 /// Another thread has written them. Beyond the first ones the processor fetches ahead by itself.
@@ -91,32 +102,33 @@ Result<Answer> Shard::read(const Command& command) {
   return std::unexpected(*poison_);
 }
 
+/// Each step asks memory for what the steps after it read, so that they wait together.
 void Shard::expect(std::span<const Command> commands) {
-  if (commands.size() < 2 || poison_) return;
+  if (poison_) return;
   expected_.clear();
-  const auto expect_row = [&](const auto* command, bool is_written) {
-    if (command == nullptr || command->partition.value >= slots_.size()) return;
-    const Token token = command->key.token;
-    const Slot& slot = slots_[command->partition.value];
-    expected_.push_back(token);
-    const auto seen = slot.state.seen().base().entries();
-    prefetch(seen.data(), seen.size_bytes());
-    expect_bytes(command->key.bytes);
-    if (is_written) digests_.expect(token);
-    if (is_written && slot.index) slot.index->tree().expect(token);
-  };
-  for (const Command& command : commands) {
-    expect_row(std::get_if<Get>(&command), false);
-    expect_row(std::get_if<Put>(&command), true);
-    expect_row(std::get_if<Merge>(&command), true);
-    if (const auto* get = std::get_if<GetDigest>(&command)) digests_.expect(get->key.token);
-    if (const auto* put = std::get_if<Put>(&command)) expect_bytes(put->sibling.value);
-    if (const auto* merge = std::get_if<Merge>(&command)) expect_bytes(merge->object);
-  }
-  for (const Command& command : commands)
-    if (const auto* get = std::get_if<GetDigest>(&command); get != nullptr && digests_.find(get->key.token) == 0)
-      expected_.push_back(get->key.token);
-  if (expected_.size() > 1) engine_->expect(expected_);
+  for_each_of_one_key(commands, [&]<class One>(const One& command) {
+    constexpr bool writes = std::same_as<One, Put> || std::same_as<One, Merge>;
+    if (command.partition.value < slots_.size())
+      prefetch(&slots_[command.partition.value], sizeof(Slot) - (writes ? 0 : sizeof(Slot::index)));
+    if constexpr (!std::same_as<One, Get>) digests_.expect(command.key.token);
+    if constexpr (!std::same_as<One, GetDigest>) expected_.push_back(command.key.token);
+  });
+  if (!expected_.empty()) engine_->expect(expected_);
+  expected_.clear();
+  for_each_of_one_key(commands, [&]<class One>(const One& command) {
+    if constexpr (std::same_as<One, GetDigest>) {
+      if (digests_.find(command.key.token) == 0) expected_.push_back(command.key.token);
+    } else if (command.partition.value < slots_.size()) {
+      const Slot& slot = slots_[command.partition.value];
+      const auto seen = slot.state.seen().base().entries();
+      prefetch(seen.data(), seen.size_bytes());
+      expect_bytes(command.key.bytes);
+      if (!std::same_as<One, Get> && slot.index) slot.index->tree().expect(command.key.token);
+      if constexpr (std::same_as<One, Put>) expect_bytes(command.sibling.value);
+      if constexpr (std::same_as<One, Merge>) expect_bytes(command.object);
+    }
+  });
+  if (!expected_.empty()) engine_->expect(expected_);
 }
 
 Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>>& answers) {

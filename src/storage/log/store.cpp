@@ -200,9 +200,10 @@ bool Store::is_in_frame(const Place& place) const {
 }
 
 void Store::expect(TableId table, std::span<const Token> tokens) {
-  std::vector<SlotId> ids(tokens.size());
-  std::ranges::transform(tokens, ids.begin(), [](Token token) { return SlotId{token}; });
-  std::vector<Place> places(ids.size());
+  auto& [ids, places] = expected_;
+  ids.clear();
+  for (const Token token : tokens) ids.push_back({token});
+  places.resize(ids.size());
   index(table).find_all(ids, places);
   std::erase_if(places, [&](const Place& place) { return !place || is_in_frame(place); });
   log_->fetch(places);

@@ -111,6 +111,8 @@ class Store {
   std::vector<Change> changes_;
   std::vector<Place> chunks_;  ///< in the frame: an upload is not to push small values out of the system's memory
   Bytes shown_;                ///< the entry that a scan is at
+  /// Kept for their memory.
+  std::pair<std::vector<SlotId>, std::vector<Place>> expected_;
 };
 
 }  // namespace starling::storage::log
