@@ -49,13 +49,13 @@ void ClientConnection::on_bytes(BytesView bytes) {
   grown_by_ += bytes.size();
   if (grown_by_ >= growth_bytes) {
     grown_by_ = 0;
-    waiting_since_ = loop_.now();
+    waiting_since_ = loop_.lately();
   }
   for (std::vector<gateway::Conversation::Asked> asked;;) {
     const bool was_between = !conversation_->mid_message();
     const std::size_t unread = conversation_->unread_bytes();
     conversation_->feed(std::exchange(bytes, {}), asked);
-    if (was_between || !asked.empty() || conversation_->unread_bytes() != unread) waiting_since_ = loop_.now();
+    if (was_between || !asked.empty() || conversation_->unread_bytes() != unread) waiting_since_ = loop_.lately();
     if (asked.empty()) break;
     ask(asked);
     if (!conversation_->wants_input() || !conversation_->mid_message()) break;

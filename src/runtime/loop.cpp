@@ -1,6 +1,7 @@
 #include "runtime/loop.hpp"
 
 #include "base/ensure.hpp"
+#include "runtime/wall_time.hpp"
 
 namespace starling::runtime {
 
@@ -27,6 +28,14 @@ void Loop::run() { uv_run(&loop_, UV_RUN_DEFAULT); }
 
 void Loop::stop() { uv_stop(&loop_); }
 
-Instant Loop::now() const { return lately_ = Instant{Duration(static_cast<std::int64_t>(uv_hrtime() - started_ns_))}; }
+Instant Loop::now() const {
+  wall_lately_.reset();
+  return lately_ = Instant{Duration(static_cast<std::int64_t>(uv_hrtime() - started_ns_))};
+}
+
+WallTime Loop::wall_lately() const {
+  if (!wall_lately_) wall_lately_ = wall_time();
+  return *wall_lately_;
+}
 
 }  // namespace starling::runtime

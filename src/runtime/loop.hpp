@@ -5,6 +5,7 @@
 #include <array>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "base/time.hpp"
 #include "runtime/handle.hpp"
@@ -31,6 +32,8 @@ class Loop {
   Instant now() const;
   /// What now() said last: one look at the clock serves all messages that are read or written together.
   Instant lately() const { return lately_; }
+  /// The time of day, looked up once for each look at the other clock.
+  WallTime wall_lately() const;
   /// One buffer for every datagram of the loop.
   uv_buf_t read_buffer() { return uv_buf_init(buffer_.data(), buffer_.size()); }
 
@@ -38,6 +41,7 @@ class Loop {
   uv_loop_t loop_;
   std::uint64_t started_ns_;
   mutable Instant lately_;
+  mutable std::optional<WallTime> wall_lately_;
   std::function<void()> turn_end_;
   std::array<char, 64 * 1024> buffer_;
   std::unique_ptr<Handle<uv_prepare_t>> before_poll_;

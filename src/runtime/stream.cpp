@@ -198,9 +198,7 @@ std::size_t Stream::unacknowledged() const {
   return unsent() + static_cast<std::size_t>(in_kernel);
 }
 
-links::Packets Stream::packets() const {
-  return socket_ >= 0 ? packets_of(socket_) : links::Packets();
-}
+links::Packets Stream::packets() const { return socket_ >= 0 ? packets_of(socket_) : links::Packets(); }
 
 Duration Stream::stalled(Instant now) {
   const std::size_t waiting = waiting_bytes();
@@ -213,6 +211,7 @@ Duration Stream::stalled(Instant now) {
 
 void Stream::on_waited(int status, std::size_t bytes) {
   if (status != 0) return broke(describe(status));
+  loop_.now();  // the owner may go on with bytes that it had held back
   owner_.on_taken(bytes);
   touch();
 }

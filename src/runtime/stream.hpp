@@ -23,7 +23,7 @@ class StreamOwner {
  public:
   virtual ~StreamOwner() = default;
   virtual void on_connected() {}
-  /// Valid during the call only: the buffer is shared by every stream of the loop.
+  /// Valid during the call only: the buffer is shared by every stream of the loop. Loop::lately() is when they came.
   virtual void on_bytes(BytesView bytes) = 0;
   /// The stream is about to write: the last moment to put something into its output.
   virtual void before_write(Bytes&) {}

@@ -14,7 +14,8 @@ constexpr std::size_t buffer_size = 16 * StreamQueue::piece_max;
 }  // namespace
 
 StreamQueue::StreamQueue(Loop& loop, SocketCalls::Way way)
-    : calls_(way),
+    : loop_(loop),
+      calls_(way),
       buffer_(std::make_unique_for_overwrite<char[]>(buffer_size)),
       after_poll_([&loop](uv_check_t* check) { return uv_check_init(loop.get(), check); }) {
   after_poll_->data = this;
@@ -58,6 +59,7 @@ void StreamQueue::work_through(std::vector<Stream*>& queue, SocketCall::Kind kin
       places[many++] = places[i];
     }
     calls_.make({calls.data(), many});
+    if (kind == SocketCall::Kind::read) loop_.now();  // their owners ask lately()
     for (std::size_t i = 0; i < many; ++i)
       if (Stream* stream = busy_[places[i]]) stream->called(calls[i]);
   }

@@ -36,6 +36,7 @@ class StreamQueue {
  private:
   void work_through(std::vector<Stream*>& queue, SocketCall::Kind kind);
 
+  Loop& loop_;
   SocketCalls calls_;
   std::vector<Stream*> readable_, writable_;
   std::vector<Stream*> busy_;  ///< one of the two, while it is worked through
