@@ -184,19 +184,19 @@ void Coordinator::on_forward(NodeId from, wire::ForwardWrite request, const View
 }
 
 void Coordinator::on_message(NodeId from, wire::ReadReply reply, const View& view, port::Outbox& out) {
-  state_->requests.on_message(from, std::move(reply), view, out);
+  state_->requests.on_message(from, reply, view, out);
 }
 void Coordinator::on_message(NodeId from, wire::MergeReply reply, const View& view, port::Outbox& out) {
-  state_->requests.on_message(from, std::move(reply), view, out);
+  state_->requests.on_message(from, reply, view, out);
 }
 void Coordinator::on_message(NodeId from, wire::ScanReply reply, const View& view, port::Outbox& out) {
-  state_->requests.on_message(from, std::move(reply), view, out);
+  state_->requests.on_message(from, reply, view, out);
 }
 void Coordinator::on_message(NodeId from, wire::ForwardReply reply, const View& view, port::Outbox& out) {
-  state_->requests.on_message(from, std::move(reply), view, out);
+  state_->requests.on_message(from, reply, view, out);
 }
 
-void Coordinator::on_storage(std::uint64_t number, Result<storage::Answer> answer, const View& view,
+void Coordinator::on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const View& view,
                              port::Outbox& out) {
   // Told here, since the request may have been given up by now, and its hint is kept or not all the same.
   for (const auto& hint : answer ? hints_of(*answer) : std::span<const storage::KeptHint>()) {

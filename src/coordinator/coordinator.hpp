@@ -46,7 +46,7 @@ class Coordinator {
   void on_message(NodeId from, wire::ScanReply reply, const View& view, port::Outbox& out);
   void on_message(NodeId from, wire::ForwardReply reply, const View& view, port::Outbox& out);
 
-  void on_storage(std::uint64_t number, Result<storage::Answer> answer, const View& view, port::Outbox& out);
+  void on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const View& view, port::Outbox& out);
   void on_timer(std::uint64_t number, const View& view, port::Outbox& out);
   /// The node goes by a newer ring: what is under way goes on under that.
   void on_ring(const View& view, port::Outbox& out);

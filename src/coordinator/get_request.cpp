@@ -23,7 +23,7 @@ void for_each_shown(Object& object, Take take) {
 
 }  // namespace
 
-Progress GetRequest::answer(Read::Outcome outcome, Step& step) {
+Progress GetRequest::answer(Read::Outcome&& outcome, Step& step) {
   if (!outcome) return read_.outdated() ? Progress::next_stage : Progress::waiting;
   if (!*outcome) {
     step.out.answer(client_, port::Failure{std::move(outcome->error()), {}});

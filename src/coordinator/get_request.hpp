@@ -12,14 +12,14 @@ namespace starling::coordinator {
 class GetRequest {
  public:
   /// `traced`: the reply says too where the values come from.
-  GetRequest(port::ClientToken client, Read read, bool traced = false)
+  GetRequest(port::ClientToken client, Read&& read, bool traced = false)
       : client_(client), read_(std::move(read)), traced_(traced) {}
 
   Progress begin(Step& step) { return answer(read_.begin(step), step); }
-  Progress on_storage(Result<storage::Answer> got, Step& step) {
+  Progress on_storage(Result<storage::Answer>&& got, Step& step) {
     return answer(read_.on_storage(std::move(got), step), step);
   }
-  Progress on_message(NodeId from, wire::ReadReply reply, Step& step) {
+  Progress on_message(NodeId from, wire::ReadReply&& reply, Step& step) {
     return answer(read_.on_reply(from, std::move(reply), step), step);
   }
   Progress on_late(Step& step) { return answer(read_.on_late(step), step); }
@@ -31,7 +31,7 @@ class GetRequest {
   void on_deadline(Step& step);
 
  private:
-  Progress answer(Read::Outcome outcome, Step& step);
+  Progress answer(Read::Outcome&& outcome, Step& step);
 
   port::ClientToken client_;
   Read read_;

@@ -52,8 +52,9 @@ class InFlight {
   void start(Request&& request, std::size_t bytes, Instant deadline, const View& view, port::Outbox& out,
              bool traced = false);
 
+  /// Takes what it needs out of the reply.
   template <class Reply>
-  void on_message(NodeId from, Reply reply, const View& view, port::Outbox& out) {
+  void on_message(NodeId from, Reply& reply, const View& view, port::Outbox& out) {
     works_.expect(reply.request.value);
     if (Trace* trace = trace_of(reply.request.value)) trace->answered(view.now, from, error_in(reply));
     react(reply.request.value, view, out, [&](auto& request, Step& step) {

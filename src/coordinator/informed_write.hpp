@@ -29,10 +29,10 @@ class InformedWrite {
       : client_(client), read_(std::move(read)), write_(std::move(write)), kept_(std::move(kept)) {}
 
   Progress begin(Step& step) { return decide(read_.begin(step), step); }
-  Progress on_storage(Result<storage::Answer> got, Step& step) {
+  Progress on_storage(Result<storage::Answer>&& got, Step& step) {
     return decide(read_.on_storage(std::move(got), step), step);
   }
-  Progress on_message(NodeId from, wire::ReadReply reply, Step& step) {
+  Progress on_message(NodeId from, wire::ReadReply&& reply, Step& step) {
     return decide(read_.on_reply(from, std::move(reply), step), step);
   }
   Progress on_late(Step& step) { return decide(read_.on_late(step), step); }

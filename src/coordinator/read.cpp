@@ -47,7 +47,7 @@ Read::Outcome Read::on_storage(Result<storage::Answer>&& answer, Step& step) {
   return take_object(*place, std::move(got->object), step);
 }
 
-Read::Outcome Read::on_reply(NodeId from, wire::ReadReply reply, Step& step) {
+Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
   const auto place = awaited(from);
   if (!place) return std::nullopt;
   if (reply.error) return failed(*place, reply.error->code, step);
@@ -129,7 +129,7 @@ Read::Outcome Read::take_digest(std::uint32_t place, std::uint64_t digest, Step&
   return conclude(step);
 }
 
-Read::Outcome Read::take_object(std::uint32_t place, causal::Object object, Step& step) {
+Read::Outcome Read::take_object(std::uint32_t place, causal::Object&& object, Step& step) {
   attempt_->heard.yes(place);
   attempt_->full.answered(place);
   if (attempt_->heard.needed() > 1) compare(causal::digest(object));

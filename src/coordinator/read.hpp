@@ -31,7 +31,7 @@ class Read {
   /// Asks whom the ring names now; may be called again, under a new number.
   Outcome begin(Step& step);
   Outcome on_storage(Result<storage::Answer>&& answer, Step& step);
-  Outcome on_reply(NodeId from, wire::ReadReply reply, Step& step);
+  Outcome on_reply(NodeId from, wire::ReadReply&& reply, Step& step);
   Outcome on_late(Step& step);
   Outcome on_peer_lost(NodeId peer, Step& step);
   void on_ring(const Step& step);
@@ -46,7 +46,7 @@ class Read {
   Outcome failed(std::uint32_t place, ErrorCode why, Step& step);
   Outcome give_up(Step& step);
   Outcome take_digest(std::uint32_t place, std::uint64_t digest, Step& step);
-  Outcome take_object(std::uint32_t place, causal::Object object, Step& step);
+  Outcome take_object(std::uint32_t place, causal::Object&& object, Step& step);
   void compare(std::uint64_t digest);
   Outcome conclude(Step& step);
   causal::Object everything_heard(Step& step);

@@ -34,7 +34,7 @@ class Conversation {
   /// The client has closed its side, and may still read. False: nothing is owed to it, and the connection can go.
   virtual bool end(std::vector<Asked>& asked);
   /// The node's answer to an Asked. Once for each.
-  virtual void reply(std::uint64_t id, port::ClientReply reply) = 0;
+  virtual void reply(std::uint64_t id, port::ClientReply&& reply) = 0;
   /// One last error and the end, for what the driver knows (too many connections, too slow, ...).
   virtual void refuse(const Error& error) = 0;
 

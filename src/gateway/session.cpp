@@ -196,7 +196,7 @@ void Session::advance_long(std::uint64_t number) {
 
 // --- Answers back ---
 
-void Session::reply(std::uint64_t id, port::ClientReply reply) {
+void Session::reply(std::uint64_t id, port::ClientReply&& reply) {
   const Waiting* found = waiting_.find(id);
   ensure(found != nullptr, "an answer to what this session never asked, or a second one");
   const Waiting waiting = *found;

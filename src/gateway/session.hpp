@@ -39,7 +39,7 @@ class Session final : public Conversation {
   explicit Session(const SessionLimits& limits = {}, large::Intake intake = {});
 
   void feed(BytesView bytes, std::vector<Asked>& asked) override;
-  void reply(std::uint64_t id, port::ClientReply reply) override;
+  void reply(std::uint64_t id, port::ClientReply&& reply) override;
   void refuse(const Error& error) override;
 
   bool wants_input() const override { return !closing_ && (!to_ask_.empty() || may_gather() || may_begin()); }

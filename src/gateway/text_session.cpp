@@ -65,7 +65,7 @@ void TextSession::ask_node(std::vector<Asked>& asked) {
   to_ask_.clear();
 }
 
-void TextSession::reply(std::uint64_t id, port::ClientReply reply) {
+void TextSession::reply(std::uint64_t id, port::ClientReply&& reply) {
   if (closing_) return;
   ensure(answering_ && id >= first_id_ && id < next_id_, "an answer to what this session never asked");
   if (!replacement_) {

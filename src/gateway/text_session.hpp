@@ -14,7 +14,7 @@ class TextSession final : public Conversation {
  public:
   void feed(BytesView bytes, std::vector<Asked>& asked) override;
   bool end(std::vector<Asked>& asked) override;
-  void reply(std::uint64_t id, port::ClientReply reply) override;
+  void reply(std::uint64_t id, port::ClientReply&& reply) override;
   void refuse(const Error& error) override;
   bool wants_input() const override { return !closing_ && (!answering_ || !to_ask_.empty()); }
   bool mid_message() const override { return !input_.empty() || !to_ask_.empty(); }

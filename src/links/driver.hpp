@@ -19,7 +19,9 @@ class Driver {
   virtual Instant now() const = 0;
   /// A connection that is being made; none if that cannot even begin.
   virtual std::unique_ptr<Socket> dial(const Address& to) = 0;
-  /// MessageArrived, PeerConnected and PeerDisconnected, for the node.
+  /// For the node.
+  virtual void deliver(NodeId from, wire::Message&& message) = 0;
+  /// PeerConnected and PeerDisconnected, for the node too, and in order with its messages.
   virtual void tell(port::Event&& event) = 0;
   virtual void notice(const port::Notice& notice) = 0;
   /// A line for operators.

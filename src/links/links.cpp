@@ -201,9 +201,7 @@ Bytes Links::claim_waiting(Link& link) {
   return waiting;
 }
 
-void Links::on_message(Link& link, wire::Message&& message) {
-  driver_.tell(port::Event(std::in_place_type<port::MessageArrived>, link.theirs().node, std::move(message)));
-}
+void Links::on_message(Link& link, wire::Message&& message) { driver_.deliver(link.theirs().node, std::move(message)); }
 
 /// What waits for the link waits for the next one.
 void Links::on_older(Link& link) {

@@ -11,18 +11,33 @@ Effect::~Effect() = default;
 
 void Outbox::add(Effect effect) { effects_.push_back(std::move(effect)); }
 
-// The effects of every request are made in their place.
+void Outbox::send(NodeId to, wire::Message message) { add(SendMessage{to, std::move(message)}); }
+void Outbox::store(Ticket ticket, storage::Command command) { add(Store{ticket, std::move(command)}); }
+void Outbox::answer(ClientToken token, ClientReply reply) { add(AnswerClient{token, std::move(reply)}); }
 
-void Outbox::send(NodeId to, wire::Message message) {
-  effects_.emplace_back(std::in_place_type<SendMessage>, to, std::move(message));
+template <OneOf<wire::ReadRequest, wire::ReadReply, wire::MergeRequest, wire::MergeReply> Message>
+void Outbox::send(NodeId to, Message&& message) {
+  effects_.emplace_back(std::in_place_type<SendMessage>, to, std::forward<Message>(message));
 }
+template void Outbox::send(NodeId, wire::ReadRequest&&);
+template void Outbox::send(NodeId, wire::ReadReply&&);
+template void Outbox::send(NodeId, wire::MergeRequest&&);
+template void Outbox::send(NodeId, wire::MergeReply&&);
 
-void Outbox::store(Ticket ticket, storage::Command command) {
-  effects_.emplace_back(std::in_place_type<Store>, ticket, std::move(command));
+template <OneOf<storage::Get, storage::GetDigest, storage::Put, storage::Merge> Command>
+void Outbox::store(Ticket ticket, Command&& command) {
+  effects_.emplace_back(std::in_place_type<Store>, ticket, std::forward<Command>(command));
 }
+template void Outbox::store(Ticket, storage::Get&&);
+template void Outbox::store(Ticket, storage::GetDigest&&);
+template void Outbox::store(Ticket, storage::Put&&);
+template void Outbox::store(Ticket, storage::Merge&&);
 
-void Outbox::answer(ClientToken token, ClientReply reply) {
-  effects_.emplace_back(std::in_place_type<AnswerClient>, token, std::move(reply));
+template <OneOf<GetReply, PutReply> Reply>
+void Outbox::answer(ClientToken token, Reply&& reply) {
+  effects_.emplace_back(std::in_place_type<AnswerClient>, token, std::forward<Reply>(reply));
 }
+template void Outbox::answer(ClientToken, GetReply&&);
+template void Outbox::answer(ClientToken, PutReply&&);
 
 }  // namespace starling::port

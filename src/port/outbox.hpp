@@ -1,5 +1,6 @@
 #pragma once
 
+#include <concepts>
 #include <variant>
 #include <vector>
 
@@ -66,6 +67,9 @@ struct Effect : std::variant<SendMessage, SendToAddress, SendDatagram, Introduce
   ~Effect();
 };
 
+template <class T, class... Kinds>
+concept OneOf = (std::same_as<T, Kinds> || ...);
+
 /// Where a step leaves its effects, in order. The driver drains it after each step.
 class Outbox {
  public:
@@ -82,6 +86,14 @@ class Outbox {
     if (times > 0) add(Notice{.kind = kind, .about = {}, .detail = {}, .partition = {}, .times = times});
   }
   void add(Effect effect);
+
+  // What every get and put has is moved straight into its effect.
+  template <OneOf<wire::ReadRequest, wire::ReadReply, wire::MergeRequest, wire::MergeReply> Message>
+  void send(NodeId to, Message&& message);
+  template <OneOf<storage::Get, storage::GetDigest, storage::Put, storage::Merge> Command>
+  void store(Ticket ticket, Command&& command);
+  template <OneOf<GetReply, PutReply> Reply>
+  void answer(ClientToken token, Reply&& reply);
 
   std::vector<Effect>& effects() { return effects_; }
   /// Forgets what was drained, keeps the memory.

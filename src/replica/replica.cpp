@@ -81,9 +81,9 @@ SenderRing Replica::on_message(NodeId from, wire::ReadRequest request, const rin
   const Waiting waiting{request.full ? Kind::read_in_full : Kind::read_digest, from, request.request, now + request.ttl,
                         bytes};
   if (request.full)
-    store(waiting, storage::Get{request.partition, std::move(*key)}, out);
+    out.store(wait_for_storage(waiting), storage::Get{request.partition, std::move(*key)});
   else
-    store(waiting, storage::GetDigest{request.partition, std::move(*key)}, out);
+    out.store(wait_for_storage(waiting), storage::GetDigest{request.partition, std::move(*key)});
   return SenderRing::known;
 }
 
@@ -96,8 +96,8 @@ SenderRing Replica::on_message(NodeId from, wire::MergeRequest request, const ri
   auto key = key_of(std::move(request.key), request.partition, ring);
   if (!key) return refuse(from, request, std::move(key.error()), ring, out);
   if (planted(Bug::acknowledged_early)) out.send(from, wire::MergeReply{.request = request.request});
-  store({Kind::merge, from, request.request, now + request.ttl, bytes},
-        storage::Merge{request.partition, std::move(*key), std::move(request.object), request.background}, out);
+  out.store(wait_for_storage({Kind::merge, from, request.request, now + request.ttl, bytes}),
+            storage::Merge{request.partition, std::move(*key), std::move(request.object), request.background});
   return SenderRing::known;
 }
 
@@ -109,8 +109,8 @@ SenderRing Replica::on_message(NodeId from, wire::StandInRequest request, const 
   auto key = key_of(request.key, request.partition, ring);
   if (!key) return refuse(from, request, std::move(key.error()), ring, out);
   const auto bytes = request.key.size() + request.object.size();
-  store({Kind::payload, from, request.request, now + request.ttl, bytes},
-        storage::KeepPayload{request.target, request.partition, std::move(*key), std::move(request.object)}, out);
+  out.store(wait_for_storage({Kind::payload, from, request.request, now + request.ttl, bytes}),
+            storage::KeepPayload{request.target, request.partition, std::move(*key), std::move(request.object)});
   return SenderRing::known;
 }
 
@@ -131,14 +131,13 @@ SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const rin
     if (!after) return refuse(from, request, std::move(after.error()), ring, out);
     scan.after = std::move(*after);
   }
-  store({Kind::scan, from, request.request, now + request.ttl, bytes}, std::move(scan), out);
+  out.store(wait_for_storage({Kind::scan, from, request.request, now + request.ttl, bytes}), std::move(scan));
   return SenderRing::known;
 }
 
-void Replica::store(Waiting waiting, storage::Command command, port::Outbox& out) {
+port::Ticket Replica::wait_for_storage(const Waiting& waiting) {
   bytes_ += waiting.bytes;
-  const auto number = waiting_.insert(waiting);
-  out.store({port::Room::replica, number}, std::move(command));
+  return {port::Room::replica, waiting_.insert(waiting)};
 }
 
 /// The other replicas know a replaced write only for a while, and anti-entropy may come later than that. These merges
@@ -158,7 +157,7 @@ void Replica::show_to_others(const storage::Answer& answer, const ring::Ring& ri
                                          .ttl = 2s});
 }
 
-void Replica::on_storage(std::uint64_t number, Result<storage::Answer> answer, const ring::Ring& ring, Instant now,
+void Replica::on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const ring::Ring& ring, Instant now,
                          port::Outbox& out) {
   const Waiting* found = waiting_.find(number);
   if (found == nullptr) return;

@@ -42,7 +42,7 @@ class Replica {
   SenderRing on_message(NodeId from, wire::StandInRequest request, const ring::Ring& ring, Instant now,
                         port::Outbox& out);
   SenderRing on_message(NodeId from, wire::ScanRequest request, const ring::Ring& ring, Instant now, port::Outbox& out);
-  void on_storage(std::uint64_t number, Result<storage::Answer> answer, const ring::Ring& ring, Instant now,
+  void on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const ring::Ring& ring, Instant now,
                   port::Outbox& out);
 
   std::size_t in_flight() const { return waiting_.size(); }
@@ -63,7 +63,8 @@ class Replica {
   Result<void> admit_payload(const wire::StandInRequest& request, const ring::Ring& ring, port::Outbox& out) const;
   Result<void> admit(std::size_t bytes, port::Outbox& out) const;
   void show_to_others(const storage::Answer& answer, const ring::Ring& ring, port::Outbox& out) const;
-  void store(Waiting waiting, storage::Command command, port::Outbox& out);
+  /// For the command whose answer it waits for.
+  port::Ticket wait_for_storage(const Waiting& waiting);
 
   Config config_;
   NodeId self_;

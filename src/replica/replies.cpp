@@ -23,29 +23,29 @@ Bytes encode_what_fits(causal::Object object) {
 
 }  // namespace
 
-wire::ReadReply full_reply(wire::RequestId request, Result<storage::Answer> answer) {
+wire::ReadReply full_reply(wire::RequestId request, Result<storage::Answer>&& answer) {
   if (!answer) return {.request = request, .error = std::move(answer.error())};
   return {.request = request, .object = encode_what_fits(std::move(expect<storage::GetAnswer>(*answer).object))};
 }
 
-wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer> answer) {
+wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer>&& answer) {
   if (!answer) return {.request = request, .error = std::move(answer.error())};
   return {.request = request, .digest = expect<storage::DigestAnswer>(*answer).digest};
 }
 
-wire::MergeReply merge_reply(wire::RequestId request, Result<storage::Answer> answer) {
+wire::MergeReply merge_reply(wire::RequestId request, Result<storage::Answer>&& answer) {
   if (!answer) return {.request = request, .error = std::move(answer.error())};
   expect<storage::MergeAnswer>(*answer);
   return {.request = request};
 }
 
-wire::MergeReply payload_reply(wire::RequestId request, Result<storage::Answer> answer) {
+wire::MergeReply payload_reply(wire::RequestId request, Result<storage::Answer>&& answer) {
   if (!answer) return {.request = request, .error = std::move(answer.error())};
   expect<storage::Done>(*answer);
   return {.request = request};
 }
 
-wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer> answer) {
+wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer>&& answer) {
   if (!answer) return {.request = request, .error = std::move(answer.error())};
   auto& page = expect<storage::ScanAnswer>(*answer);
   wire::ScanReply reply{.request = request, .complete_to = std::move(page.complete_to.bytes)};

@@ -9,10 +9,10 @@
 namespace starling::replica {
 
 /// What storage has answered, as the reply to the node that asked. An answer of another kind is a bug.
-wire::ReadReply full_reply(wire::RequestId request, Result<storage::Answer> answer);
-wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer> answer);
-wire::MergeReply merge_reply(wire::RequestId request, Result<storage::Answer> answer);
-wire::MergeReply payload_reply(wire::RequestId request, Result<storage::Answer> answer);
-wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer> answer);
+wire::ReadReply full_reply(wire::RequestId request, Result<storage::Answer>&& answer);
+wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer>&& answer);
+wire::MergeReply merge_reply(wire::RequestId request, Result<storage::Answer>&& answer);
+wire::MergeReply payload_reply(wire::RequestId request, Result<storage::Answer>&& answer);
+wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer>&& answer);
 
 }  // namespace starling::replica

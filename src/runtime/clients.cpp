@@ -72,7 +72,7 @@ void Clients::on_asked(ClientConnection& connection, std::uint64_t id, port::Cli
   }
   const port::ClientToken token{
       asked_.insert({connection.number(), id, RequestMetrics::kind_of(request), loop_.lately()})};
-  sink_.handle(port::Event(std::in_place_type<port::ClientAsked>, token, std::move(request), loop_.wall_lately()));
+  sink_.on_asked(token, std::move(request), loop_.wall_lately());
 }
 
 void Clients::on_gone(ClientConnection& connection, std::string_view) {

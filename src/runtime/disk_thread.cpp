@@ -63,22 +63,18 @@ void DiskThread::hand_over() {
 
 bool DiskThread::read_here() {
   if (std::none_of(submitted_.commands.begin(), submitted_.commands.end(), is_quick_read)) return false;
-  {
-    const auto inside = lane_.try_enter();
-    if (!inside) return false;
-    std::swap(reading_, submitted_);
-    if (std::ranges::all_of(reading_.commands, is_quick_read)) lane_.expect(reading_.commands);
-    for (std::size_t i = 0; i < reading_.commands.size(); ++i) {
-      if (is_quick_read(reading_.commands[i]) && lane_.may_read(reading_.commands[i]))
-        read_.emplace_back(reading_.tickets[i], lane_.read(reading_.commands[i]));
-      else
-        submitted_.add(reading_.tickets[i], std::move(reading_.commands[i]));
-    }
+  const auto inside = lane_.try_enter();
+  if (!inside) return false;
+  std::swap(reading_, submitted_);
+  if (std::ranges::all_of(reading_.commands, is_quick_read)) lane_.expect(reading_.commands);
+  for (std::size_t i = 0; i < reading_.commands.size(); ++i) {
+    if (is_quick_read(reading_.commands[i]) && lane_.may_read(reading_.commands[i]))
+      sink_.on_stored(reading_.tickets[i], lane_.read(reading_.commands[i]));
+    else
+      submitted_.add(reading_.tickets[i], std::move(reading_.commands[i]));
   }
+  const bool has_read = submitted_.size() < reading_.size();
   reading_.clear();
-  const bool has_read = !read_.empty();
-  for (port::StorageAnswered& answer : read_) sink_.handle(std::move(answer));
-  read_.clear();
   return has_read;
 }
 
@@ -101,7 +97,7 @@ void DiskThread::take_answers() {
     taken_.swap(answered_);
     failure = std::exchange(housekeeping_failure_, std::nullopt);
   }
-  for (port::StorageAnswered& answer : taken_) sink_.handle(std::move(answer));
+  for (auto& [ticket, answer] : taken_) sink_.on_stored(ticket, std::move(answer));
   taken_.clear();
   if (failure) broken_(std::move(*failure));
 }

@@ -58,7 +58,6 @@ class DiskThread {
   std::function<void(Error)> broken_;
   DiskBatch submitted_;
   DiskBatch reading_;
-  std::vector<port::StorageAnswered> read_;
   std::vector<port::StorageAnswered> taken_;
 
   std::mutex queues_;

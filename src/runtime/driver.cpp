@@ -104,6 +104,18 @@ void Driver::stop() {
       goodbye_ms, 0);
 }
 
+void Driver::on_message(NodeId from, wire::Message&& message) {
+  events_.emplace_back(std::in_place_type<port::MessageArrived>, from, std::move(message));
+}
+
+void Driver::on_stored(port::Ticket ticket, Result<storage::Answer>&& answer) {
+  events_.emplace_back(std::in_place_type<port::StorageAnswered>, ticket, std::move(answer));
+}
+
+void Driver::on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall) {
+  events_.emplace_back(std::in_place_type<port::ClientAsked>, token, std::move(request), wall);
+}
+
 void Driver::end_turn() {
   // Until quiet: an answer of the disk may lead to a further command, a broken write to an event.
   do {

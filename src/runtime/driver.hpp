@@ -45,6 +45,9 @@ class Driver final : public EventSink {
   void stop();
 
   void handle(port::Event&& event) override { events_.push_back(std::move(event)); }
+  void on_message(NodeId from, wire::Message&& message) override;
+  void on_stored(port::Ticket ticket, Result<storage::Answer>&& answer) override;
+  void on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall) override;
   /// Why the loop was stopped.
   const std::optional<port::Halt>& halted() const { return halted_; }
 

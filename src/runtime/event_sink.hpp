@@ -9,6 +9,11 @@ class EventSink {
  public:
   virtual ~EventSink() = default;
   virtual void handle(port::Event&& event) = 0;
+
+  // The events of every get and put: the same as handle(), but a sink may make them in their place.
+  virtual void on_message(NodeId from, wire::Message&& message);
+  virtual void on_stored(port::Ticket ticket, Result<storage::Answer>&& answer);
+  virtual void on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall);
 };
 
 }  // namespace starling::runtime

@@ -27,10 +27,9 @@ std::unique_ptr<links::Socket> PeerLinks::dial(const Address& to) {
   return socket;
 }
 
-void PeerLinks::tell(port::Event&& event) {
-  if (const auto* arrived = std::get_if<port::MessageArrived>(&event))
-    answer_times_.on_arrived(arrived->from, arrived->message, loop_.lately());
-  sink_.handle(std::move(event));
+void PeerLinks::deliver(NodeId from, wire::Message&& message) {
+  answer_times_.on_arrived(from, message, loop_.lately());
+  sink_.on_message(from, std::move(message));
 }
 
 void PeerLinks::log(port::Severity severity, std::string_view sentence) {

@@ -12,8 +12,8 @@
 
 namespace starling::runtime {
 
-/// The peer port: sockets, what was sent over them, and how soon it is answered. Which connection stays, and when one is
-/// dialled or given up, is decided in links/links.hpp.
+/// The peer port: sockets, what was sent over them, and how soon it is answered. Which connection stays, and when one
+/// is dialled or given up, is decided in links/links.hpp.
 class PeerLinks final : private links::Driver {
  public:
   PeerLinks(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, const wire::Hello& ours);
@@ -38,7 +38,8 @@ class PeerLinks final : private links::Driver {
  private:
   Instant now() const override { return loop_.now(); }
   std::unique_ptr<links::Socket> dial(const Address& to) override;
-  void tell(port::Event&& event) override;
+  void deliver(NodeId from, wire::Message&& message) override;
+  void tell(port::Event&& event) override { sink_.handle(std::move(event)); }
   void notice(const port::Notice& notice) override { log_.notice(notice); }
   void log(port::Severity severity, std::string_view sentence) override;
 

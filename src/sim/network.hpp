@@ -67,6 +67,9 @@ class Network final : private Machines {
 
     Instant now() const override { return network.agenda_.now(); }
     std::unique_ptr<links::Socket> dial(const Address& to) override { return network.tcp_.dial(host, to); }
+    void deliver(NodeId from, wire::Message&& message) override {
+      tell(port::MessageArrived{from, std::move(message)});
+    }
     void tell(port::Event&& event) override { network.tell(*this, std::move(event)); }
     void notice(const port::Notice& notice) override;
     void log(port::Severity, std::string_view) override {}

@@ -32,7 +32,7 @@ Talk talk(BytesView stream, std::size_t piece_bytes) {
   const auto answer_all = [&](BytesView bytes) {
     std::vector<Session::Asked> asked;
     session.feed(bytes, asked);
-    for (auto& one : asked) session.reply(one.id, not_now);
+    for (auto& one : asked) session.reply(one.id, port::ClientReply(not_now));
     talk.asked += asked.size();
     const std::size_t before = talk.output.size();
     session.take_output(talk.output);

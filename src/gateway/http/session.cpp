@@ -133,7 +133,7 @@ void Session::ask_node(std::vector<Asked>& asked) {
   to_ask_.clear();
 }
 
-void Session::reply(std::uint64_t id, port::ClientReply reply) {
+void Session::reply(std::uint64_t id, port::ClientReply&& reply) {
   if (closing_) return;
   const std::uint64_t* found = waiting_.find(id);
   ensure(found != nullptr, "an answer to what this session never asked, or a second one");

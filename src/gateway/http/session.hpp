@@ -35,7 +35,7 @@ class Session final : public Conversation {
 
   void feed(BytesView bytes, std::vector<Asked>& asked) override;
   bool end(std::vector<Asked>& asked) override;
-  void reply(std::uint64_t id, port::ClientReply reply) override;
+  void reply(std::uint64_t id, port::ClientReply&& reply) override;
   void refuse(const Error& error) override;
   bool wants_input() const override;
   bool mid_message() const override {

@@ -43,6 +43,7 @@ class FakeSocket final : public Socket {
 struct Node : Driver {
   Instant now() const override { return time; }
   std::unique_ptr<Socket> dial(const Address& to) override { return make(to); }
+  void deliver(NodeId from, wire::Message&& message) override { tell(port::MessageArrived{from, std::move(message)}); }
   void tell(port::Event&& event) override { told.push_back(std::move(event)); }
   void notice(const port::Notice&) override {}
   void log(port::Severity, std::string_view) override {}
