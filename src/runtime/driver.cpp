@@ -122,7 +122,7 @@ void Driver::end_turn() {
     step_all();
     disk_.hand_over();
     if (!events_.empty()) continue;
-    streams_.flush();
+    halted_ ? streams_.flush() : streams_.flush_or_gather();
   } while (!events_.empty() || streams_.has_to_write());
   if (halted_) loop_.stop();
 }

@@ -27,6 +27,8 @@ class PeerSocket final : public links::Socket, private StreamOwner {
   void on_bytes(BytesView bytes) override { link_->on_bytes(bytes); }
   /// A turn of the loop may have hundreds of messages for one node.
   std::size_t kept_output_bytes() const override { return 128 * 1024; }
+  /// A packet of Ethernet.
+  std::size_t gathered_bytes() const override { return 1400; }
   void on_broken(std::string_view why) override { link_->on_broken(why); }
 
   links::Link* link_ = nullptr;

@@ -31,6 +31,8 @@ class StreamOwner {
   virtual void on_taken(std::size_t) {}
   /// So much of its output buffer the stream keeps from one write to the next. Most connections are idle.
   virtual std::size_t kept_output_bytes() const { return 2 * 1024; }
+  /// Output of fewer bytes than this may wait for that of the next turns: see StreamQueue::flush_or_gather().
+  virtual std::size_t gathered_bytes() const { return 0; }
   /// The other side sends no more. True: it is still to be told something, and then the stream closes.
   virtual bool on_end() { return false; }
   /// No more will come, and nothing more can be sent. Told once, never from within a call of the owner.
@@ -78,6 +80,7 @@ class Stream {
   bool wants(SocketCall::Kind kind);
   SocketCall call(SocketCall::Kind kind, std::span<char> room);
   void called(const SocketCall& call);
+  bool may_gather() const { return output_.size() < owner_.gathered_bytes(); }
 
   void configure();
   Result<> start_reading();

@@ -180,3 +180,99 @@ TEST_CASE("a stream may end others whose bytes were read together with its own")
     CHECK(crowd.ears.size() == 1);
   }
 }
+
+namespace {
+
+/// A stream that gathers, and the other end of its connection.
+struct Gatherer final : StreamOwner {
+  explicit Gatherer(Duration at_most) : queue(loop, SocketCalls::Way::together, at_most) {
+    const Address address = free_address();
+    const auto listener = Listener::open(loop, address, "a test", [this](uv_stream_t* from) {
+      stream = std::make_unique<Stream>(loop, queue, *this);
+      REQUIRE(stream->accept(from));
+    });
+    REQUIRE(connect(other, SockAddr(address).get(), sizeof(sockaddr_in)) == 0);
+    while (!stream) uv_run(loop.get(), UV_RUN_ONCE);
+  }
+  ~Gatherer() override { close(other); }
+  void on_bytes(BytesView) override { has_input = true; }
+  void on_broken(std::string_view) override { stream.reset(); }
+  std::size_t gathered_bytes() const override { return 10; }
+
+  /// A turn that has input, and answers it.
+  void answer_with(BytesView words) {
+    REQUIRE(send(other, "?", 1, 0) == 1);
+    for (has_input = false; !has_input;) uv_run(loop.get(), UV_RUN_ONCE);
+    stream->output() += words;
+    stream->touch();
+    queue.flush_or_gather();
+  }
+  std::string received() const {
+    std::array<char, 64> bytes{};
+    const ssize_t count = recv(other, bytes.data(), bytes.size(), 0);
+    return {bytes.data(), static_cast<std::size_t>(std::max<ssize_t>(count, 0))};
+  }
+
+  Loop loop;
+  StreamQueue queue;
+  std::unique_ptr<Stream> stream;
+  int other = socket(AF_INET, SOCK_STREAM, 0);
+  bool has_input = false;
+};
+
+}  // namespace
+
+TEST_CASE("small output waits while turns have input, and the first turn without any writes all of it") {
+  Gatherer one(1h);
+  one.answer_with("ab");
+  one.answer_with("cd");
+  CHECK(one.stream->unsent() == 4);
+  CHECK(!one.queue.has_to_write());
+  REQUIRE(uv_backend_timeout(one.loop.get()) == 0);
+  uv_run(one.loop.get(), UV_RUN_ONCE);
+  one.queue.flush_or_gather();
+  REQUIRE(one.stream->unsent() == 0);
+  CHECK(one.received() == "abcd");
+  CHECK(uv_backend_timeout(one.loop.get()) != 0);
+}
+
+TEST_CASE("output that fills a packet does not wait") {
+  Gatherer one(1h);
+  one.answer_with("abcde");
+  one.answer_with("fghij");
+  REQUIRE(one.stream->unsent() == 0);
+  CHECK(one.received() == "abcdefghij");
+}
+
+TEST_CASE("input that never ends keeps output back only for the time that is allowed") {
+  Gatherer one(5ms);
+  one.answer_with("ab");
+  for (const Instant until = one.loop.now() + 5ms; one.loop.now() < until;) one.answer_with("");
+  one.answer_with("");
+  CHECK(one.stream->unsent() == 0);
+}
+
+TEST_CASE("a node that stops writes what it has gathered") {
+  Gatherer one(1h);
+  one.answer_with("ab");
+  one.queue.flush();
+  REQUIRE(one.stream->unsent() == 0);
+  CHECK(one.received() == "ab");
+}
+
+TEST_CASE("a node that has said goodbye and reads on gets what was gathered for it") {
+  Gatherer one(1h);
+  one.answer_with("ab");
+  shutdown(one.other, SHUT_WR);
+  while (one.stream) uv_run(one.loop.get(), UV_RUN_ONCE);
+  CHECK(one.received() == "ab");
+}
+
+TEST_CASE("a stream that goes away while its output waits is forgotten") {
+  Gatherer one(1h);
+  one.answer_with("ab");
+  one.stream.reset();
+  uv_run(one.loop.get(), UV_RUN_NOWAIT);
+  one.queue.flush();
+  CHECK(one.received().empty());
+}
