@@ -6,9 +6,9 @@ namespace starling::bench {
 
 Lanes::Lanes(client::Loop& loop, client::Endpoint::Listener& listener, const std::vector<client::HostPort>& nodes,
              std::uint32_t connections, std::uint32_t pipeline, api::RingInfo ring)
-    : pipeline_(pipeline) {
+    : pipeline_(pipeline), all_(pipeline) {
   for (std::uint32_t i = 0; i < connections; ++i) {
-    all_.lanes.push_back(&lanes_.emplace_back(loop, listener, nodes[i % nodes.size()]));
+    all_.add(lanes_.emplace_back(loop, listener, nodes[i % nodes.size()]));
   }
   view_.learn(std::move(ring));
 }
@@ -26,36 +26,16 @@ bool Lanes::any_usable() const {
 }
 
 void Lanes::map_members() {
-  of_member_.assign(view_.members().size(), {});
+  of_member_.assign(view_.members().size(), LaneChoice<Lane>(pipeline_));
   for (std::size_t member = 0; member < of_member_.size(); ++member) {
     for (Lane& lane : lanes_)
-      if (lane.endpoint.node_id() == view_.members()[member].id) of_member_[member].lanes.push_back(&lane);
+      if (lane.endpoint.node_id() == view_.members()[member].id) of_member_[member].add(lane);
   }
 }
 
 Lane* Lanes::choose(Token token) {
-  for (std::uint32_t member : view_.replicas_of(token))
-    if (Lane* lane = next_of(of_member_[member])) return lane;
-  return next_of(all_);
-}
-
-Lane* Lanes::next_of(Choice& choice) {
-  const Lane* last = choice.last;
-  const bool is_filling = last && last->endpoint.usable() && last->in_flight > 0 && last->in_flight < pipeline_;
-  if (!is_filling) choice.last = least_busy(choice.lanes);
-  return choice.last;
-}
-
-Lane* Lanes::least_busy(const std::vector<Lane*>& lanes) {
-  Lane* best = nullptr;
-  ++turn_;
-  for (std::size_t i = 0; i < lanes.size(); ++i) {
-    Lane* lane = lanes[(turn_ + i) % lanes.size()];
-    if (!lane->endpoint.usable()) continue;
-    if (lane->in_flight == 0) return lane;
-    if (!best || lane->in_flight < best->in_flight) best = lane;
-  }
-  return best;
+  Lane* lane = lane_to_replica(view_.replicas_of(token), of_member_);
+  return lane != nullptr ? lane : all_.next();
 }
 
 std::string Lanes::why_not() const {

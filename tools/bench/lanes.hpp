@@ -3,6 +3,7 @@
 #include <deque>
 #include <vector>
 
+#include "bench/lane_choice.hpp"
 #include "client/cluster_view.hpp"
 #include "client/endpoint.hpp"
 
@@ -15,13 +16,14 @@ constexpr Duration silence_max = 10s;
 struct Lane {
   Lane(client::Loop& loop, client::Endpoint::Listener& listener, const client::HostPort& node)
       : endpoint(loop, listener, node, true, "kvbench", silence_max) {}
+  bool usable() const { return endpoint.usable(); }
 
   client::Endpoint endpoint;
   std::uint32_t in_flight{};
 };
 
-/// The connections of a run, spread evenly over the nodes, and the choice among them: like the
-/// client library, a request goes to the first replica of its key that can be reached.
+/// The connections of a run, spread evenly over the nodes, and the choice among them: like the client library, a
+/// request goes to the first replica of its key. It goes to the next one while all pipelines to the first are full.
 class Lanes {
  public:
   Lanes(client::Loop& loop, client::Endpoint::Listener& listener, const std::vector<client::HostPort>& nodes,
@@ -31,8 +33,7 @@ class Lanes {
   void tick(Instant now);
   bool all_usable() const;
   bool any_usable() const;
-  /// A lane to a replica of the key; null while no connection is usable. A lane gets requests until its pipeline is
-  /// full, so that they go in one packet. Then comes the one with least to do.
+  /// A lane to a replica of the key; null while no connection is usable.
   Lane* choose(Token token);
   /// Who is who, once lanes have greeted.
   void map_members();
@@ -40,20 +41,11 @@ class Lanes {
   std::string why_not() const;
 
  private:
-  struct Choice {
-    std::vector<Lane*> lanes;
-    Lane* last{};
-  };
-
-  Lane* next_of(Choice& choice);
-  Lane* least_busy(const std::vector<Lane*>& lanes);
-
   std::deque<Lane> lanes_;
   std::uint32_t pipeline_;
-  Choice all_;
+  LaneChoice<Lane> all_;
   client::ClusterView view_;
-  std::vector<Choice> of_member_;
-  std::size_t turn_{};  ///< so that equals are chosen one after the other
+  std::vector<LaneChoice<Lane>> of_member_;
 };
 
 }  // namespace starling::bench

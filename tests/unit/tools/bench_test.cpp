@@ -1,19 +1,64 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <array>
 #include <cmath>
-#include <algorithm>
 #include <set>
 #include <vector>
 
 #include "bench/histogram.hpp"
 #include "bench/keys.hpp"
+#include "bench/lane_choice.hpp"
 #include "bench/ledger.hpp"
 #include "bench/mix.hpp"
 #include "bench/pace.hpp"
 
 namespace starling::bench {
 namespace {
+
+/// Two lanes to each of three nodes, and a key whose first replica is the last node.
+struct SixLanes {
+  struct Lane {
+    bool usable() const { return is_up; }
+    bool is_up = true;
+    std::uint32_t in_flight{};
+  };
+  using Counts = std::vector<std::uint32_t>;
+
+  explicit SixLanes(std::uint32_t pipeline) : of_member(3, LaneChoice<Lane>(pipeline)) {
+    for (std::size_t i = 0; i < lanes.size(); ++i) of_member[i / 2].add(lanes[i]);
+  }
+  /// What each lane has under way after so many more requests; those of a node in rising order.
+  Counts after(int requests) {
+    for (; requests > 0; --requests) ++lane_to_replica(std::array{2U, 0U, 1U}, of_member)->in_flight;
+    Counts counts;
+    for (const Lane& lane : lanes) counts.push_back(lane.in_flight);
+    for (auto pair = counts.begin(); pair != counts.end(); pair += 2) std::sort(pair, pair + 2);
+    return counts;
+  }
+
+  std::array<Lane, 6> lanes;
+  std::vector<LaneChoice<Lane>> of_member;
+};
+
+TEST_CASE("requests fill one pipeline to the first replica before the next") {
+  SixLanes six(4);
+  CHECK(six.after(3) == SixLanes::Counts{0, 0, 0, 0, 0, 3});
+  CHECK(six.after(2) == SixLanes::Counts{0, 0, 0, 0, 1, 4});
+}
+
+TEST_CASE("no connection gets more than its pipeline while one to another replica has room") {
+  SixLanes six(1);
+  CHECK(six.after(3) == SixLanes::Counts{0, 1, 0, 0, 1, 1});
+  CHECK(six.after(3) == SixLanes::Counts{1, 1, 1, 1, 1, 1});
+  CHECK(six.after(1) == SixLanes::Counts{1, 1, 1, 1, 1, 2});
+}
+
+TEST_CASE("a replica that cannot be reached gets no request") {
+  SixLanes six(1);
+  six.lanes[4].is_up = six.lanes[5].is_up = false;
+  CHECK(six.after(5) == SixLanes::Counts{1, 2, 1, 1, 0, 0});
+}
 
 TEST_CASE("percentiles are right to about three percent, from nanoseconds to minutes") {
   Random random(1);
