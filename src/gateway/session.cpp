@@ -80,22 +80,32 @@ void Session::feed(BytesView bytes, std::vector<Asked>& asked) {
   to_ask_.clear();
 }
 
+/// Most requests arrive whole. Only the bytes that have to wait are copied.
 void Session::parse(BytesView bytes, std::vector<Asked>& asked) {
+  if (recognised_ && input_.empty()) {
+    bytes.remove_prefix(handle_all(bytes, asked));
+    if (!closing_ && !bytes.empty()) input_ = bytes;
+    return;
+  }
   input_.append(bytes);
-  if (!recognise_client()) return;
+  if (recognise_client()) keep_input_from(handle_all(input_, asked));
+}
+
+/// Takes whole requests while they may begin, and returns how many bytes they had.
+std::size_t Session::handle_all(BytesView input, std::vector<Asked>& asked) {
   std::size_t at = 0;
   held_ = false;
   while (may_begin()) {
-    const BytesView rest = BytesView(input_).substr(at);
+    const BytesView rest = input.substr(at);
     const auto end = scan_.advance(rest);
-    if (!end) return close_with(msgid_of(rest), end.error());
-    if (!*end) return keep_input_from(at);
+    if (!end) close_with(msgid_of(rest), end.error());
+    if (!end || !*end) return at;
     scan_.restart();
     handle(rest.substr(0, **end), asked);
     at += **end;
   }
   held_ = true;
-  keep_input_from(at);
+  return at;
 }
 
 void Session::keep_input_from(std::size_t at) {

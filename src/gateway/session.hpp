@@ -84,6 +84,7 @@ class Session final : public Conversation {
   }
   void parse(BytesView bytes, std::vector<Asked>& asked);
   bool recognise_client();
+  std::size_t handle_all(BytesView input, std::vector<Asked>& asked);
   void handle(BytesView message, std::vector<Asked>& asked);
   void serve(std::uint64_t msgid, BytesView method, BytesView params, std::vector<Asked>& asked);
   void begin_long(std::uint64_t msgid, BytesView method, BytesView params);
