@@ -39,6 +39,8 @@ class ByteWriter {
   }
   void fixed64(std::uint64_t value) { store_fixed64(next(sizeof value), value); }
   void bytes(BytesView bytes) { bytes.copy(next(bytes.size()), bytes.size()); }
+  /// The caller sets these bytes after take().
+  void leave_room(std::size_t size) { next(size); }
   /// A length and the bytes.
   void sized_bytes(BytesView sized) {
     varint(sized.size());

@@ -199,8 +199,9 @@ Object read_object(ByteReader& in) {
 // --- The frame around each --------------------------------------------------------------------
 
 template <class T>
-Bytes framed(const T& value, std::size_t bytes) {
-  ByteWriter out(bytes);
+Bytes framed(const T& value, std::size_t bytes, std::size_t room = 0) {
+  ByteWriter out(room + bytes);
+  out.leave_room(room);
   out.byte(format_version);
   write(out, value);
   return std::move(out).take();
@@ -218,6 +219,7 @@ auto unframed(BytesView bytes, const char* what, Read read) -> Result<decltype(r
 }  // namespace
 
 Bytes encode(const VersionVector& vector) { return framed(vector, 1 + bytes_max(vector)); }
+Bytes encode(const VersionVector& vector, std::size_t room) { return framed(vector, 1 + bytes_max(vector), room); }
 Bytes encode(const DotSet& dots) { return framed(dots, 1 + 2 * varint_bytes_max); }
 Bytes encode(const Seen& seen) { return framed(seen, 1 + varint_bytes_max + seen.actors().size() * 2 * dot_bytes_max); }
 Bytes encode(const Object& object) { return framed(object, bytes_max(object)); }

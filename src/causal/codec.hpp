@@ -15,6 +15,8 @@ namespace starling::causal {
 /// length it has not checked, and returns `malformed` for anything encode() would not have made
 /// (unsorted or repeated actors, zero entries, dots above counter_max, trailing bytes, ...).
 Bytes encode(const VersionVector& vector);
+/// Behind so many bytes that the caller sets.
+Bytes encode(const VersionVector& vector, std::size_t room);
 Bytes encode(const DotSet& dots);
 Bytes encode(const Seen& seen);
 Bytes encode(const Object& object);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <utility>
 
 #include "base/byte_stream.hpp"
 #include "causal/codec.hpp"
@@ -38,12 +37,10 @@ bool equal(BytesView a, BytesView b) {
 }  // namespace
 
 Bytes seal_context(const Secret& secret, Token key, const VersionVector& seen) {
-  const Bytes vector = encode(seen);
-  const Mac mac = mac_of_context(secret, key, vector);
-  ByteWriter out(mac.size() + vector.size());
-  out.bytes(view(mac));
-  out.bytes(vector);
-  return std::move(out).take();
+  Bytes token = encode(seen, sizeof(Mac));
+  const Mac mac = mac_of_context(secret, key, BytesView(token).substr(sizeof(Mac)));
+  view(mac).copy(token.data(), sizeof(Mac));
+  return token;
 }
 
 Result<VersionVector> open_context(const Secret& secret, Token key, BytesView token) {
