@@ -10,13 +10,6 @@ namespace {
 
 constexpr std::uint32_t voters_max = 32;
 
-/// For plain x86-64 std::popcount is a call of the compiler's library, and voters are few.
-std::uint32_t count(std::uint32_t voters) {
-  std::uint32_t many = 0;
-  for (; voters != 0; voters &= voters - 1) ++many;
-  return many;
-}
-
 std::uint32_t first_bits(std::uint32_t voters) { return static_cast<std::uint32_t>((std::uint64_t{1} << voters) - 1); }
 
 }  // namespace

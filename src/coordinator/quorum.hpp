@@ -1,6 +1,5 @@
 #pragma once
 
-#include <bit>
 #include <cstdint>
 #include <optional>
 
@@ -33,13 +32,13 @@ class Quorum {
   bool said_yes(std::uint32_t voter) const { return (yes_ & bit(voter)) != 0; }
   bool said_no(std::uint32_t voter) const { return (no_ & bit(voter)) != 0; }
 
-  std::uint32_t votes() const { return static_cast<std::uint32_t>(std::popcount(yes_)); }
+  std::uint32_t votes() const { return count(yes_); }
   bool won() const { return won_with(0); }
   bool lost() const { return lost_with(0); }
   /// The same, if others vouch for these voters.
   bool won_with(std::uint32_t vouched) const { return !in_want(yes_ | vouched); }
   bool lost_with(std::uint32_t vouched) const { return in_want(~no_ | vouched).has_value(); }
-  bool all_voted() const { return static_cast<std::uint32_t>(std::popcount(yes_ | no_)) == voters_; }
+  bool all_voted() const { return count(yes_ | no_) == voters_; }
 
   /// The first list, if any, that these voters are too few of.
   std::optional<Electorate> in_want(std::uint32_t voters) const;
@@ -47,6 +46,12 @@ class Quorum {
   std::uint32_t needed() const { return first_.needed; }
 
   static std::uint32_t bit(std::uint32_t voter) { return 1U << voter; }
+  /// For plain x86-64 std::popcount is a call of the compiler's library, and voters are few.
+  static std::uint32_t count(std::uint32_t voters) {
+    std::uint32_t many = 0;
+    for (; voters != 0; voters &= voters - 1) ++many;
+    return many;
+  }
 
  private:
   std::uint32_t voters_;

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <bit>
-
 namespace starling::coordinator {
 
 std::uint32_t reachable_places(const ReplicaSet& replicas, const Step& step) {
@@ -19,7 +17,7 @@ Result<void> enough_reachable(const ReplicaSet& replicas, const Quorum& quorum, 
   if (!list) return {};
   return fail(ErrorCode::unavailable,
               fmt::format("{} of {} replicas must answer, and {} are reachable", list->needed,
-                          std::popcount(list->voters), std::popcount(list->voters & reachable)));
+                          Quorum::count(list->voters), Quorum::count(list->voters & reachable)));
 }
 
 }  // namespace starling::coordinator
