@@ -122,7 +122,10 @@ void Driver::end_turn() {
     step_all();
     disk_.hand_over();
     if (!events_.empty()) continue;
-    halted_ ? streams_.flush() : streams_.flush_or_gather();
+    if (halted_)
+      streams_.flush();
+    else
+      streams_.flush_or_gather();
   } while (!events_.empty() || streams_.has_to_write());
   if (halted_) loop_.stop();
 }

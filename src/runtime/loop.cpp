@@ -28,9 +28,9 @@ void Loop::run() { uv_run(&loop_, UV_RUN_DEFAULT); }
 
 void Loop::stop() { uv_stop(&loop_); }
 
-Instant Loop::now() const {
+void Loop::look_at_clock() const {
   wall_lately_.reset();
-  return lately_ = Instant{Duration(static_cast<std::int64_t>(uv_hrtime() - started_ns_))};
+  lately_ = Instant{Duration(static_cast<std::int64_t>(uv_hrtime() - started_ns_))};
 }
 
 WallTime Loop::wall_lately() const {

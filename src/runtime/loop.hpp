@@ -29,8 +29,12 @@ class Loop {
   void on_turn_end(std::function<void()> hook) { turn_end_ = std::move(hook); }
 
   uv_loop_t* get() { return &loop_; }
-  Instant now() const;
-  /// What now() said last: one look at the clock serves all messages that are read or written together.
+  Instant now() const {
+    look_at_clock();
+    return lately_;
+  }
+  void look_at_clock() const;
+  /// The last look at the clock: one serves all messages that are read or written together.
   Instant lately() const { return lately_; }
   /// The time of day, looked up once for each look at the other clock.
   WallTime wall_lately() const;

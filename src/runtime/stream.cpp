@@ -211,7 +211,7 @@ Duration Stream::stalled(Instant now) {
 
 void Stream::on_waited(int status, std::size_t bytes) {
   if (status != 0) return broke(describe(status));
-  loop_.now();  // the owner may go on with bytes that it had held back
+  loop_.look_at_clock();  // the owner may go on with bytes that it had held back
   owner_.on_taken(bytes);
   touch();
 }

@@ -90,7 +90,7 @@ void StreamQueue::work_through(std::vector<Stream*>& queue, SocketCall::Kind kin
       places[many++] = places[i];
     }
     calls_.make({calls.data(), many});
-    if (kind == SocketCall::Kind::read) loop_.now();  // their owners ask lately()
+    if (kind == SocketCall::Kind::read) loop_.look_at_clock();  // their owners ask lately()
     for (std::size_t i = 0; i < many; ++i) {
       Stream*& stream = busy_[places[i]];
       // A node that closes its side still reads what was meant for it.
