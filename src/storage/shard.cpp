@@ -1,7 +1,7 @@
 #include "storage/shard.hpp"
 
 #include <algorithm>
-#include <concepts>
+#include <optional>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -21,14 +21,29 @@ bool is_any_of(const Command& command) {
   return (std::holds_alternative<Reads>(command) || ...);
 }
 
+/// What a command about one key will look at.
+struct Access {
+  enum class Kind { row, digest, write };
+  Kind kind;
+  PartitionId partition;
+  const ring::Key& key;
+  BytesView written;
+};
+
+std::optional<Access> access_of(const Command& command) {
+  using enum Access::Kind;
+  if (const auto* get = std::get_if<Get>(&command)) return Access{row, get->partition, get->key, {}};
+  if (const auto* get = std::get_if<GetDigest>(&command)) return Access{digest, get->partition, get->key, {}};
+  if (const auto* put = std::get_if<Put>(&command)) return Access{write, put->partition, put->key, put->sibling.value};
+  if (const auto* merge = std::get_if<Merge>(&command))
+    return Access{write, merge->partition, merge->key, merge->object};
+  return std::nullopt;
+}
+
 template <class Visit>
-void for_each_of_one_key(std::span<const Command> commands, const Visit& visit) {
-  for (const Command& command : commands) {
-    if (const auto* get = std::get_if<Get>(&command)) visit(*get);
-    if (const auto* get = std::get_if<GetDigest>(&command)) visit(*get);
-    if (const auto* put = std::get_if<Put>(&command)) visit(*put);
-    if (const auto* merge = std::get_if<Merge>(&command)) visit(*merge);
-  }
+void for_each_access(std::span<const Command> commands, const Visit& visit) {
+  for (const Command& command : commands)
+    if (const auto access = access_of(command)) visit(*access);
 }
 
 /// Another thread has written them. Beyond the first ones the processor fetches ahead by itself.
@@ -102,33 +117,34 @@ Result<Answer> Shard::read(const Command& command) {
   return std::unexpected(*poison_);
 }
 
-/// Each step asks memory for what the steps after it read, so that they wait together.
+/// Each pass asks memory for what the next one reads, so that the commands wait together.
 void Shard::expect(std::span<const Command> commands) {
+  using enum Access::Kind;
   if (poison_) return;
-  expected_.clear();
-  for_each_of_one_key(commands, [&]<class One>(const One& command) {
-    constexpr bool writes = std::same_as<One, Put> || std::same_as<One, Merge>;
-    if (command.partition.value < slots_.size())
-      prefetch(&slots_[command.partition.value], sizeof(Slot) - (writes ? 0 : sizeof(Slot::index)));
-    if constexpr (!std::same_as<One, Get>) digests_.expect(command.key.token);
-    if constexpr (!std::same_as<One, GetDigest>) expected_.push_back(command.key.token);
+  for_each_access(commands, [&](const Access& access) {
+    if (access.partition.value < slots_.size())
+      prefetch(&slots_[access.partition.value], sizeof(Slot) - (access.kind == write ? 0 : sizeof(Slot::index)));
+    if (access.kind != row) digests_.expect(access.key.token);
+    if (access.kind != digest) expected_.push_back(access.key.token);
   });
+  expect_rows();
+  for_each_access(commands, [&](const Access& access) {
+    if (access.kind == digest && digests_.find(access.key.token) == 0) expected_.push_back(access.key.token);
+    if (access.kind == digest || access.partition.value >= slots_.size()) return;
+    const Slot& slot = slots_[access.partition.value];
+    const auto seen = slot.state.seen().base().entries();
+    prefetch(seen.data(), seen.size_bytes());
+    expect_bytes(access.key.bytes);
+    if (access.kind != write) return;
+    if (slot.index) slot.index->tree().expect(access.key.token);
+    expect_bytes(access.written);
+  });
+  expect_rows();
+}
+
+void Shard::expect_rows() {
   if (!expected_.empty()) engine_->expect(expected_);
   expected_.clear();
-  for_each_of_one_key(commands, [&]<class One>(const One& command) {
-    if constexpr (std::same_as<One, GetDigest>) {
-      if (digests_.find(command.key.token) == 0) expected_.push_back(command.key.token);
-    } else if (command.partition.value < slots_.size()) {
-      const Slot& slot = slots_[command.partition.value];
-      const auto seen = slot.state.seen().base().entries();
-      prefetch(seen.data(), seen.size_bytes());
-      expect_bytes(command.key.bytes);
-      if (!std::same_as<One, Get> && slot.index) slot.index->tree().expect(command.key.token);
-      if constexpr (std::same_as<One, Put>) expect_bytes(command.sibling.value);
-      if constexpr (std::same_as<One, Merge>) expect_bytes(command.object);
-    }
-  });
-  if (!expected_.empty()) engine_->expect(expected_);
 }
 
 Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>>& answers) {

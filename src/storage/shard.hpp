@@ -103,6 +103,8 @@ class Shard {
         hints_max_(options.hints_max),
         tree_rows_(options.tree_rows) {}
 
+  void expect_rows();
+
   Outcome<Answer> execute(const Get& get);
   Outcome<Answer> execute(const GetDigest& get);
   Outcome<Answer> execute(Put& put);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "storage/log/entry.hpp"
 #include "storage/log/frame.hpp"
 
@@ -27,6 +28,7 @@ void SegmentCache::on_appended(std::uint32_t segment, std::uint32_t offset, Byte
   std::size_t from = 0;
   for (std::size_t at = frame_header_bytes; at + large_bytes <= frame.size();) {
     const std::size_t size = entry_size(frame.substr(at));
+    ensure(size > 0, "a frame that the log has written is made of entries");
     const bool is_large = size >= large_bytes;
     if (is_large || at - from >= large_bytes) {  // in parts, since the copy may lack room for all
       add(copy->second, offset + from, frame.substr(from, at - from));

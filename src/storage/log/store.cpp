@@ -206,7 +206,7 @@ void Store::expect(TableId table, std::span<const Token> tokens) {
   places.resize(ids.size());
   index(table).find_all(ids, places);
   std::erase_if(places, [&](const Place& place) { return !place || is_in_frame(place); });
-  log_->fetch(places);
+  if (places.size() > 1) log_->fetch(places);  // a lone entry has no other one to wait with
 }
 
 Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, Bytes& bytes, Heat heat) {
