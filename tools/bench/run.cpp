@@ -11,6 +11,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration connecting_max = 10s;
+constexpr auto tick_period = 20ms;
 /// A look at a connection is a call of the kernel.
 constexpr Duration look_period = 50ms;
 constexpr Duration expiry_period = 100ms;
@@ -33,7 +34,7 @@ Run::Run(const Plan& plan, std::vector<client::HostPort> nodes, api::RingInfo ri
 
 Result<Tally> Run::go() {
   begun_ = client::Loop::now();
-  ticker_.every(1ms);
+  ticker_.every(tick_period);
   loop_.run();
   if (!trouble_.empty()) return fail(ErrorCode::connection_lost, trouble_);
   return std::move(tally_);
@@ -51,8 +52,20 @@ void Run::begin() {
   pace_.emplace(plan_, begun_);
   stretches_.begin(begun_);
   interrupt_.emplace();
-  if (!plan_.open_loop()) ticker_.every(20ms);
+  if (plan_.open_loop()) start_metronome();
   pump();
+}
+
+void Run::start_metronome() {
+  beats_.reset(new uv_poll_t{});
+  uv_poll_init(loop_.raw(), beats_.get(), metronome_.descriptor());
+  beats_->data = this;
+  uv_poll_start(beats_.get(), UV_READABLE, [](uv_poll_t* beats, int, int) {
+    auto* self = static_cast<Run*>(beats->data);
+    self->metronome_.take_beats();
+    self->pump();
+  });
+  metronome_.start(plan_.rate);
 }
 
 void Run::on_tick() {

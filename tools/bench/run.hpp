@@ -6,6 +6,7 @@
 
 #include "bench/lanes.hpp"
 #include "bench/ledger.hpp"
+#include "bench/metronome.hpp"
 #include "bench/mix.hpp"
 #include "bench/pace.hpp"
 #include "bench/plan.hpp"
@@ -42,6 +43,7 @@ class Run final : private client::Endpoint::Listener {
   void on_unusable(client::Endpoint& endpoint, const std::string& why) override;
 
   void begin();
+  void start_metronome();
   void on_tick();
   /// Begins what is due, as far as there are slots.
   void pump();
@@ -74,6 +76,8 @@ class Run final : private client::Endpoint::Listener {
   Instant next_look_;
   std::string trouble_;
   client::Ticker ticker_;
+  Metronome metronome_;
+  client::OwnedHandle<uv_poll_t> beats_;  ///< of an open loop
 };
 
 }  // namespace starling::bench

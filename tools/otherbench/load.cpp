@@ -46,21 +46,35 @@ void Load::connect() {
   }
 }
 
+void Load::start_metronome() {
+  epoll_event event{.events = EPOLLIN, .data = {.ptr = nullptr}};
+  epoll_ctl(poll_, EPOLL_CTL_ADD, metronome_.descriptor(), &event);
+  metronome_.start(plan_.rate);
+}
+
 bench::Tally Load::go() {
   tally_.own_cpu -= bench::own_cpu();
   begun_ = now();
   stretches_.begin(begun_);
+  if (plan_.open_loop()) start_metronome();
   Instant last_heard = begun_;
   std::array<epoll_event, 256> events;
   for (pump(begun_); free_.size() < lines_.size() || !over_;) {
     const int count = epoll_wait(poll_, events.data(), events.size(), 1);
+    bool heard = false;
     for (int i = 0; i < count; ++i) {
-      Line& line = *static_cast<Line*>(events[static_cast<std::size_t>(i)].data.ptr);
-      if ((events[static_cast<std::size_t>(i)].events & EPOLLOUT) != 0) send(line);
-      hear(line);
+      const epoll_event& event = events[static_cast<std::size_t>(i)];
+      auto* line = static_cast<Line*>(event.data.ptr);
+      if (line == nullptr) {
+        metronome_.take_beats();
+        continue;
+      }
+      if ((event.events & EPOLLOUT) != 0) send(*line);
+      hear(*line);
+      heard = true;
     }
     const Instant at = now();
-    if (count > 0 || free_.size() == lines_.size()) last_heard = at;
+    if (heard || free_.size() == lines_.size()) last_heard = at;
     if (at - last_heard > silence_max) throw std::runtime_error("the servers have fallen silent");
     stretches_.on_tick(at, tally_);
     pump(at);
@@ -74,7 +88,7 @@ void Load::pump(Instant now) {
   over_ = over_ || (plan_.time.count() > 0 && now - begun_ >= plan_.time);
   if (plan_.open_loop()) {
     const auto until_now = static_cast<std::uint64_t>(std::chrono::duration<double>(now - begun_).count() * plan_.rate);
-    for (; !over_ && tally_.offered < until_now; ++tally_.offered)
+    for (; !over_ && tally_.offered <= until_now; ++tally_.offered)
       due_.push_back(begun_ +
                      Duration(static_cast<std::int64_t>(static_cast<double>(tally_.offered) * 1e9 / plan_.rate)));
     for (; !due_.empty() && !free_.empty(); due_.pop_front()) {

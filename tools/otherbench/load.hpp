@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/time.hpp"
+#include "bench/metronome.hpp"
 #include "bench/stretches.hpp"
 #include "bench/tally.hpp"
 #include "otherbench/dialect.hpp"
@@ -40,6 +41,7 @@ class Load {
   };
 
   void connect();
+  void start_metronome();
   /// Begins what is due on the connections that are free.
   void pump(Instant now);
   bool begin(Line& line, Instant intended);
@@ -54,6 +56,7 @@ class Load {
   std::vector<std::unique_ptr<Line>> lines_;
   std::deque<Line*> free_;
   std::deque<Instant> due_;  ///< of an open loop, what no connection was free for
+  bench::Metronome metronome_;
   bench::Stretches stretches_;
   bench::Tally tally_;
   Instant begun_;

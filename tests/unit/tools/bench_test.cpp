@@ -1,4 +1,5 @@
 #include <doctest/doctest.h>
+#include <poll.h>
 
 #include <algorithm>
 #include <array>
@@ -10,6 +11,7 @@
 #include "bench/keys.hpp"
 #include "bench/lane_choice.hpp"
 #include "bench/ledger.hpp"
+#include "bench/metronome.hpp"
 #include "bench/mix.hpp"
 #include "bench/pace.hpp"
 
@@ -195,6 +197,23 @@ TEST_CASE("an open loop's schedule does not wait for anybody") {
   for (int i = 0; i < 7; ++i) pace.begun();
   CHECK(pace.ended(start + 1s));
   CHECK(pace.offered(start + 1s) == 10);
+}
+
+TEST_CASE("a metronome beats for each request, never before it is due, and not more than 10,000 times a second") {
+  CHECK(Metronome::period_for(1000) == 1ms);
+  CHECK(Metronome::period_for(3) == Duration(333'333'334));
+  CHECK(Metronome::period_for(80'000) == 100us);
+}
+
+TEST_CASE("a metronome wakes a poll once it is started, again and again") {
+  Metronome metronome;
+  pollfd beat{.fd = metronome.descriptor(), .events = POLLIN, .revents = 0};
+  CHECK(poll(&beat, 1, 0) == 0);
+  metronome.start(2000);
+  for (int i = 0; i < 3; ++i) {
+    CHECK(poll(&beat, 1, 60'000) == 1);
+    metronome.take_beats();
+  }
 }
 
 TEST_CASE("a closed loop begins now, until its time is over") {
