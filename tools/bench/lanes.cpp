@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "client/answer.hpp"
+#include "client/request.hpp"
+
 namespace starling::bench {
 
 Lanes::Lanes(client::Loop& loop, client::Endpoint::Listener& listener, const std::vector<client::HostPort>& nodes,
@@ -23,6 +26,18 @@ bool Lanes::all_usable() const {
 
 bool Lanes::any_usable() const {
   return std::ranges::any_of(lanes_, [](const Lane& lane) { return lane.endpoint.usable(); });
+}
+
+void Lanes::ask_for_ring() {
+  if (Lane* lane = all_.next()) lane->endpoint.send(ring_msgid, "cluster.ring", client::pack_nothing());
+}
+
+void Lanes::on_ring(const client::Connection::Answer& answer) {
+  if (answer.failed) return;
+  api::Result<api::RingInfo> ring = client::decode_ring_info(answer.content);
+  if (!ring || ring->epoch <= view_.epoch()) return;
+  view_.learn(*std::move(ring));
+  map_members();
 }
 
 void Lanes::map_members() {

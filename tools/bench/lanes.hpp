@@ -12,6 +12,9 @@ namespace starling::bench {
 /// A node that is silent for so long is given up.
 constexpr Duration silence_max = 10s;
 
+/// No operation has it: the lower half of an operation's is never 0.
+constexpr std::uint32_t ring_msgid = 1U << 16;
+
 /// One connection and how much is under way on it.
 struct Lane {
   Lane(client::Loop& loop, client::Endpoint::Listener& listener, const client::HostPort& node)
@@ -35,6 +38,10 @@ class Lanes {
   bool any_usable() const;
   /// A lane to a replica of the key; null while no connection is usable.
   Lane* choose(Token token);
+  /// Asks a node for the ring. The answer comes with `ring_msgid`.
+  void ask_for_ring();
+  /// Routes by that ring from now on, among the connections that there are. A node that has joined gets none.
+  void on_ring(const client::Connection::Answer& answer);
   /// Who is who, once lanes have greeted.
   void map_members();
   /// The words of one that could not connect.

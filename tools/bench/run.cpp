@@ -14,6 +14,7 @@ constexpr Duration connecting_max = 10s;
 constexpr auto tick_period = 20ms;
 /// A look at a connection is a call of the kernel.
 constexpr Duration look_period = 50ms;
+constexpr Duration ring_period = 1s;
 constexpr Duration expiry_period = 100ms;
 /// After its own time-out a node has this long to say so.
 constexpr Duration grace = 1s;
@@ -79,6 +80,10 @@ void Run::on_tick() {
     return loop_.stop();
   }
   if (!pace_) return;
+  if (now >= next_ring_) {
+    lanes_.ask_for_ring();
+    next_ring_ = now + ring_period;
+  }
   if (interrupt_->came()) pace_->end_at(now);
   if (now - last_expiry_ > expiry_period) expire_silent(now);
   stretches_.on_tick(now, tally_);
@@ -147,6 +152,7 @@ void Run::send(std::size_t slot, std::string_view key, std::string_view method, 
 }
 
 void Run::on_answer(client::Endpoint&, const client::Connection::Answer& answer) {
+  if (answer.msgid == ring_msgid) return lanes_.on_ring(answer);
   std::size_t slot = (answer.msgid & 0xffffU) - 1;
   if (slot >= operations_.size() || operations_[slot].generation != answer.msgid >> 16) return;
   Operation& operation = operations_[slot];

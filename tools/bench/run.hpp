@@ -74,6 +74,7 @@ class Run final : private client::Endpoint::Listener {
   Instant begun_;
   Instant last_expiry_;
   Instant next_look_;
+  Instant next_ring_;
   std::string trouble_;
   client::Ticker ticker_;
   Metronome metronome_;
