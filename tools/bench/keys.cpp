@@ -1,6 +1,6 @@
 #include "bench/keys.hpp"
 
-#include <fmt/format.h>
+#include <fmt/compile.h>
 
 #include <charconv>
 #include <cmath>
@@ -21,7 +21,7 @@ double zeta(std::uint64_t items) {
 
 }  // namespace
 
-std::string key_name(std::uint64_t key) { return fmt::format("{}{:012}", prefix, key); }
+std::string key_name(std::uint64_t key) { return fmt::format(FMT_COMPILE("{}{:012}"), prefix, key); }
 
 std::uint64_t key_number(std::string_view name) {
   std::uint64_t key = 0;

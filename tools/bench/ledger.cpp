@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstring>
 
+#include "base/prefetch.hpp"
 #include "base/random.hpp"
 
 namespace starling::bench {
@@ -34,8 +35,14 @@ Ledger::Entry& Ledger::entry(std::uint64_t key) {
   return entries_[key];
 }
 
+/// A context is reached through its entry, which the call before has fetched.
+void Ledger::expect(std::uint64_t next, std::uint64_t after) const {
+  if (after < entries_.size()) prefetch(&entries_[after], sizeof(Entry));
+  if (next < entries_.size()) prefetch(entries_[next].context.data(), entries_[next].context.size());
+}
+
 const std::string& Ledger::context(std::uint64_t key) { return entry(key).context; }
-void Ledger::keep_context(std::uint64_t key, std::string context) { entry(key).context = std::move(context); }
+void Ledger::keep_context(std::uint64_t key, std::string_view context) { entry(key).context = context; }
 
 const std::string& Ledger::value_of(std::uint64_t version) {
   std::memcpy(value_.data(), &version, std::min(value_.size(), sizeof version));

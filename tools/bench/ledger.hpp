@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "starling/types.hpp"
@@ -16,9 +17,12 @@ class Ledger {
  public:
   Ledger(std::uint64_t keys, std::size_t value_bytes);
 
+  /// These keys come soon: `next` before `after`. The ledger is larger than the processor's caches.
+  void expect(std::uint64_t next, std::uint64_t after) const;
+
   /// The context for an update; empty: the key must be read first.
   const std::string& context(std::uint64_t key);
-  void keep_context(std::uint64_t key, std::string context);
+  void keep_context(std::uint64_t key, std::string_view context);
 
   /// A new version, higher than any before it, of this process or an earlier one.
   std::uint64_t next_version() { return ++version_; }

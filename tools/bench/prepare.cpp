@@ -21,7 +21,7 @@ api::Result<std::uint64_t> learn_contexts(api::Client& client, const Plan& plan,
     for (api::ScanItem& item : page->items) {
       std::uint64_t key = key_number(item.key);
       if (key >= plan.keys) continue;
-      ledger.keep_context(key, std::move(item.context));
+      ledger.keep_context(key, item.context);
       ++found;
     }
   }

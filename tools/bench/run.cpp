@@ -1,5 +1,7 @@
 #include "bench/run.hpp"
 
+#include <utility>
+
 #include "bench/process_cpu.hpp"
 #include "client/answer.hpp"
 #include "client/error.hpp"
@@ -25,6 +27,8 @@ Run::Run(const Plan& plan, std::vector<client::HostPort> nodes, api::RingInfo ri
     : plan_(plan),
       ledger_(ledger),
       mix_(plan),
+      next_(mix_.draw()),
+      after_next_(mix_.draw()),
       request_ids_(ledger.next_version()),
       lanes_(loop_, *this, nodes, plan.connections, plan.pipeline, std::move(ring)),
       operations_(plan.in_flight_max()),
@@ -98,7 +102,7 @@ void Run::pump() {
     std::size_t slot = free_.back();
     free_.pop_back();
     pace_->begun();
-    start(slot, *intended);
+    start(slot, *intended, now);
   }
   const bool ended = pace_->ended(now) || (pace_->out_of_time(now) && !lanes_.any_usable());
   if (free_.size() < operations_.size() || !ended) return;
@@ -109,11 +113,12 @@ void Run::pump() {
   loop_.stop();
 }
 
-void Run::start(std::size_t slot, Instant intended) {
+void Run::start(std::size_t slot, Instant intended, Instant now) {
   Operation& operation = operations_[slot];
-  operation.what = mix_.draw();
+  operation.what = std::exchange(next_, std::exchange(after_next_, mix_.draw()));
+  ledger_.expect(next_.key, after_next_.key);
   operation.intended = intended;
-  operation.sent = client::Loop::now();
+  operation.sent = operation.last_sent = now;
   std::string key = key_name(operation.what.key);
   bool replaces = operation.what.kind == Kind::update || operation.what.kind == Kind::removal;
   bool knows_enough = operation.what.kind == Kind::insert || (replaces && !ledger_.context(operation.what.key).empty());
@@ -145,7 +150,6 @@ void Run::send(std::size_t slot, std::string_view key, std::string_view method, 
   Lane* lane = lanes_.choose(client::token_of(plan_.bucket, key));
   if (!lane) return fail_with(slot, "CONNECTION_LOST");
   operation.lane = lane;
-  operation.last_sent = client::Loop::now();
   ++lane->in_flight;
   lane->endpoint.send(static_cast<std::uint32_t>(operation.generation) << 16 | static_cast<std::uint32_t>(slot + 1),
                       method, params);
@@ -176,7 +180,8 @@ void Run::on_read(std::size_t slot, wire::Reader result) {
   note_siblings(reading->values.size());
   if (!reading->found() && operation.what.kind != Kind::update) ++tally_.missing;
   if (operation.what.kind == Kind::read) return finish(slot);
-  ledger_.keep_context(operation.what.key, std::move(reading->context));
+  ledger_.keep_context(operation.what.key, reading->context);
+  operation.last_sent = client::Loop::now();
   send_write(slot, key_name(operation.what.key));
 }
 
@@ -185,7 +190,7 @@ void Run::on_written(std::size_t slot, wire::Reader result) {
   api::Result<api::Written> written = client::decode_written(result);
   if (!written) return fail_with(slot, api::name_of(written.error().code));
   ledger_.acknowledged(operation.what.key, operation.version);
-  ledger_.keep_context(operation.what.key, std::move(written->context));
+  ledger_.keep_context(operation.what.key, written->context);
   note_siblings(written->siblings);
   finish(slot);
 }

@@ -47,7 +47,7 @@ class Run final : private client::Endpoint::Listener {
   void on_tick();
   /// Begins what is due, as far as there are slots.
   void pump();
-  void start(std::size_t slot, Instant intended);
+  void start(std::size_t slot, Instant intended, Instant now);
   void send_read(std::size_t slot, const std::string& key);
   void send_write(std::size_t slot, const std::string& key);
   void send(std::size_t slot, std::string_view key, std::string_view method, const Bytes& params);
@@ -62,7 +62,8 @@ class Run final : private client::Endpoint::Listener {
   const Plan& plan_;
   Ledger& ledger_;
   Mix mix_;
-  Random request_ids_;  ///< never those of another run: the nodes would know its writes again
+  Mix::Drawn next_, after_next_;  ///< drawn ahead, so that the ledger can expect them
+  Random request_ids_;            ///< never those of another run: the nodes would know its writes again
   client::Loop loop_;
   Lanes lanes_;
   std::optional<Pace> pace_;  ///< once all are connected
