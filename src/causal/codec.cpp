@@ -218,7 +218,6 @@ auto unframed(BytesView bytes, const char* what, Read read) -> Result<decltype(r
 
 }  // namespace
 
-Bytes encode(const VersionVector& vector) { return framed(vector, 1 + bytes_max(vector)); }
 Bytes encode(const VersionVector& vector, std::size_t room) { return framed(vector, 1 + bytes_max(vector), room); }
 Bytes encode(const DotSet& dots) { return framed(dots, 1 + 2 * varint_bytes_max); }
 Bytes encode(const Seen& seen) { return framed(seen, 1 + varint_bytes_max + seen.actors().size() * 2 * dot_bytes_max); }

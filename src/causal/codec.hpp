@@ -14,9 +14,9 @@ namespace starling::causal {
 /// Decoding takes bytes from anybody: it never reads past the end, never takes memory for a
 /// length it has not checked, and returns `malformed` for anything encode() would not have made
 /// (unsorted or repeated actors, zero entries, dots above counter_max, trailing bytes, ...).
-Bytes encode(const VersionVector& vector);
-/// Behind so many bytes that the caller sets.
-Bytes encode(const VersionVector& vector, std::size_t room);
+///
+/// `room`: so many bytes come first, for the caller to set.
+Bytes encode(const VersionVector& vector, std::size_t room = 0);
 Bytes encode(const DotSet& dots);
 Bytes encode(const Seen& seen);
 Bytes encode(const Object& object);
