@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "storage/access.hpp"
+
 namespace starling::runtime {
 
 namespace {
@@ -21,21 +23,19 @@ std::size_t rows_of(const storage::Command& command) {
 
 /// 0 for everything but a large value.
 std::size_t large_bytes_of(const storage::Command& command) {
-  std::size_t bytes = 0;
-  if (const auto* put = std::get_if<storage::Put>(&command)) bytes = put->sibling.value.size();
-  if (const auto* merge = std::get_if<storage::Merge>(&command)) bytes = merge->object.size();
-  return bytes < large_value_bytes ? 0 : bytes;
+  const auto access = storage::access_of(command);
+  return access && access->written.size() >= large_value_bytes ? access->written.size() : 0;
 }
 
 bool reads_key(const storage::Command& command) {
-  return std::holds_alternative<storage::Get>(command) || std::holds_alternative<storage::GetDigest>(command);
+  const auto access = storage::access_of(command);
+  return access && !access->writes();
 }
 
 /// None for what does more than to write one key.
 const ring::Key* written_key(const storage::Command& command) {
-  if (const auto* put = std::get_if<storage::Put>(&command)) return &put->key;
-  if (const auto* merge = std::get_if<storage::Merge>(&command)) return &merge->key;
-  return nullptr;
+  const auto access = storage::access_of(command);
+  return access && access->writes() ? &access->key : nullptr;
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "ring/reserved_bucket.hpp"
+#include "storage/access.hpp"
 
 namespace starling::runtime {
 
@@ -24,9 +25,8 @@ constexpr Duration patience_max = 1ms;
 /// A chunk is none: it is seldom in memory, and a download would keep the loop from its other sockets to its end.
 /// The log also leaves the lane to read a chunk, which only the disk thread may do.
 bool is_quick_read(const storage::Command& command) {
-  if (const auto* get = std::get_if<storage::Get>(&command)) return !ring::is_chunk(get->key.bytes);
-  const auto* get = std::get_if<storage::GetDigest>(&command);
-  return get != nullptr && !ring::is_chunk(get->key.bytes);
+  const auto access = storage::access_of(command);
+  return access && !access->writes() && !ring::is_chunk(access->key.bytes);
 }
 }  // namespace
 

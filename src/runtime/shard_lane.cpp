@@ -1,24 +1,11 @@
 #include "runtime/shard_lane.hpp"
 
 #include <algorithm>
-#include <optional>
 
 #include "base/ensure.hpp"
+#include "storage/access.hpp"
 
 namespace starling::runtime {
-
-namespace {
-
-/// Of a command that is about one key.
-std::optional<PartitionId> partition_of(const storage::Command& command) {
-  if (const auto* put = std::get_if<storage::Put>(&command)) return put->partition;
-  if (const auto* merge = std::get_if<storage::Merge>(&command)) return merge->partition;
-  if (const auto* get = std::get_if<storage::Get>(&command)) return get->partition;
-  if (const auto* get = std::get_if<storage::GetDigest>(&command)) return get->partition;
-  return std::nullopt;
-}
-
-}  // namespace
 
 ShardLane::ShardLane(storage::Engine& engine, storage::Shard& shard, storage::Sending sending)
     : engine_(engine), shard_(shard), sending_(sending) {
@@ -40,17 +27,15 @@ std::vector<Result<storage::Answer>> ShardLane::run(std::span<storage::Command> 
 }
 
 bool ShardLane::may_read(const storage::Command& command) const {
-  const auto partition = partition_of(command);
-  ensure(partition.has_value(), "the loop reads single keys");
-  return std::ranges::find(unsynced_, *partition) == unsynced_.end();
+  const auto access = storage::access_of(command);
+  ensure(access.has_value(), "the loop reads single keys");
+  return std::ranges::find(unsynced_, access->partition) == unsynced_.end();
 }
 
 /// Stays inside where a command may have changed more than one partition.
 Result<> ShardLane::wait_outside(const std::function<Result<>()>& wait) {
-  for (const storage::Command& command : running_) {
-    const auto partition = partition_of(command);
-    if (partition) unsynced_.push_back(*partition);
-  }
+  for (const storage::Command& command : running_)
+    if (const auto access = storage::access_of(command)) unsynced_.push_back(access->partition);
   const bool may_leave = is_at_work_ && unsynced_.size() == running_.size();
   if (may_leave && before_waiting) before_waiting();
   if (may_leave) inside_.unlock();

@@ -9,6 +9,7 @@
 #include "base/prefetch.hpp"
 #include "ring/reserved_bucket.hpp"
 #include "ring/ring.hpp"
+#include "storage/access.hpp"
 #include "storage/kept_state.hpp"
 #include "storage/row.hpp"
 
@@ -19,25 +20,6 @@ namespace {
 template <class... Reads>
 bool is_any_of(const Command& command) {
   return (std::holds_alternative<Reads>(command) || ...);
-}
-
-/// What a command about one key will look at.
-struct Access {
-  enum class Kind { row, digest, write };
-  Kind kind;
-  PartitionId partition;
-  const ring::Key& key;
-  BytesView written;
-};
-
-std::optional<Access> access_of(const Command& command) {
-  using enum Access::Kind;
-  if (const auto* get = std::get_if<Get>(&command)) return Access{row, get->partition, get->key, {}};
-  if (const auto* get = std::get_if<GetDigest>(&command)) return Access{digest, get->partition, get->key, {}};
-  if (const auto* put = std::get_if<Put>(&command)) return Access{write, put->partition, put->key, put->sibling.value};
-  if (const auto* merge = std::get_if<Merge>(&command))
-    return Access{write, merge->partition, merge->key, merge->object};
-  return std::nullopt;
 }
 
 template <class Visit>

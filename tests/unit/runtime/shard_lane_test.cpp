@@ -12,6 +12,7 @@
 #include "storage/boot.hpp"
 #include "storage/log/disk_files.hpp"
 #include "storage/log/log_engine.hpp"
+#include "storage/log/segment_cache.hpp"
 #include "support/temp_directory.hpp"
 
 using namespace starling;
@@ -25,6 +26,7 @@ struct SlowDisk {
   std::promise<void> waits, go_on;
   std::function<void()> before_next_write, before_next_read;
   std::uint64_t evicted{};  ///< bytes
+  std::uint64_t fetched{};  ///< times
 };
 
 class SlowFile final : public storage::log::File {
@@ -36,7 +38,10 @@ class SlowFile final : public storage::log::File {
     return file_->read(at, to);
   }
   void evict(std::uint64_t, std::uint64_t size) override { disk_.evicted += size; }
-  bool fetch(std::uint64_t at, std::uint64_t size) override { return file_->fetch(at, size); }
+  bool fetch(std::uint64_t at, std::uint64_t size) override {
+    ++disk_.fetched;
+    return file_->fetch(at, size);
+  }
   Result<> write(std::uint64_t at, BytesView bytes) override {
     if (disk_.before_next_write) std::exchange(disk_.before_next_write, {})();
     return file_->write(at, bytes);
@@ -186,6 +191,21 @@ TEST_CASE("a chunk leaves the system's memory when it is written and when it is 
   one.put(PartitionId{0}, key_of_lane(), value);
   one.run(storage::Get{PartitionId{0}, key_of_lane()});
   CHECK(one.disk.evicted / value.size() == 2);
+}
+
+TEST_CASE("entries that the cache lacks are read ahead together, and a lone one is not") {
+  SlowLane one;
+  const Bytes value(storage::log::large_bytes, 'v');
+  std::vector<storage::Command> gets;
+  for (const char* name : {"a", "b"}) {
+    const ring::Key key = ring::Key::make("", name).value();
+    one.put(PartitionId{0}, key, value);
+    gets.emplace_back(storage::Get{PartitionId{0}, key});
+  }
+  one.lane.expect(std::span(gets).first(1));
+  CHECK(one.disk.fetched == 0);
+  one.lane.expect(gets);
+  CHECK(one.disk.fetched == 2);
 }
 
 TEST_CASE("a read that found the disk thread in the lane does not wait for its commit") {
