@@ -15,6 +15,7 @@ ReplicaSet::ReplicaSet(std::span<const NodeId> list, NodeId self) {
 ReplicaSet ReplicaSet::of_reads(const View& view, PartitionId partition, NodeId self) {
   if (planted(Bug::newcomer_read)) return {view.ring.write_lists(partition)[1], self};
   ReplicaSet set(view.ring.preference_list(partition), self);
+  if (const auto reader = view.reader()) set.put_second(*reader);
   if (view.owed != nullptr && !view.owed->empty()) set.put_last([&](NodeId node) { return view.is_behind(node); });
   return set;
 }
@@ -40,6 +41,11 @@ void ReplicaSet::put_first(NodeId self) {
   ensure(size_ > 0, "a partition has replicas");
   const auto end = nodes_.begin() + size_;
   if (const auto us = std::find(nodes_.begin(), end, self); us != end) std::rotate(nodes_.begin(), us, us + 1);
+}
+
+void ReplicaSet::put_second(NodeId node) {
+  const auto second = nodes_.begin() + 1, end = nodes_.begin() + size_;
+  if (const auto it = std::find(second, end, node); it != end) std::rotate(second, it, it + 1);
 }
 
 std::optional<std::uint32_t> ReplicaSet::place_of(NodeId node) const {

@@ -19,7 +19,8 @@ class ReplicaSet {
  public:
   /// Of one preference list.
   ReplicaSet(std::span<const NodeId> list, NodeId self);
-  /// Whom reads ask: those that have missed writes, as far as we know, after the others.
+  /// Whom reads ask. A replica that reads here at present comes second: the requests to it then share packets with the
+  /// answers to it. Those that have missed writes, as far as we know, come last.
   static ReplicaSet of_reads(const View& view, PartitionId partition, NodeId self);
   /// Everybody who takes writes: of a partition that moves, those of both lists.
   static ReplicaSet of_writes(const ring::Ring& ring, PartitionId partition, NodeId self);
@@ -42,6 +43,7 @@ class ReplicaSet {
   ReplicaSet() = default;
   void add(std::span<const NodeId> list);
   void put_first(NodeId self);
+  void put_second(NodeId node);
 
   /// One more than a list can have: the two of a partition that moves differ in one place.
   std::array<NodeId, ring::replicas_max + 1> nodes_;

@@ -35,7 +35,7 @@ struct Cluster {
   Cluster(Rooms& rooms, ring::Ring ring);
 
   const ring::Ring& ring() const { return *book.ring(); }
-  port::View view(Instant now) const { return {ring(), membership, now, served_at, &handoff.owed()}; }
+  port::View view(Instant now) const { return {ring(), membership, now, served_at, &handoff.owed(), peer_read}; }
   /// Of a request that reads or writes something.
   port::View serving(Instant now) {
     served_at = now;
@@ -88,7 +88,8 @@ struct Cluster {
   recovery::ActorCheck actor_check;
   recovery::ActorWitness actor_witness;
   Instant served_at;  ///< the last request that reads or writes something
-  bool fenced{};      ///< this node was removed by force
+  port::PeerRead peer_read;
+  bool fenced{};  ///< this node was removed by force
 
  private:
   void look_around(Instant now, port::Outbox& out);

@@ -60,7 +60,10 @@ struct ClusterMessages : CommonMessages {
   Cluster& cluster;
 
   using CommonMessages::operator();
-  void operator()(wire::ReadRequest&& message) { serve(std::move(message)); }
+  void operator()(wire::ReadRequest&& message) {
+    cluster.peer_read = {from, now};
+    serve(std::move(message));
+  }
   void operator()(wire::MergeRequest&& message) { serve(std::move(message)); }
   void operator()(wire::StandInRequest&& message) { serve(std::move(message)); }
   void operator()(wire::ScanRequest&& message) { serve(std::move(message)); }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
@@ -24,6 +25,12 @@ class Peers {
   virtual wire::Version speaks(NodeId) const { return wire::newest_version; }
 };
 
+/// The last time that another node has read a key at this one.
+struct PeerRead {
+  NodeId node;
+  Instant at;
+};
+
 /// What a step of such a room sees of the world around it. Cheap: built anew for each step.
 struct View {
   const ring::Ring& ring;
@@ -31,11 +38,16 @@ struct View {
   Instant now;
   Instant served_at{};                            ///< when this node was last asked to read or write something
   const std::map<NodeId, std::uint64_t>* owed{};  ///< how many writes this node keeps for others that missed them
+  PeerRead peer_read{};
 
   /// What it does in large pieces keeps nobody waiting.
   bool quiet() const { return now >= served_at + 1s; }
   /// What it answers may be old.
   bool is_behind(NodeId node) const { return owed != nullptr && owed->contains(node); }
+  /// The node that reads here at present. It is alive, and packets with answers go to it anyway.
+  std::optional<NodeId> reader() const {
+    return now < peer_read.at + 10ms ? std::optional(peer_read.node) : std::nullopt;
+  }
 };
 
 }  // namespace starling::port

@@ -80,6 +80,29 @@ TEST_CASE("a read at all repairs a replica that lost what it had, and leaves the
   scene.check_promises();
 }
 
+TEST_CASE("a node asks the replica that has just read at it, whatever the key") {
+  Scene scene(35, 3, many_keys);
+  const auto nodes_of_read = [&](HostIndex host, std::size_t key, port::QuorumLevel::Kind level) {
+    const port::GetRequest get{
+        .key = *ring::Key::make("", History::key_name(key)), .r = {level}, .timeout = {}, .trace = true};
+    std::set<NodeId> nodes;
+    scene.world.host(host).ask(get, [&](std::optional<port::ClientReply> reply) {
+      for (const port::TraceStep& step : std::get<port::GetReply>(reply.value()).trace) nodes.insert(step.node);
+    });
+    REQUIRE(scene.world.run_until([&] { return !nodes.empty(); }, 1s));
+    return nodes;
+  };
+  std::size_t followed = 0;
+  for (std::size_t key = 0; key < key_count; ++key) {
+    for (const HostIndex reader : {1U, 2U}) {
+      nodes_of_read(reader, key, port::QuorumLevel::Kind::all);
+      followed += nodes_of_read(0, key, port::QuorumLevel::Kind::quorum) ==
+                  std::set{scene.world.host(0).id(), scene.world.host(reader).id()};
+    }
+  }
+  CHECK(followed > key_count * 3 / 2);  // of twice as many reads; a late one asks the third replica too
+}
+
 TEST_CASE("a hint that a stalled disk keeps only after its write was given up is delivered all the same") {
   Scene scene(38, 3, many_keys);
   scene.world.host(2).kill();

@@ -60,6 +60,29 @@ TEST_CASE("a replica that we owe writes is asked last: what it has may be old") 
   CHECK(world.sent_to<wire::ReadRequest>(second).full);
 }
 
+TEST_CASE("the digest is asked of the replica that reads here at present") {
+  World world;
+  world.peer_read = {third, world.now};
+  NodeId asked = second;
+  SUBCASE("it has just read") { asked = third; }
+  SUBCASE("it has fallen silent") { world.now = world.now + 10ms; }
+  SUBCASE("it has missed writes") { world.owed = {{third, 1}}; }
+  SUBCASE("it cannot be reached") { world.down = {third}; }
+  SUBCASE("the reader is no replica of the key") { world.peer_read.node = stranger; }
+  world.get("k");
+  REQUIRE(world.messages.size() == 1);
+  CHECK_FALSE(world.sent_to<wire::ReadRequest>(asked).full);
+}
+
+TEST_CASE("a node that is no replica asks the first one in full, whichever reads here") {
+  World world({second, third, stranger});
+  world.peer_read = {stranger, world.now};
+  world.get("k");
+  REQUIRE(world.messages.size() == 2);
+  CHECK(world.sent_to<wire::ReadRequest>(second).full);
+  CHECK_FALSE(world.sent_to<wire::ReadRequest>(stranger).full);
+}
+
 TEST_CASE("the digest may come before the local answer") {
   World world;
   world.get("k");

@@ -62,7 +62,7 @@ class World : public port::Peers {
 
   bool reachable(NodeId node) const override { return !down.contains(node); }
   bool suspected(NodeId node) const override { return late.contains(node); }
-  View view() const { return {.ring = ring, .peers = *this, .now = now, .owed = &owed}; }
+  View view() const { return {.ring = ring, .peers = *this, .now = now, .owed = &owed, .peer_read = peer_read}; }
 
   // What the world does.
   void get(BytesView key, port::QuorumLevel r = {}) { get(key_of(key), r); }
@@ -163,6 +163,7 @@ class World : public port::Peers {
   Coordinator coordinator;
   Instant now{1h};
   std::map<NodeId, std::uint64_t> owed;
+  port::PeerRead peer_read;
   std::set<NodeId> down;
   std::set<NodeId> late;  ///< they did not answer a probe
   std::vector<std::pair<NodeId, wire::Message>> messages;
