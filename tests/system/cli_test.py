@@ -12,6 +12,8 @@ import time
 import unittest
 
 import harness
+from chaos.cluster import Cluster
+from chaos.recipes import ask
 
 KVCLI = os.environ["KVCLI"]
 KVBENCH = os.environ["KVBENCH"]
@@ -410,6 +412,28 @@ class ThreeNodes(harness.SystemTest):
             report = json.loads(done.stdout)
             self.assertEqual((report["done"], report["errors"], report["stale_reads"]), (2000, {}, 0), workload)
             self.assertGreater(report["cpu_us_per_operation"], 0)
+
+    def test_a_benchmark_sends_to_the_replicas_of_the_ring_that_a_join_has_made(self):
+        cluster = Cluster(self.root, keys=0, **harness.UNHURRIED)
+        self.addCleanup(cluster.close)
+        bench = subprocess.Popen([KVBENCH, "--nodes", cluster.addresses(), "--workload", "load", "--rate", "200",
+                                  "--connections", "3", "--pipeline", "64", "--every", "1s", "--json"],
+                                 stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+        self.addCleanup(bench.communicate)
+        self.addCleanup(bench.kill)
+        bench.stderr.readline()  # it has the ring of three nodes
+        cluster.join()
+        cluster.wait_until_settled()
+
+        def count(name):
+            return sum(ask(node, "node.stats").get(name, 0) for node in cluster.members)
+
+        def none_of_many_writes_is_forwarded():
+            forwarded, merged = count(b"request_forwarded"), count(b"peer_sent.merge_request.messages")
+            self.wait_until(lambda: count(b"peer_sent.merge_request.messages") > merged + 200)
+            return count(b"request_forwarded") == forwarded
+
+        self.wait_until(none_of_many_writes_is_forwarded)
 
     def test_an_offer_that_cannot_be_kept_is_a_failure(self):
         nodes = self.cluster()
