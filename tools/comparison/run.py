@@ -26,6 +26,7 @@ from comparison.store import Store
 
 Start = Callable[[pathlib.Path], Store]
 AT_REST = 0.06  # of all processors' time
+CACHE_FOR_A_KEY = 512  # bytes: its entry, replaced ones that wait for the cleaner, and its digest
 
 
 def say(words: str) -> None:
@@ -41,6 +42,10 @@ def starts(arguments: argparse.Namespace) -> dict[str, Start]:
     if "before-sync" in arguments.stores:
         chosen["before-sync"] = lambda directory: Starling("Starling, before sync", directory, keys,
                                                            storage__engine="log", storage__send_before_sync="true")
+    if "large-cache" in arguments.stores:
+        cache = f"{max(256, keys * CACHE_FOR_A_KEY >> 20)}MiB"
+        chosen["large-cache"] = lambda directory: Starling("Starling, large cache", directory, keys,
+                                                           storage__engine="log", storage__cache=cache)
     if "sqlite" in arguments.stores:
         chosen["sqlite"] = lambda directory: Starling("Starling, SQLite", directory, keys, storage__engine="sqlite")
     if "redis" in arguments.stores:
