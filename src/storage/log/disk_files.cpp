@@ -11,7 +11,7 @@
 #include <system_error>
 #include <utility>
 
-#include "storage/sqlite/descriptor.hpp"
+#include "storage/descriptor.hpp"
 
 namespace starling::storage::log {
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/error.hpp"
-#include "storage/sqlite/descriptor.hpp"
+#include "storage/descriptor.hpp"
 #include "storage/sqlite/file_layer.hpp"
 #include "storage/sqlite/file_lock.hpp"
 #include "storage/sqlite/page_file.hpp"

@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "storage/sqlite/descriptor.hpp"
+#include "storage/descriptor.hpp"
 
 namespace starling::storage {
 

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "storage/sqlite/descriptor.hpp"
+#include "storage/descriptor.hpp"
 
 namespace starling::storage {
 
