@@ -9,13 +9,13 @@ namespace starling::coordinator {
 
 ReplicaSet::ReplicaSet(std::span<const NodeId> list, NodeId self) {
   add(list);
-  put_first(self);
+  move_up(self, 0);
 }
 
 ReplicaSet ReplicaSet::of_reads(const View& view, PartitionId partition, NodeId self) {
   if (planted(Bug::newcomer_read)) return {view.ring.write_lists(partition)[1], self};
   ReplicaSet set(view.ring.preference_list(partition), self);
-  if (const auto reader = view.reader()) set.put_second(*reader);
+  if (const auto reader = view.reader()) set.move_up(*reader, 1);
   if (view.owed != nullptr && !view.owed->empty()) set.put_last([&](NodeId node) { return view.is_behind(node); });
   return set;
 }
@@ -25,7 +25,7 @@ ReplicaSet ReplicaSet::of_writes(const ring::Ring& ring, PartitionId partition, 
   set.add(ring.preference_list(partition));
   if (!ring.settled())
     for (const auto list : ring.write_lists(partition)) set.add(list);
-  set.put_first(self);
+  set.move_up(self, 0);
   return set;
 }
 
@@ -37,15 +37,10 @@ void ReplicaSet::add(std::span<const NodeId> list) {
   }
 }
 
-void ReplicaSet::put_first(NodeId self) {
+void ReplicaSet::move_up(NodeId node, std::uint32_t place) {
   ensure(size_ > 0, "a partition has replicas");
-  const auto end = nodes_.begin() + size_;
-  if (const auto us = std::find(nodes_.begin(), end, self); us != end) std::rotate(nodes_.begin(), us, us + 1);
-}
-
-void ReplicaSet::put_second(NodeId node) {
-  const auto second = nodes_.begin() + 1, end = nodes_.begin() + size_;
-  if (const auto it = std::find(second, end, node); it != end) std::rotate(second, it, it + 1);
+  const auto to = nodes_.begin() + place, end = nodes_.begin() + size_;
+  if (const auto from = std::find(to, end, node); from != end) std::rotate(to, from, from + 1);
 }
 
 std::optional<std::uint32_t> ReplicaSet::place_of(NodeId node) const {

@@ -42,8 +42,8 @@ class ReplicaSet {
  private:
   ReplicaSet() = default;
   void add(std::span<const NodeId> list);
-  void put_first(NodeId self);
-  void put_second(NodeId node);
+  /// If the node is in the set, and behind that place. The others keep their order.
+  void move_up(NodeId node, std::uint32_t place);
 
   /// One more than a list can have: the two of a partition that moves differ in one place.
   std::array<NodeId, ring::replicas_max + 1> nodes_;
