@@ -22,7 +22,8 @@ class DigestCache {
  public:
   static constexpr std::size_t entry_bytes = 16;
 
-  /// Room for so many keys at most, and for a few at least. Memory is taken as it fills.
+  /// Room for so many keys at most, and for a few at least. It takes 2 MiB at first, and 64 bytes for each new key
+  /// until it has that room.
   explicit DigestCache(std::size_t entries);
 
   /// It is looked for, or kept, next.
@@ -48,10 +49,17 @@ class DigestCache {
     void operator()(Group* groups) const;
   };
 
-  /// The high bits of a token say its partition, and a node has only some of these.
-  Group& group_of(Token token) const { return groups_[token.value & mask_]; }
+  /// The high bits of a token say its partition, and a node has only some of these. So the low bits say its group, by
+  /// linear hashing: one bit fewer counts where the group is not in use yet.
+  Group& group_of(Token token) const {
+    const std::size_t at = token.value & mask_;
+    return groups_[at < used_ ? at : at & (mask_ >> 1)];
+  }
+  void add_group();
 
-  std::size_t mask_;
+  std::size_t groups_max_;
+  std::size_t used_{};  ///< groups
+  std::size_t mask_{};  ///< the bits that tell these apart
   std::unique_ptr<Group[], Unmap> groups_;
 };
 

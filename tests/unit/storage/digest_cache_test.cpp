@@ -1,13 +1,28 @@
 #include "storage/digest_cache.hpp"
 
 #include <doctest/doctest.h>
+#include <unistd.h>
 
+#include <fstream>
 #include <map>
+#include <vector>
 
 #include "base/random.hpp"
 
 using namespace starling;
 using storage::DigestCache;
+
+namespace {
+
+std::size_t resident_bytes() {
+  std::size_t mapped_pages{};
+  std::size_t resident_pages{};
+  std::ifstream("/proc/self/statm") >> mapped_pages >> resident_pages;
+  REQUIRE(resident_pages > 0);
+  return resident_pages * static_cast<std::size_t>(getpagesize());
+}
+
+}  // namespace
 
 TEST_CASE("a digest that was kept is found, replaced and forgotten") {
   DigestCache cache(64);
@@ -49,4 +64,32 @@ TEST_CASE("whatever is found was kept last for that token") {
     if (digest != 0) REQUIRE(digest == kept[other.value]);
   }
   CHECK(found > 5'000);
+}
+
+TEST_CASE("a cache that grows keeps nearly all digests, and none that was replaced") {
+  DigestCache cache(1'000'000);  // all its groups are in use shortly before the end
+  Random random(3);
+  std::vector<std::pair<Token, std::uint64_t>> kept;
+  for (int i = 0; i < 230'000; ++i) {
+    kept.emplace_back(Token{random.next()}, 1);
+    cache.keep(kept.back().first, 1);
+    auto& [token, digest] = kept[random.below(kept.size())];
+    cache.keep(token, ++digest);
+  }
+  std::size_t right = 0;
+  std::size_t unknown = 0;
+  for (const auto& [token, digest] : kept) {
+    right += cache.find(token) == digest ? 1 : 0;
+    unknown += cache.find(token) == 0 ? 1 : 0;
+  }
+  CHECK(right + unknown == kept.size());
+  CHECK(unknown < kept.size() / 50);
+}
+
+TEST_CASE("a large cache with few digests takes little memory") {
+  const std::size_t before = resident_bytes();
+  DigestCache cache(16 << 20);
+  Random random(3);
+  for (int i = 0; i < 50'000; ++i) cache.keep(Token{random.next()}, 1);
+  CHECK(resident_bytes() < before + (32 << 20));
 }
