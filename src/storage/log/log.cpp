@@ -139,6 +139,15 @@ Result<> Log::append(Bytes& frame) {
   return {};
 }
 
+Result<> Log::prepare_memory() {
+  char* const page = cache_.next_huge_page(newest());
+  if (page == nullptr) return {};
+  return wait_for([page] {
+    populate(page);
+    return Result<>{};
+  });
+}
+
 Result<> Log::write(Segment& segment, std::uint64_t at, BytesView bytes) {
   const auto call = [&] { return segment.file->write(at, bytes); };
   return bytes.size() < large_bytes ? call() : wait_for(call);

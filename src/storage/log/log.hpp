@@ -67,6 +67,8 @@ class Log {
   Place next() const { return {.segment = newest(), .offset = segments_.rbegin()->second.end}; }
   /// `frame` has room for a header, and then its entries. After a failure the log is as it was.
   Result<> append(Bytes& frame);
+  /// Takes the memory for the next frames through wait_for(), so that no read waits for the kernel to clear it.
+  Result<> prepare_memory();
   /// This entry of the last frame is seldom read: it leaves the system's memory with the next sync.
   void mark_cold(const Place& place);
   /// Behind all that was appended.

@@ -266,7 +266,7 @@ Result<> LogEngine::maintain(Pace pace) {
   log::Store& store = *state_->store;
   auto kept = state_->room.is_full() ? store.give_up_saving() : Result<>{};
   if (kept) kept = state_->room.maintain(pace);
-  if (kept && pace == Pace::idle) kept = store.sync();
+  if (kept) kept = pace == Pace::idle ? store.sync() : store.log().prepare_memory();
   if (!kept || state_->room.is_full()) return kept;
   if (store.saves_index()) {
     const bool is_ahead = store.saved_slots() * written_while_a_slot_is_saved > store.unsaved_bytes();

@@ -48,6 +48,11 @@ void SegmentCache::forget(std::uint32_t segment) {
   keep_free(copy.mapped().end());
 }
 
+char* SegmentCache::next_huge_page(std::uint32_t segment) {
+  const auto copy = copies_.find(segment);
+  return copy == copies_.end() ? nullptr : copy->second.next_huge_page();
+}
+
 /// Requests wait for the loading. So one segment is loaded at a time, and a piece of it with every few misses.
 Place SegmentCache::on_missed(std::uint32_t segment, std::uint32_t end) {
   constexpr std::uint64_t often = 1000;

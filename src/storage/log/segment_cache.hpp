@@ -30,6 +30,8 @@ class SegmentCache {
   void on_created(std::uint32_t segment, BytesView head);
   void on_appended(std::uint32_t segment, std::uint32_t offset, BytesView frame);
   void forget(std::uint32_t segment);
+  /// Of the segment's copy, if it has one.
+  char* next_huge_page(std::uint32_t segment);
 
   /// A small entry has to be read from this segment, which ends at `end`. Returns a piece, of any segment, that the log
   /// is to read for on_loaded(), or nowhere. The piece may reach beyond the end of its segment.

@@ -11,11 +11,13 @@ namespace starling::storage::log {
 
 namespace {
 
+constexpr std::size_t huge_page_bytes = 2 * 1024 * 1024;
+
 /// Entries are read at random, and each would be a miss of the TLB. This is for memory that is in use already, which
 /// the kernel joins in the background: in a virtual machine the first touch of a huge page can take milliseconds.
 void want_huge_pages(void* memory, std::size_t bytes) {
-  constexpr std::size_t page_bytes = 2 * 1024 * 1024;
-  if (std::align(page_bytes, page_bytes, memory, bytes)) madvise(memory, bytes - bytes % page_bytes, MADV_HUGEPAGE);
+  if (std::align(huge_page_bytes, huge_page_bytes, memory, bytes))
+    madvise(memory, bytes - bytes % huge_page_bytes, MADV_HUGEPAGE);
 }
 
 }  // namespace
@@ -25,6 +27,7 @@ void SegmentCopy::begin(Bytes memory, std::uint64_t bytes_max) {
   memory_.clear();
   memory_.reserve(bytes_max);
   pieces_.assign(1, {});
+  told_ = 0;
 }
 
 void SegmentCopy::add(std::uint64_t offset, BytesView bytes) {
@@ -43,6 +46,14 @@ BytesView SegmentCopy::find(std::uint64_t offset, std::uint64_t size) const {
   return from + size <= end ? BytesView(memory_).substr(from, size) : BytesView();
 }
 
+char* SegmentCopy::next_huge_page() {
+  void* page = memory_.data() + memory_.size();
+  std::size_t left = std::min(memory_.capacity() - memory_.size(), huge_page_bytes / 4);
+  if (memory_.capacity() < huge_page_bytes || !std::align(huge_page_bytes, 1, page, left)) return nullptr;
+  const auto at = static_cast<std::size_t>(static_cast<char*>(page) - memory_.data());
+  return std::exchange(told_, at) == at ? nullptr : memory_.data() + at;
+}
+
 Bytes SegmentCopy::shrink() {
   if (memory_.size() <= memory_.capacity() / 2) return std::exchange(memory_, Bytes(BytesView(memory_)));
   want_huge_pages(memory_.data(), memory_.size());
@@ -53,5 +64,8 @@ Bytes SegmentCopy::end() {
   pieces_.clear();
   return std::exchange(memory_, {});
 }
+
+/// Before Linux 5.14 this fails, and the first touch provides the page.
+void populate(char* page) { madvise(page, 1, MADV_POPULATE_WRITE); }
 
 }  // namespace starling::storage::log

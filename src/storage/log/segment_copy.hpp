@@ -19,6 +19,9 @@ class SegmentCopy {
   /// Nothing where the copy lacks a part of it.
   BytesView find(std::uint64_t offset, std::uint64_t size) const;
 
+  /// The huge page that add() is going to touch first soon, if there is one. Each is told once.
+  char* next_huge_page();
+
   std::uint64_t bytes() const { return memory_.size(); }
   /// No more is going to be added. Returns memory that is left, if it is much.
   Bytes shrink();
@@ -32,6 +35,11 @@ class SegmentCopy {
   };
   std::vector<Piece> pieces_;
   Bytes memory_;
+  std::size_t told_{};  ///< where in memory the last page of next_huge_page() begins
 };
+
+/// Has the kernel provide the page now, and changes no byte of it. In a virtual machine a huge one can take
+/// milliseconds.
+void populate(char* page);
 
 }  // namespace starling::storage::log

@@ -36,4 +36,24 @@ TEST_CASE("the memory of a copy that holds little is the next one's, and what it
   CHECK(copy.find(0, 6).empty());
 }
 
+TEST_CASE("a copy tells each of its huge pages once, before it touches the page") {
+  constexpr std::size_t huge = 2 << 20;
+  SegmentCopy copy;
+  copy.begin({}, 4 * huge);
+  const Bytes frame(50'000, 'x');
+  std::vector<const char*> pages;
+  while (copy.bytes() + frame.size() <= 4 * huge) {
+    copy.add(copy.bytes(), frame);
+    char* const page = copy.next_huge_page();
+    if (page == nullptr) continue;
+    CHECK(reinterpret_cast<std::uintptr_t>(page) % huge == 0);
+    CHECK((page >= copy.find(0, 1).data() + copy.bytes()));
+    if (!pages.empty()) CHECK(page - pages.back() == huge);
+    storage::log::populate(page);
+    pages.push_back(page);
+  }
+  CHECK(pages.size() >= 3);
+  CHECK(copy.find(0, copy.bytes()).find_first_not_of('x') == BytesView::npos);
+}
+
 }  // namespace
