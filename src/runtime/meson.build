@@ -15,7 +15,7 @@ socket_calls_lib = static_library('socket_calls', 'socket_calls.cpp', include_di
 runtime_lib = static_library('runtime',
   'answer_times.cpp', 'cannot_listen.cpp', 'directory_rights.cpp', 'hang_up.cpp', 'log_file.cpp', 'reload.cpp',
   'client_connection.cpp', 'clients.cpp', 'datagrams.cpp', 'descriptors.cpp', 'disk_batch.cpp', 'disk_thread.cpp', 'driver.cpp', 'event_sink.cpp',
-  'data_room.cpp', 'histogram.cpp', 'host_names.cpp', 'housekeeping.cpp', 'listener.cpp', 'log.cpp', 'loop.cpp', 'machine_metrics.cpp', 'open_storage.cpp', 'peer_links.cpp', 'peer_traffic.cpp',
+  'data_room.cpp', 'histogram.cpp', 'host_names.cpp', 'housekeeping.cpp', 'listener.cpp', 'log.cpp', 'loop.cpp', 'machine_metrics.cpp', 'memory_limit.cpp', 'open_storage.cpp', 'peer_links.cpp', 'peer_traffic.cpp',
   'process.cpp', 'request_metrics.cpp', 'resolver.cpp', 'sentences.cpp', 'serve.cpp', 'shard_lane.cpp', 'sockaddr.cpp', 'start_job.cpp', 'stream.cpp', 'stream_queue.cpp',
   'timers.cpp',
   'wait_for_doors.cpp', 'storage_place.cpp', 'convert_storage.cpp',

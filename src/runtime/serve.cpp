@@ -13,6 +13,7 @@
 #include "runtime/resolver.hpp"
 #include "runtime/start_job.hpp"
 #include "runtime/storage_place.hpp"
+#include "runtime/units.hpp"
 #include "runtime/wait_for_doors.hpp"
 #include "storage/boot.hpp"
 #include "storage/shard.hpp"
@@ -189,10 +190,11 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
   auto opened = open_storage(settings, random);
   if (!opened) return std::unexpected(opened.error());
   auto& [engine, boot, left_alone] = *opened;
-  auto shard = storage::Shard::open(*engine, random.fork(),
-                                    {.digests = settings.storage.digest_bytes() / storage::DigestCache::entry_bytes,
-                                     .hints_max = settings.handoff.hints_max},
-                                    std::move(boot.trees));
+  const Cache cache = cache_of(settings);
+  auto shard = storage::Shard::open(
+      *engine, random.fork(),
+      {.digests = cache.digest_bytes() / storage::DigestCache::entry_bytes, .hints_max = settings.handoff.hints_max},
+      std::move(boot.trees));
   if (!shard) {
     doubt_storage(settings);
     return std::unexpected(shard.error());
@@ -200,6 +202,8 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
 
   Log log(settings.log.level, settings.log.format, to_string(boot.node));
   report_boot(boot, left_alone, log);
+  if (!settings.storage.cache_bytes)
+    log.info(fmt::format("storage.cache is \"auto\": it grows with the data, up to {}", size_text(cache.bytes)));
   const storage::Sending sending = sending_of(settings);
   if (settings.storage.send_before_sync && sending == storage::Sending::after_sync)
     log.warning("storage.send_before_sync has no effect: it needs the log engine and storage.durability = \"full\"");

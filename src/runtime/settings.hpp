@@ -54,9 +54,7 @@ struct Settings {
     EngineKind engine = EngineKind::log;
     storage::Durability durability = storage::Durability::full;
     bool send_before_sync = false;
-    std::uint64_t cache_bytes = 256ULL << 20;
-    /// The part of the cache in which digests are remembered; the engine's pages have the rest.
-    std::uint64_t digest_bytes() const { return cache_bytes / 8; }
+    std::optional<std::uint64_t> cache_bytes;  ///< none: "auto"
   } storage;
   struct {
     std::uint32_t hints_max = 1'000'000;  ///< kept for nodes that were away, all together

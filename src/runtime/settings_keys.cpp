@@ -185,8 +185,10 @@ std::vector<Key> storage_keys() {
           "instead of two, and the write is as durable. Each loss of power then makes contexts about 10 bytes longer, "
           "for good. For the log engine."),
       key(
-          "storage.cache", SizeForm{1 << 20}, [](auto& s) -> auto& { return s.storage.cache_bytes; },
-          "Memory for what is read and written often: parts of the log, or pages of SQLite's file."),
+          "storage.cache", SizeOrAutoForm{{1 << 20}}, [](auto& s) -> auto& { return s.storage.cache_bytes; },
+          "Memory for what is read and written often: parts of the log, or pages of SQLite's file. It is taken as the "
+          "data grow. \"auto\" is an eighth of the memory of the machine, or of the limit of the node's container or "
+          "service."),
       key(
           "storage.shards", OneShard{}, [](auto& s) -> auto& { return s; },
           "Files and disk threads. One, in this version."),

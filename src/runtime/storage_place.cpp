@@ -37,10 +37,15 @@ storage::Sending sending_of(const Settings& settings) {
   return can && settings.storage.send_before_sync ? storage::Sending::before_sync : storage::Sending::after_sync;
 }
 
+Cache cache_of(const Settings& settings, std::uint64_t memory) {
+  constexpr std::uint64_t mebibyte = 1 << 20;
+  return {settings.storage.cache_bytes.value_or(std::max(memory / 8 / mebibyte * mebibyte, mebibyte))};
+}
+
 storage::SqliteOptions sqlite_options(const Settings& settings) {
   return {.directory = settings.node.data_dir,
           .durability = settings.storage.durability,
-          .cache_bytes = settings.storage.cache_bytes - settings.storage.digest_bytes(),
+          .cache_bytes = cache_of(settings).engine_bytes(),
           .reserve_bytes = reserve_on_disk_of(settings.node.data_dir, 8ULL << 20)};
 }
 
@@ -50,7 +55,7 @@ storage::LogEngineOptions log_options(const Settings& settings, std::uint64_t se
   const std::uint64_t reserve_bytes = reserve_on_disk_of(settings.node.data_dir, 64ULL << 20);
   return {.durability = settings.storage.durability,
           .segment_bytes = reserve_bytes / segments_in_reserve,
-          .cache_bytes = settings.storage.cache_bytes - settings.storage.digest_bytes(),
+          .cache_bytes = cache_of(settings).engine_bytes(),
           .open_files_max = descriptors_for_log(descriptors_max(), ClientLimits{}.connections_max),
           .reserve_bytes = reserve_bytes,
           .seed = seed};

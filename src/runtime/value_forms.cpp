@@ -70,6 +70,17 @@ std::string SizeForm::write(std::uint64_t value) const { return size_text(value)
 
 std::string SizeForm::bounds() const { return fmt::format("at least {}", size_text(least)); }
 
+Result<> SizeOrAutoForm::read(std::optional<std::uint64_t>& into, const std::string& value) const {
+  if (value == "auto") {
+    into.reset();
+    return {};
+  }
+  std::uint64_t bytes{};
+  auto taken = size.read(bytes, value);
+  if (taken) into = bytes;
+  return taken;
+}
+
 Result<> LevelForm::read(port::QuorumLevel& into, const std::string& value) const {
   using Kind = port::QuorumLevel::Kind;
   if (value == "one" || value == "quorum" || value == "all") {

@@ -66,6 +66,17 @@ struct SizeForm {
   std::string bounds() const;
 };
 
+/// A size that the node may be left to choose.
+struct SizeOrAutoForm {
+  static constexpr KeyKind kind = KeyKind::text;
+  SizeForm size;
+  std::string word = "auto|SIZE";
+
+  Result<> read(std::optional<std::uint64_t>& into, const std::string& value) const;
+  std::string write(std::optional<std::uint64_t> value) const { return value ? size.write(*value) : "auto"; }
+  std::string bounds() const { return size.bounds(); }
+};
+
 /// How many replicas must answer.
 struct LevelForm {
   static constexpr KeyKind kind = KeyKind::text;

@@ -21,7 +21,7 @@ void check_bounds(const Settings& settings) {
   ensure(settings.cluster.replicas >= 1 && settings.cluster.replicas <= 16, "replicas out of bounds");
   ensure(settings.cluster.partitions >= 1 && settings.cluster.partitions <= 4096, "partitions out of bounds");
   ensure(settings.quorum.timeout >= 10ms && settings.quorum.timeout <= 10min, "a time-out out of bounds");
-  ensure(settings.storage.cache_bytes >= 1 << 20, "a cache out of bounds");
+  ensure(!settings.storage.cache_bytes || *settings.storage.cache_bytes >= 1 << 20, "a cache out of bounds");
   const auto profile = settings.gossip_profile();
   ensure(profile.probe_period >= 50ms && profile.probe_timeout >= 10ms, "gossip out of bounds");
 }
@@ -36,9 +36,8 @@ void check_accepted(const Settings& settings) {
     ensure(client.listens && peer.listens, "an address that nobody can listen at");
     ensure(client.announced && peer.announced, "an address that nobody can reach");
     ensure(!is_wildcard(client.announced) && !is_wildcard(peer.announced), "no address of one node");
-    ensure(settings.listen.insecure ||
-               (is_loopback(client.listens) && is_loopback(peer.listens) && (!http || is_loopback(http)) &&
-                (!text || is_loopback(text))),
+    ensure(settings.listen.insecure || (is_loopback(client.listens) && is_loopback(peer.listens) &&
+                                        (!http || is_loopback(http)) && (!text || is_loopback(text))),
            "an open door that nobody asked for");
   } else {
     ensure(!doors.error().message.empty(), "an error without words");

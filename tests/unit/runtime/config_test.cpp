@@ -81,6 +81,16 @@ TEST_CASE("a node joins by itself unless it is told to wait for an operator") {
   CHECK(error_of("[cluster]\njoin = \"later\"\n").contains("\"auto\", \"manual\""));
 }
 
+TEST_CASE("a node chooses the size of its cache unless it is given one") {
+  Settings settings;
+  CHECK_FALSE(settings.storage.cache_bytes);
+  REQUIRE(read_toml(settings, "storage.cache = '256MiB'", "node.toml"));
+  CHECK(settings.storage.cache_bytes == 256ULL << 20);
+  REQUIRE(read_toml(settings, "storage.cache = 'auto'", "node.toml"));
+  CHECK_FALSE(settings.storage.cache_bytes);
+  CHECK(error_of("storage.cache = '1KiB'").contains("at least 1MiB"));
+}
+
 TEST_CASE("keys of what is not served yet are unknown") {
   CHECK(error_of("[listen]\ntls = \"127.0.0.1:4703\"\n").contains("unknown key 'listen.tls'"));
 }
