@@ -46,6 +46,9 @@ def starts(arguments: argparse.Namespace) -> dict[str, Start]:
         cache = f"{max(256, keys * CACHE_FOR_A_KEY >> 20)}MiB"
         chosen["large-cache"] = lambda directory: Starling("Starling, large cache", directory, keys,
                                                            storage__engine="log", storage__cache=cache)
+    if "small-cache" in arguments.stores:
+        chosen["small-cache"] = lambda directory: Starling("Starling, small cache", directory, keys,
+                                                           storage__engine="log", storage__cache="256MiB")
     if "sqlite" in arguments.stores:
         chosen["sqlite"] = lambda directory: Starling("Starling, SQLite", directory, keys, storage__engine="sqlite")
     if "redis" in arguments.stores:
