@@ -435,6 +435,12 @@ class ThreeNodes(harness.SystemTest):
 
         self.wait_until(none_of_many_writes_is_forwarded)
 
+    def test_a_run_without_file_descriptors_for_its_loop_says_so(self):
+        load = [KVBENCH, "--nodes", address(self.lone_node()), "--workload", "load", "--closed", "--keys", "10"]
+        done = subprocess.run(["prlimit", "--nofile=14", *load], capture_output=True, text=True, timeout=harness.PATIENCE)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("too many open files", done.stderr.lower())
+
     def test_an_offer_that_cannot_be_kept_is_a_failure(self):
         nodes = self.cluster()
         offer = [KVBENCH, "--nodes", address(nodes[0]), "--workload", "get", "--rate", "50", "--time", "1s", "--keys", "100"]

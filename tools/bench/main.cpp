@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
+#include <system_error>
 
 #include "bench/flags.hpp"
 #include "bench/prepare.hpp"
@@ -46,7 +47,11 @@ Result<Tally> run(const Plan& plan, api::Client& client, api::RingInfo ring) {
     if (*found < plan.keys)
       fmt::print(stderr, "kvbench: {} of {} keys are there; run --workload load first for all\n", *found, plan.keys);
   }
-  return Run(plan, std::move(nodes), std::move(ring), ledger).go();
+  try {
+    return Run(plan, std::move(nodes), std::move(ring), ledger).go();
+  } catch (const std::system_error& error) {
+    return fail(ErrorCode::overloaded, fmt::format("this process has no room for the run: {}", error.what()));
+  }
 }
 
 int run_and_report(const Asked& asked) {
