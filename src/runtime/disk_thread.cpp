@@ -37,7 +37,7 @@ DiskThread::DiskThread(Loop& loop, EventSink& sink, ShardLane& lane, std::functi
         });
       }) {
   answers_ready_->data = this;
-  lane_.before_waiting = [this] { read_before_waiting(); };
+  lane_.before_waiting = [this] { read_for_loop(); };
   thread_ = std::thread([this] { work(); });
   pthread_setname_np(thread_.native_handle(), "disk");
 }
@@ -108,22 +108,33 @@ void DiskThread::work() {
     answer(batch, lane_.run(batch.commands, [&](storage::UnsyncedPuts puts) { tell(batch, std::move(puts)); }));
     batch.clear();
     keep_house(storage::Engine::Pace::busy);
+    read_for_loop();
   }
 }
 
-/// What the loop would have read itself, had the lane been free.
-void DiskThread::read_before_waiting() {
-  const auto may_read = [&](const storage::Command& one) { return is_quick_read(one) && lane_.may_read(one); };
+/// What the loop would have read itself, had the lane been free: in the next batch these reads would wait for its sync.
+/// More of them may find the lane taken meanwhile, but writes wait too.
+void DiskThread::read_for_loop() {
+  constexpr int rounds_max = 3;
+  for (int round = 0; round < rounds_max && read_what_waits(); ++round) {
+  }
+}
+
+bool DiskThread::read_what_waits() {
+  if (const std::lock_guard lock(queues_); std::ranges::none_of(waiting_.commands, is_quick_read)) return false;
   DiskBatch reads;
+  auto inside = lane_.enter();
   {
     const std::lock_guard lock(queues_);
-    if (std::ranges::none_of(waiting_.commands, may_read)) return;
-    split(waiting_, reads, may_read);
+    split(waiting_, reads, [&](const storage::Command& one) { return is_quick_read(one) && lane_.may_read(one); });
   }
+  if (reads.empty()) return false;
   lane_.expect(reads.commands);
   std::vector<Result<storage::Answer>> answers;
   for (const storage::Command& command : reads.commands) answers.push_back(lane_.read(command));
+  inside.unlock();  // before the loop is woken
   answer(reads, std::move(answers));
+  return true;
 }
 
 bool DiskThread::wait_for_work(DiskBatch& batch) {

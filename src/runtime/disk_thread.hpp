@@ -43,7 +43,8 @@ class DiskThread {
   void take_answers();
   // On the thread:
   void work();
-  void read_before_waiting();
+  void read_for_loop();
+  bool read_what_waits();
   bool wait_for_work(DiskBatch& batch);
   bool sleep_until(std::unique_lock<std::mutex>& lock, std::size_t rows, Duration at_most);
   /// Calls it with the queues locked, and then wakes the loop.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/ensure.hpp"
 #include "storage/access.hpp"
 
 namespace starling::runtime {
@@ -20,28 +19,20 @@ std::vector<Result<storage::Answer>> ShardLane::run(std::span<storage::Command> 
   running_ = commands;
   auto answers = shard_.write(commands);
   if (unsynced && sending_ == storage::Sending::before_sync) unsynced(storage::unsynced_puts(commands, answers));
-  shard_.sync(answers);
   running_ = {};
+  shard_.sync(answers);
   is_at_work_ = false;
   return answers;
 }
 
-bool ShardLane::may_read(const storage::Command& command) const {
-  const auto access = storage::access_of(command);
-  ensure(access.has_value(), "the loop reads single keys");
-  return std::ranges::find(unsynced_, access->partition) == unsynced_.end();
-}
-
-/// Stays inside where a command may have changed more than one partition.
+/// Stays inside while a command about many keys may be half done: it shares buffers with reads.
 Result<> ShardLane::wait_outside(const std::function<Result<>()>& wait) {
-  for (const storage::Command& command : running_)
-    if (const auto access = storage::access_of(command)) unsynced_.push_back(access->partition);
-  const bool may_leave = is_at_work_ && unsynced_.size() == running_.size();
-  if (may_leave && before_waiting) before_waiting();
-  if (may_leave) inside_.unlock();
+  const auto is_about_one_key = [](const storage::Command& command) { return storage::access_of(command).has_value(); };
+  if (!is_at_work_ || !shard_.may_read_any() || !std::ranges::all_of(running_, is_about_one_key)) return wait();
+  inside_.unlock();
+  if (before_waiting) before_waiting();
   auto done = wait();
-  if (may_leave) inside_.lock();
-  unsynced_.clear();
+  inside_.lock();
   return done;
 }
 

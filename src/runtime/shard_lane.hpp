@@ -19,7 +19,7 @@ namespace starling::runtime {
 /// read, if and only if the disk thread is not inside. It never waits for its turn.
 ///
 /// While a commit waits for the disk its thread steps out, if the engine lets it. What the commit has changed could
-/// still be lost, so nothing is read then of the partitions that it is about. The same holds while it reads a chunk.
+/// still be lost, so those keys are not read then (storage::PendingChanges). The same holds while it reads a chunk.
 class ShardLane {
  public:
   /// `sending`: as the shard's directory was booted.
@@ -30,12 +30,14 @@ class ShardLane {
 
   /// Empty when somebody else is inside.
   std::unique_lock<std::mutex> try_enter() { return {inside_, std::try_to_lock}; }
-  /// Only while holding what try_enter() gave, as long as that is held. For a Get or a GetDigest, of no chunk.
-  bool may_read(const storage::Command& command) const;
+  /// For the disk thread. The loop is inside for microseconds only.
+  std::unique_lock<std::mutex> enter() { return std::unique_lock(inside_); }
+  /// Only while holding what one of these two gave. For a Get or a GetDigest, of no chunk.
+  bool may_read(const storage::Command& command) const { return shard_.may_read(command); }
   void expect(std::span<const storage::Command> commands) { shard_.expect(commands); }
   Result<storage::Answer> read(const storage::Command& command) { return shard_.read(command); }
 
-  /// Called by the disk thread before it steps out. It may read as if it held what try_enter() gives.
+  /// Called by the disk thread when it has stepped out to wait for the disk. It may enter() and read.
   std::function<void()> before_waiting;
 
   /// Is told of puts that may go to the other replicas before the sync.
@@ -53,8 +55,7 @@ class ShardLane {
   storage::Shard& shard_;
   storage::Sending sending_;
   bool is_at_work_{};                          ///< the disk thread is; a start and a stop commit without the lane
-  std::span<const storage::Command> running_;  ///< empty between batches
-  std::vector<PartitionId> unsynced_;          ///< of the commit that waits for the disk
+  std::span<const storage::Command> running_;  ///< while they are executed and written
 };
 
 }  // namespace starling::runtime

@@ -7,6 +7,17 @@
 
 namespace starling::storage {
 
+template <class... Kinds>
+bool is_any_of(const Command& command) {
+  return (std::holds_alternative<Kinds>(command) || ...);
+}
+
+/// True for commands that change nothing: they need no commit, and may be run one by one.
+inline bool is_read(const Command& command) {
+  return is_any_of<Get, GetDigest, Scan, CountHints, ListHints, CheckActors, ListActors, Survey, BuildTree, DropTree,
+                   SumLeaves, ScanUnseen, ListDigests, RefuseReads, ListPartitions, Measure, LookForRoom>(command);
+}
+
 /// What a command about one key does with it. Valid as long as the command is.
 struct Access {
   enum class Kind { row, digest, write };

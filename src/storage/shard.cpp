@@ -1,6 +1,7 @@
 #include "storage/shard.hpp"
 
 #include <algorithm>
+#include <concepts>
 #include <optional>
 #include <utility>
 
@@ -17,11 +18,6 @@ namespace starling::storage {
 
 namespace {
 
-template <class... Reads>
-bool is_any_of(const Command& command) {
-  return (std::holds_alternative<Reads>(command) || ...);
-}
-
 template <class Visit>
 void for_each_access(std::span<const Command> commands, const Visit& visit) {
   for (const Command& command : commands)
@@ -32,11 +28,6 @@ void for_each_access(std::span<const Command> commands, const Visit& visit) {
 void expect_bytes(BytesView bytes) { prefetch(bytes.data(), std::min<std::size_t>(bytes.size(), 256)); }
 
 }  // namespace
-
-bool is_read(const Command& command) {
-  return is_any_of<Get, GetDigest, Scan, CountHints, ListHints, CheckActors, ListActors, Survey, BuildTree, DropTree,
-                   SumLeaves, ScanUnseen, ListDigests, RefuseReads, ListPartitions, Measure, LookForRoom>(command);
-}
 
 Result<Shard> Shard::open(Engine& engine, Random random, const ShardOptions& options, KeptTrees trees) {
   Shard shard(engine, random, options);
@@ -76,8 +67,8 @@ std::vector<Result<Answer>> Shard::write(std::span<Command> commands) {
 
 /// Other replicas may know of the batch by now, so it cannot be undone like one that found no room.
 void Shard::sync(std::span<Result<Answer>> answers) {
-  if (!std::exchange(is_unsynced_, false)) return;
-  const auto synced = engine_->sync();
+  const auto synced = std::exchange(is_unsynced_, false) ? engine_->sync() : Result<>{};
+  pending_.clear();
   if (synced) return;
   poison(synced.error());
   std::ranges::fill(answers, Result<Answer>(std::unexpected(*poison_)));
@@ -88,7 +79,10 @@ Result<Answer> Shard::read(const Command& command) {
   if (poison_) return std::unexpected(*poison_);
   auto outcome = std::visit(
       [this](const auto& read) -> Outcome<Answer> {
-        if constexpr (requires { execute(read); })
+        if constexpr (std::same_as<decltype(read), const Get&>)
+          return execute(
+              read, pending_.hides(read.partition, read.key.token) ? nullptr : pending_.base_before(read.partition));
+        else if constexpr (requires { execute(read); })
           return execute(read);
         else
           std::unreachable();
@@ -97,6 +91,12 @@ Result<Answer> Shard::read(const Command& command) {
   if (outcome) return *std::move(outcome);
   poison(outcome.error());
   return std::unexpected(*poison_);
+}
+
+bool Shard::may_read(const Command& command) const {
+  const auto access = access_of(command);
+  ensure(access && !access->writes(), "only reads of single keys pass a batch");
+  return !pending_.hides(access->partition, access->key.token);
 }
 
 /// Each pass asks memory for what the next one reads, so that the commands wait together.
@@ -136,6 +136,10 @@ Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>
     Command& command = commands[i];
     if (may_look_for_new_rows(command))
       if (auto written = write_new_rows(); !written) return written;
+    if (const auto access = access_of(command); access && access->writes())
+      pending_.add_write(*access, slot(access->partition).state.seen().base());
+    else
+      pending_.add(command);
     auto outcome = std::visit([this](auto& any) { return execute(any); }, command);
     if (!outcome) return std::unexpected(std::move(outcome.error()));
     answers.push_back(*std::move(outcome));
@@ -159,6 +163,7 @@ Result<> Shard::write_new_rows() {
 /// What is in memory must not run ahead of the disk: it is read again, or not used any more.
 void Shard::undo(const Error& failure) {
   engine_->rollback();
+  pending_.clear();
   new_rows_.clear();
   digests_.clear();
   replaced_.clear();

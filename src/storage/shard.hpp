@@ -10,11 +10,13 @@
 #include "base/error.hpp"
 #include "base/random.hpp"
 #include "causal/partition_state.hpp"
+#include "storage/access.hpp"
 #include "storage/commands.hpp"
 #include "storage/digest_cache.hpp"
 #include "storage/engine.hpp"
 #include "storage/kept_trees.hpp"
 #include "storage/partition_index.hpp"
+#include "storage/pending_changes.hpp"
 #include "storage/replaced_writes.hpp"
 
 namespace starling::storage {
@@ -25,9 +27,6 @@ struct ShardOptions {
   std::uint64_t hints_max = 1'000'000;  ///< for all nodes together
   std::size_t tree_rows = 500;          ///< read in one step of building a Merkle tree
 };
-
-/// True for commands that change nothing: they need no commit, and may be run one by one.
-bool is_read(const Command& command);
 
 /// Executes commands on one engine, and keeps the states of its partitions in memory.
 ///
@@ -55,6 +54,11 @@ class Shard {
   void sync(std::span<Result<Answer>> answers);
   /// One command for which is_read() holds, without a transaction.
   Result<Answer> read(const Command& command);
+  /// For a Get or a GetDigest, from the beginning of write() to the end of sync(): whether read() would answer as it
+  /// did before the batch. True at all other times.
+  bool may_read(const Command& command) const;
+  /// False while that is so for no key.
+  bool may_read_any() const { return !pending_.hides_all(); }
   /// These are executed next: what they need of memory and disk is fetched for all at once.
   void expect(std::span<const Command> commands);
 
@@ -105,7 +109,8 @@ class Shard {
 
   void expect_rows();
 
-  Outcome<Answer> execute(const Get& get);
+  /// `base`: in place of the one that the partition has now.
+  Outcome<Answer> execute(const Get& get, const causal::VersionVector* base = nullptr);
   Outcome<Answer> execute(const GetDigest& get);
   Outcome<Answer> execute(Put& put);
   Outcome<Answer> execute(Merge& merge);
@@ -178,6 +183,7 @@ class Shard {
   /// Of the pages of the batch under way, in the order of their keys, which live in its commands.
   std::map<PartitionId, std::vector<Engine::NewRow>> new_rows_;
   std::set<PartitionId> unread_;  ///< their reads are refused: see RefuseReads
+  PendingChanges pending_;
   DigestCache digests_;
   ReplacedWrites replaced_;
   std::uint64_t hints_max_;

@@ -5,12 +5,15 @@
 /// The commands of a shard that look something up.
 namespace starling::storage {
 
-Shard::Outcome<Answer> Shard::execute(const Get& get) {
+Shard::Outcome<Answer> Shard::execute(const Get& get, const causal::VersionVector* base) {
   if (auto may = may_be_read(get.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
   auto stored = load(get.partition, get.key);
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
-  return GetAnswer{causal::fill(std::move((*stored)->object), slot(get.partition).state.seen())};
+  causal::Object& object = (*stored)->object;
+  if (base == nullptr) return GetAnswer{causal::fill(std::move(object), slot(get.partition).state.seen())};
+  object.context.join(*base);
+  return GetAnswer{std::move(object)};
 }
 
 Shard::Outcome<Answer> Shard::execute(const GetDigest& get) {

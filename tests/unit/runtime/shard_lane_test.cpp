@@ -109,9 +109,14 @@ struct SlowLane {
   ShardLane lane;
 };
 
+struct Answers final : runtime::EventSink {
+  void handle(port::Event&& event) override { numbers.push_back(std::get<port::StorageAnswered>(event).ticket.number); }
+  std::vector<std::uint64_t> numbers;
+};
+
 }  // namespace
 
-TEST_CASE("while a commit to the log waits for the disk keys are read, but not of partitions that it has changed") {
+TEST_CASE("while a commit to the log waits for the disk keys are read, but not those that it has changed") {
   SlowLane one;
   one.disk.slow = true;
   std::thread writer([&] {
@@ -122,6 +127,7 @@ TEST_CASE("while a commit to the log waits for the disk keys are read, but not o
   if (const auto inside = one.lane.try_enter(); inside) {
     CHECK_FALSE(one.lane.may_read(storage::Get{PartitionId{0}, key_of_lane()}));
     CHECK(one.lane.may_read(storage::GetDigest{PartitionId{1}, key_of_lane()}));
+    CHECK(one.lane.may_read(storage::Get{PartitionId{0}, ring::Key::make("", "other").value()}));
     CHECK(one.lane.read(storage::Get{PartitionId{1}, ring::Key::make("", "other").value()}));
   } else {
     FAIL_CHECK("the lane is taken");
@@ -146,6 +152,19 @@ TEST_CASE("nothing is read while a commit waits that may have changed any partit
   CHECK_FALSE(one.lane.try_enter().owns_lock());
   one.disk.go_on.set_value();
   writer.join();
+}
+
+TEST_CASE("keys are read while a commit waits that has a survey and a hint in it") {
+  SlowLane one;
+  one.disk.slow = true;
+  std::jthread writer([&] {
+    std::vector<storage::Command> commands{write_to(PartitionId{0}), storage::Survey{{PartitionId{0}}},
+                                           storage::KeepHint{NodeId{2}, PartitionId{0}, key_of_lane()}};
+    CHECK(one.lane.run(commands).back());
+  });
+  one.disk.waits.get_future().wait();
+  CHECK(one.lane.try_enter().owns_lock());
+  one.disk.go_on.set_value();
 }
 
 TEST_CASE("keys are read while housekeeping waits for the disk") {
@@ -209,12 +228,7 @@ TEST_CASE("entries that the cache lacks are read ahead together, and a lone one 
 }
 
 TEST_CASE("a read that found the disk thread in the lane does not wait for its commit") {
-  struct Answers final : runtime::EventSink {
-    void handle(port::Event&& event) override {
-      numbers.push_back(std::get<port::StorageAnswered>(event).ticket.number);
-    }
-    std::vector<std::uint64_t> numbers;
-  } answers;
+  Answers answers;
   SlowLane one;
   std::promise<void> inside, asked;
   one.disk.slow = true;
@@ -235,4 +249,28 @@ TEST_CASE("a read that found the disk thread in the lane does not wait for its c
   uv_run(loop.get(), UV_RUN_NOWAIT);
   CHECK(answers.numbers == std::vector<std::uint64_t>{3});
   one.disk.go_on.set_value();
+}
+
+TEST_CASE("a read that waited for the sync of its key does not wait for the next commit") {
+  Answers answers;
+  SlowLane one;
+  std::promise<void> inside, looked;
+  one.disk.slow = true;
+  runtime::Loop loop;
+  runtime::DiskThread thread(loop, answers, one.lane, [](const Error&) {});
+  thread.submit({.number = 1}, write_to(PartitionId{0}));
+  thread.hand_over();
+  one.disk.waits.get_future().wait();
+  thread.submit({.number = 2}, write_to(PartitionId{1}));
+  thread.submit({.number = 3}, storage::Get{PartitionId{0}, key_of_lane()});
+  thread.hand_over();
+  one.disk.before_next_write = [&] {
+    inside.set_value();
+    looked.get_future().wait();
+  };
+  one.disk.go_on.set_value();
+  inside.get_future().wait();
+  uv_run(loop.get(), UV_RUN_NOWAIT);
+  CHECK(answers.numbers == std::vector<std::uint64_t>{1, 3});
+  looked.set_value();
 }

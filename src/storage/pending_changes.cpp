@@ -1,0 +1,42 @@
+#include "storage/pending_changes.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace starling::storage {
+
+void PendingChanges::add_write(const Access& write, const causal::VersionVector& base) {
+  if (bases_.size() == writes_.size()) bases_.emplace_back();
+  bases_[writes_.size()] = base;
+  writes_.push_back({write.partition, write.key.token});
+}
+
+void PendingChanges::add(const Command& command) {
+  if (is_read(command) || is_any_of<KeepHint, KeepPayload, SettleHints>(command)) return;
+  if (const auto* page = std::get_if<MergePage>(&command))
+    partitions_.push_back(page->partition);
+  else if (const auto* reap = std::get_if<Reap>(&command))
+    partitions_.push_back(reap->partition);
+  else if (const auto* drop = std::get_if<DropPartition>(&command))
+    partitions_.push_back(drop->partition);
+  else
+    hides_all_ = true;
+}
+
+void PendingChanges::clear() {
+  writes_.clear();
+  partitions_.clear();
+  hides_all_ = false;
+}
+
+bool PendingChanges::hides(PartitionId partition, Token token) const {
+  return hides_all_ || std::ranges::find(partitions_, partition) != partitions_.end() ||
+         std::ranges::find(writes_, Write{partition, token}) != writes_.end();
+}
+
+const causal::VersionVector* PendingChanges::base_before(PartitionId partition) const {
+  const auto first = std::ranges::find(writes_, partition, &Write::partition);
+  return first == writes_.end() ? nullptr : &bases_[static_cast<std::size_t>(first - writes_.begin())];
+}
+
+}  // namespace starling::storage
