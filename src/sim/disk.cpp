@@ -32,9 +32,19 @@ Result<storage::BootRecord> Disk::boot() {
 }
 
 void Disk::submit(port::Ticket ticket, storage::Command command) {
+  if (passes_sync(command)) {
+    auto read = shard_->read(command);
+    if (on_committed) on_committed(command, read);
+    return answer({ticket}, {std::move(read)});
+  }
   waiting_tickets_.push_back(ticket);
   waiting_.push_back(std::move(command));
   if (running_.empty()) begin();
+}
+
+bool Disk::passes_sync(const storage::Command& command) const {
+  const auto access = storage::access_of(command);
+  return !unsynced_.empty() && !stalled() && access && !access->writes() && shard_->may_read(command);
 }
 
 void Disk::begin() {

@@ -28,7 +28,7 @@ struct DiskSpeed {
 /// the process; what waited or ran when the process died was never committed.
 ///
 /// A disk that sends before its syncs writes a batch with puts at once, and syncs it when its time is over. A crash
-/// between the two may lose what other nodes have heard of.
+/// between the two may lose what other nodes have heard of. Other keys are read meanwhile, as the loop reads them.
 class Disk {
  public:
   using Answered = std::function<void(port::Ticket, Result<storage::Answer>)>;
@@ -84,6 +84,7 @@ class Disk {
   std::function<void(Disk&)> on_opened;
 
  private:
+  bool passes_sync(const storage::Command& command) const;
   void begin();
   void run();
   void go_on_when_stall_ends();
