@@ -34,6 +34,7 @@ class Chaos(unittest.TestCase):
     def test_a_join_at_a_high_rate_loses_nothing(self):
         done = self.run_recipe("peak", "--time", "6", rate=())
         self.assertIn("| a node joins |", done.stdout)
+        self.assertRegex(done.stdout, r"\n  a node joins: [1-9]\d*% to [1-9]\d*%")
         self.assertRegex(done.stdout, r"the highest rate of 4 nodes on this machine is [1-9]")
 
     def test_costs_are_told(self):

@@ -5,10 +5,12 @@ import pathlib
 import shutil
 import sys
 import tempfile
+import time
 
 from chaos import capacity, disaster, recipes
 from chaos.cluster import Cluster
 from chaos.load import Bench, Writers, load_keys
+from chaos.speedometer import Speedometer
 from chaos.traffic import Traffic, row_bytes
 
 PARTITIONS = 256  # as nodes have it by default
@@ -38,6 +40,15 @@ def report(load: Bench, writers: Writers) -> None:
     print(f"writers, which do: {writers.done} done, {writers.failed} tried again, {len(writers.lost)} lost")
 
 
+def report_speed(speedometer: Speedometer, begun: float, load: Bench) -> None:
+    """A machine that falls to 70 % of the speed at which the rate was chosen is offered all that it can do."""
+    speedometer.end()
+    phases = [("before the load", begun, load.phases[0][1]), *load.phases]
+    print("the speed of this machine, as a share of its fastest second:")
+    for name, first, last in phases:
+        print(f"  {name}: {speedometer.between(first, last)}")
+
+
 def report_traffic(traffic: Traffic, cluster: Cluster) -> None:
     """Each of three members keeps a copy of everything."""
     megabyte = 1_000_000
@@ -58,6 +69,7 @@ def report_healing(load: Bench, cluster: Cluster, missed: int) -> None:
 def run_under_load(arguments: argparse.Namespace, cluster: Cluster) -> int:
     traffic = Traffic(cluster) if arguments.recipe == "changes" else None
     peak = arguments.recipe == "peak"
+    begun, speedometer = time.monotonic(), Speedometer() if peak else None
     rate = arguments.rate
     if rate is None:
         rate = capacity.high_rate(cluster, arguments) if peak else USUAL_RATE
@@ -71,7 +83,8 @@ def run_under_load(arguments: argparse.Namespace, cluster: Cluster) -> int:
     print("kvchaos: do all replicas hold the same?", file=sys.stderr, flush=True)
     cluster.wait_until_alike()
     report(load, writers)
-    if peak:
+    if speedometer:
+        report_speed(speedometer, begun, load)
         capacity.tell_share(cluster, arguments, rate)
     if traffic:
         report_traffic(traffic, cluster)

@@ -1,0 +1,32 @@
+"""The speed of a virtual machine changes with what its host does besides, although no time is stolen from it."""
+
+import collections
+import statistics
+import threading
+import time
+
+
+class Speedometer:
+    """Does the same small work 20 times a second, and notes the CPU time that it takes."""
+
+    def __init__(self) -> None:
+        self.took: dict[int, list[float]] = collections.defaultdict(list)  # by the second of time.monotonic()
+        self.stopping = threading.Event()
+        self.thread = threading.Thread(target=self.work, daemon=True)
+        self.thread.start()
+
+    def work(self) -> None:
+        while not self.stopping.wait(0.05):
+            begun = time.thread_time()
+            sum(range(10_000))
+            self.took[int(time.monotonic())].append(time.thread_time() - begun)
+
+    def end(self) -> None:
+        self.stopping.set()
+        self.thread.join()
+
+    def between(self, begun: float, ended: float) -> str:
+        """The speed in the slowest and the fastest of these seconds. 100 % is the fastest second of all."""
+        speeds = {second: 1 / statistics.median(times) for second, times in self.took.items()}
+        shares = [speed / max(speeds.values()) for second, speed in speeds.items() if int(begun) <= second <= ended]
+        return f"{min(shares):.0%} to {max(shares):.0%}" if shares else "not measured"
