@@ -65,7 +65,7 @@ void make_siblings(api::Client& client) {
   std::cout << "after two concurrent puts the key has " << second.siblings << " siblings\n";
 }
 
-/// Whoever meets siblings merges them, in the way that fits the data, and writes the result with the
+/// A client that meets siblings merges them, in the way that fits the data, and writes the result with the
 /// context of that very read: it replaces what was merged, and nothing that came later.
 void resolve(api::Client& client) {
   api::Reading siblings = must("get", client.get("cart"));

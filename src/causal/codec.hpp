@@ -27,7 +27,7 @@ Result<DotSet> decode_dot_set(BytesView bytes);
 Result<Seen> decode_seen(BytesView bytes);
 /// As stored: stripped or filled.
 Result<Object> decode_object(BytesView bytes);
-/// As a row holds it, with at least its siblings' own dots in its context: whoever wrote a sibling had seen all earlier
+/// As a row holds it, with at least its siblings' own dots in its context: a sibling's writer had seen all earlier
 /// writes of its actor to this key, so this holds even where `seen` was lost.
 Result<Object> decode_stored_object(BytesView bytes);
 /// Whether there is a sibling in it that `seen` has not, for a fraction of what decoding takes.

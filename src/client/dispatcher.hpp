@@ -42,7 +42,7 @@ class Dispatcher final : private Endpoint::Listener {
 
   Call& enter(std::uint32_t msgid, std::unique_ptr<Call> call);
   std::unique_ptr<Call> take_out(std::uint32_t msgid);
-  /// Sends it to somebody, or leaves it waiting.
+  /// Sends it to a node, or leaves it waiting.
   void attempt(std::uint32_t msgid, Call& call);
   /// Does it for each of the calls that are under way as it begins, if it still is in its turn: what one is told may
   /// end others, or the client.

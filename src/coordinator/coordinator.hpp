@@ -60,7 +60,7 @@ class Coordinator {
   /// From now on this node may issue dots (Config::may_issue).
   void confirm_actors();
 
-  /// Requests that somebody waits for.
+  /// Requests that a client or a peer waits for.
   std::size_t in_flight() const;
   /// Nothing is under way at all, nor does any write listen for its last replicas.
   bool idle() const;

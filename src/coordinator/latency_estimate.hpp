@@ -14,7 +14,7 @@ class LatencyEstimate {
   LatencyEstimate(Duration floor, Duration ceiling);
 
   void on_answer(Duration took) { took > estimate_ ? raise() : lower(); }
-  /// For an answer that somebody stopped waiting for: nobody will tell how long it took.
+  /// For an answer that its request stopped waiting for: how long it took stays unknown.
   void on_late() { raise(); }
 
   Duration p95() const { return estimate_; }

@@ -155,14 +155,14 @@ void PutRequest::replicate(Step& step) {
   }
 }
 
-/// Whoever does not own the partition any more may have thrown it away, and may own it again later. The versions of
+/// A node that owns the partition no more may have thrown it away, and may own it again later. The versions of
 /// one change follow each other, so nothing can have happened between two that do; and none, if there is one version.
 void PutRequest::forget_acks_of_former_owners(Epoch before) {
   const bool nothing_between = version_ == before || version_.value == before.value + 1;
   std::erase_if(acked_, [&](NodeId node) { return !nothing_between || !set_->replicas.contains(node); });
 }
 
-/// As soon as too few replicas are left somebody stands in for each that is not there.
+/// As soon as too few replicas are left, another node stands in for each that is not there.
 void PutRequest::enlist_stand_ins(Step& step) {
   if (!stand_ins_ || !set_->acks.lost() || object_.size() > wire::object_bytes_max) return;
   for (std::uint32_t place = 0; place < set_->replicas.size(); ++place) {

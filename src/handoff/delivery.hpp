@@ -34,7 +34,7 @@ class Delivery {
   void begin(std::uint64_t owed, Step& step);
 
   void on_grant(const wire::HandoffGrant& grant, Step& step);
-  /// These two are false for an answer to somebody else.
+  /// These two are false for an answer to another caller.
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Step& step);
   bool on_reply(const wire::MergeReply& reply, Step& step);
   void on_timer(Step& step);

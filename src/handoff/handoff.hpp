@@ -15,7 +15,7 @@ namespace starling::handoff {
 
 /// Hinted handoff: sees to it that every node gets what it missed while it was away, and that it is
 /// not drowned in it. The hints themselves lie in storage, kept by the writes that could not reach
-/// somebody (coordinator/put_request.hpp); here they are only delivered. Dynamo §4.6.
+/// a replica (coordinator/put_request.hpp); here they are only delivered. Dynamo §4.6.
 ///
 /// As long as anybody is owed anything, storage is asked for it once per period, and whenever a
 /// node is connected again; when nobody is, this room sleeps until it is told of a new hint.

@@ -12,7 +12,7 @@ namespace starling::handoff {
 /// The receiving side. A node that comes back is owed something by all its neighbours at once, and
 /// has clients to serve: it grants each of them so many objects at a time, all together no more
 /// than its credits. While it serves anybody its neighbours take turns, with time for everybody else in between: a
-/// grant says after how long it holds. It is for as long as the sender would wait for an answer; whoever is told 0
+/// grant says after how long it holds. It is for as long as the sender would wait for an answer; a sender told 0
 /// asks again.
 class Reception {
  public:

@@ -10,7 +10,7 @@ namespace starling::membership {
 /// One datagram to be.
 struct Letter {
   Address to;
-  NodeId reader;  ///< zero: whoever listens there
+  NodeId reader;  ///< zero: any node that listens there
   wire::Datagram::Body body;
   /// A reply to an address that we do not know is no larger than what it answers, so that nobody
   /// can aim us at a stranger.

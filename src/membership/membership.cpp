@@ -285,7 +285,7 @@ wire::PushPull Membership::our_state(bool reply_wanted) const {
   return {.reply_wanted = reply_wanted, .epoch = courier_.epoch(), .members = whole_state(view_)};
 }
 
-/// Only while there is something to say and somebody to hear it.
+/// Only while there is something to say and a member to hear it.
 Instant Membership::next_gossip() const {
   if (view_.news().empty() || view_.members().live().empty()) return never;
   return last_gossip_ + profile_.gossip_period;

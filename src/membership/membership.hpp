@@ -37,7 +37,7 @@ class Membership final : public port::Peers {
   /// ring say of others; those without a gossip record have generation 0 and at least an address.
   void start(ClusterId cluster, std::vector<wire::MemberUpdate> known, Instant now, port::Outbox& out);
   /// Tells each that we know of who and where we are. Gossip would, but it passes some by until the next exchange of
-  /// states, and whoever shares a ring with us is to send us requests at once.
+  /// states, and the nodes that share a ring with us are to send us requests at once.
   void introduce_ourselves(port::Outbox& out) const;
   /// Tells everybody that we go. We still answer until the node stops.
   void leave(Instant now, port::Outbox& out);
@@ -58,7 +58,7 @@ class Membership final : public port::Peers {
   /// Others have confirmed that this node's directory is the one that they know.
   void trust_ourselves() { view_.trust_ourselves(); }
 
-  /// Our ring, before start() and whenever it changes. Gossip carries its epoch, so that whoever is behind learns so.
+  /// Our ring, before start() and whenever it changes. Gossip carries its epoch, so a node that is behind learns so.
   /// Its members are missed until they are back, those too that said goodbye: who was stopped will start again.
   void on_ring(Epoch epoch, std::set<NodeId> members);
   struct EpochHeard {

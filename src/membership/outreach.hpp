@@ -11,7 +11,7 @@
 namespace starling::membership {
 
 /// Gossip to the dead, to stopped members of the ring and to absent seeds, for ever: a partition of any
-/// length ends in one cluster again, and a node that everybody lost finds somebody who listens. Each is
+/// length ends in one cluster again, and a node that everybody lost finds one that listens. Each is
 /// tried by about two live members in a probe period, however large the cluster: so a node that is really
 /// gone costs little, and one that is back is found within a few periods (after m of them it is still
 /// missed with probability e^−2m).
@@ -32,7 +32,7 @@ class Outreach {
   std::vector<Contact> begin(const Members& members, Address ourselves, Instant now);
   /// Takes this period's turn: whom to try now, if anybody.
   std::optional<Contact> take_turn(const Members& members, Address ourselves, Instant now);
-  /// Someone of those that we miss, at once.
+  /// One of the nodes that we miss, at once.
   std::optional<Contact> choose(const Members& members, Address ourselves);
 
   Instant deadline() const { return next_; }

@@ -11,7 +11,7 @@ namespace starling::membership {
 
 /// The exchange of the whole state over a stream: what gossip missed, this finds. Rare, and rarer in
 /// large clusters, where it is more to send. Until the first answer after a start it is tried in each
-/// probe period, for a node that has just come knows little. When somebody returned from the dead, the
+/// probe period, for a node that has just come knows little. When a member returned from the dead, the
 /// next round is hurried: many may have, and gossip about many at once passes one or other of us by.
 class PushPullRounds {
  public:

@@ -9,7 +9,7 @@ void Rotation::add(NodeId node, Random& random) {
   if (std::find(round_.begin(), round_.end(), node) != round_.end()) return;
   const std::size_t place = random.below(round_.size() + 1);
   round_.insert(round_.begin() + static_cast<std::ptrdiff_t>(place), node);
-  // Whoever lands among those already probed waits for the next round; nobody else moves.
+  // A member that lands among those already probed waits for the next round; no other moves.
   if (place < at_) ++at_;
 }
 

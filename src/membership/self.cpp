@@ -25,7 +25,7 @@ Self::Heard Self::hear(const MemberUpdate& said) {
   if (said.nonce != statement_.nonce) return is_trusted_ ? answer_rival(said) : Heard::copied;
   if (has_left()) return Heard::known;
   if (said.state == MemberState::left) {
-    // Final for this generation, whoever made it up.
+    // Final for this generation, even if a member made it up.
     return begin_generation_after(said.generation) ? Heard::refuted : Heard::known;
   }
   if (said.incarnation < statement_.incarnation) return accused ? Heard::stale : Heard::known;
@@ -34,7 +34,7 @@ Self::Heard Self::hear(const MemberUpdate& said) {
   return Heard::known;
 }
 
-/// Once it is a directory that was rolled back. Twice means that somebody answers us: a copy.
+/// Once it is a directory that was rolled back. Twice means that another process answers us: a copy.
 Self::Heard Self::answer_later_life(const MemberUpdate& said) {
   if (has_outgrown_) return Heard::copied;
   if (!begin_generation_after(said.generation)) return Heard::known;

@@ -15,7 +15,7 @@ class Self {
 
   enum class Heard {
     known,     ///< nothing to answer
-    stale,     ///< an accusation that we have answered already: whoever said it has not heard
+    stale,     ///< an accusation that we have answered already: the accuser has not heard
     refuted,   ///< accused: we have raised our incarnation
     outgrown,  ///< others know a later life of ours than this directory does: we have gone past it
     rivalled,  ///< another process lives with our identity: we have gone past it, and it has to stop

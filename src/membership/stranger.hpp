@@ -4,7 +4,7 @@
 
 namespace starling::membership {
 
-/// Datagrams of another cluster: somebody's configuration names the wrong address. Who asks is told
+/// Datagrams of another cluster: a node's configuration names the wrong address. The sender is told
 /// so, with an answer no larger than the question; our log says it once in a while, not each time.
 class Strangers {
  public:

@@ -37,7 +37,7 @@ class Suspicions {
   /// Another has judged already: the suspicion there is lasts for the minimum, from its beginning.
   void confirm(NodeId suspect);
   void drop(NodeId suspect) { running_.erase(suspect); }
-  /// Time in which we did not live does not count: whoever was suspected may have spoken.
+  /// Time in which we did not live does not count: a suspect may have spoken.
   void postpone(Duration by);
 
   /// Whose last call is due, sorted by id; each once.

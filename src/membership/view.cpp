@@ -27,7 +27,7 @@ void View::remember(const MemberUpdate& known, port::Outbox& out) {
   if (!is_well_formed(known)) return;
   if (known.node == self_.id()) return self_.outlive(known);
   MemberUpdate believed = known;
-  // Whoever was suspected then gets a fair chance now: our probes will tell.
+  // A member that was suspected then gets a fair chance now: our probes will tell.
   if (believed.state == MemberState::suspect) believed.state = MemberState::alive;
   const auto change = members_.merge(canonical(std::move(believed)));
   if (change.moved) out.add(port::Introduce{known.node, members_.find(known.node)->peer});

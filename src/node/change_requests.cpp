@@ -33,7 +33,7 @@ std::vector<Named> nameable(const Cluster& cluster, const ring::Ring& ring, Inst
   return everybody(cluster.membership.members(), cluster.joiners.waiting(ring, now));
 }
 
-/// What the request means; nothing where somebody has to be invited first.
+/// What the request means; nothing where a node has to be invited first.
 Result<std::optional<topology::Intent>> intent_of(const Cluster& cluster, const port::ChangeRequest& request,
                                                   Instant now) {
   const auto joiners = cluster.joiners.waiting(cluster.ring(), now);

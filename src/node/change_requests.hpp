@@ -19,7 +19,7 @@ class ChangeRequests {
  public:
   void on_client(Cluster& cluster, port::ClientToken client, port::ChangeRequest request, Instant now,
                  port::Outbox& out);
-  /// Somebody asks to join: it may be one that was invited.
+  /// A node asks to join: it may be one that was invited.
   void on_join_ask(Cluster& cluster, Instant now, port::Outbox& out);
   void on_timer(Cluster& cluster, port::Ticket ticket, Instant now, port::Outbox& out);
   void on_stored(Cluster& cluster, port::Ticket ticket, const Result<storage::Answer>& answer, Instant now,
@@ -35,7 +35,7 @@ class ChangeRequests {
 
   void begin(Cluster& cluster, Asked asked, Instant now, port::Outbox& out);
   void force(Cluster& cluster, const Asked& asked, Instant now, port::Outbox& out) const;
-  /// False while somebody who was invited has not asked yet.
+  /// False while an invited node has not asked yet.
   bool attend(Cluster& cluster, const Asked& asked, Instant now, port::Outbox& out);
   void dry_run(const Cluster& cluster, const Asked& asked, const topology::Intent& intent, Instant now,
                port::Outbox& out) const;

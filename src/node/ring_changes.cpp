@@ -123,7 +123,7 @@ void RingChanges::on_join_ask(Cluster& cluster, NodeId from, const wire::JoinAsk
 
 void RingChanges::on_report(Cluster& cluster, NodeId from, const wire::ChangeReport& report, Instant now,
                             port::Outbox& out) {
-  // Somebody waits for us, perhaps with partitions that were ours before.
+  // A member waits for us, perhaps with partitions that were ours before.
   if (report.reply_wanted && cluster.ring().settled()) cluster.transfer.forgo_grace();
   if (report.epoch < cluster.book.epoch()) out.send(from, wire::RingIs{encode(cluster.ring())});
   conduct(cluster, now, [&](const auto& situation) { cluster.conductor.on_report(from, report, situation, out); });

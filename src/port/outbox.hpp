@@ -16,7 +16,7 @@ struct SendMessage {
   NodeId to;
   wire::Message message;
 };
-/// To whoever listens at an address (a seed, a founding member whose id is not known yet).
+/// To any node that listens at an address (a seed, a founding member whose id is not known yet).
 struct SendToAddress {
   Address to;
   wire::Message message;
@@ -30,7 +30,7 @@ struct Introduce {
   NodeId node;
   Address address;
 };
-/// TimerElapsed comes at or after `at`. None is cancelled: whoever gets a stale one ignores it.
+/// TimerElapsed comes at or after `at`. None is cancelled: the receiver ignores a stale one.
 struct ArmTimer {
   Ticket ticket;
   Instant at;

@@ -57,7 +57,7 @@ struct ChangeReply {
   std::uint32_t zones_after{};
   std::vector<Move> moves;
   std::vector<Load> loads;
-  std::string may_be_lost;  ///< of a forced one: what, in words for whoever has to decide; empty: nothing
+  std::string may_be_lost;  ///< of a forced one: what, in words for the operator; empty: nothing
   /// Of a dry run of a forced one: the names of those nodes that were alive a short while ago, and may still be.
   std::vector<std::string> alive_lately{};
   std::vector<std::string> warnings{};  ///< what an operator may not have meant, in sentences

@@ -14,7 +14,7 @@ namespace starling::recovery {
 /// After a start: are our actors still ours to issue under? A directory that was copied, restored
 /// or rolled back has forgotten dots that other replicas have seen, and would issue them again. So
 /// each replica of our partitions, and each node that may keep a write for one of them, is asked
-/// whether it has seen more than we have issued. An actor that somebody knows better, or that not
+/// whether it has seen more than we have issued. An actor that a peer knows better, or that not
 /// everybody has confirmed in time, is put in doubt, durably, and the next put mints a new one.
 /// (riak_kv #679, #1094, #1643.)
 class ActorCheck {
@@ -26,7 +26,7 @@ class ActorCheck {
   void start(Instant now, port::Outbox& out);
   /// Others may hold our partitions now, and who held them may be gone: they are asked instead, within the same time.
   void on_ring(port::Outbox& out);
-  /// All of them, whatever the others say: somebody knows a later life of this directory.
+  /// All of them, whatever the others say: a peer knows a later life of this directory.
   void doubt_all(const ring::Ring& ring, port::Outbox& out);
   void on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, const ring::Ring& ring, Instant now,
                  port::Outbox& out);
@@ -34,7 +34,7 @@ class ActorCheck {
   void on_connected(NodeId node, port::Outbox& out);
   void on_timer(port::Ticket ticket, Instant now, port::Outbox& out);
 
-  /// Somebody knows more of what this directory has done than the directory does.
+  /// A peer knows more of what this directory has done than the directory does.
   bool rolled_back() const { return rolled_back_; }
   /// Every actor is either confirmed or durably in doubt.
   bool done() const { return stage_ == Stage::done; }

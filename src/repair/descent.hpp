@@ -24,7 +24,7 @@ class Descent {
 
   std::optional<Instant> due() const { return idle() ? std::nullopt : std::optional(deadline_); }
   void on_timer(Step& step);
-  /// These are false for an answer to somebody else.
+  /// These are false for an answer to another caller.
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Step& step);
   bool on_reply(NodeId from, wire::SumsReply reply, Step& step);
   bool on_reply(NodeId from, wire::DigestsReply reply, Step& step);

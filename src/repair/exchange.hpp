@@ -33,7 +33,7 @@ class Exchange {
     std::uint64_t fetched{};
     std::uint64_t sent{};
   };
-  /// These are nothing for an answer to somebody else.
+  /// These are nothing for an answer to another caller.
   std::optional<Traffic> on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Pace& pace, Step& step);
   std::optional<Traffic> on_reply(NodeId from, const wire::ReadReply& reply, Pace& pace, Step& step);
   std::optional<Traffic> on_reply(NodeId from, const wire::MergeReply& reply, const Pace& pace, Step& step);

@@ -31,7 +31,7 @@ class Gaps {
     std::vector<std::pair<Share, causal::Seen>> lacking;
     std::vector<Share> closed;  ///< all of it has arrived
   };
-  /// Nothing for an answer to somebody else.
+  /// Nothing for an answer to another caller.
   std::optional<Result> on_storage(port::Ticket ticket, starling::Result<storage::Answer>& answer);
 
  private:

@@ -34,7 +34,7 @@ class Look {
   void begin(Step& step);
   void give_up() { stage_ = Stage::idle; }
 
-  /// False for an answer to somebody else.
+  /// False for an answer to another caller.
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Step& step);
   /// Nothing where the look has failed, or these are not the views that it waits for.
   std::optional<Comparison> on_views(const wire::RepairViews& views, Step& step);

@@ -26,7 +26,7 @@ struct PeerView {
 
 /// What the looks have shown of all other replicas. Kept in memory: a look costs little.
 ///
-/// A watermark is the word of one life of a peer. Whoever loses its connection may come back with
+/// A watermark is the word of one life of a peer. A peer that loses its connection may come back with
 /// an older directory, so its watermarks are forgotten then, and learnt again from the next look.
 class PeerViews {
  public:
@@ -35,7 +35,7 @@ class PeerViews {
 
   void learn(NodeId peer, PartitionId partition, causal::Seen seen) { of(peer, partition).watermark = std::move(seen); }
   void verify(NodeId peer, PartitionId partition, Instant now, const ring::Ring& ring);
-  /// Whoever is not read yet may have nothing, and proves nothing.
+  /// A replica that is not read yet may have nothing, and proves nothing.
   void catch_up(NodeId peer, PartitionId partition, const ring::Ring& ring);
   /// We have lost something: nobody's state of this partition counts as reached any more.
   void start_over(PartitionId partition);

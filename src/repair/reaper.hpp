@@ -18,7 +18,7 @@ class Reaper {
   /// What a survey of ours says of one of our partitions.
   void consider(const storage::PartitionSurvey& survey, const PeerViews& views, Step& step);
   void go_on(const PeerViews& views, Step& step);
-  /// False for an answer to somebody else.
+  /// False for an answer to another caller.
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& answer, const PeerViews& views, Step& step);
 
   /// Rows that wait to be reaped, by partition, as of the last survey.

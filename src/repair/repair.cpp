@@ -334,7 +334,7 @@ void Repair::begin_next(Step& step) {
     descent_.begin(to_descend_.extract(to_descend_.begin()).value(), step);
 }
 
-/// Whoever builds last finds all the others' trees.
+/// The replica that builds last finds all the others' trees.
 void Repair::look_again_when_built(Step& step) {
   if (!asked_while_building_ || trees_.building()) return;
   asked_while_building_ = false;

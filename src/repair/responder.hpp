@@ -24,7 +24,7 @@ class Responder {
     NodeId peer;
     std::vector<storage::PartitionSurvey> equal;
   };
-  /// False for an answer to somebody else.
+  /// False for an answer to another caller.
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Step& step);
   std::optional<Agreed> take_agreed() { return std::exchange(agreed_, std::nullopt); }
 

@@ -17,7 +17,7 @@ class Trees {
   /// A tree that is missing is built, and one over much more than it was built for is built larger.
   void heed(const storage::PartitionSurvey& survey);
 
-  /// Whoever has just started has more urgent things to do, and does not know yet whether it is busy.
+  /// A node that has just started has more urgent things to do, and does not know yet whether it is busy.
   void start(Instant now);
   /// Until then some partitions cannot be compared.
   bool building() const { return !wanted_.empty(); }
@@ -25,7 +25,7 @@ class Trees {
   void go_on(Step& step);
   std::optional<Instant> due() const;
   void on_timer(Step& step);
-  /// False for an answer to somebody else.
+  /// False for an answer to another caller.
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Step& step);
 
  private:

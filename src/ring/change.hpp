@@ -20,7 +20,7 @@ namespace starling::ring {
 Result<Ring> begin_change(const Ring& settled, std::vector<Member> members, const Assignment& next);
 /// From read_old, once every newcomer holds what it is going to own.
 Ring read_from_new(const Ring& changing);
-/// From read_new, once no read of the old lists can succeed any more. Whoever was leaving and owns nothing is no
+/// From read_new, once no read of the old lists can succeed any more. A leaving node that owns nothing is no
 /// member then.
 Ring settle(const Ring& changing);
 /// From read_old: back to where it began. Those who were joining are no members then, and nobody is leaving.

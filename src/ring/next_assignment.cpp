@@ -36,7 +36,7 @@ class Goal {
     auto checked = checked_members(std::move(members));
     if (!checked) return std::unexpected(checked.error());
     Goal goal(*std::move(checked));
-    if (goal.staying_ == 0) return fail(ErrorCode::invalid, "somebody must stay and own the partitions");
+    if (goal.staying_ == 0) return fail(ErrorCode::invalid, "a member must stay and own the partitions");
     for (const Member& member : ring.members())
       if (!goal.numbers_.contains(member.id) && !ring.partitions_of(member.id).empty())
         return fail(ErrorCode::invalid,

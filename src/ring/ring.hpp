@@ -95,7 +95,7 @@ class Ring {
   /// Who is in the present list only.
   std::optional<NodeId> leaver(PartitionId partition) const;
   const std::vector<PartitionId>& moving_partitions() const { return moving_; }
-  /// Whoever must hold all of it before reads go by the next list: the newcomer; where nobody comes, those who stay. A
+  /// The nodes that must hold all of it before reads go by the next list: the newcomer, or else those that stay. A
   /// write may lie at a majority of the present list and at a minority of the shorter next one.
   PreferenceList fetchers(PartitionId partition) const;
 

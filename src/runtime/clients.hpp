@@ -35,7 +35,7 @@ class Clients final : public ClientConnectionOwner {
   /// `purpose`: for the words where that cannot be done.
   Result<> listen(const Address& at, std::string_view purpose, Greet greet);
   void answer(port::ClientToken token, port::ClientReply&& reply);
-  /// Cuts off whoever is overdue. To be called a few times per second.
+  /// Cuts off the clients that are overdue. To be called a few times per second.
   void tick();
   void stop_listening() { listeners_.clear(); }
 

@@ -193,7 +193,7 @@ void DiskThread::tell(const DiskBatch& batch, storage::UnsyncedPuts puts) {
 void DiskThread::keep_house(storage::Engine::Pace pace) {
   auto kept = lane_.maintain(pace);
   has_chores_ = kept.value_or(false);
-  // A full disk is told to whoever writes next; everything else means that the engine is lost.
+  // A full disk is told to the next write; everything else means that the engine is lost.
   if (kept || kept.error().code == ErrorCode::disk_full) return;
   leave_for_loop([&] { housekeeping_failure_ = std::move(kept.error()); });
 }

@@ -12,7 +12,7 @@
 
 namespace starling::runtime {
 
-/// The one way to a shard: whoever is inside has it to himself.
+/// The one way to a shard: one thread at a time is inside.
 ///
 /// Writes always go through the disk thread, for a commit waits for the disk. A read is 2 µs of CPU
 /// from memory, and waking another thread for it costs ten times that; so the loop may step in and
@@ -28,7 +28,7 @@ class ShardLane {
   ShardLane(const ShardLane&) = delete;
   ShardLane& operator=(const ShardLane&) = delete;
 
-  /// Empty when somebody else is inside.
+  /// Empty when the other thread is inside.
   std::unique_lock<std::mutex> try_enter() { return {inside_, std::try_to_lock}; }
   /// For the disk thread. The loop is inside for microseconds only.
   std::unique_lock<std::mutex> enter() { return std::unique_lock(inside_); }

@@ -207,7 +207,7 @@ void Clients::on_outcome(OpId id, std::size_t number, Outcome outcome, std::stri
   if (on_attempt_over) on_attempt_over(id, attempt);
   Pursuit& pursuit = pursuits_[id];
   if (outcome != Outcome::done && op.client < habits_.size() && !habits_[op.client].loyal)
-    habits_[op.client].home = random_.below(world_.hosts());  // whoever was settled looks for another place
+    habits_[op.client].home = random_.below(world_.hosts());  // a settled client looks for another node
   // A delete that reads for itself may be carried out late, and take what is newer: it stays in doubt.
   const bool may_be_repeated = !(op.unread && outcome == Outcome::in_doubt);
   if (outcome == Outcome::done || pursuit.attempts_left == 0 || !may_be_repeated) return conclude(id);

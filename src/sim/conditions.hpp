@@ -42,7 +42,7 @@ class Conditions {
 
   Conditions(World& world, const MoveWatch& rings) : world_(world), rings_(rings) {}
 
-  /// Hears of what machines do, after whoever hears of it already.
+  /// Hears of what machines do, after the listeners that are there already.
   void watch();
   void look();
   /// What it does may show in nothing that is looked at here.

@@ -18,8 +18,8 @@ enum class EngineKind : std::uint8_t { memory, sqlite, log };
 enum class Ailment : std::uint8_t {
   none,
   full,            ///< nothing more fits on it; what is there can be read, and there is a reserve for what makes room
-  failing_writes,  ///< an I/O error for whoever writes
-  failing_reads,   ///< and for whoever reads
+  failing_writes,  ///< an I/O error for each write
+  failing_reads,   ///< and for each read
 };
 
 /// All that a data directory holds, at one moment: a backup, a snapshot of a file system. Only of

@@ -116,7 +116,7 @@ void Disk::commit() {
 
 void Disk::keep_house(storage::Engine::Pace pace) {
   auto kept = engine_->maintain(pace);
-  // A full disk is told to whoever writes next; everything else means that the engine is lost.
+  // A full disk is told to the next write; everything else means that the engine is lost.
   if (kept || kept.error().code == ErrorCode::disk_full) return;
   agenda_.after(hop, [this, life = life_, error = std::move(kept.error())] {
     if (life == life_) on_broken(error);

@@ -13,7 +13,7 @@ inline constexpr std::size_t can_miss_one = 3;
 /// Whom faults may happen to.
 struct Terrain {
   std::size_t hosts{};                ///< that make up the cluster
-  HostIndex spare{};                  ///< a machine outside of it, for a copy of somebody's directory
+  HostIndex spare{};                  ///< a machine outside of it, for a copy of a node's directory
   HostIndex forgetful{};              ///< only this one may lose what it has acknowledged: a majority remembers
   std::vector<HostIndex> reserves{};  ///< machines that may join; none: nobody asks for another ring
   std::vector<HostIndex> leavers{};   ///< those that may leave, so few that all replicas find a place without them
@@ -23,7 +23,7 @@ struct Terrain {
 /// out, so that those it has come thick and together (swarm testing: Groce et al., ISSTA 2012).
 std::vector<Fault> draw_faults(Random& random, const Terrain& terrain, Instant from, Duration length);
 
-/// Everything that a fault may have left behind is put right, and whoever is in service runs.
+/// Everything that a fault may have left behind is put right, and each node in service runs.
 void end_faults(World& world);
 
 }  // namespace starling::sim

@@ -11,7 +11,7 @@ namespace starling::sim {
 
 using HostIndex = std::size_t;
 
-/// How the network is everywhere. Whoever makes it worse adds to it, and takes the same away again:
+/// How the network is everywhere. A fault that makes it worse adds to it, and takes the same away again:
 /// so what overlaps adds up, and each part of it ends in its own time.
 struct Weather {
   Duration delay_min = 100us;

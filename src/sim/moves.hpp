@@ -12,7 +12,7 @@
 
 namespace starling::sim {
 
-/// The replicas of a key became others: `since` then somebody may go by the newer list, and `until` then somebody who
+/// The replicas of a key became others: `since` then a node may go by the newer list, and `until` then a node that
 /// was a replica by an older one may not know.
 struct Move {
   std::size_t key{};

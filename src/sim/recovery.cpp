@@ -109,7 +109,7 @@ bool Recovery::insist(const std::function<OpId(HostIndex)>& operation) {
   }
 }
 
-/// Whoever stops is started again, as a service manager would: one that was asked to stop while it
+/// A node that stops is started again, as a service manager would: one that was asked to stop while it
 /// was frozen stops only when it is thawed, and one whose copy is gone may hear of that copy only now.
 bool Recovery::all_run() {
   world_.start_all();

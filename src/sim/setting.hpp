@@ -9,7 +9,7 @@
 
 namespace starling::sim {
 
-/// Whether somebody asks for changes of the ring: some seeds are of that kind.
+/// Whether an operator asks for changes of the ring: some seeds are of that kind.
 enum class RingChanges : std::uint8_t { by_seed, never, always };
 
 /// What a seed decides before there is a world: how large it is, how its nodes are configured, and of what kind

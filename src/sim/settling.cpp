@@ -39,7 +39,7 @@ std::optional<Violation> Settling::run() {
     const std::string state = fmt::format("the ring of epoch {} is {} and gets no further: {}", newest_->epoch().value,
                                           newest_->settled() ? "settled" : "not settled", why);
     if (why.empty()) return Violation{"liveness", state + "nobody says why", {}};
-    if (newest_->settled()) break;  // the next change waits for somebody, and says so
+    if (newest_->settled()) break;  // the next change waits for a node, and says so
     if (std::exchange(aborted, true) || newest_->stage() == ring::Stage::read_new)
       return Violation{"liveness", state, {}};
     abort();
@@ -131,7 +131,7 @@ Duration Settling::longest_transfer() {
   return Duration(1s) * (bytes / world_.config().node.transfer.rate);
 }
 
-/// By the newcomers of a change, at the most: whoever has everything does not tell any more.
+/// By the newcomers of a change, at the most: one that has everything does not tell any more.
 void Settling::note_fetched() {
   for (HostIndex host = 0; host < world_.hosts(); ++host) {
     const auto status = status_of(host);

@@ -67,7 +67,7 @@ class World {
   /// Who does not, in words; empty if there is nobody.
   std::string misjudgement();
 
-  /// What machines lost that they had acknowledged; whoever does that to one notes it here.
+  /// What machines lost that they had acknowledged; the fault that causes a loss notes it here.
   void note(Loss loss) { losses_.push_back(loss); }
   const std::vector<Loss>& losses() const { return losses_; }
 

@@ -13,11 +13,11 @@
 namespace starling::storage {
 
 /// The name under which a directory keeps where rows are lost, until the partitions there have been told
-/// so (Recover) and whoever told them removes it.
+/// so (Recover) and the node removes it.
 inline constexpr const char* lost_ranges_record = "lost_ranges";
 
 /// There while a directory is in another place than in its last life, and nobody has shown yet that it is the one that
-/// the other nodes know. Whoever has removes it.
+/// the other nodes know. The node removes it once that is shown.
 inline constexpr const char* moved_record = "moved";
 
 /// What a data directory knows when it is opened: who we are and everything that SaveRecord kept.

@@ -77,7 +77,7 @@ class Shard {
     bool going{};                         ///< it is being dropped: whatever rows there are, they are none of it
     bool damaged{};                       ///< a row could not be read
     std::uint64_t life{};                 ///< how often it was dropped or recovered, since the shard is open
-    std::optional<PartitionIndex> index;  ///< none until somebody wants it
+    std::optional<PartitionIndex> index;  ///< none until a command needs it
 
     bool is_kept() const { return going || state != causal::PartitionState{}; }
   };
@@ -190,7 +190,7 @@ class Shard {
   std::size_t tree_rows_;
   std::map<NodeId, std::uint64_t> hints_;  ///< how many for whom; those that have none are not here
   std::uint64_t hints_total_{};
-  /// What payloads cover, those too that have gone since the start: whoever has forgotten that it issued these
+  /// What payloads cover, those too that have gone since the start: a node that has forgotten that it issued these
   /// dots must not issue them again.
   std::map<PartitionId, causal::VersionVector> payload_dots_;
   std::optional<Error> poison_;

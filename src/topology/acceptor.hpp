@@ -38,7 +38,7 @@ class Acceptor {
   /// follow. A refusal comes at once, a yes by on_stored().
   std::optional<Reply> on_prepare(NodeId from, const wire::PaxosPrepare& message, port::Outbox& out);
   std::optional<Reply> on_accept(NodeId from, const wire::PaxosAccept& message, port::Outbox& out);
-  /// What may be said now. Nothing where it could not be saved: whoever asked will ask again.
+  /// What may be said now. Nothing where it could not be saved: the proposer will ask again.
   std::optional<Reply> on_stored(port::Ticket ticket, const Result<storage::Answer>& answer);
 
   const wire::Ballot& promised() const { return vote_.promised; }

@@ -20,7 +20,7 @@ struct ConductorConfig {
   Duration report_again = 2s;   ///< what was reported and has not changed
   Duration takeover = 3s;       ///< for each that would come before us
   Duration gather = 1s;         ///< after a node has asked to join: others may come with it
-  Duration listener_for = 10s;  ///< reports go to whoever has asked for them for so long
+  Duration listener_for = 10s;  ///< reports go to a node that has asked for them for so long
   Duration order_again = 5s;    ///< within that an operator who waits says once more what has not begun
 };
 
@@ -33,7 +33,7 @@ struct Situation {
 
 /// Carries changes of the ring through their stages. Any member may: each proposes the next ring to the
 /// register as soon as it knows that what the stage is for has been reached, the one with the smallest
-/// id at once and the others a while later each, so that a change goes on whoever stops. Nothing of it
+/// id at once and the others a while later each, so that a change outlasts any one member. Nothing of it
 /// is remembered but the ring itself: what has been reached, everybody reports again.
 ///
 /// - read_old ends when every newcomer reports that it holds what it is going to own, and so many of those who stay
@@ -54,7 +54,7 @@ class Conductor {
   /// What it has told was of this life of it.
   void on_peer_lost(NodeId peer);
   void on_timer(port::Ticket ticket, const Situation& now, port::Outbox& out);
-  /// There may be something to do: somebody asks to join, or this node's part has come further.
+  /// There may be something to do: a node asks to join, or this node's part has come further.
   void look(const Situation& now, port::Outbox& out);
 
   /// An operator's word. Its outcome comes by take_outcomes(), once the ring that begins it is decided, or it cannot
@@ -69,7 +69,7 @@ class Conductor {
   /// a little longer: it is ordered again.
   const std::set<NodeId>& awaited() const { return awaited_; }
   Instant since() const { return since_; }
-  /// Somebody would like to know more: others are asked to report to us.
+  /// An operator would like to know more: others are asked to report to us.
   void listen(const Situation& now, port::Outbox& out);
 
  private:
@@ -113,7 +113,7 @@ class Conductor {
   bool unbalanced_{};
   Balancing balancing_;                  ///< as planned last, for this ring
   std::optional<Instant> ready_since_;   ///< the next ring could be proposed
-  std::optional<Instant> joiner_since_;  ///< somebody asks to join
+  std::optional<Instant> joiner_since_;  ///< a node asks to join
   std::map<NodeId, wire::ChangeReport> reports_;
   std::map<NodeId, Instant> listeners_;
   std::set<NodeId> awaited_;

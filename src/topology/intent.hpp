@@ -27,7 +27,7 @@ Result<ring::Ring> begin(const ring::Ring& settled, const Intent& intent, const 
 /// Nobody comes or goes, and the present assignment is not what it could be: the next step towards
 /// that, if there is one.
 std::optional<ring::Ring> rebalance(const ring::Ring& settled, const std::set<NodeId>& away);
-/// A ring in which whoever came is a member and whoever went is none any more, or is leaving.
+/// A ring in which each node that came is a member and each that went is none any more, or is leaving.
 bool fulfils(const ring::Ring& ring, const Intent& intent);
 
 /// What a change would lead to, or has begun to.

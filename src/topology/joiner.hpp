@@ -11,7 +11,7 @@
 
 namespace starling::topology {
 
-/// A node that would like to be a member asks at its seeds, at whoever has invited it, and at some of the members that
+/// A node that would like to be a member asks at its seeds, at the node that invited it, and at some members that
 /// it is told of, once per second, until it is welcomed with a ring that has it. That makes it a member as soon as it
 /// is durable: first the cluster, then the ring, as with a founding. A node that was a member and is none any more asks
 /// in the same way, and finds the newer ring like everybody else (RingBook). Where the seeds and members are may change

@@ -23,12 +23,11 @@ namespace starling::topology {
 ///
 /// - It is refused while a majority of the voters can be reached: then they decide. So it is while some are only
 ///   suspected, if one that is named can be reached by one that is asked, and if a member is neither named nor agrees.
-/// - At most one new lineage comes out of it among those who are left, whoever asks: who has an attempt of its own
-/// under way agrees to
-///   no other. Of two attempts that were both decided each would have had the word of the other's beginner, given
-///   before that one began; both cannot be.
+/// - At most one new lineage comes out of it among the nodes that are left: a node that has an attempt of its own
+///   under way agrees to no other. Of two attempts that were both decided each would have had the word of the other's
+///   beginner, given before that one began; both cannot be.
 /// - Nothing is remembered of it but the ring. Should the beginner stop before it goes by the ring, nothing has
-///   happened; after that, whoever hears of it goes by it. If it is gone for good then, it has to be named itself.
+///   happened; after that, each node that hears of it goes by it. A beginner that is lost then has to be named.
 /// - Where operators name each other's half as gone, there are two lineages. They never merge (ring::descends()).
 class NewLineage {
  public:

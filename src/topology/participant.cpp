@@ -51,7 +51,7 @@ void Participant::on_propose(NodeId from, const wire::FoundingPropose& proposal,
 }
 
 Result<ring::Ring> Participant::examine(NodeId from, const wire::FoundingPropose& proposal) const {
-  if (proposal.founder != from) return fail(ErrorCode::malformed, "the proposal comes from somebody else");
+  if (proposal.founder != from) return fail(ErrorCode::malformed, "the proposal does not come from its founder");
   auto ring = ring::decode_ring(proposal.ring);
   if (!ring) return ring;
   if (ring->epoch() != Epoch{1} || !ring->cluster()) return fail(ErrorCode::malformed, "that is no founding ring");

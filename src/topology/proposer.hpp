@@ -72,7 +72,7 @@ class Proposer {
   wire::Ballot ballot_;
   std::uint64_t round_{};         ///< the highest that we have heard of
   Bytes ring_;                    ///< what is to be accepted: ours, if there is one, or ...
-  wire::Ballot ring_ballot_;      ///< ... what somebody has accepted under this ballot
+  wire::Ballot ring_ballot_;      ///< ... what a voter has accepted under this ballot
   std::set<NodeId> heard_;        ///< voters that have said yes in this stage
   Duration pause_{outbid_pause};  ///< at most so long after the next refusal
   port::Ticket timer_;

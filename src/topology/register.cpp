@@ -23,7 +23,7 @@ void Register::doubt_votes(port::Outbox& out) {
 }
 
 /// Whether this is about the ring after ours. An older question is answered by the ring that settled it;
-/// a newer one comes from a node that has the ring which we miss. Whoever asks us while our votes are in doubt,
+/// a newer one comes from a node that has the ring which we miss. A proposer that asks while our votes are in doubt
 /// asks again.
 bool Register::voted_on(NodeId from, Epoch epoch, Instant now, port::Outbox& out) {
   if (!ring_) return false;
@@ -69,7 +69,7 @@ void Register::on_stored(port::Ticket ticket, const Result<storage::Answer>& ans
   pass_on(acceptor_.on_stored(ticket, answer), now, out);
 }
 
-/// Says what our acceptor answers to whoever asked it, which may be our own proposer.
+/// Says what our acceptor answers to the proposer that asked it, which may be our own.
 void Register::pass_on(std::optional<Acceptor::Reply> reply, Instant now, port::Outbox& out) {
   if (!reply) return;
   std::visit(

@@ -12,11 +12,11 @@
 namespace starling::topology {
 
 /// A register that is written once for each epoch: the ring that follows the present one. Its voters decide by
-/// single-decree Paxos, so two rings of one epoch cannot exist, whoever proposes, crashes or is cut off. Any member
+/// single-decree Paxos, so two rings of one epoch cannot exist, even if members crash or are cut off. Any member
 /// may propose; nobody leads. Lamport, Paxos Made Simple; that each set of members decides on its
 /// successor is Lamport, Malkhi, Zhou, Vertical Paxos.
 ///
-/// Whoever is behind is told the ring it has missed; who decides here, tells nobody: the caller saves the decided
+/// A node that is behind is told the ring it has missed. The register tells no decision: its caller saves the decided
 /// ring, goes by it, and spreads it.
 class Register {
  public:

@@ -10,7 +10,7 @@
 namespace starling::topology {
 
 /// The ring this node goes by. Gossip and refused requests tell of higher epochs; the book then
-/// fetches the ring from whoever knows it, saves it, and only then goes by it: an adopted epoch never falls.
+/// fetches the ring from a node that knows it, saves it, and only then goes by it: an adopted epoch never falls.
 /// A ring whose lineage began apart from ours is never gone by, however high its epoch; both sides say so.
 class RingBook {
  public:

@@ -35,7 +35,7 @@ class Arrivals {
   void go_on(Step& step);
   std::optional<Instant> due() const;
   void on_timer(Step& step);
-  /// These are false for an answer to somebody else.
+  /// These are false for an answer to another caller.
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Step& step);
   bool on_reply(NodeId from, wire::PullReply& reply, Step& step);
 
@@ -70,7 +70,7 @@ class Arrivals {
   Epoch epoch_;  ///< of the ring that expects them of us
   std::map<PartitionId, Arrival> expected_;
   std::size_t held_{};
-  std::set<PartitionId> open_;               ///< of these: to be fetched from somebody, and not on a lane
+  std::set<PartitionId> open_;               ///< of these: to be fetched from a source, and not on a lane
   std::map<PartitionId, Instant> retry_at_;  ///< likewise, but not before: after a failure
   std::vector<Lane> lanes_;
   Pace pace_;

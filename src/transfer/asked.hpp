@@ -45,7 +45,7 @@ class Asked {
     waiting_.emplace(step.store(std::move(command)), Waiting{from, deadline, std::move(request)});
   }
 
-  /// Calls `answer(from, request, found)` for what is still waited for. False for an answer to somebody else.
+  /// Calls `answer(from, request, found)` for what is still waited for. False for an answer to another caller.
   template <class Answer>
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& found, port::Step& step, Answer answer) {
     auto waiting = waiting_.extract(ticket);

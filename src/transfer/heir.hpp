@@ -15,7 +15,7 @@ namespace starling::transfer {
 class Heir {
  public:
   void on_message(NodeId from, wire::LeftoverOffer offer, Step& step);
-  /// False for an answer to somebody else.
+  /// False for an answer to another caller.
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& found, Step& step);
   /// What is being looked up is of a state that is gone.
   void forget() { asked_.forget(); }

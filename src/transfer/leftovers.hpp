@@ -37,7 +37,7 @@ class Leftovers {
   void on_peer_lost(NodeId peer);
   std::optional<Instant> due() const;
   void on_timer(Step& step);
-  /// False for an answer to somebody else.
+  /// False for an answer to another caller.
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Step& step);
   void on_reply(NodeId from, const wire::LeftoverReply& reply, Step& step);
 

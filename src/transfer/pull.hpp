@@ -21,7 +21,7 @@ std::uint64_t bytes_of(const wire::PullReply& page);
 /// write which we have not seen, page by page, each merged and committed before the next is asked for.
 ///
 /// What the other side had seen *when it looked for the first page* becomes seen here with the last
-/// of the rows, in one commit: what `seen` covers and no row holds counts as replaced. Whoever dies on the
+/// of the rows, in one commit: what `seen` covers and no row holds counts as replaced. A node that dies on the
 /// way has merged some rows, and claims nothing. (Gonçalves et al. 2015, anti-entropy.)
 class Pull {
  public:

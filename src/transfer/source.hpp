@@ -16,7 +16,7 @@ class Source {
   explicit Source(const Leftovers& leftovers) : leftovers_(leftovers) {}
 
   void on_message(NodeId from, wire::PullRequest pull, Step& step);
-  /// False for an answer to somebody else.
+  /// False for an answer to another caller.
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& found, Step& step);
   /// What is being looked up is of a state that is gone.
   void forget() { asked_.forget(); }

@@ -12,7 +12,7 @@
 
 namespace starling::transfer {
 
-/// How the rows of a partition get from one node to another when the ring gives it to somebody else: newcomers fetch
+/// How the rows of a partition get from one node to another when the ring gives it a new owner: newcomers fetch
 /// it (Arrivals), those who have it give it (Source), former owners offer what is left and drop it when it is
 /// everybody's (Leftovers), and who owns it now says what it lacks of that (Heir). What it lacks is fetched by repair,
 /// as any other gap.

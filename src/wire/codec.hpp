@@ -27,7 +27,7 @@ Result<MemberUpdate> decode_kept_member(BytesView bytes);
 /// ill of one, and UDP's own sixteen bits are few. From version 2 on it begins with its version.
 Bytes encode(const Datagram& datagram, Version version = newest_version);
 Result<Datagram> decode_datagram(BytesView bytes, Version newest = newest_version);
-/// Appends the checksum, for whoever makes the bytes of a datagram by hand.
+/// Appends the checksum, for code that makes the bytes of a datagram by hand.
 void seal_datagram(Bytes& bytes);
 inline constexpr std::size_t datagram_seal_bytes = 4;
 /// How much one update adds to a datagram.

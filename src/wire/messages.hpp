@@ -187,7 +187,7 @@ struct MemberUpdate {
 
 struct Ping {
   std::uint64_t sequence{};
-  NodeId target;  ///< zero: whoever listens there (a seed)
+  NodeId target;  ///< zero: any node that listens there (a seed)
   friend bool operator==(const Ping&, const Ping&) = default;
 };
 struct PingRequest {
@@ -219,7 +219,7 @@ struct Datagram {
   using Body = std::variant<Ping, PingRequest, Ack, Nack, Gossip, WrongCluster>;
   ClusterId cluster;
   NodeId from;
-  Epoch epoch;  ///< of the sender's ring, so that whoever is behind learns it
+  Epoch epoch;  ///< of the sender's ring, so that a node that is behind learns it
   Body body;
   std::vector<MemberUpdate> updates;
   friend bool operator==(const Datagram&, const Datagram&) = default;

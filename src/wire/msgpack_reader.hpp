@@ -8,7 +8,7 @@
 
 namespace starling::wire {
 
-/// A cursor over MessagePack bytes that somebody else made: the caller asks for what must come
+/// A cursor over MessagePack bytes that another program made: the caller asks for what must come
 /// next, and gets it or a harmless default (0, false, empty). The first disappointment sticks, so a
 /// decoder reads field after field and looks at ok() once, at the end. Views point into the bytes.
 ///

@@ -103,7 +103,7 @@ struct DigestsReply {
   friend bool operator==(const DigestsReply&, const DigestsReply&) = default;
 };
 
-/// From one that has owned partitions and owns them no more: what it has seen of them. Whoever owns them now fetches
+/// From a former owner of partitions: what it has seen of them. Their present owner fetches
 /// what it lacks of that, and says when it lacks nothing.
 struct LeftoverOffer {
   RequestId request;

@@ -14,7 +14,7 @@
 /// The messages about rings, how they are founded, decided and changed: part of wire::Message.
 namespace starling::wire {
 
-/// Whoever learns of a higher epoch fetches its ring.
+/// A node that learns of a higher epoch fetches its ring.
 struct RingFetch {
   friend bool operator==(const RingFetch&, const RingFetch&) = default;
 };

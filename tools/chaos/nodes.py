@@ -81,8 +81,8 @@ class Client:
 
 
 def looks(every, patience=PATIENCE):
-    """For a look at something every so many seconds, as often as there is patience for. Counted, not timed: whoever was
-    stopped itself meanwhile has not waited."""
+    """For a look at something every so many seconds, as often as there is patience for. Counted, not timed:
+    a program that was stopped itself meanwhile has not waited."""
     for _ in range(round(patience / every)):
         yield
         time.sleep(every)

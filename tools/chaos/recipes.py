@@ -194,7 +194,7 @@ def wait_until_empty(cluster, plan, words):
     begun = time.monotonic()
     cluster.wait_until(lambda: max(reaped(cluster)) >= plan.keys, "the tombstones go",
                        why=lambda: [f"{reaped(cluster)} are gone"])
-    time.sleep(LOOKED_AFTER)  # whoever was away learns from the others that its old rows are none any more
+    time.sleep(LOOKED_AFTER)  # a node that was away learns from the others that its old rows are none any more
     cluster.wait_until(lambda: not any(tombstones(cluster)), "the last tombstones go",
                        why=lambda: [f"{tombstones(cluster)} wait"])
     seconds = time.monotonic() - begun

@@ -73,7 +73,7 @@ ExitCode confirm_loss(const std::vector<std::string>& alive, const ChangeArgumen
   return ExitCode::error;
 }
 
-/// A forced removal tells its price first, and goes on only when somebody has agreed to it.
+/// A forced removal tells its price first, and goes on only when the operator has agreed to it.
 ExitCode confirm_force(api::Client& client, const Session& session, const ChangeArguments& arguments) {
   Change dry = arguments.change;
   dry.dry_run = true;
@@ -108,7 +108,7 @@ bool came_to_be(const api::Status& status, const Change& change) {
   return all;
 }
 
-/// For whoever pressed Ctrl-C: the command ends, the change does not.
+/// After Ctrl-C: the command ends, the change does not.
 ExitCode tell_interrupted() {
   say("The change goes on without this command. Watch it with 'kvcli cluster status --wait', or take it back\n"
       "with 'kvcli cluster abort', as long as it is in stage 1.");

@@ -11,7 +11,7 @@
 
 namespace starling::node {
 
-/// Somebody who may be named.
+/// A node that an operator may name.
 struct Named {
   NodeId node;
   std::string name;

@@ -26,7 +26,7 @@ struct StatusSource {
 std::vector<port::MemberInfo> list_members(const std::vector<wire::MemberUpdate>& gossip, const ring::Ring* ring,
                                            NodeId self);
 
-/// Is all well, and if not: what is wrong and what to do about it, in words for whoever has to.
+/// Is all well, and if not: what is wrong and what to do about it, in words for an operator.
 port::StatusReply make_status(StatusSource source);
 
 }  // namespace starling::node

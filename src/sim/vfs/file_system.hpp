@@ -22,7 +22,7 @@ class FileSystem {
   std::optional<FileId> find(const std::string& name) const;
   /// There is no such name yet.
   FileId create(const std::string& name);
-  /// Whoever has the file open goes on with it.
+  /// A process that has the file open goes on with it.
   void remove(const std::string& name);
   /// Both names change, or neither does. Takes the place of what had the new one.
   void rename(const std::string& from, const std::string& to);
