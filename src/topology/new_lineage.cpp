@@ -78,7 +78,7 @@ Result<ring::Ring> NewLineage::forecast(std::span<const NodeId> gone, const port
 
 void NewLineage::begin(port::ClientToken client, std::span<const NodeId> gone, Instant deadline, const port::View& view,
                        port::Outbox& out) {
-  auto ring = attempt_ || outcome_ ? fail(ErrorCode::unavailable, "another operator has just asked for the same here")
+  auto ring = attempt_ || outcome_ ? fail(ErrorCode::unavailable, "another request has just asked for the same here")
                                    : forecast(gone, view);
   if (!ring) return out.answer(client, port::Failure{.error = std::move(ring.error()), .acked = {}});
   std::set<NodeId> silent;
@@ -112,7 +112,7 @@ void NewLineage::on_message(NodeId from, const wire::LineageAsk& ask, const port
   const auto next = ring::decode_ring(ask.ring);
   if (!next || !ring::begins_lineage(view.ring, *next) || next->find(self_) == nullptr)
     return reply("goes by another ring");
-  if (attempt_) return reply("has been asked by another operator to begin a new lineage");
+  if (attempt_) return reply("has been asked to begin a new lineage already");
   if (const auto found = alive(gone_in(*next, view.ring), view); !found.empty())
     return reply(fmt::format(
         "{} node {}, which is named as gone",

@@ -12,7 +12,7 @@
 namespace starling::topology {
 
 /// A register that is written once for each epoch: the ring that follows the present one. Its voters decide by
-/// single-decree Paxos, so two rings of one epoch cannot exist, even if members crash or are cut off. Any member
+/// single-decree Paxos, so two rings of one epoch cannot exist, whichever members propose or fail. Any member
 /// may propose; nobody leads. Lamport, Paxos Made Simple; that each set of members decides on its
 /// successor is Lamport, Malkhi, Zhou, Vertical Paxos.
 ///
