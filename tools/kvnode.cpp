@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "runtime/config.hpp"
-#include "runtime/convert_storage.hpp"
+#include "runtime/config/config.hpp"
+#include "runtime/config/settings_help.hpp"
+#include "runtime/disk/convert_storage.hpp"
 #include "runtime/serve.hpp"
-#include "runtime/settings_words.hpp"
 
 /// kvnode: one node of a Starling cluster.
 

@@ -11,8 +11,8 @@
 #include "gateway/session.hpp"
 #include "gateway/text_session.hpp"
 #include "port/own_request.hpp"
-#include "runtime/descriptors.hpp"
-#include "runtime/machine_metrics.hpp"
+#include "runtime/metrics/machine_metrics.hpp"
+#include "runtime/net/descriptors.hpp"
 #include "wire/object_bytes.hpp"
 
 namespace starling::runtime {

@@ -7,12 +7,12 @@
 
 #include "gateway/large/calls.hpp"
 #include "node/node.hpp"
-#include "runtime/clients.hpp"
-#include "runtime/data_room.hpp"
-#include "runtime/datagrams.hpp"
-#include "runtime/disk_thread.hpp"
+#include "runtime/disk/disk_thread.hpp"
+#include "runtime/disk/disk_usage.hpp"
 #include "runtime/housekeeping.hpp"
-#include "runtime/peer_links.hpp"
+#include "runtime/net/clients.hpp"
+#include "runtime/net/datagrams.hpp"
+#include "runtime/net/peer_links.hpp"
 #include "runtime/timers.hpp"
 #include "runtime/wall_time.hpp"
 

@@ -6,15 +6,15 @@
 #include <array>
 #include <csignal>
 
+#include "runtime/config/units.hpp"
+#include "runtime/disk/open_storage.hpp"
+#include "runtime/disk/storage_location.hpp"
 #include "runtime/driver.hpp"
 #include "runtime/hang_up.hpp"
-#include "runtime/open_storage.hpp"
+#include "runtime/net/resolver.hpp"
+#include "runtime/net/wait_for_addresses.hpp"
 #include "runtime/process.hpp"
-#include "runtime/resolver.hpp"
 #include "runtime/start_job.hpp"
-#include "runtime/storage_place.hpp"
-#include "runtime/units.hpp"
-#include "runtime/wait_for_doors.hpp"
 #include "storage/boot.hpp"
 #include "storage/shard.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/error.hpp"
-#include "runtime/reload.hpp"
+#include "runtime/config/reload.hpp"
 
 namespace starling::runtime {
 

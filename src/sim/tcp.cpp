@@ -13,7 +13,7 @@ constexpr Duration retry_after = 50ms;
 constexpr Duration first_retry = 200ms;
 constexpr Duration first_knock = 1s;
 constexpr int doublings_max = 9;
-/// As the runtime sets it: see runtime/stream.cpp.
+/// As the runtime sets it: see runtime/net/stream.cpp.
 constexpr Duration user_timeout = 30s;
 
 Duration doubled(Duration first, int tries) { return first * (1 << std::min(tries, doublings_max)); }

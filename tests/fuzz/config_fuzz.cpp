@@ -2,9 +2,9 @@
 
 #include "base/address_kind.hpp"
 #include "fuzz.hpp"
-#include "runtime/config.hpp"
-#include "runtime/doors.hpp"
-#include "runtime/settings_keys.hpp"
+#include "runtime/config/advertised.hpp"
+#include "runtime/config/config.hpp"
+#include "runtime/config/settings_keys.hpp"
 
 /// A configuration file, then flags, one on each line.
 namespace starling::fuzz {

@@ -15,7 +15,7 @@ from pathlib import Path
 PROGRAM = "clang-tidy-19"
 FOLDERS = ("src", "tools")
 # The kernel's header for TCP, which it needs, excludes the one that others include.
-ALONE = ("src/runtime/packets.cpp",)
+ALONE = ("src/runtime/net/packets.cpp",)
 # Of the compiler's flags those that say what is included, and how it is read.
 WHAT_IS_READ = ("-I", "-iquote", "-isystem", "-D", "-std=")
 # The simulator's, which has the core a second time.

@@ -1,5 +1,5 @@
-#include "cli/grammar.hpp"
-#include "cli/run_line.hpp"
+#include "cli/parsing/grammar.hpp"
+#include "cli/parsing/run_line.hpp"
 
 int main(int argc, char** argv) {
   using namespace starling::cli;

@@ -1,4 +1,4 @@
-#include "runtime/answer_times.hpp"
+#include "runtime/metrics/peer_latencies.hpp"
 
 #include <doctest/doctest.h>
 

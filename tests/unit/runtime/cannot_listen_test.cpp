@@ -1,4 +1,4 @@
-#include "runtime/cannot_listen.hpp"
+#include "runtime/net/listen_error.hpp"
 
 #include <doctest/doctest.h>
 

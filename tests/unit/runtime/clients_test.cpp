@@ -1,4 +1,4 @@
-#include "runtime/clients.hpp"
+#include "runtime/net/clients.hpp"
 
 #include <doctest/doctest.h>
 #include <fcntl.h>
@@ -10,7 +10,7 @@
 #include "free_address.hpp"
 #include "gateway/http/session.hpp"
 #include "gateway/session.hpp"
-#include "runtime/sockaddr.hpp"
+#include "runtime/net/sockaddr.hpp"
 
 using namespace starling;
 using namespace starling::runtime;

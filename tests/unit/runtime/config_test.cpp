@@ -1,9 +1,9 @@
-#include "runtime/config.hpp"
+#include "runtime/config/config.hpp"
 
 #include <doctest/doctest.h>
 
-#include "runtime/settings_keys.hpp"
-#include "runtime/units.hpp"
+#include "runtime/config/settings_keys.hpp"
+#include "runtime/config/units.hpp"
 
 using namespace starling;
 using namespace starling::runtime;

@@ -1,4 +1,4 @@
-#include "runtime/convert_storage.hpp"
+#include "runtime/disk/convert_storage.hpp"
 
 #include <doctest/doctest.h>
 
@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "runtime/open_storage.hpp"
+#include "runtime/disk/open_storage.hpp"
 #include "support/temp_directory.hpp"
 
 using namespace starling;

@@ -1,4 +1,4 @@
-#include "runtime/descriptors.hpp"
+#include "runtime/net/descriptors.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "runtime/disk_batch.hpp"
+#include "runtime/disk/disk_batch.hpp"
 
 #include <doctest/doctest.h>
 

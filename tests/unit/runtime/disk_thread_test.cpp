@@ -1,4 +1,4 @@
-#include "runtime/disk_thread.hpp"
+#include "runtime/disk/disk_thread.hpp"
 
 #include <doctest/doctest.h>
 

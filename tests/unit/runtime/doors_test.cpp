@@ -1,8 +1,8 @@
-#include "runtime/doors.hpp"
+#include "runtime/config/advertised.hpp"
 
 #include <doctest/doctest.h>
 
-#include "runtime/config.hpp"
+#include "runtime/config/config.hpp"
 
 using namespace starling;
 using namespace starling::runtime;

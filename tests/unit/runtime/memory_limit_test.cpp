@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "runtime/storage_place.hpp"
+#include "runtime/disk/storage_location.hpp"
 #include "support/temp_directory.hpp"
 
 using namespace starling;

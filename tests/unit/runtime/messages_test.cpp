@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/config.hpp"
+#include "runtime/config/config.hpp"
 
 using namespace starling;
 using namespace starling::runtime;

@@ -6,9 +6,9 @@
 #include <thread>
 
 #include "../../support/temp_directory.hpp"
-#include "runtime/data_room.hpp"
-#include "runtime/machine_metrics.hpp"
-#include "runtime/request_metrics.hpp"
+#include "runtime/disk/disk_usage.hpp"
+#include "runtime/metrics/machine_metrics.hpp"
+#include "runtime/metrics/request_metrics.hpp"
 
 using namespace starling;
 using namespace starling::runtime;

@@ -1,4 +1,4 @@
-#include "runtime/open_storage.hpp"
+#include "runtime/disk/open_storage.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "runtime/peer_links.hpp"
+#include "runtime/net/peer_links.hpp"
 
 #include <doctest/doctest.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 
 #include "base/random.hpp"
 #include "free_address.hpp"
-#include "runtime/sockaddr.hpp"
+#include "runtime/net/sockaddr.hpp"
 
 using namespace starling;
 using namespace starling::runtime;

@@ -1,4 +1,4 @@
-#include "runtime/resolver.hpp"
+#include "runtime/net/resolver.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "runtime/settings_words.hpp"
+#include "runtime/config/settings_help.hpp"
 
 #include <doctest/doctest.h>
 
@@ -6,8 +6,8 @@
 #include <fstream>
 #include <sstream>
 
-#include "runtime/config.hpp"
-#include "runtime/settings_keys.hpp"
+#include "runtime/config/config.hpp"
+#include "runtime/config/settings_keys.hpp"
 
 using namespace starling;
 using namespace starling::runtime;

@@ -1,4 +1,4 @@
-#include "runtime/shard_lane.hpp"
+#include "runtime/disk/shard_lane.hpp"
 
 #include <doctest/doctest.h>
 
@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "ring/reserved_bucket.hpp"
-#include "runtime/disk_thread.hpp"
+#include "runtime/disk/disk_thread.hpp"
 #include "storage/boot.hpp"
 #include "storage/log/disk_files.hpp"
 #include "storage/log/log_engine.hpp"

@@ -1,4 +1,4 @@
-#include "runtime/socket_calls.hpp"
+#include "runtime/net/socket_calls.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/socket.h>

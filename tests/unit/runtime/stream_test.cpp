@@ -1,4 +1,4 @@
-#include "runtime/stream.hpp"
+#include "runtime/net/stream.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/socket.h>
@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "free_address.hpp"
-#include "runtime/listener.hpp"
-#include "runtime/sockaddr.hpp"
+#include "runtime/net/listener.hpp"
+#include "runtime/net/sockaddr.hpp"
 
 using namespace starling;
 using namespace starling::runtime;

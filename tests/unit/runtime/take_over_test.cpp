@@ -1,9 +1,9 @@
-#include "runtime/take_over.hpp"
+#include "runtime/config/live_settings.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/stat.h>
 
-#include "runtime/config.hpp"
+#include "runtime/config/config.hpp"
 #include "support/temp_directory.hpp"
 
 using namespace starling;

@@ -1,4 +1,4 @@
-#include "cli/as_typed.hpp"
+#include "cli/parsing/as_typed.hpp"
 
 #include <doctest/doctest.h>
 

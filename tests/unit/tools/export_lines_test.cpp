@@ -1,4 +1,4 @@
-#include "cli/export_lines.hpp"
+#include "cli/backup/export_lines.hpp"
 
 #include <doctest/doctest.h>
 #include <rapidcheck.h>

@@ -1,4 +1,4 @@
-#include "cli/meant.hpp"
+#include "cli/parsing/suggestions.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cli/member_words.hpp"
+#include "cli/cluster/member_words.hpp"
 
 #include <doctest/doctest.h>
 

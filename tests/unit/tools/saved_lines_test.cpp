@@ -1,4 +1,4 @@
-#include "cli/saved_lines.hpp"
+#include "cli/text/line_reader.hpp"
 
 #include <doctest/doctest.h>
 

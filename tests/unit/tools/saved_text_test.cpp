@@ -1,4 +1,4 @@
-#include "cli/saved_text.hpp"
+#include "cli/text/pair_reader.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cli/shell_words.hpp"
+#include "cli/shell/shell_words.hpp"
 
 #include <doctest/doctest.h>
 

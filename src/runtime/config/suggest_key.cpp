@@ -1,0 +1,121 @@
+#include "runtime/config/suggest_key.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/spelling.hpp"
+#include "runtime/config/settings_keys.hpp"
+
+namespace starling::runtime {
+
+namespace {
+
+/// What other stores, and people in a hurry, call our keys: without capitals, dashes and underscores.
+constexpr auto other_names = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"advertise", "announce.peer"},
+    {"advertiseaddr", "announce.peer"},
+    {"advertiseclienturls", "announce.client"},
+    {"appendfsync", "storage.durability"},
+    {"address", "listen.client"},
+    {"addr", "listen.client"},
+    {"az", "node.zone"},
+    {"bind", "listen.client"},
+    {"bindaddr", "listen.client"},
+    {"broadcastaddress", "announce.peer"},
+    {"cachesize", "storage.cache"},
+    {"clientport", "listen.client"},
+    {"clusterport", "listen.peer"},
+    {"consistency", "quorum.read"},
+    {"d", "node.data_dir"},
+    {"data", "node.data_dir"},
+    {"datacenter", "node.zone"},
+    {"datadirectory", "node.data_dir"},
+    {"datafiledirectories", "node.data_dir"},
+    {"db", "node.data_dir"},
+    {"dbpath", "node.data_dir"},
+    {"dc", "node.zone"},
+    {"debug", "log.level"},
+    {"dir", "node.data_dir"},
+    {"directory", "node.data_dir"},
+    {"fsync", "storage.durability"},
+    {"gossipport", "listen.peer"},
+    {"host", "listen.client"},
+    {"hostname", "node.name"},
+    {"id", "node.name"},
+    {"initialadvertisepeerurls", "announce.peer"},
+    {"initialcluster", "cluster.seeds"},
+    {"join", "cluster.seeds"},
+    {"listen", "listen.client"},
+    {"listenaddress", "listen.client"},
+    {"listenclienturls", "listen.client"},
+    {"listenpeerurls", "listen.peer"},
+    {"loglevel", "log.level"},
+    {"maxmemory", "storage.cache"},
+    {"memory", "storage.cache"},
+    {"n", "cluster.replicas"},
+    {"nodename", "node.name"},
+    {"nodes", "cluster.seeds"},
+    {"nval", "cluster.replicas"},
+    {"p", "listen.client"},
+    {"path", "node.data_dir"},
+    {"peers", "cluster.seeds"},
+    {"peerport", "listen.peer"},
+    {"port", "listen.client"},
+    {"rack", "node.zone"},
+    {"region", "node.zone"},
+    {"replication", "cluster.replicas"},
+    {"replicationfactor", "cluster.replicas"},
+    {"ringsize", "cluster.partitions"},
+    {"seed", "cluster.seeds"},
+    {"sync", "storage.durability"},
+    {"v", "log.level"},
+    {"verbose", "log.level"},
+    {"vnodes", "cluster.partitions"},
+});
+
+/// Letters and digits alone, so that --data-dir, dataDir and data_dir are one.
+std::string plain(std::string_view name) {
+  std::string letters;
+  for (const char c : name) {
+    if (c >= 'A' && c <= 'Z')
+      letters += static_cast<char>(c - 'A' + 'a');
+    else if (c != '-' && c != '_' && c != '.')
+      letters += c;
+  }
+  return letters;
+}
+
+}  // namespace
+
+std::vector<std::string_view> meant_keys(std::string_view name) {
+  const std::string_view last = name.substr(name.rfind('.') + 1);  // all of it where there is no dot
+  const std::string whole = plain(name);
+  const std::string part = plain(last);
+  std::vector<std::string_view> meant;
+  for (const Key& key : known_keys()) {
+    if (plain(key.name) == whole) return {key.name};
+    if (plain(key.key()) == part) meant.push_back(key.name);
+  }
+  // Of one that stands in the wrong section, or in a section whose name is wrong, the nearest.
+  if (meant.size() > 1 && last != name) return {nearest_key(name)};
+  for (const auto& [other, ours] : other_names)
+    if (other == whole || (other == part && meant.empty())) meant.push_back(ours);
+  if (!meant.empty()) return meant;
+  const std::string_view nearest = nearest_key(name);
+  if (edits(name, nearest) <= name.size() / 3 + 1) return {nearest};
+  for (const Key& key : known_keys())
+    if (last == name && edits(part, plain(key.key())) <= 1 + part.size() / 5) meant.push_back(key.name);
+  return meant;
+}
+
+std::string ask_whether_meant(std::string_view name) {
+  const auto meant = meant_keys(name);
+  if (meant.empty()) return "; `kvnode --help` lists all";
+  return fmt::format("; did you mean '{}'?", fmt::join(meant, "' or '"));
+}
+
+}  // namespace starling::runtime

@@ -1,0 +1,125 @@
+#include "runtime/config/value_forms.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "ring/ring.hpp"
+#include "runtime/config/units.hpp"
+
+namespace starling::runtime {
+
+Result<> TextForm::read(std::string& into, const std::string& value) const {
+  if (value.size() > bytes_max)
+    return fail(ErrorCode::invalid, fmt::format("{} bytes are too many: at most {}", value.size(), bytes_max));
+  if (value.empty() && !may_be_empty) return fail(ErrorCode::invalid, "it must not be empty");
+  into = value;
+  return {};
+}
+
+Result<> TextForm::read(std::filesystem::path& into, const std::string& value) const {
+  std::string path;
+  auto taken = read(path, value);
+  if (taken) into = std::move(path);
+  return taken;
+}
+
+Result<> NumberForm::read(std::uint32_t& into, const std::string& value) const {
+  const auto number = parse_number(value);
+  if (!number) return std::unexpected(number.error());
+  if (*number < least || *number > most)
+    return fail(ErrorCode::invalid, fmt::format("{} is out of bounds: {}", *number, bounds()));
+  into = static_cast<std::uint32_t>(*number);
+  return {};
+}
+
+std::string NumberForm::bounds() const { return fmt::format("from {} to {}", least, most); }
+
+Result<> DurationForm::read(Duration& into, const std::string& value) const {
+  const auto duration = parse_duration(value);
+  if (!duration) return std::unexpected(duration.error());
+  if (*duration < least || *duration > most)
+    return fail(ErrorCode::invalid, fmt::format("{} is out of bounds: {}", value, bounds()));
+  into = *duration;
+  return {};
+}
+
+Result<> DurationForm::read(std::optional<Duration>& into, const std::string& value) const {
+  Duration duration{};
+  auto taken = read(duration, value);
+  if (taken) into = duration;
+  return taken;
+}
+
+std::string DurationForm::write(Duration value) const { return duration_text(value); }
+
+std::string DurationForm::bounds() const {
+  return fmt::format("from {} to {}", duration_text(least), duration_text(most));
+}
+
+Result<> SizeForm::read(std::uint64_t& into, const std::string& value) const {
+  const auto size = parse_size(value);
+  if (!size) return std::unexpected(size.error());
+  if (*size < least) return fail(ErrorCode::invalid, fmt::format("{} is too small: {}", value, bounds()));
+  into = *size;
+  return {};
+}
+
+std::string SizeForm::write(std::uint64_t value) const { return size_text(value); }
+
+std::string SizeForm::bounds() const { return fmt::format("at least {}", size_text(least)); }
+
+Result<> SizeOrAutoForm::read(std::optional<std::uint64_t>& into, const std::string& value) const {
+  if (value == "auto") {
+    into.reset();
+    return {};
+  }
+  std::uint64_t bytes{};
+  auto taken = size.read(bytes, value);
+  if (taken) into = bytes;
+  return taken;
+}
+
+Result<> LevelForm::read(port::QuorumLevel& into, const std::string& value) const {
+  using Kind = port::QuorumLevel::Kind;
+  if (value == "one" || value == "quorum" || value == "all") {
+    into = {value == "one" ? Kind::one : value == "all" ? Kind::all : Kind::quorum, 0};
+    return {};
+  }
+  std::uint32_t number = 0;
+  if (!NumberForm{.least = 1, .most = ring::members_max}.read(number, value))
+    return fail(ErrorCode::invalid,
+                fmt::format("\"{}\" is neither \"one\", \"quorum\", \"all\" nor a number of replicas", value));
+  into = {Kind::number, number};
+  return {};
+}
+
+std::string LevelForm::write(const port::QuorumLevel& value) const {
+  using Kind = port::QuorumLevel::Kind;
+  if (value.kind == Kind::number) return std::to_string(value.number);
+  return value.kind == Kind::one ? "one" : value.kind == Kind::all ? "all" : "quorum";
+}
+
+Result<> ListForm::read(std::vector<std::string>& into, const std::string& value) const {
+  std::vector<std::string> items;
+  for (std::string_view list = value; !list.empty();) {
+    const std::size_t comma = std::min(list.find(','), list.size());
+    if (comma > 0) items.emplace_back(list.substr(0, comma));
+    list.remove_prefix(std::min(comma + 1, list.size()));
+  }
+  into = std::move(items);
+  return {};
+}
+
+std::string ListForm::write(const std::vector<std::string>& value) const {
+  return fmt::format("{}", fmt::join(value, ","));
+}
+
+Error none_of(std::string_view value, const std::vector<std::string_view>& names) {
+  return {ErrorCode::invalid, fmt::format("\"{}\" is none of \"{}\"", value, fmt::join(names, "\", \""))};
+}
+
+std::string either(const std::vector<std::string_view>& names) { return fmt::format("{}", fmt::join(names, "|")); }
+
+}  // namespace starling::runtime

@@ -1,0 +1,154 @@
+#include "runtime/disk/open_storage.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include "base/hash.hpp"
+#include "node/fork.hpp"
+#include "node/lone_cluster.hpp"
+#include "runtime/disk/directory_access.hpp"
+#include "runtime/disk/storage_location.hpp"
+#include "storage/boot.hpp"
+#include "storage/log/disk_files.hpp"
+#include "storage/log/salvage_log.hpp"
+#include "storage/memory/memory_engine.hpp"
+#include "storage/renaming.hpp"
+#include "storage/sqlite/check_mark.hpp"
+#include "storage/sqlite/salvage_file.hpp"
+
+namespace starling::runtime {
+
+namespace {
+
+storage::CheckMark check_mark_of(const Settings& settings) {
+  storage::SqliteOptions options{.directory = settings.node.data_dir};
+  if (engine_of(settings) == EngineKind::log) options.file = log_directory;
+  return storage::CheckMark(options);
+}
+
+/// The kernel draws an id at each start. 0 where it does not tell, and after a failure of storage: the kernel may have
+/// dropped what it could not sync.
+std::uint64_t machine_start(const Settings& settings) {
+  if (check_mark_of(settings).is_set()) return 0;
+  std::string id;
+  std::getline(std::ifstream("/proc/sys/kernel/random/boot_id"), id);
+  return id.empty() ? 0 : hash64(id);
+}
+
+/// A copy of a directory was made later. A disk that is moved to another machine keeps number and time.
+storage::Place place_of(const Settings& settings) {
+  struct statx directory {};
+  if (statx(AT_FDCWD, settings.node.data_dir.c_str(), 0, STATX_INO | STATX_BTIME, &directory) != 0) return {};
+  const auto& born = directory.stx_btime;
+  return {.now = hash64(fmt::format("{} {}.{}", directory.stx_ino, born.tv_sec, born.tv_nsec)),
+          .formerly = hash64(fmt::format("{} {}", settings.listen.peer, directory.stx_ino)),
+          .machine = machine_start(settings)};
+}
+
+Result<std::unique_ptr<storage::Engine>> open_file(const storage::SqliteOptions& options) {
+  auto engine = storage::SqliteEngine::open(options);
+  if (engine && storage::CheckMark(options).is_set())
+    if (auto whole = (*engine)->check(); !whole) return std::unexpected(std::move(whole.error()));
+  return engine;
+}
+
+Result<std::unique_ptr<storage::Engine>> open_log(const Settings& settings, const storage::LogEngineOptions& options) {
+  auto files = storage::log::open_disk_files(settings.node.data_dir / log_directory);
+  if (!files) return std::unexpected(std::move(files.error()));
+  auto engine = storage::LogEngine::open(*std::move(files), options);
+  if (engine && check_mark_of(settings).is_set())
+    if (auto whole = (*engine)->check(); !whole) return std::unexpected(std::move(whole.error()));
+  return engine;
+}
+
+/// Once: the directory remembers the name.
+Result<> fork(storage::Engine& engine, const std::string& name) {
+  if (name.empty()) return {};
+  return storage::rename(engine, {.node = [&](NodeId node) { return node::forked(node, name); },
+                                  .records = [&](const auto& records) { return node::forked(records, name); }});
+}
+
+/// True: the node was alone and had never stored anything, and its settings have named others since. To them it is new.
+Result<bool> leave_lone_cluster(storage::Engine& engine, const Settings& settings, Random& random) {
+  const auto& seeds = settings.cluster.seeds;
+  if (seeds.empty() || settings.cluster.init != node::InitMode::automatic) return false;
+  // One configuration may serve all members: the node that it names as a seed is the one that the others join.
+  const std::string& ours = settings.announce.peer.empty() ? settings.listen.peer : settings.announce.peer;
+  if (std::ranges::find(seeds, ours) != seeds.end()) return false;
+  const auto states = engine.load_states();
+  if (!states) return std::unexpected(states.error());
+  if (!states->complete || !states->rows.empty()) return false;
+  bool left = false;
+  const auto done = storage::rename(engine, {.node = [&](NodeId) { return NodeId{random.nonzero()}; },
+                                             .records =
+                                                 [&](const auto& records) {
+                                                   auto others = node::without_lone_cluster(records);
+                                                   left = others && *others;
+                                                   return others;
+                                                 }});
+  if (!done) return std::unexpected(done.error());
+  return left;
+}
+
+Result<OpenStorage> begin_life(Result<std::unique_ptr<storage::Engine>> engine, const Settings& settings,
+                               Random& random) {
+  if (!engine) return std::unexpected(std::move(engine.error()));
+  if (auto forked = fork(**engine, settings.cluster.fork); !forked) return std::unexpected(std::move(forked.error()));
+  const auto left_alone = leave_lone_cluster(**engine, settings, random);
+  if (!left_alone) return std::unexpected(left_alone.error());
+  auto boot = storage::boot(**engine, random, settings.storage.durability, place_of(settings), sending_of(settings));
+  if (!boot) return std::unexpected(std::move(boot.error()));
+  return OpenStorage{*std::move(engine), *std::move(boot), *left_alone};
+}
+
+std::string words_of(const storage::Salvage& salvage, const Settings& settings, const std::string& file) {
+  return fmt::format(
+      "{} was damaged: {} rows could be read and are kept, what is missing will be fetched from the other replicas; "
+      "what was damaged is kept as {}{}, to be removed when you like",
+      (settings.node.data_dir / file).native(), salvage.rows, file, storage::damaged_suffix);
+}
+
+/// Opens it with `open`. Where that meets damage, once more after `salvage`.
+template <class Open, class Salvage>
+Result<OpenStorage> open_or_salvage(const Settings& settings, Random& random, const std::string& file, const Open& open,
+                                    const Salvage& salvage) {
+  auto opened = begin_life(open(), settings, random);
+  if (!opened && opened.error().code == ErrorCode::storage_failed) {
+    const auto saved = salvage();
+    if (!saved) return opened;
+    opened = begin_life(open(), settings, random);
+    if (opened) opened->boot.damage.push_back(words_of(*saved, settings, file));
+  }
+  if (opened) check_mark_of(settings).clear();
+  return opened;
+}
+
+}  // namespace
+
+Result<OpenStorage> open_storage(const Settings& settings, Random& random) {
+  if (settings.storage.engine == EngineKind::memory)
+    return begin_life(std::make_unique<storage::MemoryEngine>(), settings, random);
+  if (auto allowed = check_rights(settings.node.data_dir); !allowed) return std::unexpected(std::move(allowed.error()));
+  if (engine_of(settings) == EngineKind::log) {
+    const storage::LogEngineOptions options = log_options(settings, random.next());
+    return open_or_salvage(
+        settings, random, log_directory, [&] { return open_log(settings, options); },
+        [&] { return storage::salvage_log(settings.node.data_dir / log_directory, options); });
+  }
+  const storage::SqliteOptions options = sqlite_options(settings);
+  return open_or_salvage(
+      settings, random, options.file, [&] { return open_file(options); },
+      [&] { return storage::salvage_file(options); });
+}
+
+void doubt_storage(const Settings& settings) {
+  if (settings.storage.engine != EngineKind::memory) check_mark_of(settings).set();
+}
+
+}  // namespace starling::runtime

@@ -1,0 +1,64 @@
+#include "runtime/disk/storage_location.hpp"
+
+#include <algorithm>
+#include <system_error>
+
+#include "runtime/net/clients.hpp"
+#include "runtime/net/descriptors.hpp"
+
+namespace starling::runtime {
+
+namespace {
+
+/// Held on the disk for the time when it is full: little of a small one.
+std::uint64_t reserve_on_disk_of(std::filesystem::path directory, std::uint64_t most) {
+  constexpr std::uint64_t share = 32;
+  std::error_code ignored;
+  directory = std::filesystem::absolute(directory, ignored);
+  while (directory.has_relative_path() && !std::filesystem::exists(directory, ignored))
+    directory = directory.parent_path();
+  const auto disk = std::filesystem::space(directory, ignored);
+  return std::min<std::uint64_t>(most, disk.capacity / share);
+}
+
+}  // namespace
+
+EngineKind engine_of(const Settings& settings) {
+  const std::filesystem::path& directory = settings.node.data_dir;
+  std::error_code ignored;
+  if (settings.storage.engine == EngineKind::memory) return EngineKind::memory;
+  if (std::filesystem::exists(directory / storage::SqliteOptions{}.file, ignored)) return EngineKind::sqlite;
+  if (std::filesystem::exists(directory / log_directory, ignored)) return EngineKind::log;
+  return settings.storage.engine;
+}
+
+storage::Sending sending_of(const Settings& settings) {
+  const bool can = engine_of(settings) == EngineKind::log && settings.storage.durability == storage::Durability::full;
+  return can && settings.storage.send_before_sync ? storage::Sending::before_sync : storage::Sending::after_sync;
+}
+
+Cache cache_of(const Settings& settings, std::uint64_t memory) {
+  constexpr std::uint64_t mebibyte = 1 << 20;
+  return {settings.storage.cache_bytes.value_or(std::max(memory / 8 / mebibyte * mebibyte, mebibyte))};
+}
+
+storage::SqliteOptions sqlite_options(const Settings& settings) {
+  return {.directory = settings.node.data_dir,
+          .durability = settings.storage.durability,
+          .cache_bytes = cache_of(settings).engine_bytes(),
+          .reserve_bytes = reserve_on_disk_of(settings.node.data_dir, 8ULL << 20)};
+}
+
+/// Cleaning needs room for two segments, so they are smaller on a small disk.
+storage::LogEngineOptions log_options(const Settings& settings, std::uint64_t seed) {
+  constexpr std::uint64_t segments_in_reserve = 4;
+  const std::uint64_t reserve_bytes = reserve_on_disk_of(settings.node.data_dir, 64ULL << 20);
+  return {.durability = settings.storage.durability,
+          .segment_bytes = reserve_bytes / segments_in_reserve,
+          .cache_bytes = cache_of(settings).engine_bytes(),
+          .open_files_max = descriptors_for_log(descriptors_max(), ClientLimits{}.connections_max),
+          .reserve_bytes = reserve_bytes,
+          .seed = seed};
+}
+
+}  // namespace starling::runtime

@@ -1,0 +1,64 @@
+#include "runtime/metrics/request_metrics.hpp"
+
+#include <chrono>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "base/ensure.hpp"
+
+namespace starling::runtime {
+
+namespace {
+
+constexpr std::array<std::string_view, 5> kind_names{"get", "put", "delete", "scan", "other"};
+constexpr std::array<double, 8> sibling_bounds{0, 1, 2, 3, 5, 10, 30, 100};
+
+std::string name_of_outcome(std::size_t outcome) {
+  return outcome == 0 ? "done" : std::string(name_of(static_cast<ErrorCode>(outcome - 1)));
+}
+
+}  // namespace
+
+RequestMetrics::RequestMetrics() : siblings_(sibling_bounds) {}
+
+RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request) {
+  if (std::holds_alternative<port::GetRequest>(request)) return Kind::get;
+  if (const auto* put = std::get_if<port::PutRequest>(&request)) return put->tombstone ? Kind::remove : Kind::put;
+  return std::holds_alternative<port::ScanRequest>(request) ? Kind::scan : Kind::other;
+}
+
+void RequestMetrics::on_answered(Kind kind, Duration took, const port::ClientReply& reply) {
+  OfKind& asked = kinds_[static_cast<std::size_t>(kind)];
+  const auto* failure = std::get_if<port::Failure>(&reply);
+  const std::size_t outcome = failure ? static_cast<std::size_t>(failure->error.code) + 1 : 0;
+  ensure(outcome < outcomes_max, "more error codes than there are counters");
+  ++asked.outcomes[outcome];
+  asked.seconds.add(std::chrono::duration<double>(took).count());
+  if (const auto* got = std::get_if<port::GetReply>(&reply)) siblings_.add(static_cast<double>(got->values.size()));
+}
+
+void RequestMetrics::append_to(std::vector<port::Metric>& metrics) const {
+  port::Metric requests{
+      "starling_requests_total", "Requests of clients that this node has answered.", port::Metric::Type::counter, {}};
+  port::Metric seconds{"starling_request_seconds",
+                       "How long this node took to answer requests of clients.",
+                       port::Metric::Type::histogram,
+                       {}};
+  port::Metric siblings{
+      "starling_read_siblings", "How many values a key had that was read.", port::Metric::Type::histogram, {}};
+  for (std::size_t kind = 0; kind < kinds_.size(); ++kind) {
+    const std::string name(kind_names[kind]);
+    for (std::size_t outcome = 0; outcome < outcomes_max; ++outcome)
+      if (const std::uint64_t times = kinds_[kind].outcomes[outcome]; times > 0 || outcome == 0)
+        requests.samples.push_back(
+            {{{"kind", name}, {"outcome", name_of_outcome(outcome)}}, static_cast<double>(times)});
+    kinds_[kind].seconds.append_to(seconds, {{"kind", name}});
+  }
+  siblings_.append_to(siblings, {});
+  metrics.push_back(std::move(requests));
+  metrics.push_back(std::move(seconds));
+  metrics.push_back(std::move(siblings));
+}
+
+}  // namespace starling::runtime

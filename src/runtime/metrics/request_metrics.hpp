@@ -1,0 +1,34 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <vector>
+
+#include "base/time.hpp"
+#include "port/client.hpp"
+#include "runtime/metrics/histogram.hpp"
+
+namespace starling::runtime {
+
+/// What clients ask of this node, how it ends and how long it takes.
+class RequestMetrics {
+ public:
+  enum class Kind : std::uint8_t { get, put, remove, scan, other };
+  static Kind kind_of(const port::ClientRequest& request);
+
+  RequestMetrics();
+  void on_answered(Kind kind, Duration took, const port::ClientReply& reply);
+  void append_to(std::vector<port::Metric>& metrics) const;
+
+ private:
+  static constexpr std::size_t outcomes_max = 32;
+  struct OfKind {
+    std::array<std::uint64_t, outcomes_max> outcomes{};  ///< the first: done; then one for each ErrorCode
+    Histogram seconds{bounds_of_times()};
+  };
+
+  std::array<OfKind, 5> kinds_;
+  Histogram siblings_;
+};
+
+}  // namespace starling::runtime

@@ -1,0 +1,110 @@
+#include "runtime/net/client_connection.hpp"
+
+#include <utility>
+
+namespace starling::runtime {
+
+namespace {
+/// A message has so much time to become whole, or to grow by so many bytes.
+constexpr auto message_within = 30s;
+constexpr std::size_t growth_bytes = 64 * 1024;
+constexpr auto reading_within = 30s;
+constexpr auto goodbye_within = 2s;
+}  // namespace
+
+ClientConnection::ClientConnection(Loop& loop, StreamQueue& queue, ClientConnectionOwner& owner,
+                                   std::unique_ptr<gateway::Conversation> conversation)
+    : loop_(loop),
+      owner_(owner),
+      conversation_(std::move(conversation)),
+      waiting_since_(loop.now()),
+      stream_(loop, queue, *this) {}
+
+Result<> ClientConnection::accept(uv_stream_t* listener) { return stream_.accept(listener); }
+
+void ClientConnection::reply(std::uint64_t id, port::ClientReply&& reply) {
+  conversation_->reply(id, std::move(reply));
+  go_on();
+}
+
+void ClientConnection::refuse(const Error& error) {
+  conversation_->refuse(error);
+  after_change();
+}
+
+std::optional<std::string_view> ClientConnection::overdue(Instant now) {
+  if (stream_.stalled(now) > reading_within) return "it does not read its answers";
+  if (stream_.closing())
+    return now - waiting_since_ > goodbye_within ? std::optional("no answer to our goodbye") : std::nullopt;
+  // While nothing is read of it, it is not the client that is late.
+  if (!conversation_->wants_input()) waiting_since_ = now;
+  if (conversation_->mid_message() && now - waiting_since_ > message_within)
+    refuse({ErrorCode::timed_out, "a message was begun and not finished within 30 s; the connection closes"});
+  return std::nullopt;
+}
+
+void ClientConnection::on_bytes(BytesView bytes) {
+  if (conversation_->closing()) return;
+  feeding_ = true;
+  grown_by_ += bytes.size();
+  if (grown_by_ >= growth_bytes) {
+    grown_by_ = 0;
+    waiting_since_ = loop_.lately();
+  }
+  for (std::vector<gateway::Conversation::Asked> asked;;) {
+    const bool was_between = !conversation_->mid_message();
+    const std::size_t unread = conversation_->unread_bytes();
+    conversation_->feed(std::exchange(bytes, {}), asked);
+    if (was_between || !asked.empty() || conversation_->unread_bytes() != unread) waiting_since_ = loop_.lately();
+    if (asked.empty()) break;
+    ask(asked);
+    if (!conversation_->wants_input() || !conversation_->mid_message()) break;
+  }
+  feeding_ = false;
+  after_change();
+}
+
+void ClientConnection::ask(std::vector<gateway::Conversation::Asked>& asked) {
+  for (gateway::Conversation::Asked& one : asked) owner_.on_asked(*this, one.id, std::move(one.request));
+  asked.clear();
+}
+
+bool ClientConnection::on_end() {
+  feeding_ = true;
+  std::vector<gateway::Conversation::Asked> asked;
+  const bool owes = conversation_->end(asked);
+  ask(asked);
+  feeding_ = false;
+  if (owes) go_on();
+  return owes;
+}
+
+/// Something that may have held requests back is gone.
+void ClientConnection::go_on() {
+  if (feeding_) return;  // on_bytes() looks again
+  if (conversation_->wants_input() && conversation_->mid_message()) return on_bytes({});
+  after_change();
+}
+
+void ClientConnection::after_change() {
+  if (conversation_->has_output()) stream_.touch();
+  if (conversation_->closing() && !stream_.closing()) {
+    waiting_since_ = loop_.now();
+    stream_.close_when_sent();
+  } else if (!conversation_->wants_input()) {
+    stream_.pause();
+  } else {
+    stream_.resume();
+  }
+}
+
+void ClientConnection::before_write(Bytes& output) {
+  if (conversation_->has_output()) conversation_->take_output(output);
+}
+
+void ClientConnection::on_taken(std::size_t bytes) {
+  conversation_->wrote(bytes);
+  go_on();
+}
+
+}  // namespace starling::runtime

@@ -1,0 +1,120 @@
+#include "runtime/net/clients.hpp"
+
+#include <fmt/format.h>
+
+#include "runtime/net/descriptors.hpp"
+
+namespace starling::runtime {
+
+namespace {
+
+/// So many of those that are turned away may take their time to read why.
+constexpr std::size_t farewells_max = 16;
+constexpr Duration shortage_told_for = 1min;
+
+}  // namespace
+
+Clients::Clients(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, std::uint64_t random, ClientLimits limits)
+    : loop_(loop), queue_(queue), sink_(sink), log_(log), limits_(limits), connections_(random), asked_(random) {}
+
+Clients::~Clients() = default;
+
+Result<> Clients::listen(const Address& at, std::string_view purpose, Greet greet) {
+  auto listener = Listener::open(loop_, at, purpose,
+                                 [this, greet = std::move(greet)](uv_stream_t* stream) { take_in(stream, greet); });
+  if (!listener) return std::unexpected(listener.error());
+  listeners_.push_back(*std::move(listener));
+  return {};
+}
+
+void Clients::answer(port::ClientToken token, port::ClientReply&& reply) {
+  const Asked* asked = asked_.find(token.value);
+  if (asked == nullptr) return;
+  requests_.on_answered(asked->kind, loop_.lately() - asked->since, reply);
+  if (auto* connection = connections_.find(asked->connection)) (*connection)->reply(asked->id, std::move(reply));
+  asked_.erase(token.value);
+}
+
+void Clients::tick() {
+  bury();
+  const Instant now = loop_.now();
+  std::size_t unread = 0;
+  ClientConnection* laziest = nullptr;
+  for (std::uint32_t slot = 0; slot < connections_.slots(); ++slot) {
+    const auto number = connections_.in_slot(slot);
+    if (!number) continue;
+    ClientConnection& connection = **connections_.find(*number);
+    if (const auto why = connection.overdue(now)) {
+      cut_off(connection, *why);
+      continue;
+    }
+    unread += connection.unread_bytes();
+    if (laziest == nullptr || connection.unread_bytes() > laziest->unread_bytes()) laziest = &connection;
+  }
+  if (unread > limits_.unread_bytes_max) cut_off(*laziest, "clients leave too much unread, and it the most");
+}
+
+void Clients::cut_off(ClientConnection& connection, std::string_view why) {
+  if (connection.closing()) {
+    ++dismissed_count_;
+  } else {
+    ++cut_off_count_;
+    log_.info(fmt::format("client {} cut off: {}", to_string(connection.remote()), why));
+  }
+  connections_.erase(connection.number());
+}
+
+void Clients::on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest&& request) {
+  if (asked_.size() >= limits_.in_flight_max) {
+    const Error error{ErrorCode::overloaded,
+                      fmt::format("{} requests are under way on this node; try again later", limits_.in_flight_max)};
+    return connection.reply(id, port::Failure{error, {}});
+  }
+  const port::ClientToken token{
+      asked_.insert({connection.number(), id, RequestMetrics::kind_of(request), loop_.lately()})};
+  sink_.on_asked(token, std::move(request), loop_.wall_lately());
+}
+
+void Clients::on_gone(ClientConnection& connection, std::string_view) {
+  if (connections_.find(connection.number()) == nullptr) return;
+  if (connection.closing()) ++dismissed_count_;
+  gone_.push_back(connection.number());
+}
+
+void Clients::take_in(uv_stream_t* listener, const Greet& greet) {
+  bury();
+  auto connection = std::make_unique<ClientConnection>(loop_, queue_, *this, greet());
+  ClientConnection& taken = *connection;
+  if (!taken.accept(listener)) return;
+  const std::size_t others = connections_.size();
+  if (others < limits_.connections_max + farewells_max) taken.set_number(connections_.insert(std::move(connection)));
+  if (others >= limits_.connections_max) turn_away(taken);
+}
+
+/// One that is not among the connections is closed with the end of take_in().
+void Clients::turn_away(ClientConnection& connection) {
+  turned_away_at_ = loop_.now();
+  connection.refuse({ErrorCode::overloaded, fmt::format("this node serves at most {} connections; use another node",
+                                                        limits_.connections_max)});
+  if (connections_.find(connection.number()) != nullptr) return;
+  ++dismissed_count_;
+  connection.write_now();
+}
+
+std::optional<port::Problem> Clients::shortage() const {
+  if (!turned_away_at_ || loop_.now() - *turned_away_at_ > shortage_told_for) return std::nullopt;
+  return port::Problem{fmt::format("this node turns clients away: they hold all {} connections that it has for them, "
+                                   "and it may open {} files and connections in all",
+                                   limits_.connections_max, descriptors_max()),
+                       "close connections that are not used, or let kvnode open more files (LimitNOFILE= in its "
+                       "systemd unit, ulimit -n in a shell) and start it again"};
+}
+
+/// Destroying a connection closes its socket. Not in the middle of one of its own calls.
+void Clients::bury() {
+  for (const std::uint64_t number : gone_)
+    if (connections_.find(number) != nullptr) connections_.erase(number);
+  gone_.clear();
+}
+
+}  // namespace starling::runtime

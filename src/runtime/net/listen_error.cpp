@@ -1,0 +1,42 @@
+#include "runtime/net/listen_error.hpp"
+
+#include <fmt/format.h>
+
+#include <string>
+
+#include "runtime/loop.hpp"
+
+namespace starling::runtime {
+
+namespace {
+
+std::string why_and_what_to_do(const Address& at, std::string_view key, int uv_error) {
+  switch (uv_error) {
+    case UV_EADDRINUSE:
+      return fmt::format(
+          "the port is in use by another process: `ss -lntup 'sport = :{}'` names it. A second node on this machine "
+          "needs a "
+          "directory and two ports of its own: --node.data_dir, --listen.client and --listen.peer",
+          at.port);
+    case UV_EADDRNOTAVAIL:  // most often the address of what translates addresses for this machine
+      return fmt::format(
+          "this machine has no such address. If others reach it there because addresses are translated, as for a "
+          "container, listen on 0.0.0.0:{}, and name {} in the [announce] section",
+          at.port, to_string(at));
+    case UV_EACCES: return fmt::format("a port below 1024 is for root alone: choose a higher one for {}", key);
+    default: return fmt::format("{}: choose another address for {}", describe(uv_error), key);
+  }
+}
+
+}  // namespace
+
+Error cannot_listen(const Address& at, std::string_view purpose, int uv_error) {
+  const std::string_view key = purpose == "clients"      ? "listen.client"
+                               : purpose == "HTTP"       ? "listen.http"
+                               : purpose == "plain text" ? "listen.text"
+                                                         : "listen.peer";
+  return {ErrorCode::invalid,
+          fmt::format("cannot listen on {} for {}: {}", to_string(at), purpose, why_and_what_to_do(at, key, uv_error))};
+}
+
+}  // namespace starling::runtime

@@ -1,0 +1,17 @@
+#include "runtime/net/packets.hpp"
+
+// The kernel's own header: that of the C library ends before what is read here, and the two exclude each other.
+#include <linux/tcp.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+namespace starling::runtime {
+
+links::Packets packets_of(int tcp_socket) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (getsockopt(tcp_socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
+  return {.sent = info.tcpi_segs_out, .again = info.tcpi_total_retrans, .in_vain = info.tcpi_retransmits};
+}
+
+}  // namespace starling::runtime

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <memory>
+
+#include "links/links.hpp"
+#include "runtime/event_sink.hpp"
+#include "runtime/log.hpp"
+#include "runtime/metrics/peer_latencies.hpp"
+#include "runtime/metrics/peer_traffic.hpp"
+#include "runtime/net/listener.hpp"
+#include "runtime/net/stream.hpp"
+
+namespace starling::runtime {
+
+/// The peer port: sockets, what was sent over them, and how soon it is answered. Which connection stays, and when one
+/// is dialled or given up, is decided in links/links.hpp.
+class PeerLinks final : private links::Driver {
+ public:
+  PeerLinks(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, const wire::Hello& ours);
+
+  Result<> listen(const Address& at);
+  void introduce(NodeId node, const Address& address) { links_.introduce(node, address); }
+  /// Hellos name this cluster from now on; links to nodes of others are closed.
+  void join(ClusterId cluster) { links_.join(cluster); }
+  void send(NodeId to, const wire::Message& message) {
+    answer_times_.on_sent(to, message, loop_.lately());
+    count(message, links_.send(to, message));
+  }
+  void send(const Address& to, const wire::Message& message) { count(message, links_.send(to, message)); }
+  /// Time-outs and dials that are due. To be called a few times per second.
+  void tick() { links_.tick(); }
+
+  std::size_t links_up() const { return links_.up(); }
+  std::vector<port::Problem> problems() const { return links_.problems(); }
+  const PeerTraffic& traffic() const { return traffic_; }
+  const AnswerTimes& answer_times() const { return answer_times_; }
+
+ private:
+  Instant now() const override { return loop_.now(); }
+  std::unique_ptr<links::Socket> dial(const Address& to) override;
+  void deliver(NodeId from, wire::Message&& message) override;
+  void tell(port::Event&& event) override { sink_.handle(std::move(event)); }
+  void notice(const port::Notice& notice) override { log_.notice(notice); }
+  void log(port::Severity severity, std::string_view sentence) override;
+
+  void take_in(uv_stream_t* listener);
+  void count(const wire::Message& message, std::size_t bytes) {
+    if (bytes > 0) traffic_.count(message, bytes);
+  }
+
+  Loop& loop_;
+  StreamQueue& queue_;
+  EventSink& sink_;
+  Log& log_;
+  std::unique_ptr<Listener> listener_;
+  PeerTraffic traffic_;
+  AnswerTimes answer_times_;
+  links::Links links_;
+};
+
+}  // namespace starling::runtime

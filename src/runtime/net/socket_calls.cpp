@@ -1,0 +1,74 @@
+#include "runtime/net/socket_calls.hpp"
+
+#include <liburing.h>
+#include <sys/socket.h>
+
+#include <cerrno>
+
+#include "base/ensure.hpp"
+
+namespace starling::runtime {
+
+namespace {
+
+constexpr int flags = MSG_DONTWAIT | MSG_NOSIGNAL;
+
+void make_alone(SocketCall& call) {
+  do {
+    call.result = call.kind == SocketCall::Kind::write ? send(call.socket, call.data, call.size, flags)
+                                                       : recv(call.socket, call.data, call.size, flags);
+  } while (call.result < 0 && errno == EINTR);
+  if (call.result < 0) call.result = -errno;
+}
+
+bool knows_both_calls(io_uring& ring) {
+  io_uring_probe* probe = io_uring_get_probe_ring(&ring);
+  if (probe == nullptr) return false;
+  const bool known =
+      io_uring_opcode_supported(probe, IORING_OP_SEND) != 0 && io_uring_opcode_supported(probe, IORING_OP_RECV) != 0;
+  io_uring_free_probe(probe);
+  return known;
+}
+
+}  // namespace
+
+struct SocketCalls::Ring {
+  io_uring of_kernel{};
+  ~Ring() { io_uring_queue_exit(&of_kernel); }
+};
+
+SocketCalls::SocketCalls(Way way) {
+  io_uring ring{};
+  if (way == Way::one_by_one || io_uring_queue_init(calls_max, &ring, 0) != 0) return;
+  ring_ = std::make_unique<Ring>(ring);
+  if (!knows_both_calls(ring_->of_kernel)) ring_.reset();
+}
+
+SocketCalls::~SocketCalls() = default;
+
+void SocketCalls::make(std::span<SocketCall> calls) {
+  ensure(calls.size() <= calls_max, "more calls than the ring has places for");
+  if (!ring_ || calls.size() == 1) {
+    for (SocketCall& call : calls) make_alone(call);
+    return;
+  }
+  io_uring* ring = &ring_->of_kernel;
+  for (SocketCall& call : calls) {
+    io_uring_sqe* entry = io_uring_get_sqe(ring);
+    if (call.kind == SocketCall::Kind::write)
+      io_uring_prep_send(entry, call.socket, call.data, call.size, flags);
+    else
+      io_uring_prep_recv(entry, call.socket, call.data, call.size, flags);
+    io_uring_sqe_set_data(entry, &call);
+  }
+  for (std::size_t done = 0; done < calls.size();) {
+    // A signal may end the wait early: what is submitted stays so, and the next round waits for the rest.
+    io_uring_submit_and_wait(ring, static_cast<unsigned>(calls.size() - done));
+    for (io_uring_cqe* completion = nullptr; io_uring_peek_cqe(ring, &completion) == 0; ++done) {
+      static_cast<SocketCall*>(io_uring_cqe_get_data(completion))->result = completion->res;
+      io_uring_cqe_seen(ring, completion);
+    }
+  }
+}
+
+}  // namespace starling::runtime

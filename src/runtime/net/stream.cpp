@@ -1,0 +1,234 @@
+#include "runtime/net/stream.hpp"
+
+#include <linux/sockios.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/release.hpp"
+#include "runtime/net/packets.hpp"
+#include "runtime/net/sockaddr.hpp"
+
+namespace starling::runtime {
+
+namespace {
+
+/// How long the other end may take none of the bytes that it was sent before the kernel gives it up.
+constexpr unsigned user_timeout_ms = 30'000;
+constexpr unsigned keepalive_s = 15;
+
+Stream* stream_of(const uv_handle_t* handle) { return static_cast<Stream*>(handle->data); }
+
+}  // namespace
+
+/// A write that the kernel did not take at once; it owns its bytes, since it may outlive the stream.
+struct Stream::Waiting {
+  uv_write_t request{};
+  Bytes bytes;
+};
+
+Stream::Stream(Loop& loop, StreamQueue& queue, StreamOwner& owner)
+    : loop_(loop), queue_(queue), owner_(owner), tcp_([&loop](uv_tcp_t* tcp) { return uv_tcp_init(loop.get(), tcp); }) {
+  tcp_->data = this;
+}
+
+Stream::~Stream() { queue_.remove(this); }
+
+Result<> Stream::accept(uv_stream_t* listener) {
+  if (const int error = uv_accept(listener, tcp_.as_stream()); error != 0)
+    return fail(ErrorCode::connection_lost, describe(error));
+  configure();
+  return start_reading();
+}
+
+Result<> Stream::connect(const Address& to) {
+  auto request = std::make_unique<uv_connect_t>();
+  const int error = uv_tcp_connect(request.get(), tcp_.get(), SockAddr(to).get(), [](uv_connect_t* done, int status) {
+    std::unique_ptr<uv_connect_t> owned(done);
+    Stream* self = stream_of(reinterpret_cast<uv_handle_t*>(done->handle));
+    if (self == nullptr) return;
+    if (status != 0) return self->broke(describe(status));
+    self->configure();
+    if (auto reading = self->start_reading(); !reading) return self->broke(reading.error().message);
+    self->owner_.on_connected();
+  });
+  if (error != 0) return fail(ErrorCode::connection_lost, describe(error));
+  (void)request.release();  // the callback owns it
+  return {};
+}
+
+void Stream::configure() {
+  open_ = true;
+  last_progress_ = loop_.now();
+  uv_tcp_nodelay(tcp_.get(), 1);
+  uv_tcp_keepalive(tcp_.get(), 1, keepalive_s);
+  if (uv_fileno(tcp_.as_handle(), &socket_) == 0)
+    setsockopt(socket_, IPPROTO_TCP, TCP_USER_TIMEOUT, &user_timeout_ms, sizeof user_timeout_ms);
+  if (!output_.empty()) touch();
+}
+
+/// libuv says when there is something to read. It is given no buffer, so that the queue can read many streams at once.
+Result<> Stream::start_reading() {
+  const int error = uv_read_start(
+      tcp_.as_stream(),
+      [](uv_handle_t* handle, std::size_t, uv_buf_t* buffer) {
+        *buffer = uv_buf_init(nullptr, 0);
+        if (Stream* self = stream_of(handle)) self->on_readable();
+      },
+      [](uv_stream_t*, ssize_t, const uv_buf_t*) {});
+  if (error != 0) return fail(ErrorCode::connection_lost, describe(error));
+  return {};
+}
+
+void Stream::on_readable() {
+  if (std::exchange(readable_, true)) return;
+  queue_.to_read(this);
+}
+
+void Stream::on_read(const char* bytes, std::ptrdiff_t result) {
+  if (result > 0) return owner_.on_bytes(BytesView(bytes, static_cast<std::size_t>(result)));
+  if (result == 0) return on_end();
+  if (result != UV_EAGAIN) broke(describe(static_cast<int>(result)));
+}
+
+void Stream::on_end() {
+  uv_read_stop(tcp_.as_stream());
+  ended_ = !closing_ && owner_.on_end();
+  if (!ended_) broke("the other side closed the connection");
+}
+
+void Stream::pause() {
+  if (paused_ || !open_) return;
+  paused_ = true;
+  uv_read_stop(tcp_.as_stream());
+}
+
+void Stream::resume() {
+  if (!paused_ || !open_ || ended_) return;
+  paused_ = false;
+  if (auto reading = start_reading(); !reading) broke(reading.error().message);
+}
+
+void Stream::touch() {
+  if (dirty_) return;
+  dirty_ = true;
+  queue_.to_write(this);
+}
+
+bool Stream::wants(SocketCall::Kind kind) {
+  if (kind == SocketCall::Kind::write) return has_output();
+  readable_ = false;
+  return open_ && !paused_;
+}
+
+SocketCall Stream::call(SocketCall::Kind kind, std::span<char> room) {
+  const std::span<char> bytes = kind == SocketCall::Kind::write ? std::span(output_) : room;
+  return {.kind = kind, .socket = socket_, .data = bytes.data(), .size = bytes.size()};
+}
+
+void Stream::called(const SocketCall& call) {
+  if (call.kind == SocketCall::Kind::write)
+    on_written(call.result);
+  else
+    on_read(call.data, call.result);
+}
+
+void Stream::close_when_sent() {
+  resume();
+  closing_ = true;
+  touch();
+}
+
+bool Stream::has_output() {
+  dirty_ = false;
+  if (!open_ || waiting_bytes() > 0) return false;  // on_waited() comes back to it
+  owner_.before_write(output_);
+  if (!output_.empty()) return true;
+  if (closing_) say_goodbye();
+  return false;
+}
+
+void Stream::on_written(std::ptrdiff_t result) {
+  if (result < 0 && result != UV_EAGAIN) return broke(describe(static_cast<int>(result)));
+  const auto taken = static_cast<std::size_t>(std::max<std::ptrdiff_t>(result, 0));
+  if (taken < output_.size()) return wait_for_socket(taken);
+  output_.clear();
+  if (output_.capacity() > owner_.kept_output_bytes()) release(output_);
+  owner_.on_taken(taken);
+  if (closing_) say_goodbye();
+}
+
+void Stream::say_goodbye() {
+  if (said_goodbye_) return;
+  said_goodbye_ = true;
+  auto request = std::make_unique<uv_shutdown_t>();
+  const int error = uv_shutdown(request.get(), tcp_.as_stream(), [](uv_shutdown_t* done, int) {
+    std::unique_ptr<uv_shutdown_t> owned(done);
+    Stream* self = stream_of(reinterpret_cast<uv_handle_t*>(done->handle));
+    if (self != nullptr && self->ended_) self->broke("both sides have said all");
+  });
+  if (error != 0) return broke(describe(error));
+  (void)request.release();  // the callback owns it
+}
+
+void Stream::wait_for_socket(std::size_t taken) {
+  auto waiting = std::make_unique<Waiting>();
+  output_.erase(0, taken);
+  waiting->bytes.swap(output_);
+  waiting->request.data = waiting.get();
+  const uv_buf_t buffer = uv_buf_init(waiting->bytes.data(), static_cast<unsigned>(waiting->bytes.size()));
+  const int error = uv_write(&waiting->request, tcp_.as_stream(), &buffer, 1, [](uv_write_t* request, int status) {
+    std::unique_ptr<Waiting> owned(static_cast<Waiting*>(request->data));
+    Stream* self = stream_of(reinterpret_cast<uv_handle_t*>(request->handle));
+    if (self != nullptr) self->on_waited(status, owned->bytes.size());
+  });
+  if (error != 0) return broke(describe(error));
+  (void)waiting.release();  // the callback owns it
+  last_waiting_bytes_ = waiting_bytes();
+  last_progress_ = loop_.now();
+  if (taken > 0) owner_.on_taken(taken);
+}
+
+std::size_t Stream::unacknowledged() const {
+  int in_kernel = 0;
+  if (ioctl(socket_, SIOCOUTQ, &in_kernel) != 0) in_kernel = 0;
+  return unsent() + static_cast<std::size_t>(in_kernel);
+}
+
+links::Packets Stream::packets() const { return socket_ >= 0 ? packets_of(socket_) : links::Packets(); }
+
+Duration Stream::stalled(Instant now) {
+  const std::size_t waiting = waiting_bytes();
+  if (waiting != last_waiting_bytes_ || waiting == 0) {
+    last_waiting_bytes_ = waiting;
+    last_progress_ = now;
+  }
+  return now - last_progress_;
+}
+
+void Stream::on_waited(int status, std::size_t bytes) {
+  if (status != 0) return broke(describe(status));
+  loop_.look_at_clock();  // the owner may go on with bytes that it had held back
+  owner_.on_taken(bytes);
+  touch();
+}
+
+void Stream::broke(std::string_view why) {
+  if (broken_) return;
+  broken_ = true;
+  if (open_) uv_read_stop(tcp_.as_stream());
+  open_ = false;
+  owner_.on_broken(why);
+}
+
+Address Stream::remote() const {
+  sockaddr_storage storage{};
+  int size = sizeof storage;
+  if (uv_tcp_getpeername(tcp_.get(), reinterpret_cast<sockaddr*>(&storage), &size) != 0) return {};
+  return to_address(reinterpret_cast<const sockaddr*>(&storage));
+}
+
+}  // namespace starling::runtime

@@ -1,0 +1,184 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <iostream>
+#include <iterator>
+#include <sstream>
+#include <thread>
+#include <utility>
+
+#include "cli/agreement.hpp"
+#include "cli/cluster/change_words.hpp"
+#include "cli/cluster/member_words.hpp"
+#include "cli/cluster/peer_names.hpp"
+#include "cli/cluster/watch.hpp"
+#include "cli/commands.hpp"
+#include "cli/output.hpp"
+
+/// cluster plan, join, leave, remove, replace, abort: who is a member, and who owns what.
+namespace starling::cli {
+namespace {
+
+using namespace std::chrono_literals;
+using api::Change;
+using Kind = api::Change::Kind;
+
+/// A change is no write of a key, which the common advice is about.
+ExitCode report_change(const api::Error& error) {
+  const bool cannot_be_yet = error.code == api::ErrorCode::unavailable || error.code == api::ErrorCode::not_ready;
+  if (error.outcome != api::Outcome::in_doubt && !cannot_be_yet) return report(error);
+  say(fmt::format("kvcli: {} ({})", error.message, api::name_of(error.code)));
+  say(error.outcome == api::Outcome::in_doubt ? "Whether it was done, 'kvcli cluster status' tells."
+                                              : "Nothing was changed.");
+  return exit_code_of(error);
+}
+
+void tell_report(const Session& session, const api::ChangeReport& report) {
+  session.settings.format == Format::json ? print_json(json_report(report)) : print_report(report);
+}
+
+std::string joined(const std::vector<std::string>& words, std::string_view between) {
+  return fmt::format("{}", fmt::join(words, between));
+}
+
+std::vector<std::string> typed_words(std::string text) {
+  std::ranges::replace(text, ',', ' ');
+  std::istringstream words(text);
+  return {std::istream_iterator<std::string>(words), {}};
+}
+
+bool names_all(const std::vector<std::string>& names, const std::vector<std::string>& of) {
+  return std::ranges::all_of(of, [&](const std::string& one) { return std::ranges::count(names, one) != 0; });
+}
+
+/// Nodes that were alive a short while ago may live behind a network that is cut, and would end by this.
+ExitCode confirm_loss(const std::vector<std::string>& alive, const ChangeArguments& arguments) {
+  if (names_all(arguments.lost, alive)) return ExitCode::ok;
+  if (arguments.yes || isatty(STDIN_FILENO) == 0) {
+    say(fmt::format(
+        "kvcli: {0} may be alive. Look at the network and at these machines first. If they are lost for good, "
+        "with their disks, say so by name: --lost {1}",
+        joined(alive, ", "), joined(alive, ",")));
+    return ExitCode::usage;
+  }
+  const std::string question = fmt::format(
+      "Look at the network and at these machines first. If they are lost for good, with their disks,\n"
+      "type their names ({}): ",
+      joined(alive, " "));
+  if (names_all(typed_words(answer_to(question)), alive)) return ExitCode::ok;
+  say("Nothing was changed.");
+  return ExitCode::error;
+}
+
+/// A forced removal tells its price first, and goes on only when the operator has agreed to it.
+ExitCode confirm_force(api::Client& client, const Session& session, const ChangeArguments& arguments) {
+  Change dry = arguments.change;
+  dry.dry_run = true;
+  const api::Result<api::ChangeReport> price = client.change(dry);
+  if (!price) return report_change(price.error());
+  if (session.settings.format != Format::json && !arguments.yes) print_report(*price);
+  say(price->may_be_lost.empty() ? "Nothing is lost by this, as far as the node knows."
+                                 : "What may be lost: " + price->may_be_lost);
+  if (!price->alive_lately.empty()) return confirm_loss(price->alive_lately, arguments);
+  return arguments.yes ? ExitCode::ok : ask_to_go_on();
+}
+
+/// False for a node that is a member though it should be gone, or the other way round: the change was aborted.
+bool came_to_be(const api::Status& status, const std::string& node, bool member_expected) {
+  const auto known = [&](const api::Member& member) { return is_named(member, node); };
+  const auto member = std::ranges::find_if(status.members, known);
+  if (member == status.members.end() || member->in_ring == member_expected) return true;
+  say(fmt::format(
+      "kvcli: the ring is settled, and {} is {} member: the change was aborted, or another one came before it", node,
+      member->in_ring ? "still a" : "no"));
+  return false;
+}
+
+/// The node that is named in this place is to be a member.
+bool comes(const Change& change, std::size_t place) {
+  return change.kind == Kind::join || (change.kind == Kind::replace && place == 1);
+}
+
+bool came_to_be(const api::Status& status, const Change& change) {
+  bool all = true;
+  for (std::size_t i = 0; i < change.nodes.size(); ++i) all &= came_to_be(status, change.nodes[i], comes(change, i));
+  return all;
+}
+
+/// After Ctrl-C: the command ends, the change does not.
+ExitCode tell_interrupted() {
+  say("The change goes on without this command. Watch it with 'kvcli cluster status --wait', or take it back\n"
+      "with 'kvcli cluster abort', as long as it is in stage 1.");
+  return ExitCode::error;
+}
+
+/// What is to be waited for may also be that the change can begin.
+api::Result<api::ChangeReport> begin(api::Client& client, const ChangeArguments& arguments) {
+  api::Result<api::ChangeReport> begun = client.change(arguments.change);
+  if (!arguments.wait || begun || begun.error().code != api::ErrorCode::not_ready) return begun;
+  std::string why;
+  while (!begun && begun.error().code == api::ErrorCode::not_ready) {
+    if (std::exchange(why, begun.error().message) != begun.error().message) say("Waits: " + begun.error().message);
+    std::this_thread::sleep_for(500ms);  // A node that is just starting says so at once.
+    begun = client.change(arguments.change);
+  }
+  return begun;
+}
+
+void tell_begun(const Session& session, const Change& change, const api::ChangeReport& begun) {
+  if (session.settings.format == Format::json) return print_json(json_report(begun));
+  if (change.kind == Kind::abort) return print_line(fmt::format("Aborted: ring {}.", begun.epoch));
+  print_line(begun.moving == 0
+                 ? fmt::format("Done: ring {}, nothing moves.", begun.epoch)
+                 : fmt::format("Begun: ring {}, {} replicas of partitions move.", begun.epoch, begun.moving));
+  tell_further_changes(begun);
+  tell_warnings(begun);
+}
+
+ExitCode wait_for_end(api::Client& client, const Change& change) {
+  std::fflush(stdout);
+  std::vector<std::string> leaving;
+  for (std::size_t i = 0; i < change.nodes.size(); ++i)
+    if (!comes(change, i)) leaving.push_back(change.nodes[i]);
+  const auto end = Watch(client, std::move(leaving)).run();
+  if (!end) return report(end.error());
+  if (!*end) return tell_interrupted();
+  say(fmt::format("The ring is settled: ring {}.", (*end)->epoch));
+  return came_to_be(**end, change) ? ExitCode::ok : ExitCode::error;
+}
+
+}  // namespace
+
+ExitCode change_ring(Session& session, const ChangeArguments& named) {
+  auto numeric = numeric_peers(named.change.nodes, session.settings.timeout);
+  if (!numeric) return report(numeric.error());
+  ChangeArguments arguments = named;
+  arguments.change.nodes = *std::move(numeric);
+  api::Result<api::Client*> client = session.client();
+  if (!client) return report(client.error());
+  const bool dry = arguments.change.dry_run;
+  if (arguments.change.force && !dry)
+    if (const ExitCode agreed = confirm_force(**client, session, arguments); agreed != ExitCode::ok) return agreed;
+  const api::Result<api::ChangeReport> report = begin(**client, arguments);
+  if (!report) return report_change(report.error());
+  if (dry) {
+    tell_report(session, *report);
+    if (!report->may_be_lost.empty()) say("What may be lost: " + report->may_be_lost);
+    return ExitCode::ok;
+  }
+  tell_begun(session, arguments.change, *report);
+  if (arguments.wait) return wait_for_end(**client, arguments.change);
+  if (report->moving > 0) say("It goes on by itself: watch it with 'kvcli cluster status --wait'.");
+  return ExitCode::ok;
+}
+
+ExitCode wait_until_settled(api::Client& client) {
+  const auto end = Watch(client).run();
+  if (!end) return report(end.error());
+  return *end ? ExitCode::ok : tell_interrupted();
+}
+
+}  // namespace starling::cli

@@ -1,0 +1,80 @@
+#include "cli/cluster/member_words.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstring>
+
+namespace starling::cli {
+namespace {
+
+Json json_member(const api::Member& member) {
+  Json json{{"id", member.id},
+            {"name", member.name},
+            {"zone", member.zone},
+            {"state", member.state},
+            {"peer", member.peer_address},
+            {"client", member.client_address},
+            {"generation", member.generation},
+            {"incarnation", member.incarnation},
+            {"weight", member.weight},
+            {"in_ring", member.in_ring},
+            {"self", member.self},
+            {"release", member.release}};
+  if (!member.standing.empty()) json["standing"] = member.standing;
+  return json;
+}
+
+void count(const std::vector<std::uint32_t>& list, std::vector<std::uint32_t>& loads) {
+  for (const std::uint32_t member : list)
+    if (member < loads.size()) ++loads[member];
+}
+
+}  // namespace
+
+bool is_named(const api::Member& member, const std::string& words) {
+  return member.name == words || member.id == words || member.peer_address == words;
+}
+
+std::string name_of(const std::vector<api::Member>& members, const std::string& id) {
+  const auto member = std::ranges::find(members, id, &api::Member::id);
+  return member == members.end() || member->name.empty() ? id : member->name;
+}
+
+std::string names_of(const std::vector<api::Member>& members, const std::vector<std::string>& ids) {
+  std::string names;
+  for (const std::string& id : ids) names += (names.empty() ? "" : ", ") + name_of(members, id);
+  return names;
+}
+
+bool comes_before(const api::Member& one, const api::Member& other) {
+  const int order = strverscmp(one.name.c_str(), other.name.c_str());
+  return order == 0 ? one.id < other.id : order < 0;
+}
+
+Json json_members(const std::vector<api::Member>& members) {
+  Json array = Json::array();
+  for (const api::Member& member : members) array.push_back(json_member(member));
+  return array;
+}
+
+Loads::Loads(const api::RingInfo& ring) : present(ring.members.size()), next(ring.members.size()) {
+  std::vector<bool> moves(ring.assignment.size());
+  for (const auto& moving : ring.moving) {
+    if (moving.partition < moves.size()) moves[moving.partition] = true;
+    count(moving.present, present);
+    count(moving.next, next);
+  }
+  for (std::size_t p = 0; p < moves.size(); ++p) {
+    if (moves[p]) continue;
+    count(ring.assignment[p], present);
+    count(ring.assignment[p], next);
+  }
+}
+
+std::string Loads::in_words(std::size_t member) const {
+  if (present[member] == next[member]) return fmt::to_string(present[member]);
+  return fmt::format("{} → {}", present[member], next[member]);
+}
+
+}  // namespace starling::cli

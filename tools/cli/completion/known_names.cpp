@@ -1,0 +1,75 @@
+#include "cli/completion/known_names.hpp"
+
+#include <algorithm>
+
+#include "cli/cluster/member_words.hpp"
+
+namespace starling::cli {
+namespace {
+
+using namespace std::chrono_literals;
+using Clock = std::chrono::steady_clock;
+
+/// A person waits for it with the finger on the key.
+constexpr auto wait_max = 400ms;
+constexpr std::size_t offered_max = 200;
+
+api::Client* client_of(Session& session) {
+  session.settings.timeout = wait_max;
+  const auto client = session.client();
+  return client ? *client : nullptr;
+}
+
+api::Status status_of(Session& session) {
+  api::Client* client = client_of(session);
+  if (client == nullptr) return {};
+  api::Status status = client->status().value_or(api::Status{});
+  std::ranges::sort(status.members, comes_before);
+  return status;
+}
+
+bool can_be_typed(const std::string& key) {
+  return std::ranges::none_of(key, [](unsigned char byte) { return byte < ' ' || byte == 0x7f; });
+}
+
+}  // namespace
+
+std::vector<Candidate> members(Session& session) {
+  std::vector<Candidate> found;
+  for (const api::Member& member : status_of(session).members)
+    if (member.in_ring) found.push_back({member.name.empty() ? member.id : member.name, member.state});
+  return found;
+}
+
+std::vector<Candidate> newcomers(Session& session) {
+  std::vector<Candidate> found;
+  for (const api::WaitingJoiner& node : status_of(session).waiting)
+    found.push_back({node.name.empty() ? node.id : node.name, "waits to be taken in"});
+  return found;
+}
+
+std::vector<Candidate> client_addresses(Session& session) {
+  std::vector<Candidate> found;
+  for (const api::Member& member : status_of(session).members)
+    if (member.in_ring && !member.client_address.empty()) found.push_back({member.client_address, member.name});
+  return found;
+}
+
+std::vector<Candidate> keys(Session& session, const std::string& begun) {
+  api::Client* client = client_of(session);
+  if (client == nullptr) return {};
+  std::vector<Candidate> found;
+  const auto end = Clock::now() + wait_max;
+  api::Pager pager(*client,
+                   {.bucket = session.settings.bucket, .prefix = begun, .keys_only = true, .timeout = wait_max});
+  while (!pager.done() && found.size() < offered_max && Clock::now() < end) {
+    const auto page = pager.next();
+    if (!page) break;
+    for (const api::ScanItem& item : page->items)
+      if (can_be_typed(item.key) && found.size() < offered_max) found.push_back({item.key, ""});
+  }
+  std::ranges::sort(found, {}, &Candidate::word);
+  return found;
+}
+
+}  // namespace starling::cli

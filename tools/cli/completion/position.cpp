@@ -1,0 +1,105 @@
+#include "cli/completion/position.hpp"
+
+#include <algorithm>
+
+#include "plain_help.hpp"
+
+namespace starling::cli {
+namespace {
+
+class PlaceFinder {
+ public:
+  explicit PlaceFinder(CLI::App& grammar) : grammar_(grammar), command_(&grammar) {}
+
+  void read(const std::string& word) {
+    if (lacking_ > 0 && (!may_end_ || !word.starts_with('-'))) return take_value(word);
+    lacking_ = 0;
+    if (!only_arguments_ && word == "--") {
+      only_arguments_ = true;
+    } else if (!only_arguments_ && word.size() > 1 && word.starts_with('-')) {
+      read_flag(word);
+    } else if (CLI::App* command = arguments_ == 0 ? find_command(word) : nullptr) {
+      command_ = command;
+    } else {
+      ++arguments_;
+    }
+  }
+
+  Place place() const {
+    const bool free = lacking_ == 0 || may_end_;
+    return {.command = command_,
+            .value_of = lacking_ > 0 ? flag_ : argument(),
+            .may_be_flag = free && !only_arguments_,
+            .may_be_command = free && !only_arguments_ && arguments_ == 0};
+  }
+
+ private:
+  void read_flag(const std::string& word) {
+    const std::size_t equals = std::min(word.find('='), word.size());
+    flag_ = find_flag(word.substr(0, equals));
+    if (flag_ == nullptr) return;
+    // Where several values may follow, all words do up to the next flag; with a delimiter and no more, one.
+    lacking_ = flag_->get_allow_extra_args() ? flag_->get_items_expected_max() : flag_->get_items_expected_min();
+    may_end_ = false;
+    if (equals < word.size()) take_value(word.substr(equals + 1));
+  }
+
+  CLI::App* find_command(const std::string& name) const {
+    const auto found = command_->get_subcommands([&](CLI::App* each) { return each->check_name(name); });
+    return found.empty() ? nullptr : found.front();
+  }
+
+  CLI::Option* find_flag(const std::string& name) const {
+    for (CLI::App* at = command_; at != nullptr; at = at->get_parent())
+      if (CLI::Option* option = at->get_option_no_throw(name)) return option;
+    return nullptr;
+  }
+
+  void take_value(const std::string& value) {
+    --lacking_;
+    may_end_ = flag_->get_items_expected_min() <= 1;
+    const auto own = grammar_.get_options();
+    if (std::ranges::find(own, flag_) == own.end()) return;
+    try {
+      flag_->clear();
+      flag_->add_result(value);
+      flag_->run_callback();
+    } catch (const CLI::Error&) {  // what the line comes to will say so
+    }
+  }
+
+  /// The one that the next word would be.
+  const CLI::Option* argument() const {
+    std::size_t before = arguments_;
+    for (const CLI::Option* option : command_->get_options()) {
+      if (!option->get_positional()) continue;
+      const auto takes = static_cast<std::size_t>(std::max(option->get_items_expected_max(), 1));
+      if (before < takes) return option;
+      before -= takes;
+    }
+    return nullptr;
+  }
+
+  CLI::App& grammar_;
+  CLI::App* command_;
+  CLI::Option* flag_{};
+  int lacking_{};          // values that flag_ still takes
+  bool may_end_{};         // it has enough
+  bool only_arguments_{};  // after "--"
+  std::size_t arguments_{};
+};
+
+}  // namespace
+
+Place place_after(CLI::App& grammar, const std::vector<std::string>& words) {
+  PlaceFinder reader(grammar);
+  for (const std::string& word : words) reader.read(word);
+  return reader.place();
+}
+
+std::string form_of(const CLI::Option& option) {
+  if (!option.get_option_text().empty()) return option.get_option_text();
+  return option.get_positional() ? tools::argument_name(option) : option.get_type_name();
+}
+
+}  // namespace starling::cli

@@ -1,0 +1,186 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <expected>
+#include <future>
+#include <iostream>
+#include <iterator>
+#include <ranges>
+#include <unordered_set>
+
+#include "cli/commands.hpp"
+#include "cli/data/large_values.hpp"
+#include "cli/data/line_commands.hpp"
+#include "cli/output.hpp"
+#include "cli/text/pair_reader.hpp"
+
+/// mget and mput: many keys, each with an outcome of its own.
+namespace starling::cli {
+namespace {
+
+constexpr std::string_view no_lines =
+    "--quoted and --encoding are about the lines of standard input, which are read where '-' is the only word";
+
+bool from_stdin(const std::vector<std::string>& words) { return words.size() == 1 && words.front() == "-"; }
+
+template <class T>
+using Read = std::expected<T, std::string>;
+
+Read<std::vector<Row>> rows_of_stdin(std::size_t columns, const Saved& saved) {
+  std::string text{std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>()};
+  auto rows = rows_of(std::move(text), columns, saved.quoted ? Quotes::spreadsheet : Quotes::kept, saved.encoding);
+  if (!rows) return rows;
+  if (saved.encoding.empty())
+    if (const std::string why = not_utf8(*rows); !why.empty()) say(why + "; bytes are taken as they are");
+  if (saved.quoted) return rows;
+  auto is_quoted = [](const std::string& field) { return field.starts_with('"'); };
+  const auto first =
+      std::ranges::find_if(*rows, [&](const Row& row) { return std::ranges::any_of(row.fields, is_quoted); });
+  if (first != rows->end())
+    say(fmt::format("line {}: quotes are taken as they are; --quoted reads them as a spreadsheet's", first->line));
+  return rows;
+}
+
+ExitCode refuse(std::string_view why) {
+  say(fmt::format("kvcli: {}", why));
+  return ExitCode::usage;
+}
+
+/// The first that is not ok speaks for all.
+void note(ExitCode& all, ExitCode one) {
+  if (all == ExitCode::ok) all = one;
+}
+
+ExitCode show_one(Format format, const std::string& key, const api::Holding& reading) {
+  if (format == Format::json) {
+    print_json({{"key", json_bytes(key)}, {"found", reading.found()}, {"values", json_values(reading.values)}});
+  } else {
+    for (const api::AnyValue& value : reading.values)
+      if (!value.is_large()) print_line(key + '\t' + value.bytes);
+    tell_large(key, reading.values);
+  }
+  if (!reading.found()) say(fmt::format("{}: there is no such key", key));
+  if (reading.values.size() > 1) say(fmt::format("{}: {} siblings", key, reading.values.size()));
+  return !reading.found() ? ExitCode::not_found : reading.values.size() > 1 ? ExitCode::siblings : ExitCode::ok;
+}
+
+Read<std::vector<api::PutItem>> items_of_stdin(const Saved& saved) {
+  auto rows = rows_of_stdin(2, saved);
+  if (!rows) return std::unexpected(std::move(rows).error());
+  std::vector<api::PutItem> items;
+  for (Row& row : *rows) {
+    if (row.fields.size() < 2)
+      return std::unexpected(fmt::format(
+          "line {} has no tab between key and value; a spreadsheet saves such lines as 'Text (tab delimited)'",
+          row.line));
+    items.push_back({std::move(row.fields[0]), std::move(row.fields[1]), {}});
+  }
+  return items;
+}
+
+Read<std::vector<api::PutItem>> items_of(std::vector<std::string> words) {
+  if (from_stdin(words)) return items_of_stdin({});
+  if (words.size() % 2 != 0)
+    return std::unexpected("mput takes pairs, KEY VALUE KEY VALUE ..., or '-' for lines of KEY, tab, VALUE");
+  std::vector<api::PutItem> items;
+  for (std::size_t i = 0; i < words.size(); i += 2) items.push_back({std::move(words[i]), std::move(words[i + 1]), {}});
+  return items;
+}
+
+/// Of the values of one key the last: written at once they would be siblings.
+void keep_last_of_each_key(std::vector<api::PutItem>& items) {
+  std::unordered_set<std::string> later;
+  std::vector<api::PutItem> kept;
+  for (api::PutItem& item : items | std::views::reverse)
+    if (later.insert(item.key).second) kept.push_back(std::move(item));
+  if (kept.size() < items.size())
+    say(fmt::format("{} of {} values left out: their keys come again with later ones", items.size() - kept.size(),
+                    items.size()));
+  std::ranges::reverse(kept);
+  items = std::move(kept);
+}
+
+std::vector<api::Result<api::Holding>> look_at_all(const Session& session, api::Client& client,
+                                                   const std::vector<std::string>& keys) {
+  std::vector<std::future<api::Result<api::Holding>>> asked;
+  for (const std::string& key : keys) {
+    std::promise<api::Result<api::Holding>> promise;
+    asked.push_back(promise.get_future());
+    client.look(key, session.read_options(),
+                [promise = std::move(promise)](auto there) mutable { promise.set_value(std::move(there)); });
+  }
+  std::vector<api::Result<api::Holding>> found;
+  for (auto& each : asked) found.push_back(each.get());
+  return found;
+}
+
+ExitCode read_keys(Session& session, const std::vector<std::string>& keys) {
+  api::Result<api::Client*> client = session.client();
+  if (!client) return report(client.error());
+  std::vector<api::Result<api::Holding>> readings = look_at_all(session, **client, keys);
+  ExitCode all = ExitCode::ok;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    note(all,
+         readings[i] ? show_one(session.settings.format, keys[i], *readings[i]) : report(keys[i], readings[i].error()));
+  }
+  return all;
+}
+
+ExitCode read_rows(Session& session, const Saved& saved) {
+  auto rows = rows_of_stdin(1, saved);
+  if (!rows) return refuse(rows.error());
+  std::vector<std::string> keys;
+  for (Row& row : *rows) keys.push_back(std::move(row.fields.front()));
+  return read_keys(session, keys);
+}
+
+/// Has each item replace what a read finds there now.
+ExitCode add_contexts(Session& session, api::Client& client, std::vector<api::PutItem>& items) {
+  std::vector<std::string> keys;
+  for (const api::PutItem& item : items) keys.push_back(item.key);
+  std::vector<api::Result<api::Holding>> readings = look_at_all(session, client, keys);
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (!readings[i]) return report(keys[i], readings[i].error());
+    items[i].context = readings[i]->context;
+  }
+  return ExitCode::ok;
+}
+
+ExitCode write_items(Session& session, Read<std::vector<api::PutItem>> items, bool blind) {
+  if (!items) return refuse(items.error());
+  api::Result<api::Client*> client = session.client();
+  if (!client) return report(client.error());
+  if (!blind) {
+    keep_last_of_each_key(*items);
+    if (ExitCode read = add_contexts(session, **client, *items); read != ExitCode::ok) return read;
+  }
+  ExitCode all = ExitCode::ok;
+  std::vector<api::Result<api::Written>> written = (*client)->mput(*items, session.write_options({}));
+  for (std::size_t i = 0; i < written.size(); ++i) {
+    if (!written[i])
+      note(all, report((*items)[i].key, written[i].error()));
+    else if (session.settings.format == Format::json)
+      print_json({{"key", json_bytes((*items)[i].key)}, {"siblings", written[i]->siblings}});
+  }
+  return all;
+}
+
+}  // namespace
+
+ExitCode mget(Session& session, std::vector<std::string> keys) {
+  return from_stdin(keys) ? read_rows(session, {}) : read_keys(session, keys);
+}
+
+ExitCode mget_lines(Session& session, const std::vector<std::string>& words, const Saved& saved) {
+  return from_stdin(words) ? read_rows(session, saved) : refuse(no_lines);
+}
+
+ExitCode mput(Session& session, std::vector<std::string> keys_and_values, bool blind) {
+  return write_items(session, items_of(std::move(keys_and_values)), blind);
+}
+
+ExitCode mput_lines(Session& session, const std::vector<std::string>& words, const Saved& saved, bool blind) {
+  return from_stdin(words) ? write_items(session, items_of_stdin(saved), blind) : refuse(no_lines);
+}
+
+}  // namespace starling::cli

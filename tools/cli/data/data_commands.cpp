@@ -1,0 +1,209 @@
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "base/base64.hpp"
+#include "base/words.hpp"
+#include "cli/commands.hpp"
+#include "cli/data/large_values.hpp"
+#include "cli/data/trace_format.hpp"
+#include "cli/output.hpp"
+
+/// get, put, delete, exists, list: one key, or a walk over all.
+namespace starling::cli {
+namespace {
+
+Json json_reading(const GetArguments& arguments, const api::Holding& there) {
+  Json reading = {{"key", json_bytes(arguments.key)},
+                  {"found", there.found()},
+                  {"values", json_values(there.values)},
+                  {"context", to_base64(there.context)}};
+  if (arguments.trace) {
+    reading["origins"] = json_origins(there.origins);
+    reading["trace"] = json_trace(there.trace);
+  }
+  return reading;
+}
+
+/// What a write is to replace: the context given, none, or what a read finds there now.
+api::Result<std::string> context_for(Session& session, api::Client& client, const WriteArguments& arguments) {
+  if (arguments.blind) return std::string();
+  if (!arguments.context.empty()) {
+    if (std::optional<std::string> context = from_base64(arguments.context)) return *std::move(context);
+    return std::unexpected(api::Error{api::ErrorCode::bad_context, {}, "--context is not base64", {}});
+  }
+  api::ReadOptions options = session.read_options();
+  if (arguments.sloppy) options.r = api::Level::one();  // No node stands in for a replica that is to be read.
+  api::Result<api::Holding> reading = client.look(arguments.key, options);
+  if (!reading) return std::unexpected(std::move(reading).error());
+  if (reading->values.size() > 1) say(fmt::format("this replaces {} siblings", reading->values.size()));
+  return std::move(reading->context);
+}
+
+ExitCode show_written(Session& session, const api::Result<api::Written>& written) {
+  if (!written) return report(written.error());
+  if (session.settings.format == Format::json) {
+    Json line = {
+        {"siblings", written->siblings}, {"context", to_base64(written->context)}, {"stand_ins", written->stand_ins}};
+    if (!written->trace.empty()) line["trace"] = json_trace(written->trace);
+    print_json(line);
+  } else if (!written->trace.empty()) {
+    say_trace(**session.client(), written->trace);
+  }
+  if (!written->stand_ins.empty())
+    say(
+        fmt::format("too few replicas of this key can be reached: {} other node{} it for them. Until they are back and "
+                    "have it, a read may not find it",
+                    written->stand_ins.size(), written->stand_ins.size() == 1 ? " keeps" : "s keep"));
+  if (written->siblings > 1)
+    say(fmt::format("the key has {} siblings now; 'kvcli siblings KEY' shows them", written->siblings));
+  return ExitCode::ok;
+}
+
+/// Nothing would tell where one value ends and the next begins.
+ExitCode refuse_raw(std::size_t siblings) {
+  say(
+      fmt::format("the key has {} siblings, which bare values cannot tell apart: 'kvcli -f json get KEY' prints them, "
+                  "'kvcli get KEY --pick N' takes one of them, 'kvcli resolve KEY --pick N' keeps one",
+                  siblings));
+  return ExitCode::siblings;
+}
+
+/// Whether lines of KEY, tab, VALUE would be read back as something else.
+bool breaks_lines(const api::ScanItem& item) {
+  return item.key.find_first_of("\t\r\n") != item.key.npos || std::ranges::any_of(item.values, [](const auto& value) {
+           return value.find('\n') != value.npos || value.ends_with('\r');
+         });
+}
+
+/// Each on a line of its own; but one that is too large for a request comes as it is, for a file behind a pipe.
+ExitCode print_values(Session& session, api::Client& client, const api::Holding& there) {
+  if (session.settings.format == Format::raw && there.values.size() > 1) return refuse_raw(there.values.size());
+  for (const api::AnyValue& value : there.values) {
+    const bool bare = session.settings.format == Format::raw || (value.is_large() && there.values.size() == 1);
+    if (ExitCode code = print_value(session, client, value); code != ExitCode::ok) return code;
+    if (!bare || (value.is_large() && isatty(STDOUT_FILENO) == 1)) print_line("");
+  }
+  return ExitCode::ok;
+}
+
+}  // namespace
+
+ExitCode get(Session& session, const GetArguments& arguments) {
+  api::Result<api::Client*> client = session.client();
+  if (!client) return report(client.error());
+  api::ReadOptions options = session.read_options();
+  options.trace = arguments.trace;
+  api::Result<api::Holding> there = (*client)->look(arguments.key, options);
+  if (!there) return report(there.error());
+  if (arguments.pick > there->values.size() && there->found()) {
+    say(fmt::format("kvcli: the key has {} values; --pick takes a number from 1 to that", there->values.size()));
+    return ExitCode::usage;
+  }
+  if (arguments.pick > 0 && there->found()) {
+    there->values = {there->values[arguments.pick - 1]};
+    if (arguments.pick <= there->origins.size()) there->origins = {there->origins[arguments.pick - 1]};
+  }
+  ExitCode code = ExitCode::ok;
+  const bool to_file = !arguments.file.empty() && arguments.file != "-";
+  if (to_file && there->found())
+    code = there->values.size() > 1 ? refuse_raw(there->values.size())
+                                    : save_value(session, **client, there->values.front(), arguments.file);
+  else if (session.settings.format == Format::json && !to_file)
+    print_json(json_reading(arguments, *there));
+  else
+    code = print_values(session, **client, *there);
+  if (arguments.trace && (to_file || session.settings.format != Format::json)) {
+    std::fflush(stdout);
+    say_origins(there->origins);
+    say_trace(**client, there->trace);
+  }
+  if (code != ExitCode::ok) return code;
+  if (!there->found()) {
+    say("there is no such key");
+    return ExitCode::not_found;
+  }
+  if (there->values.size() == 1) return ExitCode::ok;
+  say(fmt::format(
+      "the key has {} siblings: concurrent writes that nobody has resolved. 'kvcli resolve KEY VALUE' settles it",
+      there->values.size()));
+  return ExitCode::siblings;
+}
+
+ExitCode put(Session& session, const WriteArguments& arguments) {
+  api::Result<api::Client*> client = session.client();
+  if (!client) return report(client.error());
+  api::Result<std::string> context = context_for(session, **client, arguments);
+  if (!context) return report(context.error());
+  api::WriteOptions options = session.write_options(*std::move(context), arguments.sloppy);
+  options.trace = arguments.trace;
+  if (arguments.file.empty() && arguments.value != "-")
+    return show_written(session, (*client)->put(arguments.key, arguments.value, options));
+  const std::string file = arguments.file.empty() ? "-" : arguments.file;
+  Moved<api::Written> written = write_file(session, **client, arguments.key, file, std::move(options));
+  return written ? show_written(session, *std::move(written)) : written.error();
+}
+
+ExitCode remove(Session& session, const WriteArguments& arguments) {
+  api::Result<api::Client*> client = session.client();
+  if (!client) return report(client.error());
+  api::Result<std::string> context = context_for(session, **client, arguments);
+  if (!context) return report(context.error());
+  return show_written(session,
+                      (*client)->remove(arguments.key, session.write_options(*std::move(context), arguments.sloppy)));
+}
+
+ExitCode exists(Session& session, const std::string& key) {
+  api::Result<api::Client*> client = session.client();
+  if (!client) return report(client.error());
+  api::Result<bool> there = (*client)->exists(key, session.read_options());
+  if (!there) return report(there.error());
+  print_line(*there ? "true" : "false");
+  return *there ? ExitCode::ok : ExitCode::not_found;
+}
+
+ExitCode list(Session& session, const ListArguments& arguments) {
+  api::Result<api::Client*> client = session.client();
+  if (!client) return report(client.error());
+  api::ScanOptions options;
+  options.bucket = session.settings.bucket;
+  options.prefix = arguments.prefix;
+  options.keys_only = !arguments.values;
+  options.r = session.settings.r;
+  options.timeout = session.settings.timeout;
+  if (arguments.limit > 0)
+    options.limit = static_cast<std::uint32_t>(std::min<std::uint64_t>(options.limit, arguments.limit));
+  api::Pager pager(**client, options);
+  const std::uint64_t most = arguments.limit > 0 ? arguments.limit : UINT64_MAX;
+  std::uint64_t shown = 0;
+  bool broken = false;
+  while (!pager.done() && shown < most) {
+    api::Result<api::ScanPage> page = pager.next();
+    if (!page) return report(page.error());
+    for (const api::ScanItem& item : page->items) {
+      if (shown == most) break;
+      ++shown;
+      broken |= breaks_lines(item);
+      if (session.settings.format == Format::json) {
+        Json line = {{"key", json_bytes(item.key)}};
+        if (arguments.values) {
+          line["values"] = json_values(item.values);
+          for (const Json& large : json_values(item.large)) line["values"].push_back(large);
+        }
+        print_json(line);
+      } else if (!arguments.values) {
+        print_line(item.key);
+      }
+      for (const std::string& value : item.values)
+        if (session.settings.format != Format::json) print_line(item.key + '\t' + value);
+      if (session.settings.format != Format::json) tell_large(item.key, item.large);
+    }
+  }
+  if (broken && session.settings.format != Format::json)
+    say("some of these have tabs or line ends, by which lines cannot be told apart: 'kvcli export' saves them as they "
+        "are");
+  return ExitCode::ok;
+}
+
+}  // namespace starling::cli

@@ -1,0 +1,59 @@
+#include "cli/data/upload_checkpoint.hpp"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <fstream>
+#include <iterator>
+#include <system_error>
+
+#include "base/hash.hpp"
+#include "cli/state_directory.hpp"
+
+namespace starling::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// The nodes have forgotten an upload by then.
+constexpr std::chrono::hours kept_for{48};
+
+void remove_old(const fs::path& directory) {
+  std::error_code ignored;
+  for (const fs::directory_entry& each : fs::directory_iterator(directory, ignored))
+    if (const auto written = each.last_write_time(ignored);
+        !ignored && fs::file_time_type::clock::now() - written > kept_for)
+      fs::remove(each.path(), ignored);
+}
+
+}  // namespace
+
+UploadPlace::UploadPlace(std::string_view what) {
+  fs::path directory = state_directory();
+  if (directory.empty()) return;
+  directory /= "uploads";
+  std::error_code ignored;
+  fs::create_directories(directory, ignored);
+  remove_old(directory);
+  file_ = directory / fmt::format("{:016x}", hash64(what));
+}
+
+std::string UploadPlace::token() const {
+  std::ifstream file(file_, std::ios::binary);
+  return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+}
+
+void UploadPlace::keep(std::string_view token) const {
+  if (file_.empty()) return;
+  const fs::path next = fs::path(file_).concat(".next");  // so that no half token is ever read
+  std::ofstream(next, std::ios::binary) << token;
+  std::error_code ignored;
+  fs::rename(next, file_, ignored);
+}
+
+void UploadPlace::forget() const {
+  std::error_code ignored;
+  if (!file_.empty()) fs::remove(file_, ignored);
+}
+
+}  // namespace starling::cli

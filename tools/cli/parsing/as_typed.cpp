@@ -1,0 +1,31 @@
+#include "cli/parsing/as_typed.hpp"
+
+#include <algorithm>
+
+namespace starling::cli {
+namespace {
+
+/// No typed word has it: with it at its end, a word is no list in brackets and no end of a command.
+constexpr char guard = '\0';
+
+void take_guards_off(CLI::App& grammar) {
+  for (CLI::Option* option :
+       grammar.get_options([](const CLI::Option* each) { return each->get_items_expected_max() > 0; }))
+    option->transform([](std::string value) {
+      if (value.ends_with(guard)) value.pop_back();
+      return value;
+    });
+  for (CLI::App* command : grammar.get_subcommands([](const CLI::App*) { return true; })) take_guards_off(*command);
+}
+
+}  // namespace
+
+void parse_as_typed(CLI::App& grammar, std::vector<std::string> words) {
+  take_guards_off(grammar);
+  for (std::string& word : words)
+    if (word.ends_with(']') || word == "++") word += guard;
+  std::ranges::reverse(words);  // as CLI11 takes them
+  grammar.parse(std::move(words));
+}
+
+}  // namespace starling::cli

@@ -1,0 +1,22 @@
+#include "cli/parsing/run_line.hpp"
+
+#include <iostream>
+
+#include "cli/parsing/as_typed.hpp"
+
+namespace starling::cli {
+
+void run_line(CLI::App& grammar, ExitCode& exit_code, std::vector<std::string> words) {
+  if (!words.empty() && words.front() == "help") {
+    words.erase(words.begin());
+    words.emplace_back("--help");
+  }
+  try {
+    parse_as_typed(grammar, std::move(words));
+  } catch (const CLI::ParseError& error) {
+    if (grammar.exit(error, std::cout, std::cerr) != 0) exit_code = ExitCode::usage;
+  }
+  std::cout.flush();
+}
+
+}  // namespace starling::cli

@@ -1,0 +1,88 @@
+#include "cli/parsing/usage_errors.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <vector>
+
+#include "cli/completion/completion.hpp"
+#include "cli/completion/position.hpp"
+#include "cli/parsing/suggestions.hpp"
+
+namespace starling::cli {
+namespace {
+
+/// Which command the words had come to when one was not understood.
+const CLI::App& reached(const CLI::App& grammar) {
+  const CLI::App* at = &grammar;
+  while (!at->get_subcommands().empty()) at = at->get_subcommands().front();
+  return *at;
+}
+
+std::vector<std::string> flags_at(const CLI::App* command) {
+  std::vector<std::string> flags;
+  for (; command != nullptr; command = command->get_parent())
+    for (const CLI::Option* option : command->get_options())
+      for (const std::string& name : option->get_lnames()) flags.push_back("--" + name);
+  return flags;
+}
+
+std::string unknown_word(const CLI::App& at, const std::string& word) {
+  const bool flag = word.starts_with('-');
+  const std::vector<std::string> commands = command_names(at);
+  if (!flag && commands.empty())
+    return fmt::format("'{}' is one word too many for '{}': a key or value with blanks needs quotes around it", word,
+                       at.get_name());
+  const std::string meant = meant_by(word.substr(0, word.find('=')), flag ? flags_at(&at) : commands);
+  std::string words = fmt::format("there is no {} '{}'", flag ? "flag" : "command", word);
+  if (!meant.empty()) return words + fmt::format("; did you mean '{}'?", meant);
+  if (flag) return words + "; a key or value that begins with '-' comes after '--'";
+  if (at.get_option_no_throw("--" + word) != nullptr) return words + fmt::format("; did you mean '--{}'?", word);
+  return words + fmt::format("; there are {}", fmt::join(commands, ", "));
+}
+
+/// "Usage: kvcli get [OPTIONS] KEY", of the help.
+std::string usage_of(const CLI::App& grammar) {
+  const std::string help = grammar.help();
+  const std::size_t begin = help.find("Usage:");
+  return begin == help.npos ? "" : help.substr(begin, help.find('\n', begin) - begin) + "\n";
+}
+
+/// CLI11 begins with the name of what lacks something.
+const CLI::Option* named_first(const CLI::App& at, const std::string& words) {
+  const std::string name = words.substr(0, words.find_first_of(": "));
+  for (const CLI::App* command = &at; command != nullptr; command = command->get_parent())
+    if (const CLI::Option* option = command->get_option_no_throw(name)) return option;
+  return nullptr;
+}
+
+std::string missing(const CLI::App& at, const std::string& words) {
+  if (const CLI::Option* option = named_first(at, words)) {
+    if (option->get_positional()) return fmt::format("'{}' needs {}", at.get_name(), form_of(*option));
+    return fmt::format("{} needs a value: {}", option->get_name(), form_of(*option));
+  }
+  const std::vector<std::string> commands = command_names(at);
+  if (commands.empty()) return words;
+  return fmt::format("'{}' needs a command: {}", at.get_name(), fmt::join(commands, ", "));
+}
+
+}  // namespace
+
+std::string usage_words(const CLI::App* grammar, const CLI::Error& error) {
+  std::string words = error.what();
+  const std::vector<std::string> unknown = grammar->remaining();
+  const CLI::App& at = reached(*grammar);
+  const auto is = [&](CLI::ExitCodes code) { return error.get_exit_code() == static_cast<int>(code); };
+  const bool incomplete = is(CLI::ExitCodes::RequiredError) || is(CLI::ExitCodes::ArgumentMismatch);
+  // What is missing may be what was not understood.
+  const bool misread = is(CLI::ExitCodes::ExtrasError) || is(CLI::ExitCodes::RequiredError);
+  if (misread && !unknown.empty())
+    words = unknown_word(at, unknown.front());
+  else if (incomplete)
+    words = missing(at, words) + "\n" + usage_of(*grammar);
+  std::erase(words, '\0');
+  if (words.ends_with('\n')) words.pop_back();
+  return fmt::format("kvcli: {}\nRun with --help for more information.\n", words);
+}
+
+}  // namespace starling::cli

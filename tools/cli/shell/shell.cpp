@@ -1,0 +1,127 @@
+#include "cli/shell/shell.hpp"
+
+#include <fmt/format.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdio>
+#include <expected>
+#include <iostream>
+#include <optional>
+
+#include "base/utf8.hpp"
+#include "cli/completion/completion.hpp"
+#include "cli/output.hpp"
+#include "cli/parsing/grammar.hpp"
+#include "cli/parsing/run_line.hpp"
+#include "cli/shell/prompt.hpp"
+#include "cli/shell/shell_words.hpp"
+#include "cli/text/text_encoding.hpp"
+
+namespace starling::cli {
+namespace {
+
+using Words = std::vector<std::string>;
+
+ExitCode run_words(Session& session, Words words) {
+  ExitCode exit_code = ExitCode::ok;
+  run_line(*shell_grammar(session, exit_code), exit_code, std::move(words));
+  std::fflush(stdout);
+  return exit_code;
+}
+
+/// In a process of its own, so that ctrl-C ends the command and not the shell, which ignores it.
+ExitCode run_words_apart(Session& session, Words words) {
+  const pid_t child = fork();
+  if (child < 0) return run_words(session, std::move(words));
+  if (child == 0) {
+    std::signal(SIGINT, SIG_DFL);
+    _exit(static_cast<int>(run_words(session, std::move(words))));
+  }
+  int status = 0;
+  while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  if (WIFEXITED(status)) return static_cast<ExitCode>(WEXITSTATUS(status));
+  say("");
+  return ExitCode::error;
+}
+
+/// With a client of its own, which is gone when the next command begins.
+Words complete(const Settings& settings, const Words& words) {
+  Session session;
+  session.settings = settings;
+  ExitCode ignored{};
+  Words matches;
+  for (const Candidate& each : candidates(*shell_grammar(session, ignored), session, words).words)
+    matches.push_back(each.word);
+  if (words.size() == 1)
+    for (const char* own : {"help", "exit"})
+      if (std::string_view(own).starts_with(words.front())) matches.emplace_back(own);
+  return matches;
+}
+
+/// Lines from standard input, at a prompt if that is a terminal.
+class Lines {
+ public:
+  explicit Lines(const Settings& settings) {
+    if (isatty(STDIN_FILENO) != 1) return;
+    std::signal(SIGINT, SIG_IGN);
+    say("Starling's shell. 'help' lists the commands, tab completes them, ctrl-D leaves.");
+    prompt_.emplace([&settings](const Words& words) { return complete(settings, words); });
+  }
+
+  bool prompted() const { return prompt_.has_value(); }
+  std::size_t number() const { return number_; }  ///< of the last one, from 1
+  std::optional<std::string> next() {
+    ++number_;
+    if (prompt_) return prompt_->next();
+    std::string line;
+    return std::getline(std::cin, line) ? std::optional(line) : std::nullopt;
+  }
+
+ private:
+  std::optional<Prompt> prompt_;
+  std::size_t number_{};
+};
+
+/// A script's first line tells how an editor has saved it.
+std::expected<void, std::string> take_mark_off(std::string& line) {
+  const auto saved = saved_as(line);
+  if (!saved) return std::unexpected(saved.error());
+  if (saved->encoding != Encoding::bytes) return std::unexpected("the text is UTF-16: save it as UTF-8");
+  line.erase(0, saved->mark_bytes);
+  return {};
+}
+
+}  // namespace
+
+ExitCode run_shell(Session& session) {
+  Lines lines(session.settings);
+  ExitCode last_failed = ExitCode::ok;
+  while (std::optional<std::string> line = lines.next()) {
+    if (lines.number() == 1) {
+      if (const auto read = take_mark_off(*line); !read) {
+        say(fmt::format("kvcli: {}", read.error()));
+        return ExitCode::usage;
+      }
+    }
+    if (!lines.prompted() && !is_utf8(*line))
+      say(fmt::format("line {} is not UTF-8: its bytes are taken as they are. Save text as UTF-8", lines.number()));
+    if (const std::size_t begin = line->find_first_not_of(" \t"); begin != line->npos && (*line)[begin] == '#')
+      continue;
+    auto words = words_of(*line);
+    if (!words) {
+      say(fmt::format("kvcli: {}", words.error()));
+      last_failed = ExitCode::usage;
+      continue;
+    }
+    if (words->empty()) continue;
+    if (*words == Words{"exit"} || *words == Words{"quit"}) break;
+    const auto run = lines.prompted() ? run_words_apart : run_words;
+    if (ExitCode code = run(session, *std::move(words)); code != ExitCode::ok) last_failed = code;
+  }
+  return last_failed;
+}
+
+}  // namespace starling::cli
