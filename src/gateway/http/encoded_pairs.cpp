@@ -40,11 +40,11 @@ class Set final : public Exchange {
       items_.push_back({std::move(pair.sent_key), place});
     }
     replacement_ = Replacement(std::move(puts));
-    return go_on(replacement_.begin());
+    return ask_or_finish(replacement_.begin());
   }
 
   Step on_reply(std::size_t place, ClientReply reply) override {
-    return go_on(replacement_.on_reply(place, std::move(reply)));
+    return ask_or_finish(replacement_.on_reply(place, std::move(reply)));
   }
 
  private:
@@ -53,7 +53,7 @@ class Set final : public Exchange {
     std::size_t put{};
   };
 
-  Step go_on(std::vector<port::ClientRequest> ask) const {
+  Step ask_or_finish(std::vector<port::ClientRequest> ask) const {
     if (!replacement_.done()) return {std::move(ask), {}};
     Json failed = Json::array();
     for (const Item& item : items_)
