@@ -6,7 +6,7 @@
 
 Rules: an include follows the arrows between rooms; a third-party header stays in its room; the core has no
 clock, thread, random device or unordered iteration; files and functions stay small; no tabs, no TODO left.
-What a page of the docs links to is there: the file, and the function that the link names.
+What a page of the docs links to is there: the file, the heading, and the function that the link names.
 Files that may be compiled together agree on their names (together.py).
 """
 
@@ -15,6 +15,7 @@ import re
 import sys
 from pathlib import Path
 
+from anchors import check_anchors
 from together import check_together
 
 # Which rooms each room may include. Arrows run downward only (docs/architecture.md).
@@ -176,7 +177,7 @@ def has_function(code: str, name: str) -> bool:
 
 def check_links(path: str, text: str, read):
     """`read` gives the text of a file of the tree, or None where there is none."""
-    found = []
+    found = check_anchors(path, text, read)
     for match in LINK.finditer(text):
         name, target = match.groups()
         file = posixpath.normpath(posixpath.join(posixpath.dirname(path), target))
@@ -194,6 +195,8 @@ def check_tree(root: Path):
     for path in [root / "README.md", *sorted((root / "docs").glob("*.md"))]:
         files += 1
         found += check_links(str(path.relative_to(root)), path.read_text(), read)
+        if path.parent != root and f"(docs/{path.name})" not in read("README.md"):
+            found.append(f"README.md: docs/{path.name} is missing from the index")
     for top in ("src", "include", "tools", "tests", "docs"):
         for path in sorted((root / top).rglob("*")):
             if path.suffix in (".hpp", ".cpp", ".h"):
@@ -233,9 +236,11 @@ INNOCENT = [
 
 # A page is checked against these files.
 FILES = {"src/a.cpp": "int Room::open(int door) {\n  return turn(door);\n}\n",
-         "src/a.hpp": "class Room {\n  int open(int door);\n};\n", "docs/b.md": ""}
+         "src/a.hpp": "class Room {\n  int open(int door);\n};\n", "docs/b.md": "# Top\n```\n# code\n```\n"}
 PLANTED_LINKS = [
     ("[the room](../src/room.cpp)", "not there"),
+    ("[b](b.md#code)", "no heading"),
+    ("[the end](#end)", "no heading"),
     ("[b](../b.md#top)", "not there"),
     ("[`Room::close`](../src/a.cpp)", "has no"),
     ("[`close`](../src/a.hpp)", "has no"),
@@ -250,7 +255,7 @@ TOGETHER = {
     "src/wire/b.hpp": "int hidden(Door door);\n",
 }
 INNOCENT_LINKS = ("[`Room::open`](../src/a.cpp) [`Room::open`](../src/a.hpp) [`Room`](../src/a.hpp) [b](b.md#top) "
-                  "[the end](#end) [elsewhere](https://example.org/x.cpp) [`any` words](../src/a.cpp)")
+                  "[the end](#the-end) [elsewhere](https://example.org/x.cpp) [`any` words](../src/a.cpp)\n# The `end`")
 
 
 def self_test():

@@ -93,7 +93,7 @@ class Installed(harness.SystemTest):
         library = self.one("starling.pc").parent.parent
         flags = self.run_it("pkg-config", "--cflags", "--libs", "starling",
                             PKG_CONFIG_LIBDIR=str(library / "pkgconfig"), PKG_CONFIG_SYSROOT_DIR=str(self.at)).split()
-        shutil.copy(SOURCE / "docs/example.cpp", self.root)
+        shutil.copy(SOURCE / "docs/examples/example.cpp", self.root)
         self.run_it("g++", "-std=c++20", "example.cpp", *flags, "-o", "example")
         said = self.run_it("./example", self.start_node(), LD_LIBRARY_PATH=str(library))
         self.assertIn('resolved: "bread, milk, eggs"', said)

@@ -1,4 +1,4 @@
-"""Other people's projects build docs/example.cpp with the client library, in each way that docs/library.md shows.
+"""Builds docs/examples/example.cpp against the client library in each way that docs/library.md shows.
 
 Each is in a folder of its own outside of this repository, of another language standard than the library's, and takes
 warnings for errors.
@@ -71,7 +71,7 @@ class ClientLibrary(harness.SystemTest):
         super().setUp()
         self.project = self.at / self._testMethodName
         self.project.mkdir()
-        shutil.copy(SOURCE / "docs/example.cpp", self.project / "main.cpp")
+        shutil.copy(SOURCE / "docs/examples/example.cpp", self.project / "main.cpp")
 
     def run_it(self, *command, **environment):
         return run(*command, cwd=self.project, CXXFLAGS=STRICT, **self.cached, **environment)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Takes the pictures that docs/http.md shows, of a real cluster under a small load. Needs chromium and pngquant."""
+"""Takes the screenshots in docs/images, of a real cluster under a small load. Needs chromium and pngquant."""
 
 import pathlib
 import subprocess
@@ -12,7 +12,7 @@ import harness  # noqa: E402
 from browser import Browser  # noqa: E402
 from chaos.load import bench, load_keys  # noqa: E402
 
-DOCS = pathlib.Path(__file__).resolve().parent.parent.parent / "docs"
+IMAGES = pathlib.Path(__file__).resolve().parent.parent.parent / "docs/images"
 WIDTH = 1080
 KEYS = 2000
 CURVES_AFTER = 30  # seconds, in which the page gathers its curves
@@ -30,7 +30,7 @@ def take(page: Browser, name: str, headline: str, dark: bool = False, after: flo
     if not any(headline in page.run("document.querySelector('h1')?.innerText ?? ''") for _ in harness.looks(0.2)):
         sys.exit(f"the page never says '{headline}'")
     time.sleep(after)
-    subprocess.run(["pngquant", "--force", "--output", DOCS / name, "-"], input=page.picture(), check=True)
+    subprocess.run(["pngquant", "--force", "--output", IMAGES / name, "-"], input=page.picture(), check=True)
 
 
 def take_all(directory: str, nodes: Nodes, page: Browser) -> None:

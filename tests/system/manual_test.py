@@ -1,0 +1,69 @@
+"""Runs the manual's kvcli examples as written, and validates its configuration examples."""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import unittest
+
+import harness
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+KVCLI = pathlib.Path(os.environ.get("KVCLI", SOURCE / "build/tools/kvcli")).resolve()
+
+
+class Manual(harness.SystemTest):
+    def blocks(self, page: str, language: str) -> list[str]:
+        """Returns the page's code blocks in one language. Fails if there are none."""
+        found = re.findall(rf"(?s)```{language}\n(.*?)```", (SOURCE / page).read_text())
+        self.assertTrue(found, f"{page} has no {language} block")
+        return found
+
+    def commands(self, page: str) -> list[str]:
+        found = re.findall(r"(?m)^kvcli .*", "".join(self.blocks(page, "sh")))
+        self.assertTrue(found, f"{page} has no kvcli command")
+        return found
+
+    def shell(self, node: harness.Node, command: str, exit_codes: tuple[int, ...] = (0,)) -> list[str]:
+        """Runs a command against the node and returns its output lines."""
+        environment = {**os.environ, "PATH": f"{KVCLI.parent}:{os.environ['PATH']}",
+                       "STARLING_NODE": node.settings["listen.client"]}
+        done = subprocess.run(["bash", "-c", command], cwd=self.root, env=environment, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=harness.PATIENCE)
+        self.assertIn(done.returncode, exit_codes, f"{command}\n{done.stdout}{done.stderr}")
+        return done.stdout.splitlines()
+
+    @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
+    def test_the_readme_example_prints_what_it_shows(self) -> None:
+        http = f"127.0.0.1:{next(harness.PORTS)}"
+        node = self.lone_node(listen__http=http)
+        session, = self.blocks("README.md", "console")
+        for step in re.split(r"(?m)^\$ ", session)[1:]:
+            command, *output = step.splitlines()
+            exit_codes = (4,) if "exit code 4" in command else (0,)
+            self.assertEqual(self.shell(node, command.replace("localhost:4703", http), exit_codes), output, command)
+
+    def test_operator_commands_succeed(self) -> None:
+        node, film = self.lone_node(), os.urandom(100_000)
+        (self.root / "film.mp4").write_bytes(film)
+        for command in self.commands("docs/operations.md") + self.commands("docs/performance.md"):
+            self.shell(node, command)
+        self.assertEqual((self.root / "copy.mp4").read_bytes(), film)
+
+    def test_membership_commands_are_valid_usage(self) -> None:
+        # These are alternatives, whose effects change_commands_test.py tests. A usage error exits with 2.
+        node = self.lone_node()
+        for command in self.commands("docs/membership.md"):
+            self.shell(node, command, exit_codes=(0, 1, 3, 7))
+
+    def test_configuration_examples_are_valid(self) -> None:
+        file = self.root / "example.toml"
+        for block in self.blocks("docs/networking.md", "toml") + self.blocks("docs/zones.md", "toml"):
+            file.write_text(block)
+            done = subprocess.run([harness.KVNODE, "--config", file, "--print-config"], capture_output=True, text=True)
+            self.assertEqual(done.returncode, 0, block + done.stderr)
+
+
+if __name__ == "__main__":
+    harness.main()
