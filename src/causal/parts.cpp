@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/release.hpp"
+#include "causal/codec.hpp"
 
 namespace starling::causal {
 
@@ -75,6 +76,14 @@ void Parts::leave_out_values(std::size_t end) {
     sibling.flags |= value_left_out;
     release(sibling.value);
   }
+}
+
+std::vector<Bytes> encode_in_parts(Object object) {
+  constexpr std::size_t part_bytes = 8 * 1024 * 1024;
+  std::vector<Bytes> encoded;
+  for (Parts parts(std::move(object), part_bytes); encoded.empty() || !parts.done();)
+    encoded.push_back(encode(parts.next()));
+  return encoded;
 }
 
 }  // namespace starling::causal

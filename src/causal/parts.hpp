@@ -39,4 +39,7 @@ class Parts {
   std::size_t next_{};  ///< the first sibling that has not been sent
 };
 
+/// Encodes an object as parts of about 8 MiB, at least one. Joined in this order they give the object.
+std::vector<Bytes> encode_in_parts(Object object);
+
 }  // namespace starling::causal

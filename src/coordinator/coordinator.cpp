@@ -39,6 +39,10 @@ std::uint32_t list_size(const ring::Ring& ring, PartitionId partition) {
   return static_cast<std::uint32_t>(ring.preference_list(partition).size());
 }
 
+Error no_such_partition(const ring::Ring& ring) {
+  return {ErrorCode::invalid, fmt::format("there are {} partitions", ring.partitions())};
+}
+
 /// What standard stands for.
 port::QuorumLevel level_of(port::QuorumLevel asked, port::QuorumLevel configured) {
   using Kind = port::QuorumLevel::Kind;
@@ -60,23 +64,22 @@ Result<ring::Key> check(const wire::ForwardWrite& request, const ring::Ring& rin
   return key;
 }
 
-/// The value of the write is the state of its key in a backup, and becomes that of one of the state's values.
-Result<KeptValue> take_kept_value(Write& write, const port::PutRequest& request) {
-  auto state = decode_peer_object(write.value);
-  if (!state) return std::unexpected(std::move(state.error()));
-  KeptValue kept{causal::live_dots(*state), request.rewinds - 1, request.beside};
-  if (kept.place >= kept.all.size())
-    return fail(ErrorCode::invalid, fmt::format("the state has {} values", kept.all.size()));
-  write.value = state->find(kept.all[kept.place])->value;
-  return kept;
-}
-
 }  // namespace
 
 class Coordinator::State {
  public:
   State(const Config& config_of_node, NodeId self_id, const Secret& secret, Random random)
       : config(config_of_node), self(self_id), requests(config, self_id, secret, random) {}
+
+  /// Admits a client's request and returns its deadline, or refuses it and returns nothing.
+  std::optional<Instant> admit(port::ClientToken client, std::size_t bytes, std::optional<Duration> timeout,
+                               Instant now, port::Outbox& out) const {
+    const auto admitted = requests.admit(bytes, out);
+    const auto deadline = admitted ? deadline_of(timeout, config, now) : std::unexpected(admitted.error());
+    if (deadline) return *deadline;
+    refuse(client, deadline.error(), out);
+    return std::nullopt;
+  }
 
   Config config;
   NodeId self;
@@ -93,20 +96,18 @@ Coordinator& Coordinator::operator=(Coordinator&&) noexcept = default;
 
 void Coordinator::on_client(port::ClientToken client, port::GetRequest request, const View& view, port::Outbox& out) {
   const auto bytes = request.key.bytes.size();
-  if (auto admitted = state_->requests.admit(bytes, out); !admitted) return refuse(client, admitted.error(), out);
-  const auto deadline = deadline_of(request.timeout, state_->config, view.now);
-  if (!deadline) return refuse(client, deadline.error(), out);
+  const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
+  if (!deadline) return;
   Read read(std::move(request.key), request.r);
-  state_->requests.start(GetRequest(client, std::move(read), request.trace), bytes, *deadline, view, out,
-                         request.trace);
+  const auto reply = request.trace ? GetRequest::Reply::traced_values : GetRequest::Reply::values;
+  state_->requests.start(GetRequest(client, std::move(read), reply), bytes, *deadline, view, out, request.trace);
 }
 
 void Coordinator::on_client(port::ClientToken client, port::PutRequest request, WallTime wall, const View& view,
                             port::Outbox& out) {
   const auto bytes = bytes_of(request);
-  if (auto admitted = state_->requests.admit(bytes, out); !admitted) return refuse(client, admitted.error(), out);
-  const auto deadline = deadline_of(request.timeout, state_->config, view.now);
-  if (!deadline) return refuse(client, deadline.error(), out);
+  const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
+  if (!deadline) return;
   const auto partition = view.ring.partition_of(request.key.token);
   auto w = level_of(request.w, state_->config.write);
   if (auto possible = resolve(request.w, state_->config.write, list_size(view.ring, partition)); !possible)
@@ -121,17 +122,6 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
               .client_request = request.request_id,
               .hlc = state_->clock.tick(wall),
               .sloppy = request.sloppy};
-  if (request.restores && request.rewinds == 0) {
-    JoinRequest join(client, std::move(write));
-    return state_->requests.start(std::move(join), bytes, *deadline, view, out);
-  }
-  if (request.restores) {
-    auto kept = take_kept_value(write, request);
-    if (!kept) return refuse(client, std::move(kept.error()), out);
-    Read what_lives(write.key, {});
-    InformedWrite rewind(client, std::move(what_lives), std::move(write), *std::move(kept));
-    return state_->requests.start(std::move(rewind), bytes, *deadline, view, out);
-  }
   if (!write.tombstone || !write.context.empty()) {
     auto begun = write_request(client, std::move(write), view.ring, state_->requests.issuer());
     return state_->requests.start(std::move(begun), bytes, *deadline, view, out, request.trace);
@@ -142,20 +132,75 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
 }
 
 void Coordinator::on_client(port::ClientToken client, port::ScanRequest request, const View& view, port::Outbox& out) {
-  if (auto admitted = state_->requests.admit(0, out); !admitted) return refuse(client, admitted.error(), out);
-  const auto deadline = deadline_of(request.timeout, state_->config, view.now);
-  if (!deadline) return refuse(client, deadline.error(), out);
+  const auto deadline = state_->admit(client, 0, request.timeout, view.now, out);
+  if (!deadline) return;
   // A bucket and a prefix that could not begin any key are refused in the words of a key that has them.
   const BytesView bucket = request.bucket == port::every_bucket ? BytesView() : BytesView(request.bucket);
   auto key = ring::Key::make(bucket, request.prefix.empty() ? BytesView("any") : BytesView(request.prefix));
   if (!key) return refuse(client, key.error(), out);
   auto start = decode_cursor(request.cursor, view.ring);
   if (!start) return refuse(client, start.error(), out);
-  if (request.copied && request.cursor.empty()) start->partition = *request.copied;
-  if (start->partition.value >= view.ring.partitions() || (request.copied && start->partition != *request.copied))
-    return refuse(client, {ErrorCode::invalid, fmt::format("there are {} partitions", view.ring.partitions())}, out);
+  if (start->partition.value >= view.ring.partitions()) return refuse(client, no_such_partition(view.ring), out);
   ScanRequest scan(client, std::move(request), std::move(*start), state_->requests.step_at(*deadline, view, out));
   state_->requests.start(std::move(scan), 0, *deadline, view, out);
+}
+
+void Coordinator::on_client(port::ClientToken client, port::BackupScanRequest request, const View& view,
+                            port::Outbox& out) {
+  const auto deadline = state_->admit(client, 0, request.timeout, view.now, out);
+  if (!deadline) return;
+  auto start = decode_cursor(request.cursor, view.ring);
+  if (!start) return refuse(client, start.error(), out);
+  if (request.partition.value >= view.ring.partitions()) return refuse(client, no_such_partition(view.ring), out);
+  if (request.cursor.empty()) start->partition = request.partition;
+  if (start->partition != request.partition)
+    return refuse(client, {ErrorCode::invalid, "the cursor belongs to another partition"}, out);
+  ScanRequest scan(client, request, std::move(*start), state_->requests.step_at(*deadline, view, out));
+  state_->requests.start(std::move(scan), 0, *deadline, view, out);
+}
+
+void Coordinator::on_client(port::ClientToken client, port::BackupGetRequest request, const View& view,
+                            port::Outbox& out) {
+  const auto bytes = request.key.bytes.size();
+  const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
+  if (!deadline) return;
+  GetRequest get(client, Read(std::move(request.key), request.r), GetRequest::Reply::state);
+  state_->requests.start(std::move(get), bytes, *deadline, view, out);
+}
+
+void Coordinator::on_client(port::ClientToken client, port::RestoreRequest request, const View& view,
+                            port::Outbox& out) {
+  const auto bytes = request.key.bytes.size() + request.state.size();
+  const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
+  if (!deadline) return;
+  const auto partition = view.ring.partition_of(request.key.token);
+  Write write{.key = std::move(request.key),
+              .partition = partition,
+              .value = std::move(request.state),
+              .context = {},
+              .w = level_of(request.w, state_->config.write)};
+  state_->requests.start(JoinRequest(client, std::move(write)), bytes, *deadline, view, out);
+}
+
+void Coordinator::on_client(port::ClientToken client, port::RewindRequest request, WallTime wall, const View& view,
+                            port::Outbox& out) {
+  const auto bytes = request.key.bytes.size() + request.state.size();
+  const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
+  if (!deadline) return;
+  const auto state = decode_peer_object(request.state);
+  if (!state) return refuse(client, state.error(), out);
+  SavedValue saved{causal::live_dots(*state), request.index, request.as_sibling};
+  if (saved.index >= saved.dots.size())
+    return refuse(client, {ErrorCode::invalid, fmt::format("the state has {} values", saved.dots.size())}, out);
+  Write write{.key = request.key,
+              .partition = view.ring.partition_of(request.key.token),
+              .value = state->find(saved.dots[saved.index])->value,
+              .context = {},
+              .w = level_of(request.w, state_->config.write),
+              .client_request = request.request_id,
+              .hlc = state_->clock.tick(wall)};
+  InformedWrite rewind(client, Read(std::move(request.key), {}), std::move(write), std::move(saved));
+  state_->requests.start(std::move(rewind), bytes, *deadline, view, out);
 }
 
 void Coordinator::on_forward(NodeId from, wire::ForwardWrite request, const View& view, port::Outbox& out) {

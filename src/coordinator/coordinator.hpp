@@ -36,6 +36,11 @@ class Coordinator {
   void on_client(port::ClientToken client, port::PutRequest request, WallTime wall, const View& view,
                  port::Outbox& out);
   void on_client(port::ClientToken client, port::ScanRequest request, const View& view, port::Outbox& out);
+  void on_client(port::ClientToken client, port::BackupScanRequest request, const View& view, port::Outbox& out);
+  void on_client(port::ClientToken client, port::BackupGetRequest request, const View& view, port::Outbox& out);
+  void on_client(port::ClientToken client, port::RestoreRequest request, const View& view, port::Outbox& out);
+  void on_client(port::ClientToken client, port::RewindRequest request, WallTime wall, const View& view,
+                 port::Outbox& out);
 
   /// A client's write from a node that is no replica of its key. One under another version
   /// of its partition than ours is refused with `stale_ring`; fetching a newer ring is the node's affair.

@@ -32,8 +32,13 @@ Progress GetRequest::answer(Read::Outcome&& outcome, Step& step) {
   causal::Object shown = causal::first_part(std::move(**outcome), shown_bytes_max);
   Bytes context = causal::seal_context(step.secret, read_.key().token, shown.context);
   if (planted(Bug::not_found_without_context) && !shown.live()) context.clear();
+  if (reply_ == Reply::state) {
+    step.out.answer(client_,
+                    port::BackupReply{{backup_item(read_.key().bytes, std::move(shown))}, {}, std::move(context)});
+    return Progress::finished;
+  }
   std::vector<port::Origin> origins;
-  if (traced_) origins = origins_of(shown);
+  if (reply_ == Reply::traced_values) origins = origins_of(shown);
   step.out.answer(client_, port::GetReply{values_of(std::move(shown)), std::move(context), std::move(origins)});
   return Progress::finished;
 }
@@ -55,6 +60,11 @@ std::vector<port::Origin> origins_of(const causal::Object& object) {
     origins.push_back({sibling.dot, HybridClock::unix_ms(sibling.hlc)});
   });
   return origins;
+}
+
+port::BackupReply::Item backup_item(Bytes key, causal::Object object) {
+  const auto live = static_cast<std::uint32_t>(causal::live_dots(object).size());
+  return {std::move(key), causal::encode_in_parts(std::move(object)), live};
 }
 
 }  // namespace starling::coordinator

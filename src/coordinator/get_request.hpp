@@ -11,9 +11,13 @@ namespace starling::coordinator {
 /// A client's read: the values that live at R replicas, and the context that covers them.
 class GetRequest {
  public:
-  /// `traced`: the reply says too where the values come from.
-  GetRequest(port::ClientToken client, Read&& read, bool traced = false)
-      : client_(client), read_(std::move(read)), traced_(traced) {}
+  enum class Reply : std::uint8_t {
+    values,
+    traced_values,  ///< with their origins
+    state,          ///< for a port::BackupGetRequest
+  };
+  GetRequest(port::ClientToken client, Read&& read, Reply reply)
+      : client_(client), read_(std::move(read)), reply_(reply) {}
 
   Progress begin(Step& step) { return answer(read_.begin(step), step); }
   Progress on_storage(Result<storage::Answer>&& got, Step& step) {
@@ -35,7 +39,7 @@ class GetRequest {
 
   port::ClientToken client_;
   Read read_;
-  bool traced_;
+  Reply reply_;
 };
 
 /// Beyond so many bytes a client is shown the first siblings of a key, with a context of just these.
@@ -46,5 +50,7 @@ inline constexpr std::size_t shown_bytes_max = 256 * 1024 * 1024;
 std::vector<Bytes> values_of(causal::Object object);
 /// Of these values, in the same order.
 std::vector<port::Origin> origins_of(const causal::Object& object);
+/// Encodes a key's state in parts that each fit a port::RestoreRequest.
+port::BackupReply::Item backup_item(Bytes key, causal::Object object);
 
 }  // namespace starling::coordinator

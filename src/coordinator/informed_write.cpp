@@ -13,8 +13,12 @@ Progress InformedWrite::decide(Read::Outcome outcome, Step& step) {
     return Progress::finished;
   }
   const causal::Object& there = **outcome;
+  causal::VersionVector replaced = there.context;
+  // Covering the saved dots keeps a later join of the same state from adding each value a second time.
+  if (saved_)
+    for (const causal::Dot dot : saved_->dots) replaced.advance(dot);
   Bytes context =
-      kept_ && kept_->beside ? Bytes() : causal::seal_context(step.secret, read_.key().token, there.context);
+      saved_ && saved_->as_sibling ? Bytes() : causal::seal_context(step.secret, read_.key().token, replaced);
   if (!changes(there)) {
     answer(client_, {.siblings = 0, .context = std::move(context)}, step.out);
     return Progress::finished;
@@ -25,10 +29,10 @@ Progress InformedWrite::decide(Read::Outcome outcome, Step& step) {
 }
 
 bool InformedWrite::changes(const causal::Object& there) const {
-  if (!kept_) return there.live();
+  if (!saved_) return there.live();
   const std::vector<causal::Dot> live = live_dots(there);
-  if (!kept_->beside) return live != kept_->all;
-  return std::ranges::find(live, kept_->all[kept_->place]) == live.end();
+  if (!saved_->as_sibling) return live != saved_->dots;
+  return std::ranges::find(live, saved_->dots[saved_->index]) == live.end();
 }
 
 void InformedWrite::on_deadline(Step& step) {

@@ -9,11 +9,11 @@
 
 namespace starling::coordinator {
 
-/// A value of a backup that is to be there again, whatever was written since.
-struct KeptValue {
-  std::vector<causal::Dot> all;  ///< of its key's values in the backup
-  std::size_t place{};           ///< of this one among them
-  bool beside{};                 ///< what is there stays
+/// The value that a port::RewindRequest writes again.
+struct SavedValue {
+  std::vector<causal::Dot> dots;  ///< of all values of the saved state
+  std::size_t index{};
+  bool as_sibling{};
 };
 
 /// A write that has to know what there is: a read finds it out, and the write that follows goes on like any other.
@@ -24,9 +24,9 @@ struct KeptValue {
 /// Where there is nothing to change nothing is written.
 class InformedWrite {
  public:
-  /// A delete, unless a kept value is named: then `write` has its bytes.
-  InformedWrite(port::ClientToken client, Read read, Write write, std::optional<KeptValue> kept = {})
-      : client_(client), read_(std::move(read)), write_(std::move(write)), kept_(std::move(kept)) {}
+  /// A delete, unless a saved value is named: then `write` has its bytes.
+  InformedWrite(port::ClientToken client, Read read, Write write, std::optional<SavedValue> saved = {})
+      : client_(client), read_(std::move(read)), write_(std::move(write)), saved_(std::move(saved)) {}
 
   Progress begin(Step& step) { return decide(read_.begin(step), step); }
   Progress on_storage(Result<storage::Answer>&& got, Step& step) {
@@ -55,7 +55,7 @@ class InformedWrite {
   port::ClientToken client_;
   Read read_;
   Write write_;
-  std::optional<KeptValue> kept_;
+  std::optional<SavedValue> saved_;
   bool has_read_{};
 };
 

@@ -7,7 +7,6 @@
 #include "base/planted.hpp"
 #include "coordinator/peer_object.hpp"
 #include "coordinator/reachability.hpp"
-#include "ring/reserved_bucket.hpp"
 
 namespace starling::coordinator {
 
@@ -53,7 +52,7 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
   if (reply.error) return failed(*place, reply.error->code, step);
   const bool in_full = (attempt_->asked_in_full >> *place & 1) != 0;
   if (in_full && attempt_->joining && reply.object.empty()) return std::nullopt;  // its digest, a second time
-  if (!attempt_->somebody_late && !attempt_->joining && !ring::is_chunk(key_.bytes))
+  if (!attempt_->somebody_late && !attempt_->joining && key_.kind != ring::KeyKind::chunk)
     step.read_latency.on_answer(step.view.now - attempt_->began);
   if (!in_full) return take_digest(*place, reply.digest, step);
   auto object = decode_peer_object(reply.object);
@@ -69,7 +68,7 @@ Read::Outcome Read::on_late(Step& step) {
     outdated_ = true;
     return std::nullopt;
   }
-  if (!ring::is_chunk(key_.bytes)) step.read_latency.on_late();
+  if (key_.kind != ring::KeyKind::chunk) step.read_latency.on_late();
   attempt_->somebody_late = true;
   if (const auto place = planted(Bug::silence_awaited) ? std::nullopt : attempt_->full.next(step)) {
     step.out.notice(port::NoticeKind::read_hedged);
@@ -167,7 +166,7 @@ Read::Outcome Read::compare_in_full(Step& step) {
 void Read::wake_when_late(Step& step) const {
   if (attempt_->stalled) return;
   if (attempt_->full.anybody_left())
-    step.wake_after(ring::is_chunk(key_.bytes) ? step.config.hedge_ceiling : step.read_latency.p95());
+    step.wake_after(key_.kind == ring::KeyKind::chunk ? step.config.hedge_ceiling : step.read_latency.p95());
   else
     step.wake = step.deadline;
 }

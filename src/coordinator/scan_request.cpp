@@ -5,36 +5,33 @@
 #include <variant>
 
 #include "base/ensure.hpp"
-#include "causal/codec.hpp"
 #include "causal/context_token.hpp"
 #include "causal/parts.hpp"
 #include "coordinator/get_request.hpp"
 #include "coordinator/reachability.hpp"
 #include "coordinator/scan_page.hpp"
 #include "port/every_bucket.hpp"
-#include "ring/reserved_bucket.hpp"
 
 namespace starling::coordinator {
-
-namespace {
-
-/// What one PutRequest::restores takes, but for a single sibling that is larger.
-constexpr std::size_t copied_part_bytes = 8 * 1024 * 1024;
-
-}  // namespace
 
 ScanRequest::ScanRequest(port::ClientToken client, port::ScanRequest request, ScanCursor start, const Step& step)
     : client_(client),
       all_buckets_(request.bucket == port::every_bucket),
-      copies_(request.copied.has_value()),
       level_(request.r),
-      rows_max_(step.config.scan_rows_max),
+      rows_left_(step.config.scan_rows_max),
       bytes_left_(step.config.scan_bytes_max),
       half_time_(step.view.now + step.ttl() / 2),
       start_(std::move(start)),
       at_(start_) {
   if (!all_buckets_) prefix_ = std::move(request.bucket) + '\0' + request.prefix;
-  if (request.limit != 0) rows_max_ = std::min(rows_max_, request.limit);
+  if (request.limit != 0) rows_left_ = std::min(rows_left_, request.limit);
+}
+
+ScanRequest::ScanRequest(port::ClientToken client, const port::BackupScanRequest& request, ScanCursor start,
+                         const Step& step)
+    : ScanRequest(client, port::ScanRequest{Bytes(port::every_bucket), {}, {}, request.limit, request.r, {}},
+                  std::move(start), step) {
+  copies_ = true;
 }
 
 Progress ScanRequest::begin(Step& step) {
@@ -68,7 +65,6 @@ Progress ScanRequest::stall(Step& step) {
 }
 
 void ScanRequest::ask(std::uint32_t place, Step& step) {
-  const auto rows = rows_max_ - static_cast<std::uint32_t>(items_.size());
   const NodeId node = asking_->replicas()[place];
   const auto& ring = step.view.ring;
   if (node == step.self) {
@@ -77,7 +73,7 @@ void ScanRequest::ask(std::uint32_t place, Step& step) {
                                                 .last = ring.last_token(at_.partition),
                                                 .after = at_.after,
                                                 .prefix = prefix_,
-                                                .rows_max = rows,
+                                                .rows_max = rows_left_,
                                                 .bytes_max = bytes_left_});
     return;
   }
@@ -86,7 +82,7 @@ void ScanRequest::ask(std::uint32_t place, Step& step) {
                                         .partition = at_.partition,
                                         .after = at_.after.bytes,
                                         .prefix = prefix_,
-                                        .rows_max = rows,
+                                        .rows_max = rows_left_,
                                         .bytes_max = bytes_left_,
                                         .ttl = step.ttl()});
 }
@@ -145,7 +141,7 @@ Progress ScanRequest::advance(storage::ScanAnswer joined, Step& step) {
   for (auto& row : joined.rows) {
     if (full()) return finish(step);
     at_.after = row.key;
-    const bool hidden = all_buckets_ && row.key.bucket() == ring::reserved_bucket;
+    const bool hidden = all_buckets_ && row.key.kind != ring::KeyKind::client;
     if (copies_)
       copy(std::move(row));
     else if (row.object.live() && !hidden)
@@ -163,28 +159,30 @@ Progress ScanRequest::advance(storage::ScanAnswer joined, Step& step) {
 void ScanRequest::show(storage::ScannedRow row, Step& step) {
   row.object = causal::first_part(std::move(row.object), shown_bytes_max);
   Bytes context = causal::seal_context(step.secret, row.key.token, row.object.context);
-  add({all_buckets_ ? row.key.bytes : Bytes(row.key.key()), values_of(std::move(row.object)), std::move(context)});
+  items_.push_back(
+      {all_buckets_ ? row.key.bytes : Bytes(row.key.key()), values_of(std::move(row.object)), std::move(context)});
+  count(items_.back().key.size() + items_.back().context.size(), items_.back().values);
 }
 
 void ScanRequest::copy(storage::ScannedRow row) {
-  const auto live = std::ranges::count(row.object.siblings, false, &causal::Sibling::tombstone);
-  std::vector<Bytes> states;
-  for (causal::Parts parts(std::move(row.object), copied_part_bytes); states.empty() || !parts.done();)
-    states.push_back(causal::encode(parts.next()));
-  add({std::move(row.key.bytes), std::move(states), {}, static_cast<std::uint32_t>(live)});
+  states_.push_back(backup_item(std::move(row.key.bytes), std::move(row.object)));
+  count(states_.back().key.size(), states_.back().states);
 }
 
-void ScanRequest::add(port::ScanReply::Item item) {
-  std::size_t bytes = item.key.size() + item.context.size();
-  for (const auto& value : item.values) bytes += value.size();
+void ScanRequest::count(std::size_t bytes, const std::vector<Bytes>& values) {
+  for (const auto& value : values) bytes += value.size();
   bytes_left_ -= static_cast<std::uint32_t>(std::min<std::size_t>(bytes, bytes_left_));
-  items_.push_back(std::move(item));
+  --rows_left_;
 }
 
-bool ScanRequest::full() const { return items_.size() == rows_max_ || bytes_left_ == 0; }
+bool ScanRequest::full() const { return rows_left_ == 0 || bytes_left_ == 0; }
 
 Progress ScanRequest::finish(Step& step) {
-  step.out.answer(client_, port::ScanReply{std::move(items_), at_end_ ? Bytes{} : encode(at_)});
+  Bytes cursor = at_end_ ? Bytes{} : encode(at_);
+  if (copies_)
+    step.out.answer(client_, port::BackupReply{std::move(states_), std::move(cursor)});
+  else
+    step.out.answer(client_, port::ScanReply{std::move(items_), std::move(cursor)});
   return Progress::finished;
 }
 

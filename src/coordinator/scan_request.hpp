@@ -17,6 +17,7 @@ class ScanRequest {
  public:
   /// `start` is what the request's cursor means.
   ScanRequest(port::ClientToken client, port::ScanRequest request, ScanCursor start, const Step& step);
+  ScanRequest(port::ClientToken client, const port::BackupScanRequest& request, ScanCursor start, const Step& step);
 
   /// Asks for the next rows.
   Progress begin(Step& step);
@@ -36,7 +37,7 @@ class ScanRequest {
   Progress advance(storage::ScanAnswer joined, Step& step);
   void show(storage::ScannedRow row, Step& step);
   void copy(storage::ScannedRow row);
-  void add(port::ScanReply::Item item);
+  void count(std::size_t bytes, const std::vector<Bytes>& values);
   bool full() const;
   Progress finish(Step& step);
   Progress give_up(Error error, Step& step);
@@ -46,7 +47,7 @@ class ScanRequest {
   bool copies_{};       ///< one partition, as it is stored
   Bytes prefix_;        ///< of ring::Key::bytes
   port::QuorumLevel level_;
-  std::uint32_t rows_max_{};
+  std::uint32_t rows_left_{};
   std::uint32_t bytes_left_{};
   Instant half_time_;
   ScanCursor start_;
@@ -57,6 +58,7 @@ class ScanRequest {
   bool stalled_{};                ///< too few can answer until all go by the same ring
   std::vector<storage::ScanAnswer> pages_;
   std::vector<port::ScanReply::Item> items_;
+  std::vector<port::BackupReply::Item> states_;  ///< in place of `items_`, if it copies
 };
 
 }  // namespace starling::coordinator

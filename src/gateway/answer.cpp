@@ -112,7 +112,6 @@ class ResultPacker {
   }
 
   void operator()(const port::ScanReply& reply) {
-    if (call_.method == Method::backup_read) return pack_copied(reply);
     Fields fields(packer_, 2);
     fields.array("items", reply.items.size());
     for (const auto& item : reply.items) pack_scanned(item);
@@ -142,20 +141,20 @@ class ResultPacker {
 
   void operator()(const port::Failure&) { ensure(false, "a failure has no result"); }
 
- private:
-  void pack_copied(const port::ScanReply& reply) {
+  void operator()(const port::BackupReply& reply) {
     Fields fields(packer_, 2);
     fields.array("items", reply.items.size());
     for (const auto& item : reply.items) {
       packer_.pack_array(3);
       pack_bin(packer_, item.key);
-      packer_.pack_array(static_cast<std::uint32_t>(item.values.size()));
-      for (const Bytes& state : item.values) pack_bin(packer_, state);
+      packer_.pack_array(static_cast<std::uint32_t>(item.states.size()));
+      for (const Bytes& state : item.states) pack_bin(packer_, state);
       packer_.pack(item.live);
     }
     fields.bytes("cursor", reply.cursor);
   }
 
+ private:
   void pack_scanned(const port::ScanReply::Item& item) {
     const bool all_buckets = call_.method == Method::kv_scan_all;
     std::vector<large::Manifest> large;

@@ -150,25 +150,25 @@ void read_repair_now(Arguments& arguments, Call&, Requests& requests) {
 void read_backup_read(Arguments& arguments, Call& call, Requests& requests) {
   port::ScanRequest copy = page_of(arguments, call, Bytes(port::every_bucket), {});
   const auto partition = arguments.natural(arguments.positional(0), "the partition", ring::partitions_max - 1);
-  copy.copied = PartitionId{static_cast<std::uint16_t>(partition)};
-  requests.emplace_back(std::move(copy));
+  requests.emplace_back(port::BackupScanRequest{
+      {static_cast<std::uint16_t>(partition)}, std::move(copy.cursor), copy.limit, copy.r, copy.timeout});
 }
 
 /// The key and its state are as backup.read gave them.
 void read_backup_write(Arguments& arguments, Call&, Requests& requests) {
   auto key = ring::Key::from_bytes(Bytes(arguments.bytes(arguments.positional(0), "the key")));
   if (!key) return arguments.fail(key.error().code, key.error().message);
-  port::PutRequest put{.key = *std::move(key),
-                       .tombstone = false,
-                       .value = Bytes(arguments.bytes(arguments.positional(1), "the state")),
-                       .context = {},
-                       .w = arguments.level("w"),
-                       .timeout = arguments.timeout()};
-  put.request_id = arguments.request_id();
-  put.restores = true;
-  put.rewinds = static_cast<std::uint32_t>(arguments.number("rewind", 1, integer_max >> 32, 0));
-  put.beside = arguments.flag("beside");
-  requests.emplace_back(std::move(put));
+  Bytes state(arguments.bytes(arguments.positional(1), "the state"));
+  const auto w = arguments.level("w");
+  const auto timeout = arguments.timeout();
+  const auto request_id = arguments.request_id();
+  const auto rewind = static_cast<std::uint32_t>(arguments.number("rewind", 1, integer_max >> 32, 0));
+  const bool beside = arguments.flag("beside");
+  if (rewind == 0)
+    requests.emplace_back(port::RestoreRequest{*std::move(key), std::move(state), w, timeout});
+  else
+    requests.emplace_back(
+        port::RewindRequest{*std::move(key), std::move(state), rewind - 1, beside, w, timeout, request_id});
 }
 
 template <port::ChangeRequest::Kind kind>

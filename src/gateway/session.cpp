@@ -57,6 +57,8 @@ std::size_t size_of(const port::ClientReply& reply) {
   std::size_t size = 0;
   if (const auto* scan = std::get_if<port::ScanReply>(&reply))
     for (const auto& item : scan->items) size += size_of(item.values);
+  if (const auto* backup = std::get_if<port::BackupReply>(&reply))
+    for (const auto& item : backup->items) size += size_of(item.states);
   return size;
 }
 

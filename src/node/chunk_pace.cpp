@@ -19,31 +19,33 @@ Duration time_for_a_chunk(std::uint64_t rate) {
 
 }  // namespace
 
-void ChunkPace::on_served(BytesView key, Instant now) {
-  if (ring::is_chunk(key)) shares_until_ = now + lately;
-  count(key, now);
+void ChunkPace::on_served(ring::KeyKind kind, Instant now) {
+  if (kind == ring::KeyKind::chunk) shares_until_ = now + lately;
+  count(kind, now);
 }
 
-void ChunkPace::count(BytesView key, Instant now) {
-  if (key.starts_with(ring::reserved_bucket) || ++requests_ < requests_min) return;
+void ChunkPace::count(ring::KeyKind kind, Instant now) {
+  if (kind != ring::KeyKind::client || ++requests_ < requests_min) return;
   if (now - counted_from_ <= lately) serves_until_ = now + lately;
   requests_ = 0;
   counted_from_ = now;
 }
 
-bool ChunkPace::has_to_wait(BytesView key, Instant now) const { return now < serves_until_ && ring::is_chunk(key); }
+bool ChunkPace::has_to_wait(ring::KeyKind kind, Instant now) const {
+  return now < serves_until_ && kind == ring::KeyKind::chunk;
+}
 
 bool ChunkPace::holds_back(port::ClientAsked& asked, const Step& step) {
   if (const auto* get = std::get_if<port::GetRequest>(&asked.request))
-    return hold_until(turn_of(get->key.bytes, get->timeout, asked.wall, step), asked, step);
+    return hold_until(turn_of(get->key.kind, get->timeout, asked.wall, step), asked, step);
   if (const auto* put = std::get_if<port::PutRequest>(&asked.request))
-    return hold_until(turn_of(put->key.bytes, put->timeout, asked.wall, step), asked, step);
+    return hold_until(turn_of(put->key.kind, put->timeout, asked.wall, step), asked, step);
   return false;
 }
 
-Instant ChunkPace::turn_of(BytesView key, std::optional<Duration> timeout, WallTime wall, const Step& step) {
-  count(key, step.now);
-  if (!has_to_wait(key, step.now)) return step.now;
+Instant ChunkPace::turn_of(ring::KeyKind kind, std::optional<Duration> timeout, WallTime wall, const Step& step) {
+  count(kind, step.now);
+  if (!has_to_wait(kind, step.now)) return step.now;
   const Duration wait = timeout ? std::min(wait_max, *timeout / parts_of_timeout) : wait_max;
   const Instant latest = step.now + wait;
   Instant turn = std::min(next_turn(wall, step), latest);
@@ -70,7 +72,7 @@ Instant ChunkPace::next_turn(WallTime wall, const Step& step) const {
 /// The coordinator has stored the chunk. The other replicas follow in the order of their list, before the next chunk.
 bool ChunkPace::holds_back(port::MessageArrived& arrived, const Step& step) {
   const auto* merge = std::get_if<wire::MergeRequest>(&arrived.message);
-  if (merge == nullptr || merge->background || !has_to_wait(merge->key, step.now)) return false;
+  if (merge == nullptr || merge->background || !has_to_wait(ring::classify(merge->key), step.now)) return false;
   if (merge->partition.value >= step.ring.partitions()) return false;  // the replica refuses it
   const ring::PreferenceList owners = step.ring.owners(merge->partition);
   const auto copies = std::ssize(owners);

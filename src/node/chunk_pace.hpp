@@ -41,7 +41,7 @@ class ChunkPace {
   using Held = std::variant<port::ClientAsked, port::MessageArrived>;
 
   /// Another node has this one read or write the key for a client.
-  void on_served(BytesView key, Instant now);
+  void on_served(ring::KeyKind kind, Instant now);
   /// True: the event is taken, and on_timer() gives it back.
   bool holds_back(port::ClientAsked& asked, const Step& step);
   bool holds_back(port::MessageArrived& arrived, const Step& step);
@@ -50,10 +50,10 @@ class ChunkPace {
   bool idle() const { return held_.empty(); }
 
  private:
-  void count(BytesView key, Instant now);
-  bool has_to_wait(BytesView key, Instant now) const;
+  void count(ring::KeyKind kind, Instant now);
+  bool has_to_wait(ring::KeyKind kind, Instant now) const;
   /// When a client's request for this key may begin.
-  Instant turn_of(BytesView key, std::optional<Duration> timeout, WallTime wall, const Step& step);
+  Instant turn_of(ring::KeyKind kind, std::optional<Duration> timeout, WallTime wall, const Step& step);
   Instant next_turn(WallTime wall, const Step& step) const;
   template <class Event>
   bool hold_until(Instant turn, Event& event, const Step& step);

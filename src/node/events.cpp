@@ -10,7 +10,9 @@ bool is_routine(const port::Event& event) {
   using port::Room;
   if (const auto* asked = std::get_if<port::ClientAsked>(&event))
     return std::holds_alternative<port::GetRequest>(asked->request) ||
-           std::holds_alternative<port::PutRequest>(asked->request);
+           std::holds_alternative<port::PutRequest>(asked->request) ||
+           std::holds_alternative<port::BackupGetRequest>(asked->request) ||
+           std::holds_alternative<port::RestoreRequest>(asked->request);
   if (const auto* stored = std::get_if<port::StorageAnswered>(&event))
     return stored->answer && (stored->ticket.room == Room::coordinator || stored->ticket.room == Room::replica);
   const auto* arrived = std::get_if<port::MessageArrived>(&event);

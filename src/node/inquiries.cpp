@@ -43,6 +43,23 @@ void InquiryDispatch::operator()(port::ScanRequest&& request) {
   if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
 }
 
+void InquiryDispatch::operator()(port::BackupScanRequest&& request) {
+  if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
+}
+
+void InquiryDispatch::operator()(port::BackupGetRequest&& request) {
+  if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
+}
+
+void InquiryDispatch::operator()(port::RestoreRequest&& request) {
+  if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
+}
+
+void InquiryDispatch::operator()(port::RewindRequest&& request) {
+  if (serves())
+    rooms.cluster->coordinator.on_client(client, std::move(request), wall, rooms.cluster->serving(now), out);
+}
+
 void InquiryDispatch::operator()(port::MembersRequest&&) { out.answer(client, port::MembersReply{members()}); }
 
 void InquiryDispatch::operator()(port::RingRequest&&) {

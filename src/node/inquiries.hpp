@@ -15,6 +15,10 @@ struct InquiryDispatch {
   void operator()(port::GetRequest&& request);
   void operator()(port::PutRequest&& request);
   void operator()(port::ScanRequest&& request);
+  void operator()(port::BackupScanRequest&& request);
+  void operator()(port::BackupGetRequest&& request);
+  void operator()(port::RestoreRequest&& request);
+  void operator()(port::RewindRequest&& request);
   void operator()(port::MembersRequest&& request);
   void operator()(port::RingRequest&& request);
   void operator()(port::StatusRequest&& request);

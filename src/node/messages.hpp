@@ -126,7 +126,7 @@ struct ClusterMessages : CommonMessages {
     const Epoch epoch = request.epoch;
     const auto view = nobody_waits(request) ? cluster.view(now) : cluster.serving(now);
     if constexpr (requires { request.key; })
-      if (!nobody_waits(request)) rooms.chunk_pace.on_served(request.key, now);
+      if (!nobody_waits(request)) rooms.chunk_pace.on_served(ring::classify(request.key), now);
     const auto sender = cluster.replica.on_message(from, std::move(request), view.ring, now, out);
     if (sender == replica::SenderRing::newer) cluster.book.on_epoch_seen(from, epoch, now, out);
   }

@@ -13,6 +13,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "causal/dot.hpp"
+#include "port/backup.hpp"
 #include "port/metric.hpp"
 #include "port/repair.hpp"
 #include "port/topology.hpp"
@@ -42,9 +43,6 @@ struct PutRequest {
   std::uint64_t request_id{};  ///< 0: none. A repeated one finds its own earlier write
   bool sloppy{};               ///< other nodes may stand in for replicas that cannot be reached
   bool trace{};
-  bool restores{};         ///< the value is a state of the key that a backup has kept: it is joined with what is there
-  std::uint32_t rewinds{};  ///< if not 0, only this value of that state, from 1: it is written anew in place of what is
-  bool beside{};            ///< there, or beside it
 };
 /// A page over all partitions, in token order.
 struct ScanRequest {
@@ -54,10 +52,6 @@ struct ScanRequest {
   std::uint32_t limit{};
   QuorumLevel r;
   std::optional<Duration> timeout;
-  /// For a backup: all that is stored in this partition alone, whatever the bucket, with what is deleted and what the
-  /// cluster keeps for itself. The values of an item are the state of its key, in parts that PutRequest::restores takes
-  /// in this order.
-  std::optional<PartitionId> copied{};
 };
 struct MembersRequest {};
 struct RingRequest {};
@@ -69,9 +63,9 @@ struct InitRequest {
   std::vector<Address> peers;
 };
 
-using ClientRequest =
-    std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest, InfoRequest,
-                 StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest>;
+using ClientRequest = std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest,
+                                   InfoRequest, StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest,
+                                   ChangeRequest, BackupScanRequest, BackupGetRequest, RestoreRequest, RewindRequest>;
 
 /// One thing that was done for a request, for those who wonder why it is slow.
 struct TraceStep {
@@ -101,7 +95,6 @@ struct ScanReply {
     Bytes key;
     std::vector<Bytes> values;
     Bytes context;
-    std::uint32_t live{};  ///< of a copy: how many values its key has; 0: it is deleted
   };
   std::vector<Item> items;
   Bytes cursor;  ///< empty: that was the last page
@@ -168,7 +161,8 @@ struct Failure {
   std::vector<TraceStep> trace{};
 };
 
-using ClientReply = std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply,
-                                 StatsReply, InitReply, RepairStatusReply, RepairNowReply, ChangeReply, Failure>;
+using ClientReply =
+    std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply, StatsReply, InitReply,
+                 RepairStatusReply, RepairNowReply, ChangeReply, BackupReply, Failure>;
 
 }  // namespace starling::port

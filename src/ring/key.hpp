@@ -5,6 +5,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/ids.hpp"
+#include "ring/reserved_bucket.hpp"
 
 namespace starling::ring {
 
@@ -16,6 +17,7 @@ inline constexpr std::size_t bucket_bytes_max = 255;
 struct Key {
   Bytes bytes;
   Token token;
+  KeyKind kind = classify(bytes);
 
   /// `invalid` with the bound in words for an empty or oversized key or bucket, or a 0 in the bucket.
   static Result<Key> make(BytesView bucket, BytesView key);
@@ -29,7 +31,7 @@ struct Key {
     if (auto order = a.token <=> b.token; order != 0) return order;
     return a.bytes <=> b.bytes;
   }
-  friend bool operator==(const Key&, const Key&) = default;
+  friend bool operator==(const Key& a, const Key& b) { return a.token == b.token && a.bytes == b.bytes; }
 };
 
 }  // namespace starling::ring

@@ -1,30 +1,37 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 #include "base/bytes.hpp"
 
 namespace starling::ring {
 
-/// The bucket of what the cluster itself keeps among its keys: the chunks of large values, and what is known of their
-/// uploads. Clients cannot name it, and scans over all buckets leave it out.
+/// Holds the chunks of large values and the records of their uploads. Clients cannot name it, and scans over all
+/// buckets skip it.
 inline constexpr BytesView reserved_bucket{
     "\xff"
     "starling"};
-
-/// What the keys of chunks begin with in that bucket, and the size of each chunk of a value but the last.
 inline constexpr BytesView chunk_prefix = "c";
-inline constexpr std::size_t chunk_bytes = 256 * 1024;
-/// What the key of an upload's entry begins with there.
 inline constexpr BytesView entry_prefix = "u";
 
-/// Of the bytes of a Key: its bucket, a zero, the rest.
-inline bool is_reserved(BytesView key, BytesView prefix) {
+/// The size of every chunk of a value but the last.
+inline constexpr std::size_t chunk_bytes = 256 * 1024;
+
+enum class KeyKind : std::uint8_t {
+  client,
+  chunk,
+  upload_entry,
+  internal,  ///< any other key of the reserved bucket
+};
+
+/// Classifies an encoded key (bucket, zero byte, key). A ring::Key carries the result.
+constexpr KeyKind classify(BytesView key) {
   const std::size_t end = reserved_bucket.size();
-  return key.size() > end && key.starts_with(reserved_bucket) && key[end] == '\0' &&
-         key.substr(end + 1).starts_with(prefix);
+  if (key.size() <= end || key[end] != '\0' || !key.starts_with(reserved_bucket)) return KeyKind::client;
+  key.remove_prefix(end + 1);
+  if (key.starts_with(chunk_prefix)) return KeyKind::chunk;
+  return key.starts_with(entry_prefix) ? KeyKind::upload_entry : KeyKind::internal;
 }
-inline bool is_chunk(BytesView key) { return is_reserved(key, chunk_prefix); }
-inline bool is_upload_entry(BytesView key) { return is_reserved(key, entry_prefix); }
 
 }  // namespace starling::ring

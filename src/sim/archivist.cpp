@@ -1,7 +1,5 @@
 #include "sim/archivist.hpp"
 
-#include "port/every_bucket.hpp"
-
 namespace starling::sim {
 
 namespace {
@@ -35,12 +33,12 @@ Host* Archivist::draw_host() {
 void Archivist::copy(PartitionId partition, Bytes cursor) {
   Host* host = draw_host();
   if (host == nullptr) return;
-  port::ScanRequest page{.bucket = Bytes(port::every_bucket), .cursor = std::move(cursor), .copied = partition};
+  port::BackupScanRequest page{partition, std::move(cursor)};
   host->ask(std::move(page), [this, partition](const std::optional<port::ClientReply>& reply) {
-    const auto* copied = reply ? std::get_if<port::ScanReply>(&*reply) : nullptr;
+    const auto* copied = reply ? std::get_if<port::BackupReply>(&*reply) : nullptr;
     if (copied == nullptr) return;
     for (const auto& item : copied->items)
-      for (const Bytes& state : item.values) {
+      for (const Bytes& state : item.states) {
         Copy one{*ring::Key::from_bytes(item.key), state};
         if (copies_.size() < copies_max)
           copies_.push_back(std::move(one));
@@ -54,8 +52,7 @@ void Archivist::copy(PartitionId partition, Bytes cursor) {
 void Archivist::restore(const Copy& copy) {
   Host* host = draw_host();
   if (host == nullptr) return;
-  port::PutRequest put{.key = copy.key, .value = copy.state};
-  put.restores = true;
+  port::RestoreRequest put{copy.key, copy.state};
   host->ask(std::move(put), [this](const std::optional<port::ClientReply>& reply) {
     restored_ += reply && std::holds_alternative<port::PutReply>(*reply) ? 1 : 0;
   });

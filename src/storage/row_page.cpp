@@ -33,6 +33,7 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
     visited_bytes += row.size();
     key.bytes.assign(bytes);
     key.token = token;
+    key.kind = ring::classify(bytes);
     if (bytes.starts_with(prefix)) {
       auto verdict = visit(key, row);
       if (!verdict && damage == Damage::fails) {

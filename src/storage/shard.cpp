@@ -8,7 +8,6 @@
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "base/prefetch.hpp"
-#include "ring/reserved_bucket.hpp"
 #include "ring/ring.hpp"
 #include "storage/access.hpp"
 #include "storage/kept_state.hpp"
@@ -227,7 +226,7 @@ Shard::Outcome<Shard::Stored> Shard::load(PartitionId partition, const ring::Key
 
 Shard::Place Shard::place_of(PartitionId partition, const ring::Key& key, const causal::Object& object, bool exists) {
   Place place{.partition = partition, .key = key, .exists = exists, .share = {}};
-  place.asked_for = exists || key.bucket() != ring::reserved_bucket;  // chunks are read from one replica
+  place.asked_for = exists || key.kind == ring::KeyKind::client;  // chunks are read from one replica
   if (slot(partition).index) place.share = exists ? share_of(key.token, object) : RowShare{};
   return place;
 }

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "causal/codec.hpp"
-#include "ring/reserved_bucket.hpp"
 #include "storage/shard.hpp"
 
 /// What goes on where the disk is full: reads, and commands that make room or need next to none.
@@ -14,10 +13,10 @@ namespace {
 /// None of these is used up by an attempt that failed: they can be executed once more. The entry of an upload
 /// makes room: its chunks go only after it was marked.
 struct MakesRoom {
-  bool operator()(const Put& put) const { return put.sibling.tombstone || ring::is_upload_entry(put.key.bytes); }
+  bool operator()(const Put& put) const { return put.sibling.tombstone || put.key.kind == ring::KeyKind::upload_entry; }
   bool operator()(const Merge& merge) const {
     const auto object = causal::decode_filled_object(merge.object);
-    return object && (!object->live() || ring::is_upload_entry(merge.key.bytes));
+    return object && (!object->live() || merge.key.kind == ring::KeyKind::upload_entry);
   }
   bool operator()(const SettleHints&) const { return true; }
   bool operator()(const MoveHints&) const { return true; }

@@ -6,7 +6,6 @@
 #include "base/planted.hpp"
 #include "base/request_name.hpp"
 #include "causal/codec.hpp"
-#include "ring/reserved_bucket.hpp"
 #include "storage/records.hpp"
 #include "storage/row.hpp"
 #include "storage/shard.hpp"
@@ -46,7 +45,7 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   causal::PartitionState& state = slot(put.partition).state;
   replaced_.look_at(slot(put.partition).life, put.key, object);
   // On a full disk the entry of an upload is put once more.
-  causal::Sibling sibling = ring::is_upload_entry(put.key.bytes) ? put.sibling : std::move(put.sibling);
+  causal::Sibling sibling = put.key.kind == ring::KeyKind::upload_entry ? put.sibling : std::move(put.sibling);
   auto outcome = causal::apply_put(state, std::move(object), put.context, std::move(sibling), random_);
   if (!outcome.repeated) replaced_.settle(outcome.filled);
   PutAnswer answer{.dot = outcome.dot,

@@ -2,7 +2,6 @@
 
 #include <bitset>
 
-#include "ring/reserved_bucket.hpp"
 #include "ring/ring.hpp"
 
 namespace starling::storage {
@@ -14,7 +13,8 @@ UnsyncedPuts unsynced_puts(std::span<const Command> commands, std::span<const Re
     const auto* put = std::get_if<Put>(&commands[i]);
     if (put == nullptr || !answers[i] || has_issued.test(put->partition.value)) continue;
     has_issued.set(put->partition.value);
-    if (!ring::is_chunk(put->key.bytes)) puts.emplace_back(i, UnsyncedPut{std::get<PutAnswer>(*answers[i]).object});
+    if (put->key.kind != ring::KeyKind::chunk)
+      puts.emplace_back(i, UnsyncedPut{std::get<PutAnswer>(*answers[i]).object});
   }
   return puts;
 }

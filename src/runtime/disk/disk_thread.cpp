@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "ring/reserved_bucket.hpp"
 #include "storage/access.hpp"
 
 namespace starling::runtime {
@@ -26,7 +25,7 @@ constexpr Duration patience_max = 1ms;
 /// The log also leaves the lane to read a chunk, which only the disk thread may do.
 bool is_quick_read(const storage::Command& command) {
   const auto access = storage::access_of(command);
-  return access && !access->writes() && !ring::is_chunk(access->key.bytes);
+  return access && !access->writes() && access->key.kind != ring::KeyKind::chunk;
 }
 }  // namespace
 

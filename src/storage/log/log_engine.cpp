@@ -5,7 +5,6 @@
 
 #include "base/byte_stream.hpp"
 #include "base/hash.hpp"
-#include "ring/reserved_bucket.hpp"
 #include "storage/log/room.hpp"
 #include "storage/log/store.hpp"
 
@@ -149,7 +148,7 @@ void LogEngine::expect(std::span<const Token> tokens) { state_->store->expect(ro
 
 Result<bool> LogEngine::get(const ring::Key& key, Bytes& row) {
   using enum log::Store::Heat;
-  const auto found = state_->store->find(rows, key, state_->entry, ring::is_chunk(key.bytes) ? cold : warm);
+  const auto found = state_->store->find(rows, key, state_->entry, key.kind == ring::KeyKind::chunk ? cold : warm);
   row.clear();
   if (!found) return std::unexpected(found.error());
   if (*found) row = (*found)->row;

@@ -143,7 +143,8 @@ Result<> Store::write(const Entry& entry) {
   Place place = frame_place();
   place.offset += static_cast<std::uint32_t>(frame_.size());
   place.size = append_entry(frame_, entry);
-  if (entry.table.kind == TableId::Kind::rows && ring::is_chunk(entry.key)) chunks_.push_back(place);
+  if (entry.table.kind == TableId::Kind::rows && ring::classify(entry.key) == ring::KeyKind::chunk)
+    chunks_.push_back(place);
   set(entry.table, entry.id, entry.erased ? Place{} : place);
   return {};
 }

@@ -1,5 +1,4 @@
 #include "base/error_table.hpp"
-#include "port/every_bucket.hpp"
 #include "ring/reserved_bucket.hpp"
 #include "world.hpp"
 
@@ -11,12 +10,12 @@ namespace {
 
 PartitionId partition_of(const World& world, const ring::Key& key) { return world.ring.partition_of(key.token); }
 
-port::ScanRequest copy_of(PartitionId partition, Bytes cursor = {}) {
-  return {.bucket = Bytes(port::every_bucket), .cursor = std::move(cursor), .r = level(1), .copied = partition};
+port::BackupScanRequest copy_of(PartitionId partition, Bytes cursor = {}) {
+  return {.partition = partition, .cursor = std::move(cursor), .r = level(1)};
 }
 
-port::PutRequest restored(const ring::Key& key, const causal::Object& state, port::QuorumLevel w = {}) {
-  return {.key = key, .value = causal::encode(state), .w = w, .restores = true};
+port::RestoreRequest restored(const ring::Key& key, const causal::Object& state, port::QuorumLevel w = {}) {
+  return {.key = key, .state = causal::encode(state), .w = w};
 }
 
 }  // namespace
@@ -37,12 +36,12 @@ TEST_CASE("a copy has all rows of its partition as they are stored, the deleted 
       rows.push_back({key, deleted});
   std::ranges::sort(rows, {}, &storage::ScannedRow::key);
   world.storage_answers(storage::ScanAnswer{rows, {}});
-  const auto reply = world.answer<port::ScanReply>();
+  const auto reply = world.answer<port::BackupReply>();
   CHECK(reply.cursor.empty());  // though other partitions follow
   REQUIRE(reply.items.size() == 2);
   for (std::size_t i = 0; i < 2; ++i) {
     CHECK(reply.items[i].key == rows[i].key.bytes);
-    CHECK(reply.items[i].values == std::vector{causal::encode(rows[i].object)});
+    CHECK(reply.items[i].states == std::vector{causal::encode(rows[i].object)});
     CHECK(reply.items[i].live == rows[i].object.siblings.size());
   }
 }
@@ -53,11 +52,11 @@ TEST_CASE("a copy of siblings that are large together comes in parts that can be
   const auto key = key_of("films");
   world.ask(copy_of(partition_of(world, key)));
   world.storage_answers(storage::ScanAnswer{{{key, object({sibling(a1, large), sibling(b1, large)})}}, {}});
-  const auto reply = world.answer<port::ScanReply>();
+  const auto reply = world.answer<port::BackupReply>();
   REQUIRE(reply.items.size() == 1);
-  REQUIRE(reply.items[0].values.size() == 2);
+  REQUIRE(reply.items[0].states.size() == 2);
   causal::Object joined;
-  for (const Bytes& part : reply.items[0].values)
+  for (const Bytes& part : reply.items[0].states)
     joined = causal::join(std::move(joined), causal::decode_filled_object(part).value());
   CHECK(joined.siblings.size() == 2);
   for (const auto& one : joined.siblings) CHECK(one.value == large);
@@ -114,7 +113,7 @@ TEST_CASE("what is restored goes by the ring as it is, and a replica that goes b
 TEST_CASE("no state, too few replicas, a full disk: a restored key says so") {
   World world;
   auto request = restored(key_of("k"), {});
-  request.value = "no state";
+  request.state = "no state";
   world.ask(request);
   CHECK(world.failure() == ErrorCode::malformed);
 
@@ -141,10 +140,7 @@ TEST_CASE(
   const auto kept = object({sibling(a1, "one"), tombstone(a2), sibling(b1, "two")});
   const auto rewound = [&](std::uint32_t value, bool beside, const causal::Object& there) {
     World world({us});
-    auto request = restored(key_of("k"), kept);
-    request.rewinds = value;
-    request.beside = beside;
-    world.ask(request);
+    world.ask(port::RewindRequest{key_of("k"), causal::encode(kept), value - 1, beside});
     world.storage_answers(storage::GetAnswer{there});
     if (world.stored.empty()) world.answer<port::PutReply>();
     return world.stored.empty() ? std::nullopt : std::optional(world.stored_first<storage::Put>());
@@ -160,13 +156,23 @@ TEST_CASE(
   CHECK(second->sibling.value == "two");
   CHECK_FALSE(second->context.covers(later));
 
+  CHECK(rewound(1, false, {}).value().context.covers(b1));  // or a later join would add "two" again
   CHECK_FALSE(rewound(1, false, kept));
   CHECK_FALSE(rewound(2, true, kept));
   CHECK(rewound(1, false, object({sibling(a1, "one")}, kept.context)));
 
   World world({us});
-  auto request = restored(key_of("k"), kept);
-  request.rewinds = 3;
-  world.ask(request);
+  world.ask(port::RewindRequest{key_of("k"), causal::encode(kept), 2});
   CHECK(world.failure() == ErrorCode::invalid);
+}
+
+TEST_CASE("a backup get returns the state of a key with its tombstones, and a context") {
+  World world({us});
+  const auto state = object({sibling(a1, "one"), tombstone(b1)});
+  world.ask(port::BackupGetRequest{key_of("k")});
+  world.storage_answers(storage::GetAnswer{state});
+  const auto reply = world.answer<port::BackupReply>();
+  CHECK(reply.items.at(0).states == std::vector{causal::encode(state)});
+  CHECK(reply.items.at(0).live == 1);
+  CHECK_FALSE(reply.context.empty());
 }

@@ -82,6 +82,15 @@ class World : public port::Peers {
     coordinator.on_client(token(), std::move(request), view(), out);
     gather();
   }
+  void ask(port::RewindRequest request) {
+    coordinator.on_client(token(), std::move(request), WallTime{1'000}, view(), out);
+    gather();
+  }
+  template <class Request>
+  void ask(Request request) {
+    coordinator.on_client(token(), std::move(request), view(), out);
+    gather();
+  }
   void put(BytesView key, Bytes value, port::QuorumLevel w = {}) {
     ask(port::PutRequest{.key = key_of(key), .value = std::move(value), .w = w});
   }

@@ -1,6 +1,5 @@
 #include <doctest/doctest.h>
 
-#include "port/every_bucket.hpp"
 #include "test_client.hpp"
 
 using namespace starling;
@@ -9,11 +8,10 @@ using namespace starling::gateway;
 TEST_CASE("backup.read takes a partition and gives each key with its state, in parts") {
   TestClient client;
   client.call(1, "backup.read", array(7, map("cursor", bin("at"), "r", 1)));
-  const auto request = client.newest<port::ScanRequest>();
-  CHECK(request.copied == PartitionId{7});
-  CHECK(request.bucket == port::every_bucket);
+  const auto request = client.newest<port::BackupScanRequest>();
+  CHECK(request.partition == PartitionId{7});
   CHECK(request.cursor == "at");
-  const port::ScanReply page{.items = {{.key = "k", .values = {"1", "2"}, .context = {}, .live = 3}}, .cursor = "more"};
+  const port::BackupReply page{.items = {{.key = "k", .states = {"1", "2"}, .live = 3}}, .cursor = "more"};
   CHECK(client.answer_with(page) == R"([1,1,null,{"items":[["k",["1","2"],3]],"cursor":"more"}])");
 }
 
@@ -21,13 +19,12 @@ TEST_CASE("backup.write gives a key and its state back as they were read") {
   TestClient client;
   const auto key = *ring::Key::make("b", "k");
   client.call(1, "backup.write", array(bin(key.bytes), bin("state")));
-  const auto request = client.newest<port::PutRequest>();
-  CHECK(request.restores);
+  const auto request = client.newest<port::RestoreRequest>();
   CHECK(request.key == key);
-  CHECK(request.value == "state");
+  CHECK(request.state == "state");
   CHECK(client.answer_with(port::PutReply{}) == R"([1,1,null,{"siblings":0}])");
   client.call(3, "backup.write", array(bin(key.bytes), bin("state"), map("rewind", 2, "beside", true)));
-  CHECK(client.newest<port::PutRequest>().rewinds == 2);
-  CHECK(client.newest<port::PutRequest>().beside);
+  CHECK(client.newest<port::RewindRequest>().index == 1);
+  CHECK(client.newest<port::RewindRequest>().as_sibling);
   CHECK(client.answer_to(2, "backup.write", array(bin("no key"), bin("state"))).find("MALFORMED") != std::string::npos);
 }

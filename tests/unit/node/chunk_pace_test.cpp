@@ -58,13 +58,13 @@ TEST_CASE_FIXTURE(Paced, "beside small requests chunks begin at even distances, 
 }
 
 TEST_CASE_FIXTURE(Paced, "small requests of other nodes' clients count too") {
-  for (int i = 0; i < 2 * ChunkPace::requests_min; ++i) pace.on_served(small.bytes, now);
+  for (int i = 0; i < 2 * ChunkPace::requests_min; ++i) pace.on_served(small.kind, now);
   for (const Duration wait : {0ms, 10ms}) CHECK(ask(chunk) == wait);
 }
 
 TEST_CASE_FIXTURE(Paced, "a node takes its share of the rate for as long as other nodes send it chunks") {
   serve_small(1ms);
-  pace.on_served(chunk.bytes, now);
+  pace.on_served(chunk.kind, now);
   for (const Duration wait : {0ms, 40ms, 80ms}) CHECK(ask(chunk) == wait);
   serve_small(30ms);
   for (const Duration wait : {0ms, 10ms, 20ms}) CHECK(ask(chunk) == wait);
@@ -74,7 +74,7 @@ TEST_CASE_FIXTURE(Paced, "each member has its turns at times of the day of its o
   self = {3};
   wall.unix_ms += 7;
   serve_small(1ms);
-  pace.on_served(chunk.bytes, now);
+  pace.on_served(chunk.kind, now);
   for (const Duration wait : {13ms, 53ms}) CHECK(ask(chunk) == wait);
 }
 
@@ -125,7 +125,7 @@ TEST_CASE_FIXTURE(Paced, "a chunk that waits is given back once, by its own time
 
 TEST_CASE_FIXTURE(Paced, "the chunks of eight uploads keep to the turns of their node") {
   serve_small(1ms);
-  pace.on_served(chunk.bytes, now);
+  pace.on_served(chunk.kind, now);
   for (int i = 0; i < 12; ++i) CHECK(ask(chunk, 10s) == i * 40ms);
 }
 

@@ -63,3 +63,13 @@ TEST_CASE("keys are ordered by token, then by their bytes") {
   CHECK(low < high);
   CHECK(Key{.bytes = "a", .token = {2}} < Key{.bytes = "b", .token = {2}});
 }
+
+TEST_CASE("a key knows its kind however it was constructed") {
+  CHECK(Key::make("", "c1")->kind == ring::KeyKind::client);
+  CHECK(Key::make(Bytes(ring::reserved_bucket) + "x", "c1")->kind == ring::KeyKind::client);
+  CHECK(Key::make(ring::reserved_bucket, "u1")->kind == ring::KeyKind::upload_entry);
+  CHECK(Key::make(ring::reserved_bucket, "i1")->kind == ring::KeyKind::internal);
+  const Key chunk = *Key::make(ring::reserved_bucket, "c1");
+  CHECK(Key::from_bytes(chunk.bytes)->kind == ring::KeyKind::chunk);
+  CHECK(Key{.bytes = chunk.bytes, .token = chunk.token}.kind == ring::KeyKind::chunk);
+}

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "ring/key.hpp"
+#include "wire/messages.hpp"
+
+/// The requests of backup and restore. They carry the state of a key: an encoded causal::Object.
+namespace starling::port {
+
+/// Reads a page of one partition, including tombstones and internal keys. Answered by a BackupReply.
+struct BackupScanRequest {
+  PartitionId partition;
+  Bytes cursor{};  ///< empty: from the start
+  std::uint32_t limit{};
+  wire::QuorumLevel r{};
+  std::optional<Duration> timeout{};
+};
+
+/// Reads the state of one key, even an absent one. Answered by a BackupReply with one item and a context.
+struct BackupGetRequest {
+  ring::Key key;
+  wire::QuorumLevel r{};
+  std::optional<Duration> timeout{};
+};
+
+/// Joins a saved state with the replicas' state. Answered by a PutReply.
+struct RestoreRequest {
+  ring::Key key;
+  Bytes state;
+  wire::QuorumLevel w{};
+  std::optional<Duration> timeout{};
+};
+
+/// Writes one value of a saved state as a new write, unless the key still has it. Answered by a PutReply.
+struct RewindRequest {
+  ring::Key key;
+  Bytes state;
+  std::uint32_t index{};  ///< among the state's live values, from 0
+  bool as_sibling{};      ///< keeps the key's current values
+  wire::QuorumLevel w{};
+  std::optional<Duration> timeout{};
+  std::uint64_t request_id{};
+};
+
+struct BackupReply {
+  struct Item {
+    Bytes key;                  ///< ring::Key::bytes
+    std::vector<Bytes> states;  ///< the state in parts, to be restored in this order
+    std::uint32_t live{};       ///< number of values; 0: deleted
+  };
+  std::vector<Item> items;
+  Bytes cursor{};   ///< of a scan; empty after the last page
+  Bytes context{};  ///< of a get: the token that replaces all its values
+};
+
+}  // namespace starling::port
