@@ -3,7 +3,7 @@ project('starling', 'cpp',
   license: 'MIT',
   meson_version: '>=1.0.0',
   default_options: [
-    'cpp_std=none', 'warning_level=2', 'werror=true', 'buildtype=debugoptimized',
+    'cpp_std=none', 'warning_level=2', 'buildtype=debugoptimized',
     'b_ndebug=false', 'default_library=both',
   ])
 
