@@ -32,14 +32,14 @@ std::string name_for(const Settings& settings, std::uint16_t client_port) {
   return fmt::format("{}-{}", this_host(), client_port);
 }
 
-node::Config node_config(const Settings& settings, const Doors& doors, std::vector<Address> seeds) {
+node::Config node_config(const Settings& settings, const Endpoints& endpoints, std::vector<Address> seeds) {
   const bool seeds_named = seeds.size() < settings.cluster.seeds.size();
-  return {.name = name_for(settings, doors.client.listens.port),
+  return {.name = name_for(settings, endpoints.client.listens.port),
           .zone = settings.node.zone,
           .weight = settings.node.weight,
           .release = STARLING_VERSION,
-          .peer = doors.peer.announced,
-          .client = doors.client.announced,
+          .peer = endpoints.peer.announced,
+          .client = endpoints.client.announced,
           .init = settings.cluster.init,
           .join_at_once = settings.cluster.join_at_once,
           .seeds = std::move(seeds),
@@ -71,36 +71,37 @@ void report_boot(const storage::BootRecord& boot, bool left_alone, Log& log) {
 }
 
 /// Where others reach the node, if that is not where it listens.
-void report_doors(const Doors& doors, Log& log) {
-  const auto tell = [&](const Door& door, std::string_view others, std::string_view key) {
-    if (door.guessed)
+void report_endpoints(const Endpoints& endpoints, Log& log) {
+  const auto tell = [&](const Endpoint& endpoint, std::string_view others, std::string_view key) {
+    if (endpoint.inferred)
       log.info(fmt::format("{} are told that this node is at {}. If they reach it at another address, set {}", others,
-                           to_string(door.announced), key));
-    else if (door.announced != door.listens)
-      log.info(fmt::format("{} are told that this node is at {}{}", others, to_string(door.announced),
-                           door.written == to_string(door.announced) ? "" : ", which is " + door.written));
+                           to_string(endpoint.announced), key));
+    else if (endpoint.announced != endpoint.listens)
+      log.info(
+          fmt::format("{} are told that this node is at {}{}", others, to_string(endpoint.announced),
+                      endpoint.configured == to_string(endpoint.announced) ? "" : ", which is " + endpoint.configured));
   };
-  tell(doors.client, "clients", "announce.client");
-  tell(doors.peer, "other nodes", "announce.peer");
+  tell(endpoints.client, "clients", "announce.client");
+  tell(endpoints.peer, "other nodes", "announce.peer");
 }
 
 /// Several nodes may share a machine, and none of them has asked for the standard port.
-Result<> listen_http(const Settings& settings, const Doors& doors, Driver& driver, Log& log) {
-  if (!doors.http) return {};
-  std::vector<std::string> own_names = names_in_doors(settings);
+Result<> listen_http(const Settings& settings, const Endpoints& endpoints, Driver& driver, Log& log) {
+  if (!endpoints.http) return {};
+  std::vector<std::string> own_names = endpoint_host_names(settings);
   own_names.push_back(this_host());
-  auto listening = driver.listen_http(doors.http, std::move(own_names), settings.http.smaller_stores);
+  auto listening = driver.listen_http(endpoints.http, std::move(own_names), settings.http.smaller_stores);
   if (!listening && settings.listen.http != Settings{}.listen.http) return listening;
   log.info(listening
-               ? fmt::format("serves HTTP on {}", to_string(doors.http))
-               : fmt::format("serves no HTTP: {} is taken, and listen.http names no other", to_string(doors.http)));
+               ? fmt::format("serves HTTP on {}", to_string(endpoints.http))
+               : fmt::format("serves no HTTP: {} is taken, and listen.http names no other", to_string(endpoints.http)));
   return {};
 }
 
-Result<> listen_text(const Doors& doors, Driver& driver, Log& log) {
-  if (!doors.text) return {};
-  if (auto listening = driver.listen_text(doors.text); !listening) return listening;
-  log.info(fmt::format("serves plain sockets on {}", to_string(doors.text)));
+Result<> listen_text(const Endpoints& endpoints, Driver& driver, Log& log) {
+  if (!endpoints.text) return {};
+  if (auto listening = driver.listen_text(endpoints.text); !listening) return listening;
+  log.info(fmt::format("serves plain sockets on {}", to_string(endpoints.text)));
   return {};
 }
 
@@ -126,20 +127,20 @@ struct FromOperator {
 };
 
 /// From the first packet to the last, on an open directory. The disk thread has ended when this returns.
-Result<> run(const FromOperator& given, const Doors& doors, ShardLane& lane, const storage::BootRecord& boot, Log& log,
-             Random& random, StartJob& start) {
+Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& lane, const storage::BootRecord& boot,
+             Log& log, Random& random, StartJob& start) {
   const Settings& settings = given.settings;
-  const node::Config config = node_config(settings, doors, numeric_seeds(settings.cluster.seeds));
+  const node::Config config = node_config(settings, endpoints, numeric_seeds(settings.cluster.seeds));
   Loop loop;
   node::Node node(config, boot, random.fork());
   const NamesInLog names(log, node);
   Driver driver(loop, log, node, lane, {.node = boot.node, .generation = boot.generation, .peer = config.peer},
                 random.fork(), settings.node.data_dir);
-  if (auto listening = driver.listen(doors.peer.listens, doors.client.listens); !listening)
+  if (auto listening = driver.listen(endpoints.peer.listens, endpoints.client.listens); !listening)
     return std::unexpected(std::move(listening.error()));
-  if (auto listening = listen_http(settings, doors, driver, log); !listening)
+  if (auto listening = listen_http(settings, endpoints, driver, log); !listening)
     return std::unexpected(std::move(listening.error()));
-  if (auto listening = listen_text(doors, driver, log); !listening)
+  if (auto listening = listen_text(endpoints, driver, log); !listening)
     return std::unexpected(std::move(listening.error()));
   Resolver resolver(loop, driver, log, settings.cluster.seeds);
   StopSignals signals(loop, [&] {
@@ -148,7 +149,7 @@ Result<> run(const FromOperator& given, const Doors& doors, ShardLane& lane, con
     driver.stop();
   });
   Reload reload(settings, given.again, given.log_file, log, [&](const Settings& changed) {
-    driver.take_over(node_config(changed, doors, {}));
+    driver.take_over(node_config(changed, endpoints, {}));
     resolver.change_to(changed.cluster.seeds);
   });
   HangUp hang_up(loop, [&] {
@@ -163,8 +164,8 @@ Result<> run(const FromOperator& given, const Doors& doors, ShardLane& lane, con
   });
 
   log.announce(fmt::format("node {} ({}) listens for clients on {} and peers on {}", config.name, to_string(boot.node),
-                           to_string(doors.client.listens), to_string(doors.peer.listens)));
-  report_doors(doors, log);
+                           to_string(endpoints.client.listens), to_string(endpoints.peer.listens)));
+  report_endpoints(endpoints, log);
   driver.start();
   resolver.start();
   const WaitForOperator waiting(loop, start, [&driver] { return driver.in_cluster(); });
@@ -182,10 +183,10 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
   heed_hang_ups();
   StartJob start;
   Log waiting_log(settings.log.level, settings.log.format, settings.node.name);
-  const auto found = wait_for_doors(settings, waiting_log);
+  const auto found = wait_for_endpoints(settings, waiting_log);
   if (!found) return std::unexpected(found.error());
   if (!*found) return {};
-  const Doors& doors = **found;
+  const Endpoints& endpoints = **found;
   Random random = seeded_random();
   auto opened = open_storage(settings, random);
   if (!opened) return std::unexpected(opened.error());
@@ -208,7 +209,7 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
   if (settings.storage.send_before_sync && sending == storage::Sending::after_sync)
     log.warning("storage.send_before_sync has no effect: it needs the log engine and storage.durability = \"full\"");
   ShardLane lane(*engine, *shard, sending);
-  auto ran = run({settings, again, log_file}, doors, lane, boot, log, random, start);
+  auto ran = run({settings, again, log_file}, endpoints, lane, boot, log, random, start);
   if (shard->poisoned()) {
     doubt_storage(settings);
     return ran;

@@ -30,17 +30,17 @@ void check_accepted(const Settings& settings) {
   // Every name stands for one address that is this machine's, and not for loopback.
   const Address host = *parse_address("192.0.2.1:1");
   runtime::Hosts hosts;
-  for (const std::string& name : runtime::names_in_doors(settings)) hosts[name] = {host};
-  if (const auto doors = runtime::find_doors(settings, hosts, std::array{host})) {
-    const auto& [client, peer, http, text] = *doors;
+  for (const std::string& name : runtime::endpoint_host_names(settings)) hosts[name] = {host};
+  if (const auto endpoints = runtime::resolve_endpoints(settings, hosts, std::array{host})) {
+    const auto& [client, peer, http, text] = *endpoints;
     ensure(client.listens && peer.listens, "an address that nobody can listen at");
     ensure(client.announced && peer.announced, "an address that nobody can reach");
     ensure(!is_wildcard(client.announced) && !is_wildcard(peer.announced), "no address of one node");
     ensure(settings.listen.insecure || (is_loopback(client.listens) && is_loopback(peer.listens) &&
                                         (!http || is_loopback(http)) && (!text || is_loopback(text))),
-           "an open door that nobody asked for");
+           "a listener beyond loopback without listen.insecure");
   } else {
-    ensure(!doors.error().message.empty(), "an error without words");
+    ensure(!endpoints.error().message.empty(), "an error without words");
   }
   ensure(settings.gossip_profile().probe_timeout <= settings.gossip_profile().probe_period, "a probe without end");
 }

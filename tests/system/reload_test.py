@@ -40,14 +40,14 @@ class Reload(harness.SystemTest):
             self.assertEqual(client.value("k"), b"v")
             node.configure("[quorum]\nread = 5\n[node]\nzone = 'b'\n[log]\nformat = 'json'\n")
             said = node.hang_up("log.format")
-            self.assertIn('quorum.read is \\"5\\" from here on; it was \\"quorum\\"', said)
+            self.assertIn('quorum.read is now \\"5\\"; it was \\"quorum\\"', said)
             self.assertIn('node.zone = \\"b\\" needs a restart', said)
             with self.assertRaises(harness.RpcError):
                 client.get("k")  # of a cluster of one
 
             node.configure("[quorum]\nread = 'one'\n[node]\nzone = 'b'\n")
             said = node.hang_up("log.format")
-            self.assertIn('quorum.read is "one" from here on; it was "5"', said)
+            self.assertIn('quorum.read is now "one"; it was "5"', said)
             self.assertIn('node.zone = "b" needs a restart', said)
             self.assertEqual(client.value("k"), b"v")
 

@@ -16,21 +16,21 @@ namespace {
 
 using namespace std::string_view_literals;
 
-/// An address of the settings: numeric, or a host name whose address is to be found.
-struct Written {
+/// An address as the settings give it: an IP address or an unresolved host name.
+struct ConfiguredAddress {
   std::string key;  ///< "listen.peer"
   std::string text;
-  std::string name;  ///< none if it is numeric
-  Address address;   ///< of a name the port alone
+  std::string name;  ///< empty for an IP address
+  Address address;   ///< only the port, for a host name
 };
 
-Result<Written> read(std::string key, const std::string& text) {
-  if (const auto numeric = parse_address(text)) return Written{std::move(key), text, {}, *numeric};
+Result<ConfiguredAddress> parse_configured(std::string key, const std::string& text) {
+  if (const auto numeric = parse_address(text)) return ConfiguredAddress{std::move(key), text, {}, *numeric};
   auto named = parse_host_port(text);
   if (!named) return fail(ErrorCode::invalid, fmt::format("{}: {}", key, named.error().message));
   if (!is_host_name(named->host))
     return fail(ErrorCode::invalid, fmt::format("{}: '{}' is neither an IP address nor a host name", key, named->host));
-  return Written{std::move(key), text, std::move(named->host), {.ip = {}, .port = named->port}};
+  return ConfiguredAddress{std::move(key), text, std::move(named->host), {.ip = {}, .port = named->port}};
 }
 
 std::string host_of(Address address) {
@@ -50,61 +50,60 @@ Address at_port(Address address, std::uint16_t port) {
   return address;
 }
 
-bool is_among(std::span<const Address> own, const Address& address) {
+bool is_local(std::span<const Address> own, const Address& address) {
   return is_loopback(address) || std::ranges::any_of(own, [&](const Address& one) { return one.ip == address.ip; });
 }
 
-Result<> may_listen(const Settings& settings, const Written& written, const Address& at) {
+Result<> check_exposure(const Settings& settings, const ConfiguredAddress& configured, const Address& at) {
   if (is_loopback(at) || settings.listen.insecure) return {};
-  return fail(ErrorCode::invalid,
-              fmt::format("{}: {} is not a loopback address, and nothing that this version sends or takes is encrypted "
-                          "or authenticated. Use 127.0.0.1, or set listen.insecure = true if everybody who can reach "
-                          "{} may read and change all data",
-                          written.key, written.text, written.text));
+  return fail(
+      ErrorCode::invalid,
+      fmt::format("{}: {} is not a loopback address, and traffic is not encrypted or authenticated. Use 127.0.0.1, or "
+                  "set listen.insecure = true if everybody who can reach {} may read and change all data",
+                  configured.key, configured.text, configured.text));
 }
 
-Result<Address> listening(const Settings& settings, std::string key, const std::string& text, const Hosts& hosts,
-                          std::span<const Address> own) {
-  const auto written = read(std::move(key), text);
-  if (!written) return std::unexpected(written.error());
-  Address at = written->address;
-  if (!written->name.empty()) {
+Result<Address> listen_address(const Settings& settings, std::string key, const std::string& text, const Hosts& hosts,
+                               std::span<const Address> own) {
+  const auto configured = parse_configured(std::move(key), text);
+  if (!configured) return std::unexpected(configured.error());
+  Address at = configured->address;
+  if (!configured->name.empty()) {
     std::vector<Address> ours;
-    const auto& found = hosts.at(written->name);
-    std::ranges::copy_if(found, std::back_inserter(ours), [&](const Address& one) { return is_among(own, one); });
+    const auto& found = hosts.at(configured->name);
+    std::ranges::copy_if(found, std::back_inserter(ours), [&](const Address& one) { return is_local(own, one); });
     if (ours.empty())
-      return fail(ErrorCode::invalid,
-                  fmt::format("{0}: {1} stands for {2}, and this machine has no such address. Where addresses are "
-                              "translated, listen on 0.0.0.0:{3}, and let announce{4} = \"{5}\"",
-                              written->key, written->name, hosts_of(found), at.port,
-                              written->key.substr(written->key.find('.')), text));
+      return fail(ErrorCode::invalid, fmt::format("{0}: {1} resolves to {2}, which is not an address of this machine. "
+                                                  "Behind NAT, listen on 0.0.0.0:{3} and set announce{4} = \"{5}\"",
+                                                  configured->key, configured->name, hosts_of(found), at.port,
+                                                  configured->key.substr(configured->key.find('.')), text));
     at = at_port(*std::ranges::min_element(ours, {}, [](const Address& a) { return std::tuple(!is_v4(a), a.ip); }),
                  at.port);
   }
-  if (auto allowed = may_listen(settings, *written, at); !allowed) return std::unexpected(allowed.error());
+  if (auto allowed = check_exposure(settings, *configured, at); !allowed) return std::unexpected(allowed.error());
   return at;
 }
 
-/// What a name stands for may be several addresses, in any order: the choice is the same at each start.
-Result<Address> announced(std::string key, const std::string& text, const Address& listens, const Hosts& hosts,
-                          std::span<const Address> own) {
-  const auto written = read(std::move(key), text);
-  if (!written) return std::unexpected(written.error());
-  if (written->name.empty()) return written->address;
-  const auto& found = hosts.at(written->name);
+/// Resolves an announced address. Among several addresses of a name it makes the same choice at every start.
+Result<Address> announced_address(std::string key, const std::string& text, const Address& listens, const Hosts& hosts,
+                                  std::span<const Address> own) {
+  const auto configured = parse_configured(std::move(key), text);
+  if (!configured) return std::unexpected(configured.error());
+  if (configured->name.empty()) return configured->address;
+  const auto& found = hosts.at(configured->name);
   const auto best = std::ranges::min_element(found, {}, [&](const Address& one) {
-    return std::tuple(is_loopback(one), !is_among(own, one), !is_v4(one), one.ip);
+    return std::tuple(is_loopback(one), !is_local(own, one), !is_v4(one), one.ip);
   });
-  if (is_loopback(*best) && !is_loopback(listens) && written->name != "localhost")
+  if (is_loopback(*best) && !is_loopback(listens) && configured->name != "localhost")
     return fail(
         ErrorCode::invalid,
         fmt::format("{}: on this machine {} stands for {}, where no other machine can reach it: mend /etc/hosts, "
                     "or announce an IP address",
-                    written->key, written->name, host_of(*best)));
-  return at_port(*best, written->address.port);
+                    configured->key, configured->name, host_of(*best)));
+  return at_port(*best, configured->address.port);
 }
 
-/// Of a node that listens at every address, if there is no doubt which one is meant.
+/// Returns the address to announce for a wildcard listener, or fails if the machine has several.
 Result<Address> only_address(std::string_view purpose, const Address& listens, std::span<const Address> own) {
   std::vector<Address> candidates;
   const auto collect = [&](bool v4) {
@@ -123,37 +122,39 @@ Result<Address> only_address(std::string_view purpose, const Address& listens, s
                   to_string(at_port(candidates.front(), listens.port))));
 }
 
-/// One of them would find its port taken by the other.
-bool clash(const Written& a, const Written& b) {
-  const auto everywhere = [](const Written& door) { return door.name.empty() && is_wildcard(door.address); };
+/// Returns whether the two listeners would bind the same port.
+bool ports_conflict(const ConfiguredAddress& a, const ConfiguredAddress& b) {
+  const auto everywhere = [](const ConfiguredAddress& endpoint) {
+    return endpoint.name.empty() && is_wildcard(endpoint.address);
+  };
   const bool one_host = a.name == b.name && a.address.ip == b.address.ip;
   return a.address.port == b.address.port && (one_host || everywhere(a) || everywhere(b));
 }
 
 }  // namespace
 
-Result<> check_doors(const Settings& settings) {
-  std::vector<Written> doors;
+Result<> check_endpoints(const Settings& settings) {
+  std::vector<ConfiguredAddress> endpoints;
   for (const auto& [key, text] :
        {std::pair{"listen.client", settings.listen.client}, std::pair{"listen.peer", settings.listen.peer},
         std::pair{"listen.http", settings.listen.http}, std::pair{"listen.text", settings.listen.text}}) {
     if (text.empty() && (key == "listen.http"sv || key == "listen.text"sv)) continue;
-    const auto door = read(key, text);
-    if (!door) return std::unexpected(door.error());
-    if (door->name.empty())
-      if (auto allowed = may_listen(settings, *door, door->address); !allowed) return allowed;
-    for (const Written& other : doors)
-      if (clash(*door, other))
-        return fail(ErrorCode::invalid, fmt::format("{} and {} must be two addresses", other.key, door->key));
-    doors.push_back(*door);
+    const auto endpoint = parse_configured(key, text);
+    if (!endpoint) return std::unexpected(endpoint.error());
+    if (endpoint->name.empty())
+      if (auto allowed = check_exposure(settings, *endpoint, endpoint->address); !allowed) return allowed;
+    for (const ConfiguredAddress& other : endpoints)
+      if (ports_conflict(*endpoint, other))
+        return fail(ErrorCode::invalid, fmt::format("{} and {} must be two addresses", other.key, endpoint->key));
+    endpoints.push_back(*endpoint);
   }
 
   for (const auto& [key, text] :
        {std::pair{"announce.client", settings.announce.client}, std::pair{"announce.peer", settings.announce.peer}}) {
     if (text.empty()) continue;
-    const auto written = read(key, text);
-    if (!written) return std::unexpected(written.error());
-    if (written->name.empty() && is_wildcard(written->address))
+    const auto configured = parse_configured(key, text);
+    if (!configured) return std::unexpected(configured.error());
+    if (configured->name.empty() && is_wildcard(configured->address))
       return fail(ErrorCode::invalid,
                   fmt::format("{}: {} is no address that others can reach: name the one that they know", key, text));
   }
@@ -162,49 +163,49 @@ Result<> check_doors(const Settings& settings) {
   return {};
 }
 
-std::vector<std::string> names_in_doors(const Settings& settings) {
+std::vector<std::string> endpoint_host_names(const Settings& settings) {
   std::vector<std::string> names;
   for (const std::string* text : {&settings.listen.client, &settings.listen.peer, &settings.listen.http,
                                   &settings.listen.text, &settings.announce.client, &settings.announce.peer})
-    if (const auto written = read("", *text);
-        written && !written->name.empty() && std::ranges::count(names, written->name) == 0)
-      names.push_back(written->name);
+    if (const auto configured = parse_configured("", *text);
+        configured && !configured->name.empty() && std::ranges::count(names, configured->name) == 0)
+      names.push_back(configured->name);
   return names;
 }
 
-Result<Doors> find_doors(const Settings& settings, const Hosts& hosts, std::span<const Address> own) {
+Result<Endpoints> resolve_endpoints(const Settings& settings, const Hosts& hosts, std::span<const Address> own) {
   const auto find = [&](std::string_view purpose, const std::string& listen, const std::string& announce,
-                        const Address* same_host) -> Result<Door> {
-    const auto at = listening(settings, fmt::format("listen.{}", purpose), listen, hosts, own);
+                        const Address* same_host) -> Result<Endpoint> {
+    const auto at = listen_address(settings, fmt::format("listen.{}", purpose), listen, hosts, own);
     if (!at) return std::unexpected(at.error());
-    Door door{.listens = *at, .announced = *at, .written = announce.empty() ? listen : announce};
+    Endpoint endpoint{.listens = *at, .announced = *at, .configured = announce.empty() ? listen : announce};
     Result<Address> known = *at;
     if (!announce.empty()) {
-      known = announced(fmt::format("announce.{}", purpose), announce, *at, hosts, own);
+      known = announced_address(fmt::format("announce.{}", purpose), announce, *at, hosts, own);
     } else if (is_wildcard(*at)) {
       known = same_host != nullptr ? at_port(*same_host, at->port) : only_address(purpose, *at, own);
-      door.guessed = true;
+      endpoint.inferred = true;
     }
     if (!known) return std::unexpected(known.error());
-    door.announced = *known;
-    if (door.guessed) door.written = to_string(*known);
-    return door;
+    endpoint.announced = *known;
+    if (endpoint.inferred) endpoint.configured = to_string(*known);
+    return endpoint;
   };
   auto peer = find("peer", settings.listen.peer, settings.announce.peer, nullptr);
   if (!peer) return std::unexpected(peer.error());
-  // Who is told by which address others reach it is told so for clients too.
+  // The host of announce.peer is the default for clients too.
   auto client = find("client", settings.listen.client, settings.announce.client,
                      settings.announce.peer.empty() ? nullptr : &peer->announced);
   if (!client) return std::unexpected(client.error());
-  Doors doors{.client = *std::move(client), .peer = *std::move(peer), .http = {}, .text = {}};
-  for (const auto& [key, text, at] : {std::tuple{"listen.http", &settings.listen.http, &doors.http},
-                                      std::tuple{"listen.text", &settings.listen.text, &doors.text}}) {
+  Endpoints endpoints{.client = *std::move(client), .peer = *std::move(peer), .http = {}, .text = {}};
+  for (const auto& [key, text, at] : {std::tuple{"listen.http", &settings.listen.http, &endpoints.http},
+                                      std::tuple{"listen.text", &settings.listen.text, &endpoints.text}}) {
     if (text->empty()) continue;
-    const auto found = listening(settings, key, *text, hosts, own);
+    const auto found = listen_address(settings, key, *text, hosts, own);
     if (!found) return std::unexpected(found.error());
     *at = *found;
   }
-  return doors;
+  return endpoints;
 }
 
 }  // namespace starling::runtime

@@ -10,30 +10,31 @@
 
 namespace starling::runtime {
 
-/// One of the two ports of a node that others are told of.
-struct Door {
-  Address listens;      ///< here
-  Address announced;    ///< to the others, who reach it there
-  std::string written;  ///< the same in the words of the settings
-  bool guessed{};       ///< no setting names what is announced, but only one address can be meant
+/// A listener whose address is announced to clients or peers.
+struct Endpoint {
+  Address listens;         ///< the bound address
+  Address announced;       ///< the address that others connect to
+  std::string configured;  ///< `announced` as the settings spell it
+  bool inferred{};         ///< `announced` was derived from the machine's addresses or the peer address
 };
 
-/// Where clients and peers find a node: what its settings say, once host names are looked up.
-struct Doors {
-  Door client;
-  Door peer;
-  Address http;  ///< where it listens; none if it does not
-  Address text;  ///< likewise
+/// All listeners of a node, with host names resolved.
+struct Endpoints {
+  Endpoint client;
+  Endpoint peer;
+  Address http;  ///< unset if disabled
+  Address text;  ///< unset if disabled
 };
 
 /// The addresses of each host name, without ports.
 using Hosts = std::map<std::string, std::vector<Address>>;
 
-/// What can be said of the addresses without looking a name up.
-Result<> check_doors(const Settings& settings);
-/// The host names that they hold.
-std::vector<std::string> names_in_doors(const Settings& settings);
-/// `hosts` knows all of them; `own`: the addresses of this machine.
-Result<Doors> find_doors(const Settings& settings, const Hosts& hosts, std::span<const Address> own);
+/// Validates the configured addresses without resolving names.
+Result<> check_endpoints(const Settings& settings);
+/// Returns the distinct host names in the [listen] and [announce] sections.
+std::vector<std::string> endpoint_host_names(const Settings& settings);
+/// Resolves the configured addresses. `hosts` must hold all of endpoint_host_names(); `own` lists this machine's
+/// addresses.
+Result<Endpoints> resolve_endpoints(const Settings& settings, const Hosts& hosts, std::span<const Address> own);
 
 }  // namespace starling::runtime

@@ -20,7 +20,7 @@ namespace starling::runtime {
 namespace {
 
 Error unknown_key(std::string_view name) {
-  return {ErrorCode::invalid, fmt::format("unknown key '{}'{}", name, ask_whether_meant(name))};
+  return {ErrorCode::invalid, fmt::format("unknown key '{}'{}", name, key_suggestion(name))};
 }
 
 Result<std::string> wrong_type(std::string_view expected) {
@@ -120,7 +120,7 @@ membership::Profile Settings::gossip_profile() const {
 }
 
 Result<> read_toml(Settings& settings, std::string_view text, std::string_view file) {
-  if (const auto encoding = wrong_encoding(text))
+  if (const auto encoding = encoding_error(text))
     return fail(ErrorCode::invalid, fmt::format("{}: {}", file, *encoding));
   try {
     return read_table(settings, toml::parse(text), "", file);
@@ -130,7 +130,7 @@ Result<> read_toml(Settings& settings, std::string_view text, std::string_view f
     if (what.find("utf-8") != what.npos)
       return fail(ErrorCode::invalid,
                   fmt::format("{}:{}: a character is not in UTF-8: save the file as UTF-8", file, line));
-    const auto meant = line_as_meant(text, line);
+    const auto meant = corrected_line(text, line);
     return fail(ErrorCode::invalid,
                 fmt::format("{}:{}: {}", file, line, meant ? "this is no TOML: write " + *meant : std::string(what)));
   }
@@ -138,7 +138,7 @@ Result<> read_toml(Settings& settings, std::string_view text, std::string_view f
 
 Result<> check(const Settings& settings) {
   if (auto directory = check_directory(settings.node.data_dir.string()); !directory) return directory;
-  if (auto doors = check_doors(settings); !doors) return doors;
+  if (auto endpoints = check_endpoints(settings); !endpoints) return endpoints;
   if (const auto profile = settings.gossip_profile(); profile.probe_timeout > profile.probe_period)
     return fail(
         ErrorCode::invalid,

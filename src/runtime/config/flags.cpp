@@ -14,22 +14,22 @@ namespace starling::runtime {
 
 namespace {
 
-constexpr std::array<std::string_view, 8> names_for_config{"c",      "f",           "cfg",           "conf",
-                                                           "config", "config-file", "configuration", "config_file"};
+constexpr std::array<std::string_view, 8> config_flag_aliases{"c",      "f",           "cfg",           "conf",
+                                                              "config", "config-file", "configuration", "config_file"};
 
-/// A word without dashes: what it names says which flag is missing.
-Error no_flag(const std::string& word) {
+/// Returns the error for a positional argument, suggesting the flag that it probably lacks.
+Error not_a_flag(const std::string& word) {
   std::error_code ignored;
-  const std::string told = fmt::format("'{}' is not a flag: write ", word);
+  const std::string prefix = fmt::format("'{}' is not a flag: write ", word);
   if (std::filesystem::is_directory(word, ignored))
-    return {ErrorCode::invalid, fmt::format("{}--node.data_dir {}", told, word)};
+    return {ErrorCode::invalid, fmt::format("{}--node.data_dir {}", prefix, word)};
   if (std::filesystem::exists(word, ignored) || word.ends_with(".toml") || word.ends_with(".conf"))
-    return {ErrorCode::invalid, fmt::format("{}--config {}", told, word)};
-  return {ErrorCode::invalid, told + "--section.key VALUE; `kvnode --help` lists all"};
+    return {ErrorCode::invalid, fmt::format("{}--config {}", prefix, word)};
+  return {ErrorCode::invalid, prefix + "--section.key VALUE; `kvnode --help` lists all"};
 }
 
-/// As this key takes it, if it does.
-std::optional<std::string> taken_by(const Key& key, std::string value) {
+/// Returns `value` in a form that `key` accepts, or nullopt. A bare port becomes a loopback address.
+std::optional<std::string> accepted_value(const Key& key, std::string value) {
   Settings scratch;
   if (key.word.starts_with("HOST:PORT")) {
     if (value.find_first_not_of("0123456789") == value.npos) value.insert(0, "127.0.0.1:");
@@ -38,23 +38,23 @@ std::optional<std::string> taken_by(const Key& key, std::string value) {
   return key.set(scratch, value) ? std::optional(std::move(value)) : std::nullopt;
 }
 
-/// The flag that was meant, with the value that stands there, where one key alone takes that.
-std::string as_it_should_be(std::string_view name, const std::string& value) {
+/// Suggests a complete flag if exactly one similar key accepts `value`; otherwise returns an empty string.
+std::string corrected_flag(std::string_view name, const std::string& value) {
   if (value.empty() || value.starts_with('-') || value.find_first_of(" '\"$\\") != value.npos) return {};
   std::string flag;
-  for (const std::string_view meant : meant_keys(name)) {
-    const auto taken = taken_by(*find_key(meant), value);
-    if (taken && !flag.empty()) return {};
-    if (taken) flag = fmt::format(" Write --{} {}", meant, *taken);
+  for (const std::string_view suggestion : suggested_keys(name)) {
+    const auto accepted = accepted_value(*find_key(suggestion), value);
+    if (accepted && !flag.empty()) return {};
+    if (accepted) flag = fmt::format(" Write --{} {}", suggestion, *accepted);
   }
   return flag;
 }
 
 Error unknown_flag(std::string_view name, const std::string& value) {
-  if (std::ranges::count(names_for_config, name) != 0)
+  if (std::ranges::count(config_flag_aliases, name) != 0)
     return {ErrorCode::invalid, fmt::format("unknown flag '{}'; write --config {}", name, value)};
   return {ErrorCode::invalid,
-          fmt::format("unknown key '{}'{}{}", name, ask_whether_meant(name), as_it_should_be(name, value))};
+          fmt::format("unknown key '{}'{}{}", name, key_suggestion(name), corrected_flag(name, value))};
 }
 
 bool names_a_key(std::string_view word) {
@@ -66,7 +66,7 @@ bool names_a_key(std::string_view word) {
 Result<> read_flags(Settings& settings, std::span<const std::string> flags) {
   for (std::size_t i = 0; i < flags.size(); ++i) {
     const std::string& flag = flags[i];
-    if (flag.size() < 2 || flag[0] != '-') return std::unexpected(no_flag(flag));
+    if (flag.size() < 2 || flag[0] != '-') return std::unexpected(not_a_flag(flag));
     const std::size_t equals = std::min(flag.find('='), flag.size());
     const std::size_t dashes = flag.starts_with("--") ? 2 : 1;
     const std::string name = flag.substr(dashes, equals - dashes);

@@ -9,25 +9,26 @@ namespace starling::runtime {
 
 namespace {
 
-std::string said(const Key& key, const Settings& settings) {
+std::string displayed_value(const Key& key, const Settings& settings) {
   const std::string value = key.get(settings);
-  return value.empty() && !key.example.empty() ? "left out" : in_file(key, value);
+  return value.empty() && !key.example.empty() ? "unset" : toml_value(key, value);
 }
 
 }  // namespace
 
-TakenOver take_over(const Settings& in_force, const Settings& wanted) {
-  TakenOver taken{.settings = in_force, .words = {}};
+SettingsUpdate update_settings(const Settings& current, const Settings& wanted) {
+  SettingsUpdate update{.settings = current, .messages = {}};
   for (const Key& key : known_keys()) {
     const std::string value = key.get(wanted);
-    if (value == key.get(in_force)) continue;
-    const std::string before = said(key, in_force);
-    const std::string after = said(key, wanted);
-    const bool done = key.while_running && key.set(taken.settings, value);
-    taken.words.push_back(done ? fmt::format("{} is {} from here on; it was {}", key.name, after, before)
-                               : fmt::format("{} = {} needs a restart; until then it is {}", key.name, after, before));
+    if (value == key.get(current)) continue;
+    const std::string before = displayed_value(key, current);
+    const std::string after = displayed_value(key, wanted);
+    const bool done = key.while_running && key.set(update.settings, value);
+    update.messages.push_back(
+        done ? fmt::format("{} is now {}; it was {}", key.name, after, before)
+             : fmt::format("{} = {} needs a restart; until then it is {}", key.name, after, before));
   }
-  return taken;
+  return update;
 }
 
 }  // namespace starling::runtime

@@ -7,11 +7,11 @@
 
 namespace starling::runtime {
 
-/// What a running node makes of a configuration that has changed.
-struct TakenOver {
-  Settings settings;               ///< that it goes by from here on
-  std::vector<std::string> words;  ///< a sentence for each key that differs: what is in force, what needs a restart
+/// The result of applying a changed configuration to a running node.
+struct SettingsUpdate {
+  Settings settings;                  ///< now in effect
+  std::vector<std::string> messages;  ///< a message for each key that differs: what is in force, what needs a restart
 };
-TakenOver take_over(const Settings& in_force, const Settings& wanted);
+SettingsUpdate update_settings(const Settings& current, const Settings& wanted);
 
 }  // namespace starling::runtime

@@ -9,19 +9,19 @@ namespace starling::runtime {
 void Reload::run() {
   if (const auto reopened = file_.reopen()) {
     if (*reopened)
-      log_.announce(fmt::format("the log goes on in {}", **reopened));
+      log_.announce(fmt::format("reopened the log file {}", **reopened));
     else
       log_.error(reopened->error().message);
   }
   const auto wanted = read_();
   if (!wanted)
-    return log_.error("the configuration cannot be taken over, and nothing is changed: " + wanted.error().message);
-  auto taken = take_over(in_force_, *wanted);
-  if (taken.words.empty()) return log_.announce("the configuration has been read again: nothing has changed");
-  in_force_ = std::move(taken.settings);
-  log_.write_as(in_force_.log.level, in_force_.log.format);
-  take_over_(in_force_);
-  for (const std::string& sentence : taken.words) log_.announce(sentence);
+    return log_.error("the configuration cannot be reloaded, and nothing is changed: " + wanted.error().message);
+  auto update = update_settings(current_, *wanted);
+  if (update.messages.empty()) return log_.announce("the configuration has been read again: nothing has changed");
+  current_ = std::move(update.settings);
+  log_.write_as(current_.log.level, current_.log.format);
+  apply_(current_);
+  for (const std::string& message : update.messages) log_.announce(message);
 }
 
 }  // namespace starling::runtime

@@ -8,30 +8,24 @@
 
 namespace starling::runtime {
 
-/// Reads the configuration, from where it was read at the start.
+/// Reads the configuration from the same file and flags as at startup.
 using ReadSettings = std::function<Result<Settings>()>;
 
-/// What a node that runs does when its operator asks it to heed what has changed: opens its log anew, and takes over
-/// what it can of the configuration. The log says for each key what came of it.
+/// Handles SIGHUP: reopens the log file, applies the reloadable settings and logs the outcome for each changed key.
 class Reload {
  public:
-  /// `take_over` is called with settings that differ from those before in keys that can be changed.
-  Reload(Settings in_force, ReadSettings read, const LogFile& file, Log& log,
-         std::function<void(const Settings&)> take_over)
-      : in_force_(std::move(in_force)),
-        read_(std::move(read)),
-        file_(file),
-        log_(log),
-        take_over_(std::move(take_over)) {}
+  /// Stores `apply`, which receives the settings in effect after each reload that finds a change.
+  Reload(Settings current, ReadSettings read, const LogFile& file, Log& log, std::function<void(const Settings&)> apply)
+      : current_(std::move(current)), read_(std::move(read)), file_(file), log_(log), apply_(std::move(apply)) {}
 
   void run();
 
  private:
-  Settings in_force_;
+  Settings current_;
   ReadSettings read_;
   const LogFile& file_;
   Log& log_;
-  std::function<void(const Settings&)> take_over_;
+  std::function<void(const Settings&)> apply_;
 };
 
 }  // namespace starling::runtime

@@ -11,7 +11,7 @@ namespace starling::runtime {
 
 namespace {
 
-/// Lines of at most `width` bytes, each with `indent` before it.
+/// Wraps `text` into lines of at most `width` bytes, each starting with `indent`.
 std::string wrapped(std::string_view text, std::string_view indent, std::size_t width) {
   std::string lines;
   while (!text.empty()) {
@@ -33,7 +33,7 @@ std::string quoted(const std::string& text) {
 
 }  // namespace
 
-std::string in_file(const Key& key, const std::string& value) {
+std::string toml_value(const Key& key, const std::string& value) {
   if (key.kind == KeyKind::number || key.kind == KeyKind::flag) return value;
   if (key.kind == KeyKind::text) return quoted(value);
   std::string items;
@@ -45,7 +45,7 @@ std::string in_file(const Key& key, const std::string& value) {
   return "[" + items + "]";
 }
 
-std::string meaning_of(const Key& key) {
+std::string describe_key(const Key& key) {
   std::string meaning(key.help);
   if (const std::string value = key.get({}); !value.empty())
     meaning += fmt::format(" Default: {}{}{}.", value, key.bounds.empty() ? "" : "; ", key.bounds);
@@ -55,13 +55,13 @@ std::string meaning_of(const Key& key) {
 std::string help_for_keys() {
   constexpr std::size_t width = 100;
   std::string text =
-      "Keys of the configuration. Each is also a flag, which wins over the file. A running node takes over\n"
-      "changes of those with a * at SIGHUP; others need a restart.\n";
+      "Keys of the configuration. Each is also a flag, which overrides the file. A running node applies\n"
+      "changes to keys marked * on SIGHUP; others need a restart.\n";
   std::string_view section;
   for (const Key& key : known_keys()) {
     if (key.section() != section) text += fmt::format("\n[{}]\n", section = key.section());
     text += fmt::format("  --{} {}{}\n", key.name, key.word, key.while_running ? " *" : "");
-    text += wrapped(meaning_of(key), "      ", width);
+    text += wrapped(describe_key(key), "      ", width);
   }
   return text;
 }
@@ -74,17 +74,17 @@ std::string commented_configuration(const Settings& settings) {
       "#   kvnode --config kvnode.toml\n"
       "#\n";
   text += wrapped(
-      "Each key is also a flag, which wins over the file: --listen.client 127.0.0.1:4711. At SIGHUP a running node "
-      "reads the file again, takes over what it can, and says in its log what needs a restart.",
+      "Each key is also a flag, which overrides the file: --listen.client 127.0.0.1:4711. At SIGHUP a running node "
+      "reloads the file and logs which changes need a restart.",
       "# ", width);
   std::string_view section;
   for (const Key& key : known_keys()) {
     if (key.section() != section) text += fmt::format("\n[{}]\n", section = key.section());
     text += wrapped(key.help, "# ", width);
     const std::string value = key.get(settings);
-    const bool left_out = value.empty() && !key.example.empty();
-    text += fmt::format("{}{} = {}\n", left_out ? "# " : "", key.key(),
-                        in_file(key, left_out ? std::string(key.example) : value));
+    const bool unset = value.empty() && !key.example.empty();
+    text += fmt::format("{}{} = {}\n", unset ? "# " : "", key.key(),
+                        toml_value(key, unset ? std::string(key.example) : value));
   }
   return text;
 }

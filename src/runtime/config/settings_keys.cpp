@@ -40,15 +40,18 @@ std::vector<Key> node_keys() {
   return {
       key(
           "node.name", TextForm{.word = "NAME", .bytes_max = 64}, [](auto& s) -> auto& { return s.node.name; },
-          "What people call this node. If left out, the host's name and the client port.", "a"),
+          "The node's name in status output and commands. If unset, the host name and the client port, as in "
+          "db-1-4701.",
+          "a"),
       key(
           "node.data_dir", TextForm{.word = "DIRECTORY", .may_be_empty = false},
           [](auto& s) -> auto& { return s.node.data_dir; },
-          "Where the data and the node's identity live. A node is its directory: move it, and the node has moved. A "
-          "copy of it is no other node; see cluster.fork."),
+          "The directory for the data and the node's identity. Moving it moves the node. A copy cannot run as a second "
+          "node; see cluster.fork."),
       key(
           "node.zone", TextForm{.word = "NAME", .bytes_max = 64}, [](auto& s) -> auto& { return s.node.zone; },
-          "Replicas of a key are spread over as many zones (racks, rooms, regions) as there are."),
+          "The node's failure domain, such as a rack or region. A key's replicas are spread over as many zones as "
+          "possible."),
       key(
           "node.weight", NumberForm{1, 1000}, [](auto& s) -> auto& { return s.node.weight; },
           "This node's share of the partitions, relative to the others'."),
@@ -60,34 +63,33 @@ std::vector<Key> address_keys() {
   return {
       key(
           "listen.client", address, [](auto& s) -> auto& { return s.listen.client; },
-          "Where clients are served, with MessagePack-RPC. The host is an IP address or a host name of this machine, "
-          "which is looked up at the start: the node waits until it is known."),
+          "The listener for MessagePack-RPC clients. The host is an IP address or a name of this machine; startup "
+          "waits until the name resolves."),
       key(
           "listen.peer", address, [](auto& s) -> auto& { return s.listen.peer; },
-          "Where the other nodes are listened to, with TCP and UDP. Another port than that for clients."),
+          "The listener for other nodes, TCP and UDP. It must differ from listen.client."),
       key(
           "listen.http", address, [](auto& s) -> auto& { return s.listen.http; },
-          "Where HTTP is served, for curl, browsers and health checks. \"\" is nowhere. Where another node of this "
-          "machine has the standard port already, this one does without."),
+          "The listener for the HTTP API, the status page and the metrics; \"\" disables it. If the default address is "
+          "in use, the node runs without HTTP."),
       key(
           "listen.text", address, [](auto& s) -> auto& { return s.listen.text; },
-          "Where a plain socket is served, for nc: one GET KEY, DEL KEY, or PUT KEY and a value. Nowhere, unless it is "
-          "set.",
+          "The listener for the plain text protocol (GET, PUT and DEL, as with nc). Disabled if unset.",
           "127.0.0.1:4704"),
       key(
           "listen.insecure", ChoiceForm<bool, KeyKind::flag>{{"true", true}, {"false", false}},
           [](auto& s) -> auto& { return s.listen.insecure; },
-          "Nothing is encrypted or authenticated yet, so other addresses than loopback are refused, unless this says "
-          "that all who can reach them may read and change all data."),
+          "Allows listeners beyond loopback. There is no encryption or authentication: anyone who can reach them can "
+          "read and change all data."),
       key(
           "announce.client", address, [](auto& s) -> auto& { return s.announce.client; },
-          "Where clients reach this node, if that is not where it listens: in a container, or behind address "
-          "translation. If left out, the host of announce.peer with the port of listen.client.",
+          "The address that clients connect to, in a container or behind NAT. If unset, the host of announce.peer with "
+          "the port of listen.client.",
           "db-1.example:4701"),
       key(
           "announce.peer", address, [](auto& s) -> auto& { return s.announce.peer; },
-          "Where the other nodes reach this one, likewise. If left out, where it listens; for 0.0.0.0 that is the "
-          "machine's own address, if it has only one.",
+          "The address that other nodes connect to. If unset, listen.peer; for 0.0.0.0, the machine's address if it "
+          "has only one.",
           "db-1.example:4702"),
   };
 }
@@ -97,7 +99,7 @@ std::vector<Key> http_keys() {
       key(
           "http.smaller_stores", ChoiceForm<bool, KeyKind::flag>{{"true", true}, {"false", false}},
           [](auto& s) -> auto& { return s.http.smaller_stores; },
-          "Whether HTTP has the paths of smaller stores too: /put, /get, /set, /fetch and /query."),
+          "Enables the HTTP routes that are compatible with simpler stores: /put, /get, /set, /fetch and /query."),
   };
 }
 
@@ -108,30 +110,27 @@ std::vector<Key> cluster_keys() {
           "cluster.init",
           ChoiceForm<InitMode>{{"auto", InitMode::automatic}, {"true", InitMode::always}, {"false", InitMode::never}},
           [](auto& s) -> auto& { return s.cluster.init; },
-          "Whether a node in no cluster founds one. \"auto\": without seeds, a cluster of one; with seeds, it waits "
-          "to be founded with others, or joins. true: a cluster of one. false: it waits until `kvcli cluster init` "
-          "names it."),
+          "Whether a new node creates a cluster of one. \"auto\": only if it has no seeds. true: always. false: never; "
+          "it waits to join or for `kvcli cluster init`."),
       key(
           "cluster.join", ChoiceForm<bool>{{"auto", true}, {"manual", false}},
           [](auto& s) -> auto& { return s.cluster.join_at_once; },
-          "What a node does that has seeds and is in no cluster. \"auto\": it asks the seeds' cluster to take it in, "
-          "at once. \"manual\": it asks, and waits for `kvcli cluster join`."),
+          "How a new node joins the cluster of its seeds. \"auto\": immediately. \"manual\": after `kvcli cluster "
+          "join`."),
       while_running(key(
           "cluster.seeds", ListForm{.word = "HOST:PORT,..."}, [](auto& s) -> auto& { return s.cluster.seeds; },
-          "Peer addresses of other nodes, where this one looks for the cluster. Host names are looked up again and "
-          "again.")),
+          "Peer addresses through which this node finds the cluster. Host names are resolved periodically.")),
       key(
           "cluster.replicas", NumberForm{1, 16}, [](auto& s) -> auto& { return s.cluster.replicas; },
-          "Copies of each key, for a cluster that is founded here. It does not change later."),
+          "The replication factor of a cluster created on this node. It cannot be changed later."),
       key(
           "cluster.partitions", NumberForm{1, ring::partitions_max},
           [](auto& s) -> auto& { return s.cluster.partitions; },
-          "Slices of the hash space, for a cluster that is founded here. It does not change later."),
+          "The number of partitions of a cluster created on this node. It cannot be changed later."),
       key(
           "cluster.fork", TextForm{.word = "NAME", .bytes_max = 64}, [](auto& s) -> auto& { return s.cluster.fork; },
-          "For copies of the data directories of all nodes of a cluster, say as a test environment: with a name "
-          "here, the same for all of them, they become a cluster of their own, which knows nothing of the original. "
-          "Leave it in; it is done once."),
+          "Turns copies of all data directories of a cluster into an independent cluster, for example for staging. Set "
+          "the same name on every copy. It takes effect once and can stay set."),
   };
 }
 
@@ -139,14 +138,14 @@ std::vector<Key> request_keys() {
   return all_while_running({
       key(
           "quorum.read", LevelForm{}, [](auto& s) -> auto& { return s.quorum.read; },
-          "How many replicas must answer a read that does not say: \"one\", \"quorum\" (a majority), \"all\" or a "
+          "The default number of replicas that must answer a read: \"one\", \"quorum\" (a majority), \"all\" or a "
           "number. With read + write > replicas, a read sees every write acknowledged before it began."),
       key(
           "quorum.write", LevelForm{}, [](auto& s) -> auto& { return s.quorum.write; },
-          "How many replicas must have a write on disk when it does not say, likewise."),
+          "The default number of replicas that must have a write on disk before it is acknowledged."),
       key(
           "quorum.timeout", DurationForm{10ms, 10min}, [](auto& s) -> auto& { return s.quorum.timeout; },
-          "What a request may take when it does not say."),
+          "The timeout of requests that do not set one."),
   });
 }
 
@@ -171,27 +170,25 @@ std::vector<Key> storage_keys() {
           ChoiceForm<EngineKind>{
               {"log", EngineKind::log}, {"sqlite", EngineKind::sqlite}, {"memory", EngineKind::memory}},
           [](auto& s) -> auto& { return s.storage.engine; },
-          "\"log\" and \"sqlite\" keep data on disk, each directory with the one that it began with. \"log\" is faster "
-          "and takes about 35 bytes of memory for each key, \"sqlite\" next to none. \"memory\" forgets all at the "
-          "end: for caches and tests."),
+          "The engine for a new data directory; an existing one keeps its engine. \"log\" is faster and needs about 35 "
+          "bytes of memory per key, \"sqlite\" almost none. \"memory\" loses all data on exit and is for caches and "
+          "tests."),
       key(
           "storage.durability", ChoiceForm<Durability>{{"full", Durability::full}, {"normal", Durability::normal}},
           [](auto& s) -> auto& { return s.storage.durability; },
-          "\"full\": an acknowledged write survives the loss of power. \"normal\": only the death of the process."),
+          "\"full\": an acknowledged write survives a power failure. \"normal\": it survives only a process crash."),
       key(
           "storage.send_before_sync", ChoiceForm<bool, KeyKind::flag>{{"true", true}, {"false", false}},
           [](auto& s) -> auto& { return s.storage.send_before_sync; },
-          "Whether a write goes to the other replicas while this node syncs it. The client then waits for one sync "
-          "instead of two, and the write is as durable. Each loss of power then makes contexts about 10 bytes longer, "
-          "for good. For the log engine."),
+          "Replicates a write while this node syncs it, so that the client waits for one sync instead of two, with the "
+          "same durability. Each power failure then adds about 10 bytes to contexts permanently. Log engine only."),
       key(
           "storage.cache", SizeOrAutoForm{{1 << 20}}, [](auto& s) -> auto& { return s.storage.cache_bytes; },
-          "Memory for what is read and written often: parts of the log, or pages of SQLite's file. It is taken as the "
-          "data grow. \"auto\" is an eighth of the memory of the machine, or of the limit of the node's container or "
-          "service."),
+          "The maximum memory for cached log segments or SQLite pages, allocated as the data grows. \"auto\" is an "
+          "eighth of the machine's memory or of the node's cgroup limit."),
       key(
           "storage.shards", OneShard{}, [](auto& s) -> auto& { return s; },
-          "Files and disk threads. One, in this version."),
+          "The number of storage shards. Only 1 is supported."),
   };
 }
 
@@ -199,9 +196,8 @@ std::vector<Key> handoff_keys() {
   return {
       key(
           "handoff.max_hints", NumberForm{0, 1'000'000'000}, [](auto& s) -> auto& { return s.handoff.hints_max; },
-          "So many hints are kept for nodes that cannot be reached, for all of them together: the keys that they "
-          "missed, and what this node keeps for them in the place of a replica. What they miss beyond that the "
-          "replicas find by comparing."),
+          "The maximum number of hints kept for all unreachable nodes together, including sloppy writes. Anti-entropy "
+          "repairs the writes beyond it."),
   };
 }
 
@@ -209,24 +205,23 @@ std::vector<Key> healing_keys() {
   return all_while_running({
       key(
           "repair.interval", DurationForm{1s, year}, [](auto& s) -> auto& { return s.repair.interval; },
-          "Each partition is compared with every other replica of it within this time, and healed where they differ."),
+          "Anti-entropy compares and repairs every partition with each of its other replicas within this time."),
       key(
           "repair.rate", SizeForm{64 << 10}, [](auto& s) -> auto& { return s.repair.rate_bytes; },
-          "So much per second this node has sent to it for that."),
+          "The maximum bytes per second that this node fetches for anti-entropy."),
       key(
           "scrub.period", DurationForm{1min, year}, [](auto& s) -> auto& { return s.scrub.period; },
-          "Every row is read within this time, so that damage on the disk is found while other replicas are whole."),
+          "Every row is verified within this time, so that disk damage is found while other replicas are intact."),
       key(
           "transfer.rate", SizeForm{64 << 10}, [](auto& s) -> auto& { return s.transfer.rate_bytes; },
-          "When the ring changes, so much per second this node has sent to it of the partitions that it is going to "
-          "own."),
+          "The maximum bytes per second that this node fetches during a ring change."),
       key(
           "transfer.grace", DurationForm{0s, year}, [](auto& s) -> auto& { return s.transfer.grace; },
-          "A node keeps what it has handed over for at least so long before it deletes it."),
+          "How long a former owner keeps a partition after handing it over."),
       key(
           "large_values.busy_rate", SizeForm{1 << 20}, [](auto& s) -> auto& { return s.large_values.busy_rate_bytes; },
-          "While this node serves small requests, so much per second of large values goes in and out through it. More "
-          "makes these faster and small requests slower."),
+          "The bytes per second for large values while this node also serves small requests. A higher rate raises the "
+          "latency of small requests."),
   });
 }
 
@@ -236,14 +231,14 @@ std::vector<Key> gossip_keys() {
           "gossip.profile",
           ChoiceForm<GossipPace>{{"lan", GossipPace::lan}, {"wan", GossipPace::wan}, {"local", GossipPace::local}},
           [](auto& s) -> auto& { return s.gossip.pace; },
-          "How often nodes look after each other: \"lan\" in one data centre, \"wan\" between several, \"local\" all "
-          "on one machine."),
+          "The timing of failure detection: \"lan\" for one data centre, \"wan\" for several, \"local\" for one "
+          "machine."),
       key(
           "gossip.probe_period", DurationForm{50ms, 1min}, [](auto& s) -> auto& { return s.gossip.probe_period; },
-          "How often another node is asked whether it lives. If left out, the profile's.", "1s"),
+          "The interval between failure detection probes. If unset, the profile's.", "1s"),
       key(
           "gossip.probe_timeout", DurationForm{10ms, 1min}, [](auto& s) -> auto& { return s.gossip.probe_timeout; },
-          "How long its answer may take, at most the period. If left out, the profile's.", "500ms"),
+          "The timeout of a probe, at most the period. If unset, the profile's.", "500ms"),
   };
 }
 
@@ -257,7 +252,7 @@ std::vector<Key> log_keys() {
                                {"warning", Severity::warning},
                                {"error", Severity::error}},
           [](auto& s) -> auto& { return s.log.level; },
-          "The least severe that is written: \"debug\", \"info\", \"warning\" or \"error\". The log goes to stderr."),
+          "The minimum severity to log: \"debug\", \"info\", \"warning\" or \"error\". The log goes to stderr."),
       key(
           "log.format", ChoiceForm<LogFormat>{{"text", LogFormat::text}, {"json", LogFormat::json}},
           [](auto& s) -> auto& { return s.log.format; }, "\"text\" for people, \"json\" for programs."),

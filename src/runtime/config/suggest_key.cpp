@@ -14,8 +14,8 @@ namespace starling::runtime {
 
 namespace {
 
-/// What other stores, and people in a hurry, call our keys: without capitals, dashes and underscores.
-constexpr auto other_names = std::to_array<std::pair<std::string_view, std::string_view>>({
+/// Other stores' names and common abbreviations for our keys, normalized.
+constexpr auto key_aliases = std::to_array<std::pair<std::string_view, std::string_view>>({
     {"advertise", "announce.peer"},
     {"advertiseaddr", "announce.peer"},
     {"advertiseclienturls", "announce.client"},
@@ -77,8 +77,8 @@ constexpr auto other_names = std::to_array<std::pair<std::string_view, std::stri
     {"vnodes", "cluster.partitions"},
 });
 
-/// Letters and digits alone, so that --data-dir, dataDir and data_dir are one.
-std::string plain(std::string_view name) {
+/// Lowercases a name and drops separators, so that data-dir, dataDir and data_dir compare equal.
+std::string normalized(std::string_view name) {
   std::string letters;
   for (const char c : name) {
     if (c >= 'A' && c <= 'Z')
@@ -91,31 +91,31 @@ std::string plain(std::string_view name) {
 
 }  // namespace
 
-std::vector<std::string_view> meant_keys(std::string_view name) {
-  const std::string_view last = name.substr(name.rfind('.') + 1);  // all of it where there is no dot
-  const std::string whole = plain(name);
-  const std::string part = plain(last);
-  std::vector<std::string_view> meant;
+std::vector<std::string_view> suggested_keys(std::string_view name) {
+  const std::string_view last = name.substr(name.rfind('.') + 1);  // the whole name if it has no dot
+  const std::string whole = normalized(name);
+  const std::string part = normalized(last);
+  std::vector<std::string_view> suggestions;
   for (const Key& key : known_keys()) {
-    if (plain(key.name) == whole) return {key.name};
-    if (plain(key.key()) == part) meant.push_back(key.name);
+    if (normalized(key.name) == whole) return {key.name};
+    if (normalized(key.key()) == part) suggestions.push_back(key.name);
   }
-  // Of one that stands in the wrong section, or in a section whose name is wrong, the nearest.
-  if (meant.size() > 1 && last != name) return {nearest_key(name)};
-  for (const auto& [other, ours] : other_names)
-    if (other == whole || (other == part && meant.empty())) meant.push_back(ours);
-  if (!meant.empty()) return meant;
+  // Several sections have this key: choose the closest spelling.
+  if (suggestions.size() > 1 && last != name) return {nearest_key(name)};
+  for (const auto& [other, ours] : key_aliases)
+    if (other == whole || (other == part && suggestions.empty())) suggestions.push_back(ours);
+  if (!suggestions.empty()) return suggestions;
   const std::string_view nearest = nearest_key(name);
   if (edits(name, nearest) <= name.size() / 3 + 1) return {nearest};
   for (const Key& key : known_keys())
-    if (last == name && edits(part, plain(key.key())) <= 1 + part.size() / 5) meant.push_back(key.name);
-  return meant;
+    if (last == name && edits(part, normalized(key.key())) <= 1 + part.size() / 5) suggestions.push_back(key.name);
+  return suggestions;
 }
 
-std::string ask_whether_meant(std::string_view name) {
-  const auto meant = meant_keys(name);
-  if (meant.empty()) return "; `kvnode --help` lists all";
-  return fmt::format("; did you mean '{}'?", fmt::join(meant, "' or '"));
+std::string key_suggestion(std::string_view name) {
+  const auto suggestions = suggested_keys(name);
+  if (suggestions.empty()) return "; `kvnode --help` lists all";
+  return fmt::format("; did you mean '{}'?", fmt::join(suggestions, "' or '"));
 }
 
 }  // namespace starling::runtime

@@ -6,11 +6,11 @@
 
 namespace starling::runtime {
 
-/// The keys that may be meant by a name that is none: one of them misspelt, one without its section, or what other
-/// stores call it. None if nothing is near.
-std::vector<std::string_view> meant_keys(std::string_view name);
+/// Returns the keys that resemble an unknown name: by spelling, without the section, or as another store's name for
+/// them.
+std::vector<std::string_view> suggested_keys(std::string_view name);
 
-/// The end of a sentence: "; did you mean 'node.data_dir'?".
-std::string ask_whether_meant(std::string_view name);
+/// Returns the end of an error message, such as "; did you mean 'node.data_dir'?".
+std::string key_suggestion(std::string_view name);
 
 }  // namespace starling::runtime

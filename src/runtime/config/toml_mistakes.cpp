@@ -19,7 +19,7 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(begin, text.find_last_not_of(" \t\r") + 1 - begin);
 }
 
-/// Quotes of any kind, also those that word processors make, are written as TOML has them.
+/// Strips surrounding quotes, including typographic ones.
 std::string_view without_quotes(std::string_view value) {
   constexpr std::array quotes{"\""sv, "'"sv, "\u201c"sv, "\u201d"sv, "\u201e"sv, "\u2018"sv, "\u2019"sv};
   for (const std::string_view quote : quotes) {
@@ -42,8 +42,8 @@ std::string list_of(std::string_view value) {
   return "[" + items + "]";
 }
 
-/// Nothing where the key takes no such value, however it is written.
-std::optional<std::string> value_as_meant(const Key& key, std::string_view value) {
+/// Returns `value` as valid TOML, or nullopt if the key would reject it anyway.
+std::optional<std::string> corrected_value(const Key& key, std::string_view value) {
   constexpr std::array yes{"true"sv, "True"sv, "TRUE"sv, "yes"sv, "on"sv, "1"sv};
   constexpr std::array no{"false"sv, "False"sv, "FALSE"sv, "no"sv, "off"sv, "0"sv};
   if (key.kind == KeyKind::list) return list_of(value);
@@ -59,14 +59,14 @@ std::optional<std::string> value_as_meant(const Key& key, std::string_view value
 
 }  // namespace
 
-std::optional<std::string> wrong_encoding(std::string_view text) {
+std::optional<std::string> encoding_error(std::string_view text) {
   const auto zeros_at = [&](std::size_t first) { return text.size() >= 4 && text[first] == 0 && text[first + 2] == 0; };
   if (text.starts_with("\xFF\xFE"sv) || text.starts_with("\xFE\xFF"sv) || zeros_at(0) || zeros_at(1))
     return "it is saved as UTF-16: save it as UTF-8";
   return {};
 }
 
-std::optional<std::string> line_as_meant(std::string_view text, std::size_t line) {
+std::optional<std::string> corrected_line(std::string_view text, std::size_t line) {
   std::string_view section;
   std::string_view wrong;
   for (std::size_t number = 1; number <= line && !text.empty(); ++number) {
@@ -75,16 +75,16 @@ std::optional<std::string> line_as_meant(std::string_view text, std::size_t line
     text.remove_prefix(std::min(end + 1, text.size()));
     if (wrong.starts_with('[') && wrong.ends_with(']')) section = trimmed(wrong.substr(1, wrong.size() - 2));
   }
-  const std::size_t sign = wrong.find_first_of("=:");
-  if (sign == wrong.npos) return {};
-  const std::string_view name = trimmed(wrong.substr(0, sign));
+  const std::size_t separator = wrong.find_first_of("=:");
+  if (separator == wrong.npos) return {};
+  const std::string_view name = trimmed(wrong.substr(0, separator));
   const Key* key = find_key(section.empty() ? std::string(name) : fmt::format("{}.{}", section, name));
   if (key == nullptr) return {};
-  const std::string_view after = wrong.substr(sign + 1);
+  const std::string_view after = wrong.substr(separator + 1);
   const std::string_view value = trimmed(after.substr(0, after.find(" #")));
-  const auto meant = value_as_meant(*key, value);
-  if (!meant || (wrong[sign] == '=' && value == *meant)) return {};
-  return fmt::format("{} = {}", name, *meant);
+  const auto corrected = corrected_value(*key, value);
+  if (!corrected || (wrong[separator] == '=' && value == *corrected)) return {};
+  return fmt::format("{} = {}", name, *corrected);
 }
 
 }  // namespace starling::runtime

@@ -5,14 +5,14 @@
 #include <string>
 #include <string_view>
 
-/// What the parser of TOML cannot know: what was meant.
+/// Corrections for common TOML syntax errors.
 namespace starling::runtime {
 
-/// A text that no parser of TOML takes, since it is not in UTF-8: its encoding, and what to do.
-std::optional<std::string> wrong_encoding(std::string_view text);
+/// Returns an error message if `text` looks like UTF-16.
+std::optional<std::string> encoding_error(std::string_view text);
 
-/// A line that is a key and a value but for the quotes or the sign between them, as `timeout = 2s` or `name: a`: the
-/// line as it should be. `line` counts from 1.
-std::optional<std::string> line_as_meant(std::string_view text, std::size_t line);
+/// Returns the correct form of a line with wrong quotes or separator, such as `timeout = 2s` or `name: a`. `line`
+/// counts from 1.
+std::optional<std::string> corrected_line(std::string_view text, std::size_t line);
 
 }  // namespace starling::runtime

@@ -20,26 +20,26 @@ Result<> TextForm::read(std::string& into, const std::string& value) const {
 
 Result<> TextForm::read(std::filesystem::path& into, const std::string& value) const {
   std::string path;
-  auto taken = read(path, value);
-  if (taken) into = std::move(path);
-  return taken;
+  auto parsed = read(path, value);
+  if (parsed) into = std::move(path);
+  return parsed;
 }
 
 Result<> NumberForm::read(std::uint32_t& into, const std::string& value) const {
   const auto number = parse_number(value);
   if (!number) return std::unexpected(number.error());
-  if (*number < least || *number > most)
+  if (*number < min || *number > max)
     return fail(ErrorCode::invalid, fmt::format("{} is out of bounds: {}", *number, bounds()));
   into = static_cast<std::uint32_t>(*number);
   return {};
 }
 
-std::string NumberForm::bounds() const { return fmt::format("from {} to {}", least, most); }
+std::string NumberForm::bounds() const { return fmt::format("from {} to {}", min, max); }
 
 Result<> DurationForm::read(Duration& into, const std::string& value) const {
   const auto duration = parse_duration(value);
   if (!duration) return std::unexpected(duration.error());
-  if (*duration < least || *duration > most)
+  if (*duration < min || *duration > max)
     return fail(ErrorCode::invalid, fmt::format("{} is out of bounds: {}", value, bounds()));
   into = *duration;
   return {};
@@ -47,28 +47,28 @@ Result<> DurationForm::read(Duration& into, const std::string& value) const {
 
 Result<> DurationForm::read(std::optional<Duration>& into, const std::string& value) const {
   Duration duration{};
-  auto taken = read(duration, value);
-  if (taken) into = duration;
-  return taken;
+  auto parsed = read(duration, value);
+  if (parsed) into = duration;
+  return parsed;
 }
 
 std::string DurationForm::write(Duration value) const { return duration_text(value); }
 
 std::string DurationForm::bounds() const {
-  return fmt::format("from {} to {}", duration_text(least), duration_text(most));
+  return fmt::format("from {} to {}", duration_text(min), duration_text(max));
 }
 
 Result<> SizeForm::read(std::uint64_t& into, const std::string& value) const {
   const auto size = parse_size(value);
   if (!size) return std::unexpected(size.error());
-  if (*size < least) return fail(ErrorCode::invalid, fmt::format("{} is too small: {}", value, bounds()));
+  if (*size < min) return fail(ErrorCode::invalid, fmt::format("{} is too small: {}", value, bounds()));
   into = *size;
   return {};
 }
 
 std::string SizeForm::write(std::uint64_t value) const { return size_text(value); }
 
-std::string SizeForm::bounds() const { return fmt::format("at least {}", size_text(least)); }
+std::string SizeForm::bounds() const { return fmt::format("at least {}", size_text(min)); }
 
 Result<> SizeOrAutoForm::read(std::optional<std::uint64_t>& into, const std::string& value) const {
   if (value == "auto") {
@@ -76,9 +76,9 @@ Result<> SizeOrAutoForm::read(std::optional<std::uint64_t>& into, const std::str
     return {};
   }
   std::uint64_t bytes{};
-  auto taken = size.read(bytes, value);
-  if (taken) into = bytes;
-  return taken;
+  auto parsed = size.read(bytes, value);
+  if (parsed) into = bytes;
+  return parsed;
 }
 
 Result<> LevelForm::read(port::QuorumLevel& into, const std::string& value) const {
@@ -88,7 +88,7 @@ Result<> LevelForm::read(port::QuorumLevel& into, const std::string& value) cons
     return {};
   }
   std::uint32_t number = 0;
-  if (!NumberForm{.least = 1, .most = ring::members_max}.read(number, value))
+  if (!NumberForm{.min = 1, .max = ring::members_max}.read(number, value))
     return fail(ErrorCode::invalid,
                 fmt::format("\"{}\" is neither \"one\", \"quorum\", \"all\" nor a number of replicas", value));
   into = {Kind::number, number};
@@ -116,10 +116,12 @@ std::string ListForm::write(const std::vector<std::string>& value) const {
   return fmt::format("{}", fmt::join(value, ","));
 }
 
-Error none_of(std::string_view value, const std::vector<std::string_view>& names) {
-  return {ErrorCode::invalid, fmt::format("\"{}\" is none of \"{}\"", value, fmt::join(names, "\", \""))};
+Error invalid_choice(std::string_view value, const std::vector<std::string_view>& names) {
+  return {ErrorCode::invalid, fmt::format("\"{}\" is not one of \"{}\"", value, fmt::join(names, "\", \""))};
 }
 
-std::string either(const std::vector<std::string_view>& names) { return fmt::format("{}", fmt::join(names, "|")); }
+std::string join_choices(const std::vector<std::string_view>& names) {
+  return fmt::format("{}", fmt::join(names, "|"));
+}
 
 }  // namespace starling::runtime

@@ -12,11 +12,11 @@
 #include "base/time.hpp"
 #include "port/client.hpp"
 
-/// The forms that values of the configuration have. Each reads a value, with its bounds; writes it again, as it would
-/// be given; and says in a word what it takes, and within which bounds.
+/// The value types of the configuration. Each parses and validates a value (read), formats it (write), and gives its
+/// placeholder (word) and bounds for the help.
 namespace starling::runtime {
 
-/// What a value is in a file; as a flag every value is text, and a list has commas.
+/// The TOML type of a value. In a flag every value is text, and a list is separated by commas.
 enum class KeyKind : std::uint8_t { text, number, flag, list };
 
 struct TextForm {
@@ -34,8 +34,8 @@ struct TextForm {
 
 struct NumberForm {
   static constexpr KeyKind kind = KeyKind::number;
-  std::uint32_t least{};
-  std::uint32_t most{};
+  std::uint32_t min{};
+  std::uint32_t max{};
   std::string word = "NUMBER";
 
   Result<> read(std::uint32_t& into, const std::string& value) const;
@@ -45,8 +45,8 @@ struct NumberForm {
 
 struct DurationForm {
   static constexpr KeyKind kind = KeyKind::text;
-  Duration least{};
-  Duration most{};
+  Duration min{};
+  Duration max{};
   std::string word = "DURATION";
 
   Result<> read(Duration& into, const std::string& value) const;
@@ -58,7 +58,7 @@ struct DurationForm {
 
 struct SizeForm {
   static constexpr KeyKind kind = KeyKind::text;
-  std::uint64_t least{};
+  std::uint64_t min{};
   std::string word = "SIZE";
 
   Result<> read(std::uint64_t& into, const std::string& value) const;
@@ -66,7 +66,7 @@ struct SizeForm {
   std::string bounds() const;
 };
 
-/// A size that the node may be left to choose.
+/// A size, or "auto".
 struct SizeOrAutoForm {
   static constexpr KeyKind kind = KeyKind::text;
   SizeForm size;
@@ -77,7 +77,7 @@ struct SizeOrAutoForm {
   std::string bounds() const { return size.bounds(); }
 };
 
-/// How many replicas must answer.
+/// A consistency level: the number of replicas that must answer.
 struct LevelForm {
   static constexpr KeyKind kind = KeyKind::text;
   std::string word = "one|quorum|all|NUMBER";
@@ -96,17 +96,17 @@ struct ListForm {
   std::string bounds() const { return {}; }
 };
 
-Error none_of(std::string_view value, const std::vector<std::string_view>& names);
-std::string either(const std::vector<std::string_view>& names);
+Error invalid_choice(std::string_view value, const std::vector<std::string_view>& names);
+std::string join_choices(const std::vector<std::string_view>& names);
 
-/// One of a few names.
+/// An enumeration, written by name.
 template <class T, KeyKind as_kind = KeyKind::text>
 struct ChoiceForm {
   static constexpr KeyKind kind = as_kind;
   std::vector<std::pair<std::string_view, T>> choices;
-  std::string word = either(names());
+  std::string word = join_choices(names());
 
-  ChoiceForm(std::initializer_list<std::pair<std::string_view, T>> these) : choices(these) {}
+  ChoiceForm(std::initializer_list<std::pair<std::string_view, T>> entries) : choices(entries) {}
 
   std::vector<std::string_view> names() const {
     std::vector<std::string_view> all;
@@ -119,7 +119,7 @@ struct ChoiceForm {
       into = meaning;
       return {};
     }
-    return std::unexpected(none_of(value, names()));
+    return std::unexpected(invalid_choice(value, names()));
   }
   std::string write(const T& value) const {
     for (const auto& [name, meaning] : choices)

@@ -7,8 +7,7 @@
 
 namespace starling::runtime {
 
-/// Why a node cannot have the address that its settings name: what is in the way, and what to do. `purpose`: "clients",
-/// "peers" or "HTTP".
+/// Describes a failed bind, with its remedy. `purpose` is "clients", "peers", "HTTP" or "plain text".
 Error cannot_listen(const Address& at, std::string_view purpose, int uv_error);
 
 }  // namespace starling::runtime

@@ -14,64 +14,65 @@ namespace starling::runtime {
 
 namespace {
 
-constexpr std::uint64_t again_after_ms = 1000;
-constexpr Duration tell_after = 3s;
-constexpr Duration tell_again = 30s;
+constexpr std::uint64_t resolve_retry_ms = 1000;
+constexpr Duration first_resolve_warning = 3s;
+constexpr Duration resolve_warning_interval = 30s;
 
-/// Asks for each name until it is known. Nothing else of the node runs yet.
-class Waiting {
+/// Retries host names until all resolve, on its own event loop, before the node starts.
+class StartupResolver {
  public:
-  Waiting(const std::vector<std::string>& names, Log& log)
+  StartupResolver(const std::vector<std::string>& names, Log& log)
       : log_(log),
-        unknown_(names.begin(), names.end()),
-        next_word_(loop_.now() + tell_after),
+        unresolved_(names.begin(), names.end()),
+        next_warning_(loop_.now() + first_resolve_warning),
         names_(loop_, [this](const names::Answer& answer) { on_answer(answer); }),
-        again_([this](uv_timer_t* timer) { return uv_timer_init(loop_.get(), timer); }),
+        retry_timer_([this](uv_timer_t* timer) { return uv_timer_init(loop_.get(), timer); }),
         signals_(loop_, [this] {
           stopped_ = true;
           loop_.stop();
         }) {
-    again_->data = this;
+    retry_timer_->data = this;
   }
 
-  /// False if the node was asked to stop.
+  /// Blocks until all names resolve. Returns false if a stop signal came first.
   bool run() {
     uv_timer_start(
-        again_.get(), [](uv_timer_t* timer) { static_cast<Waiting*>(timer->data)->ask(); }, 0, again_after_ms);
+        retry_timer_.get(), [](uv_timer_t* timer) { static_cast<StartupResolver*>(timer->data)->resolve(); }, 0,
+        resolve_retry_ms);
     loop_.run();
     return !stopped_;
   }
   const Hosts& hosts() const { return hosts_; }
 
  private:
-  void ask() {
-    for (const std::string& name : unknown_) names_.ask(name);
-    if (loop_.now() < next_word_) return;
-    next_word_ = loop_.now() + tell_again;
+  void resolve() {
+    for (const std::string& name : unresolved_) names_.ask(name);
+    if (loop_.now() < next_warning_) return;
+    next_warning_ = loop_.now() + resolve_warning_interval;
     log_.warning(
         fmt::format("this node waits until {} can be looked up, which its settings name as its own address{}. "
                     "It asks every second; check the name service, or the [listen] and [announce] sections",
-                    fmt::join(unknown_, " and "), why_.empty() ? "" : " (" + why_ + ")"));
+                    fmt::join(unresolved_, " and "), last_error_.empty() ? "" : " (" + last_error_ + ")"));
   }
 
   void on_answer(const names::Answer& answer) {
-    why_ = answer.why;
+    last_error_ = answer.why;
     auto addresses = addresses_of(answer);
     if (addresses.empty()) return;
     hosts_[answer.host] = std::move(addresses);
-    unknown_.erase(answer.host);
-    if (unknown_.empty()) loop_.stop();
+    unresolved_.erase(answer.host);
+    if (unresolved_.empty()) loop_.stop();
   }
 
   Log& log_;
   Loop loop_;
-  std::set<std::string> unknown_;
-  std::string why_;
+  std::set<std::string> unresolved_;
+  std::string last_error_;
   Hosts hosts_;
-  Instant next_word_;
+  Instant next_warning_;
   bool stopped_ = false;
   HostNames names_;
-  Handle<uv_timer_t> again_;
+  Handle<uv_timer_t> retry_timer_;
   StopSignals signals_;
 };
 
@@ -91,14 +92,14 @@ std::vector<Address> own_addresses() {
   return own;
 }
 
-Result<std::optional<Doors>> wait_for_doors(const Settings& settings, Log& log) {
+Result<std::optional<Endpoints>> wait_for_endpoints(const Settings& settings, Log& log) {
   Hosts hosts;
-  if (const auto names = names_in_doors(settings); !names.empty()) {
-    Waiting waiting(names, log);
-    if (!waiting.run()) return std::nullopt;
-    hosts = waiting.hosts();
+  if (const auto names = endpoint_host_names(settings); !names.empty()) {
+    StartupResolver resolver(names, log);
+    if (!resolver.run()) return std::nullopt;
+    hosts = resolver.hosts();
   }
-  return find_doors(settings, hosts, own_addresses());
+  return resolve_endpoints(settings, hosts, own_addresses());
 }
 
 }  // namespace starling::runtime

@@ -7,11 +7,11 @@
 
 namespace starling::runtime {
 
-/// The addresses of this machine, without ports.
+/// Returns the addresses of this machine, without ports.
 std::vector<Address> own_addresses();
 
-/// What the settings say of addresses, once all host names in them are known: a name may become known after the node
-/// has started, as in many a container. Nothing: it was asked to stop meanwhile.
-Result<std::optional<Doors>> wait_for_doors(const Settings& settings, Log& log);
+/// Waits until the node's own host names resolve, which in a container may be after its start. Returns nullopt if a
+/// stop signal came first.
+Result<std::optional<Endpoints>> wait_for_endpoints(const Settings& settings, Log& log);
 
 }  // namespace starling::runtime

@@ -14,14 +14,14 @@ namespace starling::storage {
 
 namespace {
 
-/// In the copy until that is whole: what it is a copy of, and up to which key the rows are there.
+/// The checkpoint in an unfinished copy: the source's fingerprint and the last key copied.
 constexpr const char* copy_record = "storage.copy";
 
-constexpr std::size_t copied_at_once_rows = 10'000;
-constexpr std::size_t copied_at_once_bytes = 16 * 1024 * 1024;
+constexpr std::size_t copy_batch_rows = 10'000;
+constexpr std::size_t copy_batch_bytes = 16 * 1024 * 1024;
 
-/// Every life of a node changes its records, so that a source with the same ones has the same rows.
-std::uint64_t origin_of(const std::vector<Engine::Record>& records) {
+/// Hashes an engine's records. Every boot changes them, so an equal fingerprint implies equal rows.
+std::uint64_t fingerprint_of(const std::vector<Engine::Record>& records) {
   ByteWriter all(16 * records.size());
   for (const auto& [name, bytes] : records) {
     all.fixed64(hash64(name));
@@ -31,13 +31,13 @@ std::uint64_t origin_of(const std::vector<Engine::Record>& records) {
 }
 
 struct CopyState {
-  std::uint64_t origin{};
+  std::uint64_t fingerprint{};
   ring::Key after;
 };
 
 Bytes encode_copy_state(const CopyState& state) {
   ByteWriter out(16 + state.after.bytes.size());
-  out.fixed64(state.origin);
+  out.fixed64(state.fingerprint);
   out.fixed64(state.after.token.value);
   out.bytes(state.after.bytes);
   return std::move(out).take();
@@ -45,82 +45,81 @@ Bytes encode_copy_state(const CopyState& state) {
 
 CopyState decode_copy_state(BytesView bytes) {
   ByteReader in(bytes);
-  CopyState state{.origin = in.fixed64(), .after = {.bytes = {}, .token = Token{in.fixed64()}}};
+  CopyState state{.fingerprint = in.fixed64(), .after = {.bytes = {}, .token = Token{in.fixed64()}}};
   if (!in.failed()) state.after.bytes = bytes.substr(16);
   return state;
 }
 
-using KeptRow = std::pair<ring::Key, Bytes>;
-struct RowsRead {
-  std::vector<KeptRow> rows;
+using KeyAndRow = std::pair<ring::Key, Bytes>;
+struct RowBatch {
+  std::vector<KeyAndRow> rows;
   bool is_last{};
 };
 
-Result<RowsRead> read_rows(Engine& engine, const ring::Key& after) {
-  RowsRead page{.rows = {}, .is_last = true};
+Result<RowBatch> read_rows(Engine& engine, const ring::Key& after) {
+  RowBatch page{.rows = {}, .is_last = true};
   std::size_t bytes = 0;
   auto scanned = engine.scan(after, Token{~std::uint64_t{0}}, [&](Token token, BytesView key, BytesView row) {
     page.rows.emplace_back(ring::Key{.bytes = Bytes(key), .token = token}, row);
     bytes += row.size();
-    page.is_last = page.rows.size() < copied_at_once_rows && bytes < copied_at_once_bytes;
+    page.is_last = page.rows.size() < copy_batch_rows && bytes < copy_batch_bytes;
     return page.is_last ? Engine::Visit::go_on : Engine::Visit::stop;
   });
-  return scanned ? Result<RowsRead>(std::move(page)) : std::unexpected(std::move(scanned.error()));
+  return scanned ? Result<RowBatch>(std::move(page)) : std::unexpected(std::move(scanned.error()));
 }
 
-using KeptPayload = std::pair<Engine::Hint, Bytes>;
+using HintAndPayload = std::pair<Engine::Hint, Bytes>;
 
-Result<std::vector<KeptPayload>> read_hints(Engine& engine, NodeId target, const ring::Key& after) {
-  std::vector<KeptPayload> hints;
+Result<std::vector<HintAndPayload>> read_hints(Engine& engine, NodeId target, const ring::Key& after) {
+  std::vector<HintAndPayload> hints;
   std::size_t bytes = 0;
   auto scanned = engine.scan_hints(target, after, [&](const Engine::Hint& hint, BytesView payload) {
     hints.emplace_back(hint, payload);
     bytes += payload.size();
-    return hints.size() < copied_at_once_rows && bytes < copied_at_once_bytes ? Engine::Visit::go_on
-                                                                              : Engine::Visit::stop;
+    return hints.size() < copy_batch_rows && bytes < copy_batch_bytes ? Engine::Visit::go_on : Engine::Visit::stop;
   });
-  return scanned ? Result<std::vector<KeptPayload>>(std::move(hints)) : std::unexpected(std::move(scanned.error()));
+  return scanned ? Result<std::vector<HintAndPayload>>(std::move(hints)) : std::unexpected(std::move(scanned.error()));
 }
 
-class Copying {
+class EngineCopier {
  public:
-  Copying(Engine& from, Engine& to, const CopyProgress& progress) : from_(from), to_(to), progress_(progress) {}
+  EngineCopier(Engine& from, Engine& to, const CopyProgress& progress) : from_(from), to_(to), progress_(progress) {}
 
   Result<Copied> run() {
     auto records = from_.load_records();
     if (!records) return std::unexpected(std::move(records.error()));
     records_ = *std::move(records);
-    const auto there = to_.load_records();
-    if (!there) return std::unexpected(there.error());
-    state_.origin = origin_of(records_);
-    const auto begun = std::ranges::find(*there, copy_record, &Engine::Record::first);
-    if (begun != there->end()) state_ = decode_copy_state(begun->second);
+    const auto target_records = to_.load_records();
+    if (!target_records) return std::unexpected(target_records.error());
+    state_.fingerprint = fingerprint_of(records_);
+    const auto checkpoint = std::ranges::find(*target_records, copy_record, &Engine::Record::first);
+    if (checkpoint != target_records->end()) state_ = decode_copy_state(checkpoint->second);
     Result<> done;
-    if (*there != records_) {
+    if (*target_records != records_) {
       done = copy_rows();
       if (done) done = copy_states();
       if (done) done = copy_hints();
     }
     if (done) done = compare();
-    if (done && *there != records_) done = write([this] { return save_records(); });
-    // A file that has the name of the other one is whole without its log.
+    if (done && *target_records != records_) done = write([this] { return save_records(); });
+    // Checkpoints SQLite's WAL, so that the file can be renamed without it.
     if (done) done = to_.maintain(Engine::Pace::idle);
     if (!done) return std::unexpected(std::move(done.error()));
     return copied_;
   }
 
  private:
-  template <class Act>
-  Result<> write(const Act& act) {
+  template <class Action>
+  Result<> write(const Action& action) {
     Result<> done = to_.begin();
-    if (done) done = act();
+    if (done) done = action();
     if (done) done = to_.commit();
     if (!done) to_.rollback();
     if (done) done = to_.maintain(Engine::Pace::busy);
     return done;
   }
 
-  // --- Copying ----------------------------------------------------------------------------------
+  // --- EngineCopier ----------------------------------------------------------------------------------
 
   Result<> copy_rows() {
     for (bool is_last = false; !is_last;) {
@@ -136,7 +135,7 @@ class Copying {
         return inserted ? to_.save_record(copy_record, encode_copy_state(state_)) : inserted;
       });
       if (!done) return done;
-      tell(rows.size());
+      report_progress(rows.size());
     }
     return {};
   }
@@ -146,9 +145,9 @@ class Copying {
     return states ? write([&] { return to_.save_states(*states); }) : std::unexpected(states.error());
   }
 
-  /// Those that an attempt before has copied are written once more.
+  /// Copies all hints, overwriting those of an interrupted attempt.
   Result<> copy_hints() {
-    return for_hints([this](const std::vector<KeptPayload>& hints, const ring::Key&) {
+    return for_each_hint_batch([this](const std::vector<HintAndPayload>& hints, const ring::Key&) {
       return write([&] {
         Result<> saved;
         for (const auto& [hint, payload] : hints)
@@ -164,7 +163,7 @@ class Copying {
     return saved ? Result<>{} : std::unexpected(saved.error());
   }
 
-  /// Last: with them the copy has an identity, and is one no more.
+  /// Replaces the checkpoint with the source's records. This gives the copy an identity, so it comes last.
   Result<> save_records() {
     Result<> saved = to_.save_record(copy_record, {});
     for (const auto& [name, bytes] : records_)
@@ -174,8 +173,9 @@ class Copying {
 
   // --- Comparing --------------------------------------------------------------------------------
 
-  static std::unexpected<Error> differ(const char* what) {
-    return fail(ErrorCode::storage_failed, fmt::format("the copy has other {} than what was copied", what));
+  static std::unexpected<Error> mismatch(const char* what) {
+    return fail(ErrorCode::storage_failed,
+                fmt::format("the {} of the copy differ from the original; check the disk", what));
   }
 
   Result<> compare() {
@@ -185,34 +185,34 @@ class Copying {
       if (!original) return std::unexpected(original.error());
       const auto copy = read_rows(to_, after);
       if (!copy) return std::unexpected(copy.error());
-      if (original->rows != copy->rows) return differ("rows");
+      if (original->rows != copy->rows) return mismatch("rows");
       is_last = original->is_last;
       if (!original->rows.empty()) after = original->rows.back().first;
       copied_.rows += original->rows.size();
-      tell(original->rows.size());
+      report_progress(original->rows.size());
     }
     const auto originals = read_states(from_);
     const auto copies = read_states(to_);
-    if (!originals || !copies || *originals != *copies) return differ("states of partitions");
+    if (!originals || !copies || *originals != *copies) return mismatch("partition states");
     return compare_hints();
   }
 
   Result<> compare_hints() {
     const auto counted = from_.count_hints();
     const auto copies = to_.count_hints();
-    if (!counted || !copies || *counted != *copies) return differ("hints");
-    return for_hints([this](const std::vector<KeptPayload>& hints, const ring::Key& after) -> Result<> {
+    if (!counted || !copies || *counted != *copies) return mismatch("hints");
+    return for_each_hint_batch([this](const std::vector<HintAndPayload>& hints, const ring::Key& after) -> Result<> {
       const auto copy = read_hints(to_, hints.front().first.target, after);
       if (!copy) return std::unexpected(copy.error());
       copied_.hints += hints.size();
-      return *copy == hints ? Result<>{} : differ("hints");
+      return *copy == hints ? Result<>{} : mismatch("hints");
     });
   }
 
-  // --- Both -------------------------------------------------------------------------------------
+  // --- Helpers ----------------------------------------------------------------------------------
 
-  template <class Act>
-  Result<> for_hints(const Act& act) {
+  template <class Action>
+  Result<> for_each_hint_batch(const Action& action) {
     const auto targets = from_.count_hints();
     if (!targets) return std::unexpected(targets.error());
     for (const auto& [target, count] : *targets) {
@@ -220,7 +220,7 @@ class Copying {
         const auto hints = read_hints(from_, target, after);
         if (!hints) return std::unexpected(hints.error());
         if (hints->empty()) break;
-        if (auto done = act(*hints, after); !done) return done;
+        if (auto done = action(*hints, after); !done) return done;
         after = hints->back().first.key;
       }
     }
@@ -234,9 +234,9 @@ class Copying {
     return std::move(states->rows);
   }
 
-  void tell(std::uint64_t rows) {
-    gone_through_ += rows;
-    if (progress_) progress_(gone_through_);
+  void report_progress(std::uint64_t rows) {
+    rows_processed_ += rows;
+    if (progress_) progress_(rows_processed_);
   }
 
   Engine& from_;
@@ -245,7 +245,7 @@ class Copying {
   std::vector<Engine::Record> records_;
   CopyState state_;
   Copied copied_;
-  std::uint64_t gone_through_{};
+  std::uint64_t rows_processed_{};
 };
 
 }  // namespace
@@ -253,15 +253,16 @@ class Copying {
 Result<bool> can_be_copied_to(Engine& from, Engine& to) {
   const auto records = from.load_records();
   if (!records) return std::unexpected(records.error());
-  const auto there = to.load_records();
-  if (!there) return std::unexpected(there.error());
-  if (there->empty() || *there == *records) return true;
-  const auto begun = std::ranges::find(*there, copy_record, &Engine::Record::first);
-  return begun != there->end() && decode_copy_state(begun->second).origin == origin_of(*records);
+  const auto target_records = to.load_records();
+  if (!target_records) return std::unexpected(target_records.error());
+  if (target_records->empty() || *target_records == *records) return true;
+  const auto checkpoint = std::ranges::find(*target_records, copy_record, &Engine::Record::first);
+  return checkpoint != target_records->end() &&
+         decode_copy_state(checkpoint->second).fingerprint == fingerprint_of(*records);
 }
 
 Result<Copied> copy_engine(Engine& from, Engine& to, const CopyProgress& progress) {
-  return Copying(from, to, progress).run();
+  return EngineCopier(from, to, progress).run();
 }
 
 }  // namespace starling::storage

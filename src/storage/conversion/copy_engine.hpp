@@ -13,15 +13,14 @@ struct Copied {
   std::uint64_t hints{};
 };
 
-/// Called now and then with the number of rows that were gone through.
+/// Receives the number of rows copied or verified so far, after each batch.
 using CopyProgress = std::function<void(std::uint64_t rows)>;
 
-/// Whether `to` is empty, or holds what copy_engine() has copied from `from` since that was last changed.
+/// Returns whether `to` is empty or holds a full or partial copy of the current contents of `from`.
 Result<bool> can_be_copied_to(Engine& from, Engine& to);
 
-/// Copies everything, and then compares both. It may be ended at any moment, also by a loss of power: the next call
-/// goes on. `to` has no identity before all of it is there, so that no node can begin a life in a part. `from` is only
-/// read; `storage_failed` where it is damaged.
+/// Copies and verifies everything, resuming after any interruption, including power loss. `to` gets its identity last,
+/// so that no node can boot from a partial copy. `from` is only read; if it is damaged the result is `storage_failed`.
 Result<Copied> copy_engine(Engine& from, Engine& to, const CopyProgress& progress);
 
 }  // namespace starling::storage

@@ -10,7 +10,7 @@
 namespace starling::cli {
 namespace {
 
-/// Of the node whose clients connect to `address`.
+/// Returns the peer address of the node that serves clients at `address`, if there is one.
 std::optional<std::string> peer_address_behind(const std::string& address) {
   api::ClientOptions options;
   options.nodes = {address};
@@ -26,7 +26,7 @@ std::optional<std::string> peer_address_behind(const std::string& address) {
 
 }  // namespace
 
-std::optional<std::string> client_addresses_in_words(std::vector<std::string> peers) {
+std::optional<std::string> client_address_advice(std::vector<std::string> peers) {
   std::vector<std::string> for_clients;
   for (std::string& address : peers) {
     auto peer = peer_address_behind(address);

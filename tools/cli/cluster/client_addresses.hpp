@@ -6,8 +6,8 @@
 
 namespace starling::cli {
 
-/// A node has an address for clients and another for its peers. Where clients' addresses were given for those of peers,
-/// says which, and the command with the right ones. Asks each address whether a client is answered there.
-std::optional<std::string> client_addresses_in_words(std::vector<std::string> peers);
+/// Probes `peers` for client addresses given by mistake. If there are any, returns a message with the corrected
+/// `cluster init` command.
+std::optional<std::string> client_address_advice(std::vector<std::string> peers);
 
 }  // namespace starling::cli

@@ -12,7 +12,7 @@
 
 namespace starling::cli {
 
-api::Result<std::string> numeric_peer(const std::string& words, std::chrono::milliseconds patience) {
+api::Result<std::string> numeric_peer(const std::string& words, std::chrono::milliseconds timeout) {
   const auto named = parse_host_port(words);
   if (parse_address(words) || !named || !is_host_name(named->host)) return words;
   std::promise<void> promise;
@@ -23,7 +23,7 @@ api::Result<std::string> numeric_peer(const std::string& words, std::chrono::mil
     return std::unexpected(api::Error{
         api::ErrorCode::invalid, {}, fmt::format("the name {} cannot be looked up: {}", named->host, why), {}});
   };
-  if (answered.wait_for(patience) != std::future_status::ready) return refuse("no name server answers");
+  if (answered.wait_for(timeout) != std::future_status::ready) return refuse("no name server answers");
   const names::Answer answer = look_ups.take().front();
   if (answer.numeric.empty()) return refuse(answer.why);
   // Nodes that have both kinds of address announce that of IPv4.
@@ -34,10 +34,10 @@ api::Result<std::string> numeric_peer(const std::string& words, std::chrono::mil
 }
 
 api::Result<std::vector<std::string>> numeric_peers(const std::vector<std::string>& words,
-                                                    std::chrono::milliseconds patience) {
+                                                    std::chrono::milliseconds timeout) {
   std::vector<std::string> numeric;
   for (const std::string& one : words) {
-    auto address = numeric_peer(one, patience);
+    auto address = numeric_peer(one, timeout);
     if (!address) return std::unexpected(std::move(address).error());
     numeric.push_back(*std::move(address));
   }

@@ -37,7 +37,7 @@ TEST_CASE("the help has every key with what it takes, its default and its bounds
   const std::string help = help_for_keys();
   for (const Key& key : known_keys())
     CHECK(help.contains("  --" + std::string(key.name) + " " + key.word + (key.while_running ? " *\n" : "\n")));
-  CHECK(help.contains("What a request may take when it does not say. Default: 2s; from 10ms to 10m."));
+  CHECK(help.contains("The timeout of requests that do not set one. Default: 2s; from 10ms to 10m."));
   CHECK(help.contains("Default: lan."));
 }
 

@@ -23,20 +23,20 @@ TEST_CASE("what can be changed while a node runs is, and each key is told of") {
   const Settings before = with("quorum.timeout = '2s'\nnode.zone = 'a'\n");
   const Settings wanted =
       with("quorum.timeout = '5s'\nnode.zone = 'b'\ngossip.probe_period = '2s'\ncluster.seeds = ['db-1:4702']\n");
-  const TakenOver taken = take_over(before, wanted);
+  const SettingsUpdate taken = update_settings(before, wanted);
   CHECK(taken.settings.quorum.timeout == 5s);
   CHECK(taken.settings.cluster.seeds == std::vector<std::string>{"db-1:4702"});
   CHECK(taken.settings.node.zone == "a");
   CHECK_FALSE(taken.settings.gossip.probe_period.has_value());
-  CHECK(taken.words ==
+  CHECK(taken.messages ==
         std::vector<std::string>{"node.zone = \"b\" needs a restart; until then it is \"a\"",
-                                 "cluster.seeds is [\"db-1:4702\"] from here on; it was []",
-                                 "quorum.timeout is \"5s\" from here on; it was \"2s\"",
-                                 "gossip.probe_period = \"2s\" needs a restart; until then it is left out"});
+                                 "cluster.seeds is now [\"db-1:4702\"]; it was []",
+                                 "quorum.timeout is now \"5s\"; it was \"2s\"",
+                                 "gossip.probe_period = \"2s\" needs a restart; until then it is unset"});
 
-  const TakenOver again = take_over(taken.settings, wanted);
-  CHECK(again.words.size() == 2);  // the restart is still due
-  CHECK(take_over(wanted, wanted).words.empty());
+  const SettingsUpdate again = update_settings(taken.settings, wanted);
+  CHECK(again.messages.size() == 2);  // the restart is still due
+  CHECK(update_settings(wanted, wanted).messages.empty());
 }
 
 TEST_CASE("a configuration that came through a pipe is not taken for an empty one when it is read again") {

@@ -23,15 +23,15 @@ struct Machine {
     settings.listen.peer = "0.0.0.0:4702";
   }
 
-  Doors find() const {
+  Endpoints find() const {
     REQUIRE(check(settings));
-    const auto found = find_doors(settings, hosts, own);
+    const auto found = resolve_endpoints(settings, hosts, own);
     REQUIRE_MESSAGE(found, found.error().message);
     return *found;
   }
   std::string error() const {
     if (const auto checked = check(settings); !checked) return checked.error().message;
-    const auto found = find_doors(settings, hosts, own);
+    const auto found = resolve_endpoints(settings, hosts, own);
     return found ? "" : found.error().message;
   }
 
@@ -45,32 +45,32 @@ struct Machine {
 TEST_CASE("without announced addresses others are told where the node listens") {
   Machine machine;
   machine.settings = {};
-  const Doors doors = machine.find();
-  CHECK(to_string(doors.client.listens) == "127.0.0.1:4701");
-  CHECK(doors.client.announced == doors.client.listens);
-  CHECK(doors.peer.announced == doors.peer.listens);
-  CHECK_FALSE(doors.peer.guessed);
+  const Endpoints endpoints = machine.find();
+  CHECK(to_string(endpoints.client.listens) == "127.0.0.1:4701");
+  CHECK(endpoints.client.announced == endpoints.client.listens);
+  CHECK(endpoints.peer.announced == endpoints.peer.listens);
+  CHECK_FALSE(endpoints.peer.inferred);
 }
 
 TEST_CASE("a node behind translated addresses announces others than it listens on, by name or number") {
   Machine machine;
   machine.settings.announce.client = "203.0.113.7:14701";
   machine.settings.announce.peer = "db-1.example:14702";
-  CHECK(names_in_doors(machine.settings) == std::vector<std::string>{"db-1.example"});
-  const Doors doors = machine.find();
-  CHECK(to_string(doors.client.listens) == "0.0.0.0:4701");
-  CHECK(to_string(doors.client.announced) == "203.0.113.7:14701");
-  CHECK(to_string(doors.peer.listens) == "0.0.0.0:4702");
-  CHECK(to_string(doors.peer.announced) == "203.0.113.7:14702");
+  CHECK(endpoint_host_names(machine.settings) == std::vector<std::string>{"db-1.example"});
+  const Endpoints endpoints = machine.find();
+  CHECK(to_string(endpoints.client.listens) == "0.0.0.0:4701");
+  CHECK(to_string(endpoints.client.announced) == "203.0.113.7:14701");
+  CHECK(to_string(endpoints.peer.listens) == "0.0.0.0:4702");
+  CHECK(to_string(endpoints.peer.announced) == "203.0.113.7:14702");
 }
 
 TEST_CASE("a name may stand for another address at the next start: the node is there") {
   Machine machine;
   machine.settings.announce.peer = "db-1.example:4702";
   machine.hosts["db-1.example"] = {ip("203.0.113.99")};
-  const Doors after = machine.find();
+  const Endpoints after = machine.find();
   CHECK(to_string(after.peer.announced) == "203.0.113.99:4702");
-  CHECK(after.peer.written == "db-1.example:4702");
+  CHECK(after.peer.configured == "db-1.example:4702");
 }
 
 TEST_CASE("clients are told the host of the announced peer address, unless they have one of their own") {
@@ -81,11 +81,11 @@ TEST_CASE("clients are told the host of the announced peer address, unless they 
 
 TEST_CASE("who listens everywhere announces the one address of the machine, and is told to choose among several") {
   Machine machine;
-  const Doors doors = machine.find();
-  CHECK(to_string(doors.peer.announced) == "172.17.0.2:4702");
-  CHECK(doors.peer.written == "172.17.0.2:4702");
-  CHECK(doors.peer.guessed);
-  CHECK(to_string(doors.client.announced) == "172.17.0.2:4701");
+  const Endpoints endpoints = machine.find();
+  CHECK(to_string(endpoints.peer.announced) == "172.17.0.2:4702");
+  CHECK(endpoints.peer.configured == "172.17.0.2:4702");
+  CHECK(endpoints.peer.inferred);
+  CHECK(to_string(endpoints.client.announced) == "172.17.0.2:4701");
 
   machine.own.push_back(ip("10.0.0.5"));
   CHECK(machine.error().contains("announce.peer = \"172.17.0.2:4702\""));
@@ -108,11 +108,11 @@ TEST_CASE("a node listens at the address that its own name stands for") {
   machine.settings.listen.client = "localhost:4701";
   machine.settings.listen.peer = "db-1.example:4702";
   machine.own.push_back(ip("203.0.113.7"));
-  const Doors doors = machine.find();
-  CHECK(to_string(doors.client.listens) == "127.0.0.1:4701");
-  CHECK(to_string(doors.peer.listens) == "203.0.113.7:4702");
-  CHECK(to_string(doors.peer.announced) == "203.0.113.7:4702");
-  CHECK(doors.peer.written == "db-1.example:4702");
+  const Endpoints endpoints = machine.find();
+  CHECK(to_string(endpoints.client.listens) == "127.0.0.1:4701");
+  CHECK(to_string(endpoints.peer.listens) == "203.0.113.7:4702");
+  CHECK(to_string(endpoints.peer.announced) == "203.0.113.7:4702");
+  CHECK(endpoints.peer.configured == "db-1.example:4702");
 }
 
 TEST_CASE("a name that stands for another machine is no place to listen at") {
