@@ -9,6 +9,8 @@
 #include "base/random.hpp"
 #include "storage/boot.hpp"
 #include "storage/kept_state.hpp"
+#include "storage/log/disk_files.hpp"
+#include "storage/log/log_engine.hpp"
 #include "storage/row.hpp"
 #include "storage/sqlite/sqlite_engine.hpp"
 
@@ -26,6 +28,22 @@ struct Write {
   std::uint64_t issued_at{};
   std::vector<causal::Dot> dots;
 };
+
+/// Opens the engine whose files are in `directory`. Never creates one.
+Result<std::unique_ptr<storage::Engine>> open_existing(const std::filesystem::path& directory) {
+  const storage::SqliteOptions sqlite{.directory = directory};
+  const std::filesystem::path log = directory / "starling.log";
+  std::error_code ignored;
+  const bool has_log = std::filesystem::is_directory(log, ignored);
+  if (has_log == std::filesystem::exists(directory / sqlite.file, ignored))
+    return fail(ErrorCode::invalid,
+                directory.native() + (has_log ? " holds both starling.db and starling.log: move the unused one away"
+                                              : " holds no data: give --dir the data directory of a stopped node"));
+  if (!has_log) return storage::SqliteEngine::open(sqlite);
+  auto files = storage::log::open_disk_files(log);
+  if (!files) return std::unexpected(std::move(files.error()));
+  return storage::LogEngine::open(*std::move(files), {.seed = 1});
+}
 
 Result<States> read_states(storage::Engine& engine) {
   auto rows = engine.load_states();
@@ -112,7 +130,7 @@ Result<> forget(storage::Engine& engine, const States& states, const std::vector
 }  // namespace
 
 Result<std::uint64_t> forget_writes(const ForgetPlan& plan) {
-  auto engine = storage::SqliteEngine::open({.directory = plan.directory});
+  auto engine = open_existing(plan.directory);
   if (!engine) return std::unexpected(engine.error());
   const auto states = read_states(**engine);
   if (!states) return std::unexpected(states.error());

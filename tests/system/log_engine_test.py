@@ -4,6 +4,7 @@ import subprocess
 import time
 
 import harness
+from chaos.programs import program
 from three_nodes_test import Workload
 
 
@@ -78,6 +79,19 @@ class LogEngine(harness.SystemTest):
             for number in range(60):
                 client.call("kv.delete", f"key {number}", {})
         self.wait_until(lambda: len(list(node.directory.glob("data/starling.log/segment-*"))) <= 3)
+
+    def test_kvbench_forgets_writes_in_a_log_and_creates_no_database(self):
+        first, second = self.cluster(2, storage__engine="log")
+        with first.connect() as client:
+            for i in range(50):
+                client.put(f"key-{i}", "value", w="all")
+        second.stop()
+        for directory, works in (second.directory / "data", True), (second.directory, False):
+            done = subprocess.run([program("kvbench"), "forget", "--dir", directory, "--writes", "3"],
+                                  capture_output=True, text=True, timeout=harness.PATIENCE)
+            self.assertEqual(done.stdout == "3 writes forgotten\n", works, done.stderr)
+            self.assertFalse((directory / "starling.db").exists())
+        second.start("ready:")
 
     def convert(self, node, engine):
         return subprocess.run([harness.KVNODE, "--node.data_dir", node.directory / "data", "--convert-storage", engine],

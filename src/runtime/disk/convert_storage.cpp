@@ -20,9 +20,9 @@ namespace fs = std::filesystem;
 using Opened = Result<std::unique_ptr<storage::Engine>>;
 
 constexpr const char* unfinished_suffix = ".converting";
-constexpr const char* left_suffix = ".converted";
+constexpr const char* retired_suffix = ".converted";
 
-const char* word_of(EngineKind kind) { return kind == EngineKind::log ? "log" : "sqlite"; }
+const char* engine_name(EngineKind kind) { return kind == EngineKind::log ? "log" : "sqlite"; }
 
 std::string file_of(EngineKind kind) { return kind == EngineKind::log ? log_directory : storage::SqliteOptions{}.file; }
 
@@ -36,26 +36,32 @@ class Conversion {
 
   Result<std::string> run() {
     std::error_code ignored;
-    if (engine_of(settings_) == to_ && fs::exists(path(file_of(to_)), ignored))
-      return fmt::format("nothing to do: {} has its data in the engine \"{}\"", settings_.node.data_dir.native(),
-                         word_of(to_));
-    if (!fs::exists(path(file_of(from_)), ignored))
-      return fail(ErrorCode::invalid,
-                  fmt::format("there is no data in {} to convert", settings_.node.data_dir.native()));
-    const auto copied = copy();
-    if (!copied) return std::unexpected(copied.error());
-    if (auto placed = exchange(); !placed) return std::unexpected(std::move(placed.error()));
-    return fmt::format(
-        "{} has its data in the engine \"{}\" from now on: {} rows and {} hints, compared with those "
-        "before. These are kept as {}{}, to be removed when you like",
-        settings_.node.data_dir.native(), word_of(to_), copied->rows, copied->hints, file_of(from_), left_suffix);
+    const std::string& directory = settings_.node.data_dir.native();
+    std::string verified;
+    if (auto single = check_single_engine(directory); !single) {
+      if (!copy_is_installed()) return std::unexpected(std::move(single.error()));
+    } else if (!fs::exists(path(file_of(from_)), ignored)) {
+      if (!fs::exists(path(file_of(to_)), ignored))
+        return fail(ErrorCode::invalid, fmt::format("there is no data in {} to convert", directory));
+      return fmt::format("nothing to do: {} already uses the engine \"{}\"", directory, engine_name(to_));
+    } else {
+      const auto copied = copy();
+      if (!copied) return std::unexpected(copied.error());
+      if (auto installed = install_copy(); !installed) return std::unexpected(std::move(installed.error()));
+      verified = fmt::format(": {} rows and {} hints copied and verified", copied->rows, copied->hints);
+    }
+    const std::string retired = unused_retired_name();
+    if (auto renamed = rename_durably(file_of(from_), retired); !renamed)
+      return std::unexpected(std::move(renamed.error()));
+    return fmt::format("{} now uses the engine \"{}\"{}. The original is kept as {} and can be deleted", directory,
+                       engine_name(to_), verified, retired);
   }
 
  private:
   fs::path path(const std::string& file) const { return settings_.node.data_dir / file; }
   std::string unfinished() const { return file_of(to_) + unfinished_suffix; }
 
-  /// Without a reserve: the other engine has one, and a conversion that finds no room ends.
+  /// Opens an engine without a disk reserve: on a full disk the conversion just fails.
   Opened open(EngineKind kind, const std::string& file) {
     if (kind == EngineKind::sqlite) {
       storage::SqliteOptions options = sqlite_options(settings_);
@@ -71,13 +77,13 @@ class Conversion {
     return storage::LogEngine::open(*std::move(files), options);
   }
 
-  /// Closes both at its end.
+  /// Copies the data under a temporary name, resuming an earlier attempt, and closes both engines.
   Result<storage::Copied> copy() {
     const auto from = open(from_, file_of(from_));
     if (!from) return std::unexpected(from.error());
     auto to = open(to_, unfinished());
-    const auto fits = to ? storage::can_be_copied_to(**from, **to) : false;
-    if (!fits || !*fits) {
+    const auto resumable = to ? storage::can_be_copied_to(**from, **to) : false;
+    if (!resumable || !*resumable) {
       to = {};
       remove_unfinished();
       to = open(to_, unfinished());
@@ -94,34 +100,54 @@ class Conversion {
   void remove_unfinished() const {
     std::error_code ignored;
     fs::remove_all(path(unfinished()), ignored);
-    remove_beside(unfinished());
+    remove_side_files(unfinished());
   }
-  /// What SQLite's engine has beside its file, which is whole without it.
-  void remove_beside(const std::string& file) const {
+  /// Removes the auxiliary files of a closed SQLite database.
+  void remove_side_files(const std::string& file) const {
     std::error_code ignored;
     for (const char* end : {"-wal", "-shm", "-reserve", storage::lock_suffix}) fs::remove(path(file + end), ignored);
   }
 
-  /// A directory that has both counts as one of SQLite. So the moment in which the new engine takes over is that in
-  /// which the file of SQLite gets its name, or another one.
-  Result<> exchange() {
-    std::error_code why;
-    if (fs::exists(path(unfinished() + "-wal"), why) && fs::file_size(path(unfinished() + "-wal"), why) != 0)
-      return fail(ErrorCode::storage_failed, "SQLite could not work its log into the copy");
-    fs::remove_all(path(file_of(to_)), why);
-    if (!why) fs::rename(path(unfinished()), path(file_of(to_)), why);
-    auto done = why ? failed(why) : storage::log::sync_directory(settings_.node.data_dir);
-    if (!done) return done;
-    const fs::path left = path(file_of(from_) + left_suffix);
-    fs::remove_all(left, why);
-    if (!why) fs::rename(path(file_of(from_)), left, why);
-    remove_beside(file_of(from_));
-    remove_beside(unfinished());
-    return why ? failed(why) : storage::log::sync_directory(settings_.node.data_dir);
+  bool has_content(const std::string& file) const {
+    std::error_code error;
+    return !fs::is_empty(path(file), error) && !error;
   }
 
-  static Result<> failed(const std::error_code& why) {
-    return fail(ErrorCode::storage_failed, fmt::format("the copy could not be put in its place: {}", why.message()));
+  Result<> install_copy() const {
+    if (has_content(unfinished() + "-wal"))
+      return fail(ErrorCode::storage_failed, "SQLite could not checkpoint the copy; check the disk and convert again");
+    return rename_durably(unfinished(), file_of(to_));
+  }
+
+  /// Returns whether both engines hold the same boot of the same node, as after a crash between the two renames.
+  bool copy_is_installed() {
+    if (!has_content(file_of(from_)) || !has_content(file_of(to_))) return false;
+    const auto from = open(from_, file_of(from_));
+    const auto to = open(to_, file_of(to_));
+    if (!from || !to) return false;
+    const auto original = (*from)->load_records();
+    const auto copied = (*to)->load_records();
+    return original && copied && !original->empty() && *original == *copied;
+  }
+
+  /// Returns a name for the original that does not overwrite the original of an earlier conversion.
+  std::string unused_retired_name() const {
+    std::string name = file_of(from_) + retired_suffix;
+    std::error_code ignored;
+    for (int number = 2; fs::exists(path(name), ignored); ++number)
+      name = fmt::format("{}{}.{}", file_of(from_), retired_suffix, number);
+    return name;
+  }
+
+  Result<> rename_durably(const std::string& from, const std::string& to) const {
+    std::error_code error;
+    fs::rename(path(from), path(to), error);
+    if (!error && has_content(from + "-wal")) fs::rename(path(from + "-wal"), path(to + "-wal"), error);
+    if (error)
+      return fail(ErrorCode::storage_failed,
+                  fmt::format("cannot rename {} to {}: {}", path(from).native(), to, error.message()));
+    remove_side_files(from);
+    return storage::log::sync_directory(settings_.node.data_dir);
   }
 
   const Settings& settings_;

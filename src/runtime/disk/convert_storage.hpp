@@ -7,9 +7,8 @@
 
 namespace starling::runtime {
 
-/// Moves what a node keeps into the other storage engine, while no process runs on its directory. The files of the
-/// engine before stay beside the new ones, under another name. It may be ended at any moment: either engine is in its
-/// place then, whole, and the next call goes on. Returns what was done, in a sentence.
+/// Converts a stopped node's data to the engine `to` and returns a message for the operator. The original is renamed,
+/// never deleted. After an interruption at any point the next call resumes.
 Result<std::string> convert_storage(const Settings& settings, EngineKind to, const storage::CopyProgress& progress);
 
 }  // namespace starling::runtime

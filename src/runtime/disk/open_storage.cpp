@@ -135,6 +135,7 @@ Result<OpenStorage> open_storage(const Settings& settings, Random& random) {
   if (settings.storage.engine == EngineKind::memory)
     return begin_life(std::make_unique<storage::MemoryEngine>(), settings, random);
   if (auto allowed = check_rights(settings.node.data_dir); !allowed) return std::unexpected(std::move(allowed.error()));
+  if (auto single = check_single_engine(settings.node.data_dir); !single) return std::unexpected(single.error());
   if (engine_of(settings) == EngineKind::log) {
     const storage::LogEngineOptions options = log_options(settings, random.next());
     return open_or_salvage(

@@ -1,5 +1,7 @@
 #include "runtime/disk/storage_location.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <system_error>
 
@@ -22,6 +24,20 @@ std::uint64_t reserve_on_disk_of(std::filesystem::path directory, std::uint64_t 
 }
 
 }  // namespace
+
+Result<> check_single_engine(const std::filesystem::path& directory) {
+  const std::string database = storage::SqliteOptions{}.file;
+  std::error_code ignored;
+  if (!std::filesystem::exists(directory / database, ignored) ||
+      !std::filesystem::is_directory(directory / log_directory, ignored))
+    return {};
+  return fail(ErrorCode::invalid,
+              fmt::format("{0} holds the files of two storage engines, {1} ({2} bytes) and {3}. If `kvnode "
+                          "--convert-storage` was interrupted, run it again. Otherwise move the one without this "
+                          "node's data out of the directory; `du -sh --time {0}/starling.*` shows their sizes and ages",
+                          directory.native(), database, std::filesystem::file_size(directory / database, ignored),
+                          log_directory));
+}
 
 EngineKind engine_of(const Settings& settings) {
   const std::filesystem::path& directory = settings.node.data_dir;

@@ -8,15 +8,17 @@
 #include "storage/log/log_engine.hpp"
 #include "storage/sqlite/sqlite_engine.hpp"
 
-/// Where a data directory has its rows, and how the settings want them to be kept.
+/// The engine of a data directory, and its options.
 namespace starling::runtime {
 
-/// The directory of a log, in that of the node.
+/// The log engine's subdirectory of the data directory.
 inline constexpr const char* log_directory = "starling.log";
 
-/// A data directory goes on with the engine that it has.
+/// Fails, with advice, if `directory` holds the files of both engines: either may be the node's only data.
+Result<> check_single_engine(const std::filesystem::path& directory);
+/// Returns the engine whose files the data directory holds, or the configured one for a new directory.
 EngineKind engine_of(const Settings& settings);
-/// Only the log engine with full durability has a sync to send before.
+/// Returns when writes are replicated. Only the log engine with full durability can send before its sync.
 storage::Sending sending_of(const Settings& settings);
 
 /// The memory of `storage.cache`, and what shares it.
@@ -25,11 +27,11 @@ struct Cache {
   std::uint64_t digest_bytes() const { return bytes / 8; }
   std::uint64_t engine_bytes() const { return bytes - digest_bytes(); }
 };
-/// Of a node that may use so much `memory`.
+/// Returns the cache size for a node that may use `memory` bytes.
 Cache cache_of(const Settings& settings, std::uint64_t memory = memory_max());
 
 storage::SqliteOptions sqlite_options(const Settings& settings);
-/// `seed`: what no client can guess.
+/// Returns the log engine's options. Clients must not be able to guess `seed`.
 storage::LogEngineOptions log_options(const Settings& settings, std::uint64_t seed);
 
 }  // namespace starling::runtime
