@@ -93,6 +93,9 @@ if programs
 endif
 if programs and get_option('tools') and get_option('tests')
   doctest = dependency('doctest', include_type: 'system')
-  rapidcheck = cpp.find_library('rapidcheck')
+  rapidcheck = cpp.find_library('rapidcheck', required: false)  # Debian has no .pc file for it
+  if not rapidcheck.found()
+    rapidcheck = dependency('rapidcheck', include_type: 'system')
+  endif
   subdir('tests')
 endif

@@ -1,5 +1,5 @@
-# Debian has llhttp as sources only, beside the package for Node.js that is made of them.
-llhttp = dependency('libllhttp', required: false, include_type: 'system')
+# Debian 12 has llhttp as sources only, beside the package for Node.js that is made of them.
+llhttp = dependency('libllhttp', required: not import('fs').exists('/usr/share/llhttp/llhttp.c'), include_type: 'system')
 if not llhttp.found()
   add_languages('c', native: false)
   llhttp_headers = include_directories('/usr/share/include/llhttp', is_system: true)

@@ -116,7 +116,7 @@ class Package(unittest.TestCase):
     def test_further_nodes_of_the_machine_join_the_first_and_are_upgraded_with_it(self):
         self.does("kvcli", "put", "greeting", "hello")
         manual = (SOURCE / "docs/install.md").read_text()
-        commands = manual.split("**Several nodes on one machine**")[1].split("```")[1].removeprefix("sh")
+        commands = manual.split("## Several nodes on one machine")[1].split("```")[1].removeprefix("sh")
         self.does("sh", "-ec", commands.replace("sudo ", ""))
         self.apt("install", NEWER)
         for node in ("127.0.0.1", "127.0.0.2", "127.0.0.3"):
@@ -140,6 +140,9 @@ class Package(unittest.TestCase):
         self.serves("greeting", "hello")
         self.apt("purge", "python3-starling")
         self.does("test", "!", "-e", "/usr/lib/python3/dist-packages/starling")
+
+    def test_the_package_has_the_licence_of_llhttp(self):
+        self.assertIn("Fedor Indutny", (self.files / "newer/usr/share/doc/starling/copyright").read_text())
 
     def test_lintian_finds_no_error(self):
         done = subprocess.run(["lintian", "--allow-root", "--fail-on", "error", self.files / "starling.deb",
