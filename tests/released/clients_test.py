@@ -3,12 +3,14 @@
 import os
 import pathlib
 import subprocess
+import sys
+import tarfile
 
 import two_releases
 
 import strangers_test
 
-RELEASE = pathlib.Path(__file__).parent / two_releases.programs.RELEASE
+RELEASE = pathlib.Path(__file__).parent / "fbcf285"
 strangers_test.HERE = RELEASE
 
 
@@ -33,6 +35,17 @@ class Library(two_releases.harness.SystemTest):
             "keys that begin with a: 2",
             "after the remove: not there",
         ])
+
+
+class PythonPackage(two_releases.harness.SystemTest):
+    def test_a_program_for_the_released_package_runs_with_it_and_with_todays(self) -> None:
+        release = RELEASE.with_name("30bae78")
+        with tarfile.open(release / "python.tar.xz") as archive:
+            archive.extractall(self.root)
+        address = "{}:{}".format(*self.cluster()[0].client)
+        for bucket, package in ("released", self.root), ("today", two_releases.programs.ROOT / "src/python"):
+            subprocess.run([sys.executable, release / "python_program.py", address, bucket], check=True,
+                           env={**os.environ, "PYTHONPATH": str(package)}, timeout=two_releases.harness.PATIENCE)
 
 
 if __name__ == "__main__":

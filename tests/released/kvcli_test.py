@@ -1,6 +1,7 @@
 """kvcli of either release at nodes of the other: what people type, and what scripts read."""
 
 import json
+import os
 
 import two_releases
 from two_releases import RELEASED, TODAY
@@ -15,6 +16,8 @@ class Kvcli(two_releases.TwoReleases):
         self.wait_until(lambda: self.is_waiting(members[1], "new"))
         self.say = lambda *words, code=OK: self.kvcli(kvcli, members[1], *words, code=code)
         self.use_keys()
+        if not two_releases.programs.IS_FIRST:
+            self.use_large_values_and_backups(nodes)
         self.look_at_the_cluster()
         self.price_changes()
 
@@ -24,6 +27,16 @@ class Kvcli(two_releases.TwoReleases):
             status = client.call("cluster.status")
         return ([waiting[b"name"] for waiting in status[b"waiting"]] == [name.encode()]
                 and all(member[b"name"] for member in status[b"members"]))
+
+    def use_large_values_and_backups(self, nodes: dict[str, str]) -> None:
+        original, copy, backup = self.root / "original", self.root / "copy", self.root / "backup"
+        original.write_bytes(os.urandom(9 << 20))
+        self.say("put", "large", "--file", original)
+        self.say("backup", backup)
+        empty = self.lone_node("empty", release=nodes)
+        self.kvcli(TODAY, empty, "restore", backup)
+        self.kvcli(RELEASED, empty, "get", "large", "-o", copy)
+        self.assertTrue(copy.read_bytes() == original.read_bytes())
 
     def use_keys(self):
         self.say("put", "greeting", "hello")
@@ -52,8 +65,9 @@ class Kvcli(two_releases.TwoReleases):
         self.kvcli(TODAY, old, "-b", "names", "put", "--blind", "ann", "2")
         self.kvcli(TODAY, old, "put", "k", "3")
         file = str(self.root / "f")
-        with self.assertRaisesRegex(AssertionError, "release 0.1.0.*--bucket"):  # it has no way to list all buckets
-            self.kvcli(TODAY, old, "export", file)
+        if two_releases.programs.IS_FIRST:
+            with self.assertRaisesRegex(AssertionError, "release 0.1.0.*--bucket"):  # it has no way to list all buckets
+                self.kvcli(TODAY, old, "export", file)
         self.kvcli(TODAY, old, "export", file, "-b", "names", "-b", "")
         self.kvcli(TODAY, new, "import", file)
         self.assertEqual(self.kvcli(TODAY, new, "get", "k"), "3\n")

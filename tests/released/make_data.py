@@ -90,6 +90,11 @@ def make(nodes: list[DataNode]) -> dict:
             "rows": EXPECTED}
 
 
+def unless_recreated(file: tarfile.TarInfo) -> tarfile.TarInfo | None:
+    """Leaves out the files that hold no data and that a node creates again."""
+    return None if file.name.endswith(("-shm", "reserve")) else file
+
+
 def main() -> None:
     folder = two_releases.programs.folder_of_programs()
     release = {"kvnode": str(folder / "kvnode")}
@@ -103,9 +108,8 @@ def main() -> None:
                 if node.runs():
                     node.kill()
         with tarfile.open(data_nodes.DIRECTORIES, "w:xz", preset=9) as archive:
-            for file in sorted(pathlib.Path(root).glob("*/data/starling.db*")):
-                if not file.name.endswith("-shm"):  # SQLite makes it anew
-                    archive.add(file, file.relative_to(root))
+            for file in sorted(pathlib.Path(root).glob("*/data/starling.*")):
+                archive.add(file, file.relative_to(root), filter=unless_recreated)
         # Only now: to ask a file is to change it.
         manifest["hints"] = {node.name: node.query("SELECT count(*) FROM hints") for node in nodes}
         manifest["hints_with_payload"] = sum(node.query("SELECT count(payload) FROM hints") for node in nodes)

@@ -2,6 +2,8 @@
 """The programs of a release: unpacked from where releases are kept, or built from the release's commit.
 
     programs.py             prints the folder that has them; ends with 77 and the reason if there is none
+
+$RELEASE selects the release, here and in all tests of this folder; the default is the latest.
 """
 
 import fcntl
@@ -14,7 +16,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 BUILD = ROOT / os.environ.get("BUILD", "build")
-RELEASE = "fbcf285"
+RELEASE = os.environ.get("RELEASE", "30bae78")
+IS_FIRST = RELEASE == "fbcf285"  # SQLite only, no Python package, and no scan over all buckets
 PROGRAMS = ("kvnode", "kvcli")
 NAMES_CLASH = {"ring": "src/ring", "repair": "src/repair", "gateway": "src/gateway", "runtime": "src/runtime",
                "kvcli": "tools"}
@@ -26,8 +29,8 @@ class Missing(Exception):
 
 
 def kept() -> Path:
-    """Where releases are kept, compressed: beside the checkout, unless the environment names a folder."""
-    return Path(os.environ.get("STARLING_RELEASED") or ROOT.parent / "shared/released" / RELEASE)
+    """Returns the release's folder of compressed programs, under $STARLING_RELEASED or beside the checkout."""
+    return Path(os.environ.get("STARLING_RELEASED") or ROOT.parent / "shared/released") / RELEASE
 
 
 def runs(program: Path) -> bool:
@@ -61,7 +64,7 @@ def configure(source: Path) -> None:
     """To be built soon: hardly optimised, and all files of a target as one where their names allow."""
     (source / "src/sim/meson.build").write_text("sim = disabler()\n")  # it takes single objects out of libraries
     (source / "tests/meson.build").write_text("")
-    for target, folder in NAMES_CLASH.items():
+    for target, folder in NAMES_CLASH.items() if IS_FIRST else ():
         file = source / folder / "meson.build"
         before, name, rest = file.read_text().partition(f"('{target}',")
         rest = rest.replace("dependencies:", "override_options: 'unity=off', dependencies:", 1)

@@ -30,7 +30,7 @@ class Node(nodes.Node):
         code = self.stop()
         if code != 0:
             raise AssertionError(f"{self.name} ended with {code}: {self.log_text()}")
-        if release is RELEASED and (self.directory / "data/starling.log").exists():
+        if release is RELEASED and programs.IS_FIRST and (self.directory / "data/starling.log").exists():
             subprocess.run([TODAY["kvnode"], "--node.data_dir", self.directory / "data", "--convert-storage", "sqlite"],
                            check=True, stdout=subprocess.DEVNULL)
         self.release = release
