@@ -75,6 +75,7 @@ class Membership final : public port::Peers {
   bool suspected(NodeId node) const override;
   wire::Version speaks(NodeId node) const override;
   const Breaks& breaks() const { return breaks_; }
+  const Strangers& strangers() const { return strangers_; }
 
   /// The version of the peer protocol that every member of the ring speaks, the absent included, as far as was heard.
   /// What all have to know before one uses it (a new stage of a ring change, a new kind of row) waits for it.

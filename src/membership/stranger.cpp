@@ -7,6 +7,7 @@ namespace starling::membership {
 namespace {
 
 constexpr Duration quiet_period = 10s;
+constexpr Duration caller_retention = 30s;
 
 }  // namespace
 
@@ -19,8 +20,10 @@ void Strangers::on_datagram(Address from, const wire::Datagram& datagram, std::s
              fmt::format("{} belongs to cluster {}, we to {}: check who names whose address as a seed", to_string(from),
                          to_string(datagram.cluster), to_string(courier.cluster())));
   // Only a question is answered: two clusters that answered each other's answers would never stop.
-  if (std::holds_alternative<wire::Ping>(datagram.body))
-    courier.send_bare({.to = from, .reader = {}, .body = wire::WrongCluster{}, .bytes_max = bytes}, out);
+  if (!std::holds_alternative<wire::Ping>(datagram.body)) return;
+  caller_ = from;
+  caller_until_ = now + caller_retention;
+  courier.send_bare({.to = from, .reader = {}, .body = wire::WrongCluster{}, .bytes_max = bytes}, out);
 }
 
 }  // namespace starling::membership

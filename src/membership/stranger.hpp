@@ -1,5 +1,7 @@
 #pragma once
 
+#include <optional>
+
 #include "membership/courier.hpp"
 
 namespace starling::membership {
@@ -10,8 +12,14 @@ class Strangers {
  public:
   void on_datagram(Address from, const wire::Datagram& datagram, std::size_t bytes, Courier& courier, Instant now,
                    port::Outbox& out);
+  /// Returns the last node of another cluster that pinged this one, if it did so recently.
+  std::optional<Address> recent_caller(Instant now) const {
+    return now < caller_until_ ? std::optional(caller_) : std::nullopt;
+  }
 
  private:
+  Address caller_;
+  Instant caller_until_{};
   Instant quiet_until_{};
 };
 

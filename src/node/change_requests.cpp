@@ -92,7 +92,9 @@ void ChangeRequests::dry_run(const Cluster& cluster, const Asked& asked, const t
         asked.client,
         {ErrorCode::unavailable, "a change is under way: what another one would move is known when it is over"}, out);
   const auto away = topology::away(cluster.view(now));
-  auto begun = intent.empty() ? topology::rebalance(ring, away).value_or(ring) : topology::begin(ring, intent, away);
+  // A plan that names no nodes shows the change that begins without a command, which includes automatic joins.
+  const auto next = intent.empty() ? topology::Intent{.come = eager_joiners(cluster, now), .go = {}} : intent;
+  auto begun = next.empty() ? topology::rebalance(ring, away).value_or(ring) : topology::begin(ring, next, away);
   if (!begun) return refuse(asked.client, std::move(begun.error()), out);
   auto reply =
       change_reply(ring, topology::forecast(ring, *begun, away), nameable(cluster, ring, now), partition_bytes_);

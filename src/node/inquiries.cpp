@@ -80,6 +80,7 @@ void InquiryDispatch::operator()(port::StatusRequest&&) {
       status.problems.push_back(std::move(problem));
     if (auto problem = still_alone_problem(rooms.boot.records, *rooms.ring(), rooms.config))
       status.problems.push_back(*std::move(problem));
+    if (auto problem = foreign_node_problem(rooms.membership, now)) status.problems.push_back(*std::move(problem));
     const std::size_t replicas = rooms.ring()->preference_list({0}).size();
     for (auto& problem : levels_problems(rooms.config.read, rooms.config.write, replicas))
       status.problems.push_back(std::move(problem));

@@ -33,4 +33,14 @@ std::optional<port::Problem> still_alone_problem(const Records& records, const r
       "it, and 'kvcli import FILE'. If it is to stay alone, take the seeds out of its configuration"};
 }
 
+std::optional<port::Problem> foreign_node_problem(const membership::Membership& membership, Instant now) {
+  const auto caller = membership.strangers().recent_caller(now);
+  if (!caller) return std::nullopt;
+  for (const auto& member : membership.members())
+    if (member.peer == *caller && member.state == wire::MemberState::alive) return std::nullopt;  // it has joined since
+  return port::Problem{"the node at " + to_string(*caller) + " contacts this node, but belongs to a separate cluster",
+                       "if it should join this cluster, run 'kvcli status' there for the steps. Otherwise remove this "
+                       "node's address from its cluster.seeds, or from its members with 'kvcli cluster remove'"};
+}
+
 }  // namespace starling::node

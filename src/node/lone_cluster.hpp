@@ -1,5 +1,6 @@
 #pragma once
 
+#include "membership/membership.hpp"
 #include "node/config.hpp"
 #include "node/fork.hpp"
 #include "port/client.hpp"
@@ -17,5 +18,8 @@ Result<std::optional<Records>> without_lone_cluster(const Records& records);
 
 /// The node has not given that cluster up for the one of its seeds. `records` are those of the start.
 std::optional<port::Problem> still_alone_problem(const Records& records, const ring::Ring& ring, const Config& config);
+
+/// Reports a node of another cluster that keeps contacting this one, usually because it was meant to join.
+std::optional<port::Problem> foreign_node_problem(const membership::Membership& membership, Instant now);
 
 }  // namespace starling::node

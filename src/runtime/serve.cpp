@@ -73,7 +73,12 @@ void report_boot(const storage::BootRecord& boot, bool left_alone, Log& log) {
 /// Where others reach the node, if that is not where it listens.
 void report_endpoints(const Endpoints& endpoints, Log& log) {
   const auto tell = [&](const Endpoint& endpoint, std::string_view others, std::string_view key) {
-    if (endpoint.inferred)
+    if (to_string(endpoint.listens).starts_with("127.0.1.1:") && !parse_address(endpoint.configured))
+      log.warning(
+          fmt::format("/etc/hosts maps {} to loopback, so {} cannot connect from other machines. Listen on 0.0.0.0:{} "
+                      "and put the name into {}",
+                      endpoint.configured, others, endpoint.listens.port, key));
+    else if (endpoint.inferred)
       log.info(fmt::format("{} are told that this node is at {}. If they reach it at another address, set {}", others,
                            to_string(endpoint.announced), key));
     else if (endpoint.announced != endpoint.listens)
@@ -83,6 +88,11 @@ void report_endpoints(const Endpoints& endpoints, Log& log) {
   };
   tell(endpoints.client, "clients", "announce.client");
   tell(endpoints.peer, "other nodes", "announce.peer");
+  if (endpoints.http && is_loopback(endpoints.http) && !is_loopback(endpoints.client.listens))
+    log.info(
+        fmt::format("the HTTP API, the status page and the metrics are on loopback only. For other machines, set "
+                    "listen.http = \"0.0.0.0:{}\"",
+                    endpoints.http.port));
 }
 
 /// Several nodes may share a machine, and none of them has asked for the standard port.
@@ -130,7 +140,8 @@ struct FromOperator {
 Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& lane, const storage::BootRecord& boot,
              Log& log, Random& random, StartJob& start) {
   const Settings& settings = given.settings;
-  const node::Config config = node_config(settings, endpoints, numeric_seeds(settings.cluster.seeds));
+  const auto seeds = effective_seeds(settings, endpoints.peer);
+  const node::Config config = node_config(settings, endpoints, numeric_seeds(seeds));
   Loop loop;
   node::Node node(config, boot, random.fork());
   const NamesInLog names(log, node);
@@ -142,7 +153,7 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
     return std::unexpected(std::move(listening.error()));
   if (auto listening = listen_text(endpoints, driver, log); !listening)
     return std::unexpected(std::move(listening.error()));
-  Resolver resolver(loop, driver, log, settings.cluster.seeds);
+  Resolver resolver(loop, driver, log, seeds);
   StopSignals signals(loop, [&] {
     log.announce("stopping");
     notify_service_manager("STOPPING=1");
@@ -150,7 +161,7 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   });
   Reload reload(settings, given.again, given.log_file, log, [&](const Settings& changed) {
     driver.take_over(node_config(changed, endpoints, {}));
-    resolver.change_to(changed.cluster.seeds);
+    resolver.change_to(effective_seeds(changed, endpoints.peer));
   });
   HangUp hang_up(loop, [&] {
     if (!given.log_file.terminal_is_gone()) return reload.run();

@@ -71,6 +71,16 @@ class Operator(harness.SystemTest):
                 self.assertEqual(client.value("greeting"), None if has_stored else b"hello")
                 problems = str(client.call("cluster.status")[b"problems"])
                 self.assertEqual("in a cluster of itself alone" in problems, has_stored, problems)
+        with first.connect() as client:
+            self.wait_until(lambda: f"{node.peer} contacts this node" in str(client.call("cluster.status")))
+
+    def test_the_plan_is_not_empty_while_a_node_waits_to_join_automatically(self):
+        first, second = self.cluster(2)
+        second.stop()  # without a majority the join cannot begin
+        self.node("third", cluster__seeds=first.peer).start()
+        with first.connect() as client:
+            self.wait_until(lambda: client.call("cluster.status")[b"waiting"])
+            self.assertGreater(client.call("cluster.plan", {})[b"moving"], 0)
 
 
 if __name__ == "__main__":

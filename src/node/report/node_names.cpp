@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/node_name.hpp"
 #include "base/spelling.hpp"
 
 namespace starling::node {
@@ -51,8 +52,12 @@ std::string listed(std::vector<std::string> names) {
 }
 
 Result<NodeId> find_node(const port::NodeName& name, const std::vector<Named>& known) {
-  const auto is_meant = [&](const Named& one) {
+  const auto is_exact = [&](const Named& one) {
     return one.name == name.words || to_string(one.node) == name.words || (name.address && one.peer == *name.address);
+  };
+  const bool exact = std::ranges::any_of(known, is_exact);
+  const auto is_meant = [&](const Named& one) {
+    return exact ? is_exact(one) : is_default_name_on(one.name, name.words);
   };
   const auto found = std::ranges::find_if(known, is_meant);
   if (found == known.end()) {

@@ -35,7 +35,8 @@ std::string names_of(const membership::Membership& membership, const auto& nodes
   return listed(std::move(names));
 }
 
-/// By name, id, or peer address. `not_found` with the nearest known name; `invalid` for a name that two nodes have.
+/// Finds a node by name, id or peer address, or else by host name. Fails with `not_found` and the nearest known name,
+/// or with `invalid` if two nodes match.
 Result<NodeId> find_node(const port::NodeName& name, const std::vector<Named>& known);
 
 }  // namespace starling::node

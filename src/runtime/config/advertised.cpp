@@ -84,27 +84,9 @@ Result<Address> listen_address(const Settings& settings, std::string key, const 
   return at;
 }
 
-/// Resolves an announced address. Among several addresses of a name it makes the same choice at every start.
-Result<Address> announced_address(std::string key, const std::string& text, const Address& listens, const Hosts& hosts,
-                                  std::span<const Address> own) {
-  const auto configured = parse_configured(std::move(key), text);
-  if (!configured) return std::unexpected(configured.error());
-  if (configured->name.empty()) return configured->address;
-  const auto& found = hosts.at(configured->name);
-  const auto best = std::ranges::min_element(found, {}, [&](const Address& one) {
-    return std::tuple(is_loopback(one), !is_local(own, one), !is_v4(one), one.ip);
-  });
-  if (is_loopback(*best) && !is_loopback(listens) && configured->name != "localhost")
-    return fail(
-        ErrorCode::invalid,
-        fmt::format("{}: on this machine {} stands for {}, where no other machine can reach it: mend /etc/hosts, "
-                    "or announce an IP address",
-                    configured->key, configured->name, host_of(*best)));
-  return at_port(*best, configured->address.port);
-}
-
-/// Returns the address to announce for a wildcard listener, or fails if the machine has several.
-Result<Address> only_address(std::string_view purpose, const Address& listens, std::span<const Address> own) {
+/// Returns the addresses at which other machines can reach a listener.
+std::vector<Address> external_addresses(const Address& listens, std::span<const Address> own) {
+  if (!is_wildcard(listens)) return {listens};
   std::vector<Address> candidates;
   const auto collect = [&](bool v4) {
     for (const Address& one : own)
@@ -112,6 +94,35 @@ Result<Address> only_address(std::string_view purpose, const Address& listens, s
   };
   collect(is_v4(listens));
   if (candidates.empty() && !is_v4(listens)) collect(true);
+  return candidates;
+}
+
+/// Resolves an announced address. Among several addresses of a name it makes the same choice at every start.
+Result<Endpoint> announced_endpoint(const std::string& key, const std::string& text, const Address& listens,
+                                    const Hosts& hosts, std::span<const Address> own) {
+  const auto configured = parse_configured(key, text);
+  if (!configured) return std::unexpected(configured.error());
+  if (configured->name.empty()) return Endpoint{listens, configured->address, text};
+  const std::uint16_t port = configured->address.port;
+  const Address best = std::ranges::min(hosts.at(configured->name), {}, [&](const Address& one) {
+    return std::tuple(is_loopback(one), !is_local(own, one), !is_v4(one), one.ip);
+  });
+  if (!is_loopback(best) || is_loopback(listens) || configured->name == "localhost")
+    return Endpoint{listens, at_port(best, port), text};
+  // Debian maps a machine's own name to 127.0.1.1. Other machines resolve the name to its external address.
+  const auto external = external_addresses(listens, own);
+  if (external.size() == 1)
+    return Endpoint{
+        .listens = listens, .announced = at_port(external.front(), port), .configured = text, .inferred = true};
+  return fail(ErrorCode::invalid, fmt::format("{0}: {1} resolves to the loopback address {2}, and this machine has "
+                                              "{3}. Put the address that other machines use into {0} or /etc/hosts",
+                                              key, configured->name, host_of(best),
+                                              external.empty() ? "no other address" : hosts_of(external)));
+}
+
+/// Returns the address to announce for a wildcard listener, or fails if the machine has several.
+Result<Address> only_address(std::string_view purpose, const Address& listens, std::span<const Address> own) {
+  const auto candidates = external_addresses(listens, own);
   if (candidates.empty()) return parse_address(fmt::format("127.0.0.1:{}", listens.port));
   if (candidates.size() == 1) return at_port(candidates.front(), listens.port);
   return fail(
@@ -178,18 +189,11 @@ Result<Endpoints> resolve_endpoints(const Settings& settings, const Hosts& hosts
                         const Address* same_host) -> Result<Endpoint> {
     const auto at = listen_address(settings, fmt::format("listen.{}", purpose), listen, hosts, own);
     if (!at) return std::unexpected(at.error());
-    Endpoint endpoint{.listens = *at, .announced = *at, .configured = announce.empty() ? listen : announce};
-    Result<Address> known = *at;
-    if (!announce.empty()) {
-      known = announced_address(fmt::format("announce.{}", purpose), announce, *at, hosts, own);
-    } else if (is_wildcard(*at)) {
-      known = same_host != nullptr ? at_port(*same_host, at->port) : only_address(purpose, *at, own);
-      endpoint.inferred = true;
-    }
-    if (!known) return std::unexpected(known.error());
-    endpoint.announced = *known;
-    if (endpoint.inferred) endpoint.configured = to_string(*known);
-    return endpoint;
+    if (!announce.empty()) return announced_endpoint(fmt::format("announce.{}", purpose), announce, *at, hosts, own);
+    if (!is_wildcard(*at)) return Endpoint{*at, *at, listen};
+    const auto announced = same_host != nullptr ? at_port(*same_host, at->port) : only_address(purpose, *at, own);
+    if (!announced) return std::unexpected(announced.error());
+    return Endpoint{.listens = *at, .announced = *announced, .configured = to_string(*announced), .inferred = true};
   };
   auto peer = find("peer", settings.listen.peer, settings.announce.peer, nullptr);
   if (!peer) return std::unexpected(peer.error());
@@ -206,6 +210,12 @@ Result<Endpoints> resolve_endpoints(const Settings& settings, const Hosts& hosts
     *at = *found;
   }
   return endpoints;
+}
+
+std::vector<std::string> effective_seeds(const Settings& settings, const Endpoint& peer) {
+  std::vector<std::string> seeds = settings.cluster.seeds;
+  if (peer.inferred) std::ranges::replace(seeds, peer.configured, to_string(peer.announced));
+  return seeds;
 }
 
 }  // namespace starling::runtime

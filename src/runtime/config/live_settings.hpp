@@ -10,7 +10,7 @@ namespace starling::runtime {
 /// The result of applying a changed configuration to a running node.
 struct SettingsUpdate {
   Settings settings;                  ///< now in effect
-  std::vector<std::string> messages;  ///< a message for each key that differs: what is in force, what needs a restart
+  std::vector<std::string> messages;  ///< one per changed key: applied, or needs a restart
 };
 SettingsUpdate update_settings(const Settings& current, const Settings& wanted);
 

@@ -138,7 +138,16 @@ TEST_CASE("a name that is loopback on its own machine, as Debian writes it in /e
   Machine machine;
   machine.settings.announce.peer = "db-1:4702";
   machine.hosts["db-1"] = {ip("127.0.1.1")};
+  CHECK(to_string(machine.find().peer.announced) == "172.17.0.2:4702");
+  CHECK(to_string(machine.find().client.announced) == "172.17.0.2:4701");
+  machine.settings.cluster.seeds = {"db-1:4702", "db-2:4702"};
+  CHECK(effective_seeds(machine.settings, machine.find().peer) ==
+        std::vector<std::string>{"172.17.0.2:4702", "db-2:4702"});
+  machine.own.push_back(ip("10.0.0.5"));
+  CHECK(machine.error().contains("172.17.0.2 and 10.0.0.5"));
   CHECK(machine.error().contains("/etc/hosts"));
+  machine.settings.listen.peer = "10.0.0.5:4702";
+  CHECK(to_string(machine.find().peer.announced) == "10.0.0.5:4702");
   machine.hosts["db-1"] = {ip("127.0.1.1"), ip("172.17.0.2")};
   CHECK(to_string(machine.find().peer.announced) == "172.17.0.2:4702");
   machine.settings.announce.peer = "localhost:4702";  // nodes of one machine, each in a container

@@ -63,7 +63,13 @@ TEST_CASE("a start that takes long asks for more time again and again, until it 
   CHECK(manager.silent());
 }
 
-TEST_CASE("without a service manager a start is nobody's business") {
+TEST_CASE("without a service manager a start needs no thread and sends no notification") {
+  const Manager manager;
+  unsetenv("NOTIFY_SOCKET");
+  const auto threads = [] { return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {}); };
+  const auto before = threads();
   StartJob start(std::chrono::milliseconds(1));
+  CHECK(threads() <= before);
   start.over("serves");
+  CHECK(manager.silent());
 }

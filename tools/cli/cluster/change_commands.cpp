@@ -88,7 +88,7 @@ ExitCode confirm_force(api::Client& client, const Session& session, const Change
 
 /// False for a node that is a member though it should be gone, or the other way round: the change was aborted.
 bool came_to_be(const api::Status& status, const std::string& node, bool member_expected) {
-  const auto known = [&](const api::Member& member) { return is_named(member, node); };
+  const auto known = [&](const api::Member& member) { return is_named(member, node, status.members); };
   const auto member = std::ranges::find_if(status.members, known);
   if (member == status.members.end() || member->in_ring == member_expected) return true;
   say(fmt::format(
@@ -153,7 +153,7 @@ ExitCode wait_for_end(api::Client& client, const Change& change) {
 }  // namespace
 
 ExitCode change_ring(Session& session, const ChangeArguments& named) {
-  auto numeric = numeric_peers(named.change.nodes, session.settings.timeout);
+  auto numeric = numeric_peers(session, named.change.nodes);
   if (!numeric) return report(numeric.error());
   ChangeArguments arguments = named;
   arguments.change.nodes = *std::move(numeric);

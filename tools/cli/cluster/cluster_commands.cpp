@@ -116,7 +116,7 @@ ExitCode ring(Session& session, const RingArguments& arguments) {
 ExitCode cluster_init(Session& session, const std::vector<std::string>& peers) {
   api::Result<api::Client*> client = session.client();
   if (!client) return report(client.error());
-  const auto numeric = numeric_peers(peers, session.settings.timeout);
+  const auto numeric = numeric_peers(session, peers);
   if (!numeric) return report(numeric.error());
   const api::Result<api::NodeInfo> asked = (*client)->info();
   if (asked && std::ranges::count(*numeric, asked->client_address) != 0) {

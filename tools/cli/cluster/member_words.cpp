@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstring>
 
+#include "base/node_name.hpp"
+
 namespace starling::cli {
 namespace {
 
@@ -32,8 +34,11 @@ void count(const std::vector<std::uint32_t>& list, std::vector<std::uint32_t>& l
 
 }  // namespace
 
-bool is_named(const api::Member& member, const std::string& words) {
-  return member.name == words || member.id == words || member.peer_address == words;
+bool is_named(const api::Member& member, const std::string& words, const std::vector<api::Member>& members) {
+  const auto is_exact = [&](const api::Member& one) {
+    return one.name == words || one.id == words || one.peer_address == words;
+  };
+  return is_exact(member) || (is_default_name_on(member.name, words) && std::ranges::none_of(members, is_exact));
 }
 
 std::string name_of(const std::vector<api::Member>& members, const std::string& id) {

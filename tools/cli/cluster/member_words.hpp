@@ -10,8 +10,8 @@
 /// The members of a cluster, in words and as JSON.
 namespace starling::cli {
 
-/// By its name, its id, or its peer address.
-bool is_named(const api::Member& member, const std::string& words);
+/// By its name, its id, or its peer address; or by its host name, if none of `members` matches exactly.
+bool is_named(const api::Member& member, const std::string& words, const std::vector<api::Member>& members);
 /// The name of a member, if it has one; else its id.
 std::string name_of(const std::vector<api::Member>& members, const std::string& id);
 std::string names_of(const std::vector<api::Member>& members, const std::vector<std::string>& ids);

@@ -1,17 +1,15 @@
 #pragma once
 
-#include <chrono>
 #include <string>
 #include <vector>
 
+#include "cli/session.hpp"
 #include "starling/client.hpp"
 
 namespace starling::cli {
 
-/// "db-2.example:4702" as nodes know each other: "10.0.0.2:4702". What is no HOST:PORT with a host name comes back as
-/// it is: the name of a node, an id, an IP address.
-api::Result<std::string> numeric_peer(const std::string& words, std::chrono::milliseconds timeout);
-api::Result<std::vector<std::string>> numeric_peers(const std::vector<std::string>& words,
-                                                    std::chrono::milliseconds timeout);
+/// Resolves each HOST:PORT in `nodes` to the numeric address by which nodes know each other. Node names, ids and
+/// numeric addresses are returned unchanged.
+api::Result<std::vector<std::string>> numeric_peers(Session& session, const std::vector<std::string>& nodes);
 
 }  // namespace starling::cli

@@ -102,15 +102,15 @@ bool Watch::is_over(const api::Status& status) {
   }
   if (!settled_since_) settled_since_ = Clock::now();
   if (Clock::now() - *settled_since_ > next_change_within) return true;
-  if (std::ranges::any_of(status.members, [&](const api::Member& member) { return has_yet_to_end(member); }))
+  if (std::ranges::any_of(status.members, [&](const api::Member& member) { return has_yet_to_end(member, status); }))
     return false;
   const auto what_is_left = asked().change({.kind = api::Change::Kind::rebalance, .dry_run = true});
   return what_is_left && what_is_left->moving == 0;
 }
 
-bool Watch::has_yet_to_end(const api::Member& member) const {
+bool Watch::has_yet_to_end(const api::Member& member, const api::Status& status) const {
   return !member.in_ring && member.state == "alive" &&
-         std::ranges::any_of(leaving_, [&](const std::string& words) { return is_named(member, words); });
+         std::ranges::any_of(leaving_, [&](const auto& words) { return is_named(member, words, status.members); });
 }
 
 void Watch::show(const api::Status& status) {

@@ -30,7 +30,7 @@ class Watch {
   api::Result<api::Status> ask();
   void remember_others(const api::Status& status);
   bool is_over(const api::Status& status);
-  bool has_yet_to_end(const api::Member& member) const;
+  bool has_yet_to_end(const api::Member& member, const api::Status& status) const;
   void show(const api::Status& status);
   void tell_what_stalls(const api::Status& status);
   std::uint64_t rate(std::uint64_t bytes);
