@@ -85,7 +85,7 @@ def main() -> int:
     try:
         return lint(linter, files, Path(build)) if files else 1
     except FileNotFoundError as missing:
-        print(f"{missing.filename} is not installed; tools/setup does that")
+        print(f"{missing.filename} is not installed; `tools/setup deep` does that")
         return 1
 
 

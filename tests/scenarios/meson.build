@@ -14,4 +14,4 @@ test('scenarios', executable('scenarios', large_values,
 # Prints how each bug was caught: by which seed, or by a history of its own.
 histories = files('histories/availability_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/ring_histories.cpp',
   'histories/unsynced_histories.cpp')
-test('mutants', executable('mutants', 'mutants_test.cpp', histories, dependencies: [sim, fmt, optimised_test_main]), suite: 'scenarios', priority: 1, timeout: 600)
+test('mutants', executable('mutants', 'mutants_test.cpp', histories, dependencies: [sim, fmt, optimised_test_main]), suite: ['scenarios', 'deep'], priority: 1, timeout: 1800)

@@ -43,7 +43,7 @@ def missing():
         return "only root may boot a container"
     for program in ("mmdebstrap", "systemd-nspawn", "dh"):
         if not shutil.which(program):
-            return f"there is no {program}; tools/setup installs it"
+            return f"there is no {program}; `tools/setup deep` installs it"
     if subprocess.run(["unshare", "--mount", "--net", "true"], capture_output=True, check=False).returncode != 0:
         return "this machine lets nobody make a container"
     if not release() or not mirror():

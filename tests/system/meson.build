@@ -4,14 +4,14 @@
 patience = 1800
 # Debian's own Python first: that is the one which has python3-msgpack.
 python = find_program('/usr/bin/python3', 'python3')
-foreach name : ['log_engine', 'moving', 'one_node', 'addresses', 'operator', 'reload', 'three_nodes', 'healing', 'hostile_clients',
+foreach name : ['moving', 'one_node', 'addresses', 'operator', 'reload', 'three_nodes', 'healing', 'hostile_clients',
                  'strangers', 'service_manager', 'http', 'large_http', 'recipes', 'openapi', 'metrics', 'ports']
   measuring = name == 'hostile_clients'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
     env: {'KVNODE': kvnode.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
     depends: kvnode,
-    suite: measuring ? ['system', 'measuring'] : ['system'],
+    suite: measuring ? ['system', 'measuring', 'deep'] : ['system'],
     is_parallel: not measuring,
     priority: measuring ? -1 : 0,
     timeout: patience)
@@ -34,12 +34,13 @@ test('system cli', python,
   priority: 1,
   timeout: patience)
 
-foreach name : ['backup', 'completion', 'export', 'large_values', 'manual', 'page']
+foreach name : ['backup', 'completion', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page']
+  browser = name == 'page'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
-    env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
-    depends: [kvnode, kvcli],
-    suite: 'system',
+    env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'KVBENCH': kvbench.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+    depends: [kvnode, kvcli, kvbench],
+    suite: browser ? ['system', 'deep'] : ['system'],
     priority: name == 'large_values' ? 1 : 0,
     timeout: patience)
 endforeach
@@ -82,7 +83,7 @@ test('system chaos', python,
   env: {'KVNODE': kvnode.full_path(), 'KVBENCH': kvbench.full_path(), 'KVCHAOS': meson.project_source_root() / 'tools/kvchaos',
         'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
   depends: [kvnode, kvbench, kvcli],
-  suite: 'system',
+  suite: ['system', 'deep'],
   priority: 1,
   timeout: patience)
 
@@ -91,7 +92,7 @@ test('system compare', python,
   env: {'KVNODE': kvnode.full_path(), 'KVBENCH': kvbench.full_path(), 'COMPARE': meson.project_source_root() / 'tools/compare',
         'PYTHONDONTWRITEBYTECODE': '1'},
   depends: [kvnode, kvbench],
-  suite: 'system',
+  suite: ['system', 'deep'],
   timeout: patience)
 
 test('system installed', python,
@@ -105,7 +106,7 @@ test('system library for others', python,
   args: files('library_test.py'),
   env: {'KVNODE': kvnode.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
   depends: kvnode,
-  suite: 'system',
+  suite: ['system', 'deep'],
   priority: 1,
   timeout: patience)
 
@@ -114,6 +115,12 @@ test('system package', python,
   args: files('package_test.py'),
   env: {'BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1'},
   depends: [kvnode, kvcli, kvbench, starling_lib, pages],
-  suite: 'system',
+  suite: ['system', 'deep'],
   priority: 2,
   timeout: patience)
+
+# Both use clang's build with the sanitizers, and make it if it is missing.
+test('same trace with both compilers', find_program('same_trace'),
+  suite: ['sanitizers', 'deep'], is_parallel: false, timeout: 3600)
+test('fuzzers on new inputs', find_program('../../tools/fuzz'), args: ['--time', '3'],
+  suite: ['sanitizers', 'deep'], is_parallel: false, timeout: 3600)
