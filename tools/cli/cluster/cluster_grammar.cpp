@@ -9,7 +9,7 @@ namespace {
 
 using Kind = api::Change::Kind;
 
-constexpr const char* node_help = "A node: its name, its id, or the HOST:PORT of its peer address";
+constexpr const char* node_help = "A node: its name, its host name, its id, or the HOST:PORT of its peer address";
 
 void add_status(const Builder& build, CLI::App& parent, const std::string& help) {
   auto shown = std::make_shared<StatusArguments>();
