@@ -59,7 +59,7 @@ CLI::Option* add_duration(CLI::App& app, const std::string& names, std::chrono::
   const auto set = [&into](const std::string& word) { into = duration_of(word).value(); };
   return app.add_option_function<std::string>(names, set, help)
       ->check(check([](const std::string& word) { return duration_of(word).has_value(); },
-                    "no time with its unit, like 500ms, 5s or 2m"));
+                    "not a time with its unit, like 500ms, 5s or 2m"));
 }
 
 CLI::Validator one_of(const std::vector<std::string>& words) {
@@ -72,7 +72,7 @@ CLI::Validator whole_number(std::uint64_t least) {
     const auto number = number_in(word);
     return number && number->second.empty() && number->first >= least;
   };
-  return check(good, "no whole number from " + std::to_string(least) + " up");
+  return check(good, "not a whole number from " + std::to_string(least) + " up");
 }
 
 }  // namespace starling::tools

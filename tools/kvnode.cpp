@@ -34,19 +34,16 @@ int convert(const starling::runtime::Settings& settings, starling::runtime::Engi
 }  // namespace
 
 int main(int argc, char** argv) {
-  CLI::App app("One node of a Starling cluster. Without options: a whole store on this machine alone.", "kvnode");
+  CLI::App app("One node of a Starling cluster. Without options, a single-node store.", "kvnode");
   std::optional<std::string> file;
   bool print_config = false;
   app.add_option("--config", file, "The configuration file, in TOML")->type_name("FILE");
-  app.add_flag("--print-config", print_config,
-               "Print the configuration that the file and the flags make, every key with a comment, and end");
+  app.add_flag("--print-config", print_config, "Print the effective configuration with comments, and exit");
   std::optional<starling::runtime::EngineKind> convert_to;
   const std::map<std::string, starling::runtime::EngineKind> engines{{"sqlite", starling::runtime::EngineKind::sqlite},
                                                                      {"log", starling::runtime::EngineKind::log}};
-  app.add_option(
-         "--convert-storage", convert_to,
-         "Move what this node keeps into the other storage engine, and end. It may be interrupted: the next call "
-         "goes on")
+  app.add_option("--convert-storage", convert_to,
+                 "Convert this node's data to the other storage engine, and exit. Repeat the command to resume")
       ->transform(CLI::CheckedTransformer(engines))
       ->option_text("sqlite|log");
   app.set_version_flag("--version", "kvnode " STARLING_VERSION);

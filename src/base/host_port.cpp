@@ -21,7 +21,7 @@ bool is_label(std::string_view label) {
 Result<HostPort> parse_host_port(std::string_view text) {
   const auto refuse = [&](std::string_view why) {
     return fail(ErrorCode::invalid,
-                "'" + std::string(text) + "' is no HOST:PORT, like 127.0.0.1:4701 or [::1]:4701" + std::string(why));
+                "'" + std::string(text) + "' is not HOST:PORT, like 127.0.0.1:4701 or [::1]:4701" + std::string(why));
   };
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos || colon == 0) return refuse("");

@@ -212,7 +212,7 @@ auto unframed(BytesView bytes, const char* what, Read read) -> Result<decltype(r
   ByteReader in(bytes);
   in.require(in.byte() == format_version);
   auto value = read(in);
-  if (!in.finished()) return fail(ErrorCode::malformed, std::string("these bytes are no ") + what);
+  if (!in.finished()) return fail(ErrorCode::malformed, std::string("malformed ") + what);
   return value;
 }
 

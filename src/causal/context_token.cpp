@@ -46,7 +46,7 @@ Bytes seal_context(const Secret& secret, Token key, const VersionVector& seen) {
 Result<VersionVector> open_context(const Secret& secret, Token key, BytesView token) {
   if (token.empty()) return VersionVector{};
   if (token.size() > context_bytes_max)
-    return fail(ErrorCode::bad_context, "a context of more than 65,536 bytes is none of ours");
+    return fail(ErrorCode::bad_context, "the context is longer than 65,536 bytes; read the key again");
   ByteReader in(token);
   const BytesView mac = in.bytes(sizeof(Mac));
   const BytesView vector = token.substr(mac.size());

@@ -54,7 +54,7 @@ port::QuorumLevel level_of(port::QuorumLevel asked, port::QuorumLevel configured
 Result<ring::Key> check(const wire::ForwardWrite& request, const ring::Ring& ring, NodeId self) {
   if (request.partition.value >= ring.partitions() || request.epoch != ring.version(request.partition) ||
       !ring.owns(self, request.partition))
-    return fail(ErrorCode::stale_ring, "this node is no replica of that partition in its ring");
+    return fail(ErrorCode::stale_ring, "this node is not a replica of that partition in its ring");
   auto key = ring::Key::from_bytes(request.key);
   if (!key) return key;
   if (ring.partition_of(key->token) != request.partition)

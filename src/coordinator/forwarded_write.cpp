@@ -96,14 +96,14 @@ Progress ForwardedWrite::on_late(Step&) { return target_ ? Progress::waiting : P
 Progress ForwardedWrite::on_peer_lost(NodeId peer, Step& step) {
   if (peer != target_) return Progress::waiting;
   if (planted(Bug::forwarded_twice) && forward(step)) return Progress::waiting;
-  leave_in_doubt(client_, "the connection to the replica that was to write it broke", {}, step.out);
+  leave_in_doubt(client_, "the connection to the coordinating replica broke", {}, step.out);
   return Progress::finished;
 }
 
 void ForwardedWrite::on_deadline(Step& step) {
   if (!target_)
     return refuse(client_, {ErrorCode::timed_out, "the nodes are just learning of a new ring; try again"}, step.out);
-  leave_in_doubt(client_, "the replica that was to write it has not answered in time", {}, step.out);
+  leave_in_doubt(client_, "the coordinating replica has not answered in time", {}, step.out);
 }
 
 }  // namespace starling::coordinator

@@ -37,7 +37,7 @@ bool InformedWrite::changes(const causal::Object& there) const {
 
 void InformedWrite::on_deadline(Step& step) {
   step.out.notice(port::NoticeKind::request_timed_out);
-  refuse(client_, {ErrorCode::timed_out, "what is to be replaced could not be read in time"}, step.out);
+  refuse(client_, {ErrorCode::timed_out, "the values to replace could not be read in time"}, step.out);
 }
 
 }  // namespace starling::coordinator

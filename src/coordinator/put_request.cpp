@@ -31,7 +31,7 @@ Result<void> PutRequest::enough(const Step& step) const {
   }
   if (!set_->acks.in_want(places)) return {};
   return fail(ErrorCode::unavailable,
-              fmt::format("{}, and {} other nodes that could stand in", enough.error().message, others));
+              fmt::format("{}, and {} other nodes as fallbacks", enough.error().message, others));
 }
 
 Result<> PutRequest::choose_replicas(const Step& step) {
@@ -258,8 +258,8 @@ void PutRequest::answer_when_decided(Step& step) {
     answered_ = true;
   } else if (acks.lost_with(hopeful_places())) {
     leave_in_doubt(requester_,
-                   fmt::format("{} nodes have the write, {} were to; the others failed or are down", holders().size(),
-                               acks.needed()),
+                   fmt::format("{} nodes have the write, {} are required; the others failed or are down",
+                               holders().size(), acks.needed()),
                    holders(), step.out);
     answered_ = true;
   }

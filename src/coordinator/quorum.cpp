@@ -59,11 +59,10 @@ Result<std::uint32_t> resolve(port::QuorumLevel level, port::QuorumLevel standar
   if (asked_for)
     return fail(ErrorCode::invalid,
                 fmt::format("r and w are 1 to {}, the number of replicas; {} was asked for", replicas, level.number));
-  return fail(
-      ErrorCode::invalid,
-      fmt::format("the configuration of this node asks for {} replicas of a key that has {}: change quorum.read "
-                  "and quorum.write there, or say r or w in the request",
-                  level.number, replicas));
+  return fail(ErrorCode::invalid,
+              fmt::format("the configuration of this node asks for {} replicas of a key that has {}: change "
+                          "quorum.read and quorum.write there, or set r or w in the request",
+                          level.number, replicas));
 }
 
 }  // namespace starling::coordinator

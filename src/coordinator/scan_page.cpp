@@ -36,10 +36,11 @@ Result<void> check_page(const storage::ScanAnswer& page, const ScanCursor& from,
   const auto follows = [&](const ring::Key& key) {
     return ring.partition_of(key.token) == from.partition && (last == nullptr || *last < key);
   };
-  if (!to_the_end(page) && !follows(page.complete_to)) return fail(ErrorCode::malformed, "a scan that goes nowhere");
+  if (!to_the_end(page) && !follows(page.complete_to))
+    return fail(ErrorCode::malformed, "a scan page does not advance");
   for (const auto& row : page.rows) {
     if (!follows(row.key) || (!to_the_end(page) && page.complete_to < row.key))
-      return fail(ErrorCode::malformed, "a scan with rows out of place");
+      return fail(ErrorCode::malformed, "a scan page has misplaced rows");
     last = &row.key;
   }
   return {};

@@ -90,7 +90,7 @@ Packets Link::take_packets() {
 
 std::optional<std::string_view> Link::overdue(Instant now) {
   const Duration waited = now - waiting_since_;
-  if (closing_) return waited > goodbye_within ? std::optional("no answer to our goodbye") : std::nullopt;
+  if (closing_) return waited > goodbye_within ? std::optional("timed out while closing") : std::nullopt;
   if (!up_)
     return waited > (dialled_ ? dialled_within : hello_within) ? std::optional("no hello in time") : std::nullopt;
   if (reader_.buffered() > 0 && waited > frame_within) return "a frame was begun and not finished in time";

@@ -59,7 +59,7 @@ std::size_t Links::send(NodeId to, const wire::Message& message) {
   Peer& peer = peer_of(to);
   if (peer.link != nullptr) {
     const auto bytes = peer.link->send(message);
-    if (!bytes) on_lost(*peer.link, "it does not take what we send");
+    if (!bytes) on_lost(*peer.link, "its send buffer is full");
     return bytes.value_or(0);
   }
   const bool is_coming = peer.dialled != nullptr || peer.awaited;
@@ -131,9 +131,9 @@ std::vector<port::Problem> Links::problems() const {
            "switches between this machine and that one"});
     else if (const auto percent = peer.loss.percent(now))
       found.push_back(
-          {fmt::format("the network to {} loses packets: {} of 100 had to be sent again, so that requests take "
-                       "longer and may fail",
-                       to_string(peer.address), *percent),
+          {fmt::format(
+               "the network to {} loses packets: {} of 100 were retransmitted, so requests are slower and may fail",
+               to_string(peer.address), *percent),
            "check the cables, switches and network cards between this machine and that one"});
   }
   return found;

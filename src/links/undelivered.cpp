@@ -6,7 +6,7 @@ std::optional<wire::Message> answer_to_undelivered(const wire::Message& message)
   const auto* write = std::get_if<wire::ForwardWrite>(&message);
   if (write == nullptr) return std::nullopt;
   wire::ForwardReply answer{.request = write->request, .result = {}};
-  answer.result.error = Error{ErrorCode::unavailable, "the replica that was to write it cannot be reached"};
+  answer.result.error = Error{ErrorCode::unavailable, "the coordinating replica cannot be reached"};
   return answer;
 }
 

@@ -17,7 +17,7 @@ void Strangers::on_datagram(Address from, const wire::Datagram& datagram, std::s
   if (is_loud) quiet_until_ = now + quiet_period;
   out.notice(port::NoticeKind::wrong_cluster_seen, is_loud ? port::Severity::warning : port::Severity::count,
              datagram.from,
-             fmt::format("{} belongs to cluster {}, we to {}: check who names whose address as a seed", to_string(from),
+             fmt::format("{} belongs to cluster {}, we to {}: check cluster.seeds on both nodes", to_string(from),
                          to_string(datagram.cluster), to_string(courier.cluster())));
   // Only a question is answered: two clusters that answered each other's answers would never stop.
   if (!std::holds_alternative<wire::Ping>(datagram.body)) return;

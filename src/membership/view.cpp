@@ -71,7 +71,7 @@ void View::bury_expired(Instant now, port::Outbox& out) {
 void View::on_stall(Duration stall, port::Outbox& out) {
   suspicions_.postpone(stall);
   out.notice(NoticeKind::stalled, Severity::warning, {},
-             fmt::format("this process did not run for {} ms; what it concluded meanwhile about others is dropped",
+             fmt::format("this process did not run for {} ms; discarding its suspicions of other nodes from that time",
                          std::chrono::duration_cast<std::chrono::milliseconds>(stall).count()));
   feel_worse(out);
 }
@@ -103,21 +103,22 @@ void View::hear_of_ourselves(const MemberUpdate& said, port::Outbox& out) {
     case Self::Heard::outgrown:
       ++book_version_;
       out.notice(NoticeKind::refuted_suspicion, Severity::warning, {},
-                 "others remember a later start of this node than its data directory does: it was restored from an "
-                 "older copy, and counts on from what they remember");
+                 "the data directory was restored from an older copy: peers know a later start of this node. "
+                 "Continuing from their generation");
       return announce_ourselves();
     case Self::Heard::rivalled:
       ++book_version_;
-      out.notice(NoticeKind::identity_copied, Severity::warning, {},
-                 fmt::format("a copy of this node's data directory was started at {}: the copy has to stop, and this "
-                             "node goes on",
-                             to_string(said.peer)));
+      out.notice(
+          NoticeKind::identity_copied, Severity::warning, {},
+          fmt::format(
+              "a copy of this node's data directory was started at {}: the copy has to stop; this node keeps running",
+              to_string(said.peer)));
       return announce_ourselves();
     case Self::Heard::refuted:
       ++book_version_;
       feel_worse(out);
       out.notice(NoticeKind::refuted_suspicion, Severity::info, {},
-                 "another node could not reach this one, which says that it is alive");
+                 "another node could not reach this one; refuting the suspicion");
       return announce_ourselves();
   }
 }
@@ -126,8 +127,8 @@ void View::stop_as_copy(const MemberUpdate& said, port::Outbox& out) {
   if (is_copy_) return;
   is_copy_ = true;
   const auto words = fmt::format(
-      "node {} also runs at {}: its data directory was copied. Let one of the two run; give the other an empty "
-      "directory, and it is a node of its own. (After restoring a backup of this node: start it once more.)",
+      "node {} also runs at {}: its data directory was copied. Keep one running, and give the other an empty directory "
+      "to make it a new node. If you restored this node from a backup, start it again.",
       to_string(self_.id()), to_string(said.peer));
   out.notice(NoticeKind::identity_copied, Severity::error, {}, words);
   out.add(port::Halt{.failed = true, .why = words});
@@ -150,8 +151,8 @@ void View::tell(const MemberUpdate& member, const Members::Change& change, port:
       if (change.before) notice(NoticeKind::member_alive, Severity::info, "is up again");
       return;
     case MemberState::suspect: return notice(NoticeKind::member_suspected, Severity::info, "does not answer");
-    case MemberState::dead: return notice(NoticeKind::member_died, Severity::warning, "is down: it gives no answer");
-    case MemberState::left: return notice(NoticeKind::member_left, Severity::info, "was stopped, and said goodbye");
+    case MemberState::dead: return notice(NoticeKind::member_died, Severity::warning, "is down: it does not respond");
+    case MemberState::left: return notice(NoticeKind::member_left, Severity::info, "was stopped cleanly");
   }
 }
 

@@ -74,10 +74,9 @@ Result<> check_presence(const Cluster& cluster, const port::ChangeRequest& reque
   for (const NodeId node : intent.go) {
     const bool there = cluster.membership.reachable(node);
     if (request.kind == Kind::leave && !there)
-      return fail(
-          ErrorCode::unavailable,
-          "that node cannot be reached, so it cannot hand over what it has: start it again, or if it is lost for "
-          "good, 'kvcli cluster remove' it");
+      return fail(ErrorCode::unavailable,
+                  "that node cannot be reached, so it cannot hand over its data: start it again, or if it is lost for "
+                  "good, 'kvcli cluster remove' it");
   }
   return {};
 }
@@ -88,9 +87,8 @@ void ChangeRequests::dry_run(const Cluster& cluster, const Asked& asked, const t
                              port::Outbox& out) const {
   const ring::Ring& ring = cluster.ring();
   if (!ring.settled())
-    return refuse(
-        asked.client,
-        {ErrorCode::unavailable, "a change is under way: what another one would move is known when it is over"}, out);
+    return refuse(asked.client,
+                  {ErrorCode::unavailable, "a change is under way: wait until it ends to preview another"}, out);
   const auto away = topology::away(cluster.view(now));
   // A plan that names no nodes shows the change that begins without a command, which includes automatic joins.
   const auto next = intent.empty() ? topology::Intent{.come = eager_joiners(cluster, now), .go = {}} : intent;
@@ -161,7 +159,7 @@ bool ChangeRequests::attend(Cluster& cluster, const Asked& asked, Instant now, p
   } else if (asked.request.dry_run) {
     dry_run(cluster, asked, **intent, now, out);
   } else if ((*intent)->empty()) {
-    refuse(asked.client, {ErrorCode::invalid, "a ring that is not balanced is changed without being asked to"}, out);
+    refuse(asked.client, {ErrorCode::invalid, "an unbalanced ring is rebalanced automatically"}, out);
   } else {
     if (auto warnings = warnings_on(cluster, asked.request.kind, **intent); !warnings.empty())
       warnings_[asked.client] = std::move(warnings);

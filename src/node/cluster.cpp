@@ -127,7 +127,7 @@ void Cluster::after_step(Instant now, port::Outbox& out) {
 void Cluster::see_to_losses(Instant now, port::Outbox& out) {
   if (actor_check.rolled_back() && !std::exchange(rolled_back_, true)) {
     const auto ours = ring().partitions_of(boot.node);
-    recovering.add(ours, "was rolled back, as others know", tickets, out);
+    recovering.add(ours, "was rolled back, according to its peers", tickets, out);
     repair.repair_now(ours, view(now), out);
     votes.doubt_votes(out);
   }

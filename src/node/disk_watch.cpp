@@ -10,7 +10,7 @@ void DiskWatch::start(bool full, port::Tickets& tickets, Instant now, port::Outb
   if (!full) return;
   full_ = true;
   out.notice(port::NoticeKind::disk_full, port::Severity::warning, {},
-             "the disk of this node is full: it refuses writes until there is room again; reads and deletes go on");
+             "the disk of this node is full: it refuses writes until space is freed; reads and deletes still work");
   look_later(tickets, now, out);
 }
 
@@ -22,7 +22,7 @@ void DiskWatch::on_stored(port::Ticket ticket, const Result<storage::Answer>& an
   if (refused) return look_later(tickets, now, out);
   full_ = false;
   out.notice(port::NoticeKind::disk_has_room, port::Severity::info, {},
-             "the disk of this node has room again: it takes writes");
+             "the disk of this node has free space again: it accepts writes");
 }
 
 void DiskWatch::on_timer(port::Ticket ticket, port::Tickets& tickets, port::Outbox& out) {

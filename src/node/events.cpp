@@ -86,8 +86,8 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
     on_stored(*rooms.cluster, event.ticket, std::move(event.answer));
   if (!failed) return;
   out.notice(port::NoticeKind::storage_poisoned, port::Severity::error, {}, failed->message);
-  rooms.halt("storage failed, and what it holds of the last writes is unknown until it is read anew: " +
-                 failed->message + ". Check the disk, then start the node again",
+  rooms.halt("storage failed, and the outcome of the last writes is unknown until a restart: " + failed->message +
+                 ". Check the disk, then start the node again",
              out);
 }
 

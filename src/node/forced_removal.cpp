@@ -66,22 +66,21 @@ std::string price_of(const Cluster& cluster, std::span<const NodeId> gone, std::
   };
   std::string price;
   if (lost > 0)
-    price += fmt::format("{} of {} partitions have no replica left: what is in them{} is gone, and they begin empty. ",
-                         lost, ring.partitions(), about(lost));
+    price += fmt::format("{} of {} partitions have no replica left: their data{} is lost, and they begin empty. ", lost,
+                         ring.partitions(), about(lost));
   if (incomplete > 0)
     price += fmt::format(
-        "Of {} of {} partitions so many replicas are gone that they may have been the majority which acknowledged a "
-        "write: the latest writes and deletes of these{} may be missing. ",
+        "{} of {} partitions lost enough replicas to form a write quorum: their latest writes and deletes{} may be "
+        "missing. ",
         incomplete, ring.partitions(), about(incomplete));
   price += fmt::format(
-      "And {} can never be members again with what they have now: should they be started, they hand over what nobody "
-      "else has, and stop.",
+      "{} can never be members again with their current directories: if started, they hand over their data and stop.",
       short_names_of(cluster, gone));
   if (!alive.empty())
     price += fmt::format(
-        " {} may be alive, as far as this node can tell: it has not been without them for an hour. If only the network "
-        "between is cut, they are the part of the cluster that works, and this ends it: as soon as the network is "
-        "whole they hand over all they have to the {} that stay here, and stop.",
+        " {} may be alive: this node has missed them for less than an hour. If the network is only partitioned, they "
+        "are the working majority, and this removal shuts them down: once reconnected, they hand over their data to "
+        "the {} that stay here, and stop.",
         short_names_of(cluster, alive), cluster.ring().members().size() - gone.size());
   return price;
 }

@@ -27,10 +27,10 @@ std::optional<port::Problem> still_alone_problem(const Records& records, const r
   const bool names_others = std::ranges::any_of(config.seeds, [&](const Address& seed) { return seed != config.peer; });
   if (!is_alone(records, ring) || (!names_others && !config.seeds_named)) return std::nullopt;
   return port::Problem{
-      "this node is in a cluster of itself alone, though cluster.seeds names others, because it had stored something "
-      "before, or is one of the seeds itself",
-      "to have it join them: 'kvcli export FILE' if you need what it stores, stop it, empty its data directory, start "
-      "it, and 'kvcli import FILE'. If it is to stay alone, take the seeds out of its configuration"};
+      "this node stays a single-node cluster although cluster.seeds names others: it already stores data, or is one of "
+      "the seeds",
+      "to join them: 'kvcli export FILE' if you need its data, stop it, empty its data directory, start it, and 'kvcli "
+      "import FILE'. To keep it alone, remove cluster.seeds"};
 }
 
 std::optional<port::Problem> foreign_node_problem(const membership::Membership& membership, Instant now) {

@@ -47,11 +47,11 @@ void QuorumWatch::look(const ring::Ring& ring, const port::Peers& peers, const N
     told_ = lost.partitions;
     std::vector<std::string> missing;
     std::ranges::transform(lost.missing, std::back_inserter(missing), name_of);
-    return out.notice(port::NoticeKind::quorum_lost, port::Severity::warning, {},
-                      fmt::format("reads and writes with a majority fail for {} of {} partitions: too few of their "
-                                  "replicas can be reached. Missing: {}. Start these nodes again, or mend the network "
-                                  "to them; nothing else has to be done",
-                                  lost.partitions, ring.partitions(), listed(std::move(missing))));
+    return out.notice(
+        port::NoticeKind::quorum_lost, port::Severity::warning, {},
+        fmt::format("reads and writes with a majority fail for {} of {} partitions: too few of their replicas can be "
+                    "reached. Missing: {}. Start these nodes again, or repair the network",
+                    lost.partitions, ring.partitions(), listed(std::move(missing))));
   }
   if (lost.partitions > 0 || told_ == 0) return;
   told_ = 0;

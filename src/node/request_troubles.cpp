@@ -23,16 +23,15 @@ struct Trouble {
 /// Other errors are the client's own, or a problem of their own says them.
 constexpr std::array troubles{
     Trouble{ErrorCode::unavailable,
-            "start the nodes that are missing, or mend the network to them; a request that asks for fewer replicas may "
-            "succeed until then"},
+            "start the nodes that are missing, or repair the network; until then, a lower r or w may succeed"},
     Trouble{ErrorCode::timed_out,
             "some node answers slowly or not at all: look for one whose disk or processor is busy, or that hangs"},
     Trouble{
         ErrorCode::in_doubt,
         "some replicas may have these writes: clients can repeat them. Look for a node that answers slowly or not at "
         "all"},
-    Trouble{ErrorCode::overloaded, "more is asked than the nodes can do: ask less at a time, or add nodes"},
-    Trouble{ErrorCode::disk_full, "look for the node whose disk is full: its own status says so, and what to do"}};
+    Trouble{ErrorCode::overloaded, "the nodes are overloaded: send fewer requests at a time, or add nodes"},
+    Trouble{ErrorCode::disk_full, "run 'kvcli status' on each node to find the one whose disk is full"}};
 
 }  // namespace
 

@@ -155,7 +155,7 @@ void RingChanges::after_step(Cluster& cluster, Instant now, port::Outbox& out) {
     if (cluster.book.is_news(*agreed))
       take(cluster, *std::move(agreed), now, out);
     else
-      cluster.new_lineage.give_up({ErrorCode::unavailable, "the ring is just changing: say it again"});
+      cluster.new_lineage.give_up({ErrorCode::unavailable, "the ring is changing: try again"});
   }
   if (next_ && cluster.transfer.leftovers().has_room()) cluster.book.take(*std::exchange(next_, std::nullopt), out);
   const std::size_t arriving = cluster.transfer.arrivals().missing();

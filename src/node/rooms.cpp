@@ -89,7 +89,7 @@ bool Rooms::heed_effects(std::size_t effects_before, Instant now, port::Outbox& 
 void Rooms::stop(Instant now, port::Outbox& out) {
   if (life == Life::stopping) return;
   life = Life::stopping;
-  out.notice(port::NoticeKind::leaving, port::Severity::info, {}, "stops: finishes what is under way");
+  out.notice(port::NoticeKind::leaving, port::Severity::info, {}, "is stopping: finishing requests in flight");
   membership.leave(now, out);
   stop_deadline_ = now + stop_patience;
   stop_timer_ = tickets.next();
@@ -138,12 +138,11 @@ std::string Rooms::waiting() const {
   switch (life) {
     case Life::waiting:
       if (cluster && cluster->stranger()) return stranger.waits_for(*cluster);
-      return memory.ring && !cluster ? "it has just started and asks the other members what they know of it; try again "
-                                       "in a few seconds"
+      return memory.ring && !cluster ? "it has just started and is confirming its identity with the other members; try "
+                                       "again in a few seconds"
                                      : founding.waiting_for();
     case Life::confirming:
-      return "it has just started and asks the other replicas what they know of its writes; until they have answered, "
-             "they write in its place";
+      return "it has just started and is confirming its write counters; other replicas coordinate its writes meanwhile";
     case Life::stopping:
     case Life::halted: return "it is stopping; ask another node";
     case Life::ready: break;

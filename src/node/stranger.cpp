@@ -29,9 +29,9 @@ void Stranger::after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Out
     if (rooms.life == Rooms::Life::stopping) return;
     if (leftovers.not_handed_over() > 0 || !cluster.handoff.owes_nothing()) return;
     out.notice(port::NoticeKind::leaving, port::Severity::info, {},
-               cluster.fenced ? "was removed by force, and has handed over all it had: it can only come back as a "
-                                "new node, with an empty data directory"
-                              : "is no member any more, and has handed over all it had");
+               cluster.fenced ? "was removed by force, and has handed over its data: it can only come back as a new "
+                                "node, with an empty data directory"
+                              : "is no longer a member, and has handed over its data");
     return rooms.stop(now, out);
   }
   cluster.transfer.forgo_grace();
@@ -44,17 +44,17 @@ void Stranger::after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Out
 
 std::string Stranger::waits_for(const Cluster& cluster) const {
   if (cluster.fenced)
-    return "it is no member of its cluster any more: it was removed by force, hands over what it still has, and stops. "
-           "Empty its data directory then, and it can join as a new node";
+    return "it is no longer a member: it was removed by force, and stops after handing over its data. Empty its data "
+           "directory then, and it can join as a new node";
   if (cluster.transfer.leftovers().kept() > 0 || !cluster.transfer.leftovers().known())
-    return "it is no member of its cluster any more, and hands over what it still has; then it can join again";
-  return "it is no member of its cluster any more: 'kvcli cluster join' at a member takes it in again";
+    return "it is no longer a member, and is handing over its data; then it can join again";
+  return "it is no longer a member: run 'kvcli cluster join' on a member to add it again";
 }
 
 std::optional<port::Problem> Stranger::lingers(const Cluster& cluster) const {
   if (!was_member_ || !cluster.stranger()) return std::nullopt;
-  return port::Problem{"this node has left the cluster, and ends when the others have all that it has",
-                       "nothing has to be done, but to start nodes again that are down"};
+  return port::Problem{"this node has left the cluster, and exits after handing over its data",
+                       "start any nodes that are down; otherwise just wait"};
 }
 
 }  // namespace starling::node

@@ -35,7 +35,7 @@ void ActorCheck::doubt_all(const ring::Ring& ring, port::Outbox& out) {
   waiting_.clear();
   rolled_back_ = true;
   out.notice(port::NoticeKind::actor_doubted, port::Severity::warning, {},
-             "a peer knows a later life of this data directory, which must have been rolled back: every partition will "
+             "a peer knows a later boot of this data directory, which must have been rolled back: every partition will "
              "issue its next write under a new actor");
   stage_ = Stage::doubting;
   store(out);
@@ -139,7 +139,7 @@ void ActorWitness::on_message(NodeId from, const wire::ActorCheck& check, const 
     out.send(from, wire::ActorCheckReply{.request = check.request, .error = std::move(error), .ahead = {}});
   };
   if (asked_.size() >= ring::members_max && !asked_.contains(from))
-    return refuse({ErrorCode::overloaded, "too many nodes ask at once about their actors"});
+    return refuse({ErrorCode::overloaded, "too many concurrent actor checks"});
   const auto is_foreign = [&](const auto& claim) { return claim.partition.value >= ring.partitions(); };
   if (std::ranges::any_of(check.claims, is_foreign)) {
     Error error{ErrorCode::malformed, "a claim about a partition that the ring does not have"};

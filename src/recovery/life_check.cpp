@@ -147,9 +147,9 @@ void LifeCheck::conclude(Instant now) {
 
 std::string LifeCheck::why_copy() const {
   return fmt::format(
-      "node {} runs at {}: this data directory is a copy of its, and that node goes on undisturbed. For a cluster of "
-      "their own, start copies of all its nodes with the setting cluster.fork, a new name that is the same for all of "
-      "them. For one more member of that cluster, start with an empty directory.",
+      "node {} runs at {}: this data directory is a copy of that node's, which keeps running. To clone the cluster, "
+      "start copies of all its nodes with the same new name in cluster.fork. To add a member, start with an empty "
+      "directory.",
       to_string(self_), to_string(latest_.peer));
 }
 

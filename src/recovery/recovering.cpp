@@ -93,7 +93,7 @@ void Recovering::add_all_of(const ring::Ring& ring, NodeId self, port::Tickets& 
   std::vector<PartitionId> shared = ring.partitions_of(self);
   std::erase_if(shared, [&](PartitionId partition) { return ring.preference_list(partition).size() < 2; });
   thorough_.insert(shared.begin(), shared.end());
-  add(shared, "goes on after the loss of a majority", tickets, out);
+  add(shared, "continues after the loss of a majority", tickets, out);
 }
 
 void Recovering::recover(std::span<const PartitionId> damaged, const ring::Ring& ring, port::Tickets& tickets,

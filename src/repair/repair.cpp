@@ -304,7 +304,7 @@ void Repair::heed_descent(Step& step) {
   looks_.again(peer, step);
   if (!found->empty()) return exchange_.begin(descent_.share(), *std::move(found), pace_, step);
   step.out.notice(port::NoticeKind::tree_wrong, port::Severity::warning, peer,
-                  "the Merkle trees of a partition differ and no key of it does: both are built anew");
+                  "a partition's Merkle trees differ although its keys match: rebuilding both");
   descent_.disown(step);
   step.store(storage::DropTree{partition});
   trees_.want(partition);

@@ -23,7 +23,7 @@ Result<> Responder::admit(NodeId from, const Request& request, const Step& step)
   const bool ours = request.partition.value < ring.partitions() && request.epoch == ring.version(request.partition) &&
                     ring.owns(step.self, request.partition);
   if (!ours || !ring.owns(from, request.partition))
-    return fail(ErrorCode::stale_ring, "the two nodes are no replicas of that partition in its ring");
+    return fail(ErrorCode::stale_ring, "the two nodes are not both replicas of that partition in its ring");
   return asked_.has_room();
 }
 
@@ -33,7 +33,7 @@ void Responder::on_message(NodeId from, wire::RepairMarks marks, Step& step) {
   auto shared = shared_partitions(step.view.ring, step.self, from);
   if (shared.empty()) return refuse(from, marks, {ErrorCode::stale_ring, "the two nodes share no partition"}, step);
   if (marks.marks.size() != shared.size() * mark_bytes)
-    return refuse(from, marks, {ErrorCode::malformed, "marks of other partitions than are shared"}, step);
+    return refuse(from, marks, {ErrorCode::malformed, "the fingerprints do not match the shared partitions"}, step);
   asked_.look_up(from, step.config.patience, std::move(marks), storage::Survey{std::move(shared)}, step);
 }
 
@@ -41,7 +41,7 @@ void Responder::on_message(NodeId from, wire::SumsRequest sums, Step& step) {
   if (auto admitted = admit(from, sums, step); !admitted) return refuse(from, sums, std::move(admitted.error()), step);
   const bool possible = sums.bits >= 4 && sums.bits <= bits_max && sums.nodes.size() <= sums_max &&
                         std::ranges::all_of(sums.nodes, [&](auto node) { return node >> (sums.bits - 4) == 0; });
-  if (!possible) return refuse(from, sums, {ErrorCode::malformed, "sums of nodes that no tree has"}, step);
+  if (!possible) return refuse(from, sums, {ErrorCode::malformed, "the requested Merkle nodes do not exist"}, step);
   const Duration ttl = sums.ttl;
   const PartitionId partition = sums.partition;
   if (sums.nodes.empty()) return asked_.look_up(from, ttl, std::move(sums), storage::DropTree{partition}, step);
@@ -53,7 +53,7 @@ void Responder::on_message(NodeId from, wire::DigestsRequest digests, Step& step
   if (auto admitted = admit(from, digests, step); !admitted)
     return refuse(from, digests, std::move(admitted.error()), step);
   if (digests.bits > bits_max || digests.leaf >> digests.bits != 0)
-    return refuse(from, digests, {ErrorCode::malformed, "digests of a leaf that no tree has"}, step);
+    return refuse(from, digests, {ErrorCode::malformed, "the requested Merkle leaf does not exist"}, step);
   auto after = after_of(digests.after, digests.partition, step.view.ring);
   if (!after) return refuse(from, digests, std::move(after.error()), step);
   const auto tokens = storage::leaf_tokens(step.tokens_of(digests.partition), digests.bits, digests.leaf);

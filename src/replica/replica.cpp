@@ -49,7 +49,7 @@ Result<void> Replica::admit(Epoch version, PartitionId partition, std::size_t by
                             port::Outbox& out) const {
   const bool ours = partition.value < ring.partitions() && ring.owns(self_, partition);
   if (!ours || (version != ring.version(partition) && !planted(Bug::old_version_accepted)))
-    return fail(ErrorCode::stale_ring, "this node is no replica of that partition in its ring");
+    return fail(ErrorCode::stale_ring, "this node is not a replica of that partition in its ring");
   return admit(bytes, out);
 }
 
@@ -57,9 +57,9 @@ Result<void> Replica::admit_payload(const wire::StandInRequest& request, const r
                                     port::Outbox& out) const {
   if (request.partition.value >= ring.partitions() || request.epoch != ring.version(request.partition))
     return fail(ErrorCode::stale_ring, "this node has another ring");
-  if (ring.find(self_) == nullptr) return fail(ErrorCode::stale_ring, "this node is no member any more");
+  if (ring.find(self_) == nullptr) return fail(ErrorCode::stale_ring, "this node is no longer a member");
   if (ring.owns(self_, request.partition) || !ring.owns(request.target, request.partition))
-    return fail(ErrorCode::malformed, "a node stands in for a replica, and is none itself");
+    return fail(ErrorCode::malformed, "a fallback write must go to a non-replica, on behalf of a replica");
   return admit(request.key.size() + request.object.size(), out);
 }
 

@@ -40,7 +40,8 @@ void settle(RingParts& parts) {
 Result<> check_named(const Ring& settled, const std::vector<Member>& members) {
   for (const Member& member : members)
     if ((settled.find(member.id) == nullptr) != (member.standing == Standing::joining))
-      return fail(ErrorCode::invalid, fmt::format("node {} joins if it is new, and only then", to_string(member.id)));
+      return fail(ErrorCode::invalid,
+                  fmt::format("node {} must be marked as joining exactly when it is new", to_string(member.id)));
   for (const Member& member : settled.members())
     if (std::ranges::find(members, member.id, &Member::id) == members.end())
       return fail(ErrorCode::invalid, fmt::format("node {} is a member: let it leave instead", to_string(member.id)));

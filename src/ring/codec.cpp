@@ -114,9 +114,9 @@ Result<Ring> decode_ring(BytesView bytes) {
   parts.present = read_assignment(in, parts.members, partitions);
   if (parts.stage != Stage::settled) parts.next = read_assignment(in, parts.members, partitions);
   parts.lineages = read_lineages(in, parts.epoch);
-  if (!in.finished()) return fail(ErrorCode::malformed, "these bytes are no ring");
+  if (!in.finished()) return fail(ErrorCode::malformed, "malformed ring");
   auto ring = Ring::make(std::move(parts));
-  if (!ring) return fail(ErrorCode::malformed, "these bytes are no ring: " + ring.error().message);
+  if (!ring) return fail(ErrorCode::malformed, "malformed ring: " + ring.error().message);
   return ring;
 }
 

@@ -64,7 +64,7 @@ std::vector<Member> without(const Ring& ring, std::span<const NodeId> gone) {
 Result<Ring> begin_lineage(const Ring& ring, std::span<const NodeId> gone, LineageId id) {
   for (const NodeId node : gone)
     if (ring.find(node) == nullptr)
-      return fail(ErrorCode::invalid, fmt::format("node {} is no member", to_string(node)));
+      return fail(ErrorCode::invalid, fmt::format("node {} is not a member", to_string(node)));
   RingParts parts = ring.parts();
   parts.epoch = first_epoch(ring, id);
   parts.lineages.push_back(id);

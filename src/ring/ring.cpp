@@ -26,7 +26,7 @@ Result<> check_list(const Ring& ring, std::size_t partition, const PreferenceLis
   for (auto it = list.begin(); it != list.end(); ++it) {
     if (ring.find(*it) == nullptr)
       return fail(ErrorCode::invalid,
-                  fmt::format("partition {} has {}, which is no member", partition, to_string(*it)));
+                  fmt::format("partition {} has {}, which is not a member", partition, to_string(*it)));
     if (std::find(list.begin(), it, *it) != it)
       return fail(ErrorCode::invalid, fmt::format("partition {} has {} twice", partition, to_string(*it)));
   }
@@ -61,7 +61,7 @@ Result<> check_numbers(const RingParts& parts) {
     return fail(ErrorCode::invalid, "a ring names the lineages that led to its epoch");
   const auto impossible = [&](Epoch version) { return !version || version > parts.epoch; };
   if (std::ranges::any_of(parts.versions, impossible))
-    return fail(ErrorCode::invalid, "a partition's version is an epoch that has been");
+    return fail(ErrorCode::invalid, "a partition's version must be an existing epoch");
   return {};
 }
 

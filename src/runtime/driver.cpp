@@ -78,8 +78,9 @@ Result<> Driver::listen_text(const Address& at) {
 Result<gateway::large::UploadId> Driver::new_upload() {
   const std::string older = node_.older_member(gateway::large::envelopes_since);
   if (older.empty()) return gateway::large::UploadId{.begun = wall_time(), .chance = random_.next()};
-  return fail(ErrorCode::unsupported,
-              fmt::format("node {} runs a release that knows no values of more than 8 MiB: upgrade it first", older));
+  return fail(
+      ErrorCode::unsupported,
+      fmt::format("node {} runs a release that does not support values of more than 8 MiB: upgrade it first", older));
 }
 
 void Driver::start() {
@@ -98,7 +99,7 @@ void Driver::stop() {
       patience_.get(),
       [](uv_timer_t* timer) {
         auto* self = static_cast<Driver*>(timer->data);
-        self->log_.warning("the goodbye takes too long; stopping without it");
+        self->log_.warning("graceful shutdown timed out; stopping now");
         self->outbox_.add(port::Halt{});
       },
       goodbye_ms, 0);
@@ -205,12 +206,12 @@ std::vector<port::Metric> Driver::metrics() const {
   links_.traffic().append_to(metrics);
   links_.answer_times().append_to(metrics, [this](NodeId node) { return node_.name_of(node); });
   port::Metric late{"starling_loop_lateness_seconds",
-                    "How late the event loop comes to what is due, four times a second.",
+                    "Event loop lag, sampled four times a second.",
                     port::Metric::Type::histogram,
                     {}};
   lateness_.append_to(late, {});
   metrics.push_back(std::move(late));
-  port::Metric events{"starling_events_total", "What happened at this node, by kind.", port::Metric::Type::counter, {}};
+  port::Metric events{"starling_events_total", "Events on this node, by kind.", port::Metric::Type::counter, {}};
   for (auto& [event, times] : log_.counts())
     events.samples.push_back({{{"event", std::move(event)}}, static_cast<double>(times)});
   metrics.push_back(std::move(events));

@@ -33,10 +33,10 @@ std::optional<Result<std::string>> LogFile::reopen() const {
   if (path_.empty() || fstat(STDERR_FILENO, &before) != 0) return {};
   const int file = open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, before.st_mode & 0777);
   if (file < 0)
-    return fail(ErrorCode::denied,
-                fmt::format("cannot open the log {}: {}. It goes on in the file that was open, which "
-                            "may have been moved",
-                            path_, std::strerror(errno)));
+    return fail(
+        ErrorCode::denied,
+        fmt::format("cannot open the log {}: {}. Logging continues in the previous file, which may have been moved",
+                    path_, std::strerror(errno)));
   // With `> kvnode.log 2>&1` stdout would keep the old file on the disk.
   struct stat out {};
   const bool both = fstat(STDOUT_FILENO, &out) == 0 && same_file(out, before);

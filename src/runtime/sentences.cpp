@@ -36,7 +36,7 @@ std::string sentence_of(const port::Notice& notice) {
     case NoticeKind::lineage_refused: return fmt::format("{} {}", who, notice.detail);
     case NoticeKind::message_malformed:
       if (notice.detail.starts_with("peer connection")) return notice.detail;
-      return fmt::format("{} sent a message that makes no sense, and it was dropped: {}", who, notice.detail);
+      return fmt::format("{} sent an invalid message, which was dropped: {}", who, notice.detail);
     case NoticeKind::tree_wrong: return fmt::format("{}. The other replica is {}", notice.detail, who);
     default: return notice.detail;
   }

@@ -60,9 +60,7 @@ node::Config node_config(const Settings& settings, const Endpoints& endpoints, s
 void report_boot(const storage::BootRecord& boot, bool left_alone, Log& log) {
   if (boot.fresh) log.info("the data directory is new: this is a new node");
   if (left_alone)
-    log.info(
-        "this node was in a cluster of itself alone and has never stored anything. cluster.seeds names others: it is a "
-        "new node, to be in a cluster with them");
+    log.info("this node was an empty single-node cluster and cluster.seeds names others: joining them as a new node");
   if (boot.unclean_stop)
     log.info(
         "the last process of this node did not end cleanly: it was killed, or the machine lost power. "

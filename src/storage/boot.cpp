@@ -181,7 +181,8 @@ class Booting {
       auto kept = decode_kept(partition, sealed);
       if (kept && !(doubt_all_ && kept->state.actor())) continue;
       if (!kept)
-        boot_.damage.push_back(fmt::format("what partition {} has seen was damaged: it starts anew", partition.value));
+        boot_.damage.push_back(
+            fmt::format("the causal state of partition {} was damaged and is reset", partition.value));
       causal::PartitionState next = std::move(kept).value_or(KeptState{}).state;
       if (lacks_one_dot_at_most_ && next.actor())
         boot_.retired.push_back({partition, *next.actor(), next.counter() + 1});

@@ -163,7 +163,7 @@ Result<std::vector<TokenRange>> decode_ranges(BytesView bytes) {
   ByteReader in(bytes);
   std::vector<TokenRange> ranges(in.count(16));
   for (TokenRange& range : ranges) range = {Token{in.fixed64()}, Token{in.fixed64()}};
-  if (!in.finished()) return fail(ErrorCode::malformed, "these are no token ranges");
+  if (!in.finished()) return fail(ErrorCode::malformed, "malformed token ranges");
   return ranges;
 }
 

@@ -90,7 +90,7 @@ Shard::Outcome<Answer> Shard::execute(const KeepPayload& keep) {
   if (!causal::can_follow(*payload, {}, {}))
     return Result<Answer>(fail(ErrorCode::malformed, "a payload without its values"));
   if (hints_total_ >= hints_max_)
-    return Result<Answer>(fail(ErrorCode::overloaded, "this node keeps too much for others already"));
+    return Result<Answer>(fail(ErrorCode::overloaded, "this node has reached handoff.max_hints"));
   return add_payload({keep.target, keep.key, keep.partition}, *std::move(payload));
 }
 

@@ -19,7 +19,7 @@ bool Shard::is_going(PartitionId partition) const {
 
 Result<> Shard::may_be_used(PartitionId partition) const {
   if (!is_going(partition)) return {};
-  return fail(ErrorCode::not_ready, "this replica still drops what it had of the partition before");
+  return fail(ErrorCode::not_ready, "this replica is still deleting its former copy of the partition");
 }
 
 Shard::Outcome<Answer> Shard::execute(const ListPartitions&) {

@@ -51,7 +51,7 @@ Result<> check_put(const causal::Object& stored, const Put& put) {
 
 Result<> check_join(const causal::Object& stored, const causal::Seen& seen, const causal::Object& incoming) {
   if (!causal::can_follow(incoming, stored, seen))
-    return fail(ErrorCode::not_ready, "the parts of the object before this one are not here");
+    return fail(ErrorCode::not_ready, "earlier parts of the object are missing");
   if (value_bytes(stored) + value_bytes(incoming) <= row_bytes_max) return {};
   std::size_t bytes = bytes_that_stay(stored, incoming);
   for (const causal::Sibling& sibling : incoming.siblings)

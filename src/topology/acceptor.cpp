@@ -14,7 +14,7 @@ Result<> Acceptor::resume(BytesView record) {
   in_doubt_ = std::holds_alternative<wire::PaxosPrepare>(*message);
   if (in_doubt_) return {};
   auto* vote = std::get_if<wire::PaxosPromise>(&*message);
-  if (!vote) return fail(ErrorCode::malformed, "the record of a vote on the next ring is something else");
+  if (!vote) return fail(ErrorCode::malformed, "the record of a vote on the next ring is malformed");
   vote_ = std::move(*vote);
   return {};
 }

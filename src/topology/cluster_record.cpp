@@ -58,7 +58,7 @@ Result<ClusterRecord> decode_cluster_record(BytesView bytes) {
     if (!contact.peer && contact.peer != Address{})
       return fail(ErrorCode::malformed, "the record of the cluster has an address without a port");
   }
-  if (!record.cluster) return fail(ErrorCode::malformed, "the record of the cluster names none");
+  if (!record.cluster) return fail(ErrorCode::malformed, "the record of the cluster has no cluster id");
   return record;
 }
 

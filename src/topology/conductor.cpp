@@ -44,11 +44,12 @@ std::set<NodeId> newcomers_of(const ring::Ring& ring) {
 
 /// No node but us knows of an order before it is proposed.
 std::unexpected<Error> too_late(bool proposed) {
-  return proposed ? fail(ErrorCode::in_doubt,
-                         "it has not begun yet, and may still do so; 'kvcli cluster status' shows what it waits for")
-                  : fail(ErrorCode::not_ready,
-                         "the ring cannot be changed just now; 'kvcli cluster status' shows what that waits for. Say "
-                         "it again when it is there, or with --wait now");
+  return proposed
+             ? fail(ErrorCode::in_doubt,
+                    "it has not begun yet, and may still do so; 'kvcli cluster status' shows what it waits for")
+             : fail(
+                   ErrorCode::not_ready,
+                   "the ring cannot be changed just now; 'kvcli cluster status' shows why. Retry later, or use --wait");
 }
 
 }  // namespace

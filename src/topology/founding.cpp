@@ -17,7 +17,7 @@ Result<void> Founding::resume(BytesView proposal_record, Instant now, port::Outb
   auto message = wire::decode_kept(proposal_record);
   if (!message) return std::unexpected(std::move(message.error()));
   auto* proposal = std::get_if<wire::FoundingPropose>(&*message);
-  if (!proposal) return fail(ErrorCode::malformed, "the record of a pending founding is something else");
+  if (!proposal) return fail(ErrorCode::malformed, "the record of a pending founding is malformed");
   if (auto ring = ring::decode_ring(proposal->ring); !ring) return std::unexpected(std::move(ring.error()));
   participant_.resume(std::move(*proposal), now, out);
   return {};
@@ -57,7 +57,7 @@ std::string Founding::waiting_for() const {
   if (founder_ && founder_->undecided()) return "this node is founding a cluster";
   if (joiner_.welcomed()) return "this node is about to join cluster " + to_string(joiner_.welcomed()->cluster());
   if (joiner_.asking()) return joiner_.waiting_for();
-  return "this node is in no cluster yet: found one with 'kvcli cluster init NODE...'";
+  return "this node is in no cluster yet: create one with 'kvcli cluster init NODE...'";
 }
 
 wire::FoundingProbeReply Founding::introduction(wire::RequestId request) const {

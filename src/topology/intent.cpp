@@ -34,12 +34,12 @@ Result<std::vector<ring::Member>> members_after(const ring::Ring& ring, const In
   }
   for (const NodeId leaver : intent.go) {
     const auto member = std::ranges::find(members, leaver, &ring::Member::id);
-    if (member == members.end()) return fail(ErrorCode::invalid, "that node is no member");
+    if (member == members.end()) return fail(ErrorCode::invalid, "that node is not a member");
     member->standing = ring::Standing::leaving;
   }
   const auto stays = [](const ring::Member& member) { return member.standing != ring::Standing::leaving; };
   if (std::ranges::none_of(members, stays))
-    return fail(ErrorCode::invalid, "that would leave no member: the last one keeps what there is");
+    return fail(ErrorCode::invalid, "that would leave no member: the last one must keep the data");
   return members;
 }
 

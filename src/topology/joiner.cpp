@@ -51,7 +51,7 @@ Result<void> Joiner::resume(BytesView invitation_record, Instant now, port::Outb
   auto message = wire::decode_kept(invitation_record);
   if (!message) return std::unexpected(std::move(message.error()));
   auto* invite = std::get_if<wire::JoinInvite>(&*message);
-  if (!invite) return fail(ErrorCode::malformed, "the record of an invitation is something else");
+  if (!invite) return fail(ErrorCode::malformed, "the record of an invitation is malformed");
   follow({{}, std::move(*invite)}, now, out);
   return {};
 }
@@ -122,7 +122,7 @@ void Joiner::on_welcome(NodeId from, const wire::JoinWelcome& welcome, port::Out
   auto ring = ring::decode_ring(welcome.ring);
   if (!ring) {
     return out.notice(port::NoticeKind::message_malformed, port::Severity::warning, from,
-                      "a welcome with a ring that is none: " + ring.error().message);
+                      "a welcome message has an invalid ring: " + ring.error().message);
   }
   if (!ring->find(config_.node)) return;
   stage_ = Stage::storing;
@@ -165,14 +165,14 @@ std::string Joiner::waiting_for() const {
     std::string others;
     for (const Address& peer : unfounded_) others += " " + to_string(peer);
     return fmt::format(
-        "there is no cluster yet: neither this node nor any that it has found is in one. Found it, once, with all its "
-        "first members: 'kvcli cluster init {}{}'",
+        "there is no cluster yet: neither this node nor any that it has found is in one. Create it once, naming all "
+        "initial members: 'kvcli cluster init {}{}'",
         to_string(config_.peer), others);
   }
   const std::string command = fmt::format("'kvcli cluster join {}'", config_.name.empty() ? "NODE" : config_.name);
   if (seeds_.empty() && inviters_.empty() && members_.empty())
-    return "this node is in no cluster and has no seeds to ask: say " + command;
-  if (!at_once_) return "this node waits for an operator to let it join: say " + command + " to a member";
+    return "this node is in no cluster and has no seeds to ask: run " + command;
+  if (!at_once_) return "this node waits for an operator to let it join: run " + command + " to a member";
   std::string asked;
   for (const Address& seed : seeds_) asked += (asked.empty() ? "" : ", ") + to_string(seed);
   return fmt::format("this node asks to join the cluster{}; see 'kvcli cluster status' there",

@@ -34,9 +34,9 @@ Result<> check_loss(std::span<const NodeId> gone, const port::View& view) {
     return view.peers.reachable(node) && view.peers.suspected(node);  // its connection is not known to be broken
   });
   if (!suspected.empty())
-    return fail(ErrorCode::unavailable, fmt::format("node {} does not answer, and whether it is gone is being found "
-                                                    "out: say it again in half a minute",
-                                                    ids_of(suspected)));
+    return fail(ErrorCode::unavailable,
+                fmt::format("node {} does not answer, but is only suspected so far: try again in half a minute",
+                            ids_of(suspected)));
   const auto there = std::ranges::count_if(voters, [&](NodeId node) { return view.peers.reachable(node); });
   if (static_cast<std::size_t>(there) >= voters.size() / 2 + 1)
     return fail(ErrorCode::invalid, fmt::format("{} of {} members can be reached, which is a majority: 'kvcli cluster "
@@ -72,13 +72,13 @@ std::vector<NodeId> gone_in(const ring::Ring& next, const ring::Ring& ring) {
 Result<ring::Ring> NewLineage::forecast(std::span<const NodeId> gone, const port::View& view) {
   if (auto lost = check_loss(gone, view); !lost) return std::unexpected(std::move(lost.error()));
   if (auto here = check_survivors(gone, view); !here) return std::unexpected(std::move(here.error()));
-  if (is_one_of(gone, self_)) return fail(ErrorCode::invalid, "this node is not gone: ask it for the others only");
+  if (is_one_of(gone, self_)) return fail(ErrorCode::invalid, "this node is not gone: name only the lost nodes");
   return ring::begin_lineage(view.ring, gone, {random_.nonzero()});
 }
 
 void NewLineage::begin(port::ClientToken client, std::span<const NodeId> gone, Instant deadline, const port::View& view,
                        port::Outbox& out) {
-  auto ring = attempt_ || outcome_ ? fail(ErrorCode::unavailable, "another request has just asked for the same here")
+  auto ring = attempt_ || outcome_ ? fail(ErrorCode::unavailable, "the same forced removal is already in progress")
                                    : forecast(gone, view);
   if (!ring) return out.answer(client, port::Failure{.error = std::move(ring.error()), .acked = {}});
   std::set<NodeId> silent;
@@ -107,16 +107,15 @@ void NewLineage::on_message(NodeId from, const wire::LineageAsk& ask, const port
   if (ask.base > view.ring.epoch()) return out.send(from, wire::RingFetch{});
   if (ask.base < view.ring.epoch()) {
     out.send(from, wire::RingIs{encode(view.ring)});
-    return reply("goes by a newer ring already: look at the status, and say it again");
+    return reply("already uses a newer ring: check the status and try again");
   }
   const auto next = ring::decode_ring(ask.ring);
   if (!next || !ring::begins_lineage(view.ring, *next) || next->find(self_) == nullptr)
-    return reply("goes by another ring");
-  if (attempt_) return reply("has been asked to begin a new lineage already");
+    return reply("uses another ring");
+  if (attempt_) return reply("is already taking part in a forced removal");
   if (const auto found = alive(gone_in(*next, view.ring), view); !found.empty())
-    return reply(fmt::format(
-        "{} node {}, which is named as gone",
-        view.peers.suspected(found.front()) ? "has not found out yet what has become of" : "can reach", ids_of(found)));
+    return reply(fmt::format("{} node {}, which is named as gone",
+                             view.peers.suspected(found.front()) ? "is still probing" : "can reach", ids_of(found)));
   reply({});
 }
 
@@ -137,7 +136,7 @@ std::optional<ring::Ring> NewLineage::take_decided() {
 void NewLineage::on_ring(const ring::Ring& before, const ring::Ring& ring) {
   if (!attempt_) return;
   if (ring == attempt_->ring) return end(ChangeBegun{before, ring});
-  end(fail(ErrorCode::unavailable, "the ring has changed meanwhile: look at the status, and say it again"));
+  end(fail(ErrorCode::unavailable, "the ring has changed meanwhile: check the status and try again"));
 }
 
 /// What is decided is being saved, and may be the ring already should we stop here.

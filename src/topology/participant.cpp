@@ -54,7 +54,8 @@ Result<ring::Ring> Participant::examine(NodeId from, const wire::FoundingPropose
   if (proposal.founder != from) return fail(ErrorCode::malformed, "the proposal does not come from its founder");
   auto ring = ring::decode_ring(proposal.ring);
   if (!ring) return ring;
-  if (ring->epoch() != Epoch{1} || !ring->cluster()) return fail(ErrorCode::malformed, "that is no founding ring");
+  if (ring->epoch() != Epoch{1} || !ring->cluster())
+    return fail(ErrorCode::malformed, "the proposed first ring is invalid");
   if (!ring->find(config_.node)) return fail(ErrorCode::malformed, "its ring does not have this node");
   return ring;
 }

@@ -23,7 +23,7 @@ std::optional<ring::Ring> RingBook::examine(NodeId from, BytesView bytes, port::
   auto ring = ring::decode_ring(bytes);
   if (!ring) {
     out.notice(port::NoticeKind::message_malformed, port::Severity::warning, from,
-               "a ring that is none: " + ring.error().message);
+               "invalid ring: " + ring.error().message);
     return std::nullopt;
   }
   if (ring_ && ring->cluster() == ring_->cluster() && !ring::descends(*ring, *ring_) && !ring::descends(*ring_, *ring))
@@ -38,8 +38,8 @@ void RingBook::be_estranged(NodeId from, port::Outbox& out) {
   if (!estranged_.insert(from).second) return;
   out.send(from, wire::RingIs{encode(*ring_)});
   out.notice(port::NoticeKind::lineage_refused, port::Severity::error, from,
-             "goes by a ring that was begun by force apart from ours. The two cannot become one: empty the directories "
-             "of the nodes on one side, and let them join the other");
+             "uses a ring from a separate forced removal. The two clusters cannot merge: empty the directories of the "
+             "nodes on one side, and let them join the other");
 }
 
 bool RingBook::is_news(const ring::Ring& ring) const {
@@ -57,7 +57,7 @@ std::optional<ring::Ring> RingBook::on_stored(const Result<storage::Answer>& ans
   if (!saved || !answer) return std::nullopt;  // what could not be saved is fetched again
   auto before = std::exchange(ring_, std::move(saved));
   out.notice(port::NoticeKind::ring_adopted, port::Severity::info, {},
-             fmt::format("goes by the ring of epoch {} now", ring_->epoch().value));
+             fmt::format("uses the ring of epoch {} now", ring_->epoch().value));
   return before;
 }
 

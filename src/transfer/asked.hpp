@@ -30,12 +30,12 @@ class Asked {
  public:
   Result<> has_room() const {
     if (waiting_.size() < waiting_max) return {};
-    return fail(ErrorCode::overloaded, "too much is being compared on this replica");
+    return fail(ErrorCode::overloaded, "too many repair and transfer requests on this replica");
   }
   /// What speaks of many partitions needs the same ring.
   Result<> admit(Epoch epoch, const port::Step& step) const {
     if (epoch == step.view.ring.epoch()) return has_room();
-    return fail(ErrorCode::stale_ring, "the two nodes go by different rings");
+    return fail(ErrorCode::stale_ring, "the two nodes use different rings");
   }
 
   template <class Request>

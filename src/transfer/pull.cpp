@@ -101,7 +101,7 @@ Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
   if (!at_end_) {
     auto complete_to = ring::Key::from_bytes(std::move(reply.complete_to));
     if (!complete_to) return std::unexpected(std::move(complete_to.error()));
-    if (*complete_to <= after_) return starling::fail(ErrorCode::malformed, "a page that does not get any further");
+    if (*complete_to <= after_) return starling::fail(ErrorCode::malformed, "a pulled page does not advance");
     after_ = *std::move(complete_to);
   }
   merging_since_ = step.view.now;

@@ -30,7 +30,7 @@ Result<> Source::admit(NodeId from, const wire::PullRequest& pull, const Step& s
   const bool ours = pull.partition.value < ring.partitions() && pull.epoch == ring.version(pull.partition) &&
                     (ring.owns(step.self, pull.partition) || leftovers_.has(pull.partition));
   if (!ours || !ring.owns(from, pull.partition))
-    return fail(ErrorCode::stale_ring, "the two nodes are no replicas of that partition in its ring");
+    return fail(ErrorCode::stale_ring, "the two nodes are not both replicas of that partition in its ring");
   return asked_.has_room();
 }
 

@@ -33,7 +33,7 @@ Result<T> decode(BytesView bytes, const char* what, Version version) {
   Result<T> value;
   read(reader, *value);
   if (!reader.finished())
-    value = fail(ErrorCode::malformed, fmt::format("{} bytes that are no {}", bytes.size(), what));
+    value = fail(ErrorCode::malformed, fmt::format("{} bytes are not a valid {}", bytes.size(), what));
   return value;
 }
 
@@ -88,9 +88,7 @@ Bytes encode_kept(const Message& message) {
   append(message, out, kept_version);
   return out;
 }
-Result<Message> decode_kept(BytesView bytes) {
-  return decode<Message>(bytes, "message that a node keeps", kept_version);
-}
+Result<Message> decode_kept(BytesView bytes) { return decode<Message>(bytes, "stored message", kept_version); }
 Bytes encode_kept(const MemberUpdate& update) {
   Bytes out;
   append(update, out, kept_version);
@@ -116,14 +114,14 @@ Result<Datagram> decode_datagram(BytesView bytes, Version newest) {
     return fail(ErrorCode::malformed, fmt::format("a datagram has at most {} bytes", datagram_bytes_max));
   const BytesView body = bytes.substr(0, bytes.size() - std::min(bytes.size(), datagram_seal_bytes));
   if (bytes.substr(body.size()) != seal_of(body))
-    return fail(ErrorCode::malformed, fmt::format("{} bytes that were damaged, or are no datagram", bytes.size()));
+    return fail(ErrorCode::malformed, fmt::format("{} bytes are damaged, or not a datagram", bytes.size()));
   FieldReader reader(body, 1);
   const std::size_t items = reader.array();
   if (items == first_datagram_items + 1) reader.version = static_cast<Version>(reader.natural(newest));
   Datagram datagram;
   read_all(reader, fields(datagram));
   if (!reader.finished() || items != first_datagram_items + (reader.version > 1))
-    return fail(ErrorCode::malformed, fmt::format("{} bytes that are no datagram", bytes.size()));
+    return fail(ErrorCode::malformed, fmt::format("{} bytes are not a valid datagram", bytes.size()));
   return datagram;
 }
 void seal_datagram(Bytes& bytes) { bytes += seal_of(bytes); }

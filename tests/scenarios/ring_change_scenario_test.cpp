@@ -134,7 +134,7 @@ TEST_CASE("a node that has left, and cannot hand over what it owes others, says 
   scene.world.run_for(30s);
   REQUIRE(scene.world.host(3).up());
   CHECK(std::ranges::any_of(scene.status(3).problems, [](const port::Problem& problem) {
-    return problem.what.starts_with("this node has left the cluster, and ends when");
+    return problem.what.starts_with("this node has left the cluster, and exits after");
   }));
   scene.world.host(2).start();
   REQUIRE(scene.world.run_until([&] { return !scene.world.host(3).up(); }, 30s));

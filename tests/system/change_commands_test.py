@@ -275,7 +275,7 @@ class Commands(unittest.TestCase):
         waiting.send_signal(signal.SIGINT)
         _, err = waiting.communicate(timeout=harness.PATIENCE)
         self.assertEqual(waiting.returncode, ERROR)
-        self.assertIn(b"goes on without this command", err)
+        self.assertIn(b"continues without this command", err)
         self.assertIn(b"cluster abort", err)
 
     def test_a_forced_removal_tells_its_price_and_asks(self):
@@ -339,7 +339,7 @@ class Commands(unittest.TestCase):
     def test_a_change_in_doubt_is_no_write_in_doubt(self):
         node = self.told(cluster_join=refuse("IN_DOUBT no majority has answered"))
         _, err = self.run_on(node, "cluster", "join", "n4", code=5)
-        self.assertIn("Whether it was done", err)
+        self.assertIn("whether it was done", err)
 
     def test_status_shows_the_change_who_waits_and_what_stalls(self):
         standing = lambda each: "joining" if each["name"] == "n4" else "active"

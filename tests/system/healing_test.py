@@ -86,7 +86,7 @@ class Healing(harness.SystemTest):
         shutil.rmtree(data)
         (victim.directory / "backup").rename(data)
         self.start_until_it_says(victim, "has caught up with the other replicas")
-        self.assertIn("was rolled back, as others know", victim.log.read_text())
+        self.assertIn("was rolled back, according to its peers", victim.log.read_text())
         self.wait_until(lambda: self.is_verified(victim))
         self.check_all_keys(victim, KEYS)
 

@@ -117,7 +117,7 @@ class LargeValues(harness.SystemTest):
         putting.send_signal(signal.SIGINT)
         _, words = putting.communicate(timeout=harness.PATIENCE)
         self.assertEqual(putting.returncode, ERROR)
-        self.assertIn(b"the same command goes on", words)
+        self.assertIn(b"repeat the command to resume", words)
         self.run_cli("get", "film", code=NOT_FOUND)
         self.run_cli("put", "film", "--file", "film")
         self.assertEqual(list(self.root.glob("starling/uploads/*")), [])

@@ -70,7 +70,7 @@ class Operator(harness.SystemTest):
             with node.connect() as client:
                 self.assertEqual(client.value("greeting"), None if has_stored else b"hello")
                 problems = str(client.call("cluster.status")[b"problems"])
-                self.assertEqual("in a cluster of itself alone" in problems, has_stored, problems)
+                self.assertEqual("stays a single-node cluster" in problems, has_stored, problems)
         with first.connect() as client:
             self.wait_until(lambda: f"{node.peer} contacts this node" in str(client.call("cluster.status")))
 

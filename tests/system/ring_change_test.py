@@ -155,7 +155,7 @@ class Disaster(Changing):
             with self.assertRaisesRegex(harness.RpcError, "is not named and cannot be reached"):
                 client.call("cluster.remove", lost[:2], {"force": True})
             price = client.call("cluster.remove", lost, {"force": True, "dry_run": True})
-            self.assertRegex(price[b"may_be_lost"].decode(), "of 256 partitions have no replica left: .* is gone")
+            self.assertRegex(price[b"may_be_lost"].decode(), "of 256 partitions have no replica left: .* is lost")
             self.assertGreater(client.call("cluster.remove", lost, {"force": True})[b"epoch"], 2**32)
         self.members = left
         self.wait_until_settled()

@@ -41,14 +41,14 @@ void add_what(CLI::App& app, Plan& plan) {
       ->delimiter(',')
       ->envname("STARLING_NODE")
       ->option_text("HOST:PORT,... [127.0.0.1:4701]");
-  app.add_option("--workload", plan.workload_name, "What to do; see below")
+  app.add_option("--workload", plan.workload_name, "The workload; see below")
       ->check(CLI::IsMember(workloads))
       ->option_text("load|put|get|a|b|c|d|f|clear");
   app.add_option("--operations", plan.operations,
-                 "Stop after so many; --workload load and clear need none: each key once");
-  tools::add_duration(app, "--time", plan.time, "Stop after so long, like 30s")->option_text("TIME");
+                 "Stop after this many; --workload load and clear default to each key once");
+  tools::add_duration(app, "--time", plan.time, "Stop after this time, like 30s")->option_text("TIME");
   app.add_option("--keys", plan.keys, "How many keys there are")->check(CLI::PositiveNumber)->capture_default_str();
-  app.add_option("--value-size", plan.value_bytes, "Bytes of a value; stale reads are told from 8 on")
+  app.add_option("--value-size", plan.value_bytes, "Value size in bytes; detecting stale reads needs at least 8")
       ->check(CLI::Range(0, 8 << 20))
       ->capture_default_str();
   app.add_flag("--uniform", plan.uniform, "Draw all keys equally often, also in the workloads of YCSB");
@@ -60,23 +60,22 @@ void add_how(CLI::App& app, Plan& plan) {
   app.add_option("--connections", plan.connections, "Over all nodes")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
-  app.add_option("--pipeline", plan.pipeline, "Operations under way per connection")
+  app.add_option("--pipeline", plan.pipeline, "Operations in flight per connection")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
-  CLI::Option* rate =
-      app.add_option("--rate", plan.rate, "Offer so many per second, whatever the answers do (open loop)")
-          ->check(CLI::PositiveNumber);
+  CLI::Option* rate = app.add_option("--rate", plan.rate, "Operations per second, regardless of responses (open loop)")
+                          ->check(CLI::PositiveNumber);
   app.add_flag("--closed", plan.closed, "Begin the next when one ends (closed loop)")->excludes(rate);
   tools::add_duration(app, "--timeout", plan.timeout, "Of one request")->option_text("TIME [5s]");
   tools::add_level(app, "-r", plan.r, "How many replicas must answer a read");
   tools::add_level(app, "-w", plan.w, "How many replicas must have a write");
-  app.add_option("--cpu-of", plan.cpu_of, "Process ids of the nodes: tells the CPU time that an operation takes there")
+  app.add_option("--cpu-of", plan.cpu_of, "Process ids of the nodes, to report their CPU time per operation")
       ->delimiter(',')
       ->option_text("PID,...");
   app.add_option("--floor", plan.floor_directory,
                  "Afterwards measure the bare engine below this directory, and print the ratio to it")
       ->option_text("DIR");
-  tools::add_duration(app, "--every", plan.stretch, "Also say on standard error how each such stretch of the run went")
+  tools::add_duration(app, "--every", plan.stretch, "Also report on standard error at this interval")
       ->option_text("TIME");
   app.add_flag("--json", plan.json, "One JSON document instead of a table");
 }
@@ -99,7 +98,7 @@ void add_floor(CLI::App& app, Asked& asked) {
       ->option_text("DIR");
   const std::map<std::string, tools::FloorPlan::Kind> engines{{"sqlite", tools::FloorPlan::Kind::sqlite},
                                                               {"log", tools::FloorPlan::Kind::log}};
-  floor->add_option("--engine", asked.floor.engine, "The one to measure: sqlite if nothing is said")
+  floor->add_option("--engine", asked.floor.engine, "The engine to measure; sqlite by default")
       ->transform(CLI::CheckedTransformer(engines))
       ->option_text("sqlite|log");
   floor->add_option("--keys", asked.floor.keys, "Rows in the store")->check(CLI::PositiveNumber)->capture_default_str();
@@ -118,14 +117,13 @@ const std::map<std::string, tools::ForgetPlan::Form> forms{{"outage", tools::For
                                                            {"scattered", tools::ForgetPlan::Form::scattered}};
 
 void add_forget(CLI::App& app, Asked& asked) {
-  CLI::App* forget = app.add_subcommand(
-      "forget", "Make a stopped node's data what it were if the node had missed some writes, to measure how it heals");
+  CLI::App* forget = app.add_subcommand("forget", "Remove writes from a stopped node's data, to measure how it heals");
   forget->add_option("--dir", asked.forget.directory, "The node's data directory, which is CHANGED")
       ->required()
       ->check(CLI::ExistingDirectory)
       ->option_text("DIR");
   forget->add_option("--writes", asked.forget.writes, "How many")->required();
-  forget->add_option("--form", asked.forget.form, "The newest, as in one outage, or any")
+  forget->add_option("--form", asked.forget.form, "The newest writes, as in one outage, or scattered ones")
       ->transform(CLI::CheckedTransformer(forms))
       ->option_text("outage|scattered");
   forget->add_option("--partitions", asked.forget.partitions, "Of the cluster")

@@ -50,7 +50,7 @@ Result<Tally> run(const Plan& plan, api::Client& client, api::RingInfo ring) {
   try {
     return Run(plan, std::move(nodes), std::move(ring), ledger).go();
   } catch (const std::system_error& error) {
-    return fail(ErrorCode::overloaded, fmt::format("this process has no room for the run: {}", error.what()));
+    return fail(ErrorCode::overloaded, fmt::format("this process lacks resources for the run: {}", error.what()));
   }
 }
 

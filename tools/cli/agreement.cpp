@@ -20,7 +20,7 @@ std::string answer_to(const std::string& question) {
 
 ExitCode ask_to_go_on() {
   if (isatty(STDIN_FILENO) == 0) {
-    say("kvcli: nobody can be asked here: say --yes if this is to be done");
+    say("kvcli: cannot ask for confirmation without a terminal: pass --yes");
     return ExitCode::usage;
   }
   if (answer_to("Go on? Only 'yes' does it: ") == "yes") return ExitCode::ok;

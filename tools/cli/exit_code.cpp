@@ -17,18 +17,18 @@ std::string_view advice(const api::Error& error) {
     case Code::connection_lost:
       return "Is a node running there? Start one with 'kvnode', or a local cluster of three with 'tools/cluster "
              "start';\n"
-             "'systemctl status kvnode' tells of an installed one. Where it listens at another address, say that with\n"
-             "--node HOST:PORT or in $STARLING_NODE (its client port, 4701 unless configured otherwise).";
+             "'systemctl status kvnode' checks an installed one. If it listens at another address, pass\n"
+             "--node HOST:PORT or set $STARLING_NODE (its client port, 4701 by default).";
     case Code::not_ready:
-      return "Give a node that is starting a moment. If its cluster has never been founded:\n"
-             "kvcli cluster init HOST:PEER_PORT ... with the peer addresses of all first members.";
+      return "If the node is starting, wait a moment. If its cluster has not been created yet, run\n"
+             "kvcli cluster init HOST:PEER_PORT ... with the peer addresses of all initial members.";
     case Code::unavailable:
       return "Nothing was changed. 'kvcli status' tells which nodes are missing. With fewer replicas, -r one or -w one "
              "works.";
     case Code::timed_out:
       return "Try again, or allow more time with --timeout 10s. 'kvcli status' tells if nodes are missing.";
     case Code::too_many_siblings:
-      return "Look at them with 'kvcli siblings KEY', then settle on one with 'kvcli resolve KEY'.";
+      return "List them with 'kvcli siblings KEY', then merge them with 'kvcli resolve KEY'.";
     case Code::bad_context: return "Take the context from a fresh read of the same key: kvcli --format json get KEY";
     case Code::overloaded: return "Nothing was changed. Try again in a moment.";
     default: return "";

@@ -75,7 +75,7 @@ bench::Tally Load::go() {
     }
     const Instant at = now();
     if (heard || free_.size() == lines_.size()) last_heard = at;
-    if (at - last_heard > silence_max) throw std::runtime_error("the servers have fallen silent");
+    if (at - last_heard > silence_max) throw std::runtime_error("the servers stopped responding");
     stretches_.on_tick(at, tally_);
     pump(at);
   }

@@ -50,7 +50,7 @@ void add_flags(CLI::App& app, Plan& plan) {
       ->required()
       ->transform(CLI::CheckedTransformer(workloads))
       ->option_text("load|put|get");
-  app.add_option("--keys", plan.keys, "How many there are")->check(CLI::PositiveNumber)->capture_default_str();
+  app.add_option("--keys", plan.keys, "The number of keys")->check(CLI::PositiveNumber)->capture_default_str();
   app.add_option("--value-size", plan.value_bytes, "Bytes of a value")->capture_default_str();
   app.add_option("--connections", plan.connections, "Over all servers")
       ->check(CLI::Range(1, 10'000))
@@ -58,10 +58,10 @@ void add_flags(CLI::App& app, Plan& plan) {
   app.add_option("--pipeline", plan.pipeline, "Requests that a connection sends at once")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
-  app.add_option("--rate", plan.rate, "Offer so many per second (open loop)")->check(CLI::PositiveNumber);
-  tools::add_duration(app, "--time", plan.time, "Stop after so long; --workload load needs none")->option_text("TIME");
-  tools::add_duration(app, "--every", plan.stretch, "Say on standard error how each such stretch went")
+  app.add_option("--rate", plan.rate, "Operations per second (open loop)")->check(CLI::PositiveNumber);
+  tools::add_duration(app, "--time", plan.time, "Stop after this time; not needed for --workload load")
       ->option_text("TIME");
+  tools::add_duration(app, "--every", plan.stretch, "Report on standard error at this interval")->option_text("TIME");
 }
 
 /// What a single flag cannot tell.

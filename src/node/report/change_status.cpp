@@ -52,7 +52,7 @@ std::string advice_on(const Cluster& cluster, const auto& nodes) {
   std::vector<NodeId> gone;
   std::ranges::copy_if(nodes, std::back_inserter(gone),
                        [&](NodeId node) { return !cluster.membership.reachable(node); });
-  if (gone.empty()) return "wait; if it takes long, look into the logs of these nodes";
+  if (gone.empty()) return "wait; if it takes long, check the logs of these nodes";
   return fmt::format(
       "start kvnode of {} again, or undo the change with 'kvcli cluster abort' as long as reads go to the "
       "old owners",
@@ -93,9 +93,8 @@ void add_stall(const Cluster& cluster, Instant now, port::StatusReply& status) {
 void add_estranged(const Cluster& cluster, port::StatusReply& status) {
   if (const auto& estranged = cluster.book.estranged(); !estranged.empty())
     status.problems.push_back(
-        {fmt::format("{} goes by a ring that was begun by force apart from ours",
-                     names_of(cluster.membership, estranged)),
-         "the two cannot become one: empty the directories of the nodes on one side, and let them join the other"});
+        {fmt::format("{} uses a ring from a separate forced removal", names_of(cluster.membership, estranged)),
+         "the two clusters cannot merge: empty the directories of the nodes on one side, and let them join the other"});
 }
 
 }  // namespace
@@ -103,10 +102,10 @@ void add_estranged(const Cluster& cluster, port::StatusReply& status) {
 std::string why_not_begun(const Cluster& cluster) {
   const auto gone = awaited_and_gone(cluster);
   if (gone.empty() || !cluster.ring().settled())
-    return "the ring cannot be changed just now; 'kvcli cluster status' shows what is under way. Say it again when "
-           "that is over, or with --wait now";
+    return "the ring cannot be changed just now; 'kvcli cluster status' shows what is under way. Retry when that is "
+           "over, or use --wait";
   return fmt::format(
-      "the ring cannot be changed so before {} can be reached again: start it, or if it is lost for good, 'kvcli "
+      "this change of the ring must wait until {} can be reached again: start it, or if it is lost for good, 'kvcli "
       "cluster remove' it first",
       names_of(cluster.membership, gone));
 }

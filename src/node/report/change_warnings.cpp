@@ -29,8 +29,8 @@ std::vector<std::string> warnings_on(const Cluster& cluster, Kind kind, const to
     for (const NodeId node : intent.go)
       if (cluster.membership.reachable(node) && !cluster.membership.suspected(node))
         warnings.push_back(
-            fmt::format("{} is alive, and 'remove' is for members that are dead: it hands over what it has, and its "
-                        "process ends. To keep it say 'kvcli cluster abort' while the change is in its first stage",
+            fmt::format("{} is alive, and 'remove' is for members that are dead: it will hand over its data and exit. "
+                        "To keep it, run 'kvcli cluster abort' while the change is in its first stage",
                         name_of(cluster.membership, node)));
   const ring::Ring& ring = cluster.ring();
   const std::size_t left =

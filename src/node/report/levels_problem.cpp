@@ -14,8 +14,8 @@ std::vector<port::Problem> levels_problems(port::QuorumLevel read, port::QuorumL
     std::string_view requests;
   };
   std::vector<port::Problem> problems;
-  for (const auto& [level, key, requests] : std::array{Level{read, "quorum.read", "reads that do not say r"},
-                                                       Level{write, "quorum.write", "writes that do not say w"}})
+  for (const auto& [level, key, requests] : std::array{Level{read, "quorum.read", "reads that do not set r"},
+                                                       Level{write, "quorum.write", "writes that do not set w"}})
     if (level.kind == port::QuorumLevel::Kind::number && level.number > replicas)
       problems.push_back(
           {fmt::format("{} = {} in the configuration of this node, and each key has {} replica{}: {} are "

@@ -46,7 +46,7 @@ port::Problem problem_of(const Overdue& overdue, const RepairStatusReply::Peer& 
                                 : fmt::format("last verified {} ago", in_words(overdue.oldest));
   const std::string what = fmt::format("{} of {} partitions {}, because node '{}' ", overdue.partitions,
                                        status.partitions.size(), since, peer.name);
-  if (!peer.reachable) return {what + "is down", "start it again; they are compared by themselves when it is back"};
+  if (!peer.reachable) return {what + "is down", "start it again; anti-entropy resumes when it is back"};
   return {what + "keeps differing or does not answer",
           "see 'kvcli repair status --partitions', and the log of that node; 'kvcli repair now' tries again at once"};
 }
@@ -63,17 +63,16 @@ std::vector<port::Problem> repair_problems(const RepairStatusReply& status) {
       problems.push_back({fmt::format("{} deleted keys keep their tombstones, because node '{}' is down and has not "
                                       "seen that they were deleted",
                                       tombstones, peer.name),
-                          "start it again; the tombstones go by themselves when it has seen them"});
+                          "start it again; the tombstones are removed once it has seen them"});
   }
   return problems;
 }
 
 port::Problem recovering_problem(std::size_t partitions) {
-  return {
-      fmt::format("{} partitions of this node are recovering: it takes writes for them, and leaves reads to the other "
-                  "replicas until it has fetched what it lacks",
-                  partitions),
-      "wait for it, and keep the other nodes running: it has to catch up with them. 'kvcli repair now' hurries it"};
+  return {fmt::format("{} partitions of this node are recovering: they accept writes, but other replicas serve reads "
+                      "until the missing data is fetched",
+                      partitions),
+          "keep the other nodes running until it has caught up; 'kvcli repair now' speeds this up"};
 }
 
 }  // namespace starling::node

@@ -32,7 +32,7 @@ std::optional<port::Problem> problem_of(const port::MemberInfo& member, const po
   switch (update.state) {
     case wire::MemberState::suspect:
       return port::Problem{title(update) + " does not answer probes",
-                           "wait a few seconds: it is being asked again through other nodes"};
+                           "wait a few seconds: it is being probed through other nodes"};
     case wire::MemberState::left:
       return port::Problem{title(update) + " was stopped", "start kvnode there again; nothing else has to be done"};
     case wire::MemberState::dead:
@@ -40,8 +40,8 @@ std::optional<port::Problem> problem_of(const port::MemberInfo& member, const po
         return port::Problem{title(update) + " has not been heard of since this node started",
                              "start kvnode there; if it moved, give it this node's peer address as a seed"};
       return port::Problem{title(update) + " is down",
-                           fmt::format("start kvnode there again; it takes its place by itself. Check its log if it "
-                                       "stops again. If it is lost for good: 'kvcli cluster remove {}'",
+                           fmt::format("start kvnode there again; it rejoins automatically. Check its log if it stops "
+                                       "again. If it is lost for good: 'kvcli cluster remove {}'",
                                        update.name.empty() ? to_string(update.node) : update.name)};
     case wire::MemberState::alive: break;
   }
@@ -83,9 +83,9 @@ std::optional<port::Problem> minority_problem(const ring::Ring& ring, const std:
   return port::Problem{
       reached + ": most likely the network to the others is cut. Without a majority the ring cannot change",
       fmt::format("check that network first, and ask one of the others from where it can be reached: 'kvcli --node {} "
-                  "status'. If it answers, the others go on without this side: mend the network, and change nothing "
-                  "here. If they are down, start them. Only if they are gone for good, with their disks, see 'kvcli "
-                  "cluster remove --force --dry-run'",
+                  "status'. If it answers, the majority is still running: repair the network, and change nothing here. "
+                  "If they are down, start them. Only if they are gone for good, with their disks, see 'kvcli cluster "
+                  "remove --force --dry-run'",
                   with_address == away.end() ? "HOST:PORT" : to_string((*with_address)->update.client))};
 }
 
@@ -94,11 +94,10 @@ std::optional<port::Problem> few_replicas_problem(const ring::Ring& ring) {
   const std::size_t replicas = ring.preference_list({0}).size();
   if (ring.epoch() == Epoch{1} || replicas >= ring.replicas()) return std::nullopt;
   return port::Problem{
-      fmt::format("each key is on {} instead of {} nodes, because there are no more members: {}", replicas,
-                  ring.replicas(),
-                  replicas == 1 ? "if this one is lost, so is everything"
-                                : "fewer can be away before reads and writes at a majority fail"),
-      "start more nodes whose 'cluster.seeds' name a member: they join, and get their share by themselves"};
+      fmt::format(
+          "each key is on {} instead of {} nodes, because there are no more members: {}", replicas, ring.replicas(),
+          replicas == 1 ? "losing this node loses all data" : "quorum reads and writes tolerate fewer failed nodes"),
+      "start more nodes whose 'cluster.seeds' name a member: they join automatically"};
 }
 
 void add_partition_problems(port::StatusReply& status) {
@@ -141,9 +140,8 @@ port::StatusReply make_status(StatusSource source) {
   port::StatusReply status{.ready = source.waiting.empty()};
   if (!source.waiting.empty()) status.problems.push_back({"this node does not serve yet", source.waiting});
   if (source.disk_full)
-    status.problems.push_back({"the disk of this node is full: it refuses writes; reads and deletes go on",
-                               "enlarge the disk, or make room on it, or delete keys; a few seconds later this node "
-                               "takes writes again by itself"});
+    status.problems.push_back({"the disk of this node is full: it refuses writes; reads and deletes still work",
+                               "enlarge the disk, free space on it, or delete keys; writes resume within seconds"});
   if (source.ring) {
     status.cluster = source.ring->cluster();
     status.epoch = source.ring->epoch();

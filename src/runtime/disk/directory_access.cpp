@@ -27,13 +27,13 @@ Error refused(const fs::path& directory, const fs::path& in_the_way, int why) {
   struct stat file {};
   stat(in_the_way.c_str(), &file);
   if (file.st_uid == geteuid())
-    return {ErrorCode::denied, fmt::format("{}: the mode of {} forbids it. Say: chmod u+rwX {}", beginning,
+    return {ErrorCode::denied, fmt::format("{}: the mode of {} forbids it. Run: chmod u+rwX {}", beginning,
                                            in_the_way.native(), in_the_way.native())};
   const std::string owner = name_of(file.st_uid);
   const std::string user = name_of(geteuid());
   const std::string way_out =
       in_the_way == directory || in_the_way.parent_path() == directory
-          ? fmt::format("run it as {}, or say: chown -R {} {}", owner, user, directory.native())
+          ? fmt::format("run it as {}, or run: chown -R {} {}", owner, user, directory.native())
           : fmt::format("make the directory and give it to {}, or choose another for node.data_dir", user);
   return {ErrorCode::denied, fmt::format("{}: {} belongs to {}, and kvnode runs as {}. Either {}", beginning,
                                          in_the_way.native(), owner, user, way_out)};

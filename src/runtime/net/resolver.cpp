@@ -84,10 +84,8 @@ void Resolver::update(Named& seed, const names::Answer& answer) {
   const std::string name = fmt::format("{}:{}", seed.at.host, seed.at.port);
   if (addresses.empty()) {
     if (!std::exchange(seed.missed, true))
-      log_.warning(
-          fmt::format("the seed {} cannot be looked up: {}. This node goes on without it, and asks again every "
-                      "{} s",
-                      name, answer.why, unknown_again_after_ms / 1000));
+      log_.warning(fmt::format("the seed {} cannot be looked up: {}. Continuing without it, and retrying every {} s",
+                               name, answer.why, unknown_again_after_ms / 1000));
     return;
   }
   for (Address& address : addresses) address.port = seed.at.port;

@@ -168,7 +168,7 @@ void Stream::say_goodbye() {
   const int error = uv_shutdown(request.get(), tcp_.as_stream(), [](uv_shutdown_t* done, int) {
     std::unique_ptr<uv_shutdown_t> owned(done);
     Stream* self = stream_of(reinterpret_cast<uv_handle_t*>(done->handle));
-    if (self != nullptr && self->ended_) self->broke("both sides have said all");
+    if (self != nullptr && self->ended_) self->broke("both sides closed the connection");
   });
   if (error != 0) return broke(describe(error));
   (void)request.release();  // the callback owns it

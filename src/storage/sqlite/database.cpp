@@ -238,7 +238,7 @@ Error Database::error(int code) const {
               fmt::format("{} is damaged: move the data directory away and let the node join as a new one", file)};
     case SQLITE_FULL:
       return {ErrorCode::disk_full,
-              fmt::format("{} has no room to grow: writes are refused until there is space on the disk", file)};
+              fmt::format("{} cannot grow: writes are refused until there is space on the disk", file)};
     default:
       return {ErrorCode::storage_failed,
               fmt::format("{} failed: {} (SQLite code {})", file,

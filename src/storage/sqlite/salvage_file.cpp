@@ -25,7 +25,7 @@ Result<> empty_log(const SqliteOptions& options) {
   std::error_code why;
   const fs::path log = options.directory / (options.file + "-wal");
   if (fs::exists(log, why) && fs::file_size(log, why) != 0)
-    return fail(ErrorCode::storage_failed, fmt::format("{} could not be worked into the file", log.native()));
+    return fail(ErrorCode::storage_failed, fmt::format("{} could not be checkpointed", log.native()));
   return {};
 }
 

@@ -29,7 +29,7 @@ TEST_CASE("a line is a sentence with the node that it is about, which is called 
   CHECK(line(node_ready, {}, "serves cluster 0011223344556677") == "this node serves cluster 0011223344556677");
   CHECK(line(lineage_refused, other, "goes by another ring") == "node 'db-2' goes by another ring");
   CHECK(line(message_malformed, other, "the key is empty") ==
-        "node 'db-2' sent a message that makes no sense, and it was dropped: the key is empty");
+        "node 'db-2' sent an invalid message, which was dropped: the key is empty");
   CHECK(line(actor_doubted, {}, "silent were 1a2b3c4d5e6f7081, 1111111111111111") ==
         "silent were 'db-2', 1111111111111111");
   CHECK(line(member_joined, other, "") == "node 'db-2': member joined");

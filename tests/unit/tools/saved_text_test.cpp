@@ -80,7 +80,7 @@ TEST_CASE("text in another encoding is read by its name") {
             .front() ==
         "\xEF\xBB\xBF"
         "a");
-  CHECK(read_as("utf-8", "a\t1\nb\t\xE9\n").front().back() == "line 2 is no text in the encoding 'utf-8'");
+  CHECK(read_as("utf-8", "a\t1\nb\t\xE9\n").front().back() == "line 2 is not valid in the encoding 'utf-8'");
   CHECK(read_as("windows", "a\t1").front().back().starts_with("there is no encoding 'windows'"));
 }
 
@@ -109,7 +109,7 @@ TEST_CASE("a spreadsheet's quotes hold tabs, line ends and doubled quotes") {
 TEST_CASE("a spreadsheet that cannot be meant is refused with its line") {
   CHECK(unquoted("a\t1\nb\t2\t3\n").front().back() == "line 2 has 3 columns, and 2 are read");
   CHECK(unquoted("a\t\"1\n2\"\nb\t\"2\n").front().back() == "line 3 has a quote that is never closed");
-  CHECK(unquoted("a\t\"1\"2\n").front().back() == "line 1 goes on after a closing quote");
+  CHECK(unquoted("a\t\"1\"2\n").front().back() == "line 1 has text after a closing quote");
 }
 
 }  // namespace

@@ -156,14 +156,14 @@ TEST_CASE("who is only suspected is not reached, and is not gone yet either") {
   Survivors five(5, {{1}, {2}, {3}, {4}, {5}});
   five.doubted = {{3}, {4}, {5}};
   five.force({1}, lost);
-  CHECK(five.refused(1, "does not answer, and whether it is gone is being found out"));
+  CHECK(five.refused(1, "does not answer, but is only suspected so far"));
   five.there = {{1}, {2}};
   five.doubted.clear();
   five.force({1}, lost);
   five.there.insert({5});
   five.doubted = {{5}};  // as the other one sees it
   five.deliver();
-  CHECK(five.refused(1, "has not found out yet what has become of node 0000000000000005"));
+  CHECK(five.refused(1, "is still probing node 0000000000000005"));
 }
 
 TEST_CASE("who is suspected and has closed its connection is gone") {

@@ -31,7 +31,7 @@ ExitCode report_change(const api::Error& error) {
   const bool cannot_be_yet = error.code == api::ErrorCode::unavailable || error.code == api::ErrorCode::not_ready;
   if (error.outcome != api::Outcome::in_doubt && !cannot_be_yet) return report(error);
   say(fmt::format("kvcli: {} ({})", error.message, api::name_of(error.code)));
-  say(error.outcome == api::Outcome::in_doubt ? "Whether it was done, 'kvcli cluster status' tells."
+  say(error.outcome == api::Outcome::in_doubt ? "Run 'kvcli cluster status' to see whether it was done."
                                               : "Nothing was changed.");
   return exit_code_of(error);
 }
@@ -58,14 +58,14 @@ bool names_all(const std::vector<std::string>& names, const std::vector<std::str
 ExitCode confirm_loss(const std::vector<std::string>& alive, const ChangeArguments& arguments) {
   if (names_all(arguments.lost, alive)) return ExitCode::ok;
   if (arguments.yes || isatty(STDIN_FILENO) == 0) {
-    say(fmt::format(
-        "kvcli: {0} may be alive. Look at the network and at these machines first. If they are lost for good, "
-        "with their disks, say so by name: --lost {1}",
-        joined(alive, ", "), joined(alive, ",")));
+    say(
+        fmt::format("kvcli: {0} may be alive. Check the network and these machines first. If they are lost for good, "
+                    "with their disks, confirm by name: --lost {1}",
+                    joined(alive, ", "), joined(alive, ",")));
     return ExitCode::usage;
   }
   const std::string question = fmt::format(
-      "Look at the network and at these machines first. If they are lost for good, with their disks,\n"
+      "Check the network and these machines first. If they are lost for good, with their disks,\n"
       "type their names ({}): ",
       joined(alive, " "));
   if (names_all(typed_words(answer_to(question)), alive)) return ExitCode::ok;
@@ -110,8 +110,8 @@ bool came_to_be(const api::Status& status, const Change& change) {
 
 /// After Ctrl-C: the command ends, the change does not.
 ExitCode tell_interrupted() {
-  say("The change goes on without this command. Watch it with 'kvcli cluster status --wait', or take it back\n"
-      "with 'kvcli cluster abort', as long as it is in stage 1.");
+  say("The change continues without this command. Watch it with 'kvcli cluster status --wait', or undo it\n"
+      "with 'kvcli cluster abort' while it is in stage 1.");
   return ExitCode::error;
 }
 
@@ -171,7 +171,7 @@ ExitCode change_ring(Session& session, const ChangeArguments& named) {
   }
   tell_begun(session, arguments.change, *report);
   if (arguments.wait) return wait_for_end(**client, arguments.change);
-  if (report->moving > 0) say("It goes on by itself: watch it with 'kvcli cluster status --wait'.");
+  if (report->moving > 0) say("It continues in the background: watch it with 'kvcli cluster status --wait'.");
   return ExitCode::ok;
 }
 

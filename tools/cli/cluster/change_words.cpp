@@ -55,7 +55,7 @@ void print_loads(const ChangeReport& report) {
 std::string bytes_of(const ChangeReport& report) {
   std::uint64_t bytes = 0;
   for (const auto& move : report.moves) {
-    if (!move.bytes) return ", nobody knows how many bytes";
+    if (!move.bytes) return ", size unknown";
     if (!move.to.empty()) bytes += *move.bytes;
   }
   return ", about " + bytes_in_words(bytes);
@@ -99,8 +99,8 @@ void print_newcomers(const api::Status& status) {
     table.print();
   }
   if (complete > 0)
-    print_line(
-        fmt::format("{} of {} newcomers have all of their partitions.", complete, status.change->newcomers.size()));
+    print_line(fmt::format("{} of {} receiving nodes have all of their partitions.", complete,
+                           status.change->newcomers.size()));
 }
 
 }  // namespace
@@ -120,8 +120,8 @@ void print_report(const ChangeReport& report) {
   print_line("");
   print_line(fmt::format("Partitions per node: {} now, {} afterwards.", spread(report, &ChangeReport::Load::before),
                          spread(report, &ChangeReport::Load::after)));
-  print_line(fmt::format("Zones that the replicas of a partition are in, at least: {} now, {} afterwards.",
-                         report.zones_before, report.zones_after));
+  print_line(
+      fmt::format("Zones per partition, at least: {} now, {} afterwards.", report.zones_before, report.zones_after));
   tell_warnings(report);
 }
 
@@ -132,8 +132,7 @@ void tell_warnings(const ChangeReport& report) {
 void tell_further_changes(const ChangeReport& report) {
   if (report.further_changes > 0)
     print_line(
-        fmt::format("That takes {} changes, which follow each other by themselves: in each at most one replica "
-                    "of a partition moves.",
+        fmt::format("That takes {} changes, which run automatically: each moves at most one replica of a partition.",
                     report.further_changes + 1));
 }
 

@@ -14,7 +14,7 @@ constexpr const char* node_help = "A node: its name, its host name, its id, or t
 void add_status(const Builder& build, CLI::App& parent, const std::string& help) {
   auto shown = std::make_shared<StatusArguments>();
   build.command<StatusArguments>(parent, "status", help, shown, status)
-      ->add_flag("--wait", shown->wait, "First wait until no change of the ring is under way, and show how it goes");
+      ->add_flag("--wait", shown->wait, "First wait for ring changes to finish, showing progress");
 }
 
 std::shared_ptr<ChangeArguments> change_of(Kind kind) {
@@ -27,7 +27,7 @@ CLI::App* add_change(const Builder& build, CLI::App& cluster, const std::string&
                      const std::shared_ptr<ChangeArguments>& arguments) {
   CLI::App* command = build.command<ChangeArguments>(cluster, name, help, arguments, change_ring);
   CLI::Option* wait =
-      command->add_flag("--wait", arguments->wait, "Wait until the ring is settled again, and show how it goes");
+      command->add_flag("--wait", arguments->wait, "Wait until the ring is settled again, showing progress");
   if (arguments->change.kind != Kind::abort)
     command->add_flag("--dry-run", arguments->change.dry_run, "Only show what would move, from where to where")
         ->excludes(wait);
@@ -40,7 +40,7 @@ void add_nodes(CLI::App* command, ChangeArguments& arguments) {
 
 void add_replaced(CLI::App* command, const std::shared_ptr<ChangeArguments>& arguments) {
   arguments->change.nodes.resize(2);
-  command->add_option("old", arguments->change.nodes[0], "The node that goes, dead or alive")->required();
+  command->add_option("old", arguments->change.nodes[0], "The node to replace, dead or alive")->required();
   command->add_option("new", arguments->change.nodes[1], "The node that takes its place, in no cluster yet")
       ->required();
 }
@@ -60,8 +60,8 @@ CLI::Option* add_planned(CLI::App* plan, const std::string& flag, const std::str
 void add_plan(const Builder& build, CLI::App& cluster) {
   auto planned = change_of(Kind::rebalance);
   planned->change.dry_run = true;
-  CLI::App* plan = build.command<ChangeArguments>(
-      cluster, "plan", "Show what a change would move; of none: what is out of balance", planned, change_ring);
+  CLI::App* plan = build.command<ChangeArguments>(cluster, "plan", "Preview a change; without options, a rebalance",
+                                                  planned, change_ring);
   const std::array options{
       add_planned(plan, "--join", "If these nodes joined", Kind::join, planned)->expected(1, -1),
       add_planned(plan, "--leave", "If these members left", Kind::leave, planned)->expected(1, -1),
@@ -75,16 +75,18 @@ void add_plan(const Builder& build, CLI::App& cluster) {
 void add_changes(const Builder& build, CLI::App& cluster) {
   add_plan(build, cluster);
   auto joined = change_of(Kind::join);
-  add_nodes(add_change(build, cluster, "join", "Take nodes in; they get their share of the partitions", joined),
+  add_nodes(add_change(build, cluster, "join", "Add nodes and give them their share of the partitions", joined),
             *joined);
   auto left = change_of(Kind::leave);
-  add_nodes(add_change(build, cluster, "leave", "Have members hand over all they own, and go", left), *left);
+  add_nodes(add_change(build, cluster, "leave", "Decommission members: they hand over their data and exit", left),
+            *left);
   auto removed = change_of(Kind::remove);
-  CLI::App* remove = add_change(build, cluster, "remove", "Give what dead members owned to the others", removed);
+  CLI::App* remove =
+      add_change(build, cluster, "remove", "Remove dead members and re-replicate their partitions", removed);
   add_nodes(remove, *removed);
   remove->add_flag("--force", removed->change.force,
-                   "After the loss of a majority of the members: the others go on as a cluster of their own");
-  remove->add_flag("--yes", removed->yes, "Do not ask, whatever --force may lose");
+                   "After the loss of a majority: continue with the surviving members");
+  remove->add_flag("--yes", removed->yes, "Skip the confirmation of --force");
   remove
       ->add_option("--lost", removed->lost,
                    "With --force: these are lost for good, though they were alive within the last hour")
@@ -92,27 +94,26 @@ void add_changes(const Builder& build, CLI::App& cluster) {
       ->delimiter(',')
       ->allow_extra_args(false);
   auto replaced = change_of(Kind::replace);
-  add_replaced(add_change(build, cluster, "replace", "Put a new node in the place of another", replaced), replaced);
-  add_change(build, cluster, "abort", "Take back the change that is under way, while nobody reads by it",
-             change_of(Kind::abort));
+  add_replaced(add_change(build, cluster, "replace", "Replace a member with a new node", replaced), replaced);
+  add_change(build, cluster, "abort", "Undo the current change while it is in stage 1", change_of(Kind::abort));
 }
 
 }  // namespace
 
 void add_cluster_commands(const Builder& build) {
   Session& session = build.session;
-  add_status(build, build.app, "Tell whether all is well and, if not, what to do");
+  add_status(build, build.app, "Show the cluster's health, problems and remedies");
   auto shown = std::make_shared<RingArguments>();
-  CLI::App* add_ring = build.command<RingArguments>(build.app, "ring", "Show who owns what", shown, ring);
+  CLI::App* add_ring = build.command<RingArguments>(build.app, "ring", "Show partition ownership", shown, ring);
   add_ring->add_option("--key", shown->key, "Only where this key lives")->type_name("KEY");
   add_ring->add_flag("--partitions", shown->partitions, "Every partition with its replicas");
 
   CLI::App* cluster =
-      build.app.add_subcommand("cluster", "Found a cluster, look at it, change its members")->fallthrough();
+      build.app.add_subcommand("cluster", "Create a cluster, inspect it, change its members")->fallthrough();
   require_command(*cluster);
   auto peers = std::make_shared<std::vector<std::string>>();
   build
-      .command(*cluster, "init", "Found a cluster of these nodes: all of them accept, or nothing happens",
+      .command(*cluster, "init", "Create a cluster of these nodes, atomically",
                [&session, peers] { return cluster_init(session, *peers); })
       ->add_option("node", *peers, "Peer addresses, HOST:PORT, of all first members")
       ->required();

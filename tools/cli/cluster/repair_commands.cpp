@@ -202,7 +202,7 @@ ExitCode tell(const Everybody::Count& count) {
     print_line(fmt::format("Verified: {} copies hold the same.", count.all));
     return count.unreachable == 0 ? ExitCode::ok : ExitCode::error;
   }
-  say(fmt::format("kvcli: {} of {} copies are not verified yet; it goes on by itself, see 'kvcli repair status'",
+  say(fmt::format("kvcli: {} of {} copies are not verified yet; repair continues, see 'kvcli repair status'",
                   count.all - count.verified, count.all));
   return ExitCode::timed_out;
 }

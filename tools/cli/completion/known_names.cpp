@@ -44,7 +44,7 @@ std::vector<Candidate> members(Session& session) {
 std::vector<Candidate> newcomers(Session& session) {
   std::vector<Candidate> found;
   for (const api::WaitingJoiner& node : status_of(session).waiting)
-    found.push_back({node.name.empty() ? node.id : node.name, "waits to be taken in"});
+    found.push_back({node.name.empty() ? node.id : node.name, "waiting to join"});
   return found;
 }
 

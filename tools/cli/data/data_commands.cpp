@@ -201,8 +201,7 @@ ExitCode list(Session& session, const ListArguments& arguments) {
     }
   }
   if (broken && session.settings.format != Format::json)
-    say("some of these have tabs or line ends, by which lines cannot be told apart: 'kvcli export' saves them as they "
-        "are");
+    say("some keys or values contain tabs or line ends, so this output is ambiguous: use 'kvcli export' to save them");
   return ExitCode::ok;
 }
 

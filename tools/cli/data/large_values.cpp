@@ -120,7 +120,7 @@ class Sending {
     const ExitCode code = tell();
     keep();
     if (!kept_.empty())
-      say(fmt::format("{} of {} bytes are stored, and no value yet: the same command goes on there", upload_.stored(),
+      say(fmt::format("{} of {} bytes are stored, and no value yet: repeat the command to resume", upload_.stored(),
                       size()));
     return std::unexpected(code);
   }
@@ -173,7 +173,7 @@ ExitCode save_value(Session& session, api::Client& client, const api::AnyValue& 
     say(failed);
   if (!value.is_large()) arriving->discard();
   if (arriving->can_go_on())
-    say(fmt::format("{} of {} bytes are here: the same command goes on there", arriving->bytes(), value.size));
+    say(fmt::format("{} of {} bytes are here: repeat the command to resume", arriving->bytes(), value.size));
   return code;
 }
 

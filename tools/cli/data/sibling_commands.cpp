@@ -43,7 +43,7 @@ ExitCode siblings(Session& session, const std::string& key) {
 
 ExitCode resolve(Session& session, const ResolveArguments& arguments) {
   if (!arguments.value && arguments.pick == 0) {
-    say("kvcli: say what the value shall be: 'resolve KEY VALUE', or 'resolve KEY --pick N'");
+    say("kvcli: resolve needs a value: 'resolve KEY VALUE', or 'resolve KEY --pick N'");
     return ExitCode::usage;
   }
   api::Result<api::Client*> client = session.client();
@@ -69,7 +69,7 @@ ExitCode resolve(Session& session, const ResolveArguments& arguments) {
   say(reading->values.size() > 1 ? fmt::format("{} siblings resolved into one", reading->values.size())
                                  : "nothing was in conflict; the value is written");
   if (written->siblings <= 1) return ExitCode::ok;
-  say("another client wrote meanwhile: look again with 'kvcli siblings KEY'");
+  say("another client wrote meanwhile: check with 'kvcli siblings KEY'");
   return ExitCode::siblings;
 }
 

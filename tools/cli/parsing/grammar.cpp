@@ -16,34 +16,32 @@ namespace starling::cli {
 namespace {
 
 void add_write_flags(CLI::App* command, WriteArguments& arguments) {
-  CLI::Option* context = command->add_option("--context", arguments.context,
-                                             "Replace just what this context of an earlier read has seen (base64)");
-  command->add_flag("--blind", arguments.blind, "Look at nothing: write beside what is there")->excludes(context);
+  CLI::Option* context =
+      command->add_option("--context", arguments.context, "Replace only the values that this context covers (base64)");
+  command->add_flag("--blind", arguments.blind, "Do not read first: existing values stay as siblings")
+      ->excludes(context);
 }
 
 void add_sloppy_flag(CLI::App* command, WriteArguments& arguments) {
-  command->add_flag("--sloppy", arguments.sloppy,
-                    "Where too few replicas can be reached, let other nodes keep it for them");
+  command->add_flag("--sloppy", arguments.sloppy, "Use fallback nodes if too few replicas are reachable");
 }
 
 void add_trace_flag(CLI::App* command, bool& trace) {
-  command->add_flag("--trace", trace, "Tell what each node did for it, and how long it took");
+  command->add_flag("--trace", trace, "Show each node's steps and their timing");
 }
 
 void add_key_commands(const Builder& build) {
   auto got = std::make_shared<GetArguments>();
   CLI::App* add_get = build.command<GetArguments>(build.app, "get", "Print a key's value, or save it", got, get);
   add_get->add_option("key", got->key, "The key")->required();
-  add_get
-      ->add_option("-o,--output", got->file,
-                   "Save the value's bytes, of any size. After an interruption the same command goes on")
+  add_get->add_option("-o,--output", got->file, "Save the value to a file. Repeat the command to resume")
       ->type_name("FILE");
   add_get->add_option("--pick", got->pick, "Only the N-th of 'siblings'")
       ->check(tools::whole_number(1))
       ->type_name("N");
   add_trace_flag(add_get, got->trace);
   auto key = std::make_shared<std::string>();
-  build.command<std::string>(build.app, "exists", "Tell whether a key is there", key, exists)
+  build.command<std::string>(build.app, "exists", "Check whether a key exists", key, exists)
       ->add_option("key", *key, "The key")
       ->required();
   build.command<std::string>(build.app, "siblings", "Show the concurrent values of a key", key, siblings)
@@ -51,13 +49,12 @@ void add_key_commands(const Builder& build) {
       ->required();
 
   auto written = std::make_shared<WriteArguments>();
-  CLI::App* add_put = build.command(build.app, "put", "Write a key, in place of what a read finds there now",
+  CLI::App* add_put = build.command(build.app, "put", "Write a key, replacing its current values",
                                     [&session = build.session, written] { return put(session, *written); });
   add_put->add_option("key", written->key, "The key")->required();
   CLI::Option* text = add_put->add_option("value", written->value, "The value; '-' reads it from standard input");
-  CLI::Option* file =
-      add_put->add_option("--file", written->file,
-                          "Take the value from a file, of any size. After an interruption the same command goes on");
+  CLI::Option* file = add_put->add_option("--file", written->file,
+                                          "Read the value from a file of any size. Repeat the command to resume");
   file->type_name("FILE")->excludes(text);
   add_put->parse_complete_callback([text, file] {
     if (text->count() + file->count() == 0) throw CLI::RequiredError("value");
@@ -67,7 +64,7 @@ void add_key_commands(const Builder& build) {
   add_trace_flag(add_put, written->trace);
   CLI::App* add_remove = build.command<WriteArguments>(build.app, "delete", "Delete a key", written, remove);
   add_remove->add_option("key", written->key, "The key")->required();
-  add_remove->add_option("--context", written->context, "Delete just what this context has seen (base64)");
+  add_remove->add_option("--context", written->context, "Delete only the values that this context covers (base64)");
   add_sloppy_flag(add_remove, *written);
 
   auto resolved = std::make_shared<ResolveArguments>();
@@ -84,7 +81,7 @@ void add_key_commands(const Builder& build) {
 void add_many_key_commands(const Builder& build) {
   auto listed = std::make_shared<ListArguments>();
   CLI::App* add_list = build.command<ListArguments>(build.app, "list", "List the keys of a bucket", listed, list);
-  add_list->add_option("--prefix", listed->prefix, "Only keys that begin so");
+  add_list->add_option("--prefix", listed->prefix, "Only keys with this prefix");
   add_list->add_option("--limit", listed->limit, "At most so many")->check(tools::whole_number(0));
   add_list->add_flag("--values", listed->values, "Print the values too");
 
@@ -101,24 +98,23 @@ void add_many_key_commands(const Builder& build) {
   });
   add_mput->add_option("key_value", *words, "KEY VALUE ...; '-' reads lines of KEY, tab, VALUE from standard input")
       ->required();
-  add_mput->add_flag("--blind", *blind, "Look at nothing: write beside what is there");
+  add_mput->add_flag("--blind", *blind, "Do not read first: existing values stay as siblings");
   for (CLI::App* command : {add_mget, add_mput}) {
-    command->add_flag("--quoted", saved->quoted,
-                      "The lines of '-' are a spreadsheet's, which puts some fields in double quotes");
+    command->add_flag("--quoted", saved->quoted, "Parse double quotes in standard input as a spreadsheet writes them");
     command
         ->add_option("--encoding", saved->encoding,
-                     "The lines of '-' are text in this encoding, like windows-1252, or 'bytes' that are no text")
+                     "The encoding of standard input, like windows-1252, or 'bytes' for binary data")
         ->option_text("NAME [utf-8]");
   }
 }
 
 void add_repair_commands(const Builder& build) {
-  CLI::App* repair = build.app.add_subcommand("repair", "See how replicas heal, or hurry them")->fallthrough();
+  CLI::App* repair = build.app.add_subcommand("repair", "Inspect or trigger replica repair")->fallthrough();
   require_command(*repair);
   auto shown = std::make_shared<RepairStatusArguments>();
   build
-      .command<RepairStatusArguments>(
-          *repair, "status", "When each replica was last verified, and what is owed to whom", shown, repair_status)
+      .command<RepairStatusArguments>(*repair, "status", "Show when each replica was last verified, and pending hints",
+                                      shown, repair_status)
       ->add_flag("--partitions", shown->partitions, "Every partition");
   auto hurried = std::make_shared<RepairNowArguments>();
   CLI::App* now = build.command<RepairNowArguments>(
@@ -161,7 +157,7 @@ void add_commands(const Builder& build) {
 }
 
 constexpr const char* footer = R"(
-Values go to standard output, words to standard error. Exit codes:
+Values go to standard output, messages to standard error. Exit codes:
   0 ok            1 error         2 usage         3 not found
   4 siblings      5 no quorum     6 timed out     7 denied
 
@@ -188,7 +184,7 @@ void require_command(CLI::App& app) {
 }
 
 std::unique_ptr<CLI::App> program_grammar(Session& session, ExitCode& exit_code) {
-  auto app = std::make_unique<CLI::App>("Talks to a Starling cluster: keys, values, and how the cluster is.", "kvcli");
+  auto app = std::make_unique<CLI::App>("Reads, writes and administers a Starling cluster.", "kvcli");
   app->failure_message(usage_words);
   app->formatter(tools::plain_help());
   app->set_version_flag("--version", tools::version_of("kvcli"));
@@ -210,7 +206,7 @@ std::unique_ptr<CLI::App> program_grammar(Session& session, ExitCode& exit_code)
       ->option_text("bash|zsh|fish");
   auto begun = std::make_shared<std::vector<std::string>>();
   CLI::App* complete =
-      build.command(*app, "complete", "What can stand in the place of the last word, for these scripts",
+      build.command(*app, "complete", "List completions of the last word, for these scripts",
                     [&session, grammar = app.get(), begun] { return print_candidates(*grammar, session, *begun); });
   complete->group("")->add_option("word", *begun);
   app->footer(footer);  // last, because commands inherit what is there when they are added

@@ -88,8 +88,7 @@ SavedLines::Read<bool> SavedLines::read_more() {
   const ssize_t count = wait_for_input() ? read(file_, buffer_.data() + before, read_at_once) : -1;
   buffer_.resize(before + static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
   // Where Ctrl-C came, this is EINTR.
-  if (count < 0)
-    return std::unexpected(fmt::format("behind line {} nothing can be read: {}", number_, std::strerror(errno)));
+  if (count < 0) return std::unexpected(fmt::format("reading failed after line {}: {}", number_, std::strerror(errno)));
   return count > 0;
 }
 

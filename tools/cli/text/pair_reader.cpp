@@ -97,7 +97,7 @@ class Reader {
       if (rest_[at] == '"' && !rest_.substr(at + 1).starts_with('"')) {
         rest_.remove_prefix(at + 1);
         if (rest_.empty() || rest_.starts_with('\t') || rest_.starts_with('\n') || rest_.starts_with("\r\n")) return {};
-        return std::unexpected(fmt::format("line {} goes on after a closing quote", line_));
+        return std::unexpected(fmt::format("line {} has text after a closing quote", line_));
       }
       if (rest_[at] == '"') ++at;
       if (rest_[at] == '\n') ++line_;

@@ -70,7 +70,7 @@ std::expected<std::string, std::string> from_named(std::string text, const std::
     utf8.append(part.data(), end);
     if (done == static_cast<std::size_t>(-1) && problem != E2BIG)
       return std::unexpected(
-          fmt::format("line {} is no text in the encoding '{}'", std::ranges::count(utf8, '\n') + 1, encoding));
+          fmt::format("line {} is not valid in the encoding '{}'", std::ranges::count(utf8, '\n') + 1, encoding));
   }
   if (utf8.starts_with(utf8_mark)) utf8.erase(0, utf8_mark.size());
   return utf8;
