@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/printable.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/settings_help.hpp"
 #include "runtime/disk/convert_storage.hpp"
@@ -64,7 +65,7 @@ int main(int argc, char** argv) {
   if (convert_to) return convert(*settings, *convert_to);
   const auto again = [&] { return starling::runtime::load_settings_again(file, flags); };
   if (auto served = starling::runtime::serve(*settings, again); !served) {
-    fmt::print(stderr, "kvnode: {}\n", served.error().message);
+    fmt::print(stderr, "kvnode: {}\n", starling::printable(served.error().message));
     return 1;
   }
   return 0;

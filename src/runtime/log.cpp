@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/ensure.hpp"
+#include "base/printable.hpp"
 
 namespace starling::runtime {
 
@@ -69,7 +70,7 @@ void Log::write_line(port::Severity severity, std::string_view kind, std::string
   const auto level = to_spdlog(severity);
   const std::string sentence = name_of_ ? with_names(plain, name_of_) : std::string(plain);
   if (format_ == LogFormat::text) {
-    logger_->log(level, spdlog::string_view_t(sentence.data(), sentence.size()));
+    logger_->log(level, printable(sentence));
     return;
   }
   const auto now =
@@ -79,7 +80,7 @@ void Log::write_line(port::Severity severity, std::string_view kind, std::string
   if (about) line["about"] = to_string(about);
   line["message"] = sentence;
   // Bytes of strangers may be quoted in a sentence, and need not be UTF-8.
-  logger_->log(level, line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+  logger_->log(level, printable_json(line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)));
 }
 
 }  // namespace starling::runtime

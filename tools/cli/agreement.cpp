@@ -12,7 +12,7 @@ namespace starling::cli {
 
 std::string answer_to(const std::string& question) {
   std::fflush(stdout);
-  fmt::print(stderr, "{}", question);
+  fmt::print(stderr, "{}", escape_for(stderr, question, "\n"));
   std::string answer;
   std::getline(std::cin, answer);
   return answer;

@@ -4,6 +4,8 @@
 
 #include <cstdio>
 
+#include "cli/output.hpp"
+
 namespace starling::cli {
 namespace {
 
@@ -52,7 +54,8 @@ ExitCode exit_code_of(const api::Error& error) {
 ExitCode report(const api::Error& error) { return report("", error); }
 
 ExitCode report(std::string_view item, const api::Error& error) {
-  fmt::print(stderr, "kvcli: {}{}{} ({})\n", item, item.empty() ? "" : ": ", error.message, api::name_of(error.code));
+  say(fmt::format("kvcli: {}{}{} ({})", escape_for(stderr, item), item.empty() ? "" : ": ", error.message,
+                  api::name_of(error.code)));
   if (std::string_view words = advice(error); !words.empty()) fmt::print(stderr, "{}\n", words);
   return exit_code_of(error);
 }

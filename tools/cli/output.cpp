@@ -1,14 +1,30 @@
 #include "cli/output.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
+#include <utility>
 
 #include "base/base64.hpp"
+#include "base/printable.hpp"
 #include "base/utf8.hpp"
 
 namespace starling::cli {
+namespace {
+
+bool writes_to_terminal(std::FILE* stream) {
+  static const bool out = isatty(STDOUT_FILENO) == 1;
+  static const bool err = isatty(STDERR_FILENO) == 1;
+  return stream == stdout ? out : err;
+}
+
+}  // namespace
+
+std::string escape_for(std::FILE* stream, std::string_view text, std::string_view keep) {
+  return writes_to_terminal(stream) ? printable(text, keep) : std::string(text);
+}
 
 Json json_bytes(std::string_view bytes) {
   if (is_utf8(bytes)) return std::string(bytes);
@@ -30,14 +46,22 @@ Json json_values(const std::vector<api::AnyValue>& values) {
 
 void print_bytes(std::string_view bytes) { std::fwrite(bytes.data(), 1, bytes.size(), stdout); }
 
-void print_line(std::string_view text) {
-  print_bytes(text);
+void print_line(std::string_view text) { print_fields({text}, false); }
+
+void print_fields(std::initializer_list<std::string_view> fields, bool raw) {
+  std::string_view separator = "";
+  for (const std::string_view field : fields) {
+    print_bytes(std::exchange(separator, "\t"));
+    print_bytes(raw ? field : escape_for(stdout, field));
+  }
   std::fputc('\n', stdout);
 }
 
-void print_json(const Json& json) { print_line(json.dump()); }
+void print_json(const Json& json) {
+  print_line(writes_to_terminal(stdout) ? printable_json(json.dump()) : json.dump());
+}
 
-void say(std::string_view words) { fmt::print(stderr, "{}\n", words); }
+void say(std::string_view words) { fmt::print(stderr, "{}\n", escape_for(stderr, words, "\n")); }
 
 namespace {
 
@@ -48,6 +72,11 @@ std::size_t width_of(std::string_view text) {
 }
 
 }  // namespace
+
+void Table::add(std::vector<std::string> row) {
+  for (std::string& cell : row) cell = escape_for(stdout, cell);
+  rows_.push_back(std::move(row));
+}
 
 void Table::print() const {
   std::vector<std::size_t> widths;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdio>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,18 +20,24 @@ Json json_values(const std::vector<std::string>& values);
 /// A large value is {"size": N}.
 Json json_values(const std::vector<api::AnyValue>& values);
 
+/// Returns `text` for writing to stdout or stderr. On a terminal, control characters not in `keep` are escaped.
+std::string escape_for(std::FILE* stream, std::string_view text, std::string_view keep = {});
+
+/// Prints one line, escaped on a terminal.
 void print_line(std::string_view text);
+/// Prints one line of tab-separated fields, escaped on a terminal unless `raw`.
+void print_fields(std::initializer_list<std::string_view> fields, bool raw);
 /// To standard output as they are.
 void print_bytes(std::string_view bytes);
 void print_json(const Json& json);
-/// To standard error.
+/// Prints to standard error, escaped on a terminal except for newlines.
 void say(std::string_view words);
 
 /// Lines of cells, padded into columns.
 class Table {
  public:
   explicit Table(std::vector<std::string> header) : rows_{std::move(header)} {}
-  void add(std::vector<std::string> row) { rows_.push_back(std::move(row)); }
+  void add(std::vector<std::string> row);
   void print() const;
 
  private:

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include "base/printable.hpp"
+
 namespace starling::cli {
 namespace {
 
@@ -36,10 +38,10 @@ bool Progress::is_due(bool complete) {
 
 void Progress::draw(std::optional<double> share, std::string_view words) const {
   if (!on_terminal_) return fmt::print(stderr, "{}\n", words);
-  std::string line(words);
+  std::string line = printable(words);
   if (share) {
     const auto filled = static_cast<int>(bar_width * std::clamp(*share, 0.0, 1.0));
-    line = fmt::format("[{:#<{}}{:.<{}}] {}", "", filled, "", bar_width - filled, words);
+    line = fmt::format("[{:#<{}}{:.<{}}] {}", "", filled, "", bar_width - filled, line);
   }
   // A line that wraps could not be drawn over.
   line.resize(std::min(line.size(), columns() - 1));

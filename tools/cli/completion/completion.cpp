@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/printable.hpp"
 #include "cli/completion/completion_scripts.hpp"
 #include "cli/completion/known_names.hpp"
 #include "cli/completion/position.hpp"
@@ -84,14 +85,17 @@ Candidates candidates(CLI::App& grammar, Session& session, std::vector<std::stri
         found.words.push_back({command->get_name(), command->get_description()});
     if (place.value_of != nullptr) add_values(found, place, session, begun);
   }
-  std::erase_if(found.words, [&](const Candidate& each) { return !each.word.starts_with(begun); });
+  // Shells show candidates on the terminal, so those with control characters are left out.
+  std::erase_if(found.words, [&](const Candidate& each) {
+    return !each.word.starts_with(begun) || printable(each.word) != each.word;
+  });
   for (Candidate& each : found.words) each.word.insert(0, kept);
   return found;
 }
 
 ExitCode print_candidates(CLI::App& grammar, Session& session, const std::vector<std::string>& words) {
   const Candidates found = candidates(grammar, session, words);
-  for (const Candidate& each : found.words) print_line(each.word + "\t" + each.help);
+  for (const Candidate& each : found.words) print_fields({each.word, printable(each.help)}, true);
   if (found.files) print_line("files");
   return ExitCode::ok;
 }

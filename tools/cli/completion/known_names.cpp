@@ -28,10 +28,6 @@ api::Status status_of(Session& session) {
   return status;
 }
 
-bool can_be_typed(const std::string& key) {
-  return std::ranges::none_of(key, [](unsigned char byte) { return byte < ' ' || byte == 0x7f; });
-}
-
 }  // namespace
 
 std::vector<Candidate> members(Session& session) {
@@ -66,7 +62,7 @@ std::vector<Candidate> keys(Session& session, const std::string& begun) {
     const auto page = pager.next();
     if (!page) break;
     for (const api::ScanItem& item : page->items)
-      if (can_be_typed(item.key) && found.size() < offered_max) found.push_back({item.key, ""});
+      if (found.size() < offered_max) found.push_back({item.key, ""});
   }
   std::ranges::sort(found, {}, &Candidate::word);
   return found;

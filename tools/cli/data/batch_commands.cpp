@@ -56,11 +56,11 @@ ExitCode show_one(Format format, const std::string& key, const api::Holding& rea
     print_json({{"key", json_bytes(key)}, {"found", reading.found()}, {"values", json_values(reading.values)}});
   } else {
     for (const api::AnyValue& value : reading.values)
-      if (!value.is_large()) print_line(key + '\t' + value.bytes);
+      if (!value.is_large()) print_fields({key, value.bytes}, format == Format::raw);
     tell_large(key, reading.values);
   }
-  if (!reading.found()) say(fmt::format("{}: there is no such key", key));
-  if (reading.values.size() > 1) say(fmt::format("{}: {} siblings", key, reading.values.size()));
+  if (!reading.found()) say(fmt::format("{}: there is no such key", escape_for(stderr, key)));
+  if (reading.values.size() > 1) say(fmt::format("{}: {} siblings", escape_for(stderr, key), reading.values.size()));
   return !reading.found() ? ExitCode::not_found : reading.values.size() > 1 ? ExitCode::siblings : ExitCode::ok;
 }
 

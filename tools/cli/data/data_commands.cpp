@@ -193,10 +193,11 @@ ExitCode list(Session& session, const ListArguments& arguments) {
         }
         print_json(line);
       } else if (!arguments.values) {
-        print_line(item.key);
+        print_fields({item.key}, session.settings.format == Format::raw);
       }
       for (const std::string& value : item.values)
-        if (session.settings.format != Format::json) print_line(item.key + '\t' + value);
+        if (session.settings.format != Format::json)
+          print_fields({item.key, value}, session.settings.format == Format::raw);
       if (session.settings.format != Format::json) tell_large(item.key, item.large);
     }
   }

@@ -178,8 +178,9 @@ ExitCode save_value(Session& session, api::Client& client, const api::AnyValue& 
 }
 
 ExitCode print_value(Session& session, api::Client& client, const api::AnyValue& value) {
-  auto write = [](std::string_view piece) -> api::Result<void> {
-    if (std::fwrite(piece.data(), 1, piece.size(), stdout) == piece.size()) return {};
+  auto write = [raw = session.settings.format == Format::raw](std::string_view piece) -> api::Result<void> {
+    const std::string text = raw ? std::string(piece) : escape_for(stdout, piece, "\n\t");
+    if (std::fwrite(text.data(), 1, text.size(), stdout) == text.size()) return {};
     return api::Error{
         api::ErrorCode::invalid, {}, fmt::format("standard output cannot be written: {}", std::strerror(errno)), {}};
   };
@@ -190,7 +191,8 @@ ExitCode print_value(Session& session, api::Client& client, const api::AnyValue&
 void tell_large(std::string_view key, const std::vector<api::AnyValue>& values) {
   for (const api::AnyValue& value : values)
     if (value.is_large())
-      say(fmt::format("{}: a value of {}, which 'kvcli get KEY -o FILE' saves", key, bytes_in_words(value.size)));
+      say(fmt::format("{}: a value of {}, which 'kvcli get KEY -o FILE' saves", escape_for(stderr, key),
+                      bytes_in_words(value.size)));
 }
 
 api::Result<api::Written> write_again(Session& session, api::Client& client, const std::string& key,

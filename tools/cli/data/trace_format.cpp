@@ -15,7 +15,7 @@ void say_trace(api::Client& client, const std::vector<api::TraceStep>& trace) {
   for (const api::TraceStep& step : trace) width = std::max(width, name_of(members, step.node).size());
   for (const api::TraceStep& step : trace)
     say(fmt::format("{:8.2f} ms  {:{}}  {}", std::chrono::duration<double, std::milli>(step.after).count(),
-                    name_of(members, step.node), width, step.what));
+                    escape_for(stderr, name_of(members, step.node)), width, step.what));
 }
 
 void say_origins(const std::vector<api::Origin>& origins) {

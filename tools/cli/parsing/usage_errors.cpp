@@ -7,6 +7,7 @@
 
 #include "cli/completion/completion.hpp"
 #include "cli/completion/position.hpp"
+#include "cli/output.hpp"
 #include "cli/parsing/suggestions.hpp"
 
 namespace starling::cli {
@@ -82,7 +83,7 @@ std::string usage_words(const CLI::App* grammar, const CLI::Error& error) {
     words = missing(at, words) + "\n" + usage_of(*grammar);
   std::erase(words, '\0');
   if (words.ends_with('\n')) words.pop_back();
-  return fmt::format("kvcli: {}\nRun with --help for more information.\n", words);
+  return fmt::format("kvcli: {}\nRun with --help for more information.\n", escape_for(stderr, words, "\n"));
 }
 
 }  // namespace starling::cli
