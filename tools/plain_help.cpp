@@ -22,7 +22,7 @@ class PlainHelp : public CLI::Formatter {
   std::string make_option_opts(const CLI::Option* option) const override {
     if (option->get_positional() || option->get_items_expected_max() == 0) return "";
     if (!option->get_option_text().empty()) return " " + option->get_option_text();
-    const std::string type = option->get_type_name();  // with what each check says of itself after a colon
+    const std::string type = option->get_type_name();  // validators append ":description"
     const std::string value = option->get_default_str();
     return " " + get_label(type.substr(0, type.find(':'))) + (value.empty() ? "" : " [" + value + "]");
   }

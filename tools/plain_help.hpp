@@ -7,11 +7,10 @@
 
 namespace starling::tools {
 
-/// For App::formatter(): help without the parser's own words. An argument is its name in capitals, a flag's value its
-/// form and its default.
+/// Returns a help formatter without CLI11's type names. Arguments are capitalised; flags show placeholder and default.
 std::shared_ptr<CLI::Formatter> plain_help();
 
-/// An argument as the help names it: KEY.
+/// Returns an argument's name in the help, such as KEY.
 std::string argument_name(const CLI::Option& argument);
 
 }  // namespace starling::tools

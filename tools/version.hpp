@@ -4,7 +4,7 @@
 
 namespace starling::tools {
 
-/// "kvcli 1.2.3", as --version prints it.
+/// Returns the --version text, such as "kvcli 1.2.3".
 std::string version_of(const std::string& program);
 
 }  // namespace starling::tools

@@ -1,10 +1,10 @@
-// A counter that loses no count and counts none twice, whatever becomes of nodes, answers and writers.
+// A counter that stays exact under node failures, lost responses and concurrent writers.
 //
 //     build/docs/counter KEY TIMES THREADS 127.0.0.1:4701 [127.0.0.1:4711...]
 //
-// Two writers who read the same number would both write the next one, and a write in doubt may have counted. So each
-// writer has a total of its own within the value, "writer=total,writer=total", and the counter is their sum. A total
-// only grows: of two siblings the larger one of each writer is right, and writing one twice changes nothing.
+// Incrementing one shared number loses concurrent updates and cannot be retried safely. Instead, the value holds a
+// total per writer, "writer=total,writer=total", and the counter is their sum. Totals only grow, so siblings merge by
+// taking each writer's maximum, and retries are idempotent.
 
 #include <atomic>
 #include <iostream>
@@ -28,18 +28,17 @@ std::map<std::string, long> totals_of(const std::string& value) {
   return totals;
 }
 
-/// One for each process and key. Threads may share it.
+/// Use one per process and key. Thread-safe.
 class Counter {
  public:
   Counter(Client& client, std::string key) : client_(client), key_(std::move(key)) {}
 
-  /// Done once this count is stored. After an error it still counts: the next add() takes it along, and add(0) does no
-  /// more than that.
+  /// Adds `count` and stores the total. After an error, the next add() stores this count too; add(0) only retries.
   Result<void> add(long count = 1) {
     counted_ += count;
     const std::lock_guard turn(turn_);
     const long all = counted_;
-    if (stored_ == all) return {};  // the thread before has taken it along
+    if (stored_ == all) return {};  // another thread already stored it
     const Result<std::string> value = client_.update(key_, Client::Merge::all_items(), [&](auto there) {
       std::map<std::string, long> totals = totals_of(there.value_or(""));
       totals[writer_] = all;

@@ -1,8 +1,8 @@
-// Loads the records of its standard input, a line "key=value" for each, and tells how far it is.
+// Loads "key=value" lines from standard input and reports progress.
 //
 //     build/docs/loader 127.0.0.1:4701 [127.0.0.1:4711...] < records
 //
-// What has failed may be loaded again, and so may all: each key has one value then.
+// Repeating all or part of a load creates no siblings.
 
 #include <iostream>
 

@@ -1,9 +1,8 @@
-// A session store: threads put items into the same sessions, each of which expires an hour after the last one.
+// A session store: threads add items to shared sessions, which expire an hour after the last update.
 //
 //     build/docs/sessions THREADS 127.0.0.1:4701 [127.0.0.1:4711...]
 //
-// It goes on until its standard input ends. Then it reads all sessions: every item that was acknowledged has to be
-// there.
+// Runs until standard input closes, then verifies that every acknowledged item is present.
 
 #include <chrono>
 #include <ctime>
@@ -47,7 +46,7 @@ int main(int argc, char** argv) {
   const auto began = steady_clock::now();
   std::mutex mutex;
   std::map<std::string, std::vector<std::string>> acknowledged;
-  std::vector<std::jthread> threads;  // which are told to stop where they are joined
+  std::vector<std::jthread> threads;  // stopped and joined on destruction
   for (int i = 0; i < std::atoi(argv[1]); ++i) {
     threads.emplace_back([&, i](std::stop_token stop) {
       for (int n = 0; !stop.stop_requested(); ++n, std::this_thread::sleep_for(milliseconds(20))) {

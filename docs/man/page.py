@@ -1,14 +1,13 @@
 #!/usr/bin/python3
-"""Makes a man page of what a program says of itself.
+"""Generates a man page from a program's help.
 
     page.py NAME.SECTION [--extra FILE] [--from HEADING] [--to HEADING] PROGRAM...
 
-PROGRAM... is run with --help and --version, and so is each of its commands. --from and --to take a part of the help:
-from a line that begins so, or up to it. --extra adds a text in the same form, written by hand.
+Runs PROGRAM... and its subcommands with --help and --version. --from and --to select part of the help by line
+prefix. --extra appends a file in the same format.
 
-The form: a line without indentation that ends in ':' is a heading, as is [section]. Below Options, Arguments, Commands,
-Files, Environment, Signals and [section] indented lines are terms with their meanings, elsewhere they are printed as
-they are.
+Headings are [section] and unindented lines ending in ':'. Under Options, Arguments, Commands, Files, Environment,
+Signals and [section], indented lines are definitions; elsewhere they are printed verbatim.
 """
 
 import argparse
@@ -27,14 +26,14 @@ HELP = re.compile(r"-h, ?--help\b")
 
 
 def escaped(text: str) -> str:
-    """As roff prints it. A line must not begin with a control character."""
+    """Escapes text for roff, including a leading control character."""
     text = text.replace("\\", "\\e").replace("-", "\\-").replace("'", "\\(aq").replace("`", "\\(ga")
     text = text.replace('"', "\\(dq")
     return "\\&" + text if text.startswith(".") else text
 
 
 def filled(text: str) -> Iterator[str]:
-    """Lines as short as roff's readers like them; it fills them anew."""
+    """Wraps text into short source lines, which roff refills."""
     yield from map(escaped, textwrap.wrap(text, 60, break_long_words=False, break_on_hyphens=False))
 
 
@@ -43,7 +42,7 @@ def said(program: list[str], flag: str) -> str:
 
 
 class Help:
-    """A program's help in parts: what it is for, how it is called, and (heading, lines) for the rest."""
+    """Parsed help: summary, usage, and (heading, lines) sections."""
 
     def __init__(self, text: str) -> None:
         self.usage = ""
@@ -77,7 +76,7 @@ def is_list(heading: str) -> bool:
 
 
 def terms(lines: Iterable[str]) -> list[tuple[str, str]]:
-    """Of "  TERM   meaning", or the meaning in lines that are indented more."""
+    """Parses "  TERM   meaning" lines; the meaning may follow on deeper-indented lines."""
     found: list[tuple[str, str]] = []
     for line in lines:
         indent = len(line) - len(line.lstrip())
@@ -99,7 +98,7 @@ def listed(lines: Iterable[str], section: str = "") -> Iterator[str]:
 
 
 def prose(lines: Iterable[str]) -> Iterator[str]:
-    """Paragraphs, and what is indented as it is."""
+    """Formats paragraphs, keeping indented lines verbatim."""
     first = True
     for literal, block in itertools.groupby(paragraphs(lines), lambda paragraph: paragraph.startswith(" ")):
         if literal:
@@ -114,19 +113,19 @@ def prose(lines: Iterable[str]) -> Iterator[str]:
 
 
 def paragraphs(lines: Iterable[str]) -> Iterator[str]:
-    """Of lines that are indented, or are not."""
+    """Formats indented or unindented lines as paragraphs."""
     for (blank, _), block in itertools.groupby(lines, lambda line: (not line.strip(), line.startswith(" "))):
         if not blank:
             yield "\n".join(block)
 
 
 def body(name: str, lines: list[str]) -> Iterator[str]:
-    # A key is a flag with the name of its section before its own.
+    # A key's flag is prefixed with its section name.
     yield from listed(lines, f"--{name.strip('[]')}.") if is_list(name) else prose(lines)
 
 
 def command_parts(program: list[str], names: list[str]) -> Iterator[str]:
-    """Every command with all that its own help says."""
+    """Formats the help of every subcommand."""
     for name in names:
         words = Help(said([*program, name], "--help"))
         if words.commands():

@@ -6,9 +6,9 @@
 
 namespace starling {
 
-/// RFC 4648 §4, with padding.
+/// Encodes as in RFC 4648 §4, with padding.
 std::string to_base64(std::string_view bytes);
-/// Nothing for what is not base64.
+/// Returns nullopt for invalid base64.
 std::optional<std::string> from_base64(std::string_view text);
 
 }  // namespace starling

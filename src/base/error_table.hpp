@@ -8,17 +8,17 @@
 
 namespace starling {
 
-/// What an error code says beyond the failure itself.
+/// The properties of an error code.
 struct ErrorMeaning {
-  std::string_view name;        ///< the client protocol's word
-  std::uint16_t http_status{};  ///< what says the same to programs that know HTTP only
-  bool retryable{};             ///< the same request may well succeed a little later; clients are told so
-  bool elsewhere{};             ///< another node may be able to do it at once
-  /// A write that another node or the disk answered with this code may be there. All other codes say that it is not.
+  std::string_view name;        ///< in the client protocol
+  std::uint16_t http_status{};  ///< the equivalent HTTP status
+  bool retryable{};             ///< a later attempt may succeed; reported to clients
+  bool elsewhere{};             ///< another node may succeed at once
+  /// A write that a peer or the disk failed with this code may still have been stored.
   bool may_have_happened{};
 };
 
-/// The table of all codes. docs/protocol.md has it for clients, and a test compares the two.
+/// Returns a code's properties. A test compares them with docs/protocol.md.
 inline ErrorMeaning meaning_of(ErrorCode code) {
   using enum ErrorCode;
   switch (code) {
@@ -46,7 +46,7 @@ inline ErrorMeaning meaning_of(ErrorCode code) {
   return {};
 }
 
-/// Clients number the codes from 1, nodes from 0.
+/// Returns the client protocol's number, which counts from 1 rather than 0.
 constexpr std::uint64_t number_for_clients(ErrorCode code) { return static_cast<std::uint64_t>(code) + 1; }
 
 }  // namespace starling

@@ -44,7 +44,7 @@ bool is_host_name(std::string_view host) {
     const std::size_t dot = std::min(rest.find('.'), rest.size());
     const std::string_view label = rest.substr(0, dot);
     if (!is_label(label)) return false;
-    if (dot == rest.size()) return !std::ranges::all_of(label, is_digit);  // no domain is a number
+    if (dot == rest.size()) return !std::ranges::all_of(label, is_digit);  // top-level domains are not numeric
     rest.remove_prefix(dot + 1);
   }
 }

@@ -8,7 +8,7 @@
 
 namespace starling {
 
-/// "db-1.example:4702", "127.0.0.1:4701" or "[::1]:4701", taken apart. Nothing is looked up.
+/// A parsed, unresolved address: "db-1.example:4702", "127.0.0.1:4701" or "[::1]:4701".
 struct HostPort {
   std::string host;  ///< without brackets
   std::uint16_t port{};
@@ -16,8 +16,8 @@ struct HostPort {
 };
 Result<HostPort> parse_host_port(std::string_view text);
 
-/// It can be looked up: letters, digits, "-", "_" and dots between them, and no IP address that is written wrong, as
-/// "10.0.0.300" is.
+/// Returns true for dot-separated labels of letters, digits, "-" and "_". Rejects mistyped IP addresses such as
+/// "10.0.0.300".
 bool is_host_name(std::string_view host);
 
 }  // namespace starling

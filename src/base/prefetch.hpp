@@ -4,7 +4,7 @@
 
 namespace starling {
 
-/// Has the processor fetch these bytes into its cache, and does not wait for them.
+/// Starts loading the bytes into the CPU cache.
 inline void prefetch(const void* first, std::size_t bytes) {
   constexpr std::size_t line_bytes = 64;
   const auto* at = static_cast<const char*>(first);

@@ -4,7 +4,7 @@
 
 namespace starling {
 
-/// Empties `bytes` and gives its memory back: an empty string that is assigned leaves the buffer where it is.
+/// Empties `bytes` and frees its buffer, which assigning an empty string would keep.
 inline void release(Bytes& bytes) { Bytes().swap(bytes); }
 
 }  // namespace starling

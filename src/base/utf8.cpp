@@ -13,7 +13,7 @@ bool is_utf8(BytesView bytes) {
       continue;
     }
     const std::size_t length = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
-    // The second byte tells too long forms, surrogates, and what lies beyond Unicode.
+    // The second byte reveals overlong forms, surrogates and code points beyond Unicode.
     const unsigned second_min = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
     const unsigned second_max = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
     if (first < 0xc2 || first > 0xf4 || at(i + 1) < second_min || at(i + 1) > second_max) return false;

@@ -4,7 +4,7 @@
 
 namespace starling {
 
-/// Whether these bytes are UTF-8, and so good for a string of JSON.
+/// Returns whether the bytes are valid UTF-8.
 bool is_utf8(BytesView bytes);
 
 }  // namespace starling

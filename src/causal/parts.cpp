@@ -11,10 +11,10 @@ namespace starling::causal {
 
 namespace {
 
-/// What a sibling takes beside its value, at most.
+/// Upper bound on a sibling's encoding overhead.
 constexpr std::size_t bytes_beside_value = 64;
 
-/// Behind the siblings from `from` on that have `bytes_max` bytes together, and behind one at least.
+/// Returns the end index of the siblings from `from` that fit in `bytes_max`, taking at least one.
 std::size_t end_of_part(const std::vector<Sibling>& siblings, std::size_t from, std::size_t bytes_max) {
   std::size_t bytes = 0;
   std::size_t end = from;
@@ -25,7 +25,7 @@ std::size_t end_of_part(const std::vector<Sibling>& siblings, std::size_t from, 
   return end;
 }
 
-/// All that the context covers but the siblings from `end` on, and what their actors wrote after them.
+/// Returns the context without the siblings from `end` on and their actors' later dots.
 VersionVector context_before(const Object& object, std::size_t end) {
   auto left_out = object.siblings.begin() + static_cast<std::ptrdiff_t>(end);
   std::vector<Dot> entries;
@@ -68,7 +68,7 @@ Object Parts::next() {
   return part;
 }
 
-/// Of all siblings before `end`.
+/// Omits the values of the siblings before `end`.
 void Parts::leave_out_values(std::size_t end) {
   for (; next_ < end; ++next_) {
     Sibling& sibling = object_.siblings[next_];

@@ -5,29 +5,27 @@
 
 #include "causal/object.hpp"
 
-/// A key whose siblings are too large together for one message between nodes.
+/// Splits objects that are too large for one peer message.
 namespace starling::causal {
 
-/// As many of the first siblings as have `bytes_max` bytes together, but at least one, with a context that covers none
-/// of the others: an earlier state of the key. It can be joined with any other, and a write over what was read of it
-/// replaces nothing else.
+/// Returns the leading siblings that fit in `bytes_max` (at least one), with a context that covers no others. This is a
+/// valid earlier state of the key: it can be joined, and overwriting it replaces nothing unread.
 Object first_part(Object object, std::size_t bytes_max);
 
-/// Says of a sibling that it comes without its value, because the receiver has that already.
+/// Sibling flag: the value is omitted because the receiver already has it.
 inline constexpr std::uint32_t value_left_out = 1U << 31;
-/// Whether each sibling of `part` without its value is in `stored`, or was replaced there: only then can they be
-/// joined.
+/// Returns whether `part` can be joined: every omitted value must be present or superseded in `stored`.
 bool can_follow(const Object& part, const Object& stored, const Seen& seen);
 
-/// Cuts an object into parts that a replica joins one after the other. Each names the siblings before it and brings
-/// further ones, so a replica that has taken the last part has the whole object.
+/// Splits an object into parts that a replica joins in order. Each lists the earlier siblings and adds further ones, so
+/// the last part completes the object.
 class Parts {
  public:
-  /// The first `taken` siblings have got there before.
+  /// Starts after the first `taken` siblings, which the receiver already has.
   Parts(Object object, std::size_t bytes_max, std::size_t taken = 0);
 
   bool done() const { return next_ == object_.siblings.size(); }
-  /// Siblings in the parts so far.
+  /// Returns the number of siblings sent so far.
   std::size_t sent() const { return next_; }
   Object next();
 

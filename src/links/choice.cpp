@@ -4,9 +4,9 @@ namespace starling::links {
 
 namespace {
 
-/// Two connections that came up within so long are a race.
+/// Connections established within this window count as simultaneous.
 constexpr Duration race = 5s;
-/// A dial that is not answered for so long is not what keeps us from taking the other end's.
+/// After this time, our unanswered dial no longer blocks the peer's.
 constexpr Duration promising = 500ms;
 
 }  // namespace

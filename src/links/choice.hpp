@@ -5,20 +5,19 @@
 
 namespace starling::links {
 
-/// Which of two connections of one pair of nodes stays. Each end decides by itself, and both must come to the same.
+/// Tie-breaking between two connections of one node pair. Both ends must reach the same result independently.
 
-/// A connection, as far as that depends on it.
+/// The properties of a connection that decide a tie.
 struct Candidate {
   Generation generation;  ///< of the node at the other end
   NodeId dialler;
 };
 
-/// Whether one that comes up replaces the one that has been up for so long. The later life of a node wins, and of two
-/// that were made at once the one that the smaller id dialled. After a while the newer one does: the other end has lost
-/// the one that we have.
+/// Returns whether `fresh` replaces `present`. A later generation wins. Of simultaneous connections, the one dialled by
+/// the smaller id wins; otherwise the newer one, since the peer must have lost the old one.
 bool replaces(const Candidate& fresh, const Candidate& present, Duration up_for);
 
-/// We dial a node since so long, and its own dial comes in: whether it is turned away, since ours is going to stay.
+/// Returns whether to reject the peer's connection because our pending dial will win.
 bool insists_on_own_dial(NodeId ours, NodeId theirs, Duration dialling_for);
 
 }  // namespace starling::links

@@ -11,20 +11,19 @@
 
 namespace starling::links {
 
-/// What the links of a node ask of the world around them: the runtime, or the simulator. None of these calls may come
-/// back into the links.
+/// The environment of Links: the runtime or the simulator. Implementations must not call back into Links.
 class Driver {
  public:
   virtual ~Driver() = default;
   virtual Instant now() const = 0;
-  /// A connection that is being made; none if that cannot even begin.
+  /// Starts connecting. Returns null on immediate failure.
   virtual std::unique_ptr<Socket> dial(const Address& to) = 0;
-  /// For the node.
+  /// Passes a received message to the node.
   virtual void deliver(NodeId from, wire::Message&& message) = 0;
-  /// PeerConnected and PeerDisconnected, for the node too, and in order with its messages.
+  /// Passes PeerConnected or PeerDisconnected to the node, in order with the messages.
   virtual void tell(port::Event&& event) = 0;
   virtual void notice(const port::Notice& notice) = 0;
-  /// A line for operators.
+  /// Writes a log line.
   virtual void log(port::Severity severity, std::string_view sentence) = 0;
 };
 

@@ -9,11 +9,11 @@ namespace starling::links {
 namespace {
 
 constexpr Duration hello_within = 5s;
-/// Of one that we dialled. After a cut the next dial gets through, while this one waits for TCP's next try.
+/// Short, because after a network partition a new dial succeeds sooner than TCP's next retransmission.
 constexpr Duration dialled_within = 1500ms;
-/// By this number the ends of a link know its own question from a node's. Nodes of the first release answer it too.
+/// Distinguishes keepalive pings from membership probes. Protocol version 1 answers them too.
 constexpr std::uint64_t are_you_there = ~std::uint64_t{0};
-/// No network card but those of data centres sends larger ones.
+/// The standard Ethernet MTU.
 constexpr std::size_t full_packet_bytes = 1500;
 constexpr Duration full_packet_period = 1s;
 constexpr Duration frame_within = 30s;
@@ -103,7 +103,7 @@ bool Link::is_silent(Instant now) {
   return verdict == Silence::Verdict::give_up;
 }
 
-/// Also on a busy link: its requests may all be small, and the first large one would be lost.
+/// Sends a ping. Busy links need one too, because small requests do not reveal that large packets are lost.
 void Link::ask(Instant now) {
   wire::StreamPing question{.sequence = are_you_there};
   if (now >= next_full_packet_) {
@@ -179,16 +179,16 @@ void Link::on_hello_frame(BytesView body) {
     reader_.raise_limit(wire::frame_max);
   }
   if (allowed && !owner_.wants(*this)) {
-    // The node that accepted us counts this link as up and may have sent already: what it sends is heard.
+    // The accepting node considers the link up and may already have sent messages, so keep reading.
     (dialled_ ? up_ : refused_) = true;
     return close();
   }
-  // Also to one of another cluster, which then knows why we close.
+  // Answer a node of another cluster too, so that it learns why we close.
   if (!dialled_) say_hello(theirs_.newest == 1 ? 1 : ours_.newest);
   if (!allowed) return refuse(allowed.error());
   up_ = true;
   up_since_ = driver_.now();
-  // Links of version 1 leave the answer to membership, which gives none outside of a cluster.
+  // In version 1, membership answers pings, and only once the node has a cluster.
   if (version_ > 1) silence_.on_answer();
   owner_.on_up(*this);
 }

@@ -13,9 +13,9 @@ namespace starling::links {
 namespace {
 
 constexpr Duration first_pause = 50ms;
-/// Short, because nothing works with a node before it is dialled again, and it may be back at any time.
+/// Short, because a peer may return at any time and is unusable until redialled.
 constexpr Duration longest_pause = 800ms;
-/// A dial that the other end did not want is followed by its own: until then, frames wait.
+/// How long frames wait for the peer's own dial after it rejected ours.
 constexpr Duration unwanted_pause_max = 400ms;
 constexpr Duration complain_again = 1min;
 constexpr std::size_t complaints_max = 1000;
@@ -45,7 +45,7 @@ void Links::introduce(NodeId node, const Address& address) {
       on_lost(*elsewhere, "it has moved");
     }
   }
-  // There is news of it: no reason to go on waiting.
+  // The peer has been heard of, so skip the backoff.
   if (peer.told_disconnected && peer.link == nullptr && peer.dialled == nullptr) dial(peer, ours_.newest);
 }
 
@@ -140,7 +140,7 @@ std::vector<port::Problem> Links::problems() const {
 }
 
 bool Links::wants(Link& link) {
-  if (is_lost(link)) return false;  // its hello has come between our giving it up and its burial
+  if (is_lost(link)) return false;  // the hello arrived after the link was dropped
   const NodeId node = link.theirs().node;
   if (node == ours_.node) {
     driver_.log(port::Severity::warning,
@@ -151,7 +151,7 @@ bool Links::wants(Link& link) {
   const bool both_dial = peer.dialled != nullptr && peer.dialled != &link && !link.dialled();
   if (both_dial && insists_on_own_dial(ours_.node, node, driver_.now() - peer.dialled->begun())) return false;
   if (peer.link == nullptr || replaces_present(link, *peer.link)) return true;
-  // A node and a copy of its directory have one id. What was sent to an address is for the one that listens there.
+  // A node and its clone share an id. Frames queued for an address must go to the process listening there.
   Link& reader = link.theirs().peer == peer.link->theirs().peer ? *peer.link : link;
   reader.send_frames(claim_waiting(link));
   return false;
@@ -186,12 +186,12 @@ void Links::on_up(Link& link) {
   driver_.tell(port::PeerConnected{peer.node, link.theirs().peer});
 }
 
-/// The frames that waited for exactly this dial, whichever node it was meant for.
+/// Takes the frames queued for this dial, whichever node they were addressed to.
 Bytes Links::claim_waiting(Link& link) {
   for (Peer& peer : peers_) {
     if (peer.dialled != &link) continue;
     peer.dialled = nullptr;
-    // Another node answers at the address that we know for it.
+    // A different node now has this peer's address.
     if (peer.node != link.theirs().node) dial_failed(peer, false);
   }
   const auto stranger = strangers_.find(link.remote());
@@ -203,7 +203,7 @@ Bytes Links::claim_waiting(Link& link) {
 
 void Links::on_message(Link& link, wire::Message&& message) { driver_.deliver(link.theirs().node, std::move(message)); }
 
-/// What waits for the link waits for the next one.
+/// Redials with version 1, keeping the queued frames.
 void Links::on_older(Link& link) {
   for (Peer& peer : peers_)
     if (peer.dialled == &link) dial(peer, 1);
@@ -218,7 +218,7 @@ void Links::on_older(Link& link) {
 void Links::on_refused(Link& link, const Error& error) {
   const auto kind = error.code == ErrorCode::wrong_cluster ? port::NoticeKind::wrong_cluster_seen
                                                            : port::NoticeKind::message_malformed;
-  // A node that is refused comes again and again: one line a minute will do.
+  // A refused node keeps retrying, so log it only once a minute.
   if (complaints_.size() >= complaints_max) complaints_.clear();
   Instant& next = complaints_[{link.theirs().node, link.remote().ip}];
   const bool told_lately = driver_.now() < next;
@@ -248,8 +248,7 @@ void Links::on_lost(Link& link, std::string_view why) {
   if (stranger != strangers_.end() && stranger->second.dialled == &link) strangers_.erase(stranger);
 }
 
-/// A node and the address where it listens are dialled once: of two connections that we make each end might keep
-/// another one.
+/// Dials an address or reuses a pending dial. With two outgoing connections, each end might keep a different one.
 Link* Links::dial(const Address& to, wire::Version newest) {
   for (const auto& link : links_)
     if (link->is_dialling(newest) && link->remote() == to && !is_lost(*link)) return link.get();
@@ -290,7 +289,7 @@ void Links::tell_disconnected(Peer& peer) {
 
 bool Links::is_lost(const Link& link) const { return std::ranges::find(lost_, &link) != lost_.end(); }
 
-/// Destroying a link closes its socket. Not in the middle of one of its own calls.
+/// Destroys dropped links, closing their sockets. Must not run inside a link's callback.
 void Links::bury() {
   std::erase_if(links_, [this](const auto& link) { return is_lost(*link); });
   lost_.clear();

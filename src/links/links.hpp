@@ -15,47 +15,46 @@
 
 namespace starling::links {
 
-/// The links of one node with the others: one for each pair of nodes, both ways, whichever of the two dialled it.
+/// A node's peer connections: one bidirectional link per peer.
 ///
-/// A link is dialled when there is something to send. What is sent meanwhile waits, within a bound;
-/// when the dial fails it is dropped and PeerDisconnected told, after the answers of undelivered.hpp. From then on the
-/// node is dialled again with a growing pause, since nothing is sent to a node that is said to be out of reach.
+/// Links are dialled on demand, and messages wait in a bounded queue. A failed dial drops the queue, delivers the
+/// replies of undelivered.hpp and then PeerDisconnected. The peer is then redialled with backoff, because the node
+/// sends nothing to unreachable peers.
 ///
-/// When two nodes dial each other at once, both keep the connection that the smaller id dialled.
-/// Frames on their way on the other one are still heard, so nothing is lost by it.
+/// After simultaneous dials, both ends keep the connection from the smaller id and drain the other.
 class Links final : private LinkOwner {
  public:
   Links(Driver& driver, const wire::Hello& ours) : driver_(driver), ours_(ours) {}
 
   void introduce(NodeId node, const Address& address);
-  /// Hellos name this cluster from now on; links to nodes of others are closed.
+  /// Sets the cluster id for handshakes and closes links to other clusters.
   void join(ClusterId cluster);
-  /// Returns the bytes that were sent, or wait for a link; 0 for a message that was dropped.
+  /// Returns the bytes sent or queued, or 0 if the message was dropped.
   std::size_t send(NodeId to, const wire::Message& message);
   std::size_t send(const Address& to, const wire::Message& message);
-  /// Another node connected. What happens on the socket is told to its link.
+  /// Adopts an incoming connection.
   void accept(std::unique_ptr<Socket> socket, const Address& remote);
-  /// Time-outs and dials that are due. To be called a few times per second.
+  /// Runs timeouts and redials. Call several times a second.
   void tick();
 
   std::size_t up() const;
-  /// What is wrong with the ways to other nodes though they are connected.
+  /// Returns network problems on established links.
   std::vector<port::Problem> problems() const;
 
  private:
   struct Peer {
     NodeId node;
     Address address;
-    Link* link = nullptr;     ///< up
-    Link* dialled = nullptr;  ///< not up yet
+    Link* link = nullptr;     ///< established
+    Link* dialled = nullptr;  ///< connecting
     Bytes waiting;            ///< frames for the dialled link
     Duration pause{};         ///< before the next dial
     Instant next_dial;
-    bool awaited = false;  ///< it did not want our dial: its own is on its way
+    bool awaited = false;  ///< it rejected our dial; its own is expected
     bool told_disconnected = false;
     PacketLoss loss;
   };
-  /// A node that listens at an address; it becomes a Peer when its hello says who it is.
+  /// A node known only by address. It becomes a Peer after its hello.
   struct Stranger {
     Link* dialled = nullptr;
     Bytes waiting;
@@ -73,7 +72,7 @@ class Links final : private LinkOwner {
   Link* dial(const Address& to, wire::Version newest);
   void dial(Peer& peer, wire::Version newest);
   void dial_failed(Peer& peer, bool unwanted);
-  /// Messages that will never be sent to that node.
+  /// Synthesises replies to queued messages that will never be sent.
   void give_back(NodeId to, BytesView frames);
   void give_back(NodeId to, const wire::Message& message);
   bool replaces_present(const Link& fresh, const Link& present) const;
@@ -84,12 +83,12 @@ class Links final : private LinkOwner {
 
   Driver& driver_;
   wire::Hello ours_;
-  std::deque<Peer> peers_;  ///< in the order in which they were first named
+  std::deque<Peer> peers_;  ///< in order of first use
   std::unordered_map<NodeId, Peer*> by_node_;
   std::map<Address, Stranger> strangers_;
   std::vector<std::unique_ptr<Link>> links_;
-  std::map<std::pair<NodeId, std::array<std::uint8_t, 16>>, Instant> complaints_;  ///< when to log the next
-  std::vector<Link*> lost_;  ///< to be destroyed when none of their calls is under way
+  std::map<std::pair<NodeId, std::array<std::uint8_t, 16>>, Instant> complaints_;  ///< earliest next log line
+  std::vector<Link*> lost_;  ///< destroyed outside their callbacks
 };
 
 }  // namespace starling::links

@@ -6,11 +6,11 @@ namespace starling::links {
 
 namespace {
 
-/// What is known is forgotten after one to two of them.
+/// Counts expire after one to two windows.
 constexpr Duration stretch = 5s;
 constexpr std::uint64_t again_min = 3;
 constexpr std::uint64_t percent_min = 5;
-/// By then the packet is on its way for more than half a second.
+/// This many retransmissions take over half a second.
 constexpr std::uint64_t in_vain_min = 2;
 
 }  // namespace

@@ -7,20 +7,20 @@
 
 namespace starling::links {
 
-/// Packets that a connection has sent, each time counted, and how often one was sent again for want of an answer.
+/// A connection's packet counts. Retransmissions count as sent too.
 struct Packets {
   std::uint64_t sent{};
   std::uint64_t again{};
-  std::uint64_t in_vain{};  ///< how often the oldest that was not answered has been sent again; not a sum
+  std::uint64_t in_vain{};  ///< retransmissions of the oldest unacknowledged packet; a gauge
 };
 
-/// Whether the network to a node loses packets: requests are late then, or fail, though it is back at most looks.
+/// Detects packet loss to a peer, which delays or fails requests while the link stays up.
 class PacketLoss {
  public:
   void add(Instant now, Packets news);
-  /// How many of 100 packets were sent again lately; none if that is a few.
+  /// Returns the recent retransmission percentage, or nullopt if negligible.
   std::optional<std::uint64_t> percent(Instant now) const;
-  /// Some packet has been sent again lately without an answer to any of its copies.
+  /// Returns whether a packet recently stayed unacknowledged despite retransmissions.
   bool swallows(Instant now) const { return swallowed_ && now - *swallowed_ < remembered; }
 
  private:

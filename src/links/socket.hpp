@@ -9,23 +9,23 @@ namespace starling::links {
 
 class Link;
 
-/// One connection that carries bytes, as a link needs it: a socket of the kernel, or the simulator's model of one. What
-/// happens on it is told to its link. Destroying it closes it, and what it has sent still arrives if it can.
+/// A real or simulated byte stream that reports its events to a Link. Destruction closes it; sent bytes may still
+/// arrive.
 class Socket {
  public:
   virtual ~Socket() = default;
-  /// Whom to tell. Called once, before anything happens on it.
+  /// Sets the link that receives events. Called once, before any event.
   virtual void serve(Link& link) = 0;
-  /// Bytes to send are appended here, and go out together after touch().
+  /// Returns the send buffer. Call touch() after appending.
   virtual Bytes& output() = 0;
   virtual void touch() = 0;
-  /// Bytes that still wait on this side.
+  /// Returns the bytes still buffered locally.
   virtual std::size_t unsent() const = 0;
-  /// Those, and what was sent without hearing that it arrived.
+  /// Returns the bytes buffered or sent without acknowledgement.
   virtual std::size_t unacknowledged() const = 0;
-  /// Since it was made; nothing from one that cannot tell.
+  /// Returns cumulative packet counts, or zeros if unavailable.
   virtual Packets packets() const { return {}; }
-  /// Sends what is there, says that nothing follows, and reads on until the other end closes too.
+  /// Flushes, closes the sending side, and reads until the peer closes.
   virtual void close_when_sent() = 0;
 };
 

@@ -7,12 +7,12 @@ namespace starling::membership {
 namespace {
 
 constexpr Duration lately = 30s;
-/// One cut may cost two: when it ends the dials of both ends can meet, and close each other.
+/// One outage can cause two disconnects, because the redials of both ends may close each other.
 constexpr std::size_t repeated_min = 3;
 
 }  // namespace
 
-/// A dial that fails is told likewise, and breaks nothing.
+/// Counts a disconnect, ignoring those that report a failed dial.
 void Breaks::on_disconnected(NodeId node, Instant now) {
   if (connected_.erase(node) == 0) return;
   auto& breaks = lately_[node];

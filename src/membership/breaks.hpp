@@ -10,16 +10,15 @@
 
 namespace starling::membership {
 
-/// Connections that break again and again. Each is soon back, so that a look finds all members reachable, while
-/// requests fail at every break.
+/// Detects flapping connections, which appear healthy when polled but fail requests at each disconnect.
 class Breaks {
  public:
   void on_connected(NodeId node) { connected_.insert(node); }
   void on_disconnected(NodeId node, Instant now);
-  /// It was started anew: the connections of its earlier life had a reason to break.
+  /// Clears the history of a node that restarted.
   void forget(NodeId node) { lately_.erase(node); }
 
-  /// The members whose connection broke at least three times in the last half minute, and how often it did.
+  /// Returns the disconnect counts of members with at least three in the last 30 seconds.
   std::map<NodeId, std::size_t> repeated(Instant now) const;
 
  private:

@@ -2,16 +2,15 @@
 
 #include "membership/members.hpp"
 
-/// What another says of a third, as it is to be believed.
+/// Rules for second-hand reports about members.
 namespace starling::membership {
 
-/// A death that another knows of is, for a member whom we hold for alive, only a suspicion: the two may have been
-/// on two sides of a partition, or the speaker alone, and the member can refute. It adds no accuser, for it is no
-/// probe.
+/// Downgrades the reported death of a live member to a suspicion, since the reporter may have been partitioned. Adds no
+/// accuser, because the report is not a probe.
 wire::MemberUpdate as_hearsay(wire::MemberUpdate said, const Members& members);
 
-/// Whether `said` is a verdict on a member that we suspect in the same life and incarnation. Who gossips it has
-/// waited for a refutation already, so our suspicion needs no more than the shortest time.
+/// Returns whether `said` declares dead a member that we suspect in the same generation and incarnation. The reporter
+/// already waited for a refutation, so the minimum suspicion timeout suffices.
 bool is_verdict_on_suspect(const wire::MemberUpdate& said, const Members& members);
 
 }  // namespace starling::membership

@@ -41,7 +41,7 @@ Answer look_up(const std::string& host) {
   return answer;
 }
 
-/// Threads that are started meanwhile take no signal: those are for the threads that wait for them.
+/// Blocks signals in its scope, so that new threads do not receive them.
 class SignalsBlocked {
  public:
   SignalsBlocked() {
@@ -57,10 +57,10 @@ class SignalsBlocked {
 
 }  // namespace
 
-/// Outlives its owner as long as a look-up is under way.
+/// State that pending lookups keep alive after the owner is destroyed.
 struct LookUps::Shared {
   std::mutex mutex;
-  std::function<void()> answered;  ///< none once the owner is gone
+  std::function<void()> answered;  ///< empty once the owner is destroyed
   std::set<std::string> under_way;
   std::vector<Answer> answers;
 

@@ -7,12 +7,12 @@
 
 namespace starling::node {
 
-/// Since when each member has been silent: an operator who removes some by force is told.
+/// Tracks when each member was last reachable, to warn before a forced removal.
 class Attendance {
  public:
-  /// Once in a while: which members answer now?
+  /// Records the members that are reachable now. Call periodically.
   void look(const ring::Ring& ring, const port::Peers& peers, Instant now);
-  /// When it was seen to answer last; none: never since this node started.
+  /// Returns nullopt if the member has not been seen since this node started.
   std::optional<Instant> last_seen(NodeId node) const;
 
  private:

@@ -10,7 +10,7 @@ namespace starling::node {
 
 namespace {
 
-/// A client's piece has several chunks, which may wait one after the other: each gets this part of its time-out.
+/// The chunks of one piece may wait in sequence, so each gets only this fraction of the timeout.
 constexpr int parts_of_timeout = 16;
 
 Duration time_for_a_chunk(std::uint64_t rate) {
@@ -49,14 +49,14 @@ Instant ChunkPace::turn_of(ring::KeyKind kind, std::optional<Duration> timeout, 
   const Duration wait = timeout ? std::min(wait_max, *timeout / parts_of_timeout) : wait_max;
   const Instant latest = step.now + wait;
   Instant turn = std::min(next_turn(wall, step), latest);
-  // Where little of that time is left, chunks move closer together: else they would all begin at its end. They meet
-  // those of other nodes then.
+  // Near the deadline, space chunks more closely so that they do not all start at once. They may then overlap with
+  // other nodes' slots.
   if (const Duration left = latest - last_turn_; left < wait / 8) turn = std::min(turn, latest - left * 15 / 16);
   last_turn_ = std::max(last_turn_, turn);
   return turn;
 }
 
-/// The day is cut into rounds. Each member has one turn in a round, at its place among the members.
+/// Returns this node's next time slot. Wall time is divided into rounds with one slot per member.
 Instant ChunkPace::next_turn(WallTime wall, const Step& step) const {
   const auto members = step.ring.members();
   const auto sharing = step.now < shares_until_ ? std::ssize(step.ring.preference_list({})) : 1;
@@ -69,7 +69,7 @@ Instant ChunkPace::next_turn(WallTime wall, const Step& step) const {
   return earliest + (own + round - time_of_day % round) % round;
 }
 
-/// The coordinator has stored the chunk. The other replicas follow in the order of their list, before the next chunk.
+/// Delays a replicated chunk so that its replicas store it in preference-list order, before the next chunk.
 bool ChunkPace::holds_back(port::MessageArrived& arrived, const Step& step) {
   const auto* merge = std::get_if<wire::MergeRequest>(&arrived.message);
   if (merge == nullptr || merge->background || !has_to_wait(ring::classify(merge->key), step.now)) return false;

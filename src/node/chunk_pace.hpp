@@ -11,23 +11,21 @@
 
 namespace starling::node {
 
-/// Keeps large values out of the way of small requests.
+/// Paces large transfers to protect the latency of small requests.
 ///
-/// A chunk takes as long as a hundred small values, and transfers ask for many at once. So while this node serves small
-/// requests, chunks wait for their turn. Otherwise none waits.
+/// A chunk costs as much as a hundred small values. While this node serves small requests:
 ///
-/// - The chunks of this node's clients begin at even distances. While other nodes send chunks too, this one takes only
-///   its share of the rate.
-/// - Members take turns by the time of day, so that their chunks do not meet. Clocks that differ cost only that.
-/// - The replicas of a chunk store it one after the other. A small write finds a quorum among those that are free.
+/// - Its clients' chunks start at even intervals, at a share of the rate if peers send chunks too.
+/// - Members use separate wall-clock slots. Clock skew only makes slots overlap.
+/// - Replicas store a chunk in sequence, so a small write finds a quorum among the others.
 class ChunkPace {
  public:
-  /// A node serves small requests while so many come within `lately`.
+  /// Pacing starts at this many small requests within `lately`.
   static constexpr int requests_min = 20;
   static constexpr Duration lately = 1s;
-  /// No chunk of a client waits longer, however many transfers there are.
+  /// The longest delay of a client's chunk.
   static constexpr Duration wait_max = 1s;
-  /// No replica keeps a coordinator waiting for longer.
+  /// The longest delay at a replica.
   static constexpr Duration replica_wait_max = 16ms;
 
   struct Step {
@@ -40,28 +38,28 @@ class ChunkPace {
   };
   using Held = std::variant<port::ClientAsked, port::MessageArrived>;
 
-  /// Another node has this one read or write the key for a client.
+  /// Records a replica read or write made for another node's client.
   void on_served(ring::KeyKind kind, Instant now);
-  /// True: the event is taken, and on_timer() gives it back.
+  /// Returns true if it takes the event, which on_timer() returns later.
   bool holds_back(port::ClientAsked& asked, const Step& step);
   bool holds_back(port::MessageArrived& arrived, const Step& step);
-  /// The event whose turn it is, if the timer is one of these.
+  /// Returns the delayed event for this timer, if any.
   std::optional<Held> on_timer(port::Ticket ticket);
   bool idle() const { return held_.empty(); }
 
  private:
   void count(ring::KeyKind kind, Instant now);
   bool has_to_wait(ring::KeyKind kind, Instant now) const;
-  /// When a client's request for this key may begin.
+  /// Returns when a client's request for this key may start.
   Instant turn_of(ring::KeyKind kind, std::optional<Duration> timeout, WallTime wall, const Step& step);
   Instant next_turn(WallTime wall, const Step& step) const;
   template <class Event>
   bool hold_until(Instant turn, Event& event, const Step& step);
 
-  int requests_{};  ///< small ones, since `counted_from_`
+  int requests_{};  ///< small requests since `counted_from_`
   Instant counted_from_;
   Instant serves_until_;
-  Instant shares_until_;  ///< other nodes send chunks
+  Instant shares_until_;  ///< the rate is shared with peers until then
   Instant last_turn_;
   std::map<port::Ticket, Held> held_;
 };

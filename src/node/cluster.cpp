@@ -93,10 +93,10 @@ void Cluster::on_node_stored(port::Ticket ticket, const Result<storage::Answer>&
   actor_witness.on_stored(ticket, answer, out);
   recovering.on_stored(ticket, answer, tickets, out);
   actor_check.on_stored(ticket, answer, ring(), now, out);
-  if (ticket == book_saving_ && !answer) book_saved_ = 0;  // the disk was full: again with the next look
+  if (ticket == book_saving_ && !answer) book_saved_ = 0;  // disk full: retry at the next poll
 }
 
-/// Who is there, and where: for operators, for the log, and for the next start.
+/// Records the members' reachability and addresses for the status, the log and the next start.
 void Cluster::look_around(Instant now, port::Outbox& out) {
   attendance.look(ring(), membership, now);
   quorum_watch.look(

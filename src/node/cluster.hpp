@@ -29,39 +29,37 @@ namespace starling::node {
 
 struct Rooms;
 
-/// What a node has in a cluster and nowhere else: the ring, and all rooms that need one. It is made when there is a
-/// ring, and stays until the process ends, also when the node has left.
+/// The ring and all modules that need one. Lives from the first ring until the process exits, even after leaving.
 struct Cluster {
   Cluster(Rooms& rooms, ring::Ring ring);
 
   const ring::Ring& ring() const { return *book.ring(); }
   port::View view(Instant now) const { return {ring(), membership, now, served_at, &handoff.owed(), peer_read}; }
-  /// Of a request that reads or writes something.
+  /// Returns the view for a data request, and records the activity.
   port::View serving(Instant now) {
     served_at = now;
     return view(now);
   }
-  /// The ring does not have this node: it has left, or was removed.
+  /// Returns whether this node has left the ring or was removed.
   bool stranger() const { return ring().find(boot.node) == nullptr; }
 
-  /// The first thing that is done here. `in_doubt`: nothing shows that the data directory is whole. `before`: the last
-  /// life of this node that others know.
+  /// Starts the modules. `in_doubt`: the data directory may be incomplete. `before`: our last boot known to peers.
   void enter(bool in_doubt, const wire::Life& before, Instant now, port::Outbox& out);
-  /// `config` has other rates, periods, levels and time-outs than before.
+  /// Applies reloaded rates, periods, quorums and timeouts.
   void on_config_changed(Instant now, port::Outbox& out);
   void on_connected(NodeId node, Instant now, port::Outbox& out);
   void on_peer_lost(NodeId node, Instant now, port::Outbox& out);
   void on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out);
   void on_node_stored(port::Ticket ticket, const Result<storage::Answer>& answer, Instant now, port::Outbox& out);
 
-  /// What follows from a step: a later life of this node is known, something was lost, the ring changes.
+  /// Reacts to rollbacks, data loss and ring changes found during a step.
   void after_step(Instant now, port::Outbox& out);
-  /// Requests do not wait for a member that is gone until their time is up.
+  /// Stops requests from waiting for members that are down.
   void see_to_the_lost(Instant now, port::Outbox& out);
-  /// What a node missed is found by comparing where no hint had room.
+  /// Schedules anti-entropy where hints were refused.
   void see_to_the_unhinted(Instant now, port::Outbox& out);
 
-  // Of the node, which has them in no cluster too.
+  // Owned by the node.
   const Config& config;
   const Instant started;
   storage::BootRecord& boot;
@@ -87,7 +85,7 @@ struct Cluster {
   coordinator::Coordinator coordinator;
   recovery::ActorCheck actor_check;
   recovery::ActorWitness actor_witness;
-  Instant served_at;  ///< the last request that reads or writes something
+  Instant served_at;  ///< time of the last data request
   port::PeerRead peer_read;
   bool fenced{};  ///< this node was removed by force
 
@@ -99,8 +97,8 @@ struct Cluster {
   port::Ticket look_timer_;
   port::Ticket book_saving_;
   std::uint64_t book_saved_{};
-  bool rolled_back_{};  ///< and all partitions are recovering since
-  /// How far repair had come, and by which ring, when the recovering partitions were looked at last.
+  bool rolled_back_{};  ///< a rollback has put all partitions into recovery
+  /// Repair progress and epoch at the last review of the recovering partitions.
   std::optional<std::pair<std::uint64_t, Epoch>> reviewed_;
 };
 

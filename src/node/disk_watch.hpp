@@ -5,13 +5,13 @@
 
 namespace starling::node {
 
-/// Whether this node's disk is full, as storage answers. While it is, storage is asked every second whether there is
-/// room again: with nothing to write it would not find out.
+/// Tracks whether the disk is full. While it is, polls storage every second, since an idle node would not notice freed
+/// space.
 class DiskWatch {
  public:
-  /// `full`: the start has found it so.
+  /// Starts with the state found at boot.
   void start(bool full, port::Tickets& tickets, Instant now, port::Outbox& out);
-  /// Of every answer of storage.
+  /// Inspects a storage answer. Call for every answer.
   void on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, port::Tickets& tickets, Instant now,
                  port::Outbox& out);
   void on_timer(port::Ticket ticket, port::Tickets& tickets, port::Outbox& out);

@@ -13,7 +13,7 @@ namespace {
 
 constexpr const char* fork_record_name = "fork";
 
-/// Never zero, which is no id.
+/// Derives a non-zero id from the old id and the fork's name.
 std::uint64_t new_id(std::uint64_t id, std::string_view name) {
   ByteWriter out(8 + name.size());
   out.fixed64(id);
@@ -54,7 +54,7 @@ Result<std::optional<Records>> forked(const Records& records, std::string_view n
 
   cluster->cluster = ring->cluster();
   cluster->founder = forked(cluster->founder, name);
-  cluster->secret = mac_of(cluster->secret, name);  // what clients have read of the original says nothing here
+  cluster->secret = mac_of(cluster->secret, name);  // invalidates the original's contexts
   cluster->contacts.clear();
   Records kept{{topology::ring_record_name, encode(*ring)},
                {topology::cluster_record_name, topology::encode(*cluster)},

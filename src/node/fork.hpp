@@ -11,15 +11,13 @@
 
 namespace starling::node {
 
-/// Copies of all directories of a cluster become a cluster of their own: a test environment from last night's disks.
-/// Each is changed by itself, without a word to the others: the new ids follow from the old ones and from a name that
-/// an operator gives to all of them.
+/// Forking turns copies of a cluster's directories into an independent cluster. It needs no coordination, because new
+/// ids derive from the old ids and a shared name.
 using Records = std::map<std::string, Bytes>;
 
 NodeId forked(NodeId node, std::string_view name);
-/// What the directory remembers of the cluster, with new ids. Addresses are forgotten: the configured seeds lead to the
-/// others, and nothing leads back to the originals. Nothing for a directory of no cluster, and for one that has this
-/// name already.
+/// Returns the records with new ids and without addresses, so that nothing leads to the originals. Returns nullopt if
+/// the directory has no cluster or was already forked under this name.
 Result<std::optional<Records>> forked(const Records& records, std::string_view name);
 
 }  // namespace starling::node

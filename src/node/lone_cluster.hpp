@@ -8,15 +8,14 @@
 
 namespace starling::node {
 
-/// Kept while a node is in a cluster of itself alone that no operator has asked for: one that starts without seeds
-/// founds it. Once its configuration names seeds it is meant to be in theirs.
+/// Marks a single-node cluster that was created automatically for lack of seeds. Once seeds are configured, the node
+/// should join their cluster instead.
 inline constexpr const char* lone_record_name = "alone";
 
-/// What the directory remembers once that cluster is forgotten. Nothing for a directory with another past. The caller
-/// has made sure that this node never stored anything.
+/// Returns the records without that cluster, or nullopt if they have another. Requires that the node never stored data.
 Result<std::optional<Records>> without_lone_cluster(const Records& records);
 
-/// The node has not given that cluster up for the one of its seeds. `records` are those of the start.
+/// Returns a problem if the node stays alone despite having seeds. `records` are those read at boot.
 std::optional<port::Problem> still_alone_problem(const Records& records, const ring::Ring& ring, const Config& config);
 
 /// Reports a node of another cluster that keeps contacting this one, usually because it was meant to join.

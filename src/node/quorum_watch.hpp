@@ -10,24 +10,24 @@
 
 namespace starling::node {
 
-/// Partitions of which so few replicas can be reached that reads or writes with a majority fail.
+/// The partitions without a reachable majority.
 struct LostQuorums {
   std::uint32_t partitions{};
-  std::vector<NodeId> missing;  ///< their replicas that cannot be reached; sorted
+  std::vector<NodeId> missing;  ///< their unreachable replicas, sorted
 };
 LostQuorums lost_quorums(const ring::Ring& ring, const port::Peers& peers);
 
-/// Tells in the log when a majority is lost, and when it is back.
+/// Logs the loss and the return of quorums.
 class QuorumWatch {
  public:
   using NameOf = std::function<std::string(NodeId)>;
 
-  /// Once in a while. What is lost at one look alone was a connection that was made anew.
+  /// Checks the quorums. Ignores a loss seen in only one poll, which is usually a reconnect.
   void look(const ring::Ring& ring, const port::Peers& peers, const NameOf& name_of, port::Outbox& out);
 
  private:
-  std::uint32_t told_{};  ///< so many partitions
-  bool was_lost_{};       ///< at the last look
+  std::uint32_t told_{};  ///< partitions last reported
+  bool was_lost_{};       ///< at the last poll
 };
 
 }  // namespace starling::node

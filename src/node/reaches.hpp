@@ -8,13 +8,13 @@
 
 namespace starling::node {
 
-/// Whom the other members reach, as they tell. Each is asked when a client wants to know how the cluster is, and what
-/// it says is there for the next one who does.
+/// Collects each peer's view of reachability. A status request triggers the queries, and the next one shows the
+/// answers.
 class Reaches {
  public:
   void ask(const port::View& view, NodeId self, port::Outbox& out);
   void on_message(NodeId from, const wire::Reach& reach, const port::View& view, NodeId self, port::Outbox& out);
-  /// What was told lately, by members.
+  /// Returns the members' recent reports.
   std::vector<port::Reach> told(const port::View& view) const;
 
  private:

@@ -20,7 +20,7 @@ struct Trouble {
   ErrorCode code;
   std::string_view advice;
 };
-/// Other errors are the client's own, or a problem of their own says them.
+/// Other errors are the client's fault or are reported separately.
 constexpr std::array troubles{
     Trouble{ErrorCode::unavailable,
             "start the nodes that are missing, or repair the network; until then, a lower r or w may succeed"},

@@ -10,13 +10,12 @@
 
 namespace starling::node {
 
-/// What requests of clients have met in the last seconds. Gossip may think well of all nodes while requests fail, for
-/// want of a replica, a connection, room or time: a status says so.
+/// Tracks recent request failures for the status, since requests can fail while gossip finds all nodes healthy.
 class RequestTroubles {
  public:
-  /// Its answer says nothing of reads and writes: a change of the ring, for example, has words of its own.
+  /// Excludes an administrative request, whose failure says nothing about reads and writes.
   void is_no_request(port::ClientToken client) { others_.insert(client); }
-  /// Of every answer to a client.
+  /// Inspects a client response. Call for every response.
   void heed(const port::AnswerClient& answer, Instant now);
 
   std::vector<port::Problem> problems(Instant now) const;
@@ -24,10 +23,10 @@ class RequestTroubles {
  private:
   struct Failures {
     ErrorCode code{};
-    Duration second{};  ///< in which they came
+    Duration second{};  ///< when they occurred
     std::uint64_t count{};
     Instant last;
-    std::string message;  ///< of the last one
+    std::string message;  ///< of the latest failure
   };
 
   std::vector<Failures> failures_;  ///< oldest first

@@ -15,8 +15,8 @@ namespace {
 using Life = Rooms::Life;
 using Verdict = recovery::LifeCheck::Verdict;
 
-/// Members that know each other as stopped are out of reach until they have said hello. After this time they are gone,
-/// and this node still serves what it can. It makes a step at least as often as the cluster looks around.
+/// How long readiness waits for a majority: stopped members count as unreachable until their hello. The cluster's
+/// periodic poll ensures that this timeout is checked.
 constexpr Duration majority_within = 1s;
 
 bool founds_alone(const Config& config) {
@@ -24,7 +24,7 @@ bool founds_alone(const Config& config) {
   return config.init == InitMode::always || (config.init == InitMode::automatic && no_seeds);
 }
 
-/// An invitation that cannot be read is as good as none: an operator will say it again.
+/// Starts creating or joining a cluster. Ignores an unreadable invitation, which an operator can repeat.
 void find_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
   const Config& config = rooms.config;
   const Bytes& invitation = rooms.memory.invitation;
@@ -43,8 +43,7 @@ void become_ready(Rooms& rooms, Cluster& cluster, port::Outbox& out) {
              fmt::format("serves cluster {}", to_string(cluster.record.cluster)));
 }
 
-/// A member serves when its actors are confirmed. A stranger in its own cluster has nothing to serve: what
-/// it may have left over it hands over, and then it waits for an operator to take it in again.
+/// Makes a member confirm its actors before serving. A former member instead hands over its data and waits to rejoin.
 void find_place(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) {
   if (cluster.stranger()) return;
   rooms.life = Life::confirming;
@@ -52,7 +51,7 @@ void find_place(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) 
   cluster.actor_check.start(now, out);
 }
 
-/// A cluster was founded, or has taken this node in.
+/// Enters a cluster that was just created or joined.
 void begin_membership(Rooms& rooms, topology::Founded founded, Instant now, port::Outbox& out) {
   const std::size_t members = founded.ring.members().size();
   rooms.memory.cluster = std::move(founded.cluster);
@@ -79,7 +78,7 @@ void return_to_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
   cluster.enter(in_doubt, rooms.life_check.latest(), now, out);
   boot.generation = rooms.membership.self().generation;
   if (verdict != Verdict::unheard) rooms.membership.trust_ourselves();
-  // Those of a directory that is not whole are in doubt since it was opened.
+  // The actors of an incomplete directory were already put in doubt when it was opened.
   if (in_doubt && boot.whole)
     out.store(rooms.tickets.next(), storage::DoubtActors{cluster.ring().partitions_of(boot.node)});
   if (boot.elsewhere) out.store(rooms.tickets.next(), storage::SaveRecord{storage::moved_record, {}});
@@ -101,7 +100,7 @@ void Start::begin(Rooms& rooms, Instant now, port::Outbox& out) const {
       return rooms.halt("the vote on the next ring in the data directory cannot be read: empty the directory", out);
     rooms.life_check.start(*memory.ring, known_members(rooms.boot, *memory.cluster), seeds, now, out);
   } else if (!memory.pending_founding.empty()) {
-    // The vote binds, so a node that cannot read what it voted for must not go on without it.
+    // The vote is binding, so an unreadable one must stop the node.
     if (auto resumed = rooms.founding.resume(memory.pending_founding, now, out); !resumed)
       rooms.halt("the pending founding in the data directory cannot be read: empty the directory", out);
   } else if (founds_alone(rooms.config)) {
@@ -117,7 +116,7 @@ void Start::find_ring(Rooms& rooms, Instant now, port::Outbox& out) {
   const bool saving = life_saving_ != port::Ticket{};
   if (check.verdict() == Verdict::none || rooms.life != Life::waiting || saving) return;
   if (check.verdict() == Verdict::copy) return rooms.halt(check.why_copy(), out);
-  // The life that begins is kept, and only then are the other members told of it.
+  // Persist the new boot id before announcing it.
   const Generation next{std::max(rooms.boot.generation.value, check.latest().generation.value + 1)};
   life_saving_ = rooms.tickets.next();
   out.store(life_saving_,
@@ -126,8 +125,8 @@ void Start::find_ring(Rooms& rooms, Instant now, port::Outbox& out) {
 
 void Start::on_stored(Rooms& rooms, port::Ticket ticket, const Result<storage::Answer>& answer, Instant now,
                       port::Outbox& out) const {
-  // A full disk may have no room for it: the next start takes this life for another one's then. Others must not hear of
-  // a life that a broken disk has lost.
+  // Continue on a full disk, though the next start will not recognise this boot id. After a disk failure, the id must
+  // not be announced.
   const bool kept = answer || answer.error().code == ErrorCode::disk_full;
   if (ticket == life_saving_ && kept && rooms.life == Life::waiting) return_to_cluster(rooms, now, out);
 }

@@ -8,7 +8,7 @@ namespace starling::node {
 
 namespace {
 
-/// Of members that may take this node in, and of the seeds.
+/// Returns the addresses of the members and seeds to ask for a join.
 std::vector<Address> addresses(const Cluster& cluster) {
   std::vector<Address> addresses = cluster.config.seeds;
   for (const auto& contact : contacts_of_members(cluster)) addresses.push_back(contact.peer);
@@ -18,7 +18,7 @@ std::vector<Address> addresses(const Cluster& cluster) {
 }  // namespace
 
 void Stranger::after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) {
-  was_member_ = was_member_ || rooms.life == Rooms::Life::ready;  // only a member becomes that
+  was_member_ = was_member_ || rooms.life == Rooms::Life::ready;  // only members become ready
   if (!cluster.stranger()) {
     told_to_ask_.reset();
     return;

@@ -11,19 +11,19 @@ namespace starling::node {
 struct Cluster;
 struct Rooms;
 
-/// A node whose ring does not have it. It hands over what it has. A member that is none any more stops then, and so
-/// does at each start one that was removed by force. One that has left and was started again asks to be taken in.
+/// Handles a node that is not in its own ring. It hands over its data and exits. If restarted, it asks to rejoin,
+/// unless it was removed by force.
 class Stranger {
  public:
   void after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out);
-  /// Why it does not serve, though it has a ring.
+  /// Returns why the node does not serve.
   std::string waits_for(const Cluster& cluster) const;
-  /// Why it still runs, though it has left.
+  /// Returns why the node still runs after leaving.
   std::optional<port::Problem> lingers(const Cluster& cluster) const;
 
  private:
-  bool was_member_{};                                ///< in this life
-  std::optional<std::vector<Address>> told_to_ask_;  ///< there
+  bool was_member_{};                                ///< since this boot
+  std::optional<std::vector<Address>> told_to_ask_;  ///< the addresses last given to the joiner
 };
 
 }  // namespace starling::node

@@ -4,8 +4,8 @@
 
 namespace starling::port {
 
-/// As ScanRequest::bucket: all buckets, with an empty prefix. No bucket has this name, for none has a zero byte. The
-/// keys of the ScanReply are ring::Key::bytes then: bucket, 0, key.
+/// As ScanRequest::bucket, with an empty prefix, selects all buckets; real names contain no zero byte. Keys are then
+/// returned as ring::Key::bytes: bucket, 0, key.
 inline constexpr BytesView every_bucket{"\0", 1};
 
 }  // namespace starling::port

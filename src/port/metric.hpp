@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-/// What a node measures of itself, for programs that draw curves (part of port/client.hpp).
+/// Metric types, used by port/client.hpp.
 namespace starling::port {
 
 /// One value for each combination of labels. Names and units are those of docs/metrics.md.
@@ -25,7 +25,7 @@ struct Metric {
   std::vector<Sample> samples;
 };
 
-/// One that has no labels.
+/// Returns a counter without labels.
 inline Metric counter(std::string_view name, std::string_view help, double value) {
   return {name, help, Metric::Type::counter, {{.labels = {}, .value = value}}};
 }

@@ -15,12 +15,12 @@ namespace {
 using wire::MemberState;
 
 constexpr Duration ask_again = 100ms;
-/// A majority is enough after so long; those that are up have answered by then.
+/// After this time a majority suffices, since running members have answered.
 constexpr Duration settling = 100ms;
-/// A life that others take for a running one is asked for so long. After a crash they have not noticed its end yet.
+/// How long to query a boot that peers believe is running. They may not have noticed a crash yet.
 constexpr Duration rival_patience = 1s;
-/// Where others do not answer, a node in its old place goes on. In another place it waits for longer, since it would
-/// refuse reads until it has caught up with all others; with too few of them it can do little anyway.
+/// Timeouts for unresponsive peers. A moved node waits longer, because without confirmation it must recover before
+/// serving reads.
 constexpr Duration patience = 1s;
 constexpr Duration patience_elsewhere = 1min;
 
@@ -62,7 +62,7 @@ void LifeCheck::start(const ring::Ring& ring, const std::vector<wire::MemberUpda
   for (const auto& member : members)
     if (others_.contains(member.node)) addresses_.insert(member.peer);
   begun_ = now;
-  // Until others are told of this start, the life that they know stays the last one; that it has begun is kept.
+  // Record that this boot began, but keep the last announced boot id until the new one is announced.
   if (told_) out.store(tickets_.next(), storage::SaveRecord{record_name, record_of(*told_)});
   on_seeds(seeds, out);
   timer_ = tickets_.next();
@@ -99,7 +99,7 @@ void LifeCheck::on_answer(const wire::LifeCall& answer, Instant now, port::Outbo
   const bool expected = !answer.asks && answer.question == question_ && answer.cluster == cluster_;
   if (!expected || answer.node != self_ || verdict_ != Verdict::none) return;
   if (answer.speaker == self_) {
-    if (!is_running(answer.state)) return;  // it is about to end
+    if (!is_running(answer.state)) return;  // it is shutting down
     if (planted(Bug::copy_not_noticed)) return;
     latest_ = answer;
     verdict_ = Verdict::copy;
@@ -117,7 +117,7 @@ bool LifeCheck::runs_elsewhere(const wire::LifeCall& answer) const {
   return answer.life.generation && is_running(answer.state) && answer.peer && answer.peer != peer_;
 }
 
-/// The others may not have noticed yet that it has ended: it is asked itself.
+/// Queries the other process directly, since peers may not have noticed its exit.
 void LifeCheck::look_for_rival(const wire::LifeCall& answer, Instant now, port::Outbox& out) {
   if (!runs_elsewhere(answer) || rival_ == answer.peer) return;
   rival_ = answer.peer;

@@ -10,7 +10,7 @@ namespace {
 std::atomic<bool> hung_up{false};
 std::atomic<uv_async_t*> to_wake{nullptr};
 
-/// Called by the kernel, between any two instructions.
+/// Handles the signal. Must be async-signal-safe.
 void note(int) {
   hung_up = true;
   if (uv_async_t* waker = to_wake) uv_async_send(waker);

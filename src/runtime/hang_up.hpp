@@ -7,8 +7,8 @@
 
 namespace starling::runtime {
 
-/// SIGHUP, by which operators ask a server to read its configuration again, and a terminal tells that it is gone.
-/// From heed_hang_ups() on it does not end the process; one that comes while no HangUp is there is kept for the next.
+/// Installs the handler for SIGHUP, which means a reload or a closed terminal. A signal that arrives while no HangUp
+/// exists is kept for the next one.
 void heed_hang_ups();
 
 class HangUp {

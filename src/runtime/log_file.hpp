@@ -7,18 +7,16 @@
 
 namespace starling::runtime {
 
-/// Where stderr goes. A file, as with `kvnode 2>> kvnode.log`, is moved away by what rotates logs, which then asks the
-/// node to open a new one by the old name.
+/// Reopens stderr after log rotation, if it is a file.
 class LogFile {
  public:
-  /// Remembers what stderr is: so it is made when the process begins.
+  /// Records stderr's target. Construct at process start.
   LogFile();
 
-  /// Nothing where stderr is a terminal, a pipe or the journal; else the name of the file that is written to from here
-  /// on.
+  /// Reopens the file and returns its name. Returns nullopt for a terminal, pipe or journal.
   std::optional<Result<std::string>> reopen() const;
 
-  /// It was a terminal, whose window has been closed.
+  /// Returns whether stderr was a terminal that has since closed.
   bool terminal_is_gone() const;
 
  private:

@@ -13,8 +13,8 @@ namespace starling::runtime {
 
 namespace {
 
-/// Of a line of /proc/self/cgroup, which is NUMBER:CONTROLLERS:GROUP. A container may see the files of its own group at
-/// the top, under no name.
+/// Returns the limit files for a line of /proc/self/cgroup (NUMBER:CONTROLLERS:GROUP). A container may see its own
+/// group at the root.
 std::vector<std::filesystem::path> limit_files(const std::filesystem::path& top, std::string_view line) {
   constexpr std::string_view version_1 = ":memory:";
   constexpr std::string_view version_2 = "::";

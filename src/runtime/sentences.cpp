@@ -14,7 +14,7 @@ constexpr std::size_t id_digits = 16;
 bool is_hex(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); }
 bool is_in_word(char c) { return is_hex(c) || (c >= 'g' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
-/// For what has no sentence of its own: "member joined".
+/// Returns the default text for a notice, such as "member joined".
 std::string words_of(port::NoticeKind kind) {
   std::string words(port::name_of(kind));
   std::ranges::replace(words, '_', ' ');
@@ -28,7 +28,7 @@ std::string sentence_of(const port::Notice& notice) {
   const std::string who = notice.about ? "node " + to_string(notice.about) : "this node";
   if (notice.detail.empty()) return fmt::format("{}: {}", who, words_of(notice.kind));
   switch (notice.kind) {
-    // These say what a node does.
+    // These details are predicates; the node is their subject.
     case NoticeKind::node_ready:
     case NoticeKind::leaving:
     case NoticeKind::ring_adopted:

@@ -12,9 +12,9 @@ namespace starling::runtime {
 
 namespace {
 
-/// So many times in vain, and the manager takes the node for one that hangs.
+/// After this many missed extensions, the service manager considers the node hung.
 constexpr int patience = 3;
-/// To be founded or taken in by others that are there takes a node less.
+/// Longer than an automatic join or cluster creation takes.
 constexpr std::uint64_t operator_after_ms = 10'000;
 
 void ask_for_time(const std::stop_token& over, std::chrono::milliseconds every) {

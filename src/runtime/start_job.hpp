@@ -10,22 +10,21 @@
 
 namespace starling::runtime {
 
-/// The start of a node as a service manager sees it, if one asked to be told (sd_notify(3)). Until the start is over
-/// the manager is asked for more time again and again: to save what can be read of a damaged file takes as long as it
-/// takes, and so does a name service.
+/// Reports startup to the service manager (sd_notify(3)). Keeps extending its timeout, because salvage and name
+/// resolution can take arbitrarily long.
 class StartJob {
  public:
   explicit StartJob(std::chrono::milliseconds every = std::chrono::seconds(20));
 
-  /// Who waits for the node need not wait any more. `state` is one line for people.
+  /// Reports that startup is complete, with a one-line status.
   void over(std::string_view state);
 
  private:
   std::jthread asking_;
 };
 
-/// A node that is in no cluster waits for an operator, who may be waiting for the start of the node: so that start is
-/// over after a while. A node that belongs to a cluster is waited for until it serves.
+/// Completes startup after a delay if the node has no cluster. Otherwise the node and an operator blocked in `systemctl
+/// start` would wait for each other.
 class WaitForOperator {
  public:
   WaitForOperator(Loop& loop, StartJob& start, std::function<bool()> in_cluster);

@@ -8,7 +8,7 @@
 
 namespace starling::sim {
 
-/// The adds that a value of a counter holds, each named by its put. They are thousands, and every request copies them.
+/// The increments in a counter value, identified by their puts. Compact, because each request copies thousands.
 class Adds {
  public:
   Adds() = default;

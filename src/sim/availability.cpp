@@ -23,20 +23,20 @@ std::size_t asked_for(Op::Strength strength, std::size_t replicas) {
   return replicas;
 }
 
-/// A copy of a directory ends where its original runs.
+/// Returns whether the host runs a clone, which is expected to exit.
 bool is_copy(World& world, HostIndex host) {
   for (HostIndex other = 0; other < world.hosts(); ++other)
     if (other != host && world.host(other).id() == world.host(host).id()) return true;
   return false;
 }
 
-/// A node that has left ends when it has handed over what it had: its clients have to go on elsewhere.
+/// Returns whether the node has left the ring, and so may exit at any time.
 bool has_left(const Conditions& conditions, const ring::Ring& ring, HostIndex host) {
   return std::ranges::none_of(ring.members(),
                               [&](const ring::Member& member) { return conditions.host_of(member.id) == host; });
 }
 
-/// Who takes part in a request, as far as that is certain.
+/// The nodes known to take part in a request.
 class Cast {
  public:
   Cast(const Conditions& conditions, const Grace& grace, const Attempt& attempt)
@@ -45,7 +45,7 @@ class Cast {
         noticed_(attempt.began - grace.noticed),
         asked_(attempt.host) {}
 
-  /// False where one of them is neither here nor gone.
+  /// Returns false if a replica is neither clearly healthy nor clearly down.
   bool assemble(const ring::Ring& ring, PartitionId partition) {
     std::vector<HostIndex> absent;
     for (const NodeId node : ring.preference_list(partition)) {
@@ -104,7 +104,7 @@ std::optional<std::vector<HostIndex>> Availability::able(const Op& op, const Att
   const std::size_t replicas = ring->preference_list(partition).size();
   const std::vector<HostIndex> readers = cast.readers(partition);
   if (!op.is_write()) return readers.size() < asked_for(op.strength, replicas) ? std::nullopt : std::optional(readers);
-  // One with a full disk refuses writes, also where other replicas have room.
+  // A node with a full disk refuses writes even if other replicas have space.
   if (!conditions_.is(attempt.host, Machine::well, settled)) return std::nullopt;
   if (op.unread && readers.size() < asked_for(Op::Strength::majority, replicas)) return std::nullopt;
   const std::vector<HostIndex> writers = cast.writers();
@@ -112,7 +112,7 @@ std::optional<std::vector<HostIndex>> Availability::able(const Op& op, const Att
 }
 
 void Availability::judge(const Op& op, OpId id, const Attempt& attempt) {
-  if (attempt.error == ErrorCode::too_many_siblings || op.bytes > 0) return;  // there are bounds in bytes
+  if (attempt.error == ErrorCode::too_many_siblings || op.bytes > 0) return;  // size limits may refuse it
   if (op.patience && *op.patience < grace_.answer) return;
   const auto replicas = able(op, attempt);
   if (!replicas) return;
@@ -134,7 +134,7 @@ void Availability::look(World& world) {
       continue;
     }
     const bool is_news = ended_.insert(host).second;
-    // A node that has never run holds no reserve, and cannot write down who it is.
+    // A node that has never run has no reserve, and cannot store its identity.
     if (!world.host(host).has_run() && world.host(host).disk().ailment() == Ailment::full) continue;
     const bool forgets = std::ranges::find(world.losses(), host, &Loss::host) != world.losses().end();
     if (is_news && !forgets && !is_copy(world, host) && conditions_.disk_works(host, world.now() - grace_.mended))

@@ -10,51 +10,46 @@
 
 namespace starling::sim {
 
-/// The times that nodes are given. No test gives them more.
+/// The time limits of the availability rule. No test extends them.
 struct Grace {
-  /// A client asks for two seconds unless it says otherwise. A request that takes half of that where nothing is wrong
-  /// waits for a replica that does not answer.
+  /// Half the default timeout. A slower request in a healthy cluster must be waiting for an unresponsive replica.
   Duration answer = 1s;
-  /// After the last trouble of those who take part: connections are dialled anew, members that were given up are found
-  /// again, a node's health recovers.
+  /// Time after a fault to redial, rediscover members and restore local health.
   Duration settled = 10s;
-  /// One that is gone or cut off has been suspected by then.
+  /// Time until a dead or partitioned member is suspected.
   Duration noticed = 10s;
-  /// A node may end some time after the write that failed.
+  /// A node may exit this long after a failed write.
   Duration mended = 1s;
 };
 
-/// Rule 8 of the checker: a request that was possible is done. It was possible where this is certain:
+/// Rule 8 of the checker: a possible request succeeds. A request is possible if, from a grace period before its start
+/// until its end:
 ///
-/// - the asked node and all replicas of the key that are not gone have been well, with open ways between all of them,
-///   for long enough before the request and until its end, in fair weather, all by one ring in which the partition
-///   does not move;
-/// - every other replica has been gone for long enough, or cut off from all of these;
-/// - those that are there are as many as were asked for. A full disk takes no write; a partition that is recovering
-///   answers no read.
+/// - the contacted node and all live replicas are healthy and connected, on an undisturbed network;
+/// - they share one ring, in which the partition does not move;
+/// - all other replicas are down or cut off from them;
+/// - the live replicas meet R or W, excluding full disks for writes and recovering partitions for reads.
 ///
-/// Of everything else it says nothing.
-///
-/// And a node does not end by itself while its disk works, full or not.
+/// Other requests are not judged. Also, a node must not exit while its disk works, even if full.
 class Availability {
  public:
   Availability(const Conditions& conditions, Grace grace = {}) : conditions_(conditions), grace_(grace) {}
 
-  /// When the attempt is over.
+  /// Checks a finished attempt.
   void judge(const Op& op, OpId id, const Attempt& attempt);
-  /// Whether nodes run that could. Now and then, and after all that may have ended one.
+  /// Checks for unexpected exits. Call periodically and after faults.
   void look(World& world);
 
   std::size_t judged() const { return judged_; }
   std::vector<Violation> take() { return verdict_.take(); }
 
  private:
-  /// The replicas that could serve it, where that is certain and they are enough.
+  /// Returns the replicas that could certainly serve the attempt, if they are enough.
   std::optional<std::vector<HostIndex>> able(const Op& op, const Attempt& attempt) const;
 
   const Conditions& conditions_;
   Grace grace_;
-  std::set<HostIndex> ended_;  ///< those that had at the last look
+  std::set<HostIndex> ended_;  ///< hosts that had exited at the last poll
   std::size_t judged_{};
   Verdict verdict_;
 };

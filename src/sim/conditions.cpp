@@ -6,10 +6,10 @@ namespace starling::sim {
 
 namespace {
 
-/// Where it shows what a fault does.
+/// How a fault is observable.
 enum class Shows : std::uint8_t {
-  by_itself,   ///< in the state of machines, ways and weather, for as long as it lasts
-  in_moments,  ///< it is over as soon as it has begun, and once more in the end
+  by_itself,   ///< in the state of machines, paths or network, while it lasts
+  in_moments,  ///< only at the instants when it begins and ends
   nowhere,
 };
 
@@ -84,7 +84,7 @@ void Conditions::look() {
   for (HostIndex host = 0; host < world_.hosts(); ++host) {
     machine(host).condition.see(condition_of(host), now);
     const Ailment ailment = world_.host(host).disk().ailment();
-    // A frozen process acts on what its disk has answered when it goes on.
+    // A frozen process handles its disk's answers when it resumes.
     const bool works = ailment == Ailment::none || ailment == Ailment::full;
     machine(host).disk_works.see(works && !world_.host(host).frozen(), now);
     const ring::Ring* ring = rings_.ring_of(host);
@@ -113,7 +113,7 @@ Conditions::Machine Conditions::condition_of(HostIndex index) {
 Conditions::Way Conditions::way(HostIndex from, HostIndex to) {
   const Links& links = world_.network().links();
   if (links.blocked(from, to)) return Way::cut;
-  // Two that have both moved may not know where the other is, until they are told.
+  // Two nodes that both moved may not know each other's address yet.
   const auto has_moved = [this](HostIndex host) { return world_.host(host).peer() != World::address_of(host); };
   if (has_moved(from) && has_moved(to)) return Way::ill;
   return links.clogged(from, to) || links.narrow_way(from, to) || links.slowness(from, to) != Duration::zero()
@@ -132,7 +132,7 @@ void Conditions::on_started(HostIndex host) {
 }
 
 void Conditions::on_fault(FaultKind kind, bool begins) {
-  // The first release does not find out that a connection is silent, or stuck one way, before the kernel does.
+  // The first release has no keepalive and relies on the kernel's timeout.
   const bool silences = kind == FaultKind::forgotten_connections || kind == FaultKind::narrow_link;
   for (HostIndex host = 0; host < world_.hosts(); ++host)
     unnoticed_ |= silences && world_.host(host).hello().newest == wire::oldest_version;

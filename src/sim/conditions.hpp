@@ -12,7 +12,7 @@
 
 namespace starling::sim {
 
-/// How something is, and since when.
+/// A state and the time it began.
 template <class State>
 class Lasting {
  public:
@@ -30,37 +30,37 @@ class Lasting {
   Instant since_;
 };
 
-/// Since when each machine, each way between two of them and the weather have been as they are. Whatever is neither
-/// wholly well nor wholly gone is ill, and tells nothing of what may be expected of it.
+/// Tracks how long each machine, each path and the network have been in their current state. Nothing is expected of a
+/// degraded one.
 ///
-/// To be called before and after each fault, and now and then for what happens in between.
+/// Poll before and after each fault, and periodically.
 class Conditions {
  public:
-  /// `full`: well but for its disk, which has room only for what makes room. `gone`: does nothing, killed or frozen.
+  /// `full`: healthy except for a full disk. `gone`: killed or frozen.
   enum class Machine : std::uint8_t { ill, well, full, gone };
   enum class Way : std::uint8_t { ill, open, cut };
 
   Conditions(World& world, const MoveWatch& rings) : world_(world), rings_(rings) {}
 
-  /// Hears of what machines do, after the listeners that are there already.
+  /// Subscribes to machine events, after the existing listeners.
   void watch();
   void look();
-  /// What it does may show in nothing that is looked at here.
+  /// Records a fault, which polling might not observe.
   void on_fault(FaultKind kind, bool begins);
-  /// All faults are over.
+  /// Records that all faults have ended.
   void on_healed();
 
   bool is(HostIndex host, Machine condition, Instant since) const;
-  /// Its disk has done whatever it was asked for, though it may have been full.
+  /// Returns whether the disk has worked since then, even if full.
   bool disk_works(HostIndex host, Instant since) const { return machines_.at(host).disk_works.has_been(true, since); }
-  /// Both ways.
+  /// Returns whether both directions have been in this condition since then.
   bool are(HostIndex a, HostIndex b, Way condition, Instant since) const;
   bool fair(Instant since) const { return fair_.has_been(true, since); }
-  /// It has gone by the same ring since then; none where it has not.
+  /// Returns the host's ring, or null if it has changed since then.
   const ring::Ring* ring_of(HostIndex host, Instant since) const;
-  /// It has answered reads of that partition since then.
+  /// Returns whether the host has served reads of the partition since then.
   bool reads(HostIndex host, PartitionId partition, Instant since) const;
-  /// The one machine that has this identity.
+  /// Returns the machine with this identity, if unique.
   std::optional<HostIndex> host_of(NodeId node) const;
 
  private:
@@ -80,10 +80,10 @@ class Conditions {
   World& world_;
   const MoveWatch& rings_;
   std::vector<Seen> machines_;
-  std::map<std::pair<HostIndex, HostIndex>, Lasting<Way>> ways_;  ///< by the smaller one first
+  std::map<std::pair<HostIndex, HostIndex>, Lasting<Way>> ways_;  ///< keyed with the smaller index first
   Lasting<bool> fair_;
-  bool unnoticed_{};  ///< connections may be silent for as long as the run lasts
-  int hidden_{};      ///< faults under way that show nowhere else
+  bool unnoticed_{};  ///< connections may stay silent for the whole run
+  int hidden_{};      ///< active faults that polling cannot observe
 };
 
 }  // namespace starling::sim

@@ -8,7 +8,7 @@ namespace starling::sim {
 
 namespace {
 
-/// For a process that is frozen.
+/// Retry interval for delivery to a frozen process.
 constexpr Duration retry_after = 50ms;
 constexpr Duration first_retry = 200ms;
 constexpr Duration first_knock = 1s;
@@ -20,7 +20,7 @@ Duration doubled(Duration first, int tries) { return first * (1 << std::min(trie
 
 }  // namespace
 
-/// What one process holds of a connection.
+/// One process's end of a connection.
 class Tcp::End final : public links::Socket {
  public:
   End(Tcp& tcp, ConnectionId id, int side) : tcp_(tcp), id_(id), side_(side) {}
@@ -76,7 +76,7 @@ std::unique_ptr<links::Socket> Tcp::dial(HostIndex from, const Address& to) {
   return end;
 }
 
-/// The call reaches the other machine, which answers or refuses; or it is lost, and tried again.
+/// Sends a SYN, which is accepted, refused, or lost and retried.
 void Tcp::knock(ConnectionId id, const Address& to, int tries) {
   Connection* connection = find(id);
   if (connection == nullptr) return;
@@ -96,7 +96,7 @@ void Tcp::knock(ConnectionId id, const Address& to, int tries) {
   });
 }
 
-/// The machine has answered; its process comes to it when it is awake.
+/// Hands an established connection to the process once it runs.
 void Tcp::accept(ConnectionId id, const Address& to) {
   Connection* connection = find(id);
   if (connection == nullptr) return;
@@ -119,14 +119,14 @@ void Tcp::write(ConnectionId id, int side, Bytes bytes) {
   pump_later(id, side, way.packets.front().due);
 }
 
-/// Nothing follows what was sent. The other way may go on.
+/// Half-closes the connection.
 void Tcp::end(ConnectionId id, int side) {
   connections_.at(id).ways[side].ended = true;
   const Connection& connection = connections_.at(id);
   pump_later(id, side, agenda_.now() + machines_.delay(connection.hosts[side], connection.hosts[1 - side]));
 }
 
-/// The process has closed this end, or died.
+/// Closes one end, also when its process dies.
 void Tcp::close(ConnectionId id, int side) {
   Connection* connection = find(id);
   if (connection == nullptr || connection->ends[side] == nullptr) return;
@@ -137,7 +137,7 @@ void Tcp::close(ConnectionId id, int side) {
     end(id, side);
 }
 
-/// The process hears that this end is good for nothing any more.
+/// Reports a broken connection to one end's process.
 void Tcp::lose(ConnectionId id, int side, std::string_view why) {
   Connection* connection = find(id);
   if (connection == nullptr || connection->ends[side] == nullptr) return;
@@ -156,7 +156,7 @@ void Tcp::pump_later(ConnectionId id, int way, Instant at) {
   });
 }
 
-/// Delivers what comes next on this way, or finds that it does not get through.
+/// Delivers the next packet in one direction, unless it is blocked.
 void Tcp::pump(ConnectionId id, int way) {
   Connection& connection = connections_.at(id);
   Way& lane = connection.ways[way];
@@ -168,7 +168,7 @@ void Tcp::pump(ConnectionId id, int way) {
   lane.tries = 0;
   const bool is_read = connection.accepted && machines_.awake(connection.hosts[receiver]);
   if (connection.ends[receiver] == nullptr && connection.accepted) {
-    return lane.drop();  // the other process has closed, and the news of it is on its way back
+    return lane.drop();  // the receiver has closed, and the sender will learn of it
   }
   if (!is_read) return pump_later(id, way, agenda_.now() + retry_after);
   if (lane.packets.empty()) {
@@ -197,7 +197,7 @@ bool Tcp::is_open(const Connection& connection, int way) const {
   return !connection.ways[way].forgotten && !links_.blocked(connection.hosts[way], connection.hosts[1 - way]);
 }
 
-/// While the sender hears of nothing that arrives, it sends nothing more.
+/// Returns whether the next packet can be delivered. Missing acknowledgements stall the sender.
 bool Tcp::gets_through(Connection& connection, int way) const {
   if (!is_open(connection, way)) return false;
   const auto& packets = connection.ways[way].packets;

@@ -13,34 +13,33 @@
 
 namespace starling::sim {
 
-/// What TCP asks of the machines that it connects.
+/// The TCP model's interface to the simulated machines.
 class Machines {
  public:
   virtual ~Machines() = default;
-  /// Who has this address. The port may be another.
+  /// Returns the machine with this IP address, ignoring the port.
   virtual std::optional<HostIndex> machine_at(const Address& address) const = 0;
   enum class Door : std::uint8_t { open, shut, abandoned };
-  /// A process listens there, none does, or it has moved away and the address with it.
+  /// Returns whether the port is open, closed, or unreachable because the node moved.
   virtual Door door(HostIndex host, const Address& address) const = 0;
-  /// Its process runs and looks at its sockets.
+  /// Returns whether the process is running and polling its sockets.
   virtual bool awake(HostIndex host) const = 0;
   virtual void accept(HostIndex host, std::unique_ptr<links::Socket> socket, HostIndex from) = 0;
   virtual Duration delay(HostIndex from, HostIndex to) = 0;
 };
 
-/// TCP, as far as processes notice. Bytes arrive in order, or late, or never. What does not get through is tried again,
-/// ever more seldom, also when the way has been open for a while; without acknowledgements nothing follows; and an end
-/// that hears nothing is told nothing for half a minute.
+/// Models TCP as processes see it: ordered delivery, retransmission with exponential backoff, stalls without
+/// acknowledgements, and a 30-second timeout.
 class Tcp {
  public:
   Tcp(Agenda& agenda, const Links& links, Machines& machines) : agenda_(agenda), links_(links), machines_(machines) {}
 
   std::unique_ptr<links::Socket> dial(HostIndex from, const Address& to);
-  /// The process of this host is about to end. What it wrote last has been sent, or is lost with it.
+  /// Prepares for a process's exit. Its last output is lost unless `has_sent`.
   void on_end(HostIndex host, bool has_sent);
-  /// Every connection of this host is reset, and what is under way on it is lost.
+  /// Resets all of a host's connections, dropping bytes in flight.
   void reset(HostIndex host);
-  /// Nothing more ever comes this way over any connection that there is now: a firewall has forgotten them.
+  /// Silently blocks this direction of all existing connections, like a firewall that lost its state.
   void forget(HostIndex from, HostIndex to);
 
  private:
@@ -50,15 +49,15 @@ class Tcp {
     Instant due;
     Bytes bytes;
   };
-  /// One way of a connection.
+  /// One direction of a connection.
   struct Way {
     std::deque<Packet> packets;
-    std::size_t bytes{};        ///< in them
-    std::size_t unconfirmed{};  ///< have arrived, and the sender has not heard of it
-    bool ended{};               ///< an end comes after them
+    std::size_t bytes{};        ///< total size of the queued packets
+    std::size_t unconfirmed{};  ///< delivered but not acknowledged
+    bool ended{};               ///< a FIN follows the packets
     bool forgotten{};
     bool pumping{};
-    int tries{};  ///< in vain, one after the other
+    int tries{};  ///< consecutive failed attempts
     Instant stuck_since;
 
     bool has_work() const { return !packets.empty() || ended || unconfirmed > 0; }
@@ -68,8 +67,8 @@ class Tcp {
     }
   };
   struct Connection {
-    HostIndex hosts[2]{};  ///< 0 dialled
-    End* ends[2]{};        ///< none: closed, or not accepted yet
+    HostIndex hosts[2]{};  ///< index 0 is the dialler
+    End* ends[2]{};        ///< null if closed or not yet accepted
     bool accepted{};
     Way ways[2];  ///< ways[i]: from hosts[i] to the other
   };

@@ -6,8 +6,7 @@
 
 namespace starling::topology {
 
-/// Numbers the timers and storage commands of Room::change. Several share that room, so the upper byte of a number
-/// tells whose it is, and each event goes to its owner alone.
+/// Issues tickets for the components that share Room::change. The top byte routes each event to its owner.
 class ChangeTickets {
  public:
   enum class Owner : std::uint8_t { votes, conductor, new_lineage, requests };

@@ -7,7 +7,7 @@ namespace starling::wire {
 
 namespace {
 
-/// In place of the number of items that every other datagram begins with.
+/// Replaces the item count that starts every other datagram.
 constexpr std::uint8_t mark = 'L';
 constexpr std::size_t size = 1 + 1 + 1 + 6 * 8 + 16 + 2 + datagram_seal_bytes;
 

@@ -7,30 +7,30 @@
 
 namespace starling::wire {
 
-/// One life of a node: from a start of its process to its end.
+/// Identifies one run of a node's process.
 struct Life {
   Generation generation;
   std::uint64_t nonce{};
   friend bool operator==(const Life&, const Life&) = default;
 };
 
-/// "Which life of this node do you know last?", and the answer. A node asks it before it speaks as a member, in a
-/// datagram of its own kind: no node that hears it takes the one that asks for the member.
+/// Asks for, or reports, a node's last known boot id. It is a separate kind of datagram so that receivers do not
+/// mistake the sender for the member.
 struct LifeCall {
   bool asks{};
   ClusterId cluster;
   NodeId speaker;
-  NodeId node;  ///< whose life it is about
+  NodeId node;  ///< the node in question
   std::uint64_t question{};
-  Life life;  ///< zeros: none is known
+  Life life;  ///< zero if unknown
   MemberState state{};
-  Address peer;  ///< where that life is, or was
+  Address peer;  ///< that boot's address
   friend bool operator==(const LifeCall&, const LifeCall&) = default;
 };
 
-/// All are equally long, so that an answer is no larger than its question.
+/// Encodes to a fixed size, so that answers cannot amplify traffic.
 Bytes encode(const LifeCall& call);
-/// Nothing for any other datagram, and for one that was damaged.
+/// Returns nullopt for other or damaged datagrams.
 std::optional<LifeCall> decode_life_call(BytesView datagram);
 
 }  // namespace starling::wire

@@ -7,10 +7,10 @@
 
 namespace starling::wire {
 
-/// The objects in one message have at most so many bytes together. What else is in it has its place beside them.
+/// The limit on the objects in one message, leaving space in the frame for its other fields.
 inline constexpr std::size_t object_bytes_max = frame_max - 2 * 1024 * 1024;
 
-/// That many this message has.
+/// Returns the total size of the message's objects.
 inline std::size_t object_bytes(const Message& message) {
   return std::visit(
       [](const auto& one) {

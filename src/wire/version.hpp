@@ -14,8 +14,7 @@ using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
 inline constexpr Version newest_version = 2;
 
-/// Messages that a node keeps on its disk are written in this one, which every release in the range reads: so a node
-/// can go back to the release before.
+/// The version used for messages stored on disk. Every supported release reads it, which allows downgrades.
 inline constexpr Version kept_version = 1;
 
 }  // namespace starling::wire

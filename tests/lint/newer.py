@@ -1,11 +1,10 @@
 #!/usr/bin/python3
-"""Runs a linter on the source files that came after these linters did.
+"""Runs a linter on the source files that are not exempt.
 
     newer.py ROOT LINTER BUILD    clang-format, clang-tidy, flake8 or mypy
 
-Files that were there before are in older.txt and stay as they are, as a clone may lack the history that would tell.
-Each of its lines has a folder and its files; `name.*` is name.cpp and name.hpp. What is taken out of the list is held
-to the linters from then on.
+older.txt lists the exempt files, which predate the linters; a shallow clone could not derive them from history.
+Each line has a folder and its files, where `name.*` means name.cpp and name.hpp.
 """
 
 import os
@@ -20,12 +19,12 @@ FOLDERS = ("src", "include", "tools", "tests", "docs")
 CPP = (".cpp", ".hpp", ".h")
 # Data of an earlier release, and programs as its users wrote them.
 NOT_OURS = ("tests/released/fbcf285/",)
-# Whose types its users rely on.
+# Checked strictly, because users rely on its types.
 TYPED = "src/python/"
 
 
 def older() -> set[str]:
-    """The files of the list."""
+    """Returns the exempt files."""
     lines = [line.split() for line in (HERE / "older.txt").read_text().splitlines()]
     return {f"{folder}/{name.removesuffix('*')}{end}" for folder, *names in lines for name in names
             for end in (("cpp", "hpp") if name.endswith("*") else ("",))}
@@ -38,28 +37,28 @@ def is_python(path: Path) -> bool:
 
 
 def newer(root: Path) -> list[str]:
-    """All other source files."""
+    """Returns all other source files."""
     found = (path for folder in FOLDERS for path in sorted((root / folder).rglob("*")) if path.is_file())
     names = {str(path.relative_to(root)) for path in found if path.suffix in CPP or is_python(path)}
     return sorted(name for name in names - older() if not name.startswith(NOT_OURS))
 
 
 def gone(root: Path) -> list[str]:
-    """Files of the list that are no longer there: the list only ever gets shorter."""
+    """Returns the listed files that no longer exist."""
     return sorted(name for name in older() if not (root / name).is_file())
 
 
 def lint(linter: str, files: list[str], build: Path) -> int:
-    """The exit code; what is wrong is printed."""
+    """Prints the linter's findings and returns its exit code."""
     cpp = [name for name in files if name.endswith(CPP)]
     python = [name for name in files if not name.endswith(CPP)]
-    # What the tests of the product are made of is held together by the tests that run it.
+    # Product tests are not type-checked.
     no_tests = [name for name in python if not name.startswith("tests/") or name.startswith("tests/lint/")]
     match linter:
         case "clang-format":
             return subprocess.run([linter, "--dry-run", "-Werror", *cpp], check=False).returncode
         case "clang-tidy":
-            # Tests are held by what they find.
+            # Tests are exempt from clang-tidy.
             return tidy(build, [name for name in cpp if not name.startswith("tests/")])
         case "flake8":
             return subprocess.run([linter, "--max-line-length=120", *python], check=False).returncode
@@ -74,7 +73,7 @@ def lint(linter: str, files: list[str], build: Path) -> int:
 
 
 def main() -> int:
-    """Looks at the tree, not at what is committed."""
+    """Checks the working tree."""
     root, linter, build = sys.argv[1:]
     os.chdir(root)
     if not_there := gone(Path()):

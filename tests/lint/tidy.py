@@ -1,6 +1,6 @@
-"""clang-tidy reads many files as one: most of its time goes into what all of them include.
+"""Runs clang-tidy on many files as one translation unit, because shared headers dominate its time.
 
-What it looks for is in .clang-tidy. Two files that are read as one define no name twice, as together.py has it.
+The checks are in .clang-tidy. together.py ensures that the files' names do not clash.
 """
 
 import hashlib
@@ -14,18 +14,18 @@ from pathlib import Path
 
 PROGRAM = "clang-tidy-19"
 FOLDERS = ("src", "tools")
-# The kernel's header for TCP, which it needs, excludes the one that others include.
+# Includes the kernel's TCP header, which conflicts with libc's.
 ALONE = ("src/runtime/net/packets.cpp",)
-# Of the compiler's flags those that say what is included, and how it is read.
+# The compiler flags that affect parsing.
 WHAT_IS_READ = ("-I", "-iquote", "-isystem", "-D", "-std=")
-# The simulator's, which has the core a second time.
+# Marks the simulator's second build of the core.
 NOT_THE_PRODUCT = "-DSTARLING_PLANTED_BUGS"
 # Clang is faster with them.
 HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
 
 
 def flags(build: Path, folder: str) -> list[str]:
-    """All that the build gives to files of the folder, or to those that it has made to compile them together."""
+    """Returns the flags used for a folder's files, including generated unity files."""
     inside = tuple(f"{place / folder}/" for place in (Path.cwd(), build.resolve()))
     found: dict[str, None] = {}
     for each in json.loads((build / "compile_commands.json").read_text()):
@@ -36,7 +36,7 @@ def flags(build: Path, folder: str) -> list[str]:
 
 
 def read_before(build: Path) -> tuple[Path, str]:
-    """Where the state of the source is kept that was found to be right, and the present one."""
+    """Returns the file that records the last clean state of the source, and the current state."""
     state = hashlib.sha256()
     for name in (".clang-tidy", "tests/lint/older.txt", "include", *FOLDERS):
         files = [Path(name)] if Path(name).is_file() else sorted(Path(name).rglob("*.?pp"))
@@ -46,7 +46,7 @@ def read_before(build: Path) -> tuple[Path, str]:
 
 
 def tidy(build: Path, files: list[str]) -> int:
-    """The exit code; what is wrong in these files is printed."""
+    """Prints the findings and returns the exit code."""
     passed, state = read_before(build)
     if passed.exists() and passed.read_text() == state:
         return 0

@@ -1,7 +1,6 @@
-"""The files of a room may be compiled together (`meson setup --unity on`), so their unnamed namespaces are one.
+"""Finds name clashes in unity builds, where a module's files share one anonymous namespace.
 
-What two of them define there needs two names. Overloads of a function and repeated aliases are no trouble, but a
-name there hides the functions and constants that the room's headers have under it.
+Overloads and repeated aliases are allowed. Hiding a function or constant from the module's headers is not.
 """
 
 import re
@@ -18,7 +17,7 @@ VARIABLE = re.compile(r"^(?:inline |static |const |constexpr |constinit )+[\w:<>
 
 
 def groups_of(path: str, text: str) -> list[str]:
-    """What a file shares its names with: those of its namespace in its room or program. Some are of two programs."""
+    """Returns the scopes in which the file's names must be unique: its namespace in each module or program."""
     parts = path.split("/")
     namespace = NAMESPACE.search(text)
     if parts[0] == "tests":
@@ -28,7 +27,7 @@ def groups_of(path: str, text: str) -> list[str]:
 
 
 def defined(text: str) -> set[tuple[str, str]]:
-    """The names in unnamed namespaces, each with what may be repeated under it without trouble."""
+    """Returns the names in anonymous namespaces, each with the signature that distinguishes it."""
     found = set()
     for part in UNNAMED.findall(text):
         for line in re.sub(r" *//[^\n]*", "", part).split("\n"):
@@ -42,14 +41,14 @@ def defined(text: str) -> set[tuple[str, str]]:
 
 
 def clash(one: str, other: str) -> bool:
-    """Whether two definitions of a name exclude each other."""
+    """Returns whether two definitions of a name conflict."""
     if one.startswith("(") and other.startswith("("):
         return one == other
     return not one or one != other
 
 
 def check_together(files: dict[str, str]) -> list[str]:
-    """`files` are the texts of the sources and headers, by their paths."""
+    """Returns the clashes in `files`, which maps paths to source text."""
     places: dict[tuple[str, str], list[tuple[str, str]]] = defaultdict(list)
     problems = {}
     declared: dict[tuple[str, str], str] = {}

@@ -1,4 +1,4 @@
-"""What a cluster does near its limits: with many keys, and at a high rate."""
+"""Recipes for many keys and high request rates."""
 
 import argparse
 import json
@@ -10,13 +10,13 @@ from chaos.cluster import Cluster
 from chaos.load import bench
 
 SHARE_OF_HIGHEST = 0.7
-# Up to 1,024 requests are under way, so that nodes which fall behind can take more into one commit. Further ones wait
-# in kvbench. The keys are uniform, since so many writes at once would pile up siblings on hot keys.
+# Up to 1,024 requests in flight, so that lagging nodes can batch larger commits. Keys are uniform, because this
+# concurrency would pile up siblings on hot keys.
 MANY_CLIENTS = ("--pipeline", 16, "--uniform")
 
 
 def closed_loop(cluster: Cluster, plan: argparse.Namespace, workload: str, *words: object) -> dict[str, Any]:
-    """What kvbench reports of a sixth of the plan's time."""
+    """Runs kvbench for a sixth of the plan's time and returns its report."""
     processes = ",".join(str(node.process.pid) for node in cluster.members)
     with bench(cluster, plan.keys, "--workload", workload, "--closed", "--time", f"{plan.time / 6 * 1000:.0f}ms",
                "--cpu-of", processes, *words) as running:
@@ -38,7 +38,7 @@ def high_rate(cluster: Cluster, plan: argparse.Namespace) -> int:
 
 
 def tell_share(cluster: Cluster, plan: argparse.Namespace, offered: int) -> None:
-    """On one machine a node that joins brings no processor along, and more nodes gather less into each call."""
+    """Prints the offered share of peak throughput, which a node joining on the same machine lowers."""
     highest = highest_rate(cluster, plan)
     print(f"the highest rate of {len(cluster.members)} nodes on this machine is {highest:,.0f} requests a second; "
           f"{offered:,} were offered, {offered / highest:.0%} of that")
@@ -52,7 +52,7 @@ def timed(name: str, *steps: Callable[[], object]) -> None:
 
 
 def rest(cluster: Cluster) -> None:
-    """Until the nodes have nothing to do."""
+    """Waits until the nodes are idle."""
     def is_idle() -> bool:
         before = sum(node.cpu_seconds() for node in cluster.members)
         time.sleep(2)

@@ -1,4 +1,4 @@
-"""A cluster is saved while it serves, lost as a whole, and comes back on fewer nodes."""
+"""Backs up a serving cluster, destroys it, and restores to fewer nodes."""
 
 import pathlib
 import subprocess
@@ -14,7 +14,7 @@ Keys = dict[tuple[bytes, bytes], list[bytes]]
 
 
 def kvcli(cluster: Cluster, *words: object) -> float:
-    """How long it takes, in seconds."""
+    """Runs kvcli and returns the elapsed seconds."""
     begun = time.monotonic()
     command = [program("kvcli"), "--node", cluster.addresses(), "--timeout", "60s", *map(str, words)]
     done = subprocess.run(command, capture_output=True, text=True)
@@ -35,7 +35,7 @@ def everything(cluster: Cluster) -> Keys:
 
 
 def save(cluster: Cluster, load: Bench, seconds: float) -> None:
-    """One backup after the other, for so long."""
+    """Repeats backups for the given time."""
     with load.phase(BESIDE):
         until = time.monotonic() + seconds
         number = 0

@@ -1,4 +1,4 @@
-"""Large values go in and out: alone, many at once, and beside small requests."""
+"""Recipes that transfer large values: alone, in parallel, and beside small requests."""
 
 import concurrent.futures
 import filecmp
@@ -24,7 +24,7 @@ def random_file(cluster: Cluster, mebibytes: int) -> pathlib.Path:
         for _ in range(mebibytes):
             file.write(os.urandom(MEBIBYTE))
     os.sync()
-    time.sleep(2)  # what the disk had to do for it is not to be measured
+    time.sleep(2)  # keeps its disk activity out of the measurement
     return path
 
 
@@ -37,7 +37,7 @@ def download(cluster: Cluster, key: str) -> float:
 
 
 def copy_three_times(file: pathlib.Path, name: str) -> float:
-    """Seconds. The copies stay, as those of the nodes do."""
+    """Returns the seconds for three synced copies, which are kept like the nodes' replicas."""
     begun = time.monotonic()
     for number in range(3):
         with open(shutil.copyfile(file, file.with_name(f"{name}.{number}")), "rb") as copy:
@@ -64,7 +64,7 @@ def at_once(cluster: Cluster, load: Bench, name: str, transfer: Callable[[str], 
     """Prints how fast the transfers were, and how much memory a node took for them."""
     before = [node.resident_bytes() for node in cluster.members]
     grown = 0
-    time.sleep(1)  # kvbench reports by the second: no quiet one is to have a part of this phase
+    time.sleep(1)  # keeps this phase out of kvbench's next one-second sample
     with load.phase(name), concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
         transfers = [pool.submit(transfer, f"one of many {number}") for number in range(AT_ONCE)]
         while concurrent.futures.wait(transfers, timeout=0.1).not_done:

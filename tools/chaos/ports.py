@@ -11,13 +11,13 @@ BLOCKS = range(10_000, 65_500, BLOCK)
 
 
 def quiet_blocks() -> list[int]:
-    """The blocks of which the kernel gives no port to an outgoing connection; all blocks, if there is no such one."""
+    """Returns the blocks outside the ephemeral port range, or all blocks if there are none."""
     first, last = map(int, pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split())
     return [block for block in BLOCKS if block + BLOCK <= first or block > last] or list(BLOCKS)
 
 
 def claim(block: int) -> bool:
-    """False if another process has the block. The claim is an abstract socket's name, so it ends with the process."""
+    """Claims a block with an abstract socket until this process exits. Returns False if it is taken."""
     with socket.socket(socket.AF_UNIX) as name:
         try:
             name.bind(f"\0starling-ports-{block}")
@@ -37,7 +37,7 @@ def is_free(port: int) -> bool:
 
 
 def free_ports() -> Iterator[int]:
-    """Each port once. No other process of the tests or the tools is given it while this one runs."""
+    """Yields distinct ports that no other test or tool process receives."""
     blocks = quiet_blocks()
     random.shuffle(blocks)  # a node that outlived its test may still call the ports of its peers
     for block in filter(claim, blocks):

@@ -1,4 +1,4 @@
-"""Where kvnode and kvbench are."""
+"""Locates Starling's programs."""
 
 import os
 import pathlib
@@ -10,7 +10,7 @@ SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 
 
 def program(name: str) -> str:
-    """$KVNODE for kvnode, or the one that was built here, or is installed beside the program that runs, or in $PATH."""
+    """Finds a program: by variable (such as $KVNODE), in the build, beside this script, or in $PATH."""
     named = os.environ.get(name.upper())
     built = SOURCE / os.environ.get("BUILD", "build") / "tools" / name
     beside = pathlib.Path(sys.argv[0]).parent / name
@@ -21,6 +21,6 @@ def program(name: str) -> str:
 
 
 def version() -> str:
-    """Of the nodes that are run."""
+    """Returns kvnode's version."""
     told = subprocess.run([program("kvnode"), "--version"], capture_output=True, text=True, check=True)
     return told.stdout.split()[-1]

@@ -1,4 +1,4 @@
-"""One recipe from an empty directory to the report."""
+"""Runs one recipe and prints its report."""
 
 import argparse
 import pathlib
@@ -13,12 +13,12 @@ from chaos.load import Bench, Writers, load_keys
 from chaos.speedometer import Speedometer
 from chaos.traffic import Traffic, row_bytes
 
-PARTITIONS = 256  # as nodes have it by default
+PARTITIONS = 256  # the nodes' default
 USUAL_RATE = 1000
 
 
 def row(load: Bench, name: str, phases: list[str]) -> None:
-    """Response times of a phase, and how many times as long they are as when nothing happens."""
+    """Prints a phase's latencies and their ratio to the quiet phases."""
     cells = []
     for kind in ("reads", "writes"):
         times, quiet = load.times(kind, phases), load.times(kind, [recipes.QUIET])
@@ -41,7 +41,7 @@ def report(load: Bench, writers: Writers) -> None:
 
 
 def report_speed(speedometer: Speedometer, begun: float, load: Bench) -> None:
-    """A machine that falls to 70 % of the speed at which the rate was chosen is offered all that it can do."""
+    """Prints the machine's speed per phase. At 70 % speed, a 70 % load saturates it."""
     speedometer.end()
     phases = [("before the load", begun, load.phases[0][1]), *load.phases]
     print("the speed of this machine, as a share of its fastest second:")
@@ -50,7 +50,7 @@ def report_speed(speedometer: Speedometer, begun: float, load: Bench) -> None:
 
 
 def report_traffic(traffic: Traffic, cluster: Cluster) -> None:
-    """Each of three members keeps a copy of everything."""
+    """Prints the traffic, given that each of three members stores everything."""
     megabyte = 1_000_000
     least = cluster.moves_least * row_bytes(cluster.members[0]) / PARTITIONS / megabyte
     moved = traffic.sent.total() / megabyte
@@ -103,7 +103,7 @@ def run_alone(arguments: argparse.Namespace, cluster: Cluster) -> int:
 
 
 def run(arguments: argparse.Namespace) -> int:
-    """The exit status."""
+    """Runs the recipe and returns the exit status."""
     directory = pathlib.Path(tempfile.mkdtemp(prefix="starling-chaos-", dir=arguments.dir))
     settings = recipes.SETTINGS.get(arguments.recipe, {}) | dict(arguments.node)
     cluster = None

@@ -1,4 +1,4 @@
-"""The speed of a virtual machine changes with what its host does besides, although no time is stolen from it."""
+"""Measures a virtual machine's speed, which varies with host load even without steal time."""
 
 import collections
 import statistics
@@ -26,7 +26,7 @@ class Speedometer:
         self.thread.join()
 
     def between(self, begun: float, ended: float) -> str:
-        """The speed in the slowest and the fastest of these seconds. 100 % is the fastest second of all."""
+        """Formats the interval's lowest and highest speed, relative to the fastest second overall."""
         speeds = {second: 1 / statistics.median(times) for second, times in self.took.items()}
         shares = [speed / max(speeds.values()) for second, speed in speeds.items() if int(begun) <= second <= ended]
         return f"{min(shares):.0%} to {max(shares):.0%}" if shares else "not measured"

@@ -4,13 +4,13 @@
 
 #include "cli/exit_code.hpp"
 
-/// What a command asks before it does what cannot be taken back.
+/// Confirmation prompts for irreversible commands.
 namespace starling::cli {
 
-/// What is typed after the question; nothing where it ends before.
+/// Prompts and returns the typed line, or an empty string at end of input.
 std::string answer_to(const std::string& question);
 
-/// Ok if the answer is "yes". Without a terminal there is no one to ask: `--yes` says it beforehand.
+/// Returns ok if the user types "yes". Without a terminal, fails and suggests `--yes`.
 ExitCode ask_to_go_on();
 
 }  // namespace starling::cli

@@ -11,7 +11,7 @@ std::filesystem::path state_directory() {
   if (!state && !home) return {};
   const std::filesystem::path directory =
       (state ? std::filesystem::path(state) : std::filesystem::path(home) / ".local/state") / "starling";
-  std::error_code ignored;  // without a directory nothing is kept, which is no reason to stop
+  std::error_code ignored;  // kvcli also works without saved state
   std::filesystem::create_directories(directory, ignored);
   return directory;
 }

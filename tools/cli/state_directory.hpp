@@ -4,8 +4,7 @@
 
 namespace starling::cli {
 
-/// Where kvcli keeps what outlives it: $XDG_STATE_HOME/starling, or the same under ~/.local/state. Made if it is not
-/// there; empty without a home.
+/// Creates and returns starling/ under $XDG_STATE_HOME or ~/.local/state. Returns an empty path without a home.
 std::filesystem::path state_directory();
 
 }  // namespace starling::cli

@@ -1,4 +1,4 @@
-"""What the kernel counts: CPU and memory of processes, bytes that a device wrote, and what else the machine does."""
+"""Reads kernel counters: process CPU and memory, device writes, and background load."""
 
 import collections
 import os
@@ -7,11 +7,11 @@ import time
 from typing import NamedTuple
 
 TICKS = os.sysconf("SC_CLK_TCK")
-SECTOR = 512  # bytes, of /proc/diskstats, whatever the device has
+SECTOR = 512  # the fixed unit of /proc/diskstats, in bytes
 
 
 def cpu_seconds(processes: list[int]) -> float:
-    """User and system time, with that of children which have ended."""
+    """Returns user plus system time, including exited children."""
     ticks = 0
     for process in processes:
         fields = pathlib.Path(f"/proc/{process}/stat").read_text().rsplit(")", 1)[1].split()
@@ -20,7 +20,7 @@ def cpu_seconds(processes: list[int]) -> float:
 
 
 def thread_ticks(processes: list[int]) -> collections.Counter[str]:
-    """CPU time of threads that have the same name, in the program and in the kernel: "disk, program"."""
+    """Returns user and kernel ticks by thread name, under keys such as "disk, program"."""
     ticks: collections.Counter[str] = collections.Counter()
     for process in processes:
         for path in pathlib.Path(f"/proc/{process}/task").glob("*/stat"):
@@ -36,13 +36,13 @@ def resident_bytes(processes: list[int]) -> int:
 
 
 def descendants(process: int) -> list[int]:
-    """All processes that it has started, and those that these have."""
+    """Returns the process's children, recursively."""
     children: dict[int, list[int]] = {}
     for folder in pathlib.Path("/proc").glob("[0-9]*"):
         try:
             parent = int((folder / "stat").read_text().rsplit(")", 1)[1].split()[1])
         except (OSError, IndexError):
-            continue  # it has ended meanwhile
+            continue  # the process has exited
         children.setdefault(parent, []).append(int(folder.name))
     found = list(children.get(process, []))
     for one in found:
@@ -51,14 +51,14 @@ def descendants(process: int) -> list[int]:
 
 
 class Device:
-    """The one that a directory lies on."""
+    """The block device that holds a directory."""
 
     def __init__(self, directory: pathlib.Path):
         number = os.stat(directory).st_dev
         self.number = [str(os.major(number)), str(os.minor(number))]
 
     def written_bytes(self) -> int | None:
-        """Of all processes together. None where the kernel does not count: memory, a network, some file systems."""
+        """Returns the bytes written by all processes, or None if the file system has no such counter."""
         for line in pathlib.Path("/proc/diskstats").read_text().splitlines():
             fields = line.split()
             if fields[:2] == self.number:
@@ -67,9 +67,9 @@ class Device:
 
 
 class Background(NamedTuple):
-    """What the machine does when nothing of the comparison runs."""
+    """The machine's load while the comparison is idle."""
 
-    busy: float  # share of its processors' time
+    busy: float  # fraction of CPU time
     written: float  # bytes a second
 
 

@@ -1,6 +1,7 @@
-"""The programs of other stores: those that are installed, or Debian's, unpacked into a folder of their own.
+"""Finds other stores' programs, or unpacks their Debian packages into a private folder.
 
-Nothing is installed into the system, so that no service starts, and one that runs is not touched."""
+Nothing is installed, so no service is started or disturbed.
+"""
 
 import os
 import pathlib
@@ -16,7 +17,7 @@ FOLDER = SOURCE / os.environ.get("BUILD", "build") / "others"
 
 
 def program(name: str, package: str) -> str:
-    """Where it is. It is fetched the first time."""
+    """Returns the program's path, fetching it on first use."""
     unpacked = FOLDER / package / "usr/bin" / name
     found = shutil.which(name) or (str(unpacked) if unpacked.exists() else None)
     if not found:
@@ -25,7 +26,7 @@ def program(name: str, package: str) -> str:
 
 
 def environment(path: str) -> dict[str, str]:
-    """For a program that was unpacked: its libraries were too."""
+    """Returns an environment in which an unpacked program finds its libraries."""
     if not path.startswith(str(FOLDER)):
         return dict(os.environ)
     libraries = sorted({str(file.parent) for file in (pathlib.Path(path).parent.parent / "lib").rglob("*.so*")})
@@ -33,7 +34,7 @@ def environment(path: str) -> dict[str, str]:
 
 
 def fetch(name: str, package: str) -> None:
-    """Debian's package and what it needs that is not installed."""
+    """Unpacks a Debian package and its missing dependencies."""
     if not shutil.which("apt-get") or not shutil.which("dpkg-deb"):
         sys.exit(f"compare: there is no {name}, and no Debian to take it from: "
                  "install it, or leave it out with --stores")

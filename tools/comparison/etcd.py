@@ -38,7 +38,7 @@ class EtcdServer(Server):
 class Etcd(Store):
     title = "etcd"
     copies = "3, at least 2 synced"
-    value_bytes_max = 16 << 10  # of otherbench
+    value_bytes_max = 16 << 10  # otherbench's limit
 
     def __init__(self, directory: pathlib.Path, path: str):
         ports = [(f"etcd{i}", next(PORTS), next(PORTS)) for i in range(3)]
@@ -66,5 +66,5 @@ class Etcd(Store):
         raise trouble
 
     def kill_one(self) -> None:
-        """The leader, without whom nothing is written."""
+        """Kills the leader."""
         next(server for server in self.servers if server.leads()).kill()

@@ -1,9 +1,9 @@
-"""What the stores are asked to do. All get the same."""
+"""The workloads, which are the same for all stores."""
 
 from typing import NamedTuple
 
 VALUE_BYTES = 100
-STORED_MAX = 128 << 20  # bytes of all larger values of one size
+STORED_MAX = 128 << 20  # total bytes per value size
 
 
 class Load(NamedTuple):
@@ -15,7 +15,7 @@ class Load(NamedTuple):
     paced_by: str = ""  # open loop, at 70 % of the rate that this load had
 
     def keys(self, most: int) -> int:
-        """Values that are larger than the usual ones are fewer."""
+        """Returns the key count, reduced for large values."""
         if self.value_bytes <= VALUE_BYTES:
             return max(most, 4 * self.connections)
         return max(min(most, STORED_MAX // self.value_bytes), 4 * self.connections)

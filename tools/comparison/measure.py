@@ -13,7 +13,7 @@ from comparison.counters import TICKS, Background, Device, cpu_seconds, thread_t
 from comparison.loads import Load
 from comparison.store import Store
 
-EVERY = 0.5  # seconds, of the reports of a program that loads
+EVERY = 0.5  # seconds between the load generator's reports
 
 
 class Figures(NamedTuple):
@@ -22,8 +22,8 @@ class Figures(NamedTuple):
     p50: float  # milliseconds
     p99: float
     p999: float
-    written: float | None  # bytes that the device wrote for an operation, if most that it wrote was for the store
-    bench_share: float  # of one processor, that the program took which loads
+    written: float | None  # device bytes per operation, unless other writers dominate
+    bench_share: float  # the load generator's share of one core
     threads: dict[str, float]  # microseconds for an operation, by the name of the thread
 
 
@@ -35,7 +35,7 @@ class Mark(NamedTuple):
 
 
 class Meter:
-    """From the first report of a run to the last: what comes before is no part of the load, and warms the servers."""
+    """Measures from a run's first report to its last, which excludes warm-up."""
 
     def __init__(self, store: Store, device: Device):
         self.store = store
@@ -86,7 +86,7 @@ def fill(store: Store, load: Load, keys: int) -> None:
 
 def measure(store: Store, load: Load, keys: int, seconds: float, device: Device, background: Background,
             rates: dict[str, float]) -> Figures:
-    """`rates` are those of the loads before."""
+    """Measures one load. `rates` holds the throughput of earlier loads."""
     words = [*store.bench("get" if load.reads else "put", load), "--keys", str(load.keys(keys)),
              "--value-size", str(load.value_bytes), "--connections", str(load.connections),
              "--pipeline", str(load.pipeline), "--time", f"{round((seconds + EVERY) * 1000) + 50}ms",

@@ -1,4 +1,4 @@
-"""How long writes stop when a server is killed."""
+"""Measures the write outage after a server is killed."""
 
 import itertools
 import threading
@@ -10,12 +10,12 @@ WRITERS = 12  # each has a key of its own, and the keys are spread over all serv
 
 
 class Writer:
-    """Writes its key again and again, and what fails at once again."""
+    """Writes one key continuously, retrying failures at once."""
 
     def __init__(self, store: Store, key: str):
         self.store = store
         self.key = key
-        self.done: list[float] = []  # when
+        self.done: list[float] = []  # completion times
         self.stopping = threading.Event()
         self.thread = threading.Thread(target=self.write, daemon=True)
         self.thread.start()
@@ -29,12 +29,12 @@ class Writer:
                 continue
 
     def longest_pause(self, since: float) -> float:
-        """Seconds between two writes."""
+        """Returns the longest gap between successful writes, in seconds."""
         return max(later - sooner for sooner, later in itertools.pairwise(self.done) if later > since)
 
 
 def longest_pause(store: Store) -> float:
-    """Of any key."""
+    """Returns the longest write outage of any key."""
     writers = [Writer(store, f"writer {i}") for i in range(WRITERS)]
     try:
         wait_until(lambda: all(len(writer.done) > 2 for writer in writers), "all keys can be written")

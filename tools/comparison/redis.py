@@ -29,7 +29,7 @@ class RedisServer(Server):
         self.wait_for(self.port)
 
     def call(self, *words: object) -> str:
-        """The first line of the answer, or the text of a long one. An error is a RuntimeError."""
+        """Returns a reply's first line or bulk string. Raises RuntimeError for an error reply."""
         with socket.create_connection(("127.0.0.1", self.port), timeout=10) as connection:
             parts = [str(word).encode() for word in words]
             connection.sendall(b"*%d\r\n" % len(parts) + b"".join(b"$%d\r\n%s\r\n" % (len(p), p) for p in parts))
@@ -70,13 +70,13 @@ class Redis(Store):
         return [program("otherbench"), "redis", "--nodes", nodes, "--workload", workload]
 
     def write(self, key: str) -> None:
-        """Without WAIT: a replica that has become a master has none."""
+        """Writes without WAIT, because a promoted replica has no replica."""
         trouble: Exception = OSError()
         for server in self.servers:
             try:
                 server.call("SET", key, "value")
                 return
-            except (OSError, RuntimeError) as error:  # it is dead, or the key is another's
+            except (OSError, RuntimeError) as error:  # the server is down or does not own the key
                 trouble = error
         raise OSError(str(trouble)) from trouble
 

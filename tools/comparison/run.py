@@ -25,8 +25,8 @@ from comparison.starling import Starling
 from comparison.store import Store
 
 Start = Callable[[pathlib.Path], Store]
-AT_REST = 0.06  # of all processors' time
-CACHE_FOR_A_KEY = 512  # bytes: its entry, replaced ones that wait for the cleaner, and its digest
+AT_REST = 0.06  # fraction of total CPU time
+CACHE_FOR_A_KEY = 512  # bytes for the entry, garbage awaiting compaction, and the digest
 
 
 def say(words: str) -> None:
@@ -34,7 +34,7 @@ def say(words: str) -> None:
 
 
 def starts(arguments: argparse.Namespace) -> dict[str, Start]:
-    """How each store is started that was asked for. What one lacks shows here, before any of them is measured."""
+    """Returns a starter for each selected store. Missing prerequisites fail here, before any measurement."""
     keys = arguments.keys
     chosen: dict[str, Start] = {}
     if "log" in arguments.stores:
@@ -77,7 +77,7 @@ class Comparison:
         self.complete = True
 
     def synced_append(self) -> float:
-        """Milliseconds, the median."""
+        """Returns the median time of a synced append, in milliseconds."""
         times = []
         with open(self.directory / "append", "wb", buffering=0) as file:
             for _ in range(200):
@@ -89,7 +89,7 @@ class Comparison:
 
     @contextlib.contextmanager
     def or_without(self, store: Store | None) -> Iterator[None]:
-        """The others go on where one store fails."""
+        """Drops a store that fails, and continues with the others."""
         try:
             yield
         except (AssertionError, OSError, RuntimeError) as failure:
@@ -123,7 +123,7 @@ class Comparison:
         self.in_turn(self.measure_outage)
 
     def wait_for_rest(self) -> Background:
-        """A store may go on working after its turn. A machine that stays busy is measured all the same."""
+        """Waits a bounded time for the previous store's background work to end."""
         for _ in range(round(4 * self.arguments.time)):
             background = watch_background(self.device, 0.5)
             if background.busy < AT_REST:
@@ -162,7 +162,7 @@ class Comparison:
 
 
 def end_processes() -> None:
-    """All that were started here: servers, and what loads them."""
+    """Kills the servers and load generators that this process started."""
     for process in descendants(os.getpid()):
         try:
             os.kill(process, signal.SIGKILL)
@@ -180,7 +180,7 @@ def interrupted(*_: object) -> None:
 
 
 def run(arguments: argparse.Namespace) -> int:
-    """The exit status."""
+    """Runs the comparison and returns the exit status."""
     signal.signal(signal.SIGTERM, interrupted)
     directory = pathlib.Path(tempfile.mkdtemp(prefix="starling-compare-", dir=arguments.dir))
     try:
@@ -191,7 +191,7 @@ def run(arguments: argparse.Namespace) -> int:
             for start in stores.values():
                 comparison.start(start)
             comparison.measure_all()
-        finally:  # what was measured before Ctrl-C is worth something too
+        finally:  # report partial results after Ctrl-C
             if any(results.loads for results in comparison.stores.values()):
                 comparison.report(synced)
         return 0 if comparison.complete else 1
@@ -201,7 +201,7 @@ def run(arguments: argparse.Namespace) -> int:
         say(str(failure))
         return 1
     finally:
-        for number in (signal.SIGINT, signal.SIGTERM):  # nothing stays behind
+        for number in (signal.SIGINT, signal.SIGTERM):  # do not interrupt the cleanup
             signal.signal(number, signal.SIG_IGN)
         end_processes()
         shutil.rmtree(directory, ignore_errors=True)

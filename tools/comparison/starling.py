@@ -24,7 +24,7 @@ class Starling(Store):
 
     def bench(self, workload: str, load: Load) -> list[str]:
         words = [KVBENCH, "--nodes", self.cluster.addresses(), "--workload", workload, "--json"]
-        if load.value_bytes != VALUE_BYTES:  # those keys are others
+        if load.value_bytes != VALUE_BYTES:  # other sizes use separate keys
             words += ["--bucket", f"values-{load.value_bytes}"]
         return words if load.paced_by else [*words, "--closed"]
 

@@ -1,4 +1,4 @@
-"""What the comparison wants of a store: a cluster of it on this machine, what loads it, and a client."""
+"""The interface of a compared store: a local cluster, a load generator and a client."""
 
 import abc
 import pathlib
@@ -14,26 +14,26 @@ from comparison.loads import Load
 class Store(abc.ABC):
     """A cluster is started by the constructor."""
 
-    title: str  # of a column
-    copies: str  # that an acknowledged write has, and how
+    title: str  # the column heading
+    copies: str  # describes the copies of an acknowledged write
     value_bytes_max = 8 << 20
-    threads: dict[str, str] = {}  # of which the tables tell: what the kernel calls them, and what they do
+    threads: dict[str, str] = {}  # maps kernel thread names to table labels
 
     @abc.abstractmethod
     def processes(self) -> list[int]:
-        """The servers'."""
+        """Returns the servers' process ids."""
 
     @abc.abstractmethod
     def bench(self, workload: str, load: Load) -> list[str]:
-        """The program that loads it, with all that it must know but keys and time."""
+        """Returns the load generator's command, without key count and duration."""
 
     @abc.abstractmethod
     def write(self, key: str) -> None:
-        """As a client does that knows all servers. OSError, or another, if that fails."""
+        """Writes a key through any server. Raises an exception on failure."""
 
     @abc.abstractmethod
     def kill_one(self) -> None:
-        """One whose death is noticed."""
+        """Kills a server that writes depend on."""
 
 
 class Server:
@@ -64,7 +64,7 @@ class Server:
 
 
 def wait_until(is_so: Callable[[], bool], words: str) -> None:
-    """A server that is not there yet is none that has it."""
+    """Polls until the condition holds, tolerating servers that are still starting."""
     for _ in looks(every=0.1):
         try:
             if is_so():

@@ -9,11 +9,11 @@ from collections.abc import Callable, Iterable
 from comparison.counters import Background
 from comparison.measure import Figures
 
-BUSY = 0.9  # of one processor: then the program that loads is the limit
+BUSY = 0.9  # above this share of a core, the load generator is the bottleneck
 
 
 class Results:
-    """Of one store."""
+    """One store's measurements."""
 
     def __init__(self, copies: str, threads: dict[str, str]):
         self.copies = copies
@@ -28,7 +28,7 @@ class Results:
 
 
 def number(value: float | None) -> str:
-    """Three digits are what such a measurement is good for."""
+    """Formats to three significant digits."""
     if value is None:
         return "–"
     if value >= 100:
@@ -41,7 +41,7 @@ def row(cells: Iterable[str]) -> str:
 
 
 def short(stores: dict[str, Results], loads: list[str], clusters: bool) -> list[str]:
-    """A column for each store, with CPU and p99 of each load, and what holds for all loads."""
+    """Returns the summary table, with a column per store."""
     def cell(results: Results, load: str) -> str:
         if results.median(load, "cpu") is None:
             return "–"
@@ -60,7 +60,7 @@ def short(stores: dict[str, Results], loads: list[str], clusters: bool) -> list[
 
 
 def whole(stores: dict[str, Results], loads: list[str]) -> list[str]:
-    """A line for each load and store."""
+    """Returns the full table, with a row per load and store."""
     lines = [row(["", "store", "CPU, µs", "operations/s", "p50, ms", "p99, ms", "p99.9, ms", "p99 / p50",
                   "written for one, kB"]), "|---" * 9 + "|"]
     for load in loads:
@@ -71,7 +71,7 @@ def whole(stores: dict[str, Results], loads: list[str]) -> list[str]:
                 results.median(load, figure) for figure in Figures._fields[:-1])
             limit = " (1)" if (share or 0) > BUSY else ""
             if load.startswith("read"):
-                written = None  # by what was written before
+                written = None  # caused by earlier writes
             lines.append(row([load, title, number(cpu), number(rate) + limit, number(p50), number(p99), number(p999),
                               number((p99 or 0) / (p50 or 1)), number(written and written / 1000)]))
     if any("(1)" in line for line in lines):
@@ -80,7 +80,7 @@ def whole(stores: dict[str, Results], loads: list[str]) -> list[str]:
 
 
 def stages(title: str, results: Results, loads: list[str]) -> list[str]:
-    """What an operation takes of the threads of a store's servers, in microseconds."""
+    """Returns the table of CPU per thread, in microseconds per operation."""
     def time_of(load: str, part: str) -> float:
         return statistics.median(figures.threads.get(part, 0) for figures in results.loads[load])
 
@@ -93,7 +93,7 @@ def stages(title: str, results: Results, loads: list[str]) -> list[str]:
 
 
 def machine(synced: float) -> str:
-    """What it was measured on."""
+    """Describes the machine."""
     names = [line.split(":", 1)[1].strip() for line in pathlib.Path("/proc/cpuinfo").read_text().splitlines()
              if line.startswith("model name")]
     memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / (1 << 30)
@@ -102,7 +102,7 @@ def machine(synced: float) -> str:
 
 
 def others(backgrounds: list[Background]) -> str:
-    """How far the figures can be trusted."""
+    """Describes the background load during the run."""
     return (f"Before each turn the machine was {statistics.median(b.busy for b in backgrounds):.0%} busy "
             f"with other things (at most {max(b.busy for b in backgrounds):.0%}), and wrote "
             f"{statistics.median(b.written for b in backgrounds) / 1e6:.1f} MB/s, which is subtracted")

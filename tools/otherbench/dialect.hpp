@@ -7,8 +7,7 @@
 
 namespace starling::otherbench {
 
-/// How one connection talks to a store of another kind: requests go out in batches, whose answers all come before the
-/// next.
+/// Another store's wire protocol, for one connection. Each batch is fully answered before the next is sent.
 class Dialect {
  public:
   Dialect() = default;
@@ -16,18 +15,18 @@ class Dialect {
   Dialect& operator=(const Dialect&) = delete;
   virtual ~Dialect() = default;
 
-  /// What a new connection begins with.
+  /// Returns the connection preface.
   virtual std::string greeting() const = 0;
-  /// Appends to `out` what asks for these keys, or writes them.
+  /// Appends the requests for these keys to `out`.
   virtual void ask(std::span<const std::string> keys, std::string& out) = 0;
-  /// Reads answers, and appends to `out` what has to be said at once. How many bytes it was done with.
+  /// Parses responses and appends any immediate replies to `out`. Returns the bytes consumed.
   virtual std::size_t hear(std::string_view in, std::string& out) = 0;
-  /// Whether nothing that was asked waits for an answer.
+  /// Returns whether the whole batch is answered.
   virtual bool answered() const = 0;
 
-  /// Requests of the last batch that did not do what they should.
+  /// Returns the number of failures in the last batch.
   std::uint32_t failed() const { return failed_; }
-  /// What the store said of the last one that failed.
+  /// Returns the last error message.
   const std::string& trouble() const { return trouble_; }
 
  protected:
@@ -45,7 +44,7 @@ class Dialect {
 /// Requests of one connection: all are reads, or all write this value.
 struct Asking {
   bool reads{};
-  std::string value;  ///< what a read must find is as long
+  std::string value;  ///< reads must return this length
 };
 
 }  // namespace starling::otherbench

@@ -39,10 +39,10 @@ std::string window_of(std::size_t bytes) {
   return content;
 }
 
-/// A string of HPACK (RFC 7541) as it is, shorter than 127 bytes.
+/// Encodes an HPACK (RFC 7541) literal shorter than 127 bytes.
 std::string plain(std::string_view text) { return static_cast<char>(text.size()) + std::string(text); }
 
-/// Names out of HPACK's static table; nothing is added to the dynamic one.
+/// Encodes the headers using only HPACK's static table.
 std::string request_headers(std::string_view path) {
   using namespace std::string_literals;
   return "\x83\x86"s                                // :method POST, :scheme http
@@ -52,7 +52,7 @@ std::string request_headers(std::string_view path) {
          + "\0"s + plain("te") + plain("trailers");
 }
 
-/// A field of protocol buffers that holds bytes.
+/// Appends a length-delimited protobuf field.
 void add_field(std::string& out, int number, std::string_view value) {
   out += static_cast<char>(number << 3 | 2);
   std::size_t length = value.size();
@@ -126,7 +126,7 @@ void Etcd::take_data(const Frame& frame, std::string& out) {
   unacknowledged_ = 0;
 }
 
-/// An error comes without a message, in the headers; a key that is not there, without a value.
+/// Completes a stream. An error has no message body, and an absent key no value.
 void Etcd::end(const Frame& frame) {
   if (awaited_ == 0) return;
   --awaited_;

@@ -6,7 +6,7 @@
 
 namespace starling::otherbench {
 
-/// etcd: as much of gRPC as Put and Range take. Each request is a stream of HTTP/2.
+/// A minimal gRPC client for etcd's Put and Range, with one HTTP/2 stream per request.
 class Etcd final : public Dialect {
  public:
   explicit Etcd(Asking asking) : asking_(std::move(asking)) {}
@@ -16,7 +16,7 @@ class Etcd final : public Dialect {
   std::size_t hear(std::string_view in, std::string& out) override;
   bool answered() const override { return awaited_ == 0; }
 
-  /// What a server takes on one connection before it has made room for more.
+  /// Stays within the server's initial flow-control window.
   static constexpr std::size_t batch_bytes_max = 32 << 10;
 
  private:
@@ -29,7 +29,7 @@ class Etcd final : public Dialect {
   std::uint32_t next_stream_ = 1;
   std::uint32_t awaited_{};                ///< streams
   std::vector<std::size_t> answer_bytes_;  ///< of each stream of the batch
-  std::size_t unacknowledged_{};           ///< bytes that the server may not send again before it hears of them
+  std::size_t unacknowledged_{};           ///< bytes received since the last window update
 };
 
 }  // namespace starling::otherbench

@@ -10,12 +10,12 @@
 
 namespace starling::otherbench {
 
-/// The keys of kvbench that one server is asked for.
+/// The subset of kvbench's keys that one server receives.
 class Keys {
  public:
   Keys(const Plan& plan, const Target& target, std::uint64_t seed);
 
-  /// The next one: any, or each once if all are to be written.
+  /// Returns a random key, or when loading, each key once.
   std::optional<std::string> draw();
 
  private:

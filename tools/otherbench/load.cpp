@@ -31,7 +31,7 @@ Load::Load(const Plan& plan) : plan_(plan), poll_(epoll_create1(EPOLL_CLOEXEC)),
 
 Load::~Load() { close(poll_); }
 
-/// A server of Redis has keys of its own; those of etcd share all.
+/// Opens the connections. Redis servers own disjoint keys; etcd servers share all.
 void Load::connect() {
   std::uint64_t seed = 1;
   for (const Target& node : plan_.nodes)
@@ -98,7 +98,7 @@ void Load::pump(Instant now) {
     }
     return;
   }
-  std::size_t idle = 0;  // those whose keys are all written
+  std::size_t idle = 0;  // connections with no keys left
   while (!over_ && idle < free_.size()) {
     Line& line = *free_.front();
     free_.pop_front();

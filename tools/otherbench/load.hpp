@@ -24,7 +24,7 @@ class Load {
   Load(const Load&) = delete;
   Load& operator=(const Load&) = delete;
 
-  /// Until the time is over, or all keys are written. Throws when a server hangs up or falls silent.
+  /// Runs until the time is up or all keys are loaded. Throws if a server disconnects or stalls.
   bench::Tally go();
 
  private:
@@ -35,19 +35,19 @@ class Load {
     Socket socket;
     std::unique_ptr<Dialect> dialect;
     Keys& keys;
-    std::uint32_t asked{};  ///< requests under way
-    Instant intended;       ///< when they should have begun
+    std::uint32_t asked{};  ///< requests in flight
+    Instant intended;       ///< their scheduled start
     bool waits_to_send{};
   };
 
   void connect();
   void start_metronome();
-  /// Begins what is due on the connections that are free.
+  /// Starts due requests on idle connections.
   void pump(Instant now);
   bool begin(Line& line, Instant intended);
   void hear(Line& line);
   void finish(Line& line);
-  /// Sends, and asks the kernel to tell when it takes more.
+  /// Sends, and polls for writability if output remains.
   void send(Line& line);
 
   const Plan& plan_;
@@ -55,7 +55,7 @@ class Load {
   std::vector<std::unique_ptr<Keys>> keys_;
   std::vector<std::unique_ptr<Line>> lines_;
   std::deque<Line*> free_;
-  std::deque<Instant> due_;  ///< of an open loop, what no connection was free for
+  std::deque<Instant> due_;  ///< open-loop requests waiting for a connection
   bench::Metronome metronome_;
   bench::Stretches stretches_;
   bench::Tally tally_;

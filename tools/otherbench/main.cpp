@@ -20,7 +20,7 @@ constexpr const char* about =
 constexpr int failed = 1;
 constexpr int misused = 2;
 
-/// HOST:PORT, and for Redis the slots: HOST:PORT/FIRST-LAST.
+/// Parses HOST:PORT, or with Redis slots, HOST:PORT/FIRST-LAST.
 Target parse_target(const std::string& text) {
   Target target;
   const std::size_t colon = text.find(':');
@@ -64,7 +64,7 @@ void add_flags(CLI::App& app, Plan& plan) {
   tools::add_duration(app, "--every", plan.stretch, "Report on standard error at this interval")->option_text("TIME");
 }
 
-/// What a single flag cannot tell.
+/// Validates combinations of flags.
 void check(const Plan& plan) {
   if (plan.workload != Workload::load && plan.time.count() == 0) throw CLI::RequiredError("--time");
   if (plan.open_loop() && plan.pipeline > 1) throw CLI::ValidationError("--rate", "is for a --pipeline of 1");

@@ -15,7 +15,7 @@ enum class Workload {
   get,   ///< uniform reads
 };
 
-/// A server, and which keys are asked of it.
+/// A server and its key range.
 struct Target {
   std::string host;
   std::uint16_t port{};
@@ -23,7 +23,7 @@ struct Target {
   std::uint16_t last_slot = 16'383;
 };
 
-/// What is to be done. The flags are called as those of kvbench, and mean the same.
+/// A run's parameters, named as in kvbench.
 struct Plan {
   Store store{};
   std::vector<Target> nodes;
@@ -32,7 +32,7 @@ struct Plan {
   std::size_t value_bytes = 100;
   std::uint32_t connections = 64;
   std::uint32_t pipeline = 1;  ///< requests of one batch
-  double rate{};               ///< 0: the next batch begins when one ends
+  double rate{};               ///< 0 for a closed loop
   std::chrono::milliseconds time{};
   std::chrono::milliseconds stretch{};
 

@@ -22,7 +22,7 @@ class Redis final : public Dialect {
   std::uint32_t awaited_{};  ///< answers
 };
 
-/// Where a cluster keeps a key: one of 16,384 slots.
+/// Returns the key's Redis Cluster slot, out of 16,384.
 std::uint16_t slot_of(std::string_view key);
 
 }  // namespace starling::otherbench

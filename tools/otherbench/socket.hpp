@@ -6,19 +6,19 @@
 
 namespace starling::otherbench {
 
-/// A connection to a server: bytes wait in `out` until the kernel takes them, and in `in` until they have been read.
+/// A buffered, non-blocking connection to a server.
 class Socket {
  public:
-  /// Connects, and waits for that. Throws std::system_error.
+  /// Connects synchronously. Throws std::system_error.
   explicit Socket(const Target& target);
   ~Socket();
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
 
   int descriptor() const { return descriptor_; }
-  /// Sends what the kernel takes. Throws when the server has hung up.
+  /// Sends as much as possible. Throws on disconnect.
   void send();
-  /// Likewise; false when nothing is there.
+  /// Returns false if nothing is readable. Throws on disconnect.
   bool receive();
 
   std::string in, out;

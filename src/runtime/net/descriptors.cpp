@@ -9,7 +9,7 @@ namespace starling::runtime {
 
 namespace {
 
-/// What the disk and a few peers take, and what a node takes that has a thousand of them.
+/// Enough for storage plus a few peers, and plus a thousand peers.
 constexpr std::size_t reserve_min = 64;
 constexpr std::size_t reserve_max = 2048;
 

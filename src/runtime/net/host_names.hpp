@@ -11,7 +11,7 @@
 
 namespace starling::runtime {
 
-/// Looks host names up for a loop: the answers come on its thread, and it never waits for one.
+/// Resolves host names asynchronously and delivers the results on the event loop.
 class HostNames {
  public:
   HostNames(Loop& loop, std::function<void(const names::Answer&)> on_answer);
@@ -21,10 +21,10 @@ class HostNames {
  private:
   std::function<void(const names::Answer&)> on_answer_;
   Handle<uv_async_t> answered_;
-  names::LookUps look_ups_;  ///< ends first, since it wakes the loop
+  names::LookUps look_ups_;  ///< destroyed first, since it wakes the loop
 };
 
-/// The IP addresses of an answer, without a port. Those of one cable only are left out.
+/// Returns an answer's addresses without ports, omitting link-local ones.
 std::vector<Address> addresses_of(const names::Answer& answer);
 
 }  // namespace starling::runtime

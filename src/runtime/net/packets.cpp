@@ -1,6 +1,6 @@
 #include "runtime/net/packets.hpp"
 
-// The kernel's own header: that of the C library ends before what is read here, and the two exclude each other.
+// libc's tcp_info lacks fields needed here, and its header conflicts with the kernel's.
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <sys/socket.h>

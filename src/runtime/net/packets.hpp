@@ -4,7 +4,7 @@
 
 namespace starling::runtime {
 
-/// What the kernel has counted of a TCP connection; nothing if it does not tell.
+/// Returns the kernel's packet counts for a socket, or zeros if unavailable.
 links::Packets packets_of(int tcp_socket);
 
 }  // namespace starling::runtime

@@ -25,9 +25,9 @@ class PeerSocket final : public links::Socket, private StreamOwner {
  private:
   void on_connected() override { link_->on_connected(); }
   void on_bytes(BytesView bytes) override { link_->on_bytes(bytes); }
-  /// A turn of the loop may have hundreds of messages for one node.
+  /// One loop iteration may produce hundreds of messages for a peer.
   std::size_t kept_output_bytes() const override { return 128 * 1024; }
-  /// A packet of Ethernet.
+  /// About one Ethernet packet.
   std::size_t gathered_bytes() const override { return 1400; }
   void on_broken(std::string_view why) override { link_->on_broken(why); }
 

@@ -62,7 +62,7 @@ void SocketCalls::make(std::span<SocketCall> calls) {
     io_uring_sqe_set_data(entry, &call);
   }
   for (std::size_t done = 0; done < calls.size();) {
-    // A signal may end the wait early: what is submitted stays so, and the next round waits for the rest.
+    // A signal may interrupt the wait. Submitted calls stay queued, and the next iteration awaits them.
     io_uring_submit_and_wait(ring, static_cast<unsigned>(calls.size() - done));
     for (io_uring_cqe* completion = nullptr; io_uring_peek_cqe(ring, &completion) == 0; ++done) {
       static_cast<SocketCall*>(io_uring_cqe_get_data(completion))->result = completion->res;

@@ -6,18 +6,17 @@
 
 namespace starling::runtime {
 
-/// A read or a write of a socket that does not wait: it takes or gives what is possible at once.
+/// A non-blocking socket read or write.
 struct SocketCall {
   enum class Kind { read, write };
   Kind kind;
   int socket;
   char* data;
   std::size_t size;
-  std::ptrdiff_t result = 0;  ///< bytes, or an error of the system as a negative number
+  std::ptrdiff_t result = 0;  ///< a byte count, or a negative errno
 };
 
-/// Makes many such calls with one entry into the kernel, through io_uring. Where the kernel has none, or a container
-/// does not allow it, each call enters the kernel by itself.
+/// Batches socket calls through io_uring, falling back to one system call each.
 class SocketCalls {
  public:
   enum class Way { together, one_by_one };
@@ -27,9 +26,9 @@ class SocketCalls {
   SocketCalls& operator=(const SocketCalls&) = delete;
 
   static constexpr std::size_t calls_max = 64;
-  /// At most `calls_max`. All have their results when it returns.
+  /// Executes up to `calls_max` calls and fills in their results.
   void make(std::span<SocketCall> calls);
-  /// What became of the wish for `together`.
+  /// Returns the mode in effect.
   Way way() const { return ring_ ? Way::together : Way::one_by_one; }
 
  private:

@@ -9,7 +9,7 @@
 namespace starling::runtime {
 
 namespace {
-/// What the streams of one system call share.
+/// The read buffer shared by one batch.
 constexpr std::size_t buffer_size = 16 * StreamQueue::piece_max;
 }  // namespace
 
@@ -76,7 +76,7 @@ void StreamQueue::work_through(std::vector<Stream*>& queue, SocketCall::Kind kin
   busy_.swap(queue);
   std::array<SocketCall, SocketCalls::calls_max> calls;
   std::array<std::size_t, SocketCalls::calls_max> places;
-  // By index: whenever an owner is called, it may destroy any stream, which leaves a null in its place.
+  // Iterate by index: a callback may destroy any stream, which nulls its entry.
   for (std::size_t next = 0; next < busy_.size();) {
     std::size_t wanting = 0;
     for (; next < busy_.size() && wanting < places.size(); ++next)
@@ -90,10 +90,10 @@ void StreamQueue::work_through(std::vector<Stream*>& queue, SocketCall::Kind kin
       places[many++] = places[i];
     }
     calls_.make({calls.data(), many});
-    if (kind == SocketCall::Kind::read) loop_.look_at_clock();  // their owners ask lately()
+    if (kind == SocketCall::Kind::read) loop_.look_at_clock();  // the owners call lately()
     for (std::size_t i = 0; i < many; ++i) {
       Stream*& stream = busy_[places[i]];
-      // A node that closes its side still reads what was meant for it.
+      // A half-closed peer still reads its pending output.
       const bool has_ended = kind == SocketCall::Kind::read && calls[i].result == 0;
       if (stream != nullptr && has_ended && stream->may_gather()) write(stream);
       if (stream != nullptr) stream->called(calls[i]);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t value_bytes = 1000;
 
-/// The states of one key after a random history, with values that count.
+/// Returns a key's states after a random history, with sizeable values.
 std::vector<Object> states_with_values() {
   const Model model = arbitrary_model();
   const Model::Key key = *rc::gen::inRange<std::size_t>(0, model.keys());

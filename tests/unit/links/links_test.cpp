@@ -13,7 +13,7 @@ const Address ours = *parse_address("10.0.0.5:1");
 const Address theirs = *parse_address("10.0.0.6:1");
 const Address elsewhere = *parse_address("10.0.0.7:1");
 
-/// What became of a socket.
+/// Records the activity on a fake socket.
 struct Made {
   Address to;
   Link* link = nullptr;
@@ -39,7 +39,7 @@ class FakeSocket final : public Socket {
   Made& made_;
 };
 
-/// Node 5, and a world that does nothing by itself.
+/// Node 5 with a passive driver.
 struct Node : Driver {
   Instant now() const override { return time; }
   std::unique_ptr<Socket> dial(const Address& to) override { return make(to); }
@@ -52,7 +52,7 @@ struct Node : Driver {
     made.push_back({.to = to, .output = {}, .packets = {}});
     return std::make_unique<FakeSocket>(made.back());
   }
-  /// Another node dials us.
+  /// Simulates an incoming connection.
   Made& connect(const Address& from) {
     links.accept(make(from), from);
     return made.back();

@@ -8,12 +8,12 @@ using Verdict = Silence::Verdict;
 
 namespace {
 
-/// A connection that is looked at every 250 ms.
+/// A connection that is polled every 250 ms.
 struct Watch {
   Verdict look(std::int64_t sent = 0, std::int64_t arrived = 0) {
     return silence.look(now = now + 250ms, sent, arrived);
   }
-  /// How long it is silent before it is given up; never: a minute.
+  /// Returns the time until the connection is declared dead, capped at a minute.
   Duration until_given_up() {
     const Instant since = now;
     while (now - since < 1min)

@@ -12,7 +12,7 @@ using namespace starling::names;
 
 namespace {
 
-/// Who asks, and waits as no loop does.
+/// A blocking wrapper for lookups.
 class Asker {
  public:
   Answer ask(const std::string& host) {

@@ -9,14 +9,14 @@ using node::ChunkPace;
 
 namespace {
 
-/// At a hundred chunks a second, on one of four members that all have a copy.
+/// Paces 100 chunks a second on one of four members, all of them replicas.
 struct Paced {
-  /// How long a read of the key waits.
+  /// Returns the delay of a read.
   Duration ask(const ring::Key& key, std::optional<Duration> timeout = {}) {
     port::ClientAsked asked{{++token}, port::GetRequest{.key = key, .timeout = timeout}, wall};
     return wait_of(asked);
   }
-  /// How long a write waits that another replica has coordinated.
+  /// Returns the delay of a replicated write.
   Duration receive(NodeId from, wire::MergeRequest request) {
     port::MessageArrived arrived{from, std::move(request)};
     return wait_of(arrived);

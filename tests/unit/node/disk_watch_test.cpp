@@ -16,7 +16,7 @@ struct Watched {
   void answer(port::Ticket ticket, const Result<storage::Answer>& answer) {
     watch.on_stored(ticket, answer, tickets, now, out);
   }
-  /// The timer that was armed elapses. Whether storage is asked then, and under which ticket.
+  /// Fires the timer. Returns the ticket of the resulting storage command, if any.
   std::optional<port::Ticket> look() {
     port::Ticket timer;
     for (const auto& effect : out.effects())

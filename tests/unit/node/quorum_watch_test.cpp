@@ -23,7 +23,7 @@ struct WatchedCluster {
     ring = *ring::Ring::make({9}, {1}, 3, members, *ring::plan(members, 16, 3));
   }
 
-  /// What is told, after so many looks.
+  /// Polls `times` times and returns the notices.
   std::vector<port::Notice> look(int times = 1) {
     port::Outbox out;
     for (int i = 0; i < times; ++i)

@@ -14,7 +14,7 @@ namespace {
 
 Address at(std::uint16_t port) { return *parse_address("10.0.0.1:" + std::to_string(port)); }
 
-/// Node 1 of a cluster starts with a directory whose last life others were told of, or that knows none.
+/// Starts node 1, with or without a previously announced boot id.
 struct Waking {
   explicit Waking(std::optional<Life> told, std::uint64_t generation, std::size_t nodes = 3, bool elsewhere = false)
       : boot{.node = self, .generation = {generation}, .nonce = 77, .elsewhere = elsewhere} {
@@ -41,7 +41,7 @@ struct Waking {
           check->on_timer(timer->ticket, now, out);
     }
   }
-  /// A member tells what it knows of node 1.
+  /// Delivers a member's answer about node 1.
   void hear(std::uint64_t from, Life life, MemberState state = MemberState::left, std::uint16_t port = 1) {
     check->on_answer({.cluster = {9},
                       .speaker = NodeId{from},
@@ -115,7 +115,7 @@ TEST_CASE("another life of the same generation shows it too") {
 }
 
 TEST_CASE("a life that still runs elsewhere is asked itself, and its answer shows that the directory is a copy") {
-  for (const Life& running : {last, Life{{5}, 50}}) {  // copied under way, and after its node had started again
+  for (const Life& running : {last, Life{{5}, 50}}) {  // the original's current boot, and a later one
     Waking node(last, 5);
     node.hear(2, running, MemberState::alive, 9);
     node.hear(3, running, MemberState::alive, 9);

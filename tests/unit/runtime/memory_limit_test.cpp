@@ -14,7 +14,7 @@ using namespace starling;
 
 namespace {
 
-/// `files` lie below /sys/fs/cgroup.
+/// Returns the limit given these `files` under /sys/fs/cgroup.
 std::optional<std::uint64_t> limit_with(const std::string& groups, std::map<std::string, std::string> files) {
   const test::TempDirectory root;
   files["../../../proc/self/cgroup"] = groups;

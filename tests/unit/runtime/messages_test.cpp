@@ -11,7 +11,7 @@ using namespace starling;
 using namespace starling::runtime;
 using namespace std::string_literals;
 
-/// What operators type and save, and the answer that names the cause and the way out.
+/// Configuration mistakes get messages that name the cause and the remedy.
 
 namespace {
 

@@ -11,7 +11,7 @@ using namespace starling::runtime;
 
 namespace {
 
-/// Ends the loop with the first seeds that it is told.
+/// Stops the loop at the first resolved seeds.
 class FirstSeeds final : public EventSink {
  public:
   explicit FirstSeeds(Loop& loop) : loop_(loop) {}
@@ -50,10 +50,10 @@ TEST_CASE("seeds that are changed while the node runs take the place of the othe
   Resolver resolver(loop, sink, log, {"127.0.0.3:4702"});
   resolver.start();
   resolver.change_to({"127.0.0.3:4702"});
-  CHECK(sink.seeds.empty());  // nothing to tell
+  CHECK(sink.seeds.empty());  // no event
   resolver.change_to({"127.0.0.4:4702", "here.test:4702"});
   CHECK(sink.seeds == std::vector<Address>{*parse_address("127.0.0.4:4702")});
-  loop.run();  // which these have ended already
+  loop.run();  // already stopped by the seeds
   loop.run();
   CHECK(sink.seeds == std::vector<Address>{*parse_address("127.0.0.4:4702"), *parse_address("127.0.0.1:4702"),
                                            *parse_address("127.0.0.2:4702")});

@@ -15,7 +15,7 @@ constexpr Grace grace;
 const Op get{.kind = Op::Kind::get, .strength = Op::Strength::majority};
 const Op put{.kind = Op::Kind::put, .strength = Op::Strength::majority};
 
-/// Five nodes, and requests that fail though nothing is wrong with the nodes: what is said of that?
+/// Five healthy nodes, against which invented request failures are judged.
 struct Watched {
   Watched() : world({.seed = 1, .hosts = 5}) {
     for (HostIndex host = 0; host < world.hosts(); ++host) {
@@ -174,7 +174,7 @@ TEST_CASE_FIXTURE(Watched, "a node that has left serves until it ends, and may e
   world.ask(replicas[0], port::ChangeRequest{.kind = port::ChangeRequest::Kind::leave, .nodes = {name}, .timeout = {}});
   const auto has_left = [&] { return moves.ring_of(leaver)->find(world.host(leaver).id()) == nullptr; };
   REQUIRE(world.run_until(has_left, 30s));
-  world.host(others[1]).kill();  // so that not all can be handed over that the other one is owed
+  world.host(others[1]).kill();  // blocks part of the handover
   pass(grace.noticed + 1s);
   REQUIRE(world.host(leaver).ready());
   CHECK(accuses(get, leaver));

@@ -15,7 +15,7 @@ namespace {
 
 using namespace std::string_literals;
 
-/// A text in a file, which goes with it.
+/// A temporary file with the given text.
 class SavedFile {
  public:
   explicit SavedFile(const std::string& text)

@@ -5,7 +5,7 @@
 
 namespace starling::cli {
 
-/// The bytes of a text as some editors save it.
+/// Encodes text as UTF-16.
 inline std::string utf16(std::u16string_view text, bool big_endian) {
   std::string bytes;
   for (const char16_t unit : text) {

@@ -10,8 +10,7 @@
 
 #include "wire/fields.hpp"
 
-/// Messages whose every field is set, the same in each run: each field has the next number, or that many bytes. Golden
-/// bytes (tests/golden) are made of them.
+/// Deterministic messages with every field set from a counter. tests/golden uses them.
 namespace starling::wire {
 
 class Sampler {
@@ -54,7 +53,7 @@ class Sampler {
   void fill(std::variant<First, Others...>& one) {
     fill(one.template emplace<First>());
   }
-  /// Numbers of their own, so that a new field leaves those of the others as they are.
+  /// Uses a separate counter, so that a new field does not change the others.
   template <class T>
   void fill(const Since<T>& field) {
     const std::uint64_t last = std::exchange(last_, 1000);

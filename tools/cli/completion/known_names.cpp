@@ -10,7 +10,7 @@ namespace {
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
-/// A person waits for it with the finger on the key.
+/// Short, because the user is waiting at the tab key.
 constexpr auto wait_max = 400ms;
 constexpr std::size_t offered_max = 200;
 

@@ -6,15 +6,15 @@
 #include "cli/completion/completion.hpp"
 #include "cli/session.hpp"
 
-/// Names that only the nodes know, for completion: nothing where no node answers at once.
+/// Completion candidates fetched from the cluster. Empty if no node answers quickly.
 namespace starling::cli {
 
 std::vector<Candidate> members(Session& session);
-/// Nodes that wait to be taken in.
+/// Returns the nodes waiting to join.
 std::vector<Candidate> newcomers(Session& session);
-/// Where clients reach the members.
+/// Returns the members' client addresses.
 std::vector<Candidate> client_addresses(Session& session);
-/// Some keys of the bucket that begin so, and can be typed.
+/// Returns some of the bucket's keys with this prefix.
 std::vector<Candidate> keys(Session& session, const std::string& begun);
 
 }  // namespace starling::cli

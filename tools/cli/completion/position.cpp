@@ -38,7 +38,7 @@ class PlaceFinder {
     const std::size_t equals = std::min(word.find('='), word.size());
     flag_ = find_flag(word.substr(0, equals));
     if (flag_ == nullptr) return;
-    // Where several values may follow, all words do up to the next flag; with a delimiter and no more, one.
+    // A multi-value flag takes all words up to the next flag; one that only has a delimiter takes one word.
     lacking_ = flag_->get_allow_extra_args() ? flag_->get_items_expected_max() : flag_->get_items_expected_min();
     may_end_ = false;
     if (equals < word.size()) take_value(word.substr(equals + 1));
@@ -64,11 +64,11 @@ class PlaceFinder {
       flag_->clear();
       flag_->add_result(value);
       flag_->run_callback();
-    } catch (const CLI::Error&) {  // what the line comes to will say so
+    } catch (const CLI::Error&) {  // reported when the command runs
     }
   }
 
-  /// The one that the next word would be.
+  /// Returns the positional argument that the next word would fill.
   const CLI::Option* argument() const {
     std::size_t before = arguments_;
     for (const CLI::Option* option : command_->get_options()) {
@@ -84,7 +84,7 @@ class PlaceFinder {
   CLI::App* command_;
   CLI::Option* flag_{};
   int lacking_{};          // values that flag_ still takes
-  bool may_end_{};         // it has enough
+  bool may_end_{};         // flag_ has its minimum of values
   bool only_arguments_{};  // after "--"
   std::size_t arguments_{};
 };

@@ -5,7 +5,7 @@
 namespace starling::cli {
 namespace {
 
-/// No typed word has it: with it at its end, a word is no list in brackets and no end of a command.
+/// Cannot occur in arguments. Appending it stops CLI11 from seeing a bracketed list or a command terminator.
 constexpr char guard = '\0';
 
 void take_guards_off(CLI::App& grammar) {
@@ -24,7 +24,7 @@ void parse_as_typed(CLI::App& grammar, std::vector<std::string> words) {
   take_guards_off(grammar);
   for (std::string& word : words)
     if (word.ends_with(']') || word == "++") word += guard;
-  std::ranges::reverse(words);  // as CLI11 takes them
+  std::ranges::reverse(words);  // CLI11 expects reverse order
   grammar.parse(std::move(words));
 }
 

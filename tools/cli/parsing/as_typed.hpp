@@ -7,7 +7,7 @@
 
 namespace starling::cli {
 
-/// Parses words so that each value is what was typed. CLI11 itself takes '[a,b]' for two words, and ++ for none.
+/// Parses arguments literally. CLI11 alone would split '[a,b]' and drop '++'.
 void parse_as_typed(CLI::App& grammar, std::vector<std::string> words);
 
 }  // namespace starling::cli

@@ -9,8 +9,7 @@
 
 namespace starling::cli {
 
-/// Runs one line's command, or says what is wrong with it. 'help COMMAND' is 'COMMAND --help'. The grammar leaves in
-/// `exit_code` what the command came to.
+/// Runs one command line or prints a usage error, and sets `exit_code`. 'help COMMAND' means 'COMMAND --help'.
 void run_line(CLI::App& grammar, ExitCode& exit_code, std::vector<std::string> words);
 
 }  // namespace starling::cli

@@ -9,7 +9,7 @@
 namespace starling::cli {
 namespace {
 
-/// Commands by the names that they have elsewhere.
+/// Other stores' names for our commands.
 constexpr std::pair<std::string_view, std::string_view> elsewhere[]{
     {"del", "delete"},  {"rm", "delete"},     {"remove", "delete"}, {"unset", "delete"},   {"set", "put"},
     {"add", "put"},     {"write", "put"},     {"update", "put"},    {"read", "get"},       {"cat", "get"},

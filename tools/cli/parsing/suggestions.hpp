@@ -6,8 +6,7 @@
 
 namespace starling::cli {
 
-/// The one of `names` that was meant by a word that is none of them: the same in other stores, or spelled nearly so.
-/// Empty if there is none.
+/// Returns the entry of `names` that `word` is a synonym or misspelling of, or an empty string.
 std::string meant_by(std::string_view word, const std::vector<std::string>& names);
 
 }  // namespace starling::cli

@@ -13,7 +13,7 @@
 namespace starling::cli {
 namespace {
 
-/// Which command the words had come to when one was not understood.
+/// Returns the subcommand at which parsing failed.
 const CLI::App& reached(const CLI::App& grammar) {
   const CLI::App* at = &grammar;
   while (!at->get_subcommands().empty()) at = at->get_subcommands().front();
@@ -42,14 +42,14 @@ std::string unknown_word(const CLI::App& at, const std::string& word) {
   return words + fmt::format("; there are {}", fmt::join(commands, ", "));
 }
 
-/// "Usage: kvcli get [OPTIONS] KEY", of the help.
+/// Returns the help's usage line, such as "Usage: kvcli get [OPTIONS] KEY".
 std::string usage_of(const CLI::App& grammar) {
   const std::string help = grammar.help();
   const std::size_t begin = help.find("Usage:");
   return begin == help.npos ? "" : help.substr(begin, help.find('\n', begin) - begin) + "\n";
 }
 
-/// CLI11 begins with the name of what lacks something.
+/// Returns the option named at the start of a CLI11 error message.
 const CLI::Option* named_first(const CLI::App& at, const std::string& words) {
   const std::string name = words.substr(0, words.find_first_of(": "));
   for (const CLI::App* command = &at; command != nullptr; command = command->get_parent())
@@ -75,7 +75,7 @@ std::string usage_words(const CLI::App* grammar, const CLI::Error& error) {
   const CLI::App& at = reached(*grammar);
   const auto is = [&](CLI::ExitCodes code) { return error.get_exit_code() == static_cast<int>(code); };
   const bool incomplete = is(CLI::ExitCodes::RequiredError) || is(CLI::ExitCodes::ArgumentMismatch);
-  // What is missing may be what was not understood.
+  // An unrecognised word may be the cause of a missing argument.
   const bool misread = is(CLI::ExitCodes::ExtrasError) || is(CLI::ExitCodes::RequiredError);
   if (misread && !unknown.empty())
     words = unknown_word(at, unknown.front());

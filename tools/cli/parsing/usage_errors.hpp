@@ -6,7 +6,7 @@
 
 namespace starling::cli {
 
-/// What is wrong with a command line, and the way out.
+/// Formats a usage error with its remedy.
 std::string usage_words(const CLI::App* grammar, const CLI::Error& error);
 
 }  // namespace starling::cli

@@ -21,19 +21,19 @@ constexpr int history_lines_max = 1000;
 constexpr int ctrl_c = 3;
 constexpr const char* word_breaks = " \t";
 
-/// Empty without a home: then there is no history.
+/// Returns an empty path, which disables history, if there is no home directory.
 std::filesystem::path history_file() {
   const std::filesystem::path directory = state_directory();
   return directory.empty() ? directory : directory / "kvcli_history";
 }
 
-/// libedit drops the characters that the locale does not have. Where none is set or installed, terminals speak UTF-8.
+/// Selects the user's locale or else UTF-8, because libedit drops characters outside the locale.
 void set_locale() {
   std::setlocale(LC_CTYPE, "");
   if (std::string_view(nl_langinfo(CODESET)) == "ANSI_X3.4-1968") std::setlocale(LC_CTYPE, "C.UTF-8");
 }
 
-// libedit's functions are told nothing of whom they work for.
+// Global, because libedit's callbacks take no user data.
 Prompt::Complete complete_line;
 bool dropped;
 
@@ -49,7 +49,7 @@ std::vector<std::string> words_before(int end) {
   }
 }
 
-/// libedit asks for one match after the other and frees what it gets.
+/// Returns the next match, which libedit frees.
 char* next_match(const char*, int state) {
   static std::vector<std::string> matches;
   static std::size_t at;
@@ -71,7 +71,7 @@ int drop_line(int, int) {
   return 0;
 }
 
-/// While a line is read, ctrl-C is a key like any other: libedit reads on after a signal.
+/// Makes Ctrl-C an ordinary key while a line is read, because libedit keeps reading after a signal.
 class InterruptKey {
  public:
   InterruptKey() {

@@ -8,13 +8,13 @@
 
 namespace starling::cli {
 
-/// Lines that a person types at a terminal, with history and completion. Ctrl-C drops the line, ctrl-D ends them.
+/// An interactive prompt with history and completion. Ctrl-C discards the line; Ctrl-D ends input.
 class Prompt {
  public:
-  /// The words in the place of the last of these, which is begun.
+  /// Returns the completions of the last word.
   using Complete = std::function<std::vector<std::string>(const std::vector<std::string>&)>;
 
-  /// One at a time: libedit has one line.
+  /// Only one Prompt may exist, because libedit's state is global.
   explicit Prompt(Complete complete);
 
   std::optional<std::string> next() const;

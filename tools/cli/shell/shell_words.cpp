@@ -12,14 +12,14 @@ constexpr std::string_view quotes = "\"'`";
 
 bool is_quote(char letter) { return quotes.find(letter) != quotes.npos; }
 
-/// Takes a word in quotes off the line, which begins with one.
+/// Removes and returns the quoted word at the start of `line`.
 std::expected<std::string, std::string> take_quoted(std::string_view& line) {
   const char quote = line.front();
   std::string word;
   for (std::size_t at = 1; at < line.size(); ++at) {
     const std::size_t after = std::min(line.find_first_not_of('\\', at), line.size());
     const std::size_t backslashes = after - at;
-    if (after == line.size() || line[after] != quote) {  // backslashes like any other character
+    if (after == line.size() || line[after] != quote) {  // literal backslashes
       word += line.substr(at, backslashes + 1);
       at = after;
       continue;
@@ -39,7 +39,7 @@ std::expected<std::string, std::string> take_quoted(std::string_view& line) {
       quote));
 }
 
-/// --flag="two words"
+/// Locates the quoted value in --flag="two words".
 std::size_t quoted_value(std::string_view line) {
   const std::size_t equals = std::min(line.find_first_of("= \t"), line.size());
   const bool quoted =

@@ -17,7 +17,7 @@ constexpr std::size_t read_at_once = 1024 * 1024;
 /// A node shows at most 256 MiB of a key's siblings, and base64 takes a third more.
 constexpr std::size_t line_bytes_max = std::size_t{400} * 1024 * 1024;
 constexpr int wait_ms = 250;
-constexpr std::size_t beginning_bytes = 4;  ///< that tell the encoding
+constexpr std::size_t beginning_bytes = 4;  ///< enough to detect the encoding
 
 }  // namespace
 
@@ -87,7 +87,7 @@ SavedLines::Read<bool> SavedLines::read_more() {
   buffer_.resize(before + read_at_once);
   const ssize_t count = wait_for_input() ? read(file_, buffer_.data() + before, read_at_once) : -1;
   buffer_.resize(before + static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
-  // Where Ctrl-C came, this is EINTR.
+  // Ctrl-C causes EINTR.
   if (count < 0) return std::unexpected(fmt::format("reading failed after line {}: {}", number_, std::strerror(errno)));
   return count > 0;
 }
@@ -99,7 +99,7 @@ std::size_t SavedLines::find_end() {
       searched_ = found == buffer_.npos ? buffer_.size() : found;
       return found;
     }
-    // Two bytes are a line's end, and the same two may lie across two other characters.
+    // A UTF-16 newline must be aligned: the same bytes can straddle two other characters.
     const std::size_t unit = found - (found - at_) % 2;
     if (unit + 2 > buffer_.size()) {
       searched_ = unit;

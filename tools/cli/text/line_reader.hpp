@@ -12,41 +12,39 @@
 
 namespace starling::cli {
 
-/// A text of any length line by line, as people and Windows tools save it: lines end in LF or CR LF; the text is bytes
-/// or UTF-8, or UTF-16 with its byte-order mark.
+/// Streams lines ending in LF or CR LF. The input is raw bytes, UTF-8, or UTF-16 with a byte-order mark.
 class SavedLines {
  public:
   struct Line {
     std::size_t number{};  ///< from 1
     std::string text;
-    bool has_end{};  ///< false: the text ends before the line does
+    bool has_end{};  ///< false if the input ends without a newline
   };
   template <class T>
   using Read = std::expected<T, std::string>;
 
-  /// "-": standard input.
+  /// Opens a file, or standard input for "-".
   static Read<SavedLines> open(const std::string& path);
   ~SavedLines();
   SavedLines(SavedLines&& other) noexcept;
   SavedLines& operator=(SavedLines&&) = delete;
 
-  /// Called now and then while the next bytes are waited for, as of a pipe. False: not to wait any more, which is an
-  /// error.
+  /// Sets a callback to run periodically while input blocks. If it returns false, the read fails.
   void while_waiting(std::function<bool()> go_on) { go_on_ = std::move(go_on); }
-  /// Nothing behind the last line. An error says what is wrong with the text, or with the disk.
+  /// Returns the next line, nullopt at the end, or an encoding or I/O error.
   Read<std::optional<Line>> next();
 
   Encoding encoding() const { return saved_.encoding; }
   std::uint64_t bytes_read() const { return offset_; }  ///< up to the end of the last line
-  std::uint64_t bytes() const { return bytes_; }        ///< 0: not known, as of a pipe
+  std::uint64_t bytes() const { return bytes_; }        ///< 0 if unknown, as for a pipe
 
  private:
   SavedLines(int file, std::uint64_t bytes) : file_(file), bytes_(bytes) {}
-  /// False at the end of the text.
+  /// Refills the buffer. Returns false at end of input.
   Read<bool> read_more();
-  /// Until there are bytes to read, or the end.
+  /// Waits for data or end of input.
   bool wait_for_input() const;
-  /// Where the next line ends in the buffer; npos: not within it.
+  /// Returns the next line's end in the buffer, or npos.
   std::size_t find_end();
   /// Takes the bytes of a line out of the buffer.
   Read<std::optional<Line>> take(std::size_t bytes, bool has_end);
@@ -58,8 +56,8 @@ class SavedLines {
   std::size_t number_{};
   SavedAs saved_;
   std::string buffer_;
-  std::size_t at_{};        ///< in `buffer_`: the next line
-  std::size_t searched_{};  ///< up to here it has no end
+  std::size_t at_{};        ///< start of the next line in `buffer_`
+  std::size_t searched_{};  ///< no newline occurs before this index
 };
 
 }  // namespace starling::cli

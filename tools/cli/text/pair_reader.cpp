@@ -49,7 +49,7 @@ class Reader {
  private:
   using Read = std::expected<void, std::string>;
 
-  /// Up to the end of the line, which is passed over.
+  /// Consumes and returns the rest of the line, without its terminator.
   std::string_view take_line() {
     const std::size_t end = rest_.find('\n');
     std::string_view line = rest_.substr(0, end);
@@ -59,7 +59,7 @@ class Reader {
     return line;
   }
 
-  /// The last field has whatever is left of the line.
+  /// Reads an unquoted row. The last field takes the rest of the line.
   Read plain(Row& row) {
     std::string_view line = take_line();
     while (row.fields.size() + 1 < columns_ && line.find('\t') != line.npos) {

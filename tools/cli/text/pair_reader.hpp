@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-/// Lines of keys and values as people, Windows tools and spreadsheets save them.
+/// Parses tab-separated keys and values, including Windows and spreadsheet formats.
 namespace starling::cli {
 
 enum class Quotes {
-  kept,         ///< a character like any other
-  spreadsheet,  ///< around a field they are not its own, and two of them within it are one
+  kept,         ///< quotes are ordinary characters
+  spreadsheet,  ///< quotes enclose fields, and a doubled quote is a literal one
 };
 
 struct Row {
@@ -18,14 +18,13 @@ struct Row {
   std::vector<std::string> fields;
 };
 
-/// The rows of a text, cut at its tabs into at most `columns` fields. Rows without anything but tabs are left out.
-/// Lines end in LF or CR LF, or in CR where there is no LF. Without an `encoding` the text is bytes or UTF-8, or UTF-16
-/// with its byte-order mark; "bytes" is no text, and has lines that end in LF or CR LF. An error names the line and
-/// what to do.
+/// Splits text into rows of at most `columns` tab-separated fields, skipping empty rows. Lines end in LF or CR LF, or
+/// in CR if the text has no LF and `encoding` is not "bytes". Without `encoding`, accepts raw bytes, UTF-8, and UTF-16
+/// with a byte-order mark. Errors name the line and the remedy.
 std::expected<std::vector<Row>, std::string> rows_of(std::string text, std::size_t columns, Quotes quotes,
                                                      const std::string& encoding = {});
 
-/// What it is that the first row which is not UTF-8 may say. Empty: there is none.
+/// Returns a warning about the first row that is not UTF-8, or an empty string.
 std::string not_utf8(const std::vector<Row>& rows);
 
 }  // namespace starling::cli

@@ -33,7 +33,7 @@ void append_utf8(std::string& text, std::uint32_t point) {
   add(0x80 | (point & 0x3F));
 }
 
-/// Two characters of plain letters in UTF-16 are two bytes, each with a zero beside it.
+/// Detects two ASCII characters encoded as UTF-16.
 bool looks_like_utf16(std::string_view text) {
   if (text.size() < 4) return false;
   auto zeros = [text](std::size_t first) {
@@ -86,7 +86,7 @@ std::optional<std::string> from_utf16(std::string_view bytes, Encoding encoding)
   std::string text;
   for (std::size_t at = 0; at < bytes.size(); at += 2) {
     std::uint32_t point = unit(at);
-    if (point >= 0xD800 && point < 0xE000) {  // the first half of a pair, or a mistake
+    if (point >= 0xD800 && point < 0xE000) {  // must be a high surrogate
       const std::uint32_t low = at + 2 < bytes.size() ? unit(at += 2) : 0;
       if (point >= 0xDC00 || low < 0xDC00 || low >= 0xE000) return {};
       point = 0x10000 + ((point - 0xD800) << 10) + (low - 0xDC00);

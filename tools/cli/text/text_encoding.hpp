@@ -6,27 +6,27 @@
 #include <string>
 #include <string_view>
 
-/// How a text was saved: most tools write UTF-8, some of Windows put a mark before it or write UTF-16.
+/// Detects and converts text encodings.
 namespace starling::cli {
 
 enum class Encoding {
-  bytes,  ///< UTF-8, or no text at all: taken as it is
+  bytes,  ///< UTF-8 or binary; not converted
   utf16_little,
   utf16_big,
 };
 
 struct SavedAs {
   Encoding encoding{};
-  std::size_t mark_bytes{};  ///< before the text
+  std::size_t mark_bytes{};  ///< size of the byte-order mark
 };
 
-/// By its first bytes, up to four. An error names the encoding and what to do.
+/// Detects the encoding from up to four leading bytes. Fails for unsupported ones.
 std::expected<SavedAs, std::string> saved_as(std::string_view beginning);
 
-/// UTF-8 of a text in an encoding by its name, such as windows-1252. An error says what is wrong.
+/// Converts from a named encoding, such as windows-1252, to UTF-8.
 std::expected<std::string, std::string> from_named(std::string text, const std::string& encoding);
 
-/// UTF-8 of UTF-16. Nothing where the bytes are not whole characters.
+/// Converts UTF-16 to UTF-8. Returns nullopt for invalid input.
 std::optional<std::string> from_utf16(std::string_view bytes, Encoding encoding);
 
 }  // namespace starling::cli
