@@ -7,7 +7,7 @@ namespace {
 /// Connections established within this window count as simultaneous.
 constexpr Duration race = 5s;
 /// After this time, our unanswered dial no longer blocks the peer's.
-constexpr Duration promising = 500ms;
+constexpr Duration own_dial_timeout = 500ms;
 
 }  // namespace
 
@@ -17,8 +17,8 @@ bool replaces(const Candidate& fresh, const Candidate& present, Duration up_for)
   return fresh.dialler < present.dialler;
 }
 
-bool insists_on_own_dial(NodeId ours, NodeId theirs, Duration dialling_for) {
-  return ours < theirs && dialling_for < promising;
+bool prefers_own_dial(NodeId ours, NodeId theirs, Duration dialling_for) {
+  return ours < theirs && dialling_for < own_dial_timeout;
 }
 
 }  // namespace starling::links

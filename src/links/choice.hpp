@@ -18,6 +18,6 @@ struct Candidate {
 bool replaces(const Candidate& fresh, const Candidate& present, Duration up_for);
 
 /// Returns whether to reject the peer's connection because our pending dial will win.
-bool insists_on_own_dial(NodeId ours, NodeId theirs, Duration dialling_for);
+bool prefers_own_dial(NodeId ours, NodeId theirs, Duration dialling_for);
 
 }  // namespace starling::links

@@ -8,16 +8,16 @@ namespace starling::links {
 
 namespace {
 
-constexpr Duration hello_within = 5s;
+constexpr Duration hello_timeout = 5s;
 /// Short, because after a network partition a new dial succeeds sooner than TCP's next retransmission.
-constexpr Duration dialled_within = 1500ms;
+constexpr Duration dial_timeout = 1500ms;
 /// Distinguishes keepalive pings from membership probes. Protocol version 1 answers them too.
-constexpr std::uint64_t are_you_there = ~std::uint64_t{0};
+constexpr std::uint64_t keepalive_sequence = ~std::uint64_t{0};
 /// The standard Ethernet MTU.
 constexpr std::size_t full_packet_bytes = 1500;
 constexpr Duration full_packet_period = 1s;
-constexpr Duration frame_within = 30s;
-constexpr Duration goodbye_within = 2s;
+constexpr Duration frame_timeout = 30s;
+constexpr Duration close_timeout = 2s;
 /// Two of the largest frames.
 constexpr std::size_t output_bytes_max = 128 * 1024 * 1024;
 
@@ -33,7 +33,7 @@ Link::Link(const Driver& driver, LinkOwner& owner, const wire::Hello& ours, std:
       connected_(!dialled),
       begun_(driver.now()),
       waiting_since_(begun_),
-      silence_(begun_),
+      keepalive_(begun_),
       socket_(std::move(socket)) {
   socket_->serve(*this);
 }
@@ -85,27 +85,28 @@ void Link::close() {
 Packets Link::take_packets() {
   const Packets all = socket_->packets();
   const Packets before = std::exchange(counted_, all);
-  return {.sent = all.sent - before.sent, .again = all.again - before.again, .in_vain = all.in_vain};
+  return {
+      .sent = all.sent - before.sent, .again = all.again - before.again, .unanswered_retries = all.unanswered_retries};
 }
 
 std::optional<std::string_view> Link::overdue(Instant now) {
   const Duration waited = now - waiting_since_;
-  if (closing_) return waited > goodbye_within ? std::optional("timed out while closing") : std::nullopt;
+  if (closing_) return waited > close_timeout ? std::optional("timed out while closing") : std::nullopt;
   if (!up_)
-    return waited > (dialled_ ? dialled_within : hello_within) ? std::optional("no hello in time") : std::nullopt;
-  if (reader_.buffered() > 0 && waited > frame_within) return "a frame was begun and not finished in time";
+    return waited > (dialled_ ? dial_timeout : hello_timeout) ? std::optional("no hello in time") : std::nullopt;
+  if (reader_.buffered() > 0 && waited > frame_timeout) return "a frame was begun and not finished in time";
   return is_silent(now) ? std::optional("it does not answer") : std::nullopt;
 }
 
 bool Link::is_silent(Instant now) {
-  const auto verdict = silence_.look(now, sent_, sent_ - static_cast<std::int64_t>(socket_->unacknowledged()));
-  if (verdict == Silence::Verdict::ask || now >= next_full_packet_) ask(now);
-  return verdict == Silence::Verdict::give_up;
+  const auto verdict = keepalive_.poll(now, sent_, sent_ - static_cast<std::int64_t>(socket_->unacknowledged()));
+  if (verdict == Keepalive::Verdict::ask || now >= next_full_packet_) send_ping(now);
+  return verdict == Keepalive::Verdict::give_up;
 }
 
 /// Sends a ping. Busy links need one too, because small requests do not reveal that large packets are lost.
-void Link::ask(Instant now) {
-  wire::StreamPing question{.sequence = are_you_there};
+void Link::send_ping(Instant now) {
+  wire::StreamPing question{.sequence = keepalive_sequence};
   if (now >= next_full_packet_) {
     question.padding.assign(full_packet_bytes, '.');
     next_full_packet_ = now + full_packet_period;
@@ -115,10 +116,10 @@ void Link::ask(Instant now) {
 
 void Link::on_connected() {
   connected_ = true;
-  say_hello(*dialled_);
+  send_hello(*dialled_);
 }
 
-void Link::say_hello(wire::Version newest) {
+void Link::send_hello(wire::Version newest) {
   wire::Hello ours = ours_;
   ours.newest = newest;
   const std::size_t at = wire::begin_frame(socket_->output());
@@ -128,7 +129,7 @@ void Link::say_hello(wire::Version newest) {
 }
 
 void Link::on_bytes(BytesView bytes) {
-  silence_.on_bytes();
+  keepalive_.on_bytes();
   if (refused_) return;
   if (!up_ && reader_.buffered() == 0) speaker_ = wire::recognise(bytes);
   const bool between_frames = reader_.buffered() == 0;
@@ -156,12 +157,12 @@ void Link::on_frame(BytesView body, Instant now) {
 bool Link::is_for_link(const wire::Message& message) {
   const auto* ping = std::get_if<wire::StreamPing>(&message);
   const auto* ack = std::get_if<wire::StreamAck>(&message);
-  if (ping != nullptr && ping->sequence == are_you_there) {
-    send(wire::StreamAck{are_you_there});
+  if (ping != nullptr && ping->sequence == keepalive_sequence) {
+    send(wire::StreamAck{keepalive_sequence});
     return true;
   }
-  if (ack == nullptr || ack->sequence != are_you_there) return false;
-  silence_.on_answer();
+  if (ack == nullptr || ack->sequence != keepalive_sequence) return false;
+  keepalive_.on_answer();
   return true;
 }
 
@@ -184,19 +185,19 @@ void Link::on_hello_frame(BytesView body) {
     return close();
   }
   // Answer a node of another cluster too, so that it learns why we close.
-  if (!dialled_) say_hello(theirs_.newest == 1 ? 1 : ours_.newest);
+  if (!dialled_) send_hello(theirs_.newest == 1 ? 1 : ours_.newest);
   if (!allowed) return refuse(allowed.error());
   up_ = true;
   up_since_ = driver_.now();
   // In version 1, membership answers pings, and only once the node has a cluster.
-  if (version_ > 1) silence_.on_answer();
+  if (version_ > 1) keepalive_.on_answer();
   owner_.on_up(*this);
 }
 
 void Link::refuse(const Error& error) {
   refused_ = true;
-  const BytesView words = wire::words_at_peer_port(speaker_);
-  if (!up_ && !dialled_ && !words.empty()) socket_->output() += wire::refusal(speaker_, words);
+  const BytesView explanation = wire::words_at_peer_port(speaker_);
+  if (!up_ && !dialled_ && !explanation.empty()) socket_->output() += wire::refusal(speaker_, explanation);
   owner_.on_refused(*this, error);
   close();
 }

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "links/driver.hpp"
-#include "links/silence.hpp"
+#include "links/keepalive.hpp"
 #include "links/socket.hpp"
 #include "wire/frame.hpp"
 #include "wire/messages.hpp"
@@ -76,9 +76,9 @@ class Link final {
   std::optional<std::string_view> overdue(Instant now);
 
  private:
-  void say_hello(wire::Version newest);
+  void send_hello(wire::Version newest);
   void write_again(BytesView frames);
-  void ask(Instant now);
+  void send_ping(Instant now);
   bool is_silent(Instant now);
   /// Returns true for keepalive pings and their answers.
   bool is_for_link(const wire::Message& message);
@@ -104,7 +104,7 @@ class Link final {
   Instant next_full_packet_;
   Instant waiting_since_;  ///< start of the pending handshake, frame or close
   std::int64_t sent_{};    ///< bytes of frames
-  Silence silence_;
+  Keepalive keepalive_;
   Packets counted_;
   std::unique_ptr<Socket> socket_;
 };

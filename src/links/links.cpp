@@ -12,13 +12,13 @@ namespace starling::links {
 
 namespace {
 
-constexpr Duration first_pause = 50ms;
+constexpr Duration backoff_min = 50ms;
 /// Short, because a peer may return at any time and is unusable until redialled.
-constexpr Duration longest_pause = 800ms;
+constexpr Duration backoff_max = 800ms;
 /// How long frames wait for the peer's own dial after it rejected ours.
 constexpr Duration unwanted_pause_max = 400ms;
-constexpr Duration complain_again = 1min;
-constexpr std::size_t complaints_max = 1000;
+constexpr Duration refusal_log_period = 1min;
+constexpr std::size_t refusal_logs_max = 1000;
 constexpr std::size_t waiting_bytes_max = 64 * 1024 * 1024;
 constexpr std::size_t unknown_per_address_max = 64;
 constexpr std::size_t links_max = 8192;
@@ -46,7 +46,7 @@ void Links::introduce(NodeId node, const Address& address) {
     }
   }
   // The peer has been heard of, so skip the backoff.
-  if (peer.told_disconnected && peer.link == nullptr && peer.dialled == nullptr) dial(peer, ours_.newest);
+  if (peer.reported_disconnected && peer.link == nullptr && peer.dialled == nullptr) dial(peer, ours_.newest);
 }
 
 void Links::join(ClusterId cluster) {
@@ -65,8 +65,8 @@ std::size_t Links::send(NodeId to, const wire::Message& message) {
   const bool is_coming = peer.dialled != nullptr || peer.awaited;
   const bool may_wait = is_coming || (peer.address && driver_.now() >= peer.next_dial);
   if (!may_wait || peer.waiting.size() > waiting_bytes_max) {
-    give_back(to, message);
-    tell_disconnected(peer);
+    fail_undelivered(to, message);
+    report_disconnected(peer);
     return 0;
   }
   const std::size_t bytes = Link::append_frame(message, peer.waiting);
@@ -77,16 +77,16 @@ std::size_t Links::send(NodeId to, const wire::Message& message) {
 std::size_t Links::send(const Address& to, const wire::Message& message) {
   for (const Peer& peer : peers_)
     if (peer.link != nullptr && peer.link->theirs().peer == to) return send(peer.node, message);
-  Stranger& stranger = strangers_[to];
-  if (stranger.waiting.size() > waiting_bytes_max) return 0;
-  const std::size_t bytes = Link::append_frame(message, stranger.waiting);
-  if (stranger.dialled == nullptr) stranger.dialled = dial(to, ours_.newest);
-  if (stranger.dialled == nullptr) strangers_.erase(to);
+  UnknownPeer& unknown_peer = unknown_peers_[to];
+  if (unknown_peer.waiting.size() > waiting_bytes_max) return 0;
+  const std::size_t bytes = Link::append_frame(message, unknown_peer.waiting);
+  if (unknown_peer.dialled == nullptr) unknown_peer.dialled = dial(to, ours_.newest);
+  if (unknown_peer.dialled == nullptr) unknown_peers_.erase(to);
   return bytes;
 }
 
 void Links::accept(std::unique_ptr<Socket> socket, const Address& remote) {
-  bury();
+  destroy_lost();
   const auto unknown =
       std::ranges::count_if(links_, [&](const auto& link) { return !link->up() && link->remote().ip == remote.ip; });
   if (static_cast<std::size_t>(unknown) >= unknown_per_address_max || links_.size() >= links_max)
@@ -108,10 +108,10 @@ void Links::tick() {
   for (Peer& peer : peers_) {
     if (peer.link != nullptr) peer.loss.add(now, peer.link->take_packets());
     const bool idle = peer.link == nullptr && peer.dialled == nullptr;
-    const bool missed = peer.told_disconnected || !peer.waiting.empty();
+    const bool missed = peer.reported_disconnected || !peer.waiting.empty();
     if (idle && missed && peer.address && now >= peer.next_dial) dial(peer, ours_.newest);
   }
-  bury();
+  destroy_lost();
 }
 
 std::size_t Links::up() const {
@@ -123,7 +123,7 @@ std::vector<port::Problem> Links::problems() const {
   const Instant now = driver_.now();
   for (const Peer& peer : peers_) {
     if (peer.link == nullptr) continue;
-    if (peer.loss.swallows(now))
+    if (peer.loss.is_black_hole(now))
       found.push_back(
           {fmt::format("part of what is sent to {} never arrives, though the connection is there: requests fail by it",
                        to_string(peer.address)),
@@ -149,7 +149,7 @@ bool Links::wants(Link& link) {
   }
   Peer& peer = peer_of(node);
   const bool both_dial = peer.dialled != nullptr && peer.dialled != &link && !link.dialled();
-  if (both_dial && insists_on_own_dial(ours_.node, node, driver_.now() - peer.dialled->begun())) return false;
+  if (both_dial && prefers_own_dial(ours_.node, node, driver_.now() - peer.dialled->begun())) return false;
   if (peer.link == nullptr || replaces_present(link, *peer.link)) return true;
   // A node and its clone share an id. Frames queued for an address must go to the process listening there.
   Link& reader = link.theirs().peer == peer.link->theirs().peer ? *peer.link : link;
@@ -170,13 +170,13 @@ void Links::on_up(Link& link) {
   Peer& peer = peer_of(link.theirs().node);
   if (peer.dialled != nullptr) on_lost(*std::exchange(peer.dialled, nullptr), "the other end dialled too");
   if (Link* old = std::exchange(peer.link, &link)) {
-    const bool reborn = old->theirs().generation != link.theirs().generation;
+    const bool restarted = old->theirs().generation != link.theirs().generation;
     old->close();
-    if (reborn) tell_disconnected(peer);
+    if (restarted) report_disconnected(peer);
   }
   if (!peer.address) peer.address = link.theirs().peer;
   peer.pause = Duration::zero();
-  peer.told_disconnected = false;
+  peer.reported_disconnected = false;
   peer.awaited = false;
   link.send_frames(peer.waiting);
   link.send_frames(waiting);
@@ -194,10 +194,10 @@ Bytes Links::claim_waiting(Link& link) {
     // A different node now has this peer's address.
     if (peer.node != link.theirs().node) dial_failed(peer, false);
   }
-  const auto stranger = strangers_.find(link.remote());
-  if (stranger == strangers_.end() || stranger->second.dialled != &link) return {};
-  Bytes waiting = std::move(stranger->second.waiting);
-  strangers_.erase(stranger);
+  const auto unknown_peer = unknown_peers_.find(link.remote());
+  if (unknown_peer == unknown_peers_.end() || unknown_peer->second.dialled != &link) return {};
+  Bytes waiting = std::move(unknown_peer->second.waiting);
+  unknown_peers_.erase(unknown_peer);
   return waiting;
 }
 
@@ -207,10 +207,10 @@ void Links::on_message(Link& link, wire::Message&& message) { driver_.deliver(li
 void Links::on_older(Link& link) {
   for (Peer& peer : peers_)
     if (peer.dialled == &link) dial(peer, 1);
-  const auto stranger = strangers_.find(link.remote());
-  if (stranger != strangers_.end() && stranger->second.dialled == &link) {
-    stranger->second.dialled = dial(link.remote(), 1);
-    if (stranger->second.dialled == nullptr) strangers_.erase(stranger);
+  const auto unknown_peer = unknown_peers_.find(link.remote());
+  if (unknown_peer != unknown_peers_.end() && unknown_peer->second.dialled == &link) {
+    unknown_peer->second.dialled = dial(link.remote(), 1);
+    if (unknown_peer->second.dialled == nullptr) unknown_peers_.erase(unknown_peer);
   }
   on_lost(link, "it speaks an older version");
 }
@@ -219,10 +219,10 @@ void Links::on_refused(Link& link, const Error& error) {
   const auto kind = error.code == ErrorCode::wrong_cluster ? port::NoticeKind::wrong_cluster_seen
                                                            : port::NoticeKind::message_malformed;
   // A refused node keeps retrying, so log it only once a minute.
-  if (complaints_.size() >= complaints_max) complaints_.clear();
-  Instant& next = complaints_[{link.theirs().node, link.remote().ip}];
+  if (refusal_logs_.size() >= refusal_logs_max) refusal_logs_.clear();
+  Instant& next = refusal_logs_[{link.theirs().node, link.remote().ip}];
   const bool told_lately = driver_.now() < next;
-  if (!told_lately) next = driver_.now() + complain_again;
+  if (!told_lately) next = driver_.now() + refusal_log_period;
   driver_.notice({kind, told_lately ? port::Severity::count : port::Severity::warning, link.theirs().node,
                   fmt::format("peer connection with {} refused: {}", to_string(link.remote()), error.message)});
 }
@@ -238,14 +238,14 @@ void Links::on_lost(Link& link, std::string_view why) {
       dial_failed(peer, link.unwanted());
     } else if (peer.link == &link) {
       peer.link = nullptr;
-      peer.next_dial = driver_.now() + first_pause;
+      peer.next_dial = driver_.now() + backoff_min;
       driver_.log(port::Severity::info, fmt::format("connection to node {} at {} lost: {}", to_string(peer.node),
                                                     to_string(link.theirs().peer), why));
-      tell_disconnected(peer);
+      report_disconnected(peer);
     }
   }
-  const auto stranger = strangers_.find(link.remote());
-  if (stranger != strangers_.end() && stranger->second.dialled == &link) strangers_.erase(stranger);
+  const auto unknown_peer = unknown_peers_.find(link.remote());
+  if (unknown_peer != unknown_peers_.end() && unknown_peer->second.dialled == &link) unknown_peers_.erase(unknown_peer);
 }
 
 /// Dials an address or reuses a pending dial. With two outgoing connections, each end might keep a different one.
@@ -263,34 +263,34 @@ void Links::dial(Peer& peer, wire::Version newest) {
 }
 
 void Links::dial_failed(Peer& peer, bool unwanted) {
-  peer.pause = std::clamp(peer.pause * 2, first_pause, longest_pause);
+  peer.pause = std::clamp(peer.pause * 2, backoff_min, backoff_max);
   peer.next_dial = driver_.now() + peer.pause;
   peer.awaited = unwanted && peer.pause <= unwanted_pause_max;
   if (peer.awaited) return;
-  give_back(peer.node, std::exchange(peer.waiting, Bytes()));
-  tell_disconnected(peer);
+  fail_undelivered(peer.node, std::exchange(peer.waiting, Bytes()));
+  report_disconnected(peer);
 }
 
-void Links::give_back(NodeId to, BytesView frames) {
+void Links::fail_undelivered(NodeId to, BytesView frames) {
   wire::FrameReader reader(wire::frame_max);
   reader.feed(frames);
   for (auto body = reader.next(); body && *body; body = reader.next())
-    if (const auto message = wire::decode_message(**body, wire::newest_version)) give_back(to, *message);
+    if (const auto message = wire::decode_message(**body, wire::newest_version)) fail_undelivered(to, *message);
 }
 
-void Links::give_back(NodeId to, const wire::Message& message) {
+void Links::fail_undelivered(NodeId to, const wire::Message& message) {
   if (auto answer = answer_to_undelivered(message)) driver_.tell(port::MessageArrived{to, std::move(*answer)});
 }
 
-void Links::tell_disconnected(Peer& peer) {
-  peer.told_disconnected = true;
+void Links::report_disconnected(Peer& peer) {
+  peer.reported_disconnected = true;
   driver_.tell(port::PeerDisconnected{peer.node});
 }
 
 bool Links::is_lost(const Link& link) const { return std::ranges::find(lost_, &link) != lost_.end(); }
 
 /// Destroys dropped links, closing their sockets. Must not run inside a link's callback.
-void Links::bury() {
+void Links::destroy_lost() {
   std::erase_if(links_, [this](const auto& link) { return is_lost(*link); });
   lost_.clear();
 }

@@ -51,11 +51,11 @@ class Links final : private LinkOwner {
     Duration pause{};         ///< before the next dial
     Instant next_dial;
     bool awaited = false;  ///< it rejected our dial; its own is expected
-    bool told_disconnected = false;
+    bool reported_disconnected = false;
     PacketLoss loss;
   };
   /// A node known only by address. It becomes a Peer after its hello.
-  struct Stranger {
+  struct UnknownPeer {
     Link* dialled = nullptr;
     Bytes waiting;
   };
@@ -73,21 +73,21 @@ class Links final : private LinkOwner {
   void dial(Peer& peer, wire::Version newest);
   void dial_failed(Peer& peer, bool unwanted);
   /// Synthesises replies to queued messages that will never be sent.
-  void give_back(NodeId to, BytesView frames);
-  void give_back(NodeId to, const wire::Message& message);
+  void fail_undelivered(NodeId to, BytesView frames);
+  void fail_undelivered(NodeId to, const wire::Message& message);
   bool replaces_present(const Link& fresh, const Link& present) const;
   Bytes claim_waiting(Link& link);
-  void tell_disconnected(Peer& peer);
+  void report_disconnected(Peer& peer);
   bool is_lost(const Link& link) const;
-  void bury();
+  void destroy_lost();
 
   Driver& driver_;
   wire::Hello ours_;
   std::deque<Peer> peers_;  ///< in order of first use
   std::unordered_map<NodeId, Peer*> by_node_;
-  std::map<Address, Stranger> strangers_;
+  std::map<Address, UnknownPeer> unknown_peers_;
   std::vector<std::unique_ptr<Link>> links_;
-  std::map<std::pair<NodeId, std::array<std::uint8_t, 16>>, Instant> complaints_;  ///< earliest next log line
+  std::map<std::pair<NodeId, std::array<std::uint8_t, 16>>, Instant> refusal_logs_;  ///< earliest next log line
   std::vector<Link*> lost_;  ///< destroyed outside their callbacks
 };
 

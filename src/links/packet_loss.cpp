@@ -7,25 +7,25 @@ namespace starling::links {
 namespace {
 
 /// Counts expire after one to two windows.
-constexpr Duration stretch = 5s;
+constexpr Duration window = 5s;
 constexpr std::uint64_t again_min = 3;
 constexpr std::uint64_t percent_min = 5;
 /// This many retransmissions take over half a second.
-constexpr std::uint64_t in_vain_min = 2;
+constexpr std::uint64_t unanswered_retries_min = 2;
 
 }  // namespace
 
 void PacketLoss::add(Instant now, Packets news) {
-  if (now - present_.begun >= stretch) last_ = std::exchange(present_, {.begun = now, .packets = {}});
+  if (now - present_.begun >= window) last_ = std::exchange(present_, {.begun = now, .packets = {}});
   present_.packets.sent += news.sent;
   present_.packets.again += news.again;
-  if (news.in_vain >= in_vain_min) swallowed_ = now;
+  if (news.unanswered_retries >= unanswered_retries_min) black_hole_at_ = now;
 }
 
 std::optional<std::uint64_t> PacketLoss::percent(Instant now) const {
   Packets lately;
-  for (const Stretch& one : {present_, last_}) {
-    if (now - one.begun >= 2 * stretch) continue;
+  for (const Window& one : {present_, last_}) {
+    if (now - one.begun >= 2 * window) continue;
     lately.sent += one.packets.sent;
     lately.again += one.packets.again;
   }

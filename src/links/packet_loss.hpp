@@ -11,7 +11,7 @@ namespace starling::links {
 struct Packets {
   std::uint64_t sent{};
   std::uint64_t again{};
-  std::uint64_t in_vain{};  ///< retransmissions of the oldest unacknowledged packet; a gauge
+  std::uint64_t unanswered_retries{};  ///< retransmissions of the oldest unacknowledged packet; a gauge
 };
 
 /// Detects packet loss to a peer, which delays or fails requests while the link stays up.
@@ -21,18 +21,18 @@ class PacketLoss {
   /// Returns the recent retransmission percentage, or nullopt if negligible.
   std::optional<std::uint64_t> percent(Instant now) const;
   /// Returns whether a packet recently stayed unacknowledged despite retransmissions.
-  bool swallows(Instant now) const { return swallowed_ && now - *swallowed_ < remembered; }
+  bool is_black_hole(Instant now) const { return black_hole_at_ && now - *black_hole_at_ < remembered; }
 
  private:
-  struct Stretch {
+  struct Window {
     Instant begun;
     Packets packets;
   };
   static constexpr Duration remembered = 10s;
 
-  Stretch present_;
-  Stretch last_;
-  std::optional<Instant> swallowed_;
+  Window present_;
+  Window last_;
+  std::optional<Instant> black_hole_at_;
 };
 
 }  // namespace starling::links

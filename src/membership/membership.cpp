@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "membership/hearsay.hpp"
 #include "membership/precedence.hpp"
+#include "membership/rumours.hpp"
 #include "wire/codec.hpp"
 
 namespace starling::membership {
@@ -109,7 +109,7 @@ void Membership::on_datagram(Address from, BytesView bytes, Instant now, port::O
   const Sender sender = sender_of(from, *datagram, bytes.size());
   hear_epoch(sender.node, datagram->epoch);
   for (const auto& update : datagram->updates) {
-    const bool appeared = hear(as_hearsay(update, view_.members()), now, out);
+    const bool appeared = hear(discount_rumour(update, view_.members()), now, out);
     // One that is new, or back, speaks for itself: let each learn at once what the other knows.
     if (appeared && update.node == sender.node) out.send(sender.node, our_state());
     if (is_verdict_on_suspect(update, view_.members())) view_.confirm(update.node);
@@ -177,7 +177,7 @@ void Membership::on_message(NodeId from, const wire::PushPull& state, Instant no
   broken_.erase(from);
   if (!is_started()) return;
   hear_epoch(from, state.epoch);
-  for (const auto& update : state.members) hear(as_hearsay(update, view_.members()), now, out);
+  for (const auto& update : state.members) hear(discount_rumour(update, view_.members()), now, out);
   const bool is_introduction = state.members.size() == 1;
   if (state.reply_wanted)
     out.send(from, our_state(/*reply_wanted=*/false));

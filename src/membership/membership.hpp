@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "base/random.hpp"
-#include "membership/breaks.hpp"
 #include "membership/config.hpp"
 #include "membership/courier.hpp"
+#include "membership/flap_detector.hpp"
 #include "membership/outreach.hpp"
 #include "membership/probe.hpp"
 #include "membership/push_pull.hpp"
@@ -74,7 +74,7 @@ class Membership final : public port::Peers {
   bool reachable(NodeId node) const override;
   bool suspected(NodeId node) const override;
   wire::Version speaks(NodeId node) const override;
-  const Breaks& breaks() const { return breaks_; }
+  const FlapDetector& breaks() const { return breaks_; }
   const Strangers& strangers() const { return strangers_; }
 
   /// The version of the peer protocol that every member of the ring speaks, the absent included, as far as was heard.
@@ -135,7 +135,7 @@ class Membership final : public port::Peers {
   Instant last_gossip_{};
   Instant next_question_{};
   std::set<NodeId> broken_;
-  Breaks breaks_;
+  FlapDetector breaks_;
   EpochHeard highest_epoch_;
 };
 

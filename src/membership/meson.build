@@ -1,5 +1,5 @@
 membership_sources = files(
-  'bounds.cpp', 'breaks.cpp', 'config.cpp', 'courier.cpp', 'dissemination.cpp', 'hearsay.cpp', 'members.cpp',
+  'bounds.cpp', 'flap_detector.cpp', 'config.cpp', 'courier.cpp', 'dissemination.cpp', 'rumours.cpp', 'members.cpp',
   'membership.cpp', 'precedence.cpp', 'probe.cpp', 'push_pull.cpp', 'relay.cpp', 'rotation.cpp', 'stranger.cpp',
   'suspicion.cpp', 'view.cpp')
 membership_planted = files('outreach.cpp', 'self.cpp')

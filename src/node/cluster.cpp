@@ -8,7 +8,7 @@ namespace starling::node {
 
 namespace {
 
-constexpr Duration look_period = 1s;
+constexpr Duration poll_period = 1s;
 
 coordinator::Config coordinator_config(const Config& config) {
   coordinator::Config requests;
@@ -43,7 +43,7 @@ Cluster::Cluster(Rooms& rooms, ring::Ring ring)
   book.open(std::move(ring));
 }
 
-void Cluster::enter(bool in_doubt, const wire::Life& before, Instant now, port::Outbox& out) {
+void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port::Outbox& out) {
   out.add(port::JoinedCluster{record.cluster});
   recovering.start(in_doubt, ring(), boot.node, tickets, out);
   membership.on_ring(book.epoch(), member_ids(ring()));
@@ -58,7 +58,7 @@ void Cluster::enter(bool in_doubt, const wire::Life& before, Instant now, port::
     repair.repair_now({lacking.begin(), lacking.end()}, view(now), out);
   votes.on_ring(ring());
   changes.start(*this, now, out);
-  look_later(now, out);
+  schedule_poll(now, out);
 }
 
 void Cluster::on_config_changed(Instant now, port::Outbox& out) {
@@ -85,7 +85,7 @@ void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
 
 void Cluster::on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
   actor_check.on_timer(ticket, now, out);
-  if (ticket == look_timer_) look_around(now, out);
+  if (ticket == poll_timer_) poll_members(now, out);
 }
 
 void Cluster::on_node_stored(port::Ticket ticket, const Result<storage::Answer>& answer, Instant now,
@@ -97,21 +97,21 @@ void Cluster::on_node_stored(port::Ticket ticket, const Result<storage::Answer>&
 }
 
 /// Records the members' reachability and addresses for the status, the log and the next start.
-void Cluster::look_around(Instant now, port::Outbox& out) {
-  attendance.look(ring(), membership, now);
-  quorum_watch.look(
+void Cluster::poll_members(Instant now, port::Outbox& out) {
+  sightings.poll(ring(), membership, now);
+  quorum_watch.poll(
       ring(), membership, [this](NodeId node) { return full_name_of(membership, node); }, out);
   if (book_saved_ != membership.book_version()) {
     book_saved_ = membership.book_version();
     book_saving_ = tickets.next();
     out.store(book_saving_, storage::SaveRecord{book_record_name, encode_book(membership.members())});
   }
-  look_later(now, out);
+  schedule_poll(now, out);
 }
 
-void Cluster::look_later(Instant now, port::Outbox& out) {
-  look_timer_ = tickets.next();
-  out.arm(look_timer_, now + look_period);
+void Cluster::schedule_poll(Instant now, port::Outbox& out) {
+  poll_timer_ = tickets.next();
+  out.arm(poll_timer_, now + poll_period);
 }
 
 void Cluster::after_step(Instant now, port::Outbox& out) {
@@ -120,11 +120,11 @@ void Cluster::after_step(Instant now, port::Outbox& out) {
     actor_check.doubt_all(ring(), out);
   }
   if (auto lacking = transfer.take_lacking()) repair.on_lacking(*std::move(lacking), view(now), out);
-  see_to_losses(now, out);
+  handle_data_loss(now, out);
   changes.after_step(*this, now, out);
 }
 
-void Cluster::see_to_losses(Instant now, port::Outbox& out) {
+void Cluster::handle_data_loss(Instant now, port::Outbox& out) {
   if (actor_check.rolled_back() && !std::exchange(rolled_back_, true)) {
     const auto ours = ring().partitions_of(boot.node);
     recovering.add(ours, "was rolled back, according to its peers", tickets, out);
@@ -143,12 +143,12 @@ void Cluster::see_to_losses(Instant now, port::Outbox& out) {
                     out);
 }
 
-void Cluster::see_to_the_lost(Instant now, port::Outbox& out) {
+void Cluster::handle_lost_peers(Instant now, port::Outbox& out) {
   if (auto heard = membership.newer_epoch()) book.on_epoch_seen(heard->from, heard->epoch, now, out);
   for (const NodeId node : membership.take_lost()) coordinator.on_peer_lost(node, view(now), out);
 }
 
-void Cluster::see_to_the_unhinted(Instant now, port::Outbox& out) {
+void Cluster::handle_refused_hints(Instant now, port::Outbox& out) {
   for (const NodeId node : coordinator.take_unhinted()) repair.on_hint_refused(node, view(now), out);
 }
 

@@ -7,9 +7,9 @@
 #include "coordinator/coordinator.hpp"
 #include "handoff/handoff.hpp"
 #include "membership/membership.hpp"
-#include "node/attendance.hpp"
 #include "node/change_requests.hpp"
 #include "node/config.hpp"
+#include "node/last_seen.hpp"
 #include "node/quorum_watch.hpp"
 #include "node/reaches.hpp"
 #include "node/ring_changes.hpp"
@@ -23,7 +23,7 @@
 #include "topology/new_lineage.hpp"
 #include "topology/ring_book.hpp"
 #include "transfer/transfer.hpp"
-#include "wire/life.hpp"
+#include "wire/boot_id.hpp"
 
 namespace starling::node {
 
@@ -44,7 +44,7 @@ struct Cluster {
   bool stranger() const { return ring().find(boot.node) == nullptr; }
 
   /// Starts the modules. `in_doubt`: the data directory may be incomplete. `before`: our last boot known to peers.
-  void enter(bool in_doubt, const wire::Life& before, Instant now, port::Outbox& out);
+  void enter(bool in_doubt, const wire::BootId& before, Instant now, port::Outbox& out);
   /// Applies reloaded rates, periods, quorums and timeouts.
   void on_config_changed(Instant now, port::Outbox& out);
   void on_connected(NodeId node, Instant now, port::Outbox& out);
@@ -55,9 +55,9 @@ struct Cluster {
   /// Reacts to rollbacks, data loss and ring changes found during a step.
   void after_step(Instant now, port::Outbox& out);
   /// Stops requests from waiting for members that are down.
-  void see_to_the_lost(Instant now, port::Outbox& out);
+  void handle_lost_peers(Instant now, port::Outbox& out);
   /// Schedules anti-entropy where hints were refused.
-  void see_to_the_unhinted(Instant now, port::Outbox& out);
+  void handle_refused_hints(Instant now, port::Outbox& out);
 
   // Owned by the node.
   const Config& config;
@@ -75,7 +75,7 @@ struct Cluster {
   topology::NewLineage new_lineage;
   RingChanges changes;
   ChangeRequests change_requests;
-  Attendance attendance;
+  LastSeen sightings;
   QuorumWatch quorum_watch;
   Reaches reaches;
   replica::Replica replica;
@@ -90,11 +90,11 @@ struct Cluster {
   bool fenced{};  ///< this node was removed by force
 
  private:
-  void look_around(Instant now, port::Outbox& out);
-  void look_later(Instant now, port::Outbox& out);
-  void see_to_losses(Instant now, port::Outbox& out);
+  void poll_members(Instant now, port::Outbox& out);
+  void schedule_poll(Instant now, port::Outbox& out);
+  void handle_data_loss(Instant now, port::Outbox& out);
 
-  port::Ticket look_timer_;
+  port::Ticket poll_timer_;
   port::Ticket book_saving_;
   std::uint64_t book_saved_{};
   bool rolled_back_{};  ///< a rollback has put all partitions into recovery

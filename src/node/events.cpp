@@ -45,7 +45,7 @@ void EventDispatch::begin(port::MessageArrived&& event) const {
 }
 
 void EventDispatch::operator()(port::DatagramArrived&& event) {
-  if (const auto call = wire::decode_life_call(event.bytes)) return rooms.on_life_call(event.from, *call, now, out);
+  if (const auto call = wire::decode_boot_id_query(event.bytes)) return rooms.on_life_call(event.from, *call, now, out);
   rooms.membership.on_datagram(event.from, event.bytes, now, out);
 }
 
@@ -128,7 +128,7 @@ void EventDispatch::operator()(port::PeerDisconnected&& event) {
 }
 
 void EventDispatch::operator()(port::SeedsResolved&& event) {
-  rooms.life_check.on_seeds(event.seeds, out);
+  rooms.boot_id_check.on_seeds(event.seeds, out);
   if (!event.seeds.empty()) {          // else the names could not be looked up just now
     rooms.config.seeds = event.seeds;  // where a stranger asks
     if (!rooms.cluster) rooms.founding.on_seeds(event.seeds);

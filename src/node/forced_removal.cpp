@@ -52,7 +52,7 @@ std::vector<NodeId> alive_lately(const Cluster& cluster, std::span<const NodeId>
   std::ranges::copy_if(gone, std::back_inserter(alive), [&](NodeId node) {
     const auto* known = cluster.membership.find(node);
     const bool said_goodbye = known != nullptr && known->state == wire::MemberState::left;
-    return !said_goodbye && now < cluster.attendance.last_seen(node).value_or(cluster.started) + lately;
+    return !said_goodbye && now < cluster.sightings.last_seen(node).value_or(cluster.started) + lately;
   });
   return alive;
 }

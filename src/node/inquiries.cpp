@@ -72,7 +72,7 @@ void InquiryDispatch::operator()(port::StatusRequest&&) {
                              rooms.membership.breaks().repeated(now)});
   if (rooms.cluster) {
     add_change(*rooms.cluster, now, status);
-    if (auto problem = rooms.stranger.lingers(*rooms.cluster)) status.problems.push_back(*std::move(problem));
+    if (auto problem = rooms.stranger.handover_problem(*rooms.cluster)) status.problems.push_back(*std::move(problem));
     rooms.cluster->changes.ask_around(*rooms.cluster, now, out);
     status.others = rooms.cluster->reaches.told(rooms.cluster->view(now));
     rooms.cluster->reaches.ask(rooms.cluster->view(now), rooms.boot.node, out);
@@ -113,7 +113,7 @@ void InquiryDispatch::operator()(port::RepairNowRequest&& request) {
 }
 
 void InquiryDispatch::operator()(port::ChangeRequest&& request) {
-  rooms.troubles.is_no_request(client);
+  rooms.troubles.exclude(client);
   if (!refused()) rooms.cluster->change_requests.on_client(*rooms.cluster, client, std::move(request), now, out);
 }
 
@@ -139,7 +139,7 @@ void InquiryDispatch::operator()(port::StatsRequest&&) {
 }
 
 void InquiryDispatch::operator()(port::InitRequest&& request) {
-  rooms.troubles.is_no_request(client);
+  rooms.troubles.exclude(client);
   if (rooms.life == Rooms::Life::stopping) {
     refused();
     return;

@@ -40,7 +40,7 @@ LostQuorums lost_quorums(const ring::Ring& ring, const port::Peers& peers) {
   return lost;
 }
 
-void QuorumWatch::look(const ring::Ring& ring, const port::Peers& peers, const NameOf& name_of, port::Outbox& out) {
+void QuorumWatch::poll(const ring::Ring& ring, const port::Peers& peers, const NameOf& name_of, port::Outbox& out) {
   const LostQuorums lost = lost_quorums(ring, peers);
   const bool lasts = std::exchange(was_lost_, lost.partitions > 0) && lost.partitions > 0;
   if (lasts && lost.partitions > told_) {

@@ -23,7 +23,7 @@ class QuorumWatch {
   using NameOf = std::function<std::string(NodeId)>;
 
   /// Checks the quorums. Ignores a loss seen in only one poll, which is usually a reconnect.
-  void look(const ring::Ring& ring, const port::Peers& peers, const NameOf& name_of, port::Outbox& out);
+  void poll(const ring::Ring& ring, const port::Peers& peers, const NameOf& name_of, port::Outbox& out);
 
  private:
   std::uint32_t told_{};  ///< partitions last reported

@@ -51,7 +51,7 @@ Rooms::Rooms(Config configured, storage::BootRecord booted, Random chance)
       founding(founding_config(config, boot), memory.cluster, random.fork()),
       votes(boot.node, random.fork()),
       membership(config.gossip, self_update(config, boot), random.fork()),
-      life_check(boot, config.peer, tickets),
+      boot_id_check(boot, config.peer, tickets),
       recovering(boot) {}
 
 void Rooms::after_step(std::size_t effects_before, Instant now, port::Outbox& out) {
@@ -60,14 +60,14 @@ void Rooms::after_step(std::size_t effects_before, Instant now, port::Outbox& ou
     cluster->after_step(now, out);
     stranger.after_step(*this, *cluster, now, out);
     start.take_place(*this, *cluster, now, out);
-    cluster->see_to_the_lost(now, out);
+    cluster->handle_lost_peers(now, out);
   }
   see_to_requests(effects_before, now, out);
   if (life == Life::stopping) finish_stop(now, out);
 }
 
 void Rooms::see_to_requests(std::size_t effects_before, Instant now, port::Outbox& out) {
-  if (cluster) cluster->see_to_the_unhinted(now, out);
+  if (cluster) cluster->handle_refused_hints(now, out);
   const bool hint_left = heed_effects(effects_before, now, out);
   if (hint_left) cluster->handoff.on_hint_left(cluster->view(now), out);
 }
@@ -79,7 +79,7 @@ bool Rooms::heed_effects(std::size_t effects_before, Instant now, port::Outbox& 
     if (const auto* store = std::get_if<port::Store>(&effect))
       hint_left = hint_left || leaves_hint(store->command);
     else if (const auto* answer = std::get_if<port::AnswerClient>(&effect))
-      troubles.heed(*answer, now);
+      troubles.record(*answer, now);
     else if (std::holds_alternative<port::Halt>(effect))
       life = Life::halted;
   }
@@ -109,8 +109,8 @@ void Rooms::halt(std::string why, port::Outbox& out) {
 }
 
 /// Also while this node is asking itself: a whole cluster may be starting.
-void Rooms::on_life_call(Address from, const wire::LifeCall& call, Instant now, port::Outbox& out) {
-  if (!call.asks) return life_check.on_answer(call, now, out);
+void Rooms::on_life_call(Address from, const wire::BootIdQuery& call, Instant now, port::Outbox& out) {
+  if (!call.asks) return boot_id_check.on_answer(call, now, out);
   if (!memory.cluster || call.cluster != memory.cluster->cluster) return;
   const auto answer = [&](const wire::MemberUpdate* known) {
     out.send_datagram(from, wire::encode(recovery::answer_to(call, boot.node, known)));
@@ -122,7 +122,7 @@ void Rooms::on_life_call(Address from, const wire::LifeCall& call, Instant now, 
 }
 
 void Rooms::on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
-  life_check.on_timer(ticket, now, out);
+  boot_id_check.on_timer(ticket, now, out);
   disk.on_timer(ticket, tickets, out);
   if (cluster) cluster->on_node_timer(ticket, now, out);
 }

@@ -5,15 +5,15 @@
 #include <string>
 
 #include "membership/membership.hpp"
-#include "node/chunk_pace.hpp"
+#include "node/chunk_pacer.hpp"
 #include "node/cluster.hpp"
 #include "node/disk_watch.hpp"
+#include "node/former_member.hpp"
 #include "node/memory_of_cluster.hpp"
 #include "node/node.hpp"
-#include "node/request_troubles.hpp"
+#include "node/request_failures.hpp"
 #include "node/start.hpp"
-#include "node/stranger.hpp"
-#include "recovery/life_check.hpp"
+#include "recovery/boot_id_check.hpp"
 #include "recovery/recovering.hpp"
 #include "topology/founding.hpp"
 #include "topology/register.hpp"
@@ -35,7 +35,7 @@ struct Rooms {
   void see_to_requests(std::size_t effects_before, Instant now, port::Outbox& out);
   void stop(Instant now, port::Outbox& out);
   void halt(std::string why, port::Outbox& out);
-  void on_life_call(Address from, const wire::LifeCall& call, Instant now, port::Outbox& out);
+  void on_life_call(Address from, const wire::BootIdQuery& call, Instant now, port::Outbox& out);
   void on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out);
   void on_node_stored(port::Ticket ticket, const Result<storage::Answer>& answer, Instant now, port::Outbox& out);
   /// Why clients are not served, for them to read; empty when they are.
@@ -54,12 +54,12 @@ struct Rooms {
   topology::Founding founding;
   topology::Register votes;
   membership::Membership membership;
-  recovery::LifeCheck life_check;
+  recovery::BootIdCheck boot_id_check;
   recovery::Recovering recovering;
-  ChunkPace chunk_pace;
+  ChunkPacer chunk_pace;
   DiskWatch disk;
-  RequestTroubles troubles;
-  Stranger stranger;
+  RequestFailures troubles;
+  FormerMember stranger;
   std::optional<Cluster> cluster;  ///< once there is a ring
 
  private:

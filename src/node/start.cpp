@@ -13,11 +13,11 @@ namespace starling::node {
 namespace {
 
 using Life = Rooms::Life;
-using Verdict = recovery::LifeCheck::Verdict;
+using Verdict = recovery::BootIdCheck::Verdict;
 
 /// How long readiness waits for a majority: stopped members count as unreachable until their hello. The cluster's
 /// periodic poll ensures that this timeout is checked.
-constexpr Duration majority_within = 1s;
+constexpr Duration majority_timeout = 1s;
 
 bool founds_alone(const Config& config) {
   const bool no_seeds = config.seeds.empty() && !config.seeds_named;
@@ -60,11 +60,11 @@ void begin_membership(Rooms& rooms, topology::Founded founded, Instant now, port
       port::NoticeKind::cluster_founded, port::Severity::info, {},
       fmt::format("this node is one of {} members of cluster {} now", members, to_string(cluster.record.cluster)));
   out.store(rooms.tickets.next(),
-            storage::SaveRecord{recovery::LifeCheck::record_name,
-                                rooms.life_check.record_of({rooms.boot.generation, rooms.boot.nonce})});
+            storage::SaveRecord{recovery::BootIdCheck::record_name,
+                                rooms.boot_id_check.record_of({rooms.boot.generation, rooms.boot.nonce})});
   if (rooms.config.init == InitMode::automatic && founds_alone(rooms.config))
     out.store(rooms.tickets.next(), storage::SaveRecord{lone_record_name, "1"});
-  cluster.enter(false, rooms.life_check.latest(), now, out);
+  cluster.enter(false, rooms.boot_id_check.latest(), now, out);
   rooms.membership.trust_ourselves();
   if (rooms.life == Life::waiting)
     become_ready(rooms, cluster, out);  // nothing was ever written, so there is no actor to confirm
@@ -72,10 +72,10 @@ void begin_membership(Rooms& rooms, topology::Founded founded, Instant now, port
 
 void return_to_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
   storage::BootRecord& boot = rooms.boot;
-  const Verdict verdict = rooms.life_check.verdict();
+  const Verdict verdict = rooms.boot_id_check.verdict();
   Cluster& cluster = rooms.cluster.emplace(rooms, *rooms.memory.ring);
   const bool in_doubt = boot.elsewhere && (!boot.whole || verdict == Verdict::unheard);
-  cluster.enter(in_doubt, rooms.life_check.latest(), now, out);
+  cluster.enter(in_doubt, rooms.boot_id_check.latest(), now, out);
   boot.generation = rooms.membership.self().generation;
   if (verdict != Verdict::unheard) rooms.membership.trust_ourselves();
   // The actors of an incomplete directory were already put in doubt when it was opened.
@@ -98,7 +98,7 @@ void Start::begin(Rooms& rooms, Instant now, port::Outbox& out) const {
   if (memory.ring) {
     if (auto resumed = rooms.votes.resume(memory.vote); !resumed)
       return rooms.halt("the vote on the next ring in the data directory cannot be read: empty the directory", out);
-    rooms.life_check.start(*memory.ring, known_members(rooms.boot, *memory.cluster), seeds, now, out);
+    rooms.boot_id_check.start(*memory.ring, known_members(rooms.boot, *memory.cluster), seeds, now, out);
   } else if (!memory.pending_founding.empty()) {
     // The vote is binding, so an unreadable one must stop the node.
     if (auto resumed = rooms.founding.resume(memory.pending_founding, now, out); !resumed)
@@ -112,15 +112,15 @@ void Start::begin(Rooms& rooms, Instant now, port::Outbox& out) const {
 
 void Start::find_ring(Rooms& rooms, Instant now, port::Outbox& out) {
   if (auto founded = rooms.founding.take_founded()) return begin_membership(rooms, *std::move(founded), now, out);
-  const recovery::LifeCheck& check = rooms.life_check;
-  const bool saving = life_saving_ != port::Ticket{};
+  const recovery::BootIdCheck& check = rooms.boot_id_check;
+  const bool saving = boot_id_saving_ != port::Ticket{};
   if (check.verdict() == Verdict::none || rooms.life != Life::waiting || saving) return;
-  if (check.verdict() == Verdict::copy) return rooms.halt(check.why_copy(), out);
+  if (check.verdict() == Verdict::copy) return rooms.halt(check.clone_message(), out);
   // Persist the new boot id before announcing it.
   const Generation next{std::max(rooms.boot.generation.value, check.latest().generation.value + 1)};
-  life_saving_ = rooms.tickets.next();
-  out.store(life_saving_,
-            storage::SaveRecord{recovery::LifeCheck::record_name, check.record_of({next, rooms.boot.nonce})});
+  boot_id_saving_ = rooms.tickets.next();
+  out.store(boot_id_saving_,
+            storage::SaveRecord{recovery::BootIdCheck::record_name, check.record_of({next, rooms.boot.nonce})});
 }
 
 void Start::on_stored(Rooms& rooms, port::Ticket ticket, const Result<storage::Answer>& answer, Instant now,
@@ -128,7 +128,7 @@ void Start::on_stored(Rooms& rooms, port::Ticket ticket, const Result<storage::A
   // Continue on a full disk, though the next start will not recognise this boot id. After a disk failure, the id must
   // not be announced.
   const bool kept = answer || answer.error().code == ErrorCode::disk_full;
-  if (ticket == life_saving_ && kept && rooms.life == Life::waiting) return_to_cluster(rooms, now, out);
+  if (ticket == boot_id_saving_ && kept && rooms.life == Life::waiting) return_to_cluster(rooms, now, out);
 }
 
 void Start::take_place(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) {
@@ -138,7 +138,7 @@ void Start::take_place(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox
   if (rooms.life != Life::confirming || !cluster.actor_check.done()) return;
   if (!confirmed_) confirmed_ = now;
   const bool in_reach = lost_quorums(cluster.ring(), cluster.membership).partitions == 0;
-  if (in_reach || now - *confirmed_ >= majority_within) become_ready(rooms, cluster, out);
+  if (in_reach || now - *confirmed_ >= majority_timeout) become_ready(rooms, cluster, out);
 }
 
 }  // namespace starling::node

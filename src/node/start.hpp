@@ -26,7 +26,7 @@ class Start {
                  port::Outbox& out) const;
 
  private:
-  port::Ticket life_saving_;
+  port::Ticket boot_id_saving_;
   std::optional<Instant> confirmed_;  ///< when the actors were confirmed
 };
 

@@ -18,12 +18,12 @@ void note(int) {
 
 }  // namespace
 
-void heed_hang_ups() { std::signal(SIGHUP, note); }
+void install_sighup_handler() { std::signal(SIGHUP, note); }
 
 HangUp::HangUp(Loop& loop, std::function<void()> heard)
     : heard_(std::move(heard)), waker_([&loop](uv_async_t* waker) {
         return uv_async_init(loop.get(), waker, [](uv_async_t* woken) {
-          if (woken->data != nullptr) static_cast<HangUp*>(woken->data)->look();
+          if (woken->data != nullptr) static_cast<HangUp*>(woken->data)->poll();
         });
       }) {
   waker_->data = this;
@@ -34,7 +34,7 @@ HangUp::HangUp(Loop& loop, std::function<void()> heard)
 
 HangUp::~HangUp() { to_wake = nullptr; }
 
-void HangUp::look() {
+void HangUp::poll() {
   if (hung_up.exchange(false)) heard_();
 }
 

@@ -9,7 +9,7 @@ namespace starling::runtime {
 
 /// Installs the handler for SIGHUP, which means a reload or a closed terminal. A signal that arrives while no HangUp
 /// exists is kept for the next one.
-void heed_hang_ups();
+void install_sighup_handler();
 
 class HangUp {
  public:
@@ -19,7 +19,7 @@ class HangUp {
   HangUp& operator=(const HangUp&) = delete;
 
  private:
-  void look();
+  void poll();
 
   std::function<void()> heard_;
   Handle<uv_async_t> waker_;

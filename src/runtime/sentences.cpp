@@ -15,10 +15,10 @@ bool is_hex(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); }
 bool is_in_word(char c) { return is_hex(c) || (c >= 'g' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
 /// Returns the default text for a notice, such as "member joined".
-std::string words_of(port::NoticeKind kind) {
-  std::string words(port::name_of(kind));
-  std::ranges::replace(words, '_', ' ');
-  return words;
+std::string default_message(port::NoticeKind kind) {
+  std::string text(port::name_of(kind));
+  std::ranges::replace(text, '_', ' ');
+  return text;
 }
 
 }  // namespace
@@ -26,7 +26,7 @@ std::string words_of(port::NoticeKind kind) {
 std::string sentence_of(const port::Notice& notice) {
   using port::NoticeKind;
   const std::string who = notice.about ? "node " + to_string(notice.about) : "this node";
-  if (notice.detail.empty()) return fmt::format("{}: {}", who, words_of(notice.kind));
+  if (notice.detail.empty()) return fmt::format("{}: {}", who, default_message(notice.kind));
   switch (notice.kind) {
     // These details are predicates; the node is their subject.
     case NoticeKind::node_ready:

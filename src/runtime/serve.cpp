@@ -189,7 +189,7 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
 Result<> serve(const Settings& settings, const ReadSettings& again) {
   const LogFile log_file;
   prepare_process();
-  heed_hang_ups();
+  install_sighup_handler();
   StartJob start;
   Log waiting_log(settings.log.level, settings.log.format, settings.node.name);
   const auto found = wait_for_endpoints(settings, waiting_log);

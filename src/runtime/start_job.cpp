@@ -13,12 +13,12 @@ namespace starling::runtime {
 namespace {
 
 /// After this many missed extensions, the service manager considers the node hung.
-constexpr int patience = 3;
+constexpr int missed_extensions_max = 3;
 /// Longer than an automatic join or cluster creation takes.
 constexpr std::uint64_t operator_after_ms = 10'000;
 
-void ask_for_time(const std::stop_token& over, std::chrono::milliseconds every) {
-  const std::chrono::microseconds more = every * patience;
+void extend_timeout(const std::stop_token& over, std::chrono::milliseconds every) {
+  const std::chrono::microseconds more = every * missed_extensions_max;
   std::mutex mutex;
   std::condition_variable_any sleeping;
   std::unique_lock lock(mutex);
@@ -31,7 +31,7 @@ void ask_for_time(const std::stop_token& over, std::chrono::milliseconds every) 
 }  // namespace
 
 StartJob::StartJob(std::chrono::milliseconds every) {
-  if (has_service_manager()) asking_ = std::jthread(ask_for_time, every);
+  if (has_service_manager()) asking_ = std::jthread(extend_timeout, every);
 }
 
 void StartJob::over(std::string_view state) {

@@ -37,9 +37,9 @@ bool has_left(const Conditions& conditions, const ring::Ring& ring, HostIndex ho
 }
 
 /// The nodes known to take part in a request.
-class Cast {
+class Participants {
  public:
-  Cast(const Conditions& conditions, const Grace& grace, const Attempt& attempt)
+  Participants(const Conditions& conditions, const Grace& grace, const Attempt& attempt)
       : conditions_(conditions),
         settled_(attempt.began - grace.settled),
         noticed_(attempt.began - grace.noticed),
@@ -53,9 +53,9 @@ class Cast {
       if (!host) return false;
       (is_absent(*host) ? absent : present_).push_back(*host);
     }
-    if (!is_well(asked_, ring, partition)) return false;
+    if (!is_healthy(asked_, ring, partition)) return false;
     for (const HostIndex host : present_) {
-      if (!is_well(host, ring, partition) || !conditions_.are(asked_, host, Way::open, settled_)) return false;
+      if (!is_healthy(host, ring, partition) || !conditions_.are(asked_, host, Way::open, settled_)) return false;
       for (const HostIndex other : present_)
         if (!conditions_.are(host, other, Way::open, settled_)) return false;
       for (const HostIndex other : absent)
@@ -71,17 +71,17 @@ class Cast {
   }
   std::vector<HostIndex> writers() const {
     std::vector<HostIndex> writers = present_;
-    std::erase_if(writers, [&](HostIndex host) { return !conditions_.is(host, Machine::well, settled_); });
+    std::erase_if(writers, [&](HostIndex host) { return !conditions_.is(host, Machine::healthy, settled_); });
     return writers;
   }
 
  private:
   bool is_gone(HostIndex host) const { return conditions_.is(host, Machine::gone, noticed_); }
   bool is_absent(HostIndex host) const { return is_gone(host) || conditions_.are(asked_, host, Way::cut, noticed_); }
-  bool is_well(HostIndex host, const ring::Ring& ring, PartitionId partition) const {
+  bool is_healthy(HostIndex host, const ring::Ring& ring, PartitionId partition) const {
     const ring::Ring* theirs = conditions_.ring_of(host, settled_);
-    return (conditions_.is(host, Machine::well, settled_) || conditions_.is(host, Machine::full, settled_)) && theirs &&
-           theirs->version(partition) == ring.version(partition);
+    return (conditions_.is(host, Machine::healthy, settled_) || conditions_.is(host, Machine::full, settled_)) &&
+           theirs && theirs->version(partition) == ring.version(partition);
   }
 
   const Conditions& conditions_;
@@ -93,28 +93,28 @@ class Cast {
 
 }  // namespace
 
-std::optional<std::vector<HostIndex>> Availability::able(const Op& op, const Attempt& attempt) const {
+std::optional<std::vector<HostIndex>> Availability::able_replicas(const Op& op, const Attempt& attempt) const {
   const Instant settled = attempt.began - grace_.settled;
   const ring::Ring* ring = conditions_.ring_of(attempt.host, settled);
   if (!ring || !conditions_.fair(settled)) return std::nullopt;
   if (attempt.error == ErrorCode::not_ready && has_left(conditions_, *ring, attempt.host)) return std::nullopt;
   const PartitionId partition = ring->partition_of(ring::Key::make("", History::key_name(op.key))->token);
-  Cast cast(conditions_, grace_, attempt);
-  if (ring->moving(partition) || !cast.assemble(*ring, partition)) return std::nullopt;
+  Participants participants(conditions_, grace_, attempt);
+  if (ring->moving(partition) || !participants.assemble(*ring, partition)) return std::nullopt;
   const std::size_t replicas = ring->preference_list(partition).size();
-  const std::vector<HostIndex> readers = cast.readers(partition);
+  const std::vector<HostIndex> readers = participants.readers(partition);
   if (!op.is_write()) return readers.size() < asked_for(op.strength, replicas) ? std::nullopt : std::optional(readers);
   // A node with a full disk refuses writes even if other replicas have space.
-  if (!conditions_.is(attempt.host, Machine::well, settled)) return std::nullopt;
+  if (!conditions_.is(attempt.host, Machine::healthy, settled)) return std::nullopt;
   if (op.unread && readers.size() < asked_for(Op::Strength::majority, replicas)) return std::nullopt;
-  const std::vector<HostIndex> writers = cast.writers();
+  const std::vector<HostIndex> writers = participants.writers();
   return writers.size() < asked_for(op.strength, replicas) ? std::nullopt : std::optional(writers);
 }
 
 void Availability::judge(const Op& op, OpId id, const Attempt& attempt) {
   if (attempt.error == ErrorCode::too_many_siblings || op.bytes > 0) return;  // size limits may refuse it
   if (op.patience && *op.patience < grace_.answer) return;
-  const auto replicas = able(op, attempt);
+  const auto replicas = able_replicas(op, attempt);
   if (!replicas) return;
   ++judged_;
   const Duration took = attempt.ended - attempt.began;
@@ -126,7 +126,7 @@ void Availability::judge(const Op& op, OpId id, const Attempt& attempt) {
                   took / 1ms, attempt.words));
 }
 
-void Availability::look(World& world) {
+void Availability::poll(World& world) {
   for (HostIndex host = 0; host < world.hosts(); ++host) {
     const auto& halted = world.host(host).halted();
     if (world.host(host).up() || !halted || !halted->failed) {

@@ -38,14 +38,14 @@ class Availability {
   /// Checks a finished attempt.
   void judge(const Op& op, OpId id, const Attempt& attempt);
   /// Checks for unexpected exits. Call periodically and after faults.
-  void look(World& world);
+  void poll(World& world);
 
   std::size_t judged() const { return judged_; }
   std::vector<Violation> take() { return verdict_.take(); }
 
  private:
   /// Returns the replicas that could certainly serve the attempt, if they are enough.
-  std::optional<std::vector<HostIndex>> able(const Op& op, const Attempt& attempt) const;
+  std::optional<std::vector<HostIndex>> able_replicas(const Op& op, const Attempt& attempt) const;
 
   const Conditions& conditions_;
   Grace grace_;

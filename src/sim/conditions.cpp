@@ -7,13 +7,13 @@ namespace starling::sim {
 namespace {
 
 /// How a fault is observable.
-enum class Shows : std::uint8_t {
+enum class Visibility : std::uint8_t {
   by_itself,   ///< in the state of machines, paths or network, while it lasts
   in_moments,  ///< only at the instants when it begins and ends
   nowhere,
 };
 
-Shows shows(FaultKind kind) {
+Visibility shows(FaultKind kind) {
   switch (kind) {
     case FaultKind::delay:
     case FaultKind::loss:
@@ -46,11 +46,11 @@ Shows shows(FaultKind kind) {
     case FaultKind::remove:
     case FaultKind::replace:
     case FaultKind::abort_change:
-    case FaultKind::ambush: return Shows::by_itself;
+    case FaultKind::ambush: return Visibility::by_itself;
     case FaultKind::broken_connections:
     case FaultKind::forgotten_connections:
-    case FaultKind::clone: return Shows::in_moments;
-    default: return Shows::nowhere;
+    case FaultKind::clone: return Visibility::in_moments;
+    default: return Visibility::nowhere;
   }
 }
 
@@ -78,7 +78,7 @@ void Conditions::watch() {
   }
 }
 
-void Conditions::look() {
+void Conditions::poll() {
   const Instant now = world_.now();
   fair_.see(!unnoticed_ && hidden_ == 0 && world_.network().weather() == Weather{}, now);
   for (HostIndex host = 0; host < world_.hosts(); ++host) {
@@ -91,7 +91,7 @@ void Conditions::look() {
     machine(host).epoch.see(ring ? ring->epoch() : Epoch{}, now);
     for (HostIndex other = 0; other < host; ++other) {
       const Way there = way(other, host);
-      ways_[{other, host}].see(there == way(host, other) ? there : Way::ill, now);
+      ways_[{other, host}].see(there == way(host, other) ? there : Way::degraded, now);
     }
   }
 }
@@ -100,14 +100,14 @@ Conditions::Machine Conditions::condition_of(HostIndex index) {
   Host& host = world_.host(index);
   if (!host.up() || host.frozen()) return Machine::gone;
   const bool quick = host.disk().speed() == DiskSpeed{} && !host.disk().stalled() && host.clock().is_right();
-  if (!host.ready() || !quick) return Machine::ill;
+  if (!host.ready() || !quick) return Machine::degraded;
   switch (host.disk().ailment()) {
-    case Ailment::none: return Machine::well;
+    case Ailment::none: return Machine::healthy;
     case Ailment::full: return Machine::full;
     case Ailment::failing_writes:
     case Ailment::failing_reads: break;
   }
-  return Machine::ill;
+  return Machine::degraded;
 }
 
 Conditions::Way Conditions::way(HostIndex from, HostIndex to) {
@@ -115,9 +115,9 @@ Conditions::Way Conditions::way(HostIndex from, HostIndex to) {
   if (links.blocked(from, to)) return Way::cut;
   // Two nodes that both moved may not know each other's address yet.
   const auto has_moved = [this](HostIndex host) { return world_.host(host).peer() != World::address_of(host); };
-  if (has_moved(from) && has_moved(to)) return Way::ill;
+  if (has_moved(from) && has_moved(to)) return Way::degraded;
   return links.clogged(from, to) || links.narrow_way(from, to) || links.slowness(from, to) != Duration::zero()
-             ? Way::ill
+             ? Way::degraded
              : Way::open;
 }
 
@@ -136,13 +136,13 @@ void Conditions::on_fault(FaultKind kind, bool begins) {
   const bool silences = kind == FaultKind::forgotten_connections || kind == FaultKind::narrow_link;
   for (HostIndex host = 0; host < world_.hosts(); ++host)
     unnoticed_ |= silences && world_.host(host).hello().newest == wire::oldest_version;
-  if (shows(kind) == Shows::in_moments) fair_.disturb(world_.now());
-  if (shows(kind) == Shows::nowhere) hidden_ += begins ? 1 : -1;
+  if (shows(kind) == Visibility::in_moments) fair_.disturb(world_.now());
+  if (shows(kind) == Visibility::nowhere) hidden_ += begins ? 1 : -1;
 }
 
 void Conditions::on_healed() {
   hidden_ = 0;
-  look();
+  poll();
 }
 
 bool Conditions::is(HostIndex host, Machine condition, Instant since) const {

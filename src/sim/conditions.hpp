@@ -14,7 +14,7 @@ namespace starling::sim {
 
 /// A state and the time it began.
 template <class State>
-class Lasting {
+class TimedState {
  public:
   void see(State state, Instant now) {
     if (state == state_) return;
@@ -37,14 +37,14 @@ class Lasting {
 class Conditions {
  public:
   /// `full`: healthy except for a full disk. `gone`: killed or frozen.
-  enum class Machine : std::uint8_t { ill, well, full, gone };
-  enum class Way : std::uint8_t { ill, open, cut };
+  enum class Machine : std::uint8_t { degraded, healthy, full, gone };
+  enum class Way : std::uint8_t { degraded, open, cut };
 
   Conditions(World& world, const MoveWatch& rings) : world_(world), rings_(rings) {}
 
   /// Subscribes to machine events, after the existing listeners.
   void watch();
-  void look();
+  void poll();
   /// Records a fault, which polling might not observe.
   void on_fault(FaultKind kind, bool begins);
   /// Records that all faults have ended.
@@ -65,10 +65,10 @@ class Conditions {
 
  private:
   struct Seen {
-    Lasting<Machine> condition;
-    Lasting<bool> disk_works;
-    Lasting<Epoch> epoch;
-    Lasting<std::vector<PartitionId>> unread;
+    TimedState<Machine> condition;
+    TimedState<bool> disk_works;
+    TimedState<Epoch> epoch;
+    TimedState<std::vector<PartitionId>> unread;
   };
 
   void on_started(HostIndex host);
@@ -80,8 +80,8 @@ class Conditions {
   World& world_;
   const MoveWatch& rings_;
   std::vector<Seen> machines_;
-  std::map<std::pair<HostIndex, HostIndex>, Lasting<Way>> ways_;  ///< keyed with the smaller index first
-  Lasting<bool> fair_;
+  std::map<std::pair<HostIndex, HostIndex>, TimedState<Way>> ways_;  ///< keyed with the smaller index first
+  TimedState<bool> fair_;
   bool unnoticed_{};  ///< connections may stay silent for the whole run
   int hidden_{};      ///< active faults that polling cannot observe
 };

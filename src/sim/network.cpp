@@ -112,10 +112,10 @@ std::optional<HostIndex> Network::machine_at(const Address& address) const {
   return std::nullopt;
 }
 
-Machines::Door Network::door(HostIndex host, const Address& address) const {
+Machines::PortState Network::port_state(HostIndex host, const Address& address) const {
   const Endpoint& endpoint = desks_[host].endpoint;
-  if (endpoint.hello().peer != address) return Door::abandoned;
-  return endpoint.up() ? Door::open : Door::shut;
+  if (endpoint.hello().peer != address) return PortState::abandoned;
+  return endpoint.up() ? PortState::open : PortState::closed;
 }
 
 bool Network::awake(HostIndex host) const { return desks_[host].endpoint.up() && !desks_[host].endpoint.frozen(); }

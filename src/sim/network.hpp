@@ -85,7 +85,7 @@ class Network final : private Machines {
   };
 
   std::optional<HostIndex> machine_at(const Address& address) const override;
-  Door door(HostIndex host, const Address& address) const override;
+  PortState port_state(HostIndex host, const Address& address) const override;
   bool awake(HostIndex host) const override;
   void accept(HostIndex host, std::unique_ptr<links::Socket> socket, HostIndex from) override;
   Duration delay(HostIndex from, HostIndex to) override;

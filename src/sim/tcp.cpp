@@ -11,7 +11,7 @@ namespace {
 /// Retry interval for delivery to a frozen process.
 constexpr Duration retry_after = 50ms;
 constexpr Duration first_retry = 200ms;
-constexpr Duration first_knock = 1s;
+constexpr Duration first_syn_retry = 1s;
 constexpr int doublings_max = 9;
 /// As the runtime sets it: see runtime/net/stream.cpp.
 constexpr Duration user_timeout = 30s;
@@ -72,22 +72,25 @@ std::unique_ptr<links::Socket> Tcp::dial(HostIndex from, const Address& to) {
   Connection& connection = connections_[id];
   connection.hosts[0] = from;
   connection.ends[0] = end.get();
-  agenda_.after(machines_.delay(from, machines_.machine_at(to).value_or(from)), [this, id, to] { knock(id, to, 0); });
+  agenda_.after(machines_.delay(from, machines_.machine_at(to).value_or(from)),
+                [this, id, to] { send_syn(id, to, 0); });
   return end;
 }
 
 /// Sends a SYN, which is accepted, refused, or lost and retried.
-void Tcp::knock(ConnectionId id, const Address& to, int tries) {
+void Tcp::send_syn(ConnectionId id, const Address& to, int tries) {
   Connection* connection = find(id);
   if (connection == nullptr) return;
   const HostIndex caller = connection->hosts[0];
   const auto callee = machines_.machine_at(to);
   if (!callee) return lose(id, 0, "no route to host");
-  const auto door = machines_.door(*callee, to);
-  if (links_.blocked(caller, *callee) || links_.blocked(*callee, caller) || door == Machines::Door::abandoned)
-    return agenda_.after(doubled(first_knock, tries), [this, id, to, tries] { knock(id, to, tries + 1); });
+  const auto port_state = machines_.port_state(*callee, to);
+  if (links_.blocked(caller, *callee) || links_.blocked(*callee, caller) ||
+      port_state == Machines::PortState::abandoned)
+    return agenda_.after(doubled(first_syn_retry, tries), [this, id, to, tries] { send_syn(id, to, tries + 1); });
   const Duration back = machines_.delay(*callee, caller);
-  if (door == Machines::Door::shut) return agenda_.after(back, [this, id] { lose(id, 0, "connection refused"); });
+  if (port_state == Machines::PortState::closed)
+    return agenda_.after(back, [this, id] { lose(id, 0, "connection refused"); });
   connection->hosts[1] = *callee;
   accept(id, to);
   agenda_.after(back, [this, id] {
@@ -101,7 +104,7 @@ void Tcp::accept(ConnectionId id, const Address& to) {
   Connection* connection = find(id);
   if (connection == nullptr) return;
   const HostIndex host = connection->hosts[1];
-  if (machines_.door(host, to) != Machines::Door::open) return lose(id, 0, "connection reset");
+  if (machines_.port_state(host, to) != Machines::PortState::open) return lose(id, 0, "connection reset");
   if (!machines_.awake(host)) return agenda_.after(retry_after, [this, id, to] { accept(id, to); });
   auto end = std::make_unique<End>(*this, id, 1);
   connection->accepted = true;
@@ -111,7 +114,7 @@ void Tcp::accept(ConnectionId id, const Address& to) {
 
 void Tcp::write(ConnectionId id, int side, Bytes bytes) {
   Connection& connection = connections_.at(id);
-  Way& way = connection.ways[side];
+  Direction& way = connection.ways[side];
   Instant due = agenda_.now() + machines_.delay(connection.hosts[side], connection.hosts[1 - side]);
   if (!way.packets.empty()) due = std::max(due, way.packets.back().due);
   way.bytes += bytes.size();
@@ -159,38 +162,38 @@ void Tcp::pump_later(ConnectionId id, int way, Instant at) {
 /// Delivers the next packet in one direction, unless it is blocked.
 void Tcp::pump(ConnectionId id, int way) {
   Connection& connection = connections_.at(id);
-  Way& lane = connection.ways[way];
+  Direction& direction = connection.ways[way];
   const int receiver = 1 - way;
-  if (!lane.has_work()) return;
-  if (!lane.packets.empty() && lane.packets.front().due > agenda_.now())
-    return pump_later(id, way, lane.packets.front().due);
+  if (!direction.has_work()) return;
+  if (!direction.packets.empty() && direction.packets.front().due > agenda_.now())
+    return pump_later(id, way, direction.packets.front().due);
   if (!gets_through(connection, way)) return try_again(id, way);
-  lane.tries = 0;
+  direction.tries = 0;
   const bool is_read = connection.accepted && machines_.awake(connection.hosts[receiver]);
   if (connection.ends[receiver] == nullptr && connection.accepted) {
-    return lane.drop();  // the receiver has closed, and the sender will learn of it
+    return direction.drop();  // the receiver has closed, and the sender will learn of it
   }
   if (!is_read) return pump_later(id, way, agenda_.now() + retry_after);
-  if (lane.packets.empty()) {
-    if (std::exchange(lane.ended, false)) lose(id, receiver, "the other side closed the connection");
+  if (direction.packets.empty()) {
+    if (std::exchange(direction.ended, false)) lose(id, receiver, "the other side closed the connection");
     return;
   }
-  const Bytes bytes = std::move(lane.packets.front().bytes);
-  lane.packets.pop_front();
-  lane.bytes -= bytes.size();
-  if (!is_open(connection, receiver)) lane.unconfirmed += bytes.size();
-  if (lane.has_work()) pump_later(id, way, agenda_.now());
+  const Bytes bytes = std::move(direction.packets.front().bytes);
+  direction.packets.pop_front();
+  direction.bytes -= bytes.size();
+  if (!is_open(connection, receiver)) direction.unconfirmed += bytes.size();
+  if (direction.has_work()) pump_later(id, way, agenda_.now());
   connection.ends[receiver]->link().on_bytes(bytes);
 }
 
 void Tcp::try_again(ConnectionId id, int way) {
-  Way& lane = connections_.at(id).ways[way];
-  if (lane.tries == 0) lane.stuck_since = agenda_.now();
-  if (agenda_.now() - lane.stuck_since > user_timeout) {
-    lane.drop();
+  Direction& direction = connections_.at(id).ways[way];
+  if (direction.tries == 0) direction.stuck_since = agenda_.now();
+  if (agenda_.now() - direction.stuck_since > user_timeout) {
+    direction.drop();
     return lose(id, way, "connection timed out");
   }
-  pump_later(id, way, agenda_.now() + doubled(first_retry, lane.tries++));
+  pump_later(id, way, agenda_.now() + doubled(first_retry, direction.tries++));
 }
 
 bool Tcp::is_open(const Connection& connection, int way) const {

@@ -19,9 +19,9 @@ class Machines {
   virtual ~Machines() = default;
   /// Returns the machine with this IP address, ignoring the port.
   virtual std::optional<HostIndex> machine_at(const Address& address) const = 0;
-  enum class Door : std::uint8_t { open, shut, abandoned };
+  enum class PortState : std::uint8_t { open, closed, abandoned };
   /// Returns whether the port is open, closed, or unreachable because the node moved.
-  virtual Door door(HostIndex host, const Address& address) const = 0;
+  virtual PortState port_state(HostIndex host, const Address& address) const = 0;
   /// Returns whether the process is running and polling its sockets.
   virtual bool awake(HostIndex host) const = 0;
   virtual void accept(HostIndex host, std::unique_ptr<links::Socket> socket, HostIndex from) = 0;
@@ -50,7 +50,7 @@ class Tcp {
     Bytes bytes;
   };
   /// One direction of a connection.
-  struct Way {
+  struct Direction {
     std::deque<Packet> packets;
     std::size_t bytes{};        ///< total size of the queued packets
     std::size_t unconfirmed{};  ///< delivered but not acknowledged
@@ -70,11 +70,11 @@ class Tcp {
     HostIndex hosts[2]{};  ///< index 0 is the dialler
     End* ends[2]{};        ///< null if closed or not yet accepted
     bool accepted{};
-    Way ways[2];  ///< ways[i]: from hosts[i] to the other
+    Direction ways[2];  ///< ways[i]: from hosts[i] to the other
   };
 
   Connection* find(ConnectionId id);
-  void knock(ConnectionId id, const Address& to, int tries);
+  void send_syn(ConnectionId id, const Address& to, int tries);
   void accept(ConnectionId id, const Address& to);
   void write(ConnectionId id, int side, Bytes bytes);
   void end(ConnectionId id, int side);

@@ -89,7 +89,7 @@ class Trial {
     }
     conditions_.watch();
     clients_.on_attempt_over = [this](OpId id, const Attempt& attempt) {
-      look();
+      poll();
       availability_.judge(history_.ops[id], id, attempt);
     };
     world_.retire(spare_);
@@ -126,13 +126,13 @@ class Trial {
   /// For what goes wrong by itself, between two faults.
   void watch() {
     world_.agenda().after(watch_every, [this] {
-      look();
+      poll();
       watch();
     });
   }
-  void look() {
-    conditions_.look();
-    availability_.look(world_);
+  void poll() {
+    conditions_.poll();
+    availability_.poll(world_);
   }
 
   void supervise() {
@@ -149,10 +149,10 @@ class Trial {
     const auto at = [this, kind = fault.kind](Instant instant, const std::function<void(World&)>& act, bool begins) {
       world_.agenda().at(instant, [this, kind, act, begins] {
         if (recovering_) return;
-        look();
+        poll();
         act(world_);
         conditions_.on_fault(kind, begins);
-        look();
+        poll();
       });
     };
     at(fault.begins, fault.begin, true);
@@ -171,7 +171,7 @@ class Trial {
     }
     for (const HostIndex reserve : reserves_)
       if (reserve != forgetful_ && world_.host(reserve).has_run()) world_.put_to_use(reserve);
-    conditions_.look();
+    conditions_.poll();
     end_faults(world_);
     conditions_.on_healed();
     go_on();

@@ -1,7 +1,7 @@
 #include "fuzz.hpp"
 #include "support/lone_member.hpp"
+#include "wire/boot_id.hpp"
 #include "wire/codec.hpp"
-#include "wire/life.hpp"
 
 /// Datagrams, from members and from strangers, to a member of three.
 namespace starling::fuzz {
@@ -16,7 +16,7 @@ constexpr std::uint8_t then_wait = 0x80;
 Address stranger() { return {.ip = LoneMember::address_of(NodeId{1}).ip, .port = 9}; }
 
 void check_codec(BytesView bytes) {
-  if (const auto call = wire::decode_life_call(bytes))
+  if (const auto call = wire::decode_boot_id_query(bytes))
     ensure(wire::encode(*call) == bytes, "a call does not come back");
   const auto datagram = wire::decode_datagram(bytes);
   if (!datagram) return;

@@ -6,9 +6,9 @@
 #include "fuzz.hpp"
 #include "ring/ring.hpp"
 #include "topology/cluster_record.hpp"
+#include "wire/boot_id.hpp"
 #include "wire/codec.hpp"
 #include "wire/frame.hpp"
-#include "wire/life.hpp"
 
 namespace starling::fuzz {
 
@@ -67,7 +67,7 @@ struct LoneNode::CarryOut {
   void operator()(port::SendToAddress& effect) { node.check(effect.message); }
   void operator()(port::SendDatagram& effect) {
     ensure(effect.bytes.size() <= wire::datagram_bytes_max, "a datagram over its bound");
-    ensure(wire::decode_datagram(effect.bytes) || wire::decode_life_call(effect.bytes),
+    ensure(wire::decode_datagram(effect.bytes) || wire::decode_boot_id_query(effect.bytes),
            "a datagram that none can read");
   }
   void operator()(port::ArmTimer& effect) { node.timers_.emplace(effect.at, effect.ticket); }

@@ -10,7 +10,7 @@
 
 namespace starling::cli {
 
-std::string answer_to(const std::string& question) {
+std::string prompt_for(const std::string& question) {
   std::fflush(stdout);
   fmt::print(stderr, "{}", escape_for(stderr, question, "\n"));
   std::string answer;
@@ -23,7 +23,7 @@ ExitCode ask_to_go_on() {
     say("kvcli: cannot ask for confirmation without a terminal: pass --yes");
     return ExitCode::usage;
   }
-  if (answer_to("Go on? Only 'yes' does it: ") == "yes") return ExitCode::ok;
+  if (prompt_for("Go on? Only 'yes' does it: ") == "yes") return ExitCode::ok;
   say("Nothing was changed.");
   return ExitCode::error;
 }

@@ -86,17 +86,17 @@ void Etcd::ask(std::span<const std::string> keys, std::string& out) {
   for (const std::string& key : keys) {
     std::string request;
     add_field(request, 1, key);
-    if (!asking_.reads) add_field(request, 2, asking_.value);
+    if (!spec_.reads) add_field(request, 2, spec_.value);
     std::string message(1, '\0');  // not compressed
     add_number(message, request.size(), 4);
     message += request;
-    add_frame(out, headers, end_headers, next_stream_, asking_.reads ? range : put);
+    add_frame(out, headers, end_headers, next_stream_, spec_.reads ? range : put);
     add_frame(out, data, end_stream, next_stream_, message);
     next_stream_ += 2;
   }
 }
 
-std::size_t Etcd::hear(std::string_view in, std::string& out) {
+std::size_t Etcd::parse(std::string_view in, std::string& out) {
   std::size_t done = 0;
   while (in.size() - done >= head_bytes) {
     const std::size_t length = number_at(in, done, 3);
@@ -131,7 +131,7 @@ void Etcd::end(const Frame& frame) {
   if (awaited_ == 0) return;
   --awaited_;
   const std::size_t place = answer_bytes_.size() - (next_stream_ - frame.stream) / 2;
-  const std::size_t least = asking_.reads ? asking_.value.size() : 1;
+  const std::size_t least = spec_.reads ? spec_.value.size() : 1;
   if (place >= answer_bytes_.size() || answer_bytes_[place] < least) fail("etcd refused it, or has no such key");
 }
 

@@ -2,18 +2,18 @@
 
 #include <vector>
 
-#include "otherbench/dialect.hpp"
+#include "otherbench/protocol.hpp"
 
 namespace starling::otherbench {
 
 /// A minimal gRPC client for etcd's Put and Range, with one HTTP/2 stream per request.
-class Etcd final : public Dialect {
+class Etcd final : public Protocol {
  public:
-  explicit Etcd(Asking asking) : asking_(std::move(asking)) {}
+  explicit Etcd(RequestSpec spec) : spec_(std::move(spec)) {}
 
   std::string greeting() const override;
   void ask(std::span<const std::string> keys, std::string& out) override;
-  std::size_t hear(std::string_view in, std::string& out) override;
+  std::size_t parse(std::string_view in, std::string& out) override;
   bool answered() const override { return awaited_ == 0; }
 
   /// Stays within the server's initial flow-control window.
@@ -25,7 +25,7 @@ class Etcd final : public Dialect {
   void take_data(const Frame& frame, std::string& out);
   void end(const Frame& frame);
 
-  Asking asking_;
+  RequestSpec spec_;
   std::uint32_t next_stream_ = 1;
   std::uint32_t awaited_{};                ///< streams
   std::vector<std::size_t> answer_bytes_;  ///< of each stream of the batch

@@ -17,10 +17,10 @@ constexpr Duration silence_max = 30s;
 
 Instant now() { return {std::chrono::steady_clock::now().time_since_epoch()}; }
 
-std::unique_ptr<Dialect> dialect_of(const Plan& plan) {
-  Asking asking{plan.workload == Workload::get, std::string(plan.value_bytes, 'x')};
-  if (plan.store == Store::redis) return std::make_unique<Redis>(std::move(asking));
-  return std::make_unique<Etcd>(std::move(asking));
+std::unique_ptr<Protocol> protocol_of(const Plan& plan) {
+  RequestSpec spec{plan.workload == Workload::get, std::string(plan.value_bytes, 'x')};
+  if (plan.store == Store::redis) return std::make_unique<Redis>(std::move(spec));
+  return std::make_unique<Etcd>(std::move(spec));
 }
 
 }  // namespace
@@ -38,8 +38,8 @@ void Load::connect() {
     if (keys_.empty() || plan_.store == Store::redis) keys_.push_back(std::make_unique<Keys>(plan_, node, seed++));
   for (std::uint32_t i = 0; i < plan_.connections; ++i) {
     Line& line = *lines_.emplace_back(
-        std::make_unique<Line>(plan_.nodes[i % plan_.nodes.size()], dialect_of(plan_), *keys_[i % keys_.size()]));
-    line.socket.out = line.dialect->greeting();
+        std::make_unique<Line>(plan_.nodes[i % plan_.nodes.size()], protocol_of(plan_), *keys_[i % keys_.size()]));
+    line.socket.out = line.protocol->greeting();
     epoll_event event{.events = EPOLLIN, .data = {.ptr = &line}};
     epoll_ctl(poll_, EPOLL_CTL_ADD, line.socket.descriptor(), &event);
     free_.push_back(&line);
@@ -70,7 +70,7 @@ bench::Tally Load::go() {
         continue;
       }
       if ((event.events & EPOLLOUT) != 0) send(*line);
-      hear(*line);
+      parse(*line);
       heard = true;
     }
     const Instant at = now();
@@ -120,22 +120,22 @@ bool Load::begin(Line& line, Instant intended) {
   if (keys.empty()) return false;
   line.asked = static_cast<std::uint32_t>(keys.size());
   line.intended = intended;
-  line.dialect->ask(keys, line.socket.out);
+  line.protocol->ask(keys, line.socket.out);
   send(line);
   return true;
 }
 
-void Load::hear(Line& line) {
+void Load::parse(Line& line) {
   if (!line.socket.receive()) return;
-  line.socket.in.erase(0, line.dialect->hear(line.socket.in, line.socket.out));
+  line.socket.in.erase(0, line.protocol->parse(line.socket.in, line.socket.out));
   send(line);
-  if (line.asked > 0 && line.dialect->answered()) finish(line);
+  if (line.asked > 0 && line.protocol->answered()) finish(line);
 }
 
 void Load::finish(Line& line) {
   const Duration taken = now() - line.intended;
-  const std::uint32_t failed = line.dialect->failed();
-  if (failed > 0) tally_.errors[line.dialect->trouble()] += failed;
+  const std::uint32_t failed = line.protocol->failed();
+  if (failed > 0) tally_.errors[line.protocol->last_error()] += failed;
   for (std::uint32_t i = failed; i < line.asked; ++i) stretches_.add(plan_.workload == Workload::get, taken);
   tally_.done += line.asked - failed;
   line.asked = 0;

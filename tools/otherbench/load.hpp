@@ -9,9 +9,9 @@
 #include "bench/metronome.hpp"
 #include "bench/stretches.hpp"
 #include "bench/tally.hpp"
-#include "otherbench/dialect.hpp"
 #include "otherbench/keys.hpp"
 #include "otherbench/plan.hpp"
+#include "otherbench/protocol.hpp"
 #include "otherbench/socket.hpp"
 
 namespace starling::otherbench {
@@ -29,11 +29,11 @@ class Load {
 
  private:
   struct Line {
-    Line(const Target& target, std::unique_ptr<Dialect> speaks, Keys& from)
-        : socket(target), dialect(std::move(speaks)), keys(from) {}
+    Line(const Target& target, std::unique_ptr<Protocol> speaks, Keys& from)
+        : socket(target), protocol(std::move(speaks)), keys(from) {}
 
     Socket socket;
-    std::unique_ptr<Dialect> dialect;
+    std::unique_ptr<Protocol> protocol;
     Keys& keys;
     std::uint32_t asked{};  ///< requests in flight
     Instant intended;       ///< their scheduled start
@@ -45,7 +45,7 @@ class Load {
   /// Starts due requests on idle connections.
   void pump(Instant now);
   bool begin(Line& line, Instant intended);
-  void hear(Line& line);
+  void parse(Line& line);
   void finish(Line& line);
   /// Sends, and polls for writability if output remains.
   void send(Line& line);

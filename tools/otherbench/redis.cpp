@@ -28,18 +28,18 @@ std::uint16_t slot_of(std::string_view key) {
 void Redis::ask(std::span<const std::string> keys, std::string& out) {
   begin_batch();
   batch_ = static_cast<std::uint32_t>(keys.size());
-  awaited_ = batch_ + (asking_.reads ? 0 : 1);
+  awaited_ = batch_ + (spec_.reads ? 0 : 1);
   for (const std::string& key : keys) {
-    if (asking_.reads)
+    if (spec_.reads)
       fmt::format_to(std::back_inserter(out), "*2\r\n$3\r\nGET\r\n${}\r\n{}\r\n", key.size(), key);
     else
       fmt::format_to(std::back_inserter(out), "*3\r\n$3\r\nSET\r\n${}\r\n{}\r\n${}\r\n{}\r\n", key.size(), key,
-                     asking_.value.size(), asking_.value);
+                     spec_.value.size(), spec_.value);
   }
-  if (!asking_.reads) out += wait_for_a_replica;
+  if (!spec_.reads) out += wait_for_a_replica;
 }
 
-std::size_t Redis::hear(std::string_view in, std::string&) {
+std::size_t Redis::parse(std::string_view in, std::string&) {
   std::size_t done = 0;
   while (awaited_ > 0) {
     const std::size_t end = in.find(line_end, done);

@@ -1,23 +1,23 @@
 #pragma once
 
-#include "otherbench/dialect.hpp"
+#include "otherbench/protocol.hpp"
 
 namespace starling::otherbench {
 
 /// Redis: a batch of GET, or one of SET with a WAIT at its end, which is answered when a replica has all of them.
-class Redis final : public Dialect {
+class Redis final : public Protocol {
  public:
-  explicit Redis(Asking asking) : asking_(std::move(asking)) {}
+  explicit Redis(RequestSpec spec) : spec_(std::move(spec)) {}
 
   std::string greeting() const override { return {}; }
   void ask(std::span<const std::string> keys, std::string& out) override;
-  std::size_t hear(std::string_view in, std::string& out) override;
+  std::size_t parse(std::string_view in, std::string& out) override;
   bool answered() const override { return awaited_ == 0; }
 
  private:
   void judge(std::string_view line);
 
-  Asking asking_;
+  RequestSpec spec_;
   std::uint32_t batch_{};
   std::uint32_t awaited_{};  ///< answers
 };

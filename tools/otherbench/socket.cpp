@@ -14,7 +14,7 @@
 namespace starling::otherbench {
 namespace {
 
-[[noreturn]] void complain(int error, const char* what) {
+[[noreturn]] void throw_errno(int error, const char* what) {
   throw std::system_error(error, std::generic_category(), what);
 }
 
@@ -23,16 +23,16 @@ bool must_wait() { return errno == EAGAIN || errno == EWOULDBLOCK || errno == EI
 }  // namespace
 
 Socket::Socket(const Target& target) : descriptor_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-  if (descriptor_ < 0) complain(errno, "no socket");
+  if (descriptor_ < 0) throw_errno(errno, "no socket");
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(target.port);
-  int trouble = inet_pton(AF_INET, target.host.c_str(), &address.sin_addr) == 1 ? 0 : EINVAL;
-  if (trouble == 0 && connect(descriptor_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
-    trouble = errno;
-  if (trouble != 0) {
+  int last_error = inet_pton(AF_INET, target.host.c_str(), &address.sin_addr) == 1 ? 0 : EINVAL;
+  if (last_error == 0 && connect(descriptor_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
+    last_error = errno;
+  if (last_error != 0) {
     close(descriptor_);
-    complain(trouble, "the server cannot be reached");
+    throw_errno(last_error, "the server cannot be reached");
   }
   const int yes = 1;
   setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
@@ -44,15 +44,15 @@ Socket::~Socket() { close(descriptor_); }
 void Socket::send() {
   if (out.empty()) return;
   const ssize_t sent = ::send(descriptor_, out.data(), out.size(), MSG_NOSIGNAL);
-  if (sent < 0 && !must_wait()) complain(errno, "the server hung up");
+  if (sent < 0 && !must_wait()) throw_errno(errno, "the server hung up");
   if (sent > 0) out.erase(0, static_cast<std::size_t>(sent));
 }
 
 bool Socket::receive() {
   static std::array<char, 256 << 10> bytes;
   const ssize_t received = recv(descriptor_, bytes.data(), bytes.size(), 0);
-  if (received == 0) complain(ECONNRESET, "the server hung up");
-  if (received < 0 && !must_wait()) complain(errno, "the server hung up");
+  if (received == 0) throw_errno(ECONNRESET, "the server hung up");
+  if (received < 0 && !must_wait()) throw_errno(errno, "the server hung up");
   if (received > 0) in.append(bytes.data(), static_cast<std::size_t>(received));
   return received > 0;
 }

@@ -11,7 +11,7 @@ links::Packets packets_of(int tcp_socket) {
   tcp_info info{};
   socklen_t size = sizeof info;
   if (getsockopt(tcp_socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
-  return {.sent = info.tcpi_segs_out, .again = info.tcpi_total_retrans, .in_vain = info.tcpi_retransmits};
+  return {.sent = info.tcpi_segs_out, .again = info.tcpi_total_retrans, .unanswered_retries = info.tcpi_retransmits};
 }
 
 }  // namespace starling::runtime

@@ -31,7 +31,7 @@ void StreamQueue::on_polled() {
   else if (gathering_.empty())
     busy_since_ = loop_.now();
   stop_gathering();
-  work_through(readable_, SocketCall::Kind::read);
+  process_batch(readable_, SocketCall::Kind::read);
 }
 
 void StreamQueue::stop_gathering() {
@@ -42,7 +42,7 @@ void StreamQueue::stop_gathering() {
 
 void StreamQueue::flush() {
   stop_gathering();
-  work_through(writable_, SocketCall::Kind::write);
+  process_batch(writable_, SocketCall::Kind::write);
 }
 
 void StreamQueue::flush_or_gather() {
@@ -52,7 +52,7 @@ void StreamQueue::flush_or_gather() {
     return stream->may_gather();
   });
   if (!gathering_.empty()) uv_idle_start(no_waiting_.get(), [](uv_idle_t*) {});
-  work_through(writable_, SocketCall::Kind::write);
+  process_batch(writable_, SocketCall::Kind::write);
 }
 
 void StreamQueue::write(Stream* stream) {
@@ -71,7 +71,7 @@ void StreamQueue::remove(Stream* stream) {
   std::ranges::replace(busy_, stream, static_cast<Stream*>(nullptr));
 }
 
-void StreamQueue::work_through(std::vector<Stream*>& queue, SocketCall::Kind kind) {
+void StreamQueue::process_batch(std::vector<Stream*>& queue, SocketCall::Kind kind) {
   ensure(busy_.empty(), "streams are read and written after each other");
   busy_.swap(queue);
   std::array<SocketCall, SocketCalls::calls_max> calls;
@@ -81,12 +81,12 @@ void StreamQueue::work_through(std::vector<Stream*>& queue, SocketCall::Kind kin
     std::size_t wanting = 0;
     for (; next < busy_.size() && wanting < places.size(); ++next)
       if (Stream* stream = busy_[next]; stream != nullptr && stream->wants(kind)) places[wanting++] = next;
-    const std::size_t room = std::min(StreamQueue::piece_max, buffer_size / std::max<std::size_t>(wanting, 1));
+    const std::size_t capacity = std::min(StreamQueue::piece_max, buffer_size / std::max<std::size_t>(wanting, 1));
     std::size_t many = 0;
     for (std::size_t i = 0; i < wanting; ++i) {
       Stream* stream = busy_[places[i]];
       if (stream == nullptr) continue;
-      calls[many] = stream->call(kind, {buffer_.get() + many * room, room});
+      calls[many] = stream->call(kind, {buffer_.get() + many * capacity, capacity});
       places[many++] = places[i];
     }
     calls_.make({calls.data(), many});

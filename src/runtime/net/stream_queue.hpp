@@ -39,7 +39,7 @@ class StreamQueue {
  private:
   void on_polled();
   void stop_gathering();
-  void work_through(std::vector<Stream*>& queue, SocketCall::Kind kind);
+  void process_batch(std::vector<Stream*>& queue, SocketCall::Kind kind);
 
   Loop& loop_;
   Duration gathering_max_;

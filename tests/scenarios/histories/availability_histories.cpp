@@ -19,14 +19,14 @@ struct ServedScene : HistoryScene {
   explicit ServedScene(std::uint64_t seed) : HistoryScene(seed, 5, patient_node()) {
     conditions.watch();
     clients.on_attempt_over = [this](OpId id, const Attempt& attempt) {
-      conditions.look();
+      conditions.poll();
       availability.judge(history.ops[id], id, attempt);
     };
   }
   void pass(Duration time) {
-    conditions.look();
+    conditions.poll();
     world.run_for(time);
-    conditions.look();
+    conditions.poll();
   }
 
   Conditions conditions{world, moves};

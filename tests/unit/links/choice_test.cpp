@@ -24,7 +24,7 @@ TEST_CASE("a node that dials again has lost the connection that we have") {
   CHECK(replaces(of(1, great), of(1, small), 6s));
 }
 
-TEST_CASE("a later life of a node replaces an earlier one, never the other way round") {
+TEST_CASE("a later boot of a node replaces an earlier one, never the other way round") {
   for (const NodeId dialler : {small, great}) {
     CHECK(replaces(of(2, dialler), of(1, small), 1h));
     CHECK_FALSE(replaces(of(1, dialler), of(2, great), 1h));
@@ -32,7 +32,7 @@ TEST_CASE("a later life of a node replaces an earlier one, never the other way r
 }
 
 TEST_CASE("only one end of a pair turns the other's dial away, and only while its own is promising") {
-  CHECK(insists_on_own_dial(small, great, 100ms));
-  CHECK_FALSE(insists_on_own_dial(great, small, 100ms));
-  CHECK_FALSE(insists_on_own_dial(small, great, 1s));
+  CHECK(prefers_own_dial(small, great, 100ms));
+  CHECK_FALSE(prefers_own_dial(great, small, 100ms));
+  CHECK_FALSE(prefers_own_dial(small, great, 1s));
 }

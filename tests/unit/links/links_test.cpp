@@ -57,8 +57,8 @@ struct Node : Driver {
     links.accept(make(from), from);
     return made.back();
   }
-  void say_hello(const Made& socket, std::uint64_t node, Generation generation = Generation{1},
-                 const Address& peer = theirs) {
+  void send_hello(const Made& socket, std::uint64_t node, Generation generation = Generation{1},
+                  const Address& peer = theirs) {
     Bytes frame;
     const std::size_t at = wire::begin_frame(frame);
     frame += wire::encode(wire::Hello{.node = NodeId{node}, .generation = generation, .peer = peer});
@@ -90,7 +90,7 @@ TEST_CASE_FIXTURE(Node, "a dial to an address that the node has left is not wait
   pass(250ms);
   CHECK(made[0].gone);
   made[1].link->on_connected();
-  say_hello(made[1], 6);
+  send_hello(made[1], 6);
   CHECK(links.up() == 1);
   CHECK(count<port::PeerDisconnected>() == 0);
 }
@@ -100,13 +100,13 @@ TEST_CASE_FIXTURE(Node,
   links.introduce(NodeId{6}, theirs);
   links.send(NodeId{6}, wire::StreamPing{1});
   Made& early = connect(theirs);
-  say_hello(early, 6);
+  send_hello(early, 6);
   CHECK(early.closing);
   CHECK(early.output.empty());
   CHECK(links.up() == 0);
   pass(750ms);
   Made& late = connect(theirs);
-  say_hello(late, 6);
+  send_hello(late, 6);
   CHECK_FALSE(late.closing);
   CHECK(links.up() == 1);
 }
@@ -121,7 +121,7 @@ TEST_CASE_FIXTURE(Node, "a node whose dial was turned away waits for the other's
   pass(250ms);
   REQUIRE(made.size() == 2);
   made[1].link->on_connected();
-  say_hello(made[1], 4);
+  send_hello(made[1], 4);
   CHECK(links.up() == 1);
 }
 
@@ -139,7 +139,7 @@ TEST_CASE_FIXTURE(Node, "a link that answered once and is silent then is given u
   links.introduce(NodeId{6}, theirs);
   links.send(NodeId{6}, wire::StreamPing{1});
   made[0].link->on_connected();
-  say_hello(made[0], 6);
+  send_hello(made[0], 6);
   Bytes answer;
   Link::append_frame(wire::StreamAck{~std::uint64_t{0}}, answer);
   made[0].link->on_bytes(answer);
@@ -186,7 +186,7 @@ TEST_CASE_FIXTURE(Node, "a forwarded write that was sent is answered by nothing 
   links.introduce(NodeId{6}, theirs);
   links.send(NodeId{6}, wire::ForwardWrite{.request = {1}});
   made[0].link->on_connected();
-  say_hello(made[0], 6);
+  send_hello(made[0], 6);
   made[0].link->on_broken("connection reset");
   CHECK(count<port::MessageArrived>() == 0);
   CHECK(count<port::PeerDisconnected>() == 1);
@@ -194,14 +194,14 @@ TEST_CASE_FIXTURE(Node, "a forwarded write that was sent is answered by nothing 
 
 TEST_CASE_FIXTURE(Node,
                   "what is sent to an address is read there, though a copy of that node's directory has the link") {
-  say_hello(connect(elsewhere), 6, Generation{2}, elsewhere);
+  send_hello(connect(elsewhere), 6, Generation{2}, elsewhere);
   REQUIRE(links.up() == 1);
   const std::size_t said = made[0].output.size();
   links.send(theirs, wire::StreamPing{7});
   REQUIRE(made.size() == 2);
   made[1].link->on_connected();
   const std::size_t hello = made[1].output.size();
-  say_hello(made[1], 6);
+  send_hello(made[1], 6);
   CHECK(made[1].output.size() > hello);
   CHECK(made[1].closing);
   CHECK(made[0].output.size() == said);
@@ -225,13 +225,13 @@ TEST_CASE_FIXTURE(Node, "a node and the address where it listens are dialled onc
   REQUIRE(made.size() == 1);
   made[0].link->on_connected();
   const std::size_t hello = made[0].output.size();
-  say_hello(made[0], 6);
+  send_hello(made[0], 6);
   CHECK(made[0].output.size() == hello + waits);
   CHECK(count<port::PeerConnected>() == 1);
 }
 
 TEST_CASE_FIXTURE(Node, "a network that loses packets is a problem, though the node is connected") {
-  say_hello(connect(theirs), 6);
+  send_hello(connect(theirs), 6);
   made[0].packets = {.sent = 100, .again = 1};
   pass(250ms);
   CHECK(links.problems().empty());
@@ -242,8 +242,8 @@ TEST_CASE_FIXTURE(Node, "a network that loses packets is a problem, though the n
 }
 
 TEST_CASE_FIXTURE(Node, "a network that lets only small packets through is a problem before requests fail by it") {
-  say_hello(connect(theirs), 6);
-  made[0].packets = {.sent = 1000, .again = 2, .in_vain = 2};
+  send_hello(connect(theirs), 6);
+  made[0].packets = {.sent = 1000, .again = 2, .unanswered_retries = 2};
   pass(250ms);
   REQUIRE(links.problems().size() == 1);
   CHECK(links.problems()[0].what.find("never arrives") != std::string::npos);
@@ -251,7 +251,7 @@ TEST_CASE_FIXTURE(Node, "a network that lets only small packets through is a pro
 }
 
 TEST_CASE_FIXTURE(Node, "once a second a link is asked with a packet of full size, also where it is busy") {
-  say_hello(connect(theirs), 6);
+  send_hello(connect(theirs), 6);
   Bytes word;
   Link::append_frame(wire::StreamAck{7}, word);
   const std::size_t before = made[0].output.size();
@@ -268,7 +268,7 @@ TEST_CASE_FIXTURE(Node, "a link that falls silent before it has answered anythin
   links.introduce(NodeId{6}, theirs);
   links.send(NodeId{6}, wire::StreamPing{1});
   made[0].link->on_connected();
-  say_hello(made[0], 6);
+  send_hello(made[0], 6);
   pass(2s);
   CHECK(links.up() == 0);
 }

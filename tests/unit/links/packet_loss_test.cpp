@@ -17,13 +17,13 @@ TEST_CASE("a few packets that were sent again say nothing, many say how many get
 
 TEST_CASE("a packet that is sent again and again without an answer says that some never arrive, for ten seconds") {
   PacketLoss loss;
-  loss.add(Instant{100s}, {.sent = 1000, .again = 1, .in_vain = 1});
-  CHECK_FALSE(loss.swallows(Instant{100s}));
-  loss.add(Instant{101s}, {.sent = 0, .again = 1, .in_vain = 2});
-  CHECK(loss.swallows(Instant{101s}));
-  loss.add(Instant{102s}, {.sent = 1000, .again = 0, .in_vain = 0});
-  CHECK(loss.swallows(Instant{110s}));
-  CHECK_FALSE(loss.swallows(Instant{112s}));
+  loss.add(Instant{100s}, {.sent = 1000, .again = 1, .unanswered_retries = 1});
+  CHECK_FALSE(loss.is_black_hole(Instant{100s}));
+  loss.add(Instant{101s}, {.sent = 0, .again = 1, .unanswered_retries = 2});
+  CHECK(loss.is_black_hole(Instant{101s}));
+  loss.add(Instant{102s}, {.sent = 1000, .again = 0, .unanswered_retries = 0});
+  CHECK(loss.is_black_hole(Instant{110s}));
+  CHECK_FALSE(loss.is_black_hole(Instant{112s}));
 }
 
 TEST_CASE("a network that has stopped to lose packets is well ten seconds later") {

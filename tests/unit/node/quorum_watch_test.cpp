@@ -24,10 +24,10 @@ struct WatchedCluster {
   }
 
   /// Polls `times` times and returns the notices.
-  std::vector<port::Notice> look(int times = 1) {
+  std::vector<port::Notice> poll(int times = 1) {
     port::Outbox out;
     for (int i = 0; i < times; ++i)
-      watch.look(
+      watch.poll(
           *ring, peers, [](NodeId node) { return "n" + std::to_string(node.value); }, out);
     std::vector<port::Notice> notices;
     for (const auto& effect : out.effects()) notices.push_back(std::get<port::Notice>(effect));
@@ -48,12 +48,12 @@ bool says(const port::Notice& notice, const std::string& words) {
 TEST_CASE(
     "with two of three nodes gone the log says once what fails, who is missing and what to do, and once the end") {
   WatchedCluster cluster(3);
-  CHECK(cluster.look(5).empty());
+  CHECK(cluster.poll(5).empty());
   cluster.peers.gone = {{2}};
-  CHECK(cluster.look(5).empty());
+  CHECK(cluster.poll(5).empty());
 
   cluster.peers.gone = {{2}, {3}};
-  const auto begun = cluster.look(5);
+  const auto begun = cluster.poll(5);
   REQUIRE(begun.size() == 1);
   CHECK(begun[0].kind == port::NoticeKind::quorum_lost);
   CHECK(begun[0].severity == port::Severity::warning);
@@ -62,7 +62,7 @@ TEST_CASE(
   CHECK(says(begun[0], "Start these nodes again"));
 
   cluster.peers.gone = {{2}};
-  const auto ended = cluster.look(5);
+  const auto ended = cluster.poll(5);
   REQUIRE(ended.size() == 1);
   CHECK(ended[0].kind == port::NoticeKind::quorum_restored);
 }
@@ -70,9 +70,9 @@ TEST_CASE(
 TEST_CASE("a connection that is made anew is no lost quorum") {
   WatchedCluster cluster(3);
   cluster.peers.gone = {{2}, {3}};
-  CHECK(cluster.look(1).empty());
+  CHECK(cluster.poll(1).empty());
   cluster.peers.gone = {};
-  CHECK(cluster.look(5).empty());
+  CHECK(cluster.poll(5).empty());
 }
 
 TEST_CASE("it is told again when more partitions are lost, and not when fewer are") {
@@ -82,11 +82,11 @@ TEST_CASE("it is told again when more partitions are lost, and not when fewer ar
   REQUIRE(some.partitions > 0);
   REQUIRE(some.partitions < 16);
   CHECK(some.missing == std::vector<NodeId>{{2}, {3}});
-  CHECK(cluster.look(3).size() == 1);
+  CHECK(cluster.poll(3).size() == 1);
   cluster.peers.gone.insert({4});
-  const auto more = cluster.look(3);
+  const auto more = cluster.poll(3);
   REQUIRE(more.size() == 1);
   CHECK(says(more[0], "n2, n3 and n4"));
   cluster.peers.gone.erase({4});
-  CHECK(cluster.look(3).empty());
+  CHECK(cluster.poll(3).empty());
 }

@@ -7,7 +7,7 @@
 using namespace starling;
 using port::Room;
 
-TEST_CASE("the number of a request tells which room has asked") {
+TEST_CASE("the number of a request tells which module has asked") {
   for (const Room room : {Room::handoff, Room::repair, Room::transfer})
     for (const std::uint64_t random : {std::uint64_t{0}, std::uint64_t{1} << 63, ~std::uint64_t{0}}) {
       const std::uint64_t first = port::first_request(room, random);

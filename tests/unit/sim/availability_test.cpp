@@ -38,8 +38,8 @@ struct Watched {
   }
 
   void pass(Duration time) {
-    for (const Instant end = world.now() + time; world.now() < end; conditions.look()) {
-      conditions.look();
+    for (const Instant end = world.now() + time; world.now() < end; conditions.poll()) {
+      conditions.poll();
       world.run_for(100ms);
     }
   }
@@ -159,7 +159,7 @@ TEST_CASE_FIXTURE(Watched, "a full disk is read, others are written, and its nod
   node.kill();
   node.start();
   REQUIRE(node.up());
-  availability.look(world);
+  availability.poll(world);
   CHECK(availability.take().empty());
 }
 
@@ -190,14 +190,14 @@ TEST_CASE_FIXTURE(Watched, "a node that ends is accused where its disk works") {
   for (std::size_t key = 0; key < 10; ++key)
     world.ask(0, port::PutRequest{.key = *ring::Key::make("", History::key_name(key)), .value = "value"});
   REQUIRE(node.halted());
-  availability.look(world);
+  availability.poll(world);
   CHECK(availability.take().empty());
   node.disk().ail(Ailment::none);
   node.start();
   pass(10s);
-  availability.look(world);
+  availability.poll(world);
   node.receive(port::StorageAnswered{{port::Room::node, 0}, fail(ErrorCode::storage_failed, "for no reason")});
-  availability.look(world);
+  availability.poll(world);
   CHECK(availability.take().size() == 1);
 }
 
@@ -212,6 +212,6 @@ TEST_CASE_FIXTURE(Watched, "a node that was frozen when its disk failed may end 
   node.thaw();
   world.run_for(10ms);
   REQUIRE(node.halted());
-  availability.look(world);
+  availability.poll(world);
   CHECK(availability.take().empty());
 }

@@ -19,10 +19,10 @@ TEST_CASE("a command is found by its name in other stores, in capitals, and miss
                                                                                     {"sib", "siblings"},
                                                                                     {"gett", "get"}}) {
     CAPTURE(word);
-    CHECK(meant_by(word, commands) == meant);
+    CHECK(closest_name(word, commands) == meant);
   }
-  for (const char* word : {"frobnicate", "x", ""}) CHECK(meant_by(word, commands).empty());
-  CHECK(meant_by("del", {"join"}).empty());
+  for (const char* word : {"frobnicate", "x", ""}) CHECK(closest_name(word, commands).empty());
+  CHECK(closest_name("del", {"join"}).empty());
 }
 
 }  // namespace

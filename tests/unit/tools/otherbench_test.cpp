@@ -42,14 +42,14 @@ TEST_CASE("a write to Redis is done when a replica has it") {
   redis.ask(std::array{"a"s, "b"s}, out);
   CHECK(out.starts_with("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\nv\r\n*3\r\n$3\r\nSET\r\n$1\r\nb\r\n"));
   CHECK(out.ends_with("WAIT\r\n$1\r\n1\r\n$4\r\n5000\r\n"));
-  CHECK(redis.hear("+OK\r\n+OK\r\n:", out) == 10);
+  CHECK(redis.parse("+OK\r\n+OK\r\n:", out) == 10);
   CHECK(!redis.answered());
-  CHECK(redis.hear(":1\r\n", out) == 4);
+  CHECK(redis.parse(":1\r\n", out) == 4);
   CHECK(redis.answered());
   CHECK(redis.failed() == 0);
 
   redis.ask(std::array{"a"s, "b"s}, out);
-  redis.hear("+OK\r\n+OK\r\n:0\r\n", out);
+  redis.parse("+OK\r\n+OK\r\n:0\r\n", out);
   CHECK(redis.answered());
   CHECK(redis.failed() == 2);
 }
@@ -58,11 +58,11 @@ TEST_CASE("a read from Redis ends with the whole value; errors and missing keys 
   Redis redis({.reads = true, .value = {}});
   std::string out;
   redis.ask(std::array{"a"s, "b"s, "c"s}, out);
-  CHECK(redis.hear("$4\r\n\r\n", out) == 0);
-  CHECK(redis.hear("$4\r\n\r\nvv\r\n$-1\r\n-MOVED 1 there\r\n", out) == 31);
+  CHECK(redis.parse("$4\r\n\r\n", out) == 0);
+  CHECK(redis.parse("$4\r\n\r\nvv\r\n$-1\r\n-MOVED 1 there\r\n", out) == 31);
   CHECK(redis.answered());
   CHECK(redis.failed() == 2);
-  CHECK(redis.trouble() == "MOVED 1 there");
+  CHECK(redis.last_error() == "MOVED 1 there");
 }
 
 TEST_CASE("a request to etcd ends with its stream, and an answer without a message is an error") {
@@ -72,11 +72,11 @@ TEST_CASE("a request to etcd ends with its stream, and an answer without a messa
   CHECK(out.find("/etcdserverpb.KV/Put") != std::string::npos);
   const std::string answers =
       frame(headers_frame, 4, 1, "ok") + frame(data_frame, 0, 1, "message") + frame(headers_frame, 5, 1, "end");
-  CHECK(etcd.hear(answers.substr(0, 12), out) == 11);
-  CHECK(etcd.hear(answers.substr(11), out) == answers.size() - 11);
+  CHECK(etcd.parse(answers.substr(0, 12), out) == 11);
+  CHECK(etcd.parse(answers.substr(11), out) == answers.size() - 11);
   CHECK(!etcd.answered());
   const std::string refusal = frame(headers_frame, 5, 3, "no");
-  CHECK(etcd.hear(refusal, out) == refusal.size());
+  CHECK(etcd.parse(refusal, out) == refusal.size());
   CHECK(etcd.answered());
   CHECK(etcd.failed() == 1);
 }
@@ -84,7 +84,7 @@ TEST_CASE("a request to etcd ends with its stream, and an answer without a messa
 TEST_CASE("settings of etcd are acknowledged") {
   Etcd etcd({.reads = true, .value = {}});
   std::string out;
-  etcd.hear(frame(settings_frame, 0, 0, ""), out);
+  etcd.parse(frame(settings_frame, 0, 0, ""), out);
   CHECK(out == frame(settings_frame, 1, 0, ""));
 }
 

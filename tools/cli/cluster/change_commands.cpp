@@ -68,7 +68,7 @@ ExitCode confirm_loss(const std::vector<std::string>& alive, const ChangeArgumen
       "Check the network and these machines first. If they are lost for good, with their disks,\n"
       "type their names ({}): ",
       joined(alive, " "));
-  if (names_all(typed_words(answer_to(question)), alive)) return ExitCode::ok;
+  if (names_all(typed_words(prompt_for(question)), alive)) return ExitCode::ok;
   say("Nothing was changed.");
   return ExitCode::error;
 }

@@ -185,7 +185,7 @@ void require_command(CLI::App& app) {
 
 std::unique_ptr<CLI::App> program_grammar(Session& session, ExitCode& exit_code) {
   auto app = std::make_unique<CLI::App>("Reads, writes and administers a Starling cluster.", "kvcli");
-  app->failure_message(usage_words);
+  app->failure_message(usage_message);
   app->formatter(tools::plain_help());
   app->set_version_flag("--version", tools::version_of("kvcli"));
   require_command(*app);
@@ -216,7 +216,7 @@ std::unique_ptr<CLI::App> program_grammar(Session& session, ExitCode& exit_code)
 std::unique_ptr<CLI::App> shell_grammar(Session& session, ExitCode& exit_code) {
   auto app =
       std::make_unique<CLI::App>("Commands of the shell; 'help COMMAND' explains one, 'exit' or ctrl-D leaves it.", "");
-  app->failure_message(usage_words);
+  app->failure_message(usage_message);
   app->formatter(tools::plain_help());
   require_command(*app);
   add_commands({*app, session, exit_code});

@@ -24,7 +24,7 @@ bool has(const std::vector<std::string>& names, std::string_view name) {
 
 }  // namespace
 
-std::string meant_by(std::string_view word, const std::vector<std::string>& names) {
+std::string closest_name(std::string_view word, const std::vector<std::string>& names) {
   std::string small(word);
   std::ranges::transform(small, small.begin(), [](unsigned char letter) { return std::tolower(letter); });
   if (has(names, small)) return small;

@@ -7,6 +7,6 @@
 namespace starling::cli {
 
 /// Returns the entry of `names` that `word` is a synonym or misspelling of, or an empty string.
-std::string meant_by(std::string_view word, const std::vector<std::string>& names);
+std::string closest_name(std::string_view word, const std::vector<std::string>& names);
 
 }  // namespace starling::cli

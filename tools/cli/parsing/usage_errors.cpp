@@ -34,7 +34,7 @@ std::string unknown_word(const CLI::App& at, const std::string& word) {
   if (!flag && commands.empty())
     return fmt::format("'{}' is one word too many for '{}': a key or value with blanks needs quotes around it", word,
                        at.get_name());
-  const std::string meant = meant_by(word.substr(0, word.find('=')), flag ? flags_at(&at) : commands);
+  const std::string meant = closest_name(word.substr(0, word.find('=')), flag ? flags_at(&at) : commands);
   std::string words = fmt::format("there is no {} '{}'", flag ? "flag" : "command", word);
   if (!meant.empty()) return words + fmt::format("; did you mean '{}'?", meant);
   if (flag) return words + "; a key or value that begins with '-' comes after '--'";
@@ -69,7 +69,7 @@ std::string missing(const CLI::App& at, const std::string& words) {
 
 }  // namespace
 
-std::string usage_words(const CLI::App* grammar, const CLI::Error& error) {
+std::string usage_message(const CLI::App* grammar, const CLI::Error& error) {
   std::string words = error.what();
   const std::vector<std::string> unknown = grammar->remaining();
   const CLI::App& at = reached(*grammar);

@@ -7,6 +7,6 @@
 namespace starling::cli {
 
 /// Formats a usage error with its remedy.
-std::string usage_words(const CLI::App* grammar, const CLI::Error& error);
+std::string usage_message(const CLI::App* grammar, const CLI::Error& error);
 
 }  // namespace starling::cli

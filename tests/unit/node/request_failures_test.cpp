@@ -1,4 +1,4 @@
-#include "node/request_troubles.hpp"
+#include "node/request_failures.hpp"
 
 #include <doctest/doctest.h>
 
@@ -19,10 +19,10 @@ constexpr Instant noon{100s};
 }  // namespace
 
 TEST_CASE("what requests have met is told with its reason and what to do, until it is some seconds past") {
-  RequestTroubles troubles;
+  RequestFailures troubles;
   CHECK(troubles.problems(noon).empty());
-  for (int i = 0; i < 30; ++i) troubles.heed(failure(ErrorCode::timed_out), noon + i * 100ms);
-  troubles.heed(failure(ErrorCode::unavailable, "2 of 3 replicas must answer, and 1 are reachable"), noon);
+  for (int i = 0; i < 30; ++i) troubles.record(failure(ErrorCode::timed_out), noon + i * 100ms);
+  troubles.record(failure(ErrorCode::unavailable, "2 of 3 replicas must answer, and 1 are reachable"), noon);
 
   const auto found = troubles.problems(noon + 3s);
   REQUIRE(found.size() == 2);
@@ -37,14 +37,14 @@ TEST_CASE("what requests have met is told with its reason and what to do, until 
 TEST_CASE(
     "a client's own mistakes and answers are no trouble of requests, nor what the node asks itself, nor a change that "
     "cannot begin") {
-  RequestTroubles troubles;
-  troubles.heed(failure(ErrorCode::invalid), noon);
-  troubles.heed(failure(ErrorCode::bad_context), noon);
-  troubles.heed({port::ClientToken{2}, port::PutReply{}}, noon);
-  troubles.heed(failure(ErrorCode::unavailable, "a majority is missing", port::own_request_bit | 7), noon);
-  troubles.is_no_request(port::ClientToken{3});
-  troubles.heed(failure(ErrorCode::unavailable, "a majority is missing", 3), noon);
+  RequestFailures troubles;
+  troubles.record(failure(ErrorCode::invalid), noon);
+  troubles.record(failure(ErrorCode::bad_context), noon);
+  troubles.record({port::ClientToken{2}, port::PutReply{}}, noon);
+  troubles.record(failure(ErrorCode::unavailable, "a majority is missing", port::own_request_bit | 7), noon);
+  troubles.exclude(port::ClientToken{3});
+  troubles.record(failure(ErrorCode::unavailable, "a majority is missing", 3), noon);
   CHECK(troubles.problems(noon).empty());
-  troubles.heed(failure(ErrorCode::unavailable, "a majority is missing", 3), noon);
+  troubles.record(failure(ErrorCode::unavailable, "a majority is missing", 3), noon);
   CHECK(troubles.problems(noon).size() == 1);
 }

@@ -1,4 +1,4 @@
-#include "node/stranger.hpp"
+#include "node/former_member.hpp"
 
 #include <utility>
 
@@ -17,7 +17,7 @@ std::vector<Address> addresses(const Cluster& cluster) {
 
 }  // namespace
 
-void Stranger::after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) {
+void FormerMember::after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) {
   was_member_ = was_member_ || rooms.life == Rooms::Life::ready;  // only members become ready
   if (!cluster.stranger()) {
     told_to_ask_.reset();
@@ -42,7 +42,7 @@ void Stranger::after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Out
   }
 }
 
-std::string Stranger::waits_for(const Cluster& cluster) const {
+std::string FormerMember::waits_for(const Cluster& cluster) const {
   if (cluster.fenced)
     return "it is no longer a member: it was removed by force, and stops after handing over its data. Empty its data "
            "directory then, and it can join as a new node";
@@ -51,7 +51,7 @@ std::string Stranger::waits_for(const Cluster& cluster) const {
   return "it is no longer a member: run 'kvcli cluster join' on a member to add it again";
 }
 
-std::optional<port::Problem> Stranger::lingers(const Cluster& cluster) const {
+std::optional<port::Problem> FormerMember::handover_problem(const Cluster& cluster) const {
   if (!was_member_ || !cluster.stranger()) return std::nullopt;
   return port::Problem{"this node has left the cluster, and exits after handing over its data",
                        "start any nodes that are down; otherwise just wait"};

@@ -11,12 +11,12 @@
 namespace starling::node {
 
 /// Tracks recent request failures for the status, since requests can fail while gossip finds all nodes healthy.
-class RequestTroubles {
+class RequestFailures {
  public:
   /// Excludes an administrative request, whose failure says nothing about reads and writes.
-  void is_no_request(port::ClientToken client) { others_.insert(client); }
+  void exclude(port::ClientToken client) { others_.insert(client); }
   /// Inspects a client response. Call for every response.
-  void heed(const port::AnswerClient& answer, Instant now);
+  void record(const port::AnswerClient& answer, Instant now);
 
   std::vector<port::Problem> problems(Instant now) const;
 

@@ -13,13 +13,13 @@ struct Rooms;
 
 /// Handles a node that is not in its own ring. It hands over its data and exits. If restarted, it asks to rejoin,
 /// unless it was removed by force.
-class Stranger {
+class FormerMember {
  public:
   void after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out);
   /// Returns why the node does not serve.
   std::string waits_for(const Cluster& cluster) const;
   /// Returns why the node still runs after leaving.
-  std::optional<port::Problem> lingers(const Cluster& cluster) const;
+  std::optional<port::Problem> handover_problem(const Cluster& cluster) const;
 
  private:
   bool was_member_{};                                ///< since this boot

@@ -1,4 +1,4 @@
-#include "node/request_troubles.hpp"
+#include "node/request_failures.hpp"
 
 #include <fmt/format.h>
 
@@ -16,29 +16,30 @@ namespace {
 
 constexpr Duration remembered = 10s;
 
-struct Trouble {
+struct FailureKind {
   ErrorCode code;
   std::string_view advice;
 };
 /// Other errors are the client's fault or are reported separately.
 constexpr std::array troubles{
-    Trouble{ErrorCode::unavailable,
-            "start the nodes that are missing, or repair the network; until then, a lower r or w may succeed"},
-    Trouble{ErrorCode::timed_out,
-            "some node answers slowly or not at all: look for one whose disk or processor is busy, or that hangs"},
-    Trouble{
+    FailureKind{ErrorCode::unavailable,
+                "start the nodes that are missing, or repair the network; until then, a lower r or w may succeed"},
+    FailureKind{ErrorCode::timed_out,
+                "some node answers slowly or not at all: look for one whose disk or processor is busy, or that hangs"},
+    FailureKind{
         ErrorCode::in_doubt,
         "some replicas may have these writes: clients can repeat them. Look for a node that answers slowly or not at "
         "all"},
-    Trouble{ErrorCode::overloaded, "the nodes are overloaded: send fewer requests at a time, or add nodes"},
-    Trouble{ErrorCode::disk_full, "run 'kvcli status' on each node to find the one whose disk is full"}};
+    FailureKind{ErrorCode::overloaded, "the nodes are overloaded: send fewer requests at a time, or add nodes"},
+    FailureKind{ErrorCode::disk_full, "run 'kvcli status' on each node to find the one whose disk is full"}};
 
 }  // namespace
 
-void RequestTroubles::heed(const port::AnswerClient& answer, Instant now) {
+void RequestFailures::record(const port::AnswerClient& answer, Instant now) {
   if (others_.erase(answer.token) > 0 || port::is_own_request(answer.token)) return;
   const auto* failure = std::get_if<port::Failure>(&answer.reply);
-  if (failure == nullptr || std::ranges::find(troubles, failure->error.code, &Trouble::code) == troubles.end()) return;
+  if (failure == nullptr || std::ranges::find(troubles, failure->error.code, &FailureKind::code) == troubles.end())
+    return;
   std::erase_if(failures_, [&](const Failures& old) { return now - old.last > remembered; });
   const Duration second = std::chrono::floor<std::chrono::seconds>(now.since_start);
   auto same = std::ranges::find_if(
@@ -49,9 +50,9 @@ void RequestTroubles::heed(const port::AnswerClient& answer, Instant now) {
   same->message = failure->error.message;
 }
 
-std::vector<port::Problem> RequestTroubles::problems(Instant now) const {
+std::vector<port::Problem> RequestFailures::problems(Instant now) const {
   std::vector<port::Problem> found;
-  for (const Trouble& trouble : troubles) {
+  for (const FailureKind& trouble : troubles) {
     std::uint64_t count = 0;
     const std::string* message = nullptr;
     for (const Failures& one : failures_) {

@@ -1,4 +1,4 @@
-#include "membership/hearsay.hpp"
+#include "membership/rumours.hpp"
 
 #include <tuple>
 
@@ -6,7 +6,7 @@ namespace starling::membership {
 
 using wire::MemberState;
 
-wire::MemberUpdate as_hearsay(wire::MemberUpdate said, const Members& members) {
+wire::MemberUpdate discount_rumour(wire::MemberUpdate said, const Members& members) {
   if (said.state == MemberState::dead && members.is_live(said.node)) {
     said.state = MemberState::suspect;
     said.accusers.clear();

@@ -8,10 +8,10 @@
 namespace starling::node {
 
 /// Tracks when each member was last reachable, to warn before a forced removal.
-class Attendance {
+class LastSeen {
  public:
   /// Records the members that are reachable now. Call periodically.
-  void look(const ring::Ring& ring, const port::Peers& peers, Instant now);
+  void poll(const ring::Ring& ring, const port::Peers& peers, Instant now);
   /// Returns nullopt if the member has not been seen since this node started.
   std::optional<Instant> last_seen(NodeId node) const;
 

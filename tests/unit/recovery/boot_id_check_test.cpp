@@ -1,4 +1,4 @@
-#include "recovery/life_check.hpp"
+#include "recovery/boot_id_check.hpp"
 
 #include <doctest/doctest.h>
 
@@ -6,8 +6,8 @@
 
 using namespace starling;
 using namespace starling::recovery;
-using Verdict = LifeCheck::Verdict;
-using wire::Life;
+using Verdict = BootIdCheck::Verdict;
+using wire::BootId;
 using wire::MemberState;
 
 namespace {
@@ -15,13 +15,14 @@ namespace {
 Address at(std::uint16_t port) { return *parse_address("10.0.0.1:" + std::to_string(port)); }
 
 /// Starts node 1, with or without a previously announced boot id.
-struct Waking {
-  explicit Waking(std::optional<Life> told, std::uint64_t generation, std::size_t nodes = 3, bool elsewhere = false)
+struct BootingNode {
+  explicit BootingNode(std::optional<BootId> told, std::uint64_t generation, std::size_t nodes = 3,
+                       bool elsewhere = false)
       : boot{.node = self, .generation = {generation}, .nonce = 77, .elsewhere = elsewhere} {
     if (told) {
       const storage::BootRecord before{.node = self, .generation = {generation - 1}, .nonce = told->nonce};
       port::Tickets unused{port::Room::node};
-      boot.records[LifeCheck::record_name] = LifeCheck(before, at(1), unused).record_of(*told);
+      boot.records[BootIdCheck::record_name] = BootIdCheck(before, at(1), unused).record_of(*told);
     }
     check.emplace(boot, at(1), tickets);
     std::vector<ring::Member> members;
@@ -42,7 +43,7 @@ struct Waking {
     }
   }
   /// Delivers a member's answer about node 1.
-  void hear(std::uint64_t from, Life life, MemberState state = MemberState::left, std::uint16_t port = 1) {
+  void hear(std::uint64_t from, BootId life, MemberState state = MemberState::left, std::uint16_t port = 1) {
     check->on_answer({.cluster = {9},
                       .speaker = NodeId{from},
                       .node = self,
@@ -63,15 +64,15 @@ struct Waking {
   port::Tickets tickets{port::Room::node};
   port::Outbox out;
   Instant now{1s};
-  std::optional<LifeCheck> check;
+  std::optional<BootIdCheck> check;
 };
 
-constexpr Life last{{4}, 40};
+constexpr BootId last{{4}, 40};
 
 }  // namespace
 
-TEST_CASE("a directory whose last life is the one that all others know is the node") {
-  Waking node(last, 5);
+TEST_CASE("a directory whose last boot is the one that all others know is the node") {
+  BootingNode node(last, 5);
   CHECK(node.asked(2) == 1);
   CHECK(node.asked(3) == 1);
   CHECK(node.asked(1) == 0);
@@ -82,53 +83,53 @@ TEST_CASE("a directory whose last life is the one that all others know is the no
 }
 
 TEST_CASE("with one of three dead the other one's word is enough") {
-  Waking node(last, 5, 3, true);
+  BootingNode node(last, 5, 3, true);
   node.hear(2, last);
   node.pass(200ms);
   CHECK(node.check->verdict() == Verdict::original);
 }
 
 TEST_CASE("a node that has no others has nobody to ask") {
-  CHECK(Waking(last, 5, 1).check->verdict() == Verdict::original);
+  CHECK(BootingNode(last, 5, 1).check->verdict() == Verdict::original);
 }
 
-TEST_CASE("a member that has missed the last life says nothing against it") {
-  Waking node(last, 5);
+TEST_CASE("a member that has missed the last boot says nothing against it") {
+  BootingNode node(last, 5);
   node.hear(2, {{3}, 30});
   node.hear(3, {});
   CHECK(node.check->verdict() == Verdict::original);
 }
 
-TEST_CASE("a later life that has ended shows that the directory is behind") {
-  Waking node(last, 5);
+TEST_CASE("a later boot that has ended shows that the directory is behind") {
+  BootingNode node(last, 5);
   node.hear(2, last);
   node.hear(3, {{5}, 50}, MemberState::dead);
   CHECK(node.check->verdict() == Verdict::behind);
-  CHECK(node.check->latest() == Life{{5}, 50});
+  CHECK(node.check->latest() == BootId{{5}, 50});
 }
 
-TEST_CASE("another life of the same generation shows it too") {
-  Waking node(last, 5);
+TEST_CASE("another boot of the same generation shows it too") {
+  BootingNode node(last, 5);
   node.hear(2, {{4}, 41});
   node.hear(3, last);
   CHECK(node.check->verdict() == Verdict::behind);
 }
 
-TEST_CASE("a life that still runs elsewhere is asked itself, and its answer shows that the directory is a copy") {
-  for (const Life& running : {last, Life{{5}, 50}}) {  // the original's current boot, and a later one
-    Waking node(last, 5);
+TEST_CASE("a boot that still runs elsewhere is asked itself, and its answer shows that the directory is a copy") {
+  for (const BootId& running : {last, BootId{{5}, 50}}) {  // the original's current boot, and a later one
+    BootingNode node(last, 5);
     node.hear(2, running, MemberState::alive, 9);
     node.hear(3, running, MemberState::alive, 9);
     CHECK(node.check->verdict() == Verdict::none);
     CHECK(node.asked(9) == 1);
     node.hear(1, running, MemberState::alive, 9);
     CHECK(node.check->verdict() == Verdict::copy);
-    CHECK(node.check->why_copy().find(to_string(at(9))) != std::string::npos);
+    CHECK(node.check->clone_message().find(to_string(at(9))) != std::string::npos);
   }
 }
 
 TEST_CASE("a crash that the others have not noticed yet costs a second where the node has moved, and none where not") {
-  Waking moved(last, 5);
+  BootingNode moved(last, 5);
   moved.hear(2, last, MemberState::alive, 9);
   moved.hear(3, last, MemberState::alive, 9);
   moved.pass(900ms);
@@ -136,17 +137,17 @@ TEST_CASE("a crash that the others have not noticed yet costs a second where the
   moved.pass(300ms);
   CHECK(moved.check->verdict() == Verdict::original);
 
-  Waking stayed(last, 5);
+  BootingNode stayed(last, 5);
   stayed.hear(2, last, MemberState::alive, 1);
   stayed.hear(3, last, MemberState::alive, 1);
   CHECK(stayed.check->verdict() == Verdict::original);
 }
 
-TEST_CASE("where others are silent a node goes on after a second in its old place, and later in another") {
-  Waking stayed(last, 5);
+TEST_CASE("where others are silent a node continues after a second in its old place, and later in another") {
+  BootingNode stayed(last, 5);
   stayed.pass(1100ms);
   CHECK(stayed.check->verdict() == Verdict::unheard);
-  Waking moved(last, 5, 3, true);
+  BootingNode moved(last, 5, 3, true);
   moved.pass(50s);
   CHECK(moved.check->verdict() == Verdict::none);
   moved.pass(11s);
@@ -154,27 +155,27 @@ TEST_CASE("where others are silent a node goes on after a second in its old plac
 }
 
 TEST_CASE("a copy that is started again and again does not grow into the original") {
-  std::optional<Life> told = last;
+  std::optional<BootId> told = last;
   for (std::uint64_t generation = 5; generation < 9; ++generation) {
-    Waking copy(told, generation);
+    BootingNode copy(told, generation);
     copy.hear(2, {{6}, 60}, MemberState::dead);
     copy.hear(3, {{6}, 60}, MemberState::dead);
     CHECK(copy.check->verdict() == Verdict::behind);
   }
 }
 
-TEST_CASE("lives that an earlier release has run are the directory's own, though it has not kept them") {
-  Waking node(std::nullopt, 5);
+TEST_CASE("boots that an earlier release has run are the directory's own, though it has not kept them") {
+  BootingNode node(std::nullopt, 5);
   node.hear(2, {{4}, 41});
   node.hear(3, {{4}, 41});
   CHECK(node.check->verdict() == Verdict::original);
 }
 
-TEST_CASE("answers to another question, of another cluster or of strangers count for nothing") {
-  Waking node(last, 5);
-  const wire::LifeCall good{.cluster = {9}, .speaker = {2}, .node = self, .question = 77, .life = {{9}, 9}};
+TEST_CASE("answers to another question, of another cluster or of non-members count for nothing") {
+  BootingNode node(last, 5);
+  const wire::BootIdQuery good{.cluster = {9}, .speaker = {2}, .node = self, .question = 77, .life = {{9}, 9}};
   for (auto bad : {0, 1, 2, 3, 4}) {
-    wire::LifeCall answer = good;
+    wire::BootIdQuery answer = good;
     if (bad == 0) answer.question = 78;
     if (bad == 1) answer.cluster = {8};
     if (bad == 2) answer.speaker = {4};

@@ -1,4 +1,4 @@
-#include "node/chunk_pace.hpp"
+#include "node/chunk_pacer.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -19,23 +19,23 @@ Duration time_for_a_chunk(std::uint64_t rate) {
 
 }  // namespace
 
-void ChunkPace::on_served(ring::KeyKind kind, Instant now) {
+void ChunkPacer::on_served(ring::KeyKind kind, Instant now) {
   if (kind == ring::KeyKind::chunk) shares_until_ = now + lately;
   count(kind, now);
 }
 
-void ChunkPace::count(ring::KeyKind kind, Instant now) {
+void ChunkPacer::count(ring::KeyKind kind, Instant now) {
   if (kind != ring::KeyKind::client || ++requests_ < requests_min) return;
   if (now - counted_from_ <= lately) serves_until_ = now + lately;
   requests_ = 0;
   counted_from_ = now;
 }
 
-bool ChunkPace::has_to_wait(ring::KeyKind kind, Instant now) const {
+bool ChunkPacer::has_to_wait(ring::KeyKind kind, Instant now) const {
   return now < serves_until_ && kind == ring::KeyKind::chunk;
 }
 
-bool ChunkPace::holds_back(port::ClientAsked& asked, const Step& step) {
+bool ChunkPacer::holds_back(port::ClientAsked& asked, const Step& step) {
   if (const auto* get = std::get_if<port::GetRequest>(&asked.request))
     return hold_until(turn_of(get->key.kind, get->timeout, asked.wall, step), asked, step);
   if (const auto* put = std::get_if<port::PutRequest>(&asked.request))
@@ -43,7 +43,7 @@ bool ChunkPace::holds_back(port::ClientAsked& asked, const Step& step) {
   return false;
 }
 
-Instant ChunkPace::turn_of(ring::KeyKind kind, std::optional<Duration> timeout, WallTime wall, const Step& step) {
+Instant ChunkPacer::turn_of(ring::KeyKind kind, std::optional<Duration> timeout, WallTime wall, const Step& step) {
   count(kind, step.now);
   if (!has_to_wait(kind, step.now)) return step.now;
   const Duration wait = timeout ? std::min(wait_max, *timeout / parts_of_timeout) : wait_max;
@@ -57,7 +57,7 @@ Instant ChunkPace::turn_of(ring::KeyKind kind, std::optional<Duration> timeout, 
 }
 
 /// Returns this node's next time slot. Wall time is divided into rounds with one slot per member.
-Instant ChunkPace::next_turn(WallTime wall, const Step& step) const {
+Instant ChunkPacer::next_turn(WallTime wall, const Step& step) const {
   const auto members = step.ring.members();
   const auto sharing = step.now < shares_until_ ? std::ssize(step.ring.preference_list({})) : 1;
   const Duration round = time_for_a_chunk(step.rate) * sharing;
@@ -70,7 +70,7 @@ Instant ChunkPace::next_turn(WallTime wall, const Step& step) const {
 }
 
 /// Delays a replicated chunk so that its replicas store it in preference-list order, before the next chunk.
-bool ChunkPace::holds_back(port::MessageArrived& arrived, const Step& step) {
+bool ChunkPacer::holds_back(port::MessageArrived& arrived, const Step& step) {
   const auto* merge = std::get_if<wire::MergeRequest>(&arrived.message);
   if (merge == nullptr || merge->background || !has_to_wait(ring::classify(merge->key), step.now)) return false;
   if (merge->partition.value >= step.ring.partitions()) return false;  // the replica refuses it
@@ -83,7 +83,7 @@ bool ChunkPace::holds_back(port::MessageArrived& arrived, const Step& step) {
 }
 
 template <class Event>
-bool ChunkPace::hold_until(Instant turn, Event& event, const Step& step) {
+bool ChunkPacer::hold_until(Instant turn, Event& event, const Step& step) {
   if (turn <= step.now) return false;
   const port::Ticket ticket = step.tickets.next();
   held_.emplace(ticket, std::move(event));
@@ -91,7 +91,7 @@ bool ChunkPace::hold_until(Instant turn, Event& event, const Step& step) {
   return true;
 }
 
-std::optional<ChunkPace::Held> ChunkPace::on_timer(port::Ticket ticket) {
+std::optional<ChunkPacer::Held> ChunkPacer::on_timer(port::Ticket ticket) {
   auto held = held_.extract(ticket);
   if (!held) return std::nullopt;
   return std::move(held.mapped());

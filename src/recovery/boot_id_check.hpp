@@ -9,7 +9,7 @@
 #include "port/tickets.hpp"
 #include "ring/ring.hpp"
 #include "storage/boot_record.hpp"
-#include "wire/life.hpp"
+#include "wire/boot_id.hpp"
 
 namespace starling::recovery {
 
@@ -21,7 +21,7 @@ namespace starling::recovery {
 ///   another, stopped              it is a stale copy
 ///
 /// Addresses and disk ids cannot decide this: nodes move, and cloned machines keep both.
-class LifeCheck {
+class BootIdCheck {
  public:
   static constexpr const char* record_name = "life";
 
@@ -33,29 +33,29 @@ class LifeCheck {
     unheard,   ///< too few members answer
   };
 
-  LifeCheck(const storage::BootRecord& boot, Address peer, port::Tickets& tickets);
+  BootIdCheck(const storage::BootRecord& boot, Address peer, port::Tickets& tickets);
 
   /// Queries the members' last known addresses and the seeds.
   void start(const ring::Ring& ring, const std::vector<wire::MemberUpdate>& members, const std::vector<Address>& seeds,
              Instant now, port::Outbox& out);
   void on_seeds(const std::vector<Address>& seeds, port::Outbox& out);
-  void on_answer(const wire::LifeCall& answer, Instant now, port::Outbox& out);
+  void on_answer(const wire::BootIdQuery& answer, Instant now, port::Outbox& out);
   void on_timer(port::Ticket ticket, Instant now, port::Outbox& out);
 
   Verdict verdict() const { return verdict_; }
   /// Returns the latest boot known to peers, which the new one must follow.
-  wire::Life latest() const { return latest_.life; }
+  wire::BootId latest() const { return latest_.life; }
   /// Returns the error message for a cloned directory.
-  std::string why_copy() const;
+  std::string clone_message() const;
 
   /// Encodes the boot id record, which must be stored before the id is announced.
-  Bytes record_of(wire::Life told) const;
+  Bytes record_of(wire::BootId told) const;
 
  private:
-  bool is_ours(const wire::Life& life) const;
+  bool is_ours(const wire::BootId& life) const;
   /// Returns whether the peer believes that this boot runs at another address.
-  bool runs_elsewhere(const wire::LifeCall& answer) const;
-  void look_for_rival(const wire::LifeCall& answer, Instant now, port::Outbox& out);
+  bool runs_elsewhere(const wire::BootIdQuery& answer) const;
+  void probe_duplicate(const wire::BootIdQuery& answer, Instant now, port::Outbox& out);
   void ask(Address at, port::Outbox& out) const;
   void conclude(Instant now);
 
@@ -63,7 +63,7 @@ class LifeCheck {
   Address peer_;
   std::uint64_t question_;
   Generation booted_;               ///< this boot's generation
-  std::optional<wire::Life> told_;  ///< the last id that this directory announced
+  std::optional<wire::BootId> announced_;  ///< the last id that this directory announced
   Generation unknown_until_;        ///< generations up to this may be ours, from a release without boot ids
   bool elsewhere_;
   port::Tickets& tickets_;
@@ -72,15 +72,15 @@ class LifeCheck {
   ClusterId cluster_;
   std::set<NodeId> others_;
   std::set<Address> addresses_;
-  std::map<NodeId, wire::LifeCall> answers_;
-  wire::LifeCall latest_;
+  std::map<NodeId, wire::BootIdQuery> answers_;
+  wire::BootIdQuery latest_;
   Instant begun_;
-  std::optional<Instant> rival_since_;  ///< since when a possible duplicate is being queried
-  Address rival_;
+  std::optional<Instant> duplicate_since_;  ///< since when a possible duplicate is being queried
+  Address duplicate_;
   Verdict verdict_{Verdict::none};
 };
 
 /// Returns a member's answer. `known` is its entry for the node in question, or null.
-wire::LifeCall answer_to(const wire::LifeCall& call, NodeId speaker, const wire::MemberUpdate* known);
+wire::BootIdQuery answer_to(const wire::BootIdQuery& call, NodeId speaker, const wire::MemberUpdate* known);
 
 }  // namespace starling::recovery

@@ -18,7 +18,7 @@ namespace starling::node {
 /// - Its clients' chunks start at even intervals, at a share of the rate if peers send chunks too.
 /// - Members use separate wall-clock slots. Clock skew only makes slots overlap.
 /// - Replicas store a chunk in sequence, so a small write finds a quorum among the others.
-class ChunkPace {
+class ChunkPacer {
  public:
   /// Pacing starts at this many small requests within `lately`.
   static constexpr int requests_min = 20;

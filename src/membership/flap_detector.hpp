@@ -11,7 +11,7 @@
 namespace starling::membership {
 
 /// Detects flapping connections, which appear healthy when polled but fail requests at each disconnect.
-class Breaks {
+class FlapDetector {
  public:
   void on_connected(NodeId node) { connected_.insert(node); }
   void on_disconnected(NodeId node, Instant now);

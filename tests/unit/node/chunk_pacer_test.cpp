@@ -1,11 +1,11 @@
-#include "node/chunk_pace.hpp"
+#include "node/chunk_pacer.hpp"
 
 #include <doctest/doctest.h>
 
 #include "ring/reserved_bucket.hpp"
 
 using namespace starling;
-using node::ChunkPace;
+using node::ChunkPacer;
 
 namespace {
 
@@ -25,7 +25,7 @@ struct Paced {
     return pace.holds_back(event, {ring, self, rate, tickets, now, out}) ? timer().at - now : Duration::zero();
   }
   void serve_small(Duration distance) {
-    for (int i = 0; i < 2 * ChunkPace::requests_min; ++i, now = now + distance) REQUIRE(ask(small) == 0ms);
+    for (int i = 0; i < 2 * ChunkPacer::requests_min; ++i, now = now + distance) REQUIRE(ask(small) == 0ms);
   }
   port::ArmTimer timer() { return std::get<port::ArmTimer>(out.effects().back()); }
 
@@ -37,7 +37,7 @@ struct Paced {
   NodeId self{1};
   std::uint64_t rate = 100 * ring::chunk_bytes;
   WallTime wall{1'700'000'000'000};
-  ChunkPace pace;
+  ChunkPacer pace;
   port::Tickets tickets{port::Room::node};
   port::Outbox out;
   Instant now{1h};
@@ -53,12 +53,12 @@ TEST_CASE_FIXTURE(Paced, "beside small requests chunks begin at even distances, 
   serve_small(1ms);
   for (const Duration wait : {0ms, 10ms, 20ms}) CHECK(ask(chunk) == wait);
   CHECK(ask(small) == 0ms);
-  now = now + ChunkPace::lately;
+  now = now + ChunkPacer::lately;
   for (int i = 0; i < 3; ++i) CHECK(ask(chunk) == 0ms);
 }
 
 TEST_CASE_FIXTURE(Paced, "small requests of other nodes' clients count too") {
-  for (int i = 0; i < 2 * ChunkPace::requests_min; ++i) pace.on_served(small.kind, now);
+  for (int i = 0; i < 2 * ChunkPacer::requests_min; ++i) pace.on_served(small.kind, now);
   for (const Duration wait : {0ms, 10ms}) CHECK(ask(chunk) == wait);
 }
 
@@ -101,7 +101,7 @@ TEST_CASE_FIXTURE(Paced, "beside small requests the replicas of a chunk store it
   const auto due = std::get<port::MessageArrived>(pace.on_timer(timer().ticket).value());
   CHECK(std::get<wire::MergeRequest>(due.message) == write);
   rate = ring::chunk_bytes;
-  CHECK(receive({3}, write) < ChunkPace::replica_wait_max);
+  CHECK(receive({3}, write) < ChunkPacer::replica_wait_max);
 }
 
 TEST_CASE_FIXTURE(Paced, "a replica holds back no small write, no repair, and nothing that it will refuse") {
@@ -142,7 +142,7 @@ TEST_CASE_FIXTURE(Paced, "more chunks than can wait at this rate move closer tog
 TEST_CASE_FIXTURE(Paced, "however many chunks there are, none waits for long, nor for much of its time-out") {
   serve_small(1ms);
   for (int i = 0; i < 1000; ++i) ask(chunk);
-  CHECK(ask(chunk) == ChunkPace::wait_max);
+  CHECK(ask(chunk) == ChunkPacer::wait_max);
   CHECK(ask(chunk, 160ms) == 10ms);
 }
 

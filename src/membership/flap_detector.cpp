@@ -1,4 +1,4 @@
-#include "membership/breaks.hpp"
+#include "membership/flap_detector.hpp"
 
 #include <algorithm>
 
@@ -13,14 +13,14 @@ constexpr std::size_t repeated_min = 3;
 }  // namespace
 
 /// Counts a disconnect, ignoring those that report a failed dial.
-void Breaks::on_disconnected(NodeId node, Instant now) {
+void FlapDetector::on_disconnected(NodeId node, Instant now) {
   if (connected_.erase(node) == 0) return;
   auto& breaks = lately_[node];
   while (!breaks.empty() && now - breaks.front() > lately) breaks.pop_front();
   breaks.push_back(now);
 }
 
-std::map<NodeId, std::size_t> Breaks::repeated(Instant now) const {
+std::map<NodeId, std::size_t> FlapDetector::repeated(Instant now) const {
   std::map<NodeId, std::size_t> found;
   for (const auto& [node, breaks] : lately_) {
     const auto count = std::ranges::count_if(breaks, [now](Instant at) { return now - at <= lately; });

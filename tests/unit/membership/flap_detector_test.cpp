@@ -1,9 +1,9 @@
-#include "membership/breaks.hpp"
+#include "membership/flap_detector.hpp"
 
 #include <doctest/doctest.h>
 
 using namespace starling;
-using membership::Breaks;
+using membership::FlapDetector;
 
 namespace {
 
@@ -12,7 +12,7 @@ constexpr NodeId peer{5};
 }  // namespace
 
 TEST_CASE("a connection that breaks three times within half a minute is named until it has held for as long") {
-  Breaks breaks;
+  FlapDetector breaks;
   for (const Duration at : {Duration(10s), Duration(12s), Duration(14s)}) {
     CHECK(breaks.repeated(Instant{at}).empty());
     breaks.on_connected(peer);
@@ -27,7 +27,7 @@ TEST_CASE("a connection that breaks three times within half a minute is named un
 }
 
 TEST_CASE("dials that fail are no breaks, and a restart explains those before it") {
-  Breaks breaks;
+  FlapDetector breaks;
   breaks.on_connected(peer);
   for (int second = 0; second < 10; ++second) breaks.on_disconnected(peer, Instant{second * 1s});
   CHECK(breaks.repeated(Instant{10s}).empty());

@@ -1,4 +1,4 @@
-#include "wire/life.hpp"
+#include "wire/boot_id.hpp"
 
 #include "base/byte_stream.hpp"
 #include "wire/codec.hpp"
@@ -13,7 +13,7 @@ constexpr std::size_t size = 1 + 1 + 1 + 6 * 8 + 16 + 2 + datagram_seal_bytes;
 
 }  // namespace
 
-Bytes encode(const LifeCall& call) {
+Bytes encode(const BootIdQuery& call) {
   ByteWriter out(size);
   out.byte(mark);
   out.byte(call.asks ? 1 : 0);
@@ -29,11 +29,11 @@ Bytes encode(const LifeCall& call) {
   return bytes;
 }
 
-std::optional<LifeCall> decode_life_call(BytesView datagram) {
+std::optional<BootIdQuery> decode_boot_id_query(BytesView datagram) {
   if (datagram.size() != size || static_cast<std::uint8_t>(datagram.front()) != mark) return std::nullopt;
   Bytes body(datagram.substr(0, size - datagram_seal_bytes));
   ByteReader in(datagram.substr(1));
-  LifeCall call;
+  BootIdQuery call;
   const std::uint8_t asks = in.byte();
   const std::uint8_t state = in.byte();
   if (asks > 1 || state > static_cast<std::uint8_t>(MemberState::left)) return std::nullopt;

@@ -1,53 +1,53 @@
-#include "links/silence.hpp"
+#include "links/keepalive.hpp"
 
 #include <doctest/doctest.h>
 
 using namespace starling;
 using namespace starling::links;
-using Verdict = Silence::Verdict;
+using Verdict = Keepalive::Verdict;
 
 namespace {
 
 /// A connection that is polled every 250 ms.
 struct Watch {
-  Verdict look(std::int64_t sent = 0, std::int64_t arrived = 0) {
-    return silence.look(now = now + 250ms, sent, arrived);
+  Verdict poll(std::int64_t sent = 0, std::int64_t arrived = 0) {
+    return silence.poll(now = now + 250ms, sent, arrived);
   }
   /// Returns the time until the connection is declared dead, capped at a minute.
   Duration until_given_up() {
     const Instant since = now;
     while (now - since < 1min)
-      if (look() == Verdict::give_up) break;
+      if (poll() == Verdict::give_up) break;
     return now - since;
   }
 
   Instant now{1s};
-  Silence silence{now};
+  Keepalive silence{now};
 };
 
 }  // namespace
 
 TEST_CASE_FIXTURE(Watch, "a connection that has answered once and is silent then is asked once, and given up") {
-  CHECK(look() == Verdict::ask);
+  CHECK(poll() == Verdict::ask);
   silence.on_bytes();
   silence.on_answer();
-  CHECK(look() == Verdict::none);
-  CHECK(look() == Verdict::ask);
-  CHECK(look() == Verdict::none);
+  CHECK(poll() == Verdict::none);
+  CHECK(poll() == Verdict::ask);
+  CHECK(poll() == Verdict::none);
   CHECK(until_given_up() == 1s);
 }
 
 TEST_CASE_FIXTURE(Watch, "an end that has never answered a question is not held to it") {
-  CHECK(look() == Verdict::ask);
+  CHECK(poll() == Verdict::ask);
   CHECK(until_given_up() == 1min);
 }
 
 TEST_CASE_FIXTURE(Watch, "while what is sent arrives, or anything is heard, a connection is not silent") {
   silence.on_answer();
-  for (std::int64_t arrived = 0; arrived < 100; ++arrived) CHECK(look(100, arrived) != Verdict::give_up);
+  for (std::int64_t arrived = 0; arrived < 100; ++arrived) CHECK(poll(100, arrived) != Verdict::give_up);
   for (int i = 0; i < 100; ++i) {
     silence.on_bytes();
-    CHECK(look(1000, 100) != Verdict::give_up);
+    CHECK(poll(1000, 100) != Verdict::give_up);
   }
   CHECK(until_given_up() < 2s);
 }
@@ -56,13 +56,13 @@ TEST_CASE_FIXTURE(Watch, "a connection on which all arrives that is sent, and no
   silence.on_answer();
   std::int64_t sent = 0;
   int looks = 0;
-  while (look(sent, sent - 10) != Verdict::give_up && ++looks < 100) sent += 100;
+  while (poll(sent, sent - 10) != Verdict::give_up && ++looks < 100) sent += 100;
   CHECK(looks < 8);
 }
 
-TEST_CASE_FIXTURE(Watch, "what a process did not live through counts as one look") {
+TEST_CASE_FIXTURE(Watch, "a pause of the process counts as one poll interval") {
   silence.on_answer();
-  look();
+  poll();
   now = now + 1h;
-  CHECK(look() != Verdict::give_up);
+  CHECK(poll() != Verdict::give_up);
 }

@@ -1,4 +1,4 @@
-#include "recovery/life_check.hpp"
+#include "recovery/boot_id_check.hpp"
 
 #include <fmt/format.h>
 
@@ -18,17 +18,17 @@ constexpr Duration ask_again = 100ms;
 /// After this time a majority suffices, since running members have answered.
 constexpr Duration settling = 100ms;
 /// How long to query a boot that peers believe is running. They may not have noticed a crash yet.
-constexpr Duration rival_patience = 1s;
+constexpr Duration duplicate_timeout = 1s;
 /// Timeouts for unresponsive peers. A moved node waits longer, because without confirmation it must recover before
 /// serving reads.
-constexpr Duration patience = 1s;
-constexpr Duration patience_elsewhere = 1min;
+constexpr Duration answer_timeout = 1s;
+constexpr Duration moved_timeout = 1min;
 
 bool is_running(MemberState state) { return state == MemberState::alive || state == MemberState::suspect; }
 
 }  // namespace
 
-LifeCheck::LifeCheck(const storage::BootRecord& boot, Address peer, port::Tickets& tickets)
+BootIdCheck::BootIdCheck(const storage::BootRecord& boot, Address peer, port::Tickets& tickets)
     : self_(boot.node),
       peer_(peer),
       question_(boot.nonce),
@@ -39,14 +39,14 @@ LifeCheck::LifeCheck(const storage::BootRecord& boot, Address peer, port::Ticket
   const auto record = boot.records.find(record_name);
   if (record == boot.records.end()) return;
   ByteReader in(record->second);
-  const wire::Life told{Generation{in.varint()}, in.fixed64()};
+  const wire::BootId told{Generation{in.varint()}, in.fixed64()};
   const std::uint64_t start_before = in.varint();
   if (!in.finished()) return;
-  told_ = told;
+  announced_ = told;
   if (start_before + 1 == booted_.value) unknown_until_ = {};
 }
 
-Bytes LifeCheck::record_of(wire::Life told) const {
+Bytes BootIdCheck::record_of(wire::BootId told) const {
   ByteWriter out(2 * varint_bytes_max + 8);
   out.varint(told.generation.value);
   out.fixed64(told.nonce);
@@ -54,8 +54,8 @@ Bytes LifeCheck::record_of(wire::Life told) const {
   return std::move(out).take();
 }
 
-void LifeCheck::start(const ring::Ring& ring, const std::vector<wire::MemberUpdate>& members,
-                      const std::vector<Address>& seeds, Instant now, port::Outbox& out) {
+void BootIdCheck::start(const ring::Ring& ring, const std::vector<wire::MemberUpdate>& members,
+                        const std::vector<Address>& seeds, Instant now, port::Outbox& out) {
   cluster_ = ring.cluster();
   for (const ring::Member& member : ring.members())
     if (member.id != self_) others_.insert(member.id);
@@ -63,30 +63,30 @@ void LifeCheck::start(const ring::Ring& ring, const std::vector<wire::MemberUpda
     if (others_.contains(member.node)) addresses_.insert(member.peer);
   begun_ = now;
   // Record that this boot began, but keep the last announced boot id until the new one is announced.
-  if (told_) out.store(tickets_.next(), storage::SaveRecord{record_name, record_of(*told_)});
+  if (announced_) out.store(tickets_.next(), storage::SaveRecord{record_name, record_of(*announced_)});
   on_seeds(seeds, out);
   timer_ = tickets_.next();
   on_timer(timer_, now, out);
 }
 
-void LifeCheck::on_seeds(const std::vector<Address>& seeds, port::Outbox& out) {
+void BootIdCheck::on_seeds(const std::vector<Address>& seeds, port::Outbox& out) {
   for (const Address& seed : seeds)
     if (addresses_.insert(seed).second && verdict_ == Verdict::none && begun_ != Instant{}) ask(seed, out);
 }
 
-void LifeCheck::ask(Address at, port::Outbox& out) const {
+void BootIdCheck::ask(Address at, port::Outbox& out) const {
   if (!at || at == peer_) return;
   out.send_datagram(at, wire::encode({.asks = true,
                                       .cluster = cluster_,
                                       .speaker = self_,
                                       .node = self_,
                                       .question = question_,
-                                      .life = told_.value_or(wire::Life{}),
+                                      .life = announced_.value_or(wire::BootId{}),
                                       .state = MemberState::left,
                                       .peer = peer_}));
 }
 
-void LifeCheck::on_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
+void BootIdCheck::on_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
   if (ticket != timer_ || verdict_ != Verdict::none) return;
   conclude(now);
   if (verdict_ != Verdict::none) return;
@@ -95,7 +95,7 @@ void LifeCheck::on_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
   out.arm(timer_, now + ask_again);
 }
 
-void LifeCheck::on_answer(const wire::LifeCall& answer, Instant now, port::Outbox& out) {
+void BootIdCheck::on_answer(const wire::BootIdQuery& answer, Instant now, port::Outbox& out) {
   const bool expected = !answer.asks && answer.question == question_ && answer.cluster == cluster_;
   if (!expected || answer.node != self_ || verdict_ != Verdict::none) return;
   if (answer.speaker == self_) {
@@ -107,37 +107,37 @@ void LifeCheck::on_answer(const wire::LifeCall& answer, Instant now, port::Outbo
   }
   if (!others_.contains(answer.speaker)) return;
   answers_.insert_or_assign(answer.speaker, answer);
-  const auto rank = [](const wire::Life& life) { return std::tie(life.generation, life.nonce); };
+  const auto rank = [](const wire::BootId& life) { return std::tie(life.generation, life.nonce); };
   if (rank(answer.life) > rank(latest_.life)) latest_ = answer;
-  look_for_rival(answer, now, out);
+  probe_duplicate(answer, now, out);
   conclude(now);
 }
 
-bool LifeCheck::runs_elsewhere(const wire::LifeCall& answer) const {
+bool BootIdCheck::runs_elsewhere(const wire::BootIdQuery& answer) const {
   return answer.life.generation && is_running(answer.state) && answer.peer && answer.peer != peer_;
 }
 
 /// Queries the other process directly, since peers may not have noticed its exit.
-void LifeCheck::look_for_rival(const wire::LifeCall& answer, Instant now, port::Outbox& out) {
-  if (!runs_elsewhere(answer) || rival_ == answer.peer) return;
-  rival_ = answer.peer;
-  rival_since_ = now;
-  addresses_.insert(rival_);
-  ask(rival_, out);
+void BootIdCheck::probe_duplicate(const wire::BootIdQuery& answer, Instant now, port::Outbox& out) {
+  if (!runs_elsewhere(answer) || duplicate_ == answer.peer) return;
+  duplicate_ = answer.peer;
+  duplicate_since_ = now;
+  addresses_.insert(duplicate_);
+  ask(duplicate_, out);
 }
 
-bool LifeCheck::is_ours(const wire::Life& life) const {
+bool BootIdCheck::is_ours(const wire::BootId& life) const {
   if (!life.generation || life.generation <= unknown_until_) return true;
-  if (!told_) return false;
-  return life.nonce == told_->nonce || life.generation < told_->generation;
+  if (!announced_) return false;
+  return life.nonce == announced_->nonce || life.generation < announced_->generation;
 }
 
-void LifeCheck::conclude(Instant now) {
-  if (rival_since_ && now < *rival_since_ + rival_patience) return;
+void BootIdCheck::conclude(Instant now) {
+  if (duplicate_since_ && now < *duplicate_since_ + duplicate_timeout) return;
   const std::size_t majority_of_others = (others_.size() + 1) / 2;
   const bool enough =
       answers_.size() == others_.size() || (answers_.size() >= majority_of_others && now >= begun_ + settling);
-  const bool given_up = now >= begun_ + (elsewhere_ ? patience_elsewhere : patience);
+  const bool given_up = now >= begun_ + (elsewhere_ ? moved_timeout : answer_timeout);
   if (!enough && !given_up) return;
   if (!is_ours(latest_.life))
     verdict_ = Verdict::behind;
@@ -145,7 +145,7 @@ void LifeCheck::conclude(Instant now) {
     verdict_ = enough ? Verdict::original : Verdict::unheard;
 }
 
-std::string LifeCheck::why_copy() const {
+std::string BootIdCheck::clone_message() const {
   return fmt::format(
       "node {} runs at {}: this data directory is a copy of that node's, which keeps running. To clone the cluster, "
       "start copies of all its nodes with the same new name in cluster.fork. To add a member, start with an empty "
@@ -153,8 +153,8 @@ std::string LifeCheck::why_copy() const {
       to_string(self_), to_string(latest_.peer));
 }
 
-wire::LifeCall answer_to(const wire::LifeCall& call, NodeId speaker, const wire::MemberUpdate* known) {
-  wire::LifeCall answer{.cluster = call.cluster, .speaker = speaker, .node = call.node, .question = call.question};
+wire::BootIdQuery answer_to(const wire::BootIdQuery& call, NodeId speaker, const wire::MemberUpdate* known) {
+  wire::BootIdQuery answer{.cluster = call.cluster, .speaker = speaker, .node = call.node, .question = call.question};
   if (known == nullptr) return answer;
   answer.life = {known->generation, known->nonce};
   answer.state = known->state;

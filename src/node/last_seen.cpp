@@ -1,14 +1,14 @@
-#include "node/attendance.hpp"
+#include "node/last_seen.hpp"
 
 namespace starling::node {
 
-void Attendance::look(const ring::Ring& ring, const port::Peers& peers, Instant now) {
+void LastSeen::poll(const ring::Ring& ring, const port::Peers& peers, Instant now) {
   std::erase_if(seen_, [&](const auto& entry) { return ring.find(entry.first) == nullptr; });
   for (const ring::Member& member : ring.members())
     if (peers.reachable(member.id) && !peers.suspected(member.id)) seen_[member.id] = now;
 }
 
-std::optional<Instant> Attendance::last_seen(NodeId node) const {
+std::optional<Instant> LastSeen::last_seen(NodeId node) const {
   const auto seen = seen_.find(node);
   return seen == seen_.end() ? std::nullopt : std::optional(seen->second);
 }

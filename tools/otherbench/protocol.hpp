@@ -8,41 +8,41 @@
 namespace starling::otherbench {
 
 /// Another store's wire protocol, for one connection. Each batch is fully answered before the next is sent.
-class Dialect {
+class Protocol {
  public:
-  Dialect() = default;
-  Dialect(const Dialect&) = delete;
-  Dialect& operator=(const Dialect&) = delete;
-  virtual ~Dialect() = default;
+  Protocol() = default;
+  Protocol(const Protocol&) = delete;
+  Protocol& operator=(const Protocol&) = delete;
+  virtual ~Protocol() = default;
 
   /// Returns the connection preface.
   virtual std::string greeting() const = 0;
   /// Appends the requests for these keys to `out`.
   virtual void ask(std::span<const std::string> keys, std::string& out) = 0;
   /// Parses responses and appends any immediate replies to `out`. Returns the bytes consumed.
-  virtual std::size_t hear(std::string_view in, std::string& out) = 0;
+  virtual std::size_t parse(std::string_view in, std::string& out) = 0;
   /// Returns whether the whole batch is answered.
   virtual bool answered() const = 0;
 
   /// Returns the number of failures in the last batch.
   std::uint32_t failed() const { return failed_; }
   /// Returns the last error message.
-  const std::string& trouble() const { return trouble_; }
+  const std::string& last_error() const { return last_error_; }
 
  protected:
   void begin_batch() { failed_ = 0; }
   void fail(std::string_view why, std::uint32_t requests = 1) {
     failed_ += requests;
-    trouble_ = why;
+    last_error_ = why;
   }
 
  private:
   std::uint32_t failed_{};
-  std::string trouble_;
+  std::string last_error_;
 };
 
 /// Requests of one connection: all are reads, or all write this value.
-struct Asking {
+struct RequestSpec {
   bool reads{};
   std::string value;  ///< reads must return this length
 };
