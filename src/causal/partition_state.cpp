@@ -5,6 +5,7 @@
 
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
+#include "causal/retry.hpp"
 
 namespace starling::causal {
 
@@ -58,7 +59,8 @@ PutOutcome apply_put(PartitionState& state, Object stored, const VersionVector& 
                      Random& random) {
   Object filled = fill(std::move(stored), state.seen());
   if (sibling.request != 0) {
-    const auto earlier = std::ranges::find(filled.siblings, sibling.request, &Sibling::request);
+    const auto earlier =
+        std::ranges::find_if(filled.siblings, [&](const Sibling& old) { return is_retry_of(sibling, old); });
     if (earlier != filled.siblings.end()) {
       const Dot dot = earlier->dot;
       return {.filled = std::move(filled), .dot = dot, .repeated = true};

@@ -58,7 +58,7 @@ class PartitionState {
 
 /// The transition of a put at the one replica that coordinates it, on a stored (stripped) row.
 /// Returns the *filled* object to keep (strip it) and to send, and the dot it now holds.
-/// A repeated non-zero `sibling.request` that still lives returns the earlier dot and changes nothing.
+/// A retry (causal/retry.hpp) of a write that still lives returns the earlier dot and changes nothing.
 struct PutOutcome {
   Object filled;
   Dot dot;

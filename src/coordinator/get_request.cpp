@@ -5,6 +5,7 @@
 #include "base/planted.hpp"
 #include "causal/context_token.hpp"
 #include "causal/parts.hpp"
+#include "causal/retry.hpp"
 #include "coordinator/hybrid_clock.hpp"
 
 namespace starling::coordinator {
@@ -13,12 +14,13 @@ namespace {
 
 template <class Object, class Take>
 void for_each_shown(Object& object, Take take) {
-  std::vector<std::uint64_t> shown;
+  if (object.siblings.size() == 1 && object.live()) return take(object.siblings.front());
+  std::vector<decltype(object.siblings.data())> shown;
   for (auto& sibling : object.siblings) {
-    if (sibling.tombstone || std::find(shown.begin(), shown.end(), sibling.request) != shown.end()) continue;
-    if (sibling.request != 0 && &sibling != &object.siblings.back()) shown.push_back(sibling.request);
-    take(sibling);
+    const auto is_duplicate = [&](const auto* earlier) { return causal::are_duplicates(*earlier, sibling); };
+    if (!sibling.tombstone && std::ranges::none_of(shown, is_duplicate)) shown.push_back(&sibling);
   }
+  for (auto* sibling : shown) take(*sibling);
 }
 
 }  // namespace

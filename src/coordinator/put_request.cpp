@@ -11,11 +11,25 @@
 #include "base/planted.hpp"
 #include "base/release.hpp"
 #include "causal/context_token.hpp"
+#include "causal/retry.hpp"
 #include "coordinator/reachability.hpp"
 #include "ring/stand_ins.hpp"
 #include "wire/object_bytes.hpp"
 
 namespace starling::coordinator {
+
+namespace {
+
+/// Returns false during a rolling upgrade: an older replica recognises a retry only by the id as the client sent it.
+bool all_bind_requests(const ReplicaSet& replicas, const Step& step) {
+  for (std::uint32_t place = 0; place < replicas.size(); ++place) {
+    const NodeId node = replicas[place];
+    if (node != step.self && step.view.peers.speaks(node) < 3 && step.reachable(node)) return false;
+  }
+  return true;
+}
+
+}  // namespace
 
 /// Strictly, or with those that may stand in for the others.
 Result<void> PutRequest::enough(const Step& step) const {
@@ -60,6 +74,8 @@ Progress PutRequest::begin(Step& step) {
                           .hlc = write_.hlc,
                           .request = write_.client_request,
                           .value = std::move(write_.value)};
+  if (!write_.context.empty() && all_bind_requests(set_->replicas, step))
+    causal::bind_request(sibling, write_.context);
   hinted_ = unreachable(step);
   step.out.store(step.ticket(), storage::Put{.partition = write_.partition,
                                              .key = write_.key,

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "causal/parts.hpp"
+#include "causal/retry.hpp"
 
 namespace starling::storage {
 
@@ -30,8 +31,8 @@ std::size_t bytes_that_stay(const causal::Object& object, const causal::Object& 
 
 Result<> check_put(const causal::Object& stored, const Put& put) {
   const auto& siblings = stored.siblings;
-  const bool repeated = std::ranges::any_of(
-      siblings, [&](const auto& old) { return old.request != 0 && old.request == put.sibling.request; });
+  const bool repeated =
+      std::ranges::any_of(siblings, [&](const auto& old) { return causal::is_retry_of(put.sibling, old); });
   if (put.siblings_max == 0 || repeated) return {};
   std::size_t count = 1;
   std::size_t bytes = put.sibling.value.size();

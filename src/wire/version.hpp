@@ -12,7 +12,7 @@ namespace starling::wire {
 /// nodes tell each other whom they do not reach.
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
-inline constexpr Version newest_version = 2;
+inline constexpr Version newest_version = 3;
 
 /// The version used for messages stored on disk. Every supported release reads it, which allows downgrades.
 inline constexpr Version kept_version = 1;

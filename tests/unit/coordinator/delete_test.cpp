@@ -27,7 +27,7 @@ TEST_CASE("a delete with no context reads first and replaces what it has read") 
   CHECK(world.answers.empty());
   const auto command = world.stored_first<storage::Put>();
   CHECK(command.sibling.tombstone);
-  CHECK(command.sibling.request == 5);
+  CHECK(causal::client_id_hash(command.sibling) == causal::client_id_hash({.request = 5}));
   CHECK(command.context == alive.context);
   world.storage_answers(storage::PutAnswer{.dot = a2, .siblings = 0, .context = seen({a2, b1}), .object = "o"});
   world.reply(third, wire::MergeReply{.request = world.sent_to<wire::MergeRequest>(third).request});

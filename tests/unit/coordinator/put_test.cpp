@@ -86,7 +86,7 @@ TEST_CASE("the client's context and request id reach storage") {
   world.ask(port::PutRequest{.key = key_of("k"), .value = "v", .context = context, .request_id = 77});
   const auto command = world.stored_first<storage::Put>();
   CHECK(command.context == seen({a1, b1}));
-  CHECK(command.sibling.request == 77);
+  CHECK(causal::client_id_hash(command.sibling) == causal::client_id_hash({.request = 77}));
 }
 
 TEST_CASE("a context of another key, or forged, is refused before anything happens") {
@@ -205,4 +205,12 @@ TEST_CASE("a merge carries what is left of the time, not what there was") {
   world.pass(500ms);
   world.storage_answers(commit_answer());
   CHECK(world.sent_to<wire::MergeRequest>(second).ttl == 1'500ms);
+}
+
+TEST_CASE("a request id is stored as the client sent it while an older replica is up") {
+  World world;
+  world.peer_version = 2;
+  const Bytes context = causal::seal_context(secret, key_of("k").token, seen({a1}));
+  world.ask(port::PutRequest{.key = key_of("k"), .value = "v", .context = context, .request_id = 77});
+  CHECK(world.stored_first<storage::Put>().sibling.request == 77);
 }

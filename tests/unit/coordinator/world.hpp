@@ -10,6 +10,7 @@
 
 #include "causal/codec.hpp"
 #include "causal/context_token.hpp"
+#include "causal/retry.hpp"
 #include "coordinator/coordinator.hpp"
 
 namespace starling::coordinator::test {
@@ -62,6 +63,7 @@ class World : public port::Peers {
 
   bool reachable(NodeId node) const override { return !down.contains(node); }
   bool suspected(NodeId node) const override { return late.contains(node); }
+  wire::Version speaks(NodeId) const override { return peer_version; }
   View view() const { return {.ring = ring, .peers = *this, .now = now, .owed = &owed, .peer_read = peer_read}; }
 
   // What the world does.
@@ -173,6 +175,7 @@ class World : public port::Peers {
   Instant now{1h};
   std::map<NodeId, std::uint64_t> owed;
   port::PeerRead peer_read;
+  wire::Version peer_version = wire::newest_version;
   std::set<NodeId> down;
   std::set<NodeId> late;  ///< they did not answer a probe
   std::vector<std::pair<NodeId, wire::Message>> messages;
