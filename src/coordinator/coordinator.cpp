@@ -123,7 +123,7 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
               .hlc = state_->clock.tick(wall),
               .sloppy = request.sloppy};
   if (!write.tombstone || !write.context.empty()) {
-    auto begun = write_request(client, std::move(write), view.ring, state_->requests.issuer());
+    auto begun = write_request(client, std::move(write), view, state_->requests.issuer());
     return state_->requests.start(std::move(begun), bytes, *deadline, view, out, request.trace);
   }
   Read what_lives(write.key, {});

@@ -33,22 +33,24 @@ Progress ForwardedWrite::begin(Step& step) {
     return Progress::finished;
   }
   replicas_ = set->replicas;
+  replicas_->put_last([&](NodeId node) { return step.view.has_slow_disk(node); });
   if (!planted(Bug::suspect_asked_first))
     replicas_->put_last([&](NodeId node) { return step.view.peers.suspected(node); });
   next_ = 0;
   rings_differ_ = false;
-  if (forward(step)) return Progress::waiting;
+  if (const auto progress = forward(step)) return *progress;
   refuse(client_, {ErrorCode::not_ready, "this node has just started, and no other replica can be reached yet"},
          step.out);
   return Progress::finished;
 }
 
-bool ForwardedWrite::forward(Step& step) {
+std::optional<Progress> ForwardedWrite::forward(Step& step) {
   const ReplicaSet& replicas = *replicas_;
   target_ = {};
-  const auto may_take_it = [&](NodeId node) { return node != step.self && step.reachable(node); };
+  const auto may_take_it = [&](NodeId node) { return node == step.self ? step.config.may_issue : step.reachable(node); };
   while (next_ < replicas.size() && !may_take_it(replicas[next_])) ++next_;
-  if (next_ == replicas.size()) return false;
+  if (next_ == replicas.size()) return std::nullopt;
+  if (replicas[next_] == step.self) return Progress::next_stage;
   target_ = replicas[next_++];
   step.out.notice(port::NoticeKind::request_forwarded);
   step.out.send(target_, wire::ForwardWrite{.request = step.request(),
@@ -63,7 +65,7 @@ bool ForwardedWrite::forward(Step& step) {
                                             .hlc = write_.hlc,
                                             .sloppy = write_.sloppy,
                                             .ttl = time_for_replica(step.ttl())});
-  return true;
+  return Progress::waiting;
 }
 
 Progress ForwardedWrite::on_message(NodeId from, wire::ForwardReply reply, Step& step) {
@@ -80,7 +82,7 @@ Progress ForwardedWrite::on_message(NodeId from, wire::ForwardReply reply, Step&
 Progress ForwardedWrite::settle_refusal(Error error, Step& step) {
   rings_differ_ = rings_differ_ || error.code == ErrorCode::stale_ring;
   if (meaning_of(error.code).elsewhere) {
-    if (forward(step)) return Progress::waiting;
+    if (const auto progress = forward(step)) return *progress;
     if (rings_differ_) {
       step.wake_after(step.config.ring_retry);
       return Progress::waiting;

@@ -11,6 +11,8 @@ namespace starling::coordinator {
 /// handed back. Another replica is tried only after the first has said that nothing happened: a
 /// write that was sent and not answered may have been carried out, and a second attempt would make
 /// a second sibling of it (riak_kv #1046).
+///
+/// A replica with a slow disk forwards its writes too, and coordinates only those that no faster replica takes.
 class ForwardedWrite {
  public:
   ForwardedWrite(Requester client, Write write) : client_(client), write_(std::move(write)) {}
@@ -28,8 +30,8 @@ class ForwardedWrite {
   Write take_write() { return std::move(write_); }
 
  private:
-  /// To the next replica that is up; false if there is none left.
-  bool forward(Step& step);
+  /// Sends it to the next replica that is up, or returns `next_stage` if that is this node. Nothing: none is left.
+  std::optional<Progress> forward(Step& step);
   Progress settle_refusal(Error error, Step& step);
 
   Requester client_;

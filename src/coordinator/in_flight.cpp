@@ -4,8 +4,8 @@
 
 namespace starling::coordinator {
 
-Request write_request(Requester requester, Write write, const ring::Ring& ring, NodeId issuer) {
-  if (ring.owns(issuer, write.partition)) return PutRequest(requester, std::move(write));
+Request write_request(Requester requester, Write write, const View& view, NodeId issuer) {
+  if (view.ring.owns(issuer, write.partition) && !view.has_slow_disk(issuer)) return PutRequest(requester, std::move(write));
   return ForwardedWrite(requester, std::move(write));
 }
 
@@ -115,12 +115,11 @@ void InFlight::let_listen(Work& work) {
 }
 
 Progress InFlight::begin_next_stage(Work& work, Step& step) {
-  const ring::Ring& ring = step.view.ring;
   if (auto* informed = std::get_if<InformedWrite>(&work.request); informed && informed->has_read())
-    work.request = write_request(informed->client(), informed->take_write(), ring, issuer());
-  if (auto* forwarded = std::get_if<ForwardedWrite>(&work.request);
-      forwarded && ring.owns(issuer(), forwarded->partition()))
-    work.request = write_request(forwarded->requester(), forwarded->take_write(), ring, issuer());
+    work.request = write_request(informed->client(), informed->take_write(), step.view, issuer());
+  else if (auto* forwarded = std::get_if<ForwardedWrite>(&work.request);
+           forwarded && step.view.ring.owns(issuer(), forwarded->partition()))
+    work.request = PutRequest(forwarded->requester(), forwarded->take_write());
   return std::visit([&](auto& request) { return request.begin(step); }, work.request);
 }
 

@@ -23,9 +23,9 @@ namespace starling::coordinator {
 
 using Request = std::variant<GetRequest, PutRequest, InformedWrite, ForwardedWrite, JoinRequest, ScanRequest>;
 
-/// A write by a replica of its key: ourselves if we are one, else another.
+/// A write by a replica of its key: ourselves if we are one and our disk is not slow, else another.
 /// `issuer`: this node, if it may issue dots.
-Request write_request(Requester requester, Write write, const ring::Ring& ring, NodeId issuer);
+Request write_request(Requester requester, Write write, const View& view, NodeId issuer);
 
 /// The requests under way: finds the one that an event is for, lets it react, and takes it away
 /// once it is done. Sees to it that each is woken when it wants to be and answers by its

@@ -17,6 +17,8 @@ ReplicaSet ReplicaSet::of_reads(const View& view, PartitionId partition, NodeId 
   ReplicaSet set(view.ring.preference_list(partition), self);
   if (const auto reader = view.reader()) set.move_up(*reader, 1);
   if (view.owed != nullptr && !view.owed->empty()) set.put_last([&](NodeId node) { return view.is_behind(node); });
+  if (view.slow_disks != nullptr && !view.slow_disks->empty())
+    set.put_last([&](NodeId node) { return view.has_slow_disk(node); });
   return set;
 }
 

@@ -68,7 +68,7 @@ void pack_info(Packer& packer, const port::InfoReply& info) {
 
 void pack_member(Packer& packer, const port::MemberInfo& member, std::optional<ring::Standing> standing) {
   const wire::MemberUpdate& update = member.update;
-  Fields fields(packer, 12 + (standing ? 1 : 0));
+  Fields fields(packer, 12 + (standing ? 1 : 0) + (member.slow_disk ? 1 : 0));
   fields.id("id", update.node.value);
   fields.text("name", update.name);
   fields.text("zone", update.zone);
@@ -82,6 +82,7 @@ void pack_member(Packer& packer, const port::MemberInfo& member, std::optional<r
   fields.boolean("self", member.self);
   fields.text("release", release_of(update));
   if (standing) fields.text("standing", word_for(*standing));
+  if (member.slow_disk) fields.boolean("slow_disk", true);
 }
 
 void pack_members(Packer& packer, const std::vector<port::MemberInfo>& members) {

@@ -101,6 +101,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   sightings.poll(ring(), membership, now);
   quorum_watch.poll(
       ring(), membership, [this](NodeId node) { return full_name_of(membership, node); }, out);
+  slow_disks.tick(view(now), tickets, out);
   if (book_saved_ != membership.book_version()) {
     book_saved_ = membership.book_version();
     book_saving_ = tickets.next();

@@ -13,6 +13,7 @@
 #include "node/quorum_watch.hpp"
 #include "node/reaches.hpp"
 #include "node/ring_changes.hpp"
+#include "node/slow_disks.hpp"
 #include "recovery/actor_check.hpp"
 #include "recovery/recovering.hpp"
 #include "repair/repair.hpp"
@@ -34,7 +35,9 @@ struct Cluster {
   Cluster(Rooms& rooms, ring::Ring ring);
 
   const ring::Ring& ring() const { return *book.ring(); }
-  port::View view(Instant now) const { return {ring(), membership, now, served_at, &handoff.owed(), peer_read}; }
+  port::View view(Instant now) const {
+    return {ring(), membership, now, served_at, &handoff.owed(), peer_read, &slow_disks.members()};
+  }
   /// Returns the view for a data request, and records the activity.
   port::View serving(Instant now) {
     served_at = now;
@@ -78,6 +81,7 @@ struct Cluster {
   LastSeen sightings;
   QuorumWatch quorum_watch;
   Reaches reaches;
+  SlowDisks slow_disks{boot.node};
   replica::Replica replica;
   handoff::Handoff handoff;
   transfer::Transfer transfer;

@@ -5,6 +5,7 @@
 #include "node/lone_cluster.hpp"
 #include "node/report/change_status.hpp"
 #include "node/report/levels_problem.hpp"
+#include "node/report/node_names.hpp"
 #include "node/report/repair_report.hpp"
 #include "node/report/repair_words.hpp"
 #include "node/report/status.hpp"
@@ -27,7 +28,10 @@ bool InquiryDispatch::in_no_cluster() const {
 }
 
 std::vector<port::MemberInfo> InquiryDispatch::members() const {
-  return list_members(rooms.membership.members(), rooms.ring(), rooms.boot.node);
+  auto list = list_members(rooms.membership.members(), rooms.ring(), rooms.boot.node);
+  if (rooms.cluster)
+    for (auto& member : list) member.slow_disk = rooms.cluster->slow_disks.members().contains(member.update.node);
+  return list;
 }
 
 void InquiryDispatch::operator()(port::GetRequest&& request) {
@@ -78,6 +82,8 @@ void InquiryDispatch::operator()(port::StatusRequest&&) {
     rooms.cluster->reaches.ask(rooms.cluster->view(now), rooms.boot.node, out);
     for (auto& problem : repair_problems(report_repair(*rooms.cluster, now)))
       status.problems.push_back(std::move(problem));
+    for (const auto& [node, latency] : rooms.cluster->slow_disks.members())
+      status.problems.push_back(slow_disk_problem(full_name_of(rooms.membership, node), latency));
     if (auto problem = still_alone_problem(rooms.boot.records, *rooms.ring(), rooms.config))
       status.problems.push_back(*std::move(problem));
     if (auto problem = foreign_node_problem(rooms.membership, now)) status.problems.push_back(*std::move(problem));

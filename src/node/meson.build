@@ -4,7 +4,7 @@ node_report = files('report/change_reply.cpp', 'report/change_status.cpp', 'repo
 node_lib = static_library('node',
   'last_seen.cpp', 'change_requests.cpp', 'chunk_pacer.cpp', 'cluster.cpp', 'disk_watch.cpp', 'events.cpp', 'forced_removal.cpp', 'fork.cpp', 'inquiries.cpp', 'lone_cluster.cpp',
   'memory_of_cluster.cpp', 'messages.cpp', 'node.cpp', 'peer_book.cpp', 'quorum_watch.cpp', 'reaches.cpp',
-  'request_failures.cpp', 'ring_changes.cpp', 'rooms.cpp', 'start.cpp', 'former_member.cpp', node_report,
+  'request_failures.cpp', 'ring_changes.cpp', 'rooms.cpp', 'slow_disks.cpp', 'start.cpp', 'former_member.cpp', node_report,
   include_directories: src_include,
   dependencies: [fmt, membership, topology, coordinator, replica, handoff, transfer, repair, recovery])
 node = declare_dependency(link_with: node_lib, include_directories: src_include,

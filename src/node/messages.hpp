@@ -108,6 +108,8 @@ struct ClusterMessages : CommonMessages {
     cluster.reaches.on_message(from, message, cluster.view(now), cluster.boot.node, out);
   }
 
+  void operator()(wire::CommitLatency&& message) { cluster.slow_disks.on_message(from, message, now, out); }
+
   void operator()(wire::LineageAsk&& message) { cluster.new_lineage.on_message(from, message, cluster.view(now), out); }
   void operator()(wire::LineageReply&& message) { cluster.new_lineage.on_message(from, message); }
 

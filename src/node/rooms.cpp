@@ -76,7 +76,9 @@ void Rooms::see_to_requests(std::size_t effects_before, Instant now, port::Outbo
 bool Rooms::heed_effects(std::size_t effects_before, Instant now, port::Outbox& out) {
   bool hint_left = false;
   for (const port::Effect& effect : std::span(out.effects()).subspan(effects_before)) {
-    if (const auto* store = std::get_if<port::Store>(&effect))
+    const auto* store = std::get_if<port::Store>(&effect);
+    if (store && cluster) cluster->slow_disks.on_submitted(*store, now);
+    if (store)
       hint_left = hint_left || leaves_hint(store->command);
     else if (const auto* answer = std::get_if<port::AnswerClient>(&effect))
       troubles.record(*answer, now);

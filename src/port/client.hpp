@@ -103,6 +103,7 @@ struct MemberInfo {
   wire::MemberUpdate update;
   bool in_ring{};
   bool self{};
+  bool slow_disk{};
 };
 struct MembersReply {
   std::vector<MemberInfo> members;

@@ -39,11 +39,13 @@ struct View {
   Instant served_at{};                            ///< when this node was last asked to read or write something
   const std::map<NodeId, std::uint64_t>* owed{};  ///< how many writes this node keeps for others that missed them
   PeerRead peer_read{};
+  const std::map<NodeId, Duration>* slow_disks{};  ///< commit latencies of the nodes with a slow disk
 
   /// What it does in large pieces keeps nobody waiting.
   bool quiet() const { return now >= served_at + 1s; }
   /// What it answers may be old.
   bool is_behind(NodeId node) const { return owed != nullptr && owed->contains(node); }
+  bool has_slow_disk(NodeId node) const { return slow_disks != nullptr && slow_disks->contains(node); }
   /// The node that reads here at present. It is alive, and packets with answers go to it anyway.
   std::optional<NodeId> reader() const {
     return now < peer_read.at + 10ms ? std::optional(peer_read.node) : std::nullopt;

@@ -169,6 +169,9 @@ auto fields(Of<PushPull> auto& m) { return std::tie(m.reply_wanted, m.epoch, m.m
 constexpr MessageKind kind(Type<Reach>) { return {44, "reach", 2}; }
 auto fields(Of<Reach> auto& m) { return std::tie(m.missed, m.reply_wanted); }
 
+constexpr MessageKind kind(Type<CommitLatency>) { return {45, "commit_latency", 3}; }
+auto fields(Of<CommitLatency> auto& m) { return std::tie(m.mean, m.slow, m.reply_wanted); }
+
 constexpr MessageKind kind(Type<HandoffOffer>) { return {21, "handoff_offer"}; }
 auto fields(Of<HandoffOffer> auto& m) { return std::tie(m.request, m.hints); }
 constexpr MessageKind kind(Type<HandoffGrant>) { return {22, "handoff_grant"}; }

@@ -249,6 +249,13 @@ struct Reach {
   bool reply_wanted{};
   friend bool operator==(const Reach&, const Reach&) = default;
 };
+/// The sender's recent commit latency (node/slow_disks.hpp).
+struct CommitLatency {
+  Duration mean{};
+  bool slow{};  ///< other replicas should coordinate writes
+  bool reply_wanted{};
+  friend bool operator==(const CommitLatency&, const CommitLatency&) = default;
+};
 
 /// No alias: what copies, moves and destroys any kind is compiled in messages.cpp alone: a third less to build.
 struct Message
@@ -258,7 +265,7 @@ struct Message
                    HandoffGrant, RepairMarks, RepairViews, PullRequest, PullReply, SumsRequest, SumsReply,
                    DigestsRequest, DigestsReply, StandInRequest, PaxosPrepare, PaxosPromise, PaxosAccept, PaxosAccepted,
                    JoinAsk, JoinInvite, JoinWelcome, ChangeReport, LeftoverOffer, LeftoverReply, LineageAsk,
-                   LineageReply, Reach> {
+                   LineageReply, Reach, CommitLatency> {
   using variant::variant;
   Message();
   Message(const Message&);

@@ -263,3 +263,18 @@ TEST_CASE("with w=1 and no other replica in reach it refuses, and issues nothing
   CHECK(world.stored.empty());
   CHECK(world.answer<port::Failure>().error.code == ErrorCode::not_ready);
 }
+
+TEST_CASE("a replica with a slow disk forwards a write, and coordinates it if no faster replica does") {
+  World world;
+  world.slow = {{us, 1s}, {second, 1s}};
+  SUBCASE("the fast one refuses") {
+    world.put("k", "v");
+    CHECK(world.stored.empty());
+    world.reply(third, refused(world, third, ErrorCode::overloaded));
+  }
+  SUBCASE("the fast one is down") {
+    world.down = {third};
+    world.put("k", "v");
+  }
+  CHECK(world.stored_first<storage::Put>().sibling.value == "v");
+}

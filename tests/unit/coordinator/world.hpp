@@ -64,7 +64,9 @@ class World : public port::Peers {
   bool reachable(NodeId node) const override { return !down.contains(node); }
   bool suspected(NodeId node) const override { return late.contains(node); }
   wire::Version speaks(NodeId) const override { return peer_version; }
-  View view() const { return {.ring = ring, .peers = *this, .now = now, .owed = &owed, .peer_read = peer_read}; }
+  View view() const {
+    return {.ring = ring, .peers = *this, .now = now, .owed = &owed, .peer_read = peer_read, .slow_disks = &slow};
+  }
 
   // What the world does.
   void get(BytesView key, port::QuorumLevel r = {}) { get(key_of(key), r); }
@@ -174,6 +176,7 @@ class World : public port::Peers {
   Coordinator coordinator;
   Instant now{1h};
   std::map<NodeId, std::uint64_t> owed;
+  std::map<NodeId, Duration> slow;
   port::PeerRead peer_read;
   wire::Version peer_version = wire::newest_version;
   std::set<NodeId> down;
