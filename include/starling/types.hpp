@@ -48,6 +48,9 @@ struct ReadOptions {
   std::chrono::milliseconds timeout{};  ///< zero: the client's default
   bool trace{};                         ///< fills `trace` and `origins` of what is read
   std::stop_token stop{};               ///< ends the call early, as its timeout would
+  /// The level to retry with if too few replicas answer for `r`; by default none. Give the read that precedes a write
+  /// that write's `w`, so that it needs no more replicas than the write.
+  Level fallback_r{};
 };
 
 /// For put, remove and mput.
@@ -156,6 +159,7 @@ struct Member {
   bool self{};             ///< the node that answered
   std::string standing{};  ///< in a RingInfo: "active", "joining" or "leaving"
   std::string release{};   ///< that it runs; empty if that is not known, or if a node of release 0.1.0 answered
+  bool slow_disk{};        ///< it commits much more slowly than the others, so requests avoid it
 };
 
 /// Who owns what. `assignment[p]` lists the replicas of partition p, the preferred coordinator

@@ -19,6 +19,7 @@ api::Member member_of(wire::Reader& map) {
     if (name == "weight") member.weight = small(value);
     if (name == "in_ring") member.in_ring = value.boolean();
     if (name == "self") member.self = value.boolean();
+    if (name == "slow_disk") member.slow_disk = value.boolean();
     if (name == "standing") member.standing = value.bytes();
     if (name == "release") member.release = value.bytes();
   });

@@ -28,6 +28,7 @@ enum class Audience : std::uint8_t {
 struct Call {
   std::string_view method;  ///< of the protocol; a literal
   Bytes params;
+  Bytes fallback_params;  ///< if not empty, they replace `params` once too few replicas have answered
   Repeat repeat{Repeat::always};
   Audience audience{Audience::anyone};
   std::optional<Token> token;  ///< where its key lives

@@ -6,11 +6,19 @@
 
 namespace starling::client {
 
-void ClusterView::learn(api::RingInfo ring) {
+bool ClusterView::learn(api::RingInfo ring) {
   bool usable = std::ranges::all_of(ring.assignment, [&](const std::vector<std::uint32_t>& list) {
     return std::ranges::all_of(list, [&](std::uint32_t member) { return member < ring.members.size(); });
   });
-  if (usable && ring.epoch >= ring_.epoch) ring_ = std::move(ring);
+  if (!usable || ring.epoch < ring_.epoch) return false;
+  for (std::vector<std::uint32_t>& list : ring.assignment) {
+    auto fast_end = list.begin();
+    for (auto member = list.begin(); member != list.end(); ++member)
+      if (!ring.members[*member].slow_disk) std::rotate(fast_end++, member, member + 1);
+  }
+  const bool changed = ring.assignment != ring_.assignment;
+  ring_ = std::move(ring);
+  return changed;
 }
 
 std::span<const std::uint32_t> ClusterView::replicas_of(Token token) const {

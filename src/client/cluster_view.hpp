@@ -16,8 +16,9 @@ class ClusterView {
  public:
   bool known() const { return ring_.epoch > 0 && !ring_.assignment.empty(); }
   std::uint64_t epoch() const { return ring_.epoch; }
-  /// An older ring than the one known is passed over.
-  void learn(api::RingInfo ring);
+  /// An older ring than the one known is passed over. Replicas with a slow disk go to the end of their lists. Returns
+  /// whether any list has changed.
+  bool learn(api::RingInfo ring);
 
   std::span<const api::Member> members() const { return ring_.members; }
   /// The replicas of the key that lives there, the preferred coordinator first, as indices into

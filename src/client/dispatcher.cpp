@@ -15,6 +15,9 @@ constexpr Duration ring_refresh_pause = 1s;                  ///< after a failur
 constexpr Duration settled_after = 2 * ring_refresh_period;  ///< others have heard of it by then
 constexpr Duration search_period = 2s;                       ///< while a member is not found at its address
 constexpr Duration time_of_the_first = 200ms;
+constexpr Duration dial_stagger = 200ms;
+constexpr Duration slow_write = 250ms;         ///< the ring may name a slow disk by now
+constexpr std::ptrdiff_t connections_min = 2;  ///< the second one finds the first node again if that moves
 constexpr std::size_t spare_max = 1024;
 constexpr std::chrono::milliseconds busy_tick = 20ms;
 constexpr std::chrono::milliseconds idle_tick = 100ms;
@@ -40,6 +43,7 @@ Endpoint* Dispatcher::add_endpoint(HostPort address, bool configured) {
   Endpoint::Listener& listener = *this;
   endpoints_.push_back(std::make_unique<Endpoint>(loop_, listener, std::move(address), configured, options_.name,
                                                   Duration(options_.attempt_timeout)));
+  endpoints_.back()->set_dormant(true);
   return endpoints_.back().get();
 }
 
@@ -73,6 +77,7 @@ std::unique_ptr<Call> Dispatcher::take_out(std::uint32_t msgid) {
 }
 
 void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
+  dial_replica(call);
   call.asked = choose(call);
   if (!call.asked) {
     if (options_.fail_fast && !call.has_begun && nobody_can_be_reached())
@@ -81,6 +86,29 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
   }
   call.attempt_began = Loop::now();
   call.asked->send(msgid, call.method, call.params);
+}
+
+void Dispatcher::dial_replica(const Call& call) {
+  if (!call.token) return;
+  std::uint32_t wanted = call.attempts + 1;
+  for (const std::uint32_t member : view_.replicas_of(*call.token)) {
+    Endpoint* endpoint = endpoint_of_member_[member];
+    if (!endpoint || endpoint->failed()) continue;
+    if (endpoint->dormant()) disturbed_ = Loop::now();
+    endpoint->set_dormant(false);
+    if (--wanted == 0) return;
+  }
+}
+
+void Dispatcher::dial_spares(Instant now) {
+  const auto is_live = [](const auto& endpoint) { return !endpoint->dormant() && !endpoint->failed(); };
+  std::ptrdiff_t wanted = connections_min - std::ranges::count_if(endpoints_, is_live);
+  if (std::exchange(out_of_nodes_, false) && now >= next_dial_ && wanted < 1) wanted = 1;
+  for (const auto& endpoint : endpoints_) {
+    if (!endpoint->dormant() || wanted-- <= 0) continue;
+    endpoint->set_dormant(false);
+    next_dial_ = now + dial_stagger;
+  }
 }
 
 Endpoint* Dispatcher::choose(const Call& call) {
@@ -103,6 +131,7 @@ Endpoint* Dispatcher::choose(const Call& call) {
     if (candidates_.empty() && call.audience == Audience::configured_first)
       for (const auto& endpoint : endpoints_) add(endpoint.get());
   }
+  if (candidates_.size() <= call.attempts) out_of_nodes_ = true;
   const auto is_doubted = [](const Endpoint* endpoint) { return endpoint->is_doubted(); };
   if (!std::ranges::all_of(candidates_, is_doubted)) std::erase_if(candidates_, is_doubted);
   return candidates_.empty() ? nullptr : candidates_[call.attempts % candidates_.size()];
@@ -111,6 +140,9 @@ Endpoint* Dispatcher::choose(const Call& call) {
 void Dispatcher::on_answer(Endpoint& endpoint, const Connection::Answer& answer) {
   auto found = calls_.find(answer.msgid);
   if (found == calls_.end() || found->second->asked != &endpoint) return;  // it ended, or went elsewhere
+  const Call& call = *found->second;
+  if (call.repeat == Repeat::by_request_id && endpoint.last_progress() - call.attempt_began >= slow_write)
+    next_refresh_ = std::min(next_refresh_, Loop::now() + ring_refresh_pause);
   if (!answer.failed) return finish(answer.msgid, answer.content);
   on_attempt_failed(answer.msgid, *found->second, decode_error(answer.content));
 }
@@ -120,6 +152,8 @@ void Dispatcher::on_attempt_failed(std::uint32_t msgid, Call& call, api::Error e
   ++call.attempts;
   if (error.outcome == api::Outcome::in_doubt) call.in_doubt = true;
   if (hints_at_change(error.code)) next_refresh_ = std::min(next_refresh_, Loop::now() + ring_refresh_pause);
+  const bool too_few = error.code == api::ErrorCode::unavailable || error.code == api::ErrorCode::timed_out;
+  if (too_few && !call.fallback_params.empty()) call.params = std::exchange(call.fallback_params, {});
   call.retry_at = Loop::now() + pause_before_retry(error.code, call.attempts, random_);
   if (!worth_repeating(call.repeat, error, asked != nullptr) || call.retry_at >= call.deadline)
     return finish_failed(msgid, call, std::move(error));
@@ -236,6 +270,7 @@ void Dispatcher::on_unusable(Endpoint& endpoint, const std::string& why) {
 void Dispatcher::tick() {
   Instant now = Loop::now();
   forget_old_addresses();
+  dial_spares(now);
   for (const auto& endpoint : endpoints_) endpoint->tick(now);
   if (cluster_.empty()) find_cluster();
   if (now >= next_refresh_) refresh_ring();
@@ -300,7 +335,7 @@ void Dispatcher::on_ring(api::RingInfo ring) {
   if (cluster_.empty()) cluster_ = ring.cluster_id;
   if (!ring.cluster_id.empty() && ring.cluster_id != cluster_) return;
   const std::uint64_t epoch = ring.epoch, known = view_.epoch();
-  view_.learn(std::move(ring));
+  if (view_.learn(std::move(ring))) disturbed_ = Loop::now();
   if (epoch > known) tell({.kind = api::Client::Event::Kind::ring_changed, .what = std::to_string(epoch)});
   map_members();
   if (view_.known()) next_refresh_ = Loop::now() + (reaches_all_members() ? ring_refresh_period : search_period);
@@ -323,7 +358,8 @@ Endpoint* Dispatcher::endpoint_of(const api::Member& member) {
 }
 
 bool Dispatcher::reaches_all_members() const {
-  return std::ranges::all_of(endpoint_of_member_, [](const Endpoint* there) { return there && there->usable(); });
+  return std::ranges::all_of(endpoint_of_member_,
+                             [](const Endpoint* there) { return there && (there->usable() || there->dormant()); });
 }
 
 void Dispatcher::forget_old_addresses() {
@@ -340,6 +376,7 @@ bool Dispatcher::nobody_can_be_reached() const {
 std::string Dispatcher::who_failed_and_why() const {
   std::string words = "no node can be reached:";
   for (const auto& endpoint : endpoints_) {
+    if (endpoint->dormant()) continue;
     words += ' ' + to_string(endpoint->address()) + " (" +
              (endpoint->why().empty() ? "no answer yet" : endpoint->why()) + ")";
   }

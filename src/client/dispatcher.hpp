@@ -53,6 +53,10 @@ class Dispatcher final : private Endpoint::Listener {
   bool is_of_cluster(const Endpoint& endpoint) const;
   /// The best of those who can be asked now; each attempt of a call takes the next best.
   Endpoint* choose(const Call& call);
+  /// Has the next tick connect to the replica that the call prefers. Until then any connected node serves it.
+  void dial_replica(const Call& call);
+  /// Connects to more nodes while there is no spare connection, or a call has run out of nodes to try.
+  void dial_spares(Instant now);
   /// Finds who is who again, after a greeting or a new ring; makes the endpoints that are missing.
   void map_members();
   Endpoint* add_endpoint(HostPort address, bool configured);
@@ -92,6 +96,8 @@ class Dispatcher final : private Endpoint::Listener {
   std::uint32_t last_msgid_{};
   std::size_t next_endpoint_{};  ///< who is first asked where it does not matter
   std::atomic<Instant> disturbed_{};
+  bool out_of_nodes_{};  ///< a call has tried all connected nodes
+  Instant next_dial_;    ///< the earliest time to connect to another one for that reason
   bool stopped_{};
   bool refreshing_{};
   Instant next_refresh_;

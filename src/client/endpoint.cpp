@@ -29,7 +29,7 @@ void Endpoint::tick(Instant now) {
   if (trying_ && connection_.is_looking_up()) return tell_of_look_up(now);
   if (trying_ && now >= give_up_at_) return give_up("no answer to the greeting");
   if (usable_) return watch(now);
-  if (trying_ || now < next_try_) return;
+  if (dormant_ || trying_ || now < next_try_) return;
   trying_ = true;
   began_ = now;
   give_up_at_ = now + connect_timeout;

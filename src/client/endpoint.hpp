@@ -48,6 +48,10 @@ class Endpoint final : private Connection::Listener {
   bool is_doubted() const { return doubted_; }
   void doubt() { doubted_ = true; }
 
+  /// A dormant endpoint is a known address that no call has needed yet. It does not connect.
+  bool dormant() const { return dormant_; }
+  void set_dormant(bool dormant) { dormant_ = dormant; }
+
   /// Connects if it is time to; asks a node that owes answers and is silent if it is there, and gives it up in the end.
   void tick(Instant now);
   void send(std::uint32_t msgid, std::string_view method, BytesView params);
@@ -70,6 +74,7 @@ class Endpoint final : private Connection::Listener {
   std::string client_name_;
   Duration patience_;
   Connection connection_;
+  bool dormant_{};
   bool trying_{};
   bool usable_{};
   std::string why_;

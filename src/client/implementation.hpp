@@ -22,6 +22,14 @@ constexpr std::chrono::milliseconds longest_wait = std::chrono::hours(24 * 365);
 /// The one that the writer has given, or a new one.
 std::uint64_t request_id_of(const api::WriteOptions& options);
 
+/// Returns the options of the read that fetches the context for a write.
+inline api::ReadOptions read_before(const api::WriteOptions& write) {
+  return {.bucket = write.bucket,
+          .timeout = write.timeout,
+          .stop = write.stop,
+          .fallback_r = write.sloppy ? api::Level::one() : write.w};
+}
+
 inline std::unexpected<api::Error> would_wait_for_itself() {
   return refuse(api::ErrorCode::invalid,
                 "a synchronous call inside a callback would wait for itself; use the asynchronous one");
@@ -92,6 +100,12 @@ struct Client::Impl {
   void read(std::string_view method, std::string_view key, const ReadOptions& options, auto decode, auto then,
             Large large = Large::refused, milliseconds pause = {}) {
     auto call = call_on_key(method, options.bucket, key, Repeat::always, options.timeout);
+    if (options.fallback_r.kind == Level::Kind::one || options.fallback_r.kind == Level::Kind::number) {
+      ReadOptions fallback = options;
+      fallback.r = options.fallback_r;
+      call->attempt_timeout = std::min(call->attempt_timeout, Duration(timeout_of(options.timeout)) / 2);
+      call->fallback_params = pack_read(key, fallback, terms_of(*call), large, {});
+    }
     call->params = pack_read(key, options, terms_of(*call), large, std::move(call->params));
     call->stop = options.stop;
     call->retry_at = call->began + pause;
@@ -118,7 +132,7 @@ struct Client::Impl {
   /// was written after the delete was done. One with a context never does.
   void read_first(std::string_view key, WriteOptions options, Callback<Written> then, auto write) {
     const Instant deadline = Loop::now() + timeout_of(options.timeout);
-    const ReadOptions reading{.bucket = options.bucket, .r = {}, .timeout = options.timeout, .stop = options.stop};
+    const ReadOptions reading = read_before(options);
     auto go_on = [options = std::move(options), deadline, then = std::move(then),
                   write = std::move(write)](Result<Holding> there) mutable {
       if (!there) return then(std::unexpected(std::move(there).error()));

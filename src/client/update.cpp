@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <exception>
 #include <thread>
 
@@ -6,130 +7,171 @@
 namespace starling::api {
 namespace {
 
-/// The steps of an update. Who takes them may wait for each or not.
+/// The state machine of an update, shared by the blocking and the callback form.
+///
+/// The change is written once. If that leaves siblings, only the last of their writers merges them: if all did, the
+/// merges would be siblings again. The others poll until their value is replaced, and take over if nothing happens.
 class Update {
  public:
-  enum class Next : std::uint8_t { read, write, end };  ///< reading comes after a pause()
+  enum class Next : std::uint8_t { read, write, end };  ///< a read follows a pause()
 
   Update(std::string_view key, const Client::Merge& merge, const Client::Edit& change, const WriteOptions& options,
          milliseconds timeout)
-      : key_(key), merge_(merge), change_(change), writing_(options), deadline_(Loop::now() + timeout) {}
+      : key_(key), merge_(merge), change_(change), options_(options), deadline_(Loop::now() + timeout) {}
 
   const std::string& key() const { return key_; }
   const std::string& value() const { return value_; }
-  ReadOptions reading() const { return {.bucket = writing_.bucket, .r = {}, .timeout = left(), .stop = writing_.stop}; }
-  const WriteOptions& writing() {
-    writing_.timeout = left();
-    return writing_;
+  const WriteOptions& write_options() {
+    options_.timeout = time_left();
+    return options_;
+  }
+  ReadOptions read_options() { return read_before(write_options()); }
+
+  Next on_read(Result<Reading> current) {
+    if (stage_ == Stage::written) return current ? resolve(*std::move(current)) : Next::end;
+    if (!current) return fail(std::move(current).error());
+    std::vector<std::string>& values = current->values;
+    if (stage_ == Stage::refused) {
+      values.push_back(std::move(value_));
+      value_ = merged(std::move(values));
+    } else {
+      value_ = change_(values.empty() ? std::nullopt : std::optional(merged(std::move(values))));
+    }
+    return write(std::move(current->context));
   }
 
-  Next on_read(Result<Reading> there) {
-    if (done_) return merge_again(std::move(there));
-    if (!there) return fail(std::move(there).error());
-    std::vector<std::string>& values = there->values;
-    const bool one = values.size() == 1;
-    value_ = change_(values.empty() ? std::nullopt : std::optional(one ? std::move(values.front()) : merge_(values)));
-    writing_.context = std::move(there->context);
-    return Next::write;
-  }
-
-  /// While clients ask different replicas a write may be done beside another one, and be told nothing of that. But of
-  /// two such writers the one that reads last sees both.
+  /// Reads back even without siblings if `was_disturbed`: clients may then use different coordinators, and neither of
+  /// two concurrent writes reports the other. The writer that reads last sees both.
   Next on_written(const Result<Written>& written, bool was_disturbed) {
-    if (!written && !done_) return fail(written.error());
-    done_ = true;
-    writing_.request_id = 0;
-    has_met_ = !written || written->siblings > 1;
-    if (has_met_) ++meetings_;
-    return (has_met_ || was_disturbed) && Loop::now() < deadline_ ? Next::read : Next::end;
+    write_took_ = std::chrono::ceil<milliseconds>(Loop::now() - write_began_);
+    if (!written && stage_ != Stage::written) {
+      if (written.error().code != ErrorCode::too_many_siblings || expired()) return fail(written.error());
+      stage_ = Stage::refused;
+      return back_off();
+    }
+    stage_ = Stage::written;
+    options_.request_id = 0;
+    siblings_ = written ? written->siblings : 0;
+    if (expired()) return Next::end;
+    if (!written || siblings_ > 1) return back_off();
+    rounds_ = 0;
+    return was_disturbed ? Next::read : Next::end;
   }
 
-  /// So that writers who have met once do not meet again.
+  /// Returns the jittered exponential backoff before the next read. Its unit is the duration of the last write.
   milliseconds pause() const {
-    if (!has_met_) return {};
-    const milliseconds longest = std::min(milliseconds(5) * (1 << std::min(meetings_ - 1, 6)), milliseconds(250));
-    return longest * (request_id_of({}) % 100) / 100;
+    if (rounds_ == 0) return {};
+    const milliseconds backoff = std::max(milliseconds(5), write_took_) * (1 << std::min(rounds_ - 1, 8));
+    const milliseconds longest = std::min({backoff, milliseconds(1000), time_left() / 4});
+    return longest * (50 + request_id_of({}) % 50) / 100;
   }
 
   Result<std::string> result() && { return error_ ? Result<std::string>(*std::move(error_)) : std::move(value_); }
 
-  /// Where merging or changing has thrown.
-  Next give_up(std::string why) {
-    return fail({ErrorCode::invalid, done_ ? Outcome::in_doubt : Outcome::refused, std::move(why), {}});
+  /// Ends the update after `merge` or `change` has thrown.
+  Next abort(std::string why) {
+    return fail({ErrorCode::invalid, stage_ == Stage::written ? Outcome::in_doubt : Outcome::refused, std::move(why), {}});
   }
 
  private:
-  Next merge_again(Result<Reading> there) {
-    if (!there || there->values.empty()) return Next::end;  // or deleted since
-    if (there->values.size() == 1) {
-      value_ = std::move(there->values.front());
+  enum class Stage : std::uint8_t {
+    initial,
+    refused,  ///< the key had too many siblings; the changed value is merged with them before the next attempt
+    written,  ///< the change is in at least one sibling
+  };
+  static constexpr int polls_until_takeover = 3;
+
+  /// Decides whether this writer has to merge the siblings that it has read back.
+  Next resolve(Reading current) {
+    std::vector<std::string>& values = current.values;
+    if (values.empty()) return Next::end;  // deleted since
+    const bool replaced = siblings_ > 0 && std::ranges::find(values, value_) == values.end();
+    if (values.size() == 1 || replaced || expired()) {
+      value_ = merged(std::move(values));
       return Next::end;
     }
-    if (!std::exchange(has_met_, true)) {  // the other writer sees it too, and one of the two is enough
-      ++meetings_;
-      return Next::read;
-    }
-    value_ = merge_(there->values);
-    writing_.context = std::move(there->context);
+    const bool wrote_last = values.size() == siblings_ && values.back() == value_;
+    idle_polls_ = values == polled_ ? idle_polls_ + 1 : 0;
+    polled_ = std::move(values);
+    if (!wrote_last && idle_polls_ < polls_until_takeover) return back_off();
+    value_ = merge_(polled_);
+    return write(std::move(current.context));
+  }
+
+  std::string merged(std::vector<std::string> values) const {
+    return values.size() == 1 ? std::move(values.front()) : merge_(values);
+  }
+  Next write(std::string context) {
+    options_.context = std::move(context);
+    write_began_ = Loop::now();
     return Next::write;
+  }
+  Next back_off() {
+    ++rounds_;
+    return Next::read;
   }
   Next fail(Error error) {
     error_ = std::move(error);
     return Next::end;
   }
-  milliseconds left() const {
+  bool expired() const { return Loop::now() >= deadline_; }
+  milliseconds time_left() const {
     return std::max(milliseconds(1), std::chrono::ceil<milliseconds>(deadline_ - Loop::now()));
   }
 
   std::string key_;
   Client::Merge merge_;
   Client::Edit change_;
-  WriteOptions writing_;
+  WriteOptions options_;
   Instant deadline_;
+  Stage stage_{};
   std::string value_;
-  bool done_{};     ///< the change is in one of the siblings at least
-  bool has_met_{};  ///< another writer, since the last write
-  int meetings_{};
+  Instant write_began_;
+  milliseconds write_took_{};
+  std::uint32_t siblings_{};         ///< after the last write; 0 if it failed
+  int rounds_{};                     ///< of backoff
+  std::vector<std::string> polled_;  ///< the siblings at the last read
+  int idle_polls_{};                 ///< consecutive reads that found them unchanged
   std::optional<Error> error_;
 };
 
-/// One that is done by callbacks: it belongs to that of the call which is under way.
-struct Going {
+/// An update driven by callbacks. The callback of the call in flight owns it.
+struct AsyncUpdate {
   Update update;
   Callback<std::string> then;
 
   void end() { then(std::move(update).result()); }
-  /// As Update::on_read(). No caller is there to catch anything.
-  Update::Next on_read(Result<Reading> there) {
+  /// Calls Update::on_read() and turns exceptions into errors, since no caller could catch them.
+  Update::Next on_read(Result<Reading> current) {
     try {
-      return update.on_read(std::move(there));
+      return update.on_read(std::move(current));
     } catch (const std::exception& thrown) {
-      return update.give_up(thrown.what());
+      return update.abort(thrown.what());
     } catch (...) {
-      return update.give_up("it has thrown something that is no std::exception");
+      return update.abort("merge or change threw something other than a std::exception");
     }
   }
 };
 
 template <class Impl>
-void go_on(Impl& impl, std::unique_ptr<Going> going, Update::Next next) {
-  if (next == Update::Next::end) return going->end();
-  Update& update = going->update;
+void advance_update(Impl& impl, std::unique_ptr<AsyncUpdate> pending, Update::Next next) {
+  if (next == Update::Next::end) return pending->end();
+  Update& update = pending->update;
   if (next == Update::Next::read) {
     const milliseconds pause = update.pause();
-    auto on_read = [&impl, going = std::move(going)](Result<Reading> there) mutable {
-      const Update::Next then = going->on_read(std::move(there));
-      go_on(impl, std::move(going), then);
+    auto on_read = [&impl, pending = std::move(pending)](Result<Reading> current) mutable {
+      const Update::Next then = pending->on_read(std::move(current));
+      advance_update(impl, std::move(pending), then);
     };
-    return impl.read("kv.get", update.key(), update.reading(), decode_reading, Callback<Reading>(std::move(on_read)),
+    return impl.read("kv.get", update.key(), update.read_options(), decode_reading, Callback<Reading>(std::move(on_read)),
                      Large::refused, pause);
   }
-  const WriteOptions& writing = update.writing();
-  auto on_written = [&impl, going = std::move(going)](Result<Written> written) mutable {
-    const Update::Next then = going->update.on_written(written, impl.background.was_disturbed());
-    go_on(impl, std::move(going), then);
+  const WriteOptions& options = update.write_options();
+  auto on_written = [&impl, pending = std::move(pending)](Result<Written> written) mutable {
+    const Update::Next then = pending->update.on_written(written, impl.background.was_disturbed());
+    advance_update(impl, std::move(pending), then);
   };
-  impl.put(update.key(), update.value(), writing, request_id_of(writing), std::move(on_written));
+  impl.put(update.key(), update.value(), options, request_id_of(options), std::move(on_written));
 }
 
 }  // namespace
@@ -139,10 +181,11 @@ Result<std::string> Client::update(std::string_view key, const Merge& merge, con
   Update update(key, merge, change, options, impl_->timeout_of(options.timeout));
   for (Update::Next next = Update::Next::read; next != Update::Next::end;) {
     if (next == Update::Next::write) {
-      next = update.on_written(put(update.key(), update.value(), update.writing()), impl_->background.was_disturbed());
+      const Result<Written> written = put(update.key(), update.value(), update.write_options());
+      next = update.on_written(written, impl_->background.was_disturbed());
     } else {
       std::this_thread::sleep_for(update.pause());
-      next = update.on_read(get(update.key(), update.reading()));
+      next = update.on_read(get(update.key(), update.read_options()));
     }
   }
   return std::move(update).result();
@@ -151,7 +194,7 @@ Result<std::string> Client::update(std::string_view key, const Merge& merge, con
 void Client::update(std::string_view key, const Merge& merge, const Edit& change, const WriteOptions& options,
                     Callback<std::string> then) {
   Update update(key, merge, change, options, impl_->timeout_of(options.timeout));
-  go_on(*impl_, std::make_unique<Going>(std::move(update), std::move(then)), Update::Next::read);
+  advance_update(*impl_, std::make_unique<AsyncUpdate>(std::move(update), std::move(then)), Update::Next::read);
 }
 
 }  // namespace starling::api

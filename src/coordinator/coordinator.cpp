@@ -50,6 +50,14 @@ port::QuorumLevel level_of(port::QuorumLevel asked, port::QuorumLevel configured
   return configured.kind != Kind::standard ? configured : port::QuorumLevel{Kind::quorum, 0};
 }
 
+/// Returns the level of the read that precedes `write`: the default, or the write's own if too few replicas are up.
+port::QuorumLevel level_before(const Write& write, const Config& config, const View& view, NodeId self) {
+  const auto up = std::ranges::count_if(view.ring.preference_list(write.partition),
+                                        [&](NodeId node) { return node == self || view.peers.reachable(node); });
+  const auto needed = resolve({}, config.read, list_size(view.ring, write.partition));
+  return needed && up < *needed ? write.w : port::QuorumLevel{};
+}
+
 /// Why a forwarded write cannot even begin here. The sender's partition and ours must be of one version.
 Result<ring::Key> check(const wire::ForwardWrite& request, const ring::Ring& ring, NodeId self) {
   if (request.partition.value >= ring.partitions() || request.epoch != ring.version(request.partition) ||
@@ -126,7 +134,7 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
     auto begun = write_request(client, std::move(write), view, state_->requests.issuer());
     return state_->requests.start(std::move(begun), bytes, *deadline, view, out, request.trace);
   }
-  Read what_lives(write.key, {});
+  Read what_lives(write.key, level_before(write, state_->config, view, state_->self));
   InformedWrite deletion(client, std::move(what_lives), std::move(write));
   state_->requests.start(std::move(deletion), bytes, *deadline, view, out, request.trace);
 }

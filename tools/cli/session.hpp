@@ -33,6 +33,12 @@ class Session {
   api::Result<api::Client*> client();
 
   api::ReadOptions read_options() const { return {settings.bucket, settings.r, settings.timeout}; }
+  /// Returns the options of a read that precedes a write. Unless -r is given, it needs no more replicas than -w.
+  api::ReadOptions read_before_write() const {
+    api::ReadOptions options = read_options();
+    if (settings.r.kind == api::Level::Kind::standard) options.fallback_r = settings.w;
+    return options;
+  }
   api::WriteOptions write_options(std::string context, bool sloppy = false) const {
     return {settings.bucket, std::move(context), settings.w, settings.timeout, sloppy};
   }

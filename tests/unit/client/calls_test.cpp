@@ -26,6 +26,7 @@ class Store {
     with_option(whole, "context", [&](wire::Reader& value) { seen = std::stoull(std::string(value.bytes())); });
     if (before_write) before_write(key);
     std::erase_if(key.values, [&](const auto& value) { return value.first <= seen; });
+    if (key.values.size() >= 100) return FakeNode::error("TOO_MANY_SIBLINGS", "the key has 100 siblings");
     if (method == "kv.put") key.values[++key.writes] = params.bytes();
     FakeNode::Reply reply = FakeNode::result([&](wire::Packer& packer) {
       packer.pack_map(1);
@@ -130,6 +131,55 @@ TEST_CASE("asynchronous updates meet, and keep what all have done") {
   const std::vector<std::string> cart = client.get("cart")->values;
   REQUIRE(cart.size() == 1);
   for (int i = 0; i < 20; ++i) CHECK((',' + cart[0] + ',').find(',' + std::to_string(i) + ',') != std::string::npos);
+}
+
+TEST_CASE("an update leaves the merge to a later writer that has replaced its value") {
+  Store store;
+  int writes = 0;
+  store.before_write = [](Store::Key& key) { key.values[++key.writes] = "eggs"; };
+  store.after_write = [&](Store::Key& key) {
+    ++writes;
+    key.values = {{++key.writes, "eggs,milk"}, {++key.writes, "rice"}};
+  };
+  FakeNode node("a", std::ref(store));
+  api::Client client = client_of({node.address()});
+  CHECK(client.update("cart", api::Client::Merge::all_items(), [](const auto&) { return "milk"; }) == "eggs,milk,rice");
+  CHECK(writes == 1);
+}
+
+TEST_CASE("an update that is refused for too many siblings merges them, and changes the value once") {
+  Store store;
+  store.before_write = [](Store::Key& key) {
+    while (key.writes < 100) key.values[++key.writes] = "eggs";
+  };
+  FakeNode node("a", std::ref(store));
+  api::Client client = client_of({node.address()});
+  int changes = 0;
+  const auto add = [&](const auto&) { return "milk" + std::to_string(++changes); };
+  CHECK(client.update("cart", api::Client::Merge::all_items(), add) == "eggs,milk1");
+  CHECK(client.get("cart")->values == std::vector<std::string>{"eggs,milk1"});
+}
+
+TEST_CASE("the read before a write at w=one falls back to one replica, but only without a quorum") {
+  Store store;
+  std::atomic<bool> has_quorum = true;
+  std::atomic<int> weak_reads = 0;
+  FakeNode node("a", [&](std::string_view method, wire::Reader params) -> std::optional<FakeNode::Reply> {
+    bool weak = false;
+    with_option(params, "r", [&](wire::Reader& level) { weak = level.bytes() == "one"; });
+    if (weak) ++weak_reads;
+    if (method == "kv.get" && !weak && !has_quorum) return FakeNode::error("UNAVAILABLE", "1 is reachable");
+    return store(method, params);
+  });
+  api::Client client = client_of({node.address()});
+  const api::WriteOptions one{.w = api::Level::one()};
+  CHECK(client.set("k", "0", one));
+  has_quorum = false;
+  CHECK_FALSE(client.set("k", "1", {.timeout = 100ms}));
+  CHECK(weak_reads == 0);
+  CHECK(client.set("k", "1", one));
+  CHECK(client.update("k", api::Client::Merge::largest(), one_more, one) == "2");
+  CHECK(client.remove("k", one));
 }
 
 TEST_CASE("what an update throws comes to its caller") {

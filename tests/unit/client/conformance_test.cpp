@@ -197,7 +197,8 @@ class Case {
     const Json& ends = row_["ends"];
     CHECK(ends.contains("done") == !error_);
     if (error_ && error_->outcome == api::Outcome::in_doubt) CHECK(error_->acked == all_of(ends["in_doubt"]));
-    if (error_ && error_->outcome == api::Outcome::refused) CHECK(name_of(error_->code) == ends["refused"]);
+    if (error_ && error_->outcome == api::Outcome::refused)
+      CHECK(name_of(error_->code) == ends["refused"].get<std::string>());
     if (!error_ && written_) check(*written_, answers_[ends["done"].get<std::string>()]["written"]);
     if (!error_ && !written_) check(*read_, answers_[ends["done"].get<std::string>()]["reading"]);
     CHECK(request_ids_.size() <= 1);

@@ -117,7 +117,8 @@ FakeNode::Reply FakeNode::error(const std::string& name, const std::string& mess
   return reply;
 }
 
-Bytes ring_of(const std::vector<std::pair<std::string, std::string>>& ids_and_addresses) {
+Bytes ring_of(const std::vector<std::pair<std::string, std::string>>& ids_and_addresses,
+              std::string_view id_with_slow_disk) {
   Bytes ring;
   wire::BytesSink sink(ring);
   wire::Packer packer(sink);
@@ -129,7 +130,8 @@ Bytes ring_of(const std::vector<std::pair<std::string, std::string>>& ids_and_ad
   name("epoch").pack(ids_and_addresses.empty() ? 0 : 1);
   name("members").pack_array(static_cast<std::uint32_t>(ids_and_addresses.size()));
   for (const auto& [id, address] : ids_and_addresses) {
-    packer.pack_map(3);
+    packer.pack_map(4);
+    name("slow_disk").pack(id == id_with_slow_disk);
     wire::pack_str(name("id"), id);
     wire::pack_str(name("client"), address);
     name("in_ring").pack(true);

@@ -65,6 +65,7 @@ class FakeNode {
 };
 
 /// The cluster.ring of a cluster whose every partition has these nodes, in this order.
-Bytes ring_of(const std::vector<std::pair<std::string, std::string>>& ids_and_addresses);
+Bytes ring_of(const std::vector<std::pair<std::string, std::string>>& ids_and_addresses,
+              std::string_view id_with_slow_disk = {});
 
 }  // namespace starling::client

@@ -1,3 +1,4 @@
+#include <deque>
 #include <latch>
 
 #include "scripts.hpp"
@@ -58,6 +59,28 @@ TEST_CASE("an idle client finds nodes that move one after the other") {
   wait_until([&] { return first->greetings() > 0; });
   second.reset();
   CHECK(client.get("k"));
+}
+
+TEST_CASE("a client connects to the replica that it needs, which has no slow disk, and not to all members") {
+  std::deque<FakeNode> nodes;
+  std::vector<std::pair<std::string, std::string>> members;
+  for (int i = 0; i < 8; ++i)
+    members.emplace_back(std::to_string(i), nodes.emplace_back(std::to_string(i), one_sibling).address());
+  for (FakeNode& node : nodes) node.set_ring(ring_of(members, "0"));
+  api::Client client = client_of({nodes[7].address()});
+  wait_until([&] { return client.put("k", "v") && nodes[1].requests() > 0; });
+  const int before = nodes[1].requests();
+  for (int i = 0; i < 10; ++i) CHECK(client.put("k", "v"));
+  CHECK(nodes[1].requests() == before + 10);
+  for (std::size_t i = 2; i < 7; ++i) CHECK(nodes[i].greetings() == 0);
+}
+
+TEST_CASE("a client finds the one node that answers among those that it was given") {
+  std::deque<FakeNode> nodes;
+  std::vector<std::string> addresses;
+  for (int i = 0; i < 4; ++i) addresses.push_back(nodes.emplace_back(std::to_string(i), one_sibling).address());
+  for (std::size_t i = 0; i < 3; ++i) nodes[i].fall_silent();
+  CHECK(client_of(addresses, {.timeout = 60s, .fail_fast = true}).put("k", "v"));
 }
 
 TEST_CASE("a caller's short deadline leaves the requests of others alone") {

@@ -128,3 +128,17 @@ TEST_CASE("a delete that has read is written here as soon as the actors are conf
     CHECK(world.sent<wire::ForwardWrite>().size() == (confirmed ? 0 : 1));
   }
 }
+
+TEST_CASE("a delete at w=1 reads from one replica only while the others are down") {
+  World world;
+  SUBCASE("up") {
+    erase(world, "k", level(1));
+    read(world, alive);
+  }
+  SUBCASE("down") {
+    world.down = {second, third};
+    erase(world, "k", level(1));
+    world.storage_answers(got(alive));
+  }
+  CHECK(world.stored_first<storage::Put>().context == alive.context);
+}

@@ -99,7 +99,7 @@ bool KeyWriter::gives_up() const { return away_ || interrupt_.came(); }
 
 void KeyWriter::read(OwnedJob job) {
   const ExportedKey& item = job->item;
-  api::ReadOptions options = session_.read_options();
+  api::ReadOptions options = session_.read_before_write();
   options.bucket = item.bucket;
   client_.get(item.key, options, [this, job = std::move(job)](api::Result<api::Reading> there) mutable {
     there ? on_read(std::move(job), *there) : on_failure(std::move(job), std::move(there).error());

@@ -19,7 +19,7 @@ void LargeWriter::begin(std::size_t line, ExportedKey item) {
   line_ = line;
   at_ = 0;
   written_ = lacks_ = failed_ = false;
-  api::ReadOptions options = session_.read_options();
+  api::ReadOptions options = session_.read_before_write();
   options.bucket = item_->bucket;
   options.timeout = std::max<std::chrono::milliseconds>(options.timeout, patience);
   api::Result<api::Holding> there = client_.look(item_->key, options);

@@ -100,13 +100,13 @@ void keep_last_of_each_key(std::vector<api::PutItem>& items) {
   items = std::move(kept);
 }
 
-std::vector<api::Result<api::Holding>> look_at_all(const Session& session, api::Client& client,
+std::vector<api::Result<api::Holding>> look_at_all(const api::ReadOptions& options, api::Client& client,
                                                    const std::vector<std::string>& keys) {
   std::vector<std::future<api::Result<api::Holding>>> asked;
   for (const std::string& key : keys) {
     std::promise<api::Result<api::Holding>> promise;
     asked.push_back(promise.get_future());
-    client.look(key, session.read_options(),
+    client.look(key, options,
                 [promise = std::move(promise)](auto there) mutable { promise.set_value(std::move(there)); });
   }
   std::vector<api::Result<api::Holding>> found;
@@ -117,7 +117,7 @@ std::vector<api::Result<api::Holding>> look_at_all(const Session& session, api::
 ExitCode read_keys(Session& session, const std::vector<std::string>& keys) {
   api::Result<api::Client*> client = session.client();
   if (!client) return report(client.error());
-  std::vector<api::Result<api::Holding>> readings = look_at_all(session, **client, keys);
+  std::vector<api::Result<api::Holding>> readings = look_at_all(session.read_options(), **client, keys);
   ExitCode all = ExitCode::ok;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     note(all,
@@ -138,7 +138,7 @@ ExitCode read_rows(Session& session, const Saved& saved) {
 ExitCode add_contexts(Session& session, api::Client& client, std::vector<api::PutItem>& items) {
   std::vector<std::string> keys;
   for (const api::PutItem& item : items) keys.push_back(item.key);
-  std::vector<api::Result<api::Holding>> readings = look_at_all(session, client, keys);
+  std::vector<api::Result<api::Holding>> readings = look_at_all(session.read_before_write(), client, keys);
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (!readings[i]) return report(keys[i], readings[i].error());
     items[i].context = readings[i]->context;

@@ -33,7 +33,7 @@ api::Result<std::string> context_for(Session& session, api::Client& client, cons
     if (std::optional<std::string> context = from_base64(arguments.context)) return *std::move(context);
     return std::unexpected(api::Error{api::ErrorCode::bad_context, {}, "--context is not base64", {}});
   }
-  api::ReadOptions options = session.read_options();
+  api::ReadOptions options = session.read_before_write();
   if (arguments.sloppy) options.r = api::Level::one();  // No node stands in for a replica that is to be read.
   api::Result<api::Holding> reading = client.look(arguments.key, options);
   if (!reading) return std::unexpected(std::move(reading).error());

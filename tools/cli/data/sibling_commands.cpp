@@ -48,7 +48,7 @@ ExitCode resolve(Session& session, const ResolveArguments& arguments) {
   }
   api::Result<api::Client*> client = session.client();
   if (!client) return report(client.error());
-  api::Result<api::Holding> reading = (*client)->look(arguments.key, session.read_options());
+  api::Result<api::Holding> reading = (*client)->look(arguments.key, session.read_before_write());
   if (!reading) return report(reading.error());
   api::AnyValue value{.bytes = arguments.value.value_or("")};
   if (arguments.pick > 0) {
