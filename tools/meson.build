@@ -52,7 +52,7 @@ kvsim = executable('kvsim',
 
 kvbench = executable('kvbench',
   'bench/flags.cpp', 'bench/histogram.cpp', 'bench/keys.cpp', 'bench/lanes.cpp', 'bench/ledger.cpp', 'bench/main.cpp',
-  'bench/metronome.cpp', 'bench/mix.cpp', 'bench/prepare.cpp', 'bench/process_cpu.cpp', 'bench/report.cpp',
+  'bench/rate_timer.cpp', 'bench/mix.cpp', 'bench/prepare.cpp', 'bench/process_cpu.cpp', 'bench/report.cpp',
   'bench/run.cpp', 'bench/stretches.cpp', 'common_flags.cpp', 'floor.cpp', 'forget.cpp', 'interrupt.cpp',
   'plain_help.cpp',
   implicit_include_directories: false,
@@ -63,7 +63,7 @@ kvbench = executable('kvbench',
 # What tools/compare loads the others with.
 otherbench = executable('otherbench',
   'otherbench/etcd.cpp', 'otherbench/keys.cpp', 'otherbench/load.cpp', 'otherbench/main.cpp', 'otherbench/redis.cpp',
-  'otherbench/socket.cpp', 'bench/histogram.cpp', 'bench/keys.cpp', 'bench/metronome.cpp', 'bench/process_cpu.cpp',
+  'otherbench/socket.cpp', 'bench/histogram.cpp', 'bench/keys.cpp', 'bench/rate_timer.cpp', 'bench/process_cpu.cpp',
   'bench/stretches.cpp', 'common_flags.cpp', 'plain_help.cpp',
   implicit_include_directories: false,
   dependencies: [tools_include, client, cli11, fmt, nlohmann_json])

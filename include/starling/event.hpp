@@ -6,14 +6,14 @@
 
 namespace starling::api::of_client {
 
-/// Something that a client did or met, for ClientOptions::on_event. Its texts hold until the listener returns.
+/// An event for ClientOptions::on_event. Its strings are valid until the listener returns.
 struct Event {
   enum class Kind {
     connected,       ///< to `node`
     disconnected,    ///< from `node`, or it could not be reached; `what` says why
-    repeated,        ///< a call has failed at `node` and goes on, there or elsewhere; `what` says why
-    ring_changed,    ///< `what` is the new epoch
-    ended,           ///< a call `took` so long, all its `attempts` included; `what` is its error, empty if it was done
+    repeated,        ///< a call failed at `node` and is retried; `what` is the reason
+    ring_changed,    ///< `what` is the exception's message
+    ended,           ///< a call ended, after `attempts` and `took`; `what` is its error, empty on success
     callback_threw,  ///< `what`
   };
   Kind kind{};

@@ -14,27 +14,27 @@
 
 #include "starling/result.hpp"
 
-/// Values of any size, which go in and out in pieces and never lie in memory as a whole:
+/// Streams values of any size without holding them in memory:
 ///
 ///     std::ifstream film("film.mp4", std::ios::binary);
 ///     auto written = client->put_from("film", film);
 ///
-/// docs/library.md tells more. What is said here of a piece is said of up to 8 MiB.
+/// A piece has at most 8 MiB. See docs/library.md.
 namespace starling::api {
 
 class Client;
 struct WriteOptions;
 struct Written;
 
-/// Gives the next bytes of a value: puts them at the start of `room`, and returns how many they are; 0 at the end.
-/// An Error ends the write, and nothing is written.
-using Source = std::function<Result<std::size_t>(std::span<char> room)>;
-/// Takes the next bytes of a value. An Error ends the read.
+/// Fills the start of `buffer` with the next bytes of a value and returns their count, 0 at the end. An Error aborts
+/// the write.
+using Source = std::function<Result<std::size_t>(std::span<char> buffer)>;
+/// Receives the next bytes of a value. An Error aborts the read.
 using Sink = std::function<Result<void>(std::string_view piece)>;
 
 inline Source source_of(std::istream& stream) {
-  return [&stream](std::span<char> room) -> Result<std::size_t> {
-    stream.read(room.data(), static_cast<std::streamsize>(room.size()));
+  return [&stream](std::span<char> buffer) -> Result<std::size_t> {
+    stream.read(buffer.data(), static_cast<std::streamsize>(buffer.size()));
     if (stream.bad()) return Error{ErrorCode::invalid, Outcome::refused, "the stream cannot be read", {}};
     return static_cast<std::size_t>(stream.gcount());
   };
@@ -46,51 +46,50 @@ inline Sink sink_of(std::ostream& stream) {
   };
 }
 
-/// One of a key's values. The bytes of a large one, of more than 8 MiB, stay at the nodes until they are read.
+/// One value of a key. A large value (over 8 MiB) stays on the nodes until Client::read() fetches it.
 struct AnyValue {
   std::uint64_t size{};
-  std::string bytes{};   ///< of a small one
-  std::string handle{};  ///< names a large one, and is the same whenever that is read; empty for a small one
+  std::string bytes{};   ///< the content of a small value
+  std::string handle{};  ///< the stable id of a large value; empty for a small value
 
   bool is_large() const { return !handle.empty(); }
 };
 
-/// Which bytes of a value; by default all.
+/// A byte range of a value, by default all of it.
 struct Range {
   std::uint64_t from{};
-  std::uint64_t length{std::numeric_limits<std::uint64_t>::max()};  ///< fewer where the value ends before
+  std::uint64_t length{std::numeric_limits<std::uint64_t>::max()};  ///< clipped to the end of the value
 };
 
-/// Writes a value piece by piece. It is there as a whole once commit() is done, and not at all before. What is
-/// written while the piece before is on its way waits for it, so that memory stays bounded.
+/// Writes a value in pieces. It becomes visible atomically with commit(). write() blocks while too many pieces are in
+/// flight, which bounds memory.
 ///
-/// Where a node is lost, the next one goes on. Where all are away for longer than `WriteOptions::timeout`, 30 s unless
-/// it is said, write() fails. A later Upload, of another process too, can go on from there:
+/// An upload fails over to another node. write() fails if none answers for `WriteOptions::timeout` (default 30 s). A
+/// later Upload, even in another process, can resume:
 ///
 ///     Upload upload = *Upload::go_on(client, token, options);   // of an earlier upload.token()
 ///     file.seekg(upload.stored());                              // and write() what follows
 ///
-/// An upload that nothing goes on with is forgotten by the nodes after a day. It must not outlive its client. Not for
-/// several threads at once.
+/// The nodes discard an abandoned upload after a day. An Upload must not outlive its client and is not thread-safe.
 class Upload {
  public:
-  /// Nothing is sent yet.
+  /// Prepares an upload without sending anything.
   Upload(Client& client, std::string_view key, WriteOptions options);
-  /// `options` but for the bucket, which the token knows.
+  /// Resumes an upload. The bucket comes from the token, not from `options`.
   static Result<Upload> go_on(Client& client, std::string_view token, WriteOptions options);
   ~Upload();
   Upload(Upload&&) noexcept;
   Upload& operator=(Upload&&) noexcept;
 
   Result<void> write(std::string_view bytes);
-  /// Ends as Client::put does: done, refused or in doubt.
+  /// Publishes the value. The outcomes are those of Client::put: done, refused or in doubt.
   Result<Written> commit();
-  /// Has the nodes forget what was written at once. Not after a commit.
+  /// Discards the uploaded pieces. Must not follow commit().
   Result<void> abort();
 
-  /// How many bytes, from the start of the value, the nodes are known to have.
+  /// Returns the length of the prefix that the nodes have acknowledged.
   std::uint64_t stored() const;
-  /// For go_on(). Empty as long as nothing is stored; a small value is sent by commit() alone.
+  /// Returns the token for go_on(). It is empty until a piece is stored; a small value is sent only by commit().
   const std::string& token() const;
 
  private:

@@ -14,7 +14,7 @@
 
 namespace starling::api::of_client {
 
-/// `Client::later`, given to a call in the place of a callback, has the call return at once, with its result to come:
+/// Pass `Client::later` instead of a callback to get a future:
 ///
 ///     auto user = client->get("user", {}, Client::later);
 ///     auto cart = client->get("cart", {}, Client::later);   // both are under way
@@ -23,30 +23,30 @@ namespace starling::api::of_client {
 /// or, in a coroutine, `Result<Reading> user = co_await client->get("user", {}, Client::later);`
 struct LaterTag {};
 
-/// The result of a call, when it has come. It may be dropped: the call goes on.
+/// The future result of a call. Dropping it does not cancel the call.
 template <class T>
 class Later {
  public:
-  /// `start` is given the callback that takes the result.
+  /// Calls `start` with the callback that receives the result.
   template <class Start>
   explicit Later(LaterTag, Start&& start) : state_(std::make_shared<State>()) {
-    start(Callback<T>([state = state_](Result<T> result) { state->come(std::move(result)); }));
+    start(Callback<T>([state = state_](Result<T> result) { state->complete(std::move(result)); }));
   }
 
-  /// Waits for it, and hands it out, which it does once. Not in a callback, which it would wait for.
+  /// Waits for the result and moves it out. Call it once, and not from a callback, which would deadlock.
   Result<T> get() {
     std::unique_lock lock(state_->mutex);
     state_->changed.wait(lock, [&] { return state_->result.has_value(); });
     return *std::move(state_->result);
   }
-  /// Whether it has come within that time.
+  /// Returns whether the result arrived within `time`.
   bool wait_for(std::chrono::milliseconds time) const {
     std::unique_lock lock(state_->mutex);
     return state_->changed.wait_for(lock, time, [&] { return state_->result.has_value(); });
   }
 
 #ifdef __cpp_impl_coroutine
-  /// A coroutine goes on in the client's own thread, where the rules for callbacks hold.
+  /// Resumes a coroutine on the client's thread, where the rules for callbacks apply.
   bool await_ready() const { return wait_for({}); }
   bool await_suspend(std::coroutine_handle<> waiting) {
     const std::lock_guard lock(state_->mutex);
@@ -59,9 +59,9 @@ class Later {
 
  private:
   struct State {
-    void come(Result<T> it) {
+    void complete(Result<T> outcome) {
       std::unique_lock lock(mutex);
-      result.emplace(std::move(it));
+      result.emplace(std::move(outcome));
       changed.notify_all();
       lock.unlock();
 #ifdef __cpp_impl_coroutine

@@ -14,13 +14,12 @@
 
 namespace starling::api::of_client {
 
-/// How one value is made of siblings, for Client::update(). What follows from two writers who knew nothing of each
-/// other, only the application can know. Here are the common cases; any function of the siblings will do that gives the
-/// same whatever their order is, and however often it is done.
+/// Merges siblings into one value, for Client::update(). The function must be commutative, associative and idempotent.
+/// The static members cover the common cases.
 struct Merge : std::function<std::string(std::span<const std::string> siblings)> {
   using function::function;
 
-  /// The sibling for which `rank_of` gives the most: the newest, where that is the time within the value.
+  /// Picks the sibling with the highest `rank_of`, such as a timestamp inside the value:
   ///
   ///     Client::Merge::most([](std::string_view user) { return json::parse(user)["changed_at"].get<long>(); })
   template <class RankOf>
@@ -28,14 +27,14 @@ struct Merge : std::function<std::string(std::span<const std::string> siblings)>
     return [rank_of = std::move(rank_of)](std::span<const std::string> siblings) {
       const std::string* best = &siblings.front();
       for (const std::string& sibling : siblings) {
-        const auto rank = rank_of(std::string_view(sibling)), most_yet = rank_of(std::string_view(*best));
-        if (most_yet < rank || (!(rank < most_yet) && *best < sibling)) best = &sibling;
+        const auto rank = rank_of(std::string_view(sibling)), best_rank = rank_of(std::string_view(*best));
+        if (best_rank < rank || (!(rank < best_rank) && *best < sibling)) best = &sibling;
       }
       return *best;
     };
   }
 
-  /// The largest whole number. What is none counts as less.
+  /// Picks the largest integer. Other values rank below all integers.
   static Merge largest() {
     return most([](std::string_view text) {
       long long number = 0;
@@ -44,8 +43,8 @@ struct Merge : std::function<std::string(std::span<const std::string> siblings)>
     });
   }
 
-  /// All items of the siblings, each once and in order: "milk,rice" and "eggs,milk" become "eggs,milk,rice". An item
-  /// that one writer has taken out is back if another one wrote at the same time.
+  /// Returns the sorted union of the items: "milk,rice" and "eggs,milk" become "eggs,milk,rice". A removed item comes
+  /// back if another client wrote concurrently.
   static Merge all_items(char separator = ',') {
     return [separator](std::span<const std::string> siblings) {
       std::set<std::string_view> items;
@@ -56,9 +55,9 @@ struct Merge : std::function<std::string(std::span<const std::string> siblings)>
           rest.remove_prefix(std::min(item.size() + 1, rest.size()));
         }
       }
-      std::string together;
-      for (const std::string_view item : items) together.append(together.empty() ? 0 : 1, separator).append(item);
-      return together;
+      std::string joined;
+      for (const std::string_view item : items) joined.append(joined.empty() ? 0 : 1, separator).append(item);
+      return joined;
     };
   }
 };

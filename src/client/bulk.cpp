@@ -20,7 +20,7 @@ struct BulkWriter::State {
         background(background_given),
         options(std::move(options_given)),
         window(std::min(writes_at_once, background.options().calls_max), bytes_max) {
-    options.timeout = patience_of(options.timeout);
+    options.timeout = stall_timeout(options.timeout);
   }
 
   void write(Write how, std::string_view key, std::string_view value) {

@@ -89,7 +89,7 @@ Result<Written> Client::put(std::string_view key, std::string_view value, const 
 
 void Client::set(std::string_view key, std::string_view value, const WriteOptions& options, Callback<Written> then) {
   if (!options.context.empty()) return put(key, value, options, std::move(then));
-  impl_->replace_what_is_there(key, value, options, std::move(then));
+  impl_->replace_current(key, value, options, std::move(then));
 }
 Result<Written> Client::set(std::string_view key, std::string_view value, const WriteOptions& options) {
   return wait_for<Written>(impl_->background,
@@ -97,7 +97,7 @@ Result<Written> Client::set(std::string_view key, std::string_view value, const 
 }
 
 void Client::remove(std::string_view key, const WriteOptions& options, Callback<Written> then) {
-  if (options.context.empty()) return impl_->remove_what_is_there(key, options, std::move(then));
+  if (options.context.empty()) return impl_->remove_current(key, options, std::move(then));
   impl_->remove(key, options, std::move(then));
 }
 Result<Written> Client::remove(std::string_view key, const WriteOptions& options) {
@@ -129,7 +129,7 @@ Result<Founded> Client::init(std::span<const std::string> peer_addresses) {
 Result<ChangeReport> Client::change(const Change& change) {
   const bool moves_nothing = change.dry_run || change.kind == Change::Kind::rebalance;
   return impl_->ask(change_method(change.kind), decode_change_report, moves_nothing ? Repeat::always : Repeat::never,
-                    pack_change(change, {impl_->told_timeout(impl_->timeout_of({})), 0}));
+                    pack_change(change, {impl_->server_timeout(impl_->timeout_of({})), 0}));
 }
 
 Result<ScanPage> Pager::next() {

@@ -38,12 +38,12 @@ Connection::~Connection() { close(); }
 void Connection::open(const std::string& host, std::uint16_t port) {
   ensure(!socket_ && !looking_up_, "a connection is opened once at a time");
   port_ = port;
-  if (sockaddr_storage numeric; to_sockaddr(host, port, numeric)) return on_looked_up({host, {host}, {}});
+  if (sockaddr_storage numeric; to_sockaddr(host, port, numeric)) return on_resolved({host, {host}, {}});
   looking_up_ = true;
-  loop_.resolver().ask(*this, host);
+  loop_.resolver().resolve(*this, host);
 }
 
-void Connection::on_looked_up(const names::Answer& answer) {
+void Connection::on_resolved(const names::Answer& answer) {
   looking_up_ = false;
   if (answer.numeric.empty()) return on_broken("its name cannot be looked up: " + answer.why);
   hosts_ = answer.numeric;
@@ -178,7 +178,7 @@ void Connection::on_broken(const std::string& why) {
 }
 
 void Connection::close() {
-  if (std::exchange(looking_up_, false)) loop_.resolver().forget(*this);
+  if (std::exchange(looking_up_, false)) loop_.resolver().cancel(*this);
   if (connecting_) {
     std::exchange(connecting_, nullptr)->owner = nullptr;
     ++turn_;  // it took too long

@@ -17,7 +17,7 @@ namespace starling::client {
 
 /// A MessagePack-RPC connection to one node, on its loop's thread: any number of requests under
 /// way, answers in any order. What is sent during one turn of the loop is written with one call.
-class Connection final : private Flushable, private Resolver::Asker {
+class Connection final : private Flushable, private Resolver::Receiver {
  public:
   /// Views into bytes that live until on_answer returns.
   struct Answer {
@@ -57,7 +57,7 @@ class Connection final : private Flushable, private Resolver::Asker {
  private:
   struct Connecting;
 
-  void on_looked_up(const names::Answer& answer) override;
+  void on_resolved(const names::Answer& answer) override;
   void connect();
   void on_not_connected(int status);
   void flush() override;

@@ -182,7 +182,7 @@ void Dispatcher::finish(std::uint32_t msgid, api::Result<wire::Reader> result) {
           .took = std::chrono::duration_cast<std::chrono::microseconds>(took)});
   }
   hand_over(*call, std::move(result));
-  spare_calls_.keep(std::move(call));
+  call_pool_.keep(std::move(call));
 }
 
 void Dispatcher::hand_over(Call& call, api::Result<wire::Reader> result) {

@@ -8,10 +8,10 @@
 
 #include "base/random.hpp"
 #include "client/call.hpp"
+#include "client/call_pool.hpp"
 #include "client/cluster_view.hpp"
 #include "client/endpoint.hpp"
 #include "client/loop.hpp"
-#include "client/spare_calls.hpp"
 #include "starling/client.hpp"
 
 namespace starling::client {
@@ -24,7 +24,7 @@ class Dispatcher final : private Endpoint::Listener {
   Dispatcher(Loop& loop, const api::ClientOptions& options, std::vector<HostPort> configured, Random random);
 
   /// For any thread.
-  std::unique_ptr<Call> new_call() { return spare_calls_.take(); }
+  std::unique_ptr<Call> new_call() { return call_pool_.take(); }
   void start(std::unique_ptr<Call> call);
   /// Ends every call; a write that was sent ends in doubt.
   void stop();
@@ -92,7 +92,7 @@ class Dispatcher final : private Endpoint::Listener {
   using Calls = std::unordered_map<std::uint32_t, std::unique_ptr<Call>>;
   Calls calls_;                          ///< by msgid
   std::vector<Calls::node_type> spare_;  ///< entries of calls that have ended, for the next ones
-  SpareCalls spare_calls_;
+  CallPool call_pool_;
   std::uint32_t last_msgid_{};
   std::size_t next_endpoint_{};  ///< who is first asked where it does not matter
   std::atomic<Instant> disturbed_{};

@@ -7,11 +7,11 @@
 namespace starling::client {
 namespace {
 
-std::atomic<std::uint64_t> forks_so_far;
-[[maybe_unused]] const int counting = pthread_atfork(nullptr, nullptr, [] { ++forks_so_far; });
+std::atomic<std::uint64_t> fork_generation;
+[[maybe_unused]] const int fork_handler = pthread_atfork(nullptr, nullptr, [] { ++fork_generation; });
 
 }  // namespace
 
-std::uint64_t forks() { return forks_so_far.load(std::memory_order_relaxed); }
+std::uint64_t forks() { return fork_generation.load(std::memory_order_relaxed); }
 
 }  // namespace starling::client

@@ -4,8 +4,8 @@
 
 namespace starling::client {
 
-/// How many forks lie between this process and the one that it descends from. What was made under another count belongs
-/// to a parent: its threads are not here, and its random numbers are drawn there too.
+/// Returns the fork generation of this process. State from another generation belongs to a parent: its threads are gone
+/// and its random sequence is shared.
 std::uint64_t forks();
 
 }  // namespace starling::client

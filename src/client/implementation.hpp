@@ -16,10 +16,10 @@
 
 namespace starling::client {
 
-/// More than any program runs, and little enough to be added to an Instant.
+/// Stands for no timeout, and can be added to an Instant without overflow.
 constexpr std::chrono::milliseconds longest_wait = std::chrono::hours(24 * 365);
 
-/// The one that the writer has given, or a new one.
+/// Returns the caller's request id, or a new random one.
 std::uint64_t request_id_of(const api::WriteOptions& options);
 
 /// Returns the options of the read that fetches the context for a write.
@@ -52,16 +52,16 @@ namespace starling::api {
 using namespace client;
 using std::chrono::milliseconds;
 
-/// What a Client does with its calls: packs them, gives each its terms, and has them carried to nodes.
+/// Encodes a Client's calls, sets their timeouts and submits them to the background thread.
 struct Client::Impl {
   Background background;
 
-  static constexpr milliseconds longest_told{60'000};  ///< that nodes take
-  milliseconds timeout_of(milliseconds asked) const {
-    return asked.count() > 0 ? std::min(asked, longest_wait) : background.options().timeout;
+  static constexpr milliseconds server_timeout_max{60'000};  ///< the longest that nodes accept
+  milliseconds timeout_of(milliseconds requested) const {
+    return requested.count() > 0 ? std::min(requested, longest_wait) : background.options().timeout;
   }
 
-  /// A call whose first attempts leave time for another node to be asked.
+  /// Creates a call that is routed by its key. Its attempts are short enough to leave time for a failover.
   std::unique_ptr<Call> call_on_key(std::string_view method, std::string_view bucket, std::string_view key,
                                     Repeat repeat, milliseconds timeout) const {
     auto call = new_call(method, repeat, timeout);
@@ -80,13 +80,13 @@ struct Client::Impl {
     return call;
   }
 
-  /// The node is told a little less than we wait, so that its own word, which is more exact than
-  /// ours, comes first.
-  static milliseconds told_timeout(milliseconds whole) {
-    return std::clamp(whole - whole / 10, milliseconds(1), longest_told);
+  /// Returns the timeout to send to the node. It is shorter than ours, so that the node's more precise error arrives
+  /// first.
+  static milliseconds server_timeout(milliseconds whole) {
+    return std::clamp(whole - whole / 10, milliseconds(1), server_timeout_max);
   }
   static RequestTerms terms_of(const Call& call, std::uint64_t request_id = 0) {
-    return {told_timeout(std::chrono::duration_cast<milliseconds>(call.attempt_timeout)), request_id};
+    return {server_timeout(std::chrono::duration_cast<milliseconds>(call.attempt_timeout)), request_id};
   }
 
   template <class T>
@@ -127,46 +127,45 @@ struct Client::Impl {
     submit(std::move(call), decode_written, std::move(then));
   }
 
-  /// Has `write` go on with the context of a read, within the same time. The node could do the reading of a delete. But
-  /// of one that finds out itself what to remove, an attempt that was given up, and is carried out late, removes what
-  /// was written after the delete was done. One with a context never does.
+  /// Reads the key and calls `write` with its context, under one deadline. A node could read for a delete itself, but a
+  /// delayed attempt would then remove values written after the delete was acknowledged.
   void read_first(std::string_view key, WriteOptions options, Callback<Written> then, auto write) {
     const Instant deadline = Loop::now() + timeout_of(options.timeout);
     const ReadOptions reading = read_before(options);
-    auto go_on = [options = std::move(options), deadline, then = std::move(then),
-                  write = std::move(write)](Result<Holding> there) mutable {
-      if (!there) return then(std::unexpected(std::move(there).error()));
-      options.context = std::move(there->context);
+    auto on_read = [options = std::move(options), deadline, then = std::move(then),
+                    write = std::move(write)](Result<Holding> current) mutable {
+      if (!current) return then(std::unexpected(std::move(current).error()));
+      options.context = std::move(current->context);
       options.timeout = std::max(milliseconds(1), std::chrono::ceil<milliseconds>(deadline - Loop::now()));
-      write(there->found(), options, std::move(then));
+      write(current->found(), options, std::move(then));
     };
-    read("kv.get", key, reading, decode_holding, Callback<Holding>(std::move(go_on)), Large::told);
+    read("kv.get", key, reading, decode_holding, Callback<Holding>(std::move(on_read)), Large::told);
   }
 
-  void remove_what_is_there(std::string_view key, const WriteOptions& options, Callback<Written> then) {
-    auto remove_it = [this, key = std::string(key)](bool found, const WriteOptions& seen, Callback<Written> told) {
-      if (!found) return told(Written{.context = seen.context});
-      remove(key, seen, std::move(told));
+  void remove_current(std::string_view key, const WriteOptions& options, Callback<Written> then) {
+    auto remove_it = [this, key = std::string(key)](bool found, const WriteOptions& seen, Callback<Written> done) {
+      if (!found) return done(Written{.context = seen.context});
+      remove(key, seen, std::move(done));
     };
     read_first(key, options, std::move(then), std::move(remove_it));
   }
 
-  void replace_what_is_there(std::string_view key, std::string_view value, const WriteOptions& options,
-                             Callback<Written> then) {
+  void replace_current(std::string_view key, std::string_view value, const WriteOptions& options,
+                       Callback<Written> then) {
     auto put_it = [this, key = std::string(key), value = std::string(value)](bool, const WriteOptions& seen,
-                                                                             Callback<Written> told) {
-      put(key, value, seen, request_id_of(seen), std::move(told));
+                                                                             Callback<Written> done) {
+      put(key, value, seen, request_id_of(seen), std::move(done));
     };
     read_first(key, options, std::move(then), std::move(put_it));
   }
 
-  /// What asks one of the configured nodes about itself or the cluster.
+  /// Asks a configured node about itself or the cluster, and waits for the result.
   template <class T>
   Result<T> ask(std::string_view method, Result<T> (*decode)(wire::Reader), Repeat repeat = Repeat::always,
                 Bytes params = pack_nothing()) {
     auto call = new_call(method, repeat, {});
-    const bool others_know_too = repeat == Repeat::always && method.starts_with("cluster.");
-    call->audience = others_know_too ? Audience::configured_first : Audience::configured;
+    const bool any_node_knows = repeat == Repeat::always && method.starts_with("cluster.");
+    call->audience = any_node_knows ? Audience::configured_first : Audience::configured;
     call->params = std::move(params);
     return wait_for<T>(background, [&](Callback<T> then) { submit(std::move(call), decode, std::move(then)); });
   }

@@ -6,11 +6,11 @@
 namespace starling::api {
 namespace {
 
-constexpr std::size_t ahead_max = 8;  ///< parts of a mebibyte that are asked for before they are given out
-constexpr std::size_t room_bytes = 256 * 1024;
-constexpr int looks_max = 3;
+constexpr std::size_t read_ahead_max = 8;  ///< in parts of 1 MiB
+constexpr std::size_t source_buffer_bytes = 256 * 1024;
+constexpr int download_attempts_max = 3;
 
-/// Where in a value of that size a range ends.
+/// Returns the end offset of the range in a value of `size` bytes.
 std::uint64_t end_of(const Range& range, std::uint64_t size) {
   return range.from >= size ? range.from : range.from + std::min(range.length, size - range.from);
 }
@@ -33,23 +33,23 @@ Result<void> Client::read(const AnyValue& value, const Sink& sink, Range range, 
     return Error{ErrorCode::invalid, {}, "a value cannot be read inside a callback, which would wait for itself", {}};
   struct Part {
     std::uint64_t length{};
-    Piece<std::string> asked;
+    TransferCall<std::string> call;
   };
   std::deque<Part> ahead;
-  Pace pace(ahead_max);
+  AdaptiveWindow window(read_ahead_max);
   for (std::uint64_t next = range.from; next < end || !ahead.empty();) {
-    while (next < end && ahead.size() < pace.units()) {
+    while (next < end && ahead.size() < window.size()) {
       const std::uint64_t length = std::min<std::uint64_t>(end - next, mebibyte - next % mebibyte);
       auto pack = [&](const RequestTerms& terms) { return pack_read_part(value.handle, next, length, terms); };
-      ahead.push_back({length, {*impl_, "kv.read", patience_of(timeout), pack, decode_bytes}});
+      ahead.push_back({length, {*impl_, "kv.read", stall_timeout(timeout), pack, decode_bytes}});
       next += length;
     }
-    auto answer = ahead.front().asked.wait();
+    auto answer = ahead.front().call.wait();
     if (!answer.result) return std::move(answer.result).error();
     if (answer.result->size() != ahead.front().length)
-      return Error{ErrorCode::malformed, {}, "the node has sent another number of bytes than it was asked for", {}};
+      return Error{ErrorCode::malformed, {}, "the node sent a part of the wrong length", {}};
     ahead.pop_front();
-    pace.learn(answer.took);
+    window.update(answer.took);
     if (Result<void> taken = sink(*answer.result); !taken) return taken;
   }
   return {};
@@ -67,37 +67,38 @@ Result<std::string> Client::read(const AnyValue& value, Range range, millisecond
 
 Result<Holding> Client::get_to(std::string_view key, const Sink& sink, const ReadOptions& options) {
   bool begun = false;
-  auto give = [&](std::string_view piece) {
+  auto forward = [&](std::string_view piece) {
     begun = true;
     return sink(piece);
   };
-  for (int looks = 1;; ++looks) {
-    Result<Holding> there = look(key, options);
-    if (!there || !there->found()) return there;
-    if (there->values.size() > 1)
+  for (int attempts = 1;; ++attempts) {
+    Result<Holding> current = look(key, options);
+    if (!current || !current->found()) return current;
+    if (current->values.size() > 1)
       return Error{ErrorCode::too_many_siblings,
                    {},
-                   "the key has " + std::to_string(there->values.size()) +
+                   "the key has " + std::to_string(current->values.size()) +
                        " siblings: look() tells them apart, and read() takes one",
                    {}};
-    Result<void> given = read(there->values.front(), give, {}, options.timeout);
-    if (given) return there;
-    // Another value may have taken its place since the look.
-    if (begun || given.error().code != ErrorCode::not_found || looks == looks_max) return std::move(given).error();
+    Result<void> streamed = read(current->values.front(), forward, {}, options.timeout);
+    if (streamed) return current;
+    // Retry if the value was replaced since it was looked up.
+    if (begun || streamed.error().code != ErrorCode::not_found || attempts == download_attempts_max)
+      return std::move(streamed).error();
   }
 }
 
 Result<Written> Client::put_from(std::string_view key, const Source& source, const WriteOptions& options) {
   Upload upload(*this, key, options);
-  std::vector<char> room(room_bytes);
+  std::vector<char> buffer(source_buffer_bytes);
   for (;;) {
-    const Result<std::size_t> got = source(room);
+    const Result<std::size_t> got = source(buffer);
     if (!got) {
-      upload.abort();  // If that fails the nodes forget it by themselves.
+      upload.abort();  // If this fails, the upload expires.
       return got.error();
     }
     if (*got == 0) return upload.commit();
-    if (Result<void> written = upload.write({room.data(), std::min(*got, room.size())}); !written)
+    if (Result<void> written = upload.write({buffer.data(), std::min(*got, buffer.size())}); !written)
       return std::move(written).error();
   }
 }

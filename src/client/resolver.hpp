@@ -9,31 +9,31 @@
 
 namespace starling::client {
 
-/// Host names for the connections of one loop.
+/// Resolves host names for the connections of one loop.
 class Resolver {
  public:
-  class Asker {
+  class Receiver {
    public:
-    virtual ~Asker() = default;
-    /// On the loop's thread.
-    virtual void on_looked_up(const names::Answer& answer) = 0;
+    virtual ~Receiver() = default;
+    /// Runs on the loop's thread.
+    virtual void on_resolved(const names::Answer& answer) = 0;
   };
 
   explicit Resolver(Loop& loop);
 
-  /// One answer follows, in a later turn of the loop, unless the asker is forgotten before.
-  void ask(Asker& asker, const std::string& host);
-  void forget(Asker& asker);
+  /// Starts a lookup. Unless cancelled, the receiver gets one answer in a later turn of the loop.
+  void resolve(Receiver& receiver, const std::string& host);
+  void cancel(Receiver& receiver);
 
  private:
-  using Asked = std::pair<std::string, Asker*>;
+  using Query = std::pair<std::string, Receiver*>;
 
-  void hand_out();
+  void deliver();
 
-  std::vector<Asked> waiting_;
-  std::vector<Asked> answered_;  ///< to be told by hand_out()
+  std::vector<Query> waiting_;
+  std::vector<Query> answered_;  ///< waiting for deliver()
   Waker waker_;
-  names::LookUps look_ups_;
+  names::LookUps lookups_;
 };
 
 }  // namespace starling::client

@@ -7,30 +7,29 @@
 
 #include "client/implementation.hpp"
 
-/// What large values have in common on their way in and out.
+/// Helpers shared by uploads and downloads.
 namespace starling::client {
 
 constexpr std::size_t mebibyte = 1024 * 1024;
-constexpr std::size_t small_value_max = 8 * mebibyte;  ///< one of more is an upload
-constexpr std::chrono::milliseconds patience{30'000};  ///< for a transfer that stands still
+constexpr std::size_t small_value_max = 8 * mebibyte;               ///< a larger value needs an upload
+constexpr std::chrono::milliseconds default_stall_timeout{30'000};  ///< for a transfer without progress
 
-inline std::chrono::milliseconds patience_of(std::chrono::milliseconds asked) {
-  return asked.count() > 0 ? asked : patience;
+inline std::chrono::milliseconds stall_timeout(std::chrono::milliseconds asked) {
+  return asked.count() > 0 ? asked : default_stall_timeout;
 }
 
-/// A request that carries a piece, under way. A slow line is no reason to ask another node, as it is for small
-/// requests.
+/// One request of a transfer, in flight. Its attempts get a long timeout, so that a slow link causes no failover.
 template <class T>
-class Piece {
+class TransferCall {
  public:
-  /// What it came to, and how long that took.
+  /// The result and its latency.
   struct Answer {
     api::Result<T> result;
     Duration took{};
   };
 
-  Piece(auto& impl, std::string_view method, std::chrono::milliseconds timeout, auto pack,
-        api::Result<T> (*decode)(wire::Reader)) {
+  TransferCall(auto& impl, std::string_view method, std::chrono::milliseconds timeout, auto pack,
+               api::Result<T> (*decode)(wire::Reader)) {
     std::unique_ptr<Call> call = impl.new_call(method, Repeat::always, timeout);
     call->attempt_timeout /= 3;
     call->has_begun = method == "kv.upload_write" || method == "kv.read";
@@ -49,20 +48,20 @@ class Piece {
   std::future<Answer> answer_;
 };
 
-/// How many units of a transfer are under way at once: more while they are answered quickly, so that a slow line does
-/// not keep the last of them waiting until its time is up.
-class Pace {
+/// The number of pieces in flight. It grows while answers are quick and shrinks on a slow link, where queued pieces
+/// would time out.
+class AdaptiveWindow {
  public:
-  explicit Pace(std::size_t most) : most_(most) {}
-  std::size_t units() const { return units_; }
-  void learn(Duration took) {
-    if (took < std::chrono::milliseconds(500)) units_ = std::min(units_ * 2, most_);
-    if (took > std::chrono::seconds(2)) units_ = 1;
+  explicit AdaptiveWindow(std::size_t limit) : limit_(limit) {}
+  std::size_t size() const { return size_; }
+  void update(Duration took) {
+    if (took < std::chrono::milliseconds(500)) size_ = std::min(size_ * 2, limit_);
+    if (took > std::chrono::seconds(2)) size_ = 1;
   }
 
  private:
-  std::size_t most_;
-  std::size_t units_{1};
+  std::size_t limit_;
+  std::size_t size_{1};
 };
 
 }  // namespace starling::client

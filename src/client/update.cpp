@@ -70,7 +70,8 @@ class Update {
 
   /// Ends the update after `merge` or `change` has thrown.
   Next abort(std::string why) {
-    return fail({ErrorCode::invalid, stage_ == Stage::written ? Outcome::in_doubt : Outcome::refused, std::move(why), {}});
+    return fail(
+        {ErrorCode::invalid, stage_ == Stage::written ? Outcome::in_doubt : Outcome::refused, std::move(why), {}});
   }
 
  private:
@@ -163,8 +164,8 @@ void advance_update(Impl& impl, std::unique_ptr<AsyncUpdate> pending, Update::Ne
       const Update::Next then = pending->on_read(std::move(current));
       advance_update(impl, std::move(pending), then);
     };
-    return impl.read("kv.get", update.key(), update.read_options(), decode_reading, Callback<Reading>(std::move(on_read)),
-                     Large::refused, pause);
+    return impl.read("kv.get", update.key(), update.read_options(), decode_reading,
+                     Callback<Reading>(std::move(on_read)), Large::refused, pause);
   }
   const WriteOptions& options = update.write_options();
   auto on_written = [&impl, pending = std::move(pending)](Result<Written> written) mutable {

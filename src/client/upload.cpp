@@ -7,16 +7,16 @@ namespace starling::api {
 
 namespace {
 
-/// Of one upload so many pieces are under way. Nodes look for the end of an upload no further than 8 MiB behind a gap.
-constexpr std::size_t pieces_at_once = 4;
-/// Of these so many are in one request, to a node that does not take several at once.
-constexpr std::size_t pieces_together = 2;
+/// Nodes search for the end of an upload at most 8 MiB past a gap, which limits the pipeline.
+constexpr std::size_t pieces_in_flight_max = 4;
+/// Applies to nodes without pipelining.
+constexpr std::size_t pieces_per_request_max = 2;
 
 }  // namespace
 
 struct Upload::State {
   State(Client::Impl& impl_given, WriteOptions options_given)
-      : impl(impl_given), options(std::move(options_given)), timeout(patience_of(options.timeout)) {}
+      : impl(impl_given), options(std::move(options_given)), timeout(stall_timeout(options.timeout)) {}
 
   Client::Impl& impl;
   std::string key;
@@ -24,22 +24,22 @@ struct Upload::State {
   milliseconds timeout;
   UploadReached reached;  ///< no token: nothing has been sent
   std::string buffer;     ///< bytes that are not sent yet
-  Pace pace{pieces_at_once};
-  std::deque<Piece<UploadReached>> sending;
+  AdaptiveWindow window{pieces_in_flight_max};
+  std::deque<TransferCall<UploadReached>> in_flight;
   std::uint64_t sent{};                         ///< bytes that were sent
-  std::map<std::uint64_t, std::string> places;  ///< tokens by their offsets, of those that are not reached yet
+  std::map<std::uint64_t, std::string> tokens;  ///< by offset, for pieces not sent yet
   std::optional<Error> failed;
-  std::uint64_t request_id{request_id_of(options)};  ///< of the commit, however often it is tried
+  std::uint64_t request_id{request_id_of(options)};  ///< shared by all attempts of the commit
 
   std::size_t piece() const { return reached.piece > 0 ? reached.piece : mebibyte; }
-  bool takes_several() const { return !reached.ahead.empty(); }
+  bool can_pipeline() const { return !reached.ahead.empty(); }
   std::size_t request_bytes() const {
-    return takes_several() ? piece() : std::min(pace.units(), pieces_together) * piece();
+    return can_pipeline() ? piece() : std::min(window.size(), pieces_per_request_max) * piece();
   }
-  /// Of the buffer. A value that fits it may turn out to be a small one.
-  std::size_t room() const { return reached.token.empty() ? small_value_max : request_bytes(); }
+  /// Returns the size at which the buffer is flushed. Before the first flush the value may still be a small one.
+  std::size_t buffer_limit() const { return reached.token.empty() ? small_value_max : request_bytes(); }
 
-  /// Whether there is something to go on with, and this thread may wait.
+  /// Fails after an earlier error, or on the client's thread, which must not block.
   Result<void> check() const {
     if (failed) return *failed;
     if (impl.background.on_own_thread())
@@ -52,69 +52,69 @@ struct Upload::State {
     return *failed;
   }
 
-  /// Asks about the upload as a whole.
+  /// Calls a method that takes only the upload's token, and waits for the result.
   template <class T>
   Result<T> ask(std::string_view method, Bytes (*pack)(std::string_view, const RequestTerms&),
                 Result<T> (*decode)(wire::Reader)) {
     auto pack_it = [&](const RequestTerms& terms) { return pack(reached.token, terms); };
-    return Piece<T>(impl, method, timeout, pack_it, decode).wait().result;
+    return TransferCall<T>(impl, method, timeout, pack_it, decode).wait().result;
   }
 
   Result<void> begin() {
     auto pack = [&](const RequestTerms& terms) { return pack_upload_begin(key, options.bucket, terms); };
-    auto begun = Piece<UploadReached>(impl, "kv.upload_begin", timeout, pack, decode_upload).wait().result;
+    auto begun = TransferCall<UploadReached>(impl, "kv.upload_begin", timeout, pack, decode_upload).wait().result;
     if (!begun) return fail(std::move(begun).error());
     if (begun->piece > small_value_max)
       return fail(Error{ErrorCode::malformed, {}, "the node wants pieces of more than a request can have", {}});
-    learn(*std::move(begun));
+    update(*std::move(begun));
     return {};
   }
 
-  void learn(UploadReached answer) {
+  void update(UploadReached answer) {
     if (answer.piece == 0) answer.piece = reached.piece;
     reached = std::move(answer);
-    std::uint64_t place = reached.offset;
-    for (const std::string& token : reached.ahead) places[place += piece()] = token;
-    places.erase(places.begin(), places.lower_bound(sent));
+    std::uint64_t position = reached.offset;
+    for (const std::string& token : reached.ahead) tokens[position += piece()] = token;
+    tokens.erase(tokens.begin(), tokens.lower_bound(sent));
   }
 
-  /// Until the first that is under way is stored.
-  Result<void> settle_one() {
-    auto answer = sending.front().wait();
-    sending.pop_front();
+  /// Waits until the oldest piece in flight is stored.
+  Result<void> await_oldest() {
+    auto answer = in_flight.front().wait();
+    in_flight.pop_front();
     if (!answer.result) return fail(std::move(answer.result).error());
-    pace.learn(answer.took);
-    learn(*std::move(answer.result));
+    window.update(answer.took);
+    update(*std::move(answer.result));
     return {};
   }
-  Result<void> settle() {
-    while (!sending.empty())
-      if (Result<void> one = settle_one(); !one) return one;
+  Result<void> await_all() {
+    while (!in_flight.empty())
+      if (Result<void> one = await_oldest(); !one) return one;
     return {};
   }
 
-  /// The token for what is sent next; none before more of what is under way is stored.
-  const std::string* next_place() const {
-    if (sending.empty()) return &reached.token;
-    const auto place = places.find(sent);
-    return sending.size() < pace.units() && place != places.end() ? &place->second : nullptr;
+  /// Returns the token for the next piece, or null if a piece in flight must be acknowledged first.
+  const std::string* next_token() const {
+    if (in_flight.empty()) return &reached.token;
+    const auto position = tokens.find(sent);
+    return in_flight.size() < window.size() && position != tokens.end() ? &position->second : nullptr;
   }
 
-  /// Sends what is whole pieces, and at the end the rest too. The last of it is still under way then.
+  /// Sends the buffered whole pieces, and with `to_the_end` the remainder. Does not wait for the last answers.
   Result<void> send(bool to_the_end) {
     if (reached.token.empty())
       if (Result<void> begun = begin(); !begun) return begun;
     std::string_view left = buffer;
     while (left.size() >= piece() || (to_the_end && !left.empty())) {
-      const std::string* token = next_place();
+      const std::string* token = next_token();
       if (token == nullptr) {
-        if (Result<void> before = settle_one(); !before) return before;
+        if (Result<void> before = await_oldest(); !before) return before;
         continue;
       }
       const std::size_t whole = left.size() < piece() ? left.size() : left.size() - left.size() % piece();
       const std::string_view next = left.substr(0, std::min(whole, request_bytes()));
       auto pack = [&](const RequestTerms& terms) { return pack_upload_write(*token, next, options.w, terms); };
-      sending.emplace_back(impl, "kv.upload_write", timeout, pack, decode_upload);
+      in_flight.emplace_back(impl, "kv.upload_write", timeout, pack, decode_upload);
       sent += next.size();
       left.remove_prefix(next.size());
     }
@@ -134,22 +134,23 @@ Upload& Upload::operator=(Upload&&) noexcept = default;
 
 Result<Upload> Upload::go_on(Client& client, std::string_view token, WriteOptions options) {
   auto state = std::make_unique<State>(*client.impl_, std::move(options));
-  if (Result<void> can = state->check(); !can) return std::move(can).error();
+  if (Result<void> usable = state->check(); !usable) return std::move(usable).error();
   state->reached.token = token;
   auto found = state->ask("kv.upload_find", pack_upload, decode_upload);
   if (!found) return std::move(found).error();
   state->sent = found->offset;
-  state->learn(*std::move(found));
+  state->update(*std::move(found));
   return Upload(std::move(state));
 }
 
 Result<void> Upload::write(std::string_view bytes) {
   State& state = *state_;
-  if (Result<void> can = state.check(); !can) return can;
+  if (Result<void> usable = state.check(); !usable) return usable;
   while (!bytes.empty()) {
-    if (state.buffer.size() >= state.room())
+    if (state.buffer.size() >= state.buffer_limit())
       if (Result<void> sent = state.send(false); !sent) return sent;
-    const std::string_view next = bytes.substr(0, state.room() - std::min(state.room(), state.buffer.size()));
+    const std::string_view next =
+        bytes.substr(0, state.buffer_limit() - std::min(state.buffer_limit(), state.buffer.size()));
     state.buffer.append(next);
     bytes.remove_prefix(next.size());
   }
@@ -158,11 +159,11 @@ Result<void> Upload::write(std::string_view bytes) {
 
 Result<Written> Upload::commit() {
   State& state = *state_;
-  if (Result<void> can = state.check(); !can) return std::move(can).error();
+  if (Result<void> usable = state.check(); !usable) return std::move(usable).error();
   const bool small = state.reached.token.empty();
   if (!small) {
     if (Result<void> sent = state.send(true); !sent) return std::move(sent).error();
-    if (Result<void> stored = state.settle(); !stored) return std::move(stored).error();
+    if (Result<void> stored = state.await_all(); !stored) return std::move(stored).error();
   }
   WriteOptions options = state.options;
   options.timeout = state.timeout;
@@ -178,8 +179,8 @@ Result<Written> Upload::commit() {
 
 Result<void> Upload::abort() {
   State& state = *state_;
-  if (Result<void> can = state.check(); !can) return can;
-  if (Result<void> stored = state.settle(); !stored) return stored;
+  if (Result<void> usable = state.check(); !usable) return usable;
+  if (Result<void> stored = state.await_all(); !stored) return stored;
   if (state.reached.token.empty()) return {};
   Result<bool> ended = state.ask("kv.upload_abort", pack_upload, decode_nothing);
   if (!ended) return std::move(ended).error();

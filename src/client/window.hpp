@@ -6,23 +6,23 @@
 
 namespace starling::client {
 
-/// Bounds what a loader has under way at once, in calls and in bytes: enter() waits for room. A call that is larger
-/// than the window goes alone.
+/// Limits the calls and bytes that a bulk loader has in flight: enter() blocks at the limit. A call larger than the
+/// window runs alone.
 class Window {
  public:
   explicit Window(std::size_t calls_max, std::size_t bytes_max = 16 * 1024 * 1024)
       : calls_max_(calls_max), bytes_max_(bytes_max) {}
 
   void enter(std::size_t bytes);
-  /// On any thread. The window may be gone once wait_until_empty() has returned.
+  /// Releases a call, from any thread. The window may be destroyed once wait_until_empty() has returned.
   void leave(std::size_t bytes);
   void wait_until_empty();
-  /// That are under way.
+  /// Returns the number of calls in flight.
   std::size_t calls() const;
 
  private:
   bool fits(std::size_t bytes) const { return calls_ == 0 || (calls_ < calls_max_ && bytes_ + bytes <= bytes_max_); }
-  /// Only then is a loader woken, so that it has more to do than one call.
+  /// Returns whether to wake a loader. Waiting until half is free lets it start many calls at once.
   bool half_empty() const { return calls_ <= calls_max_ / 2 && bytes_ <= bytes_max_ / 2; }
 
   const std::size_t calls_max_, bytes_max_;

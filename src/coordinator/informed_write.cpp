@@ -12,14 +12,14 @@ Progress InformedWrite::decide(Read::Outcome outcome, Step& step) {
     refuse(client_, std::move(outcome->error()), step.out);
     return Progress::finished;
   }
-  const causal::Object& there = **outcome;
-  causal::VersionVector replaced = there.context;
+  const causal::Object& current = **outcome;
+  causal::VersionVector replaced = current.context;
   // Covering the saved dots keeps a later join of the same state from adding each value a second time.
   if (saved_)
     for (const causal::Dot dot : saved_->dots) replaced.advance(dot);
   Bytes context =
       saved_ && saved_->as_sibling ? Bytes() : causal::seal_context(step.secret, read_.key().token, replaced);
-  if (!changes(there)) {
+  if (!changes(current)) {
     answer(client_, {.siblings = 0, .context = std::move(context)}, step.out);
     return Progress::finished;
   }
@@ -28,9 +28,9 @@ Progress InformedWrite::decide(Read::Outcome outcome, Step& step) {
   return Progress::next_stage;
 }
 
-bool InformedWrite::changes(const causal::Object& there) const {
-  if (!saved_) return there.live();
-  const std::vector<causal::Dot> live = live_dots(there);
+bool InformedWrite::changes(const causal::Object& current) const {
+  if (!saved_) return current.live();
+  const std::vector<causal::Dot> live = live_dots(current);
   if (!saved_->as_sibling) return live != saved_->dots;
   return std::ranges::find(live, saved_->dots[saved_->index]) == live.end();
 }

@@ -16,15 +16,15 @@ struct SavedValue {
   bool as_sibling{};
 };
 
-/// A write that has to know what there is: a read finds it out, and the write that follows goes on like any other.
+/// A write that first reads its key to obtain a context.
 ///
-/// - A delete whose client has not said what it has read replaces just what lives.
-/// - A value of a backup replaces what lives, unless just the backup's values live, or it comes beside what lives.
+/// - A delete without a context replaces the live values.
+/// - A restored value replaces the live values or becomes their sibling, unless it is already live.
 ///
-/// Where there is nothing to change nothing is written.
+/// Nothing is written if nothing would change.
 class InformedWrite {
  public:
-  /// A delete, unless a saved value is named: then `write` has its bytes.
+  /// Creates a delete or, with `saved`, a restore of the value in `write`.
   InformedWrite(port::ClientToken client, Read read, Write write, std::optional<SavedValue> saved = {})
       : client_(client), read_(std::move(read)), write_(std::move(write)), saved_(std::move(saved)) {}
 
@@ -43,14 +43,14 @@ class InformedWrite {
   }
   void on_deadline(Step& step);
 
-  /// For the next stage, once it is known what there is: the write, with the context of what it replaces.
+  /// Returns whether the read is done. take_write() then returns the write with its context.
   bool has_read() const { return has_read_; }
   port::ClientToken client() const { return client_; }
   Write take_write() { return std::move(write_); }
 
  private:
   Progress decide(Read::Outcome outcome, Step& step);
-  bool changes(const causal::Object& there) const;
+  bool changes(const causal::Object& current) const;
 
   port::ClientToken client_;
   Read read_;

@@ -55,13 +55,14 @@ Progress JoinRequest::on_vote(NodeId voter, const std::optional<Error>& error, S
     return Progress::waiting;
   }
   error ? set_->acks.no(*place) : set_->acks.yes(*place);
-  if (error) why_ = error;
+  if (error) refusal_ = error;
   if (set_->acks.won()) {
     step.out.answer(client_, port::PutReply{});
     return Progress::finished;
   }
   if (!set_->acks.lost()) return Progress::waiting;
-  refuse(client_, why_ ? *std::move(why_) : Error{ErrorCode::unavailable, "too few replicas can be reached"}, step.out);
+  refuse(client_, refusal_ ? *std::move(refusal_) : Error{ErrorCode::unavailable, "too few replicas can be reached"},
+         step.out);
   return Progress::finished;
 }
 

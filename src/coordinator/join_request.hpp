@@ -7,12 +7,11 @@
 
 namespace starling::coordinator {
 
-/// A state of a key that a backup has kept, joined with what its replicas hold: what was replaced or deleted since
-/// stays so, and no dot is issued. Any node can see to it, replica or not, and doing it twice does no harm. A replica
-/// that cannot be reached gets it by anti-entropy.
+/// Joins a key's state from a backup into its replicas. It issues no dot, so later writes and deletes win, it is
+/// idempotent, and any node can coordinate it. Unreachable replicas catch up by anti-entropy.
 class JoinRequest {
  public:
-  /// The value of `write` is the state, encoded.
+  /// Takes the encoded state in `write.value`.
   JoinRequest(port::ClientToken client, Write write) : client_(client), write_(std::move(write)) {}
 
   Progress begin(Step& step);
@@ -34,9 +33,9 @@ class JoinRequest {
   port::ClientToken client_;
   Write write_;
   std::optional<WriteSet> set_;
-  Epoch version_;             ///< of the partition, by which it goes
-  bool rings_differ_{};       ///< a replica goes by another ring: all are asked again
-  std::optional<Error> why_;  ///< a replica has refused it
+  Epoch version_;                 ///< of the partition when the requests were sent
+  bool rings_differ_{};           ///< a replica has another ring version: retry with all
+  std::optional<Error> refusal_;  ///< the error of a replica that refused
 };
 
 }  // namespace starling::coordinator

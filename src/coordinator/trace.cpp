@@ -13,8 +13,8 @@ namespace starling::coordinator {
 
 namespace {
 
-/// What a message asks of the node that gets it; nothing for one that a client does not wait for.
-struct AskedOfReplica {
+/// Describes a message as a trace step; nothing if no client waits for it.
+struct DescribeMessage {
   std::optional<std::string> operator()(const wire::ReadRequest& read) const {
     return read.full ? "is asked for the values" : "is asked whether it has the same";
   }
@@ -30,7 +30,7 @@ struct AskedOfReplica {
   std::optional<std::string> operator()(const auto&) const { return std::nullopt; }
 };
 
-struct AskedOfStorage {
+struct DescribeCommand {
   std::optional<std::string> operator()(const storage::Get&) const { return "looks the key up"; }
   std::optional<std::string> operator()(const storage::Put&) const { return "writes to its disk"; }
   std::optional<std::string> operator()(const storage::Merge&) const { return "writes to its disk"; }
@@ -61,10 +61,10 @@ void Trace::follow(port::Outbox& out, std::size_t from, Instant now) {
     std::optional<std::string> what;
     NodeId node = self_;
     if (const auto* sent = std::get_if<port::SendMessage>(&effect)) {
-      what = std::visit(AskedOfReplica(), sent->message);
+      what = std::visit(DescribeMessage(), sent->message);
       node = sent->to;
     } else if (const auto* store = std::get_if<port::Store>(&effect)) {
-      what = std::visit(AskedOfStorage(), store->command);
+      what = std::visit(DescribeCommand(), store->command);
     }
     if (what) add(now, node, *std::move(what));
     auto* answer = std::get_if<port::AnswerClient>(&effect);

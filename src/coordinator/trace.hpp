@@ -9,17 +9,17 @@
 
 namespace starling::coordinator {
 
-/// What is done for one request, at which node and when. Only a request that asks for it has one.
+/// Records the steps of a traced request, with node and time.
 class Trace {
  public:
   Trace(NodeId self, Instant begun) : self_(self), begun_(begun) {}
 
   void add(Instant now, NodeId node, std::string what);
-  /// A replica has answered.
+  /// Records a replica's reply.
   void answered(Instant now, NodeId node, const Error* error);
-  /// This node's storage has.
+  /// Records an answer of local storage.
   void stored(Instant now, const Result<storage::Answer>& answer);
-  /// What was asked of replicas and storage since `from` in the outbox. The answer to the client takes the trace along.
+  /// Records the outbox's effects from index `from` on, and attaches the trace to an answer to the client.
   void follow(port::Outbox& out, std::size_t from, Instant now);
 
  private:

@@ -43,7 +43,8 @@ void SlowDisks::on_message(NodeId from, const wire::CommitLatency& report, Insta
 }
 
 void SlowDisks::tick(const port::View& view, port::Tickets& tickets, port::Outbox& out) {
-  std::erase_if(reports_, [&](const auto& entry) { return view.now - entry.second.received > latency_report_lifetime; });
+  std::erase_if(reports_,
+                [&](const auto& entry) { return view.now - entry.second.received > latency_report_lifetime; });
   std::erase_if(slow_, [&](const auto& entry) { return entry.first != self_ && !reports_.contains(entry.first); });
   if (!measure(view.now) || (strikes_ == 0 && latency_ < outlier_floor)) return;
 

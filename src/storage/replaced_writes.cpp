@@ -11,29 +11,30 @@
 namespace starling::storage {
 namespace {
 
-Token name_of(std::uint64_t life, const ring::Key& key, const causal::Sibling& sibling) {
-  const std::array words{little_endian(life), little_endian(key.token.value), little_endian(sibling.request)};
+Token write_fingerprint(std::uint64_t generation, const ring::Key& key, const causal::Sibling& sibling) {
+  const std::array words{little_endian(generation), little_endian(key.token.value), little_endian(sibling.request)};
   const auto bytes = std::bit_cast<std::array<char, sizeof words>>(words);
   return Token{hash64({bytes.data(), bytes.size()})};
 }
 
 }  // namespace
 
-void ReplacedWrites::look_at(std::uint64_t life, const ring::Key& key, const causal::Object& there,
-                             const causal::Object& coming) {
-  looked_at_.clear();
-  for (const causal::Object* object : {&there, &coming})
+void ReplacedWrites::look_at(std::uint64_t generation, const ring::Key& key, const causal::Object& stored,
+                             const causal::Object& incoming) {
+  candidates_.clear();
+  for (const causal::Object* object : {&stored, &incoming})
     for (const causal::Sibling& sibling : object->siblings)
-      if (names_single_write(sibling.request)) looked_at_.push_back({sibling.dot, name_of(life, key, sibling)});
+      if (names_single_write(sibling.request))
+        candidates_.push_back({sibling.dot, write_fingerprint(generation, key, sibling)});
 }
 
 bool ReplacedWrites::settle(causal::Object& result) {
-  for (const Looked& looked : looked_at_)
-    if (result.find(looked.dot) == nullptr) known_.keep(looked.write, 1);
+  for (const Candidate& candidate : candidates_)
+    if (result.find(candidate.dot) == nullptr) replaced_.keep(candidate.write, 1);
   const std::size_t before = result.siblings.size();
-  for (const Looked& looked : looked_at_)
-    if (known_.find(looked.write) != 0)
-      std::erase_if(result.siblings, [&](const auto& it) { return it.dot == looked.dot; });
+  for (const Candidate& candidate : candidates_)
+    if (replaced_.find(candidate.write) != 0)
+      std::erase_if(result.siblings, [&](const auto& it) { return it.dot == candidate.dot; });
   return result.siblings.size() != before;
 }
 

@@ -9,34 +9,32 @@
 
 namespace starling::storage {
 
-/// Remembers the requests of values that were replaced, as many as there is room for.
+/// A bounded cache of the request ids of replaced writes, used to drop their late attempts.
 ///
-/// A client repeats a write that is in doubt at another node, so that two replicas may issue a dot each for one write.
-/// Reads show such a pair once. But a node that was killed or hung may come up with the first of the two when a later
-/// write, whose client saw only the second, has replaced that. It would be a sibling that no client has asked for.
-/// One that is forgotten here becomes such a sibling, and nothing is lost by that. What is known here must be covered
-/// by the rows. So a partition that is dropped or recovered begins another life, and a batch that is undone clears all.
+/// A write that is retried at another node may get two dots. A killed or frozen node can deliver the first after a
+/// later write has replaced the second, which would resurrect the value. Only ids that name a single write are tracked
+/// (causal/retry.hpp). Eviction is safe: the late attempt then stays as a sibling. Entries must be covered by the rows,
+/// so a dropped or recovered partition starts a new generation, and a rolled-back batch clears the cache.
 class ReplacedWrites {
  public:
-  explicit ReplacedWrites(std::size_t room) : known_(room) {}
+  explicit ReplacedWrites(std::size_t capacity) : replaced_(capacity) {}
 
-  /// Before `there` is written to, or joined with `coming`. What was learned in another `life` of the partition is not
-  /// known in this one.
-  void look_at(std::uint64_t life, const ring::Key& key, const causal::Object& there,
-               const causal::Object& coming = {});
-  /// Afterwards. What was looked at and has gone was replaced. What repeats a replaced write goes too, and its dot
-  /// stays covered. Returns whether there was any.
+  /// Notes the siblings before `stored` is written to or joined with `incoming`.
+  void look_at(std::uint64_t generation, const ring::Key& key, const causal::Object& stored,
+               const causal::Object& incoming = {});
+  /// Records the noted siblings that `result` lacks as replaced, and removes other attempts of replaced writes; their
+  /// dots stay covered. Returns whether it removed any.
   bool settle(causal::Object& result);
-  void clear() { known_.clear(); }
+  void clear() { replaced_.clear(); }
 
  private:
-  struct Looked {
+  struct Candidate {
     causal::Dot dot;
     Token write;
   };
 
-  DigestCache known_;  ///< by what names a write
-  std::vector<Looked> looked_at_;
+  DigestCache replaced_;  ///< keyed by a hash of generation, key and request id
+  std::vector<Candidate> candidates_;
 };
 
 }  // namespace starling::storage

@@ -34,7 +34,8 @@ struct FiveDisks : Scene {
   }
 };
 
-TEST_CASE_FIXTURE(FiveDisks, "slow disk: requests avoid it within five seconds, and status names it until it recovers") {
+TEST_CASE_FIXTURE(FiveDisks,
+                  "slow disk: requests avoid it within five seconds, and status names it until it recovers") {
   DiskSpeed slow{.commit_min = 1500ms};
   SUBCASE("1.5 s a commit") {}
   SUBCASE("50 ms a commit") { slow.commit_min = 50ms; }

@@ -7,18 +7,18 @@
 
 namespace starling::bench {
 
-/// The choice among some lanes, each of which has `usable()` and `in_flight`.
+/// Balances requests over connections. A Lane has `usable()` and `in_flight`.
 template <class Lane>
 class LaneChoice {
  public:
   explicit LaneChoice(std::uint32_t pipeline) : pipeline_(pipeline) {}
 
   void add(Lane& lane) { lanes_.push_back(&lane); }
-  bool has_room(const Lane& lane) const { return lane.in_flight < pipeline_; }
-  /// A lane gets requests until its pipeline is full, so that they go in one packet. Then comes the one with least to
-  /// do. Null while none is usable.
+  bool has_capacity(const Lane& lane) const { return lane.in_flight < pipeline_; }
+  /// Returns the same connection until its pipeline is full, so that requests share a packet, then the least busy one.
+  /// Returns null if none is usable.
   Lane* next() {
-    const bool is_filling = last_ != nullptr && last_->usable() && last_->in_flight > 0 && has_room(*last_);
+    const bool is_filling = last_ != nullptr && last_->usable() && last_->in_flight > 0 && has_capacity(*last_);
     if (!is_filling) last_ = least_busy();
     return last_;
   }
@@ -39,16 +39,16 @@ class LaneChoice {
   std::uint32_t pipeline_;
   std::vector<Lane*> lanes_;
   Lane* last_{};
-  std::size_t turn_{};  ///< so that equals are chosen one after the other
+  std::size_t turn_{};  ///< breaks ties round-robin
 };
 
-/// A lane of the first replica that has one with room. Where all are full, one of the first that can be reached.
+/// Returns a connection to the first replica with capacity or, if all are full, to the first reachable one.
 template <class Lane>
 Lane* lane_to_replica(std::span<const std::uint32_t> replicas, std::vector<LaneChoice<Lane>>& of_member) {
   Lane* full = nullptr;
   for (const std::uint32_t member : replicas) {
     Lane* lane = of_member[member].next();
-    if (lane != nullptr && of_member[member].has_room(*lane)) return lane;
+    if (lane != nullptr && of_member[member].has_capacity(*lane)) return lane;
     if (full == nullptr) full = lane;
   }
   return full;

@@ -57,20 +57,20 @@ void Run::begin() {
   pace_.emplace(plan_, begun_);
   stretches_.begin(begun_);
   interrupt_.emplace();
-  if (plan_.open_loop()) start_metronome();
+  if (plan_.open_loop()) start_rate_timer();
   pump();
 }
 
-void Run::start_metronome() {
+void Run::start_rate_timer() {
   beats_.reset(new uv_poll_t{});
-  uv_poll_init(loop_.raw(), beats_.get(), metronome_.descriptor());
+  uv_poll_init(loop_.raw(), beats_.get(), rate_timer_.descriptor());
   beats_->data = this;
   uv_poll_start(beats_.get(), UV_READABLE, [](uv_poll_t* beats, int, int) {
     auto* self = static_cast<Run*>(beats->data);
-    self->metronome_.take_beats();
+    self->rate_timer_.drain();
     self->pump();
   });
-  metronome_.start(plan_.rate);
+  rate_timer_.start(plan_.rate);
 }
 
 void Run::on_tick() {

@@ -6,10 +6,10 @@
 
 #include "bench/lanes.hpp"
 #include "bench/ledger.hpp"
-#include "bench/metronome.hpp"
 #include "bench/mix.hpp"
 #include "bench/pace.hpp"
 #include "bench/plan.hpp"
+#include "bench/rate_timer.hpp"
 #include "bench/stretches.hpp"
 #include "bench/tally.hpp"
 #include "client/loop.hpp"
@@ -43,7 +43,7 @@ class Run final : private client::Endpoint::Listener {
   void on_unusable(client::Endpoint& endpoint, const std::string& why) override;
 
   void begin();
-  void start_metronome();
+  void start_rate_timer();
   void on_tick();
   /// Begins what is due, as far as there are slots.
   void pump();
@@ -78,7 +78,7 @@ class Run final : private client::Endpoint::Listener {
   Instant next_ring_;
   std::string trouble_;
   client::Ticker ticker_;
-  Metronome metronome_;
+  RateTimer rate_timer_;
   client::OwnedHandle<uv_poll_t> beats_;  ///< of an open loop
 };
 

@@ -46,17 +46,17 @@ void Load::connect() {
   }
 }
 
-void Load::start_metronome() {
+void Load::start_rate_timer() {
   epoll_event event{.events = EPOLLIN, .data = {.ptr = nullptr}};
-  epoll_ctl(poll_, EPOLL_CTL_ADD, metronome_.descriptor(), &event);
-  metronome_.start(plan_.rate);
+  epoll_ctl(poll_, EPOLL_CTL_ADD, rate_timer_.descriptor(), &event);
+  rate_timer_.start(plan_.rate);
 }
 
 bench::Tally Load::go() {
   tally_.own_cpu -= bench::own_cpu();
   begun_ = now();
   stretches_.begin(begun_);
-  if (plan_.open_loop()) start_metronome();
+  if (plan_.open_loop()) start_rate_timer();
   Instant last_heard = begun_;
   std::array<epoll_event, 256> events;
   for (pump(begun_); free_.size() < lines_.size() || !over_;) {
@@ -66,7 +66,7 @@ bench::Tally Load::go() {
       const epoll_event& event = events[static_cast<std::size_t>(i)];
       auto* line = static_cast<Line*>(event.data.ptr);
       if (line == nullptr) {
-        metronome_.take_beats();
+        rate_timer_.drain();
         continue;
       }
       if ((event.events & EPOLLOUT) != 0) send(*line);

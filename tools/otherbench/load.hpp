@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/time.hpp"
-#include "bench/metronome.hpp"
+#include "bench/rate_timer.hpp"
 #include "bench/stretches.hpp"
 #include "bench/tally.hpp"
 #include "otherbench/keys.hpp"
@@ -41,7 +41,7 @@ class Load {
   };
 
   void connect();
-  void start_metronome();
+  void start_rate_timer();
   /// Starts due requests on idle connections.
   void pump(Instant now);
   bool begin(Line& line, Instant intended);
@@ -56,7 +56,7 @@ class Load {
   std::vector<std::unique_ptr<Line>> lines_;
   std::deque<Line*> free_;
   std::deque<Instant> due_;  ///< open-loop requests waiting for a connection
-  bench::Metronome metronome_;
+  bench::RateTimer rate_timer_;
   bench::Stretches stretches_;
   bench::Tally tally_;
   Instant begun_;

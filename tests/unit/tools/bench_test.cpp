@@ -11,9 +11,9 @@
 #include "bench/keys.hpp"
 #include "bench/lane_choice.hpp"
 #include "bench/ledger.hpp"
-#include "bench/metronome.hpp"
 #include "bench/mix.hpp"
 #include "bench/pace.hpp"
+#include "bench/rate_timer.hpp"
 
 namespace starling::bench {
 namespace {
@@ -199,20 +199,20 @@ TEST_CASE("an open loop's schedule does not wait for anybody") {
   CHECK(pace.offered(start + 1s) == 10);
 }
 
-TEST_CASE("a metronome beats for each request, never before it is due, and not more than 10,000 times a second") {
-  CHECK(Metronome::period_for(1000) == 1ms);
-  CHECK(Metronome::period_for(3) == Duration(333'333'334));
-  CHECK(Metronome::period_for(80'000) == 100us);
+TEST_CASE("a rate timer ticks for each request, never before it is due, and not more than 10,000 times a second") {
+  CHECK(RateTimer::period_for(1000) == 1ms);
+  CHECK(RateTimer::period_for(3) == Duration(333'333'334));
+  CHECK(RateTimer::period_for(80'000) == 100us);
 }
 
-TEST_CASE("a metronome wakes a poll once it is started, again and again") {
-  Metronome metronome;
-  pollfd beat{.fd = metronome.descriptor(), .events = POLLIN, .revents = 0};
+TEST_CASE("a rate timer wakes a poll once it is started, again and again") {
+  RateTimer timer;
+  pollfd beat{.fd = timer.descriptor(), .events = POLLIN, .revents = 0};
   CHECK(poll(&beat, 1, 0) == 0);
-  metronome.start(2000);
+  timer.start(2000);
   for (int i = 0; i < 3; ++i) {
     CHECK(poll(&beat, 1, 60'000) == 1);
-    metronome.take_beats();
+    timer.drain();
   }
 }
 

@@ -26,7 +26,7 @@ bool from_stdin(const std::vector<std::string>& words) { return words.size() == 
 template <class T>
 using Read = std::expected<T, std::string>;
 
-Read<std::vector<Row>> rows_of_stdin(std::size_t columns, const Saved& saved) {
+Read<std::vector<Row>> rows_of_stdin(std::size_t columns, const LineFormat& saved) {
   std::string text{std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>()};
   auto rows = rows_of(std::move(text), columns, saved.quoted ? Quotes::spreadsheet : Quotes::kept, saved.encoding);
   if (!rows) return rows;
@@ -57,14 +57,14 @@ ExitCode show_one(Format format, const std::string& key, const api::Holding& rea
   } else {
     for (const api::AnyValue& value : reading.values)
       if (!value.is_large()) print_fields({key, value.bytes}, format == Format::raw);
-    tell_large(key, reading.values);
+    report_large_values(key, reading.values);
   }
   if (!reading.found()) say(fmt::format("{}: there is no such key", escape_for(stderr, key)));
   if (reading.values.size() > 1) say(fmt::format("{}: {} siblings", escape_for(stderr, key), reading.values.size()));
   return !reading.found() ? ExitCode::not_found : reading.values.size() > 1 ? ExitCode::siblings : ExitCode::ok;
 }
 
-Read<std::vector<api::PutItem>> items_of_stdin(const Saved& saved) {
+Read<std::vector<api::PutItem>> items_of_stdin(const LineFormat& saved) {
   auto rows = rows_of_stdin(2, saved);
   if (!rows) return std::unexpected(std::move(rows).error());
   std::vector<api::PutItem> items;
@@ -126,7 +126,7 @@ ExitCode read_keys(Session& session, const std::vector<std::string>& keys) {
   return all;
 }
 
-ExitCode read_rows(Session& session, const Saved& saved) {
+ExitCode read_rows(Session& session, const LineFormat& saved) {
   auto rows = rows_of_stdin(1, saved);
   if (!rows) return refuse(rows.error());
   std::vector<std::string> keys;
@@ -171,7 +171,7 @@ ExitCode mget(Session& session, std::vector<std::string> keys) {
   return from_stdin(keys) ? read_rows(session, {}) : read_keys(session, keys);
 }
 
-ExitCode mget_lines(Session& session, const std::vector<std::string>& words, const Saved& saved) {
+ExitCode mget_lines(Session& session, const std::vector<std::string>& words, const LineFormat& saved) {
   return from_stdin(words) ? read_rows(session, saved) : refuse(no_lines);
 }
 
@@ -179,7 +179,7 @@ ExitCode mput(Session& session, std::vector<std::string> keys_and_values, bool b
   return write_items(session, items_of(std::move(keys_and_values)), blind);
 }
 
-ExitCode mput_lines(Session& session, const std::vector<std::string>& words, const Saved& saved, bool blind) {
+ExitCode mput_lines(Session& session, const std::vector<std::string>& words, const LineFormat& saved, bool blind) {
   return from_stdin(words) ? write_items(session, items_of_stdin(saved), blind) : refuse(no_lines);
 }
 

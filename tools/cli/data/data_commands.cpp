@@ -141,7 +141,7 @@ ExitCode put(Session& session, const WriteArguments& arguments) {
   if (arguments.file.empty() && arguments.value != "-")
     return show_written(session, (*client)->put(arguments.key, arguments.value, options));
   const std::string file = arguments.file.empty() ? "-" : arguments.file;
-  Moved<api::Written> written = write_file(session, **client, arguments.key, file, std::move(options));
+  TransferResult<api::Written> written = write_file(session, **client, arguments.key, file, std::move(options));
   return written ? show_written(session, *std::move(written)) : written.error();
 }
 
@@ -198,7 +198,7 @@ ExitCode list(Session& session, const ListArguments& arguments) {
       for (const std::string& value : item.values)
         if (session.settings.format != Format::json)
           print_fields({item.key, value}, session.settings.format == Format::raw);
-      if (session.settings.format != Format::json) tell_large(item.key, item.large);
+      if (session.settings.format != Format::json) report_large_values(item.key, item.large);
     }
   }
   if (broken && session.settings.format != Format::json)

@@ -14,7 +14,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// What interrupted commands have left of earlier values of the key.
+/// Deletes the partial downloads of the key's earlier values.
 void remove_others(const fs::path& part, const std::string& beginning) {
   std::error_code ignored;
   const fs::path directory = part.has_parent_path() ? part.parent_path() : fs::path(".");
@@ -29,40 +29,40 @@ void remove_others(const fs::path& part, const std::string& beginning) {
 
 }  // namespace
 
-Done<ArrivingFile> ArrivingFile::open(const std::string& path, std::string_view value) {
-  ArrivingFile arriving;
-  std::error_code missing;  // a file that is not there yet is what is expected
+Done<DownloadFile> DownloadFile::open(const std::string& path, std::string_view value) {
+  DownloadFile download;
+  std::error_code missing;  // the file usually does not exist yet
   const fs::path real = fs::canonical(path, missing);
-  arriving.path_ = missing ? fs::path(path) : real;
-  const fs::file_status status = fs::status(arriving.path_, missing);
+  download.path_ = missing ? fs::path(path) : real;
+  const fs::file_status status = fs::status(download.path_, missing);
   if (fs::is_directory(status)) return std::unexpected(fmt::format("{} is a directory", path));
   if (fs::exists(status) && !fs::is_regular_file(status)) {
-    arriving.file_.reset(std::fopen(path.c_str(), "we"));
-    if (!arriving.file_) return arriving.failed();
-    return arriving;
+    download.file_.reset(std::fopen(path.c_str(), "we"));
+    if (!download.file_) return download.failed();
+    return download;
   }
-  const std::string beginning = arriving.path_.filename().string() + ".part-";
-  arriving.part_ = arriving.path_;
-  arriving.part_.replace_filename(beginning + fmt::format("{:016x}", hash64(value)));
-  arriving.file_.reset(std::fopen(arriving.part_.c_str(), "ae"));
-  if (!arriving.file_) return arriving.failed();
-  if (flock(fileno(arriving.file_.get()), LOCK_EX | LOCK_NB) != 0)
+  const std::string beginning = download.path_.filename().string() + ".part-";
+  download.part_ = download.path_;
+  download.part_.replace_filename(beginning + fmt::format("{:016x}", hash64(value)));
+  download.file_.reset(std::fopen(download.part_.c_str(), "ae"));
+  if (!download.file_) return download.failed();
+  if (flock(fileno(download.file_.get()), LOCK_EX | LOCK_NB) != 0)
     return std::unexpected(fmt::format("another kvcli is writing {}", path));
-  if (value.empty() && ftruncate(fileno(arriving.file_.get()), 0) != 0) return arriving.failed();
-  arriving.bytes_ = value.empty() ? 0 : fs::file_size(arriving.part_, missing);
-  if (fs::exists(status)) fs::permissions(arriving.part_, status.permissions(), missing);
-  remove_others(arriving.part_, beginning);
-  return arriving;
+  if (value.empty() && ftruncate(fileno(download.file_.get()), 0) != 0) return download.failed();
+  download.bytes_ = value.empty() ? 0 : fs::file_size(download.part_, missing);
+  if (fs::exists(status)) fs::permissions(download.part_, status.permissions(), missing);
+  remove_others(download.part_, beginning);
+  return download;
 }
 
-Done<void> ArrivingFile::write(std::string_view piece) {
+Done<void> DownloadFile::write(std::string_view piece) {
   if (std::fwrite(piece.data(), 1, piece.size(), file_.get()) != piece.size() || std::fflush(file_.get()) != 0)
     return failed();
   bytes_ += piece.size();
   return {};
 }
 
-Done<void> ArrivingFile::finish() {
+Done<void> DownloadFile::finish() {
   if (std::fflush(file_.get()) != 0) return failed();
   if (part_.empty()) return {};
   if (fsync(fileno(file_.get())) != 0 && errno != EINVAL && errno != EROFS) return failed();
@@ -70,13 +70,13 @@ Done<void> ArrivingFile::finish() {
   return {};
 }
 
-void ArrivingFile::discard() {
+void DownloadFile::discard() {
   std::error_code ignored;
   if (!part_.empty()) fs::remove(part_, ignored);
   bytes_ = 0;
 }
 
-std::unexpected<std::string> ArrivingFile::failed() const {
+std::unexpected<std::string> DownloadFile::failed() const {
   return std::unexpected(fmt::format("{} cannot be written: {}", path_.string(), std::strerror(errno)));
 }
 

@@ -10,20 +10,19 @@
 
 namespace starling::cli {
 
-/// A value that arrives piece by piece. It lies beside the file that it is for until it is whole, and then takes its
-/// name: a file is there whole or as it was before. A pipe or a device is written as the pieces come.
-class ArrivingFile {
+/// The target of a download: a temporary file that is renamed when complete. Pipes and devices are written directly.
+class DownloadFile {
  public:
-  /// `value` names it: what is there of the same value already is kept.
-  static Done<ArrivingFile> open(const std::string& path, std::string_view value);
+  /// Opens the target, keeping a partial download of the value with the handle `value`.
+  static Done<DownloadFile> open(const std::string& path, std::string_view value);
 
-  std::uint64_t bytes() const { return bytes_; }  ///< that are there
+  std::uint64_t bytes() const { return bytes_; }  ///< written so far
   Done<void> write(std::string_view piece);
   Done<void> finish();
-  /// Takes away what has come.
+  /// Deletes the partial download.
   void discard();
-  /// What is there is found again.
-  bool can_go_on() const { return !part_.empty() && bytes_ > 0; }
+  /// Returns whether a later open() would resume.
+  bool can_resume() const { return !part_.empty() && bytes_ > 0; }
 
  private:
   struct Close {

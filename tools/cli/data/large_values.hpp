@@ -8,28 +8,28 @@
 #include "cli/exit_code.hpp"
 #include "cli/session.hpp"
 
-/// Values of any size on their way between nodes and files, with a bar. What ends them is told where it happens.
+/// Transfers values of any size between nodes and files, with a progress bar. An ExitCode means that the error is
+/// already printed.
 namespace starling::cli {
 
 template <class T>
-using Moved = std::expected<T, ExitCode>;
+using TransferResult = std::expected<T, ExitCode>;
 
-/// A write of a file, or for "-" of standard input, to its end. After an interruption the same write of a file goes on
-/// where it was.
-Moved<api::Written> write_file(Session& session, api::Client& client, const std::string& key, const std::string& file,
-                               api::WriteOptions options);
+/// Uploads a file, or standard input for "-". An interrupted upload of the same file resumes.
+TransferResult<api::Written> write_file(Session& session, api::Client& client, const std::string& key,
+                                        const std::string& file, api::WriteOptions options);
 
-/// Into a file, which appears when it is whole. After an interruption the same goes on where it was.
+/// Downloads a value into a file, which appears when complete. An interrupted download resumes.
 ExitCode save_value(Session& session, api::Client& client, const api::AnyValue& value, const std::string& file);
 
-/// To standard output, as it comes.
+/// Streams a value to standard output.
 ExitCode print_value(Session& session, api::Client& client, const api::AnyValue& value);
 
-/// Where values are printed one a line: says which are too large for that, and how to get them.
-void tell_large(std::string_view key, const std::vector<api::AnyValue>& values);
+/// Names the values that are too large for line output, and the command that fetches them.
+void report_large_values(std::string_view key, const std::vector<api::AnyValue>& values);
 
-/// One value of a key in place of all that `options` has seen: of a large one the nodes are asked for its bytes again.
-api::Result<api::Written> write_again(Session& session, api::Client& client, const std::string& key,
-                                      const api::AnyValue& value, api::WriteOptions options);
+/// Writes `value` with the context in `options`. A large value is downloaded and uploaded again.
+api::Result<api::Written> rewrite_value(Session& session, api::Client& client, const std::string& key,
+                                        const api::AnyValue& value, api::WriteOptions options);
 
 }  // namespace starling::cli

@@ -6,17 +6,17 @@
 #include "cli/exit_code.hpp"
 #include "cli/session.hpp"
 
-/// mget and mput of '-', where it is said how the lines of standard input were saved.
+/// mget and mput of '-', with an explicit format of standard input.
 namespace starling::cli {
 
-struct Saved {
-  bool quoted{};         ///< by a spreadsheet, with some fields in double quotes
-  std::string encoding;  ///< as iconv knows it, or "bytes": no text. Empty: UTF-8, or what the byte-order mark says
-  bool is_said() const { return quoted || !encoding.empty(); }
+struct LineFormat {
+  bool quoted{};         ///< fields may be in double quotes, as spreadsheets save them
+  std::string encoding;  ///< an iconv name, or "bytes". Empty: by byte-order mark, else UTF-8
+  bool is_set() const { return quoted || !encoding.empty(); }
 };
 
-/// `words` have to be "-" alone.
-ExitCode mget_lines(Session& session, const std::vector<std::string>& words, const Saved& saved);
-ExitCode mput_lines(Session& session, const std::vector<std::string>& words, const Saved& saved, bool blind);
+/// Read their lines from standard input. `words` must be just "-".
+ExitCode mget_lines(Session& session, const std::vector<std::string>& words, const LineFormat& saved);
+ExitCode mput_lines(Session& session, const std::vector<std::string>& words, const LineFormat& saved, bool blind);
 
 }  // namespace starling::cli

@@ -62,7 +62,7 @@ ExitCode resolve(Session& session, const ResolveArguments& arguments) {
   }
   value.size = std::max<std::uint64_t>(value.size, value.bytes.size());
   api::Result<api::Written> written =
-      write_again(session, **client, arguments.key, value, session.write_options(std::move(reading->context)));
+      rewrite_value(session, **client, arguments.key, value, session.write_options(std::move(reading->context)));
   if (!written) return report(written.error());
   if (session.settings.format == Format::json)
     print_json({{"siblings", written->siblings}, {"value", json_values(std::vector{value}).front()}});

@@ -5,13 +5,12 @@
 #include "cli/output.hpp"
 #include "starling/client.hpp"
 
-/// What was done for a request that asked for a trace.
+/// Formats request traces.
 namespace starling::cli {
 
-/// To standard error, so that what follows the command in a pipe gets the value alone. Nodes have their names, if one
-/// of them tells these.
+/// Prints a trace to standard error, with node names if they can be fetched.
 void say_trace(api::Client& client, const std::vector<api::TraceStep>& trace);
-/// Which writes the values come from.
+/// Prints which write created each value.
 void say_origins(const std::vector<api::Origin>& origins);
 
 Json json_trace(const std::vector<api::TraceStep>& trace);

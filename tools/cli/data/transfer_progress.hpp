@@ -7,10 +7,10 @@
 
 namespace starling::cli {
 
-/// A bar for one value on its way, with how fast it gets on.
+/// A progress bar with the transfer rate, for one value.
 class TransferProgress {
  public:
-  /// `bytes` in all, 0 if that is not known; `done` of them before.
+  /// Starts at `done` of `bytes`, which is 0 if the size is unknown.
   TransferProgress(std::uint64_t bytes, std::uint64_t done) : bytes_(bytes), before_(done) {}
 
   void show(std::uint64_t done);

@@ -15,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// The nodes have forgotten an upload by then.
+/// Uploads have expired on the nodes by then.
 constexpr std::chrono::hours kept_for{48};
 
 void remove_old(const fs::path& directory) {
@@ -28,7 +28,7 @@ void remove_old(const fs::path& directory) {
 
 }  // namespace
 
-UploadPlace::UploadPlace(std::string_view what) {
+UploadCheckpoint::UploadCheckpoint(std::string_view what) {
   fs::path directory = state_directory();
   if (directory.empty()) return;
   directory /= "uploads";
@@ -38,20 +38,20 @@ UploadPlace::UploadPlace(std::string_view what) {
   file_ = directory / fmt::format("{:016x}", hash64(what));
 }
 
-std::string UploadPlace::token() const {
+std::string UploadCheckpoint::token() const {
   std::ifstream file(file_, std::ios::binary);
   return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
 }
 
-void UploadPlace::keep(std::string_view token) const {
+void UploadCheckpoint::save(std::string_view token) const {
   if (file_.empty()) return;
-  const fs::path next = fs::path(file_).concat(".next");  // so that no half token is ever read
+  const fs::path next = fs::path(file_).concat(".next");  // renamed, so the update is atomic
   std::ofstream(next, std::ios::binary) << token;
   std::error_code ignored;
   fs::rename(next, file_, ignored);
 }
 
-void UploadPlace::forget() const {
+void UploadCheckpoint::discard() const {
   std::error_code ignored;
   if (!file_.empty()) fs::remove(file_, ignored);
 }

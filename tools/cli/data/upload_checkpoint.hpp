@@ -6,19 +6,19 @@
 
 namespace starling::cli {
 
-/// How far an upload has come, kept on the disk: the same command goes on there after an interruption.
-class UploadPlace {
+/// An upload's token, saved on disk so that the same command resumes after an interruption.
+class UploadCheckpoint {
  public:
-  /// `what` names the upload: all that has to be the same for it to go on.
-  explicit UploadPlace(std::string_view what);
+  /// Selects the checkpoint of the upload with the identity `what`.
+  explicit UploadCheckpoint(std::string_view what);
 
-  /// The token that was kept; empty without one.
+  /// Returns the saved token, or an empty string.
   std::string token() const;
-  void keep(std::string_view token) const;
-  void forget() const;
+  void save(std::string_view token) const;
+  void discard() const;
 
  private:
-  std::filesystem::path file_;  ///< empty: nothing can be kept
+  std::filesystem::path file_;  ///< empty if checkpoints cannot be saved
 };
 
 }  // namespace starling::cli

@@ -87,14 +87,14 @@ void add_many_key_commands(const Builder& build) {
 
   auto words = std::make_shared<std::vector<std::string>>();
   auto blind = std::make_shared<bool>();
-  auto saved = std::make_shared<Saved>();
+  auto saved = std::make_shared<LineFormat>();
   Session& session = build.session;
   CLI::App* add_mget = build.command(build.app, "mget", "Print many keys' values", [&session, words, saved] {
-    return saved->is_said() ? mget_lines(session, *words, *saved) : mget(session, *words);
+    return saved->is_set() ? mget_lines(session, *words, *saved) : mget(session, *words);
   });
   add_mget->add_option("key", *words, "Keys; '-' reads one from each line of standard input")->required();
   CLI::App* add_mput = build.command(build.app, "mput", "Write many keys", [&session, words, blind, saved] {
-    return saved->is_said() ? mput_lines(session, *words, *saved, *blind) : mput(session, *words, *blind);
+    return saved->is_set() ? mput_lines(session, *words, *saved, *blind) : mput(session, *words, *blind);
   });
   add_mput->add_option("key_value", *words, "KEY VALUE ...; '-' reads lines of KEY, tab, VALUE from standard input")
       ->required();

@@ -8,10 +8,10 @@
 
 namespace starling::client {
 
-/// The memory of calls that have ended, for the next ones. For any thread.
-class SpareCalls {
+/// A thread-safe pool of Call objects, which saves an allocation per call.
+class CallPool {
  public:
-  /// As a new one, but that its `params` may have room already.
+  /// Returns an empty call, whose `params` may keep their capacity.
   std::unique_ptr<Call> take();
   void keep(std::unique_ptr<Call> call);
 

@@ -1,10 +1,10 @@
-#include "client/spare_calls.hpp"
+#include "client/call_pool.hpp"
 
 #include <utility>
 
 namespace starling::client {
 
-std::unique_ptr<Call> SpareCalls::take() {
+std::unique_ptr<Call> CallPool::take() {
   const std::lock_guard lock(mutex_);
   if (calls_.empty()) return std::make_unique<Call>();
   std::unique_ptr<Call> call = std::move(calls_.back());
@@ -12,13 +12,13 @@ std::unique_ptr<Call> SpareCalls::take() {
   return call;
 }
 
-void SpareCalls::keep(std::unique_ptr<Call> call) {
+void CallPool::keep(std::unique_ptr<Call> call) {
   constexpr std::size_t calls_max = 1024;
   constexpr std::size_t params_bytes_max = 1024;
   if (call->params.capacity() > params_bytes_max) return;
   call->params.clear();
-  *call =
-      Call{.params = std::move(call->params)};  // without the lock: what its callback held may make calls as it ends
+  // Reset outside the lock: destroying the callback may start new calls.
+  *call = Call{.params = std::move(call->params)};
   const std::lock_guard lock(mutex_);
   if (calls_.size() < calls_max) calls_.push_back(std::move(call));
 }
