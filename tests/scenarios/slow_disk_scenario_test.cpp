@@ -4,7 +4,10 @@ namespace starling::sim {
 namespace {
 
 struct FiveDisks : Scene {
-  FiveDisks() : Scene(1, 5, many_keys) { REQUIRE(all_well(20s)); }
+  FiveDisks() : Scene(1, 5, many_keys) {
+    world.network().weather().late_per_mille = 0;  // only disks cause latency spikes
+    REQUIRE(all_well(20s));
+  }
 
   /// Reads and writes the keys through all nodes for `length`. Returns the longest round, in simulated time.
   Duration slowest_round(Duration length) {

@@ -77,7 +77,7 @@ TEST_CASE("a delete at a node that is no replica reads from afar and forwards th
 TEST_CASE("until its write has begun a delete that fails has done nothing") {
   World unavailable;
   unavailable.down = {second, third};
-  erase(unavailable, "k", level(1));
+  erase(unavailable, "k");
   CHECK(unavailable.failure() == ErrorCode::unavailable);
 
   World late;

@@ -62,7 +62,7 @@ class Sampler {
   }
   template <Struct T>
   void fill(T& value) {
-    std::apply([this](auto&&... field) { (fill(field), ...); }, fields(value));
+    std::apply([this](auto&&... field) { (this->fill(field), ...); }, fields(value));
   }
 
   std::uint64_t last_{};
