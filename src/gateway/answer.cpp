@@ -10,7 +10,6 @@
 #include "base/error_table.hpp"
 #include "gateway/describe.hpp"
 #include "gateway/large/envelope.hpp"
-#include "gateway/large/plain_view.hpp"
 
 namespace starling::gateway {
 
@@ -65,11 +64,15 @@ void pack_plain(Packer& packer, const Bytes& stored) {
 }
 
 /// What a client is told that has not said that it can read large values.
-std::optional<Error> too_large(const Call& call, const port::ClientReply& reply) {
+std::optional<Error> too_large(const Call& call, const Outcome& reply) {
   const auto* read = std::get_if<port::GetReply>(&reply);
-  if (read == nullptr || call.large || call.method == Method::kv_exists) return std::nullopt;
+  if (read == nullptr || call.options.large || call.method->name == "kv.exists") return std::nullopt;
   for (const Bytes& value : read->values)
-    if (const auto manifest = large::manifest_in(value)) return large::too_large_for_one_answer(manifest->bytes);
+    if (const auto manifest = large::manifest_in(value))
+      return Error{ErrorCode::unsupported,
+                   fmt::format("the value has {} bytes, too many for one answer: read it with kvcli get KEY -o FILE, "
+                               "with HTTP, or with kv.get and kv.read as docs/protocol.md says",
+                               manifest->bytes)};
   return std::nullopt;
 }
 
@@ -80,7 +83,7 @@ class ResultPacker {
 
   void operator()(const port::GetReply& reply) {
     const bool found = !reply.values.empty();
-    if (call_.method == Method::kv_exists) {
+    if (call_.method->name == "kv.exists") {
       packer_.pack(found);
       return;
     }
@@ -122,7 +125,7 @@ class ResultPacker {
   void operator()(const port::RingReply& reply) { pack_ring(packer_, reply); }
   void operator()(const port::StatusReply& reply) { pack_status(packer_, reply); }
   void operator()(const port::InfoReply& reply) {
-    call_.method == Method::hello ? pack_hello(packer_, reply) : pack_info(packer_, reply);
+    call_.method->name == "hello" ? pack_hello(packer_, reply) : pack_info(packer_, reply);
   }
   void operator()(const port::StatsReply& reply) { pack_stats(packer_, reply); }
   void operator()(const port::InitReply& reply) {
@@ -139,6 +142,23 @@ class ResultPacker {
 
   void operator()(const port::ChangeReply& reply) { pack_change(packer_, reply); }
 
+  void operator()(const Done&) { call_.method->name == "ping" ? packer_.pack("pong") : packer_.pack_nil(); }
+  void operator()(const Data& data) { pack_bin(packer_, data.bytes); }
+
+  void operator()(const Progress& progress) {
+    large::UploadToken token = progress.token;
+    Fields fields(packer_, 4);
+    fields.bytes("upload", encode(token));
+    fields.natural("offset", token.bytes);
+    fields.natural("piece", progress.piece);
+    fields.array("ahead", progress.ahead);
+    for (std::size_t i = 0; i < progress.ahead; ++i) {
+      token.bytes += progress.piece;
+      pack_bin(packer_, encode(token));
+    }
+  }
+
+  void operator()(const Conflict&) { ensure(false, "a conflict has no result"); }
   void operator()(const port::Failure&) { ensure(false, "a failure has no result"); }
 
   void operator()(const port::BackupReply& reply) {
@@ -156,17 +176,17 @@ class ResultPacker {
 
  private:
   void pack_scanned(const port::ScanReply::Item& item) {
-    const bool all_buckets = call_.method == Method::kv_scan_all;
+    const bool all_buckets = call_.method->name == "kv.scan_all";
     std::vector<large::Manifest> large;
     for (const Bytes& value : item.values)
       if (const auto manifest = large::manifest_in(value)) large.push_back(*manifest);
-    Fields fields(packer_,
-                  (all_buckets ? 1 : 0) + (call_.keys_only ? 1 : 3) + (call_.keys_only || large.empty() ? 0 : 1));
+    const bool keys_only = call_.options.keys_only;
+    Fields fields(packer_, (all_buckets ? 1 : 0) + (keys_only ? 1 : 3) + (keys_only || large.empty() ? 0 : 1));
     const BytesView key = item.key;
     const std::size_t bucket_end = all_buckets ? key.find('\0') : 0;  // see port::every_bucket
     if (all_buckets) fields.bytes("bucket", key.substr(0, bucket_end));
     fields.bytes("key", all_buckets ? key.substr(bucket_end + 1) : key);
-    if (call_.keys_only) return;
+    if (keys_only) return;
     fields.array("values", item.values.size() - large.size());
     for (const Bytes& value : item.values)
       if (!large::manifest_in(value)) pack_plain(packer_, value);
@@ -188,13 +208,14 @@ void pack_error(Packer& packer, ErrorShape shape, const Error& error, std::span<
   pack_str(packer, fmt::format("{} {}", name_of(error.code), error.message));
 }
 
-void pack_outcome(Packer& packer, ErrorShape shape, const Call& call, const port::ClientReply& reply) {
+void pack_outcome(Packer& packer, ErrorShape shape, const Call& call, const Outcome& reply) {
   if (const auto* failure = std::get_if<port::Failure>(&reply)) {
     pack_error(packer, shape, failure->error, failure->acked, failure->trace);
     packer.pack_nil();
     return;
   }
-  if (const auto error = too_large(call, reply)) {
+  const auto* conflict = std::get_if<Conflict>(&reply);
+  if (const auto error = conflict != nullptr ? conflict->error : too_large(call, reply)) {
     pack_error(packer, shape, *error);
     packer.pack_nil();
     return;

@@ -5,8 +5,8 @@
 
 #include "base/error.hpp"
 #include "base/ids.hpp"
-#include "gateway/call.hpp"
 #include "gateway/describe.hpp"
+#include "gateway/methods.hpp"
 #include "port/client.hpp"
 #include "wire/msgpack_packer.hpp"
 
@@ -17,7 +17,7 @@ void pack_error(wire::Packer& packer, ErrorShape shape, const Error& error, std:
                 std::span<const port::TraceStep> trace = {});
 
 /// The last two items of a response, `error, result`: one of them nil. Also one item of a batch.
-void pack_outcome(wire::Packer& packer, ErrorShape shape, const Call& call, const port::ClientReply& reply);
+void pack_outcome(wire::Packer& packer, ErrorShape shape, const Call& call, const Outcome& reply);
 
 /// What was done for a request, as a field "trace", and which writes values come from, as "origins".
 void pack_trace(Fields& fields, wire::Packer& packer, std::span<const port::TraceStep> trace);

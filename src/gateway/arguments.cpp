@@ -5,8 +5,6 @@
 #include <algorithm>
 
 #include "base/request_name.hpp"
-#include "gateway/call.hpp"
-#include "gateway/client_key.hpp"
 #include "ring/ring.hpp"
 #include "wire/msgpack_reader.hpp"
 
@@ -25,7 +23,8 @@ std::string quoted(BytesView bytes) {
   return text + (bytes.size() > length_max ? "...'" : "'");
 }
 
-Arguments::Arguments(BytesView params, std::size_t positional_count) {
+Arguments::Arguments(BytesView params, const Method& method) : method_(method) {
+  const std::size_t positional_count = method.parameters.size();
   wire::Reader reader(params);
   const std::size_t count = reader.array();
   if (!reader.ok()) {
@@ -55,6 +54,12 @@ void Arguments::read_options(BytesView encoded) {
     options_.emplace_back(name, reader.skip());
   }
   if (!reader.ok()) fail(ErrorCode::malformed, "the options must be a map");
+  // Ignoring this one would do what the client wanted to avoid.
+  if (flag("dry_run") && !method_.options.contains("dry_run"))
+    fail(ErrorCode::invalid, fmt::format("{} has no dry run: nothing was done", method_.name));
+  std::erase_if(options_, [&](const auto& given) {
+    return !method_.options.contains(given.first) || wire::Reader(given.second).nil();
+  });
 }
 
 void Arguments::fail(ErrorCode code, std::string message) {
@@ -90,7 +95,7 @@ ring::Key Arguments::key(BytesView encoded) {
   const BytesView bucket_option = option("bucket");
   const BytesView bucket = bucket_option.empty() ? BytesView{} : bytes(bucket_option, "bucket");
   if (error_) return {};
-  auto made = client_key(bucket, name);
+  auto made = ring::Key::make(bucket, name);
   if (made) return std::move(*made);
   error_ = std::move(made.error());
   return {};
@@ -98,9 +103,8 @@ ring::Key Arguments::key(BytesView encoded) {
 
 Bytes Arguments::value(BytesView encoded) {
   const BytesView found = bytes(encoded, "a value");
-  if (found.size() <= value_bytes_max) return Bytes(found);
-  fail(ErrorCode::invalid,
-       fmt::format("the value has {} bytes; at most {} are allowed", found.size(), value_bytes_max));
+  if (found.size() <= limits().bytes) return Bytes(found);
+  fail(ErrorCode::invalid, fmt::format("the value has {} bytes; at most {} are allowed", found.size(), limits().bytes));
   return {};
 }
 

@@ -12,13 +12,14 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/time.hpp"
+#include "gateway/methods.hpp"
 #include "port/client.hpp"
 #include "ring/key.hpp"
 
 namespace starling::gateway {
 
 /// The parameters of one request: so many by position, then one options map that may be absent.
-/// A method asks for what it knows; what it never asks for is ignored. Like wire::Reader, the
+/// Options that the method table does not list are ignored. Like wire::Reader, the
 /// first error sticks and every later answer is a harmless default: look at error() at the end.
 ///
 /// Wrong types are `malformed`, broken bounds `invalid` with the bound in the text. Nil for an
@@ -27,7 +28,11 @@ class Arguments {
  public:
   static constexpr std::size_t positional_max = 3;
 
-  Arguments(BytesView params, std::size_t positional_count);
+  Arguments(BytesView params, const Method& method);
+
+  const Method::Limits& limits() const { return method_.limits; }
+  /// The names and encoded values of the options that were given and that the method has.
+  const auto& options() const { return options_; }
 
   /// The encoded positional parameter.
   BytesView positional(std::size_t i) const { return positional_.at(i); }
@@ -60,6 +65,7 @@ class Arguments {
  private:
   void read_options(BytesView encoded);
 
+  const Method& method_;
   std::array<BytesView, positional_max> positional_;
   std::vector<std::pair<BytesView, BytesView>> options_;  ///< name, encoded value
   std::optional<Error> error_;

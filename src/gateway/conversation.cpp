@@ -7,7 +7,18 @@
 
 namespace starling::gateway {
 
-bool Conversation::end(std::vector<Asked>&) { return false; }
+void Conversation::feed(BytesView bytes, std::vector<Asked>& asked) {
+  if (!closing_) parse(bytes);
+  channel_.poll(asked);
+  if (bytes.empty() || buffers().input <= channel_.gateway().budget.guaranteed) return;
+  if (const auto admitted = channel_.admit(0); !admitted) refuse(admitted.error());
+}
+
+bool Conversation::end(std::vector<Asked>& asked) {
+  const bool owes = on_end();
+  channel_.poll(asked);
+  return owes;
+}
 
 void Conversation::take_output(Bytes& into) {
   taken_ += output_.size();
@@ -22,6 +33,7 @@ void Conversation::take_output(Bytes& into) {
 void Conversation::wrote(std::size_t bytes) {
   ensure(bytes <= taken_, "more was written than was taken");
   taken_ -= bytes;
+  channel_.account();
 }
 
 }  // namespace starling::gateway

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "gateway/call.hpp"
+#include "gateway/operation.hpp"
 #include "port/client.hpp"
 #include "ring/ring.hpp"
 #include "wire/msgpack_packer.hpp"

@@ -8,7 +8,7 @@ if not llhttp.found()
   llhttp = declare_dependency(link_with: llhttp_lib, include_directories: llhttp_headers)
 endif
 
-openapi = configure_file(input: 'http/openapi.cpp.in', output: 'openapi.cpp',
+openapi = configure_file(input: 'http/codecs/openapi.cpp.in', output: 'openapi.cpp',
   configuration: {'openapi': import('fs').read('../../docs/openapi.json')})
 
 fs = import('fs')
@@ -19,28 +19,34 @@ foreach name : ['elements', 'placement', 'measures', 'ring', 'nodes', 'verdict',
   scripts += '<script>' + fs.read(script) + '</script>\n'
   hashes += '"' + fs.hash(script, 'sha256') + '"'
 endforeach
-page_text = configure_file(input: 'http/page_text.cpp.in', output: 'page_text.cpp', configuration: {
+page_text = configure_file(input: 'http/codecs/page_text.cpp.in', output: 'page_text.cpp', configuration: {
   'page': fs.read('http/page/page.html').replace('@style@', fs.read('http/page/page.css')).replace('@scripts@', scripts),
   'style': fs.hash('http/page/page.css', 'sha256'),
   'count': hashes.length(),
   'scripts': ', '.join(hashes),
 })
 
+# The entry point and all behind it. The simulator links these objects with its own core.
+gateway_core_lib = static_library('gateway_core',
+  'arguments.cpp', 'batch.cpp', 'channel.cpp', 'decode.cpp', 'execute.cpp', 'methods.cpp', 'precondition.cpp',
+  'read_change.cpp', 'requests.cpp', 'task.cpp',
+  'large/active_uploads.cpp', 'large/checksum.cpp', 'large/chunks.cpp', 'large/commit.cpp', 'large/download.cpp',
+  'large/entry.cpp', 'large/envelope.cpp', 'large/find_end.cpp', 'large/index.cpp', 'large/sweep.cpp',
+  'large/upload.cpp', 'large/upload_id.cpp', 'large/upload_token.cpp',
+  include_directories: src_include, dependencies: [port, fmt])
+
 gateway_lib = static_library('gateway', openapi, page_text,
-  'answer.cpp', 'arguments.cpp', 'call.cpp', 'client_key.cpp', 'conversation.cpp', 'describe.cpp',
-  'describe_change.cpp', 'describe_repair.cpp', 'describe_ring.cpp', 'read_change.cpp', 'replacement.cpp',
-  'session.cpp', 'text_command.cpp', 'text_session.cpp',
-  'http/batch.cpp', 'http/batch_items.cpp', 'http/batch_requests.cpp', 'http/cluster_metrics.cpp', 'http/control.cpp',
-  'http/encoded_pairs.cpp', 'http/encoding.cpp', 'http/errors.cpp', 'http/exchange.cpp', 'http/guests.cpp',
-  'http/handles.cpp', 'http/health.cpp', 'http/json.cpp', 'http/large_values.cpp', 'http/long_answer.cpp',
-  'http/message.cpp', 'http/metrics.cpp', 'http/options.cpp', 'http/page.cpp', 'http/parser.cpp', 'http/pieces.cpp',
-  'http/read_json.cpp', 'http/read_key.cpp', 'http/representation.cpp', 'http/routes.cpp', 'http/session.cpp',
-  'http/simple_pairs.cpp', 'http/target.cpp', 'http/traces.cpp', 'http/upload_body.cpp', 'http/uploads.cpp',
-  'http/values.cpp', 'http/write_key.cpp',
-  'large/budget.cpp', 'large/calls.cpp', 'large/checked.cpp', 'large/chunks.cpp', 'large/commit.cpp', 'large/download.cpp',
-  'large/entry.cpp', 'large/envelope.cpp', 'large/find_end.cpp', 'large/index.cpp', 'large/plain_view.cpp',
-  'large/sweep.cpp', 'large/upload.cpp', 'large/upload_id.cpp', 'large/upload_token.cpp',
+  'answer.cpp', 'conversation.cpp', 'describe.cpp', 'describe_change.cpp', 'describe_repair.cpp', 'describe_ring.cpp',
+  'msgpack/session.cpp', 'text/command.cpp', 'text/session.cpp', 'http/session.cpp',
+  'http/codecs/batch.cpp', 'http/codecs/cluster_metrics.cpp', 'http/codecs/codec.cpp', 'http/codecs/control.cpp',
+  'http/codecs/metrics.cpp', 'http/codecs/page.cpp', 'http/codecs/pairs.cpp', 'http/codecs/representation.cpp',
+  'http/codecs/uploads.cpp', 'http/codecs/values.cpp',
+  'http/json/batch_items.cpp', 'http/json/errors.cpp', 'http/json/json.cpp', 'http/json/read_json.cpp',
+  'http/routing/handles.cpp', 'http/routing/origin.cpp', 'http/routing/parameters.cpp', 'http/routing/router.cpp',
+  'http/syntax/fields.cpp', 'http/syntax/framing.cpp', 'http/syntax/message.cpp', 'http/syntax/parser.cpp',
+  'http/syntax/target.cpp',
+  link_with: gateway_core_lib,
   include_directories: src_include,
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
   dependencies: [port, fmt, llhttp, nlohmann_json])
-gateway = declare_dependency(link_with: gateway_lib, include_directories: src_include, dependencies: [port, fmt, llhttp])
+gateway = declare_dependency(link_with: [gateway_lib, gateway_core_lib], include_directories: src_include, dependencies: [port, fmt, llhttp])

@@ -46,11 +46,6 @@ port::ChangeRequest with_options(Arguments& arguments, Kind kind, std::vector<po
           .timeout = arguments.timeout()};
 }
 
-bool has_option(const Arguments& arguments, std::string_view name) {
-  const BytesView encoded = arguments.option(name);
-  return !encoded.empty() && wire::Reader(encoded).peek() != wire::Kind::nil;
-}
-
 struct Planned {
   std::string_view option;
   Kind kind;
@@ -70,17 +65,13 @@ port::ChangeRequest read_replace(Arguments& arguments) {
   return with_options(arguments, Kind::replace, {std::move(old), std::move(young)});
 }
 
-port::ChangeRequest read_abort(Arguments& arguments) {
-  auto request = with_options(arguments, Kind::abort, {});
-  if (request.dry_run) arguments.fail(ErrorCode::invalid, "an abort moves nothing, so there is no dry run of it");
-  return request;
-}
+port::ChangeRequest read_abort(Arguments& arguments) { return with_options(arguments, Kind::abort, {}); }
 
 port::ChangeRequest read_plan(Arguments& arguments) {
   Kind kind = Kind::rebalance;
   std::vector<port::NodeName> nodes;
   for (const auto& [option, of_option] : planned) {
-    if (!has_option(arguments, option)) continue;
+    if (arguments.option(option).empty()) continue;
     if (kind != Kind::rebalance)
       arguments.fail(ErrorCode::invalid, "plan one of join, leave, remove and replace at a time");
     kind = of_option;

@@ -7,9 +7,8 @@
 #include <variant>
 
 #include "gateway/http/session.hpp"
-#include "gateway/large/envelope.hpp"
-#include "gateway/session.hpp"
-#include "gateway/text_session.hpp"
+#include "gateway/msgpack/session.hpp"
+#include "gateway/text/session.hpp"
 #include "port/own_request.hpp"
 #include "runtime/metrics/machine_metrics.hpp"
 #include "runtime/net/descriptors.hpp"
@@ -43,7 +42,7 @@ Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, const wi
       datagrams_(loop, *this),
       links_(loop, streams_, *this, log, hello),
       clients_(loop, streams_, *this, log, random.next() >> 1, client_limits()),
-      housekeeping_(*this, log, random.fork(), loop.now()),
+      housekeeping_(gateway_, *this, log, random.fork(), loop.now()),
       ticking_([&loop](uv_timer_t* timer) { return uv_timer_init(loop.get(), timer); }),
       patience_([&loop](uv_timer_t* timer) { return uv_timer_init(loop.get(), timer); }),
       disk_(loop, *this, lane, [this](Error error) {
@@ -56,31 +55,17 @@ Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, const wi
 Result<> Driver::listen(const Address& peers, const Address& clients) {
   if (auto listening = datagrams_.listen(peers); !listening) return listening;
   if (auto listening = links_.listen(peers); !listening) return listening;
-  return clients_.listen(clients, "clients",
-                         [this] { return std::make_unique<gateway::Session>(gateway::SessionLimits{}, intake_); });
+  return clients_.listen(clients, "clients", [this] { return std::make_unique<gateway::Session>(gateway_); });
 }
 
 Result<> Driver::listen_http(const Address& at, std::vector<std::string> own_names, bool smaller_stores) {
-  const gateway::http::SessionSettings settings{
-      .own_names = std::move(own_names),
-      .smaller_stores = smaller_stores,
-      .limits = {},
-      .intake = intake_,
-      .types_known = [this] { return node_.older_member(gateway::large::envelopes_since).empty(); }};
-  return clients_.listen(at, "HTTP", [settings] { return std::make_unique<gateway::http::Session>(settings); });
+  const gateway::http::Settings settings{.hosts = std::move(own_names), .smaller_stores = smaller_stores};
+  return clients_.listen(at, "HTTP",
+                         [this, settings] { return std::make_unique<gateway::http::Session>(gateway_, settings); });
 }
 
 Result<> Driver::listen_text(const Address& at) {
-  return clients_.listen(at, "plain text", [] { return std::make_unique<gateway::TextSession>(); });
-}
-
-/// An older node would show its clients what a large value is made of.
-Result<gateway::large::UploadId> Driver::new_upload() {
-  const std::string older = node_.older_member(gateway::large::envelopes_since);
-  if (older.empty()) return gateway::large::UploadId{.begun = wall_time(), .chance = random_.next()};
-  return fail(
-      ErrorCode::unsupported,
-      fmt::format("node {} runs a release that does not support values of more than 8 MiB: upgrade it first", older));
+  return clients_.listen(at, "plain text", [this] { return std::make_unique<gateway::TextSession>(gateway_); });
 }
 
 void Driver::start() {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "gateway/large/calls.hpp"
+#include "gateway/gateway.hpp"
 #include "node/node.hpp"
 #include "runtime/disk/disk_thread.hpp"
 #include "runtime/disk/disk_usage.hpp"
@@ -67,7 +67,6 @@ class Driver final : public EventSink {
   void carry_out(port::BecameReady&);
   void carry_out(port::Halt& effect);
   void carry_out(port::Notice& effect) { log_.notice(effect); }
-  Result<gateway::large::UploadId> new_upload();
   void add_counters(port::StatsReply& reply) const;
   std::vector<port::Metric> metrics() const;
 
@@ -81,8 +80,9 @@ class Driver final : public EventSink {
   std::function<void()> ready_;
   bool in_cluster_ = false;
   Random random_;
-  gateway::large::Budget budget_;
-  gateway::large::Intake intake_{.new_upload = [this] { return new_upload(); }, .budget = &budget_};
+  gateway::Gateway gateway_{.wall_time = wall_time,
+                            .random = [this] { return random_.next(); },
+                            .older_member = [this](wire::Version version) { return node_.older_member(version); }};
   DataRoom data_room_;
   Histogram lateness_{bounds_of_times()};  ///< of ticks
   Instant next_tick_;

@@ -98,6 +98,7 @@ Result<> listen_http(const Settings& settings, const Endpoints& endpoints, Drive
   if (!endpoints.http) return {};
   std::vector<std::string> own_names = endpoint_host_names(settings);
   own_names.push_back(this_host());
+  own_names.insert(own_names.end(), settings.http.allowed_hosts.begin(), settings.http.allowed_hosts.end());
   auto listening = driver.listen_http(endpoints.http, std::move(own_names), settings.http.smaller_stores);
   if (!listening && settings.listen.http != Settings{}.listen.http) return listening;
   log.info(listening

@@ -109,7 +109,9 @@ Habits Clients::habits(std::size_t client) const { return client < habits_.size(
 OpId Clients::get(std::size_t client, HostIndex host, std::size_t key, Strength strength) {
   const OpId id = note({.kind = Op::Kind::get, .client = client, .key = key, .strength = strength});
   return pursue(id, host,
-                port::GetRequest{.key = key_of(key), .r = level(strength), .timeout = habits(client).patience});
+                {&gateway::method_named("kv.get"),
+                 {.r = level(strength), .timeout = habits(client).patience},
+                 gateway::op::Get{key_of(key)}});
 }
 
 OpId Clients::put(std::size_t client, HostIndex host, std::size_t key, Strength strength, bool blind, bool sloppy) {
@@ -144,19 +146,17 @@ OpId Clients::note(Op op) {
 
 OpId Clients::write(Op op, HostIndex host, const Known& over) {
   op.covers = over.covers;
-  port::PutRequest request{.key = key_of(op.key),
-                           .tombstone = op.kind == Op::Kind::remove,
-                           .w = level(op.strength),
-                           .timeout = habits(op.client).patience,
-                           .sloppy = op.sloppy};
+  gateway::op::Put request{.key = key_of(op.key), .tombstone = op.kind == Op::Kind::remove};
+  gateway::Options options{.w = level(op.strength), .timeout = habits(op.client).patience, .sloppy = op.sloppy};
   if (!over.context.empty()) request.context = over.context;
-  if (habits(op.client).attempts > 1) request.request_id = request_id_of(random_.nonzero());
+  if (habits(op.client).attempts > 1) options.request_id = request_id_of(random_.nonzero());
   const bool counts = op.kind == Op::Kind::put && op.key < workload_.counters;
   if (counts) op.adds = over.adds;
   const OpId id = note(std::move(op));
   if (counts) history_.ops[id].adds.join(Adds(id));
   if (!request.tombstone) request.value = history_.value_of(id);
-  return pursue(id, host, std::move(request));
+  const gateway::Method& method = gateway::method_named(request.tombstone ? "kv.delete" : "kv.put");
+  return pursue(id, host, {&method, options, std::move(request)});
 }
 
 Clients::Known Clients::known(std::size_t client, std::size_t key) const {
@@ -164,7 +164,7 @@ Clients::Known Clients::known(std::size_t client, std::size_t key) const {
   return found == known_.end() ? Known{} : found->second;
 }
 
-OpId Clients::pursue(OpId id, HostIndex host, port::ClientRequest request) {
+OpId Clients::pursue(OpId id, HostIndex host, gateway::Operation request) {
   ++waiting_;
   pursuits_[id].request = std::move(request);
   attempt(id, host);
@@ -179,13 +179,13 @@ void Clients::attempt(OpId id, HostIndex host) {
   if (!world_.host(host).up())
     return world_.agenda().after(notices,
                                  [=, this] { on_outcome(id, number, Outcome::refused, "nobody listens there"); });
-  world_.host(host).ask(pursuits_[id].request, [=, this](const std::optional<port::ClientReply>& reply) {
-    reply ? on_answer(id, number, *reply) : on_outcome(id, number, unknown, "the connection broke");
+  call(world_.host(host), pursuits_[id].request, [=, this](const std::optional<Results>& reply) {
+    reply ? on_answer(id, number, reply->outcome) : on_outcome(id, number, unknown, "the connection broke");
   });
   world_.agenda().after(hangs_up, [=, this] { on_outcome(id, number, unknown, "there was no answer"); });
 }
 
-void Clients::on_answer(OpId id, std::size_t number, const port::ClientReply& reply) {
+void Clients::on_answer(OpId id, std::size_t number, const gateway::Outcome& reply) {
   if (history_.ops[id].attempts[number].outcome != Outcome::pending) return;  // nobody waits for it any more
   if (const auto* failure = std::get_if<port::Failure>(&reply)) {
     history_.ops[id].attempts[number].error = failure->error.code;

@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "sim/connection.hpp"
 #include "sim/history.hpp"
 #include "sim/workload.hpp"
 #include "sim/world.hpp"
@@ -48,7 +49,7 @@ class Clients {
   };
   /// What an operation asks for, and what its client does when it is over.
   struct Pursuit {
-    port::ClientRequest request;
+    gateway::Operation request;
     std::uint32_t attempts_left{};
     std::function<void()> then;
   };
@@ -59,9 +60,9 @@ class Clients {
   OpId write(Op op, HostIndex host, const Known& over);
   Known known(std::size_t client, std::size_t key) const;
   void learn(const Op& op, Known known);
-  OpId pursue(OpId id, HostIndex host, port::ClientRequest request);
+  OpId pursue(OpId id, HostIndex host, gateway::Operation request);
   void attempt(OpId id, HostIndex host);
-  void on_answer(OpId id, std::size_t number, const port::ClientReply& reply);
+  void on_answer(OpId id, std::size_t number, const gateway::Outcome& reply);
   void on_outcome(OpId id, std::size_t number, Outcome outcome, std::string words);
   void conclude(OpId id);
   void on_read(OpId id, const port::GetReply& reply);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "ring/ring.hpp"
+#include "sim/file_clients.hpp"
 #include "sim/history.hpp"
 #include "sim/rings.hpp"
 #include "storage/merkle_tree.hpp"
@@ -57,6 +58,7 @@ class Dumping {
                        .rows_max = std::numeric_limits<std::uint32_t>::max(),
                        .bytes_max = std::numeric_limits<std::uint32_t>::max()};
     std::uint64_t root = 0;
+    std::uint64_t files = 0;
     for (;;) {
       auto answer = world_.host(host).disk().look(scan);
       if (!answer) {
@@ -68,12 +70,18 @@ class Dumping {
         // Tombstones must add nothing.
         std::erase_if(row.object.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
         root += storage::share_of(row.key.token, row.object).sum;
+        if (row.key.bucket() == FileClients::bucket || row.key.bucket() == ring::reserved_bucket) {
+          files += storage::share_of(row.key.token, row.object).sum;
+          continue;
+        }
         const auto number = History::key_of(row.key.key());
         if (!number || *number >= keys) report(0, fmt::format("n{} has a key that nobody wrote", host));
       }
-      if (page.complete_to.bytes.empty()) return root;
+      if (page.complete_to.bytes.empty()) break;
       scan.after = page.complete_to;
     }
+    dump_.files_differ |= files_.emplace(partition, files).first->second != files;
+    return root;
   }
 
   /// That of a node that has just been started may not be built yet.
@@ -108,6 +116,7 @@ class Dumping {
   World& world_;
   const ring::Ring& ring_;
   Dump dump_;
+  std::map<PartitionId, std::uint64_t> files_;
   std::map<PartitionId, std::pair<HostIndex, std::uint64_t>> roots_;
 };
 

@@ -45,6 +45,9 @@ Host::Host(Agenda& agenda, Network& network, Trace& trace, node::Config config, 
       index_(network.attach(*this)),
       disk_(agenda, random_.fork()),
       clock_(agenda) {
+  gateway_->wall_time = [this] { return clock_.wall(); };
+  gateway_->random = [ids = Random(index_ + 1)]() mutable { return ids.next(); };
+  gateway_->older_member = [this](wire::Version version) { return up() ? node_->older_member(version) : ""; };
   disk_.on_answered = [this](port::Ticket ticket, Result<storage::Answer> answer) {
     receive(port::StorageAnswered{ticket, std::move(answer)});
   };

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "gateway/gateway.hpp"
 #include "node/node.hpp"
 #include "sim/clock.hpp"
 #include "sim/disk.hpp"
@@ -57,6 +58,9 @@ class Host final : public Endpoint {
   NodeId id() const { return hello_.node; }
   HostIndex index() const { return index_; }
   Address peer() const { return config_.peer; }
+  /// Where clients enter (connection.hpp). ask() is below it.
+  const std::shared_ptr<gateway::Gateway>& gateway() const { return gateway_; }
+  Agenda& agenda() { return agenda_; }
   Disk& disk() { return disk_; }
   Clock& clock() { return clock_; }
   /// How often a notice of this kind was given, over all lives.
@@ -83,6 +87,7 @@ class Host final : public Endpoint {
   HostIndex index_;
   Disk disk_;
   Clock clock_;
+  std::shared_ptr<gateway::Gateway> gateway_ = std::make_shared<gateway::Gateway>();
   std::unique_ptr<node::Node> node_;
   std::uint64_t life_{};
   wire::Hello hello_;

@@ -7,7 +7,7 @@ planted_args = '-DSTARLING_PLANTED_BUGS'
 core_headers = [node.partial_dependency(includes: true), roaring, sodium, xxhash, common]
 core_objects = []
 foreach room : [
-    base_lib, ring_lib, wire_lib, port_lib, node_lib, causal_sound, storage_sound, links_sound, membership_sound, topology_sound,
+    base_lib, ring_lib, wire_lib, port_lib, node_lib, gateway_core_lib, causal_sound, storage_sound, links_sound, membership_sound, topology_sound,
     coordinator_sound, replica_sound, handoff_sound, transfer_sound, repair_sound, recovery_sound]
   core_objects += room.extract_all_objects(recursive: false)
 endforeach
@@ -19,6 +19,7 @@ planted_core_lib = static_library('planted_core',
 
 sim_lib = static_library('sim',
   'agenda.cpp', 'archivist.cpp', 'apart.cpp', 'availability.cpp', 'checker.cpp', 'clients.cpp', 'clock.cpp', 'conditions.cpp', 'convergence.cpp', 'directory.cpp', 'disk.cpp',
+  'connection.cpp', 'file_clients.cpp',
   'dump.cpp', 'end_rules.cpp', 'fault.cpp', 'fault_kinds.cpp', 'faults.cpp', 'history.cpp', 'host.cpp',
   'key_history.cpp', 'ledger.cpp', 'machine_faults.cpp', 'moves.cpp', 'mutants.cpp', 'network.cpp', 'network_faults.cpp', 'orders.cpp',
   'promises.cpp', 'read_rules.cpp', 'recovery.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'story.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'workload.cpp', 'world.cpp',

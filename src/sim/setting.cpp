@@ -34,6 +34,8 @@ Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted) 
   if (random.chance(1, 3)) node.speaks = wire::oldest_version;
   if (!ring_changes && random.chance(1, 4)) goes_on = went_on;
   if (Random(~seed * 5).chance(1, 3)) sending = storage::Sending::before_sync;
+  // Throttled transfers are made for a few small keys.
+  files = Random(~seed * 13).chance(1, 3) && node.transfer.rate == node::Config{}.transfer.rate;
 }
 
 void Setting::draw_changes(Random& random) {

@@ -25,6 +25,7 @@ struct Setting {
   int slowness = 1;   ///< so many times more time for as many operations: enough for nodes to be given up
   bool supervised{};  ///< who stops by itself is started again
   bool ring_changes{};
+  bool files{};  ///< FileClients work too
   storage::Sending sending{};
   Duration goes_on{};  ///< for so long after the last fault clients do
   node::Config node;

@@ -11,6 +11,7 @@
 #include "sim/clients.hpp"
 #include "sim/conditions.hpp"
 #include "sim/faults.hpp"
+#include "sim/file_clients.hpp"
 #include "sim/ledger.hpp"
 #include "sim/moves.hpp"
 #include "sim/recovery.hpp"
@@ -117,6 +118,7 @@ class Trial {
     for (const auto& [number, fault] : result_.faults) schedule(fault);
     clients_.start(world_.now() + lasting() + setting_.goes_on);
     archivist_.start(world_.now() + lasting() + setting_.goes_on);
+    if (setting_.files) files_.start(world_.now() + lasting());
     watch();
     if (setting_.supervised) supervise();
     world_.run_for(lasting());
@@ -175,6 +177,7 @@ class Trial {
     end_faults(world_);
     conditions_.on_healed();
     go_on();
+    files_.drain();
     Recovery recovery(world_, clients_, history_,
                       {.keys = workload_.keys,
                        .client = workload_.clients,
@@ -186,6 +189,7 @@ class Trial {
     result_.recovered_in = world_.now() - healed_at;
     result_.violations = recovery.violations();
     result_.violations.insert(result_.violations.end(), end_.violations.begin(), end_.violations.end());
+    if (result_.violations.empty()) result_.violations = files_.verify();
   }
 
   /// Clients do, and those that had stopped are started again, as a service manager would.
@@ -245,6 +249,7 @@ class Trial {
   Conditions conditions_{world_, moves_};
   Availability availability_{conditions_};
   Clients clients_;
+  FileClients files_{world_, config_.seed};
   Archivist archivist_{world_, config_.seed, setting_.node.partitions};
   Dump end_;
   TrialResult result_;

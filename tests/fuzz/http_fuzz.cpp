@@ -8,8 +8,9 @@ void try_input(BytesView input) {
   Pieces pieces(input);
   const std::size_t piece_bytes = std::size_t{1} + pieces.byte();
   const BytesView stream = pieces.rest();
-  gateway::http::Session in_pieces;
-  gateway::http::Session at_once;
+  gateway::Gateway shared;
+  gateway::http::Session in_pieces(shared);
+  gateway::http::Session at_once(shared);
   const Talk cut = talk(in_pieces, stream, piece_bytes);
   const Talk whole = talk(at_once, stream, stream.size() + 1);
   ensure(cut.asked == whole.asked, "what a client asked depends on how it was cut");

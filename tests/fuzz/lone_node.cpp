@@ -120,13 +120,14 @@ void LoneNode::check(const wire::Message& message) const {
   ensure(wire::decode_message(encoded) == message, "a message that does not come back");
 }
 
-void LoneNode::hear_client(BytesView bytes) {
+bool LoneNode::hear_client(BytesView bytes) {
   std::vector<gateway::Session::Asked> asked;
   client_.feed(bytes, asked);
   for (auto& one : asked) step(port::ClientAsked{{one.id}, std::move(one.request), WallTime{1'750'000'000'000}});
   Bytes output;
   client_.take_output(output);
   client_.wrote(output.size());
+  return !asked.empty();
 }
 
 void LoneNode::pass(Duration time) {
@@ -140,7 +141,12 @@ void LoneNode::pass(Duration time) {
 }
 
 void LoneNode::settle() {
-  for (int minutes = 0; minutes < 2 && client_.in_flight() > 0; ++minutes) pass(1min);
+  // An operation of several steps continues with each feed; every step is answered within two minutes.
+  for (int idle = 0; idle < 2 && client_.in_flight() > 0 && !halted_; ++idle) {
+    while (hear_client({})) idle = 0;
+    if (client_.in_flight() > 0) pass(1min);
+    if (hear_client({})) idle = -1;
+  }
   ensure(halted_ || client_.in_flight() == 0, "a client is never answered");
 }
 

@@ -3,7 +3,7 @@
 #include <map>
 #include <optional>
 
-#include "gateway/session.hpp"
+#include "gateway/msgpack/session.hpp"
 #include "node/node.hpp"
 #include "ring/key.hpp"
 #include "storage/memory/memory_engine.hpp"
@@ -21,7 +21,8 @@ class LoneNode {
   static PartitionId partition_of(const ring::Key& key);
 
   void step(port::Event event);
-  void hear_client(BytesView bytes);
+  /// Returns whether the node was asked anything.
+  bool hear_client(BytesView bytes);
   void pass(Duration time);
   /// Nothing more comes; every client is answered within its time.
   void settle();
@@ -38,7 +39,8 @@ class LoneNode {
 
   storage::MemoryEngine engine_;
   storage::Shard shard_;
-  gateway::Session client_;
+  gateway::Gateway gateway_;
+  gateway::Session client_{gateway_};
   node::Node node_;
   port::Outbox out_;
   Instant now_{};

@@ -11,6 +11,7 @@ fuzzers = {
   'gossip': [membership],
   'http': [gateway],
   'message': [wire],
+  'methods': [gateway],
   'node': [node, gateway, storage],
   'object': [storage],
   'partition_state': [causal],

@@ -1,4 +1,4 @@
-#include "gateway/session.hpp"
+#include "gateway/msgpack/session.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -27,7 +27,8 @@ struct Talk {
 };
 
 Talk talk(BytesView stream, std::size_t piece_bytes) {
-  Session session;
+  gateway::Gateway shared;
+  Session session(shared);
   Talk talk;
   const auto answer_all = [&](BytesView bytes) {
     std::vector<Session::Asked> asked;
@@ -41,7 +42,7 @@ Talk talk(BytesView stream, std::size_t piece_bytes) {
   };
   for (Pieces pieces(stream); !pieces.empty() && !session.closing();) {
     answer_all(pieces.take(piece_bytes));
-    while (session.mid_message() && session.wants_input() && answer_all({})) continue;
+    while (session.mid_message() && answer_all({})) continue;
     ensure(session.buffered_bytes() <= stream.size(), "more is kept than has come");
   }
   ensure(session.in_flight() == 0 && session.unread_bytes() == 0, "an answer is owed");

@@ -74,6 +74,10 @@ CORE_FORBIDDEN = [
     (r"\bshared_ptr\b", "shared ownership in the core"),
     (r"\bco_(await|yield|return)\b", "a coroutine"),
 ]
+# Protocols decode to operations. Only the code behind the gateway's entry point makes core requests.
+PROTOCOL_CODE = re.compile(r"src/gateway/(?!large/)\w+/")
+CORE_REQUEST = re.compile(r"\bport::\w*Request\b|\bop::Direct\b|using namespace .*port\b"
+                          r"|gateway/(task|requests|execute|batch)\.hpp")
 EVERYWHERE_FORBIDDEN = [
     (r"^(<{7}|>{7}) ", "what a merge has left"),
     (r"\t", "a tab"),
@@ -152,6 +156,8 @@ def check_file(path: str, text: str):
             for pattern, what in CORE_FORBIDDEN:
                 if re.search(pattern, line):
                     found.append((number, what))
+            if PROTOCOL_CODE.match(path) and CORE_REQUEST.search(line):
+                found.append((number, "a core request in protocol code: submit an operation to the channel"))
         for number, name in unordered_iterations(code):
             found.append((number, f"iterates the unordered container '{name}': its order is not part of the seed"))
     if path.startswith(("src/", "include/", "tools/")):
@@ -208,6 +214,8 @@ def check_tree(root: Path):
 
 
 PLANTED = [
+    ("src/gateway/http/codecs/x.cpp", "ask(port::GetRequest{key});\n", "core request"),
+    ("src/gateway/text/x.cpp", '#include "gateway/requests.hpp"\n', "core request"),
     ("src/causal/x.cpp", '#include "wire/codec.hpp"\n', "arrows run downward"),
     ("src/replica/x.cpp", '#include "coordinator/quorum.hpp"\n', "arrows run downward"),
     ("src/node/x.cpp", '#include "storage/engine.hpp"\n', "not its engines"),

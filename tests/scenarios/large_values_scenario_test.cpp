@@ -3,12 +3,10 @@
 
 #include "base/random.hpp"
 #include "changing.hpp"
-#include "gateway/large/commit.hpp"
-#include "gateway/large/find_end.hpp"
-#include "gateway/large/sweep.hpp"
-#include "gateway/large/upload.hpp"
+#include "gateway/channel.hpp"
 #include "port/every_bucket.hpp"
 #include "ring/reserved_bucket.hpp"
+#include "sim/file_clients.hpp"
 
 /// Large values while nodes are killed and the ring changes.
 using namespace starling;
@@ -18,7 +16,6 @@ using namespace starling::gateway::large;
 namespace {
 
 constexpr std::size_t film_bytes = 9 * 1024 * 1024 + 77;
-constexpr WallTime begun{1'700'000'000'000};
 
 Bytes film(std::uint64_t seed) {
   Random random(seed);
@@ -27,89 +24,65 @@ Bytes film(std::uint64_t seed) {
   return bytes;
 }
 
-/// A client of one node after the other, which does what a gateway does for it.
-struct Viewer {
+/// A client at the entry point of one node after the other.
+struct Viewer final : gateway::Receiver {
+  explicit Viewer(World& in) : world(in) {}
+
   World& world;
   std::size_t host = 0;
-  std::size_t answers = 0;
+  std::size_t answers = 0;  ///< of the core
   std::function<void()> after_answer = [] {};
+  std::optional<gateway::Outcome> outcome;
 
-  /// False if the node died: what it was doing for the client is lost.
-  bool serve(Errand& errand) {
-    struct Came {
-      std::uint64_t id{};
-      std::optional<port::ClientReply> reply;
-    };
-    auto came = std::make_shared<std::deque<Came>>();
-    std::size_t missing = 0;
-    for (auto asks = errand.take_asks(); !asks.empty() || missing > 0; asks = errand.take_asks()) {
-      for (auto& ask : asks)
-        world.host(host).ask(std::move(ask.request), [came, id = ask.id](std::optional<port::ClientReply> reply) {
-          came->push_back({id, std::move(reply)});
+  void on_result(const gateway::Call&, gateway::Outcome&& result) override { outcome = std::move(result); }
+
+  /// Returns nothing if the operation failed, or the node died.
+  template <class Reply>
+  std::optional<Reply> run(std::string_view method, gateway::Action action, gateway::Options options = {}) {
+    auto came = std::make_shared<std::deque<std::pair<std::uint64_t, std::optional<port::ClientReply>>>>();
+    gateway::Channel channel(*world.host(host).gateway(), {}, *this);
+    outcome.reset();
+    channel.submit({&gateway::method_named(method), options, std::move(action)});
+    for (; !outcome; came->pop_front()) {
+      std::vector<gateway::Asked> asked;
+      channel.poll(asked);
+      for (auto& one : asked)
+        world.host(host).ask(std::move(one.request), [came, id = one.id](std::optional<port::ClientReply> reply) {
+          came->emplace_back(id, std::move(reply));
         });
-      missing += asks.size();
       REQUIRE(world.run_until([&] { return !came->empty(); }, 60s));
-      Came one = std::move(came->front());
-      came->pop_front();
-      --missing;
-      if (!one.reply) return false;
+      if (!came->front().second) return std::nullopt;
       ++answers;
       after_answer();
-      errand.on_reply(one.id, *std::move(one.reply));
+      channel.reply(came->front().first, *std::move(came->front().second));
     }
-    return true;
+    const auto* reply = std::get_if<Reply>(&*outcome);
+    return reply != nullptr ? std::optional(*reply) : std::nullopt;
   }
 
-  /// One node after the other is asked, until one has done it.
-  template <class Make>
-  auto persist(Make make) {
-    for (int attempt = 0; attempt < 60; ++attempt) {
-      auto&& errand = make();
-      if (serve(errand)) {
-        auto outcome = *errand.outcome();
-        if (outcome) return *std::move(outcome);
-        MESSAGE(outcome.error().message);
-      }
+  /// Asks one node after the other until one succeeds.
+  UploadToken persist(std::string_view method, const gateway::Action& action) {
+    for (int attempt = 0;; ++attempt) {
+      if (const auto progress = run<gateway::Progress>(method, action)) return progress->token;
+      REQUIRE(attempt < 60);
       host = (host + 1) % world.hosts();
       world.run_for(500ms);
     }
-    FAIL("no node does it");
-    return *make().outcome().value();
   }
 
-  UploadToken upload(BytesView bytes, std::uint64_t chance) {
-    UploadToken token{.upload = {.begun = begun, .chance = chance}, .key = key, .bytes = 0};
-    std::optional<Upload> first;
-    token = persist([&]() -> Upload& {
-      first.emplace(token, Terms{}, Upload::Start::fresh, budget);
-      first->end();
-      return *first;
-    });
-    first.reset();
+  UploadToken upload(const Bytes& bytes) {
+    UploadToken token = persist("kv.upload_begin", gateway::op::UploadBegin{key});
     while (token.bytes < bytes.size()) {
-      Upload upload(token, {}, Upload::Start::go_on, budget);
-      bool alive = serve(upload);
-      for (std::uint64_t at = token.bytes; alive && !upload.outcome() && at < bytes.size(); alive = serve(upload)) {
-        const BytesView next = bytes.substr(at, upload.wants());
-        upload.write(next);
-        at += next.size();
-      }
-      if (alive && !upload.outcome()) upload.end();
-      if (alive && serve(upload) && *upload.outcome()) {
-        token = **upload.outcome();
-      } else {
-        host = (host + 1) % world.hosts();
-        world.run_for(500ms);
-        token = persist([&] { return FindEnd(token, {}); });
-      }
+      const auto written =
+          run<gateway::Progress>("kv.upload_write", gateway::op::UploadWrite{token, bytes.substr(token.bytes)});
+      token = written ? written->token : persist("kv.upload_find", gateway::op::UploadFind{token});
     }
     return token;
   }
 
-  std::optional<port::ClientReply> commit(const UploadToken& token, std::optional<Bytes> context = {}) {
-    Commit commit(token, {.key = {}, .context = std::move(context), .request_id = token.upload.chance}, {});
-    if (!serve(commit)) return std::nullopt;
-    return commit.outcome();
+  std::optional<port::PutReply> commit(const UploadToken& token, std::optional<Bytes> context = {}) {
+    return run<port::PutReply>("kv.upload_commit", gateway::op::UploadCommit{token, {.context = std::move(context)}},
+                               {.request_id = token.upload.chance});
   }
 
   port::GetReply get() {
@@ -125,14 +98,7 @@ struct Viewer {
   Bytes read(const Bytes& stored) {
     const auto manifest = manifest_in(stored);
     REQUIRE(manifest);
-    Download download(*manifest, 0, manifest->bytes, {});
-    Bytes all;
-    while (!download.done()) {
-      REQUIRE(serve(download));
-      REQUIRE_MESSAGE(!download.failed(), download.failed()->message);
-      all += download.take();
-    }
-    return all;
+    return run<gateway::Data>("kv.read", gateway::op::Read{*manifest, 0, manifest->bytes}).value().bytes;
   }
 
   /// Keys with a value, of the cluster's own bucket or of all that clients see.
@@ -151,14 +117,11 @@ struct Viewer {
   }
 
   std::uint64_t sweep(std::uint64_t hours_later) {
-    Sweep sweep({begun.unix_ms + hours_later * 3'600'000});
-    REQUIRE(serve(sweep));
-    CHECK(sweep.done());
-    return sweep.cleared();
+    const WallTime then{world.host(host).clock().wall().unix_ms + hours_later * 3'600'000};
+    return run<gateway::Done>("uploads.sweep", gateway::op::Sweep{then}).value().count;
   }
 
   ring::Key key = ring::Key::make("", "film").value();
-  Budget budget{};
 };
 
 }  // namespace
@@ -171,7 +134,7 @@ TEST_CASE("an upload goes on at another node when its node is killed in the midd
     if (viewer.answers == 20) scene.world.host(viewer.host).kill();
     if (viewer.answers == 60) scene.world.heal();
   };
-  const UploadToken token = viewer.upload(bytes, 5);
+  const UploadToken token = viewer.upload(bytes);
   CHECK(token.bytes == bytes.size());
   CHECK(viewer.get().values.empty());
   REQUIRE(viewer.commit(token));
@@ -192,7 +155,7 @@ TEST_CASE("beside small requests an upload keeps its pace, and is whole although
     if (viewer.answers == 30) scene.world.host(2).kill();
   };
   const Instant before = scene.world.now();
-  const UploadToken token = viewer.upload(bytes, 5);
+  const UploadToken token = viewer.upload(bytes);
   CHECK(scene.world.now() - before > 500ms);  // 9 MiB at 16 a second
   REQUIRE(viewer.commit(token));
   scene.world.heal();
@@ -206,7 +169,7 @@ TEST_CASE("a value is there whole or not at all when the node that commits it is
     Scene scene(32 + moment, 3);
     Viewer viewer{scene.world};
     const Bytes bytes = film(moment);
-    const UploadToken token = viewer.upload(bytes, 5);
+    const UploadToken token = viewer.upload(bytes);
     const std::size_t before = viewer.answers;
     viewer.after_answer = [&] {
       if (viewer.answers == before + moment + 1) scene.world.host(viewer.host).kill();
@@ -236,7 +199,7 @@ TEST_CASE("an upload goes on while a node joins and another leaves, and its chun
   viewer.after_answer = [&] {
     if (viewer.answers == 20) scene.join(0, 4);
   };
-  const UploadToken token = viewer.upload(bytes, 5);
+  const UploadToken token = viewer.upload(bytes);
   REQUIRE(viewer.commit(token));
   const auto settled = [&] {
     const auto reply = scene.world.ask(0, port::StatusRequest{});
@@ -256,8 +219,8 @@ TEST_CASE("an upload goes on while a node joins and another leaves, and its chun
 TEST_CASE("the chunks of a replaced value go, and scans show clients nothing of any") {
   Scene scene(36, 3);
   Viewer viewer{scene.world};
-  REQUIRE(viewer.commit(viewer.upload(film(1), 5)));
-  REQUIRE(viewer.commit(viewer.upload(film(2), 6), viewer.get().context));
+  REQUIRE(viewer.commit(viewer.upload(film(1))));
+  REQUIRE(viewer.commit(viewer.upload(film(2)), viewer.get().context));
   CHECK(viewer.keys_in(port::every_bucket) == 1);
   const std::size_t with_both = viewer.keys_in(ring::reserved_bucket);
   CHECK(viewer.sweep(1) == 0);
@@ -271,7 +234,7 @@ TEST_CASE("the chunks of a replaced value go, and scans show clients nothing of 
 TEST_CASE("a look at the uploads decides nothing while a replica is away") {
   Scene scene(37, 3);
   Viewer viewer{scene.world};
-  viewer.upload(film(1), 5);
+  viewer.upload(film(1));
   const std::size_t before = viewer.keys_in(ring::reserved_bucket);
   CHECK(viewer.sweep(25) == 0);
   scene.world.host(2).kill();
@@ -281,4 +244,24 @@ TEST_CASE("a look at the uploads decides nothing while a replica is away") {
   CHECK(viewer.keys_in(ring::reserved_bucket) == before);
   CHECK(viewer.sweep(40) == 1);
   CHECK(viewer.keys_in(ring::reserved_bucket) == 0);
+}
+
+TEST_CASE("the file clients of the seeds download large values and sweep chunks, and notice missing chunks") {
+  for (const bool sabotage : {false, true}) {
+    Scene scene(38, 3);
+    FileClients files(scene.world, 1);
+    files.start(scene.world.now() + 20s);
+    for (int second = 0; second < 20; ++second) {
+      scene.world.run_for(1s);
+      if (!sabotage) continue;
+      const auto page =
+          scene.world.ask(0, port::ScanRequest{Bytes(ring::reserved_bucket), Bytes(ring::chunk_prefix), {}, 1000});
+      for (const auto& item : std::get<port::ScanReply>(page.value()).items)
+        scene.world.ask(0,
+                        port::PutRequest{.key = *ring::Key::make(ring::reserved_bucket, item.key), .tombstone = true});
+    }
+    files.drain();
+    CHECK(files.verify().empty() != sabotage);
+    if (!sabotage) CHECK((files.counts().downloads > 0 && files.counts().swept > 0));
+  }
 }

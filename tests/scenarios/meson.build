@@ -1,11 +1,4 @@
-# The simulator has a core of its own, which the gateway's library would bring along a second time.
-large_values = []
-foreach name : ['budget', 'checked', 'chunks', 'commit', 'download', 'entry', 'envelope', 'find_end', 'index', 'sweep', 'upload', 'upload_id',
-    'upload_token']
-  large_values += meson.project_source_root() / 'src/gateway/large' / name + '.cpp'
-endforeach
-
-test('scenarios', executable('scenarios', large_values,
+test('scenarios', executable('scenarios',
   'damage_scenario_test.cpp', 'durability_scenario_test.cpp', 'founding_scenario_test.cpp', 'healing_scenario_test.cpp', 'hundred_join_test.cpp', 'hundred_nodes_test.cpp', 'joining_scenario_test.cpp', 'large_keys_scenario_test.cpp', 'large_values_scenario_test.cpp', 'lineage_scenario_test.cpp',
   'membership_scenario_test.cpp', 'moving_scenario_test.cpp', 'operator_scenario_test.cpp', 'repair_scenario_test.cpp', 'riak_scenario_test.cpp',
   'retry_scenario_test.cpp', 'ring_change_scenario_test.cpp', 'seeds_test.cpp', 'slow_disk_scenario_test.cpp', 'sqlite_scenario_test.cpp',

@@ -16,7 +16,7 @@ except ImportError:
 DESCRIPTION = json.loads((pathlib.Path(__file__).resolve().parent.parent.parent / "docs/openapi.json").read_text())
 # What every response of HTTP has, or what only browsers look at.
 GENERAL = {"connection", "content-length", "content-type", "cache-control", "content-security-policy",
-           "cross-origin-resource-policy", "x-content-type-options"}
+           "cross-origin-resource-policy", "x-content-type-options", "date", "vary"}
 
 
 def resolved(node):
@@ -160,6 +160,7 @@ class OpenApi(harness.SystemTest):
         self.tries(node, 409, "PUT", path, b"text", Content_Range="bytes 5-8/9", **route)
         self.tries(node, 200, "PUT", path, b"text", **route)
         self.tries(node, 200, "HEAD", path, **route)
+        self.tries(node, 200, "GET", path, **route)
         self.tries(node, 200, "POST", path, **route)
         upload = json.loads(self.tries(node, 201, "POST", "/v1/uploads?key=sent")[1])["upload"]
         self.tries(node, 204, "DELETE", upload[upload.index("/v1/"):], **route)

@@ -1,177 +1,187 @@
 #include "gateway/http/session.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <iterator>
+#include <cstdint>
 #include <utility>
 
-#include "base/ensure.hpp"
-#include "gateway/http/errors.hpp"
-#include "gateway/http/guests.hpp"
-#include "gateway/large/plain_view.hpp"
+#include <fmt/format.h>
+
+#include "gateway/http/json/errors.hpp"
+#include "gateway/http/routing/parameters.hpp"
 
 namespace starling::gateway::http {
 
-Session::Session(SessionSettings settings) : settings_(std::move(settings)), parser_(settings_.limits), waiting_(0) {}
+namespace {
 
-// --- Bytes in ---
+/// A value up to this size is submitted in one piece.
+constexpr std::size_t unstreamed_bytes_max = 64 * 1024;
 
-bool Session::wants_input() const { return may_take() || may_send() || (!closing_ && !to_ask_.empty()); }
+Response conflict_response(const Conflict& conflict) {
+  if (!conflict.offset) return error_response(412, conflict.error);
+  return error_response(409, conflict.error).with("Starling-Offset", std::to_string(*conflict.offset));
+}
 
-void Session::feed(BytesView bytes, std::vector<Asked>& asked) {
-  if (closing_) return;
-  Bytes waited = std::exchange(input_, {});
-  if (!waited.empty()) {
-    waited += bytes;
-    bytes = waited;
-  }
-  parse(bytes);
-  if (!closing_) input_ = bytes;
+}  // namespace
+
+// --- The request ---
+
+void Session::parse(BytesView bytes) {
   send_more();
-  ask_node(asked);
-  close_if_over();
-}
-
-/// What has come is answered all the same: `nc -N` says so much as soon as it has sent a request.
-bool Session::end(std::vector<Asked>& asked) {
-  ended_ = true;
-  feed({}, asked);
-  return answering_ || !input_.empty() || unread_bytes() > 0;
-}
-
-void Session::close_if_over() {
-  if (ended_ && !answering_ && input_.empty()) closing_ = true;
-}
-
-void Session::parse(BytesView& bytes) {
-  while (may_take()) {
+  Bytes waiting = std::exchange(input_, {});
+  if (!waiting.empty()) bytes = waiting += bytes;
+  const bool ended = std::exchange(ended_, false);  // the input has not ended while `bytes` remain
+  while (may_parse()) {
     const auto progress = parser_.advance(bytes);
-    if (!progress) {
-      const auto& [status, words] = progress.error();
-      return respond(error_response(status, {status == 400 ? ErrorCode::malformed : ErrorCode::invalid, words}), false);
+    if (!parser_.request().body.empty()) on_body();
+    if (closing_ || progress == Parser::Progress::incomplete) break;
+    if (progress) {
+      *progress == Parser::Progress::head ? on_head() : on_whole();
+    } else {
+      const auto& [status, message] = progress.error();
+      respond(error_response(status, {status == 400 ? ErrorCode::malformed : ErrorCode::invalid, message}));
     }
-    if (*progress == Parser::Progress::head) {
-      on_head();
-      continue;
-    }
-    on_body();
-    if (*progress == Parser::Progress::incomplete) return;
-    if (!closing_) on_whole();
   }
+  if (!closing_) input_ = bytes;
+  ended_ = ended;
+  close_if_ended();
 }
 
-/// What can be refused without its body is: a client that waits for "100 Continue" never sends it.
+/// Serves the requests that have arrived: `nc -N` closes its side as soon as it has sent one.
+bool Session::on_end() {
+  ended_ = true;
+  parse({});
+  return now_.whole || !input_.empty() || unread_bytes() > 0;
+}
+
+void Session::close_if_ended() {
+  if (ended_ && !now_.whole && input_.empty()) closing_ = true;
+}
+
+/// Routes and decodes the head. Returns a refusal if that fails.
+std::optional<Response> Session::open() {
+  auto endpoint = route_request(parser_.request(), settings_);
+  if (!endpoint) return std::move(endpoint.error());
+  now_.endpoint = *std::move(endpoint);
+  auto operation = decode_target(parser_.request(), now_.endpoint);
+  if (!operation) return error_response(operation.error());
+  now_.operation = *std::move(operation);
+  now_.codec = make_codec(parser_.request(), now_.endpoint);
+  const auto body = now_.codec->decode_head(now_.operation);
+  if (!body) return error_response(body.error());
+  now_.body = *body;
+  return std::nullopt;
+}
+
+/// Refuses as early as possible: a client that waits for "100 Continue" then never sends its body.
 void Session::on_head() {
-  Request& request = parser_.request();
-  if (settings_.intake.new_upload) request.upload = settings_.intake.new_upload();
-  request.budget = settings_.intake.budget;
-  request.types_kept = !settings_.types_known || settings_.types_known();
-  if (auto turned_away = turn_away(request, settings_.own_names))
-    exchange_ = std::unexpected(*std::move(turned_away));
-  else
-    exchange_ = settings_.open(request, settings_.smaller_stores);
+  const Request& request = parser_.request();
+  now_.refusal = open();
   if (!request.has_body) return;
-  if (exchange_ && request.length > settings_.limits.body_bytes_max) begin_parts();
-  if (!exchange_) return respond(exchange_.error(), false);
-  if (request.field("expect") == "100-continue") output_ += "HTTP/1.1 100 Continue\r\n\r\n";
+  if (now_.refusal) return respond(*std::move(now_.refusal));
+  on_body();
+  if (!closing_ && request.has("expect") && !request.http_1_0) output_ += "HTTP/1.1 100 Continue\r\n\r\n";
 }
 
-void Session::begin_parts() {
-  in_parts_ = (*exchange_)->takes_parts();
-  if (in_parts_) return;
-  exchange_ = std::unexpected(
-      error_response(413, {ErrorCode::invalid, fmt::format("the body has more than {} bytes, which is the most that is "
-                                                           "allowed here",
-                                                           settings_.limits.body_bytes_max)}));
-}
-
-/// What has come of the body is gathered, or handed on.
 void Session::on_body() {
-  Bytes& body = parser_.request().body;
-  if (body.empty()) return;
-  if (!in_parts_ && body.size() > gathered_bytes_max()) {
-    begin_parts();
-    if (!exchange_) return respond(exchange_.error(), false);
+  Request& request = parser_.request();
+  const std::uint64_t size = std::max<std::uint64_t>(request.length, request.body.size());
+  if (now_.body == Codec::Body::none && size > 0)
+    return respond(error_response({ErrorCode::invalid, fmt::format("{} {} takes no body: send the request without one",
+                                                                   request.verb, now_.endpoint.route->path)}));
+  if (now_.body == Codec::Body::document && size > value_bytes_max)
+    return respond(error_response(
+        413, {ErrorCode::invalid, fmt::format("the body has more than {} bytes: split the request", value_bytes_max)}));
+  if (now_.body == Codec::Body::value && size > unstreamed_bytes_max && !std::exchange(now_.streamed, true)) {
+    now_.operation.streamed = request.length;
+    channel_.submit(std::exchange(now_.operation, {}));
   }
-  if (in_parts_) take((*exchange_)->on_part(std::exchange(body, {})));
-}
-
-/// Of a body that does not say how long it becomes, most is not waited for if the exchange can do without.
-std::size_t Session::gathered_bytes_max() {
-  const std::size_t max = settings_.limits.body_bytes_max;
-  const bool may_be_long = parser_.request().length == 0 && exchange_ && (*exchange_)->takes_parts();
-  return may_be_long ? std::min(max, settings_.gathered_bytes_max) : max;
+  if (now_.streamed) channel_.write(std::exchange(request.body, {}), false);
+  now_.buffered = request.body.size();
 }
 
 void Session::on_whole() {
-  answering_ = true;
-  if (!exchange_) return respond(exchange_.error(), parser_.request().keep_alive);
-  take(in_parts_ ? (*exchange_)->on_last_part() : (*exchange_)->begin(std::exchange(parser_.request().body, {})));
+  now_.whole = true;
+  now_.buffered = 0;
+  if (now_.refusal) return respond(*std::move(now_.refusal));
+  if (now_.streamed) return channel_.write({}, true);
+  Operation operation = std::move(now_.operation);
+  if (now_.body != Codec::Body::none)
+    if (auto decoded = now_.codec->decode_body(operation, std::exchange(parser_.request().body, {})); !decoded)
+      return respond(error_response(decoded.error()));
+  channel_.account();
+  channel_.submit(std::move(operation));
 }
 
-// --- Between the exchange and the node ---
+// --- The response ---
 
-void Session::take(Step step) {
-  for (std::size_t i = 0; i < step.ask.size(); ++i) {
-    if (!(*exchange_)->knows_envelopes()) large::to_stored(step.ask[i]);
-    to_ask_.push_back(
-        {.id = waiting_.insert(step.places.empty() ? i : step.places.at(i)), .request = std::move(step.ask[i])});
-  }
-  // Where the client has not sent all, or the node not answered all, what comes of it would meet the next request.
-  if (step.respond) respond(*step.respond, answering_ && parser_.request().keep_alive);
-  if (step.broken) closing_ = true;
-  if (step.more.empty()) return;
-  ensure(step.more.size() <= to_come_, "a response that is longer than it said");
-  output_ += step.more;
-  to_come_ -= step.more.size();
-  if (to_come_ == 0) end_response();
-}
-
-void Session::ask_node(std::vector<Asked>& asked) {
-  std::ranges::move(to_ask_, std::back_inserter(asked));
-  to_ask_.clear();
-}
-
-void Session::reply(std::uint64_t id, port::ClientReply&& reply) {
+void Session::on_part(const Call&, std::size_t index, Outcome&& outcome) {
   if (closing_) return;
-  const std::uint64_t* found = waiting_.find(id);
-  ensure(found != nullptr, "an answer to what this session never asked, or a second one");
-  const std::uint64_t place = *found;
-  waiting_.erase(id);
-  if (!(*exchange_)->knows_envelopes()) large::to_plain(reply);
-  take((*exchange_)->on_reply(place, std::move(reply)));
-  send_more();
-  close_if_over();
+  if (now_.downloading) return send(std::get<Data>(std::move(outcome)).bytes);
+  now_.codec->add_part(index, std::move(outcome));
 }
 
-// --- Bytes out ---
+void Session::on_result(const Call& call, Outcome&& outcome) {
+  if (closing_) return;
+  const auto* failure = std::get_if<port::Failure>(&outcome);
+  if (std::exchange(now_.downloading, false))
+    return failure != nullptr ? respond(error_response(failure->error)) : send_more();
+  if (failure != nullptr) return respond(now_.codec->encode_failure(*failure));
+  if (const auto* conflict = std::get_if<Conflict>(&outcome)) return respond(conflict_response(*conflict));
+  now_.operation.options = call.options;
+  respond(now_.codec->encode(call, std::move(outcome)));
+}
 
-void Session::respond(const Response& response, bool keep_alive) {
-  const bool head_only = parser_.request().verb == "HEAD";
-  to_come_ = head_only ? 0 : response.whole_length() - response.body.size();
-  keep_alive_ = keep_alive && (to_come_ > 0 || waiting_.size() == 0);
-  append(output_, response, {.keep_alive = keep_alive_, .head_only = head_only});
-  if (to_come_ == 0) end_response();
+/// Starts a response. If one is partly sent, closing the connection is the only way left to report an error.
+void Session::respond(Response response) {
+  if (std::exchange(now_.responding, true) && now_.head.empty()) return void(closing_ = true);
+  now_.codec.reset();
+  now_.keep_alive = now_.whole && parser_.request().keep_alive;
+  now_.head.clear();
+  append_head(now_.head, response, now_.keep_alive, channel_.gateway().wall_time());
+  if (parser_.request().verb != "HEAD") now_.rest = std::move(response.body);
+  now_.buffered = 0;
+  for (const Piece& piece : now_.rest)
+    if (const auto* bytes = std::get_if<Bytes>(&piece)) now_.buffered += bytes->size();
+  send_more();
 }
 
 void Session::send_more() {
-  while (may_send()) take((*exchange_)->go_on());
+  // The refusal of an incomplete request is short, and does not wait for the reader.
+  while (now_.responding && !now_.downloading && !closing_ && (now_.rest.empty() || !now_.whole || !output_full())) {
+    if (now_.rest.empty()) {
+      output_ += now_.head;
+      closing_ = !now_.keep_alive;
+      now_ = Exchange();
+      return close_if_ended();
+    }
+    Piece piece = std::move(now_.rest.front());
+    now_.rest.pop_front();
+    if (auto* bytes = std::get_if<Bytes>(&piece)) {
+      now_.buffered -= bytes->size();
+      send(std::move(*bytes));
+    } else {
+      now_.downloading = true;
+      channel_.submit({&method_named("kv.read"), now_.operation.options, std::get<op::Read>(piece)});
+    }
+  }
 }
 
-void Session::end_response() {
-  exchange_ = nullptr;
-  answering_ = false;
-  in_parts_ = false;
-  closing_ = !keep_alive_ || waiting_.size() > 0;
+void Session::send(Bytes bytes) {
+  if (!now_.head.empty()) output_ += std::exchange(now_.head, {});
+  if (output_.empty()) return output_.swap(bytes);
+  output_ += bytes;
 }
 
 void Session::refuse(const Error& error) {
   if (closing_) return;
-  if (to_come_ > 0)
-    closing_ = true;
-  else
-    respond(error.code == ErrorCode::timed_out ? error_response(408, error) : error_response(error), false);
+  now_.whole = now_.downloading = false;
+  parser_.request().verb.clear();
+  respond(error.code == ErrorCode::timed_out ? error_response(408, error) : error_response(error));
+}
+
+Receiver::Buffers Session::buffers() const {
+  if (now_.responding) return {input_.size(), now_.buffered, unread_bytes()};
+  return {input_.size() + now_.buffered, now_.codec ? now_.codec->gathered_bytes() : 0, unread_bytes()};
 }
 
 }  // namespace starling::gateway::http

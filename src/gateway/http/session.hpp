@@ -1,77 +1,67 @@
 #pragma once
 
-#include <cstdint>
-#include <expected>
-#include <functional>
+#include <list>
 #include <memory>
-#include <string>
-#include <vector>
+#include <optional>
 
-#include "base/slot_table.hpp"
 #include "gateway/conversation.hpp"
-#include "gateway/http/exchange.hpp"
-#include "gateway/http/parser.hpp"
-#include "gateway/large/calls.hpp"
+#include "gateway/http/codecs/codec.hpp"
+#include "gateway/http/syntax/parser.hpp"
 
 namespace starling::gateway::http {
 
-struct SessionSettings {
-  std::vector<std::string> own_names;  ///< host names that stand for this node
-  bool smaller_stores = true;          ///< their paths are served too
-  ParserLimits limits;
-  /// While so many bytes are unread, no further request is begun, and a long response waits with the rest.
-  std::size_t output_pause_bytes = 1024 * 1024;
-  std::size_t gathered_bytes_max = 1024 * 1024;   ///< of a body that may become long, and does not say so
-  decltype(&open_exchange) open = open_exchange;  ///< what becomes of each request
-  large::Intake intake{};                         ///< for large values
-  std::function<bool()> types_known{};            ///< all nodes can tell a value from its content type; without it: yes
-};
-
-/// HTTP/1.1 as a node speaks it over one connection (docs/http.md): one request after the other. What a client sends
-/// ahead waits for its turn. Of a body and a response of any size only a part is in memory at a time.
+/// HTTP/1.1 over one connection (docs/http.md), one request at a time. Values of any size are streamed both ways.
 class Session final : public Conversation {
  public:
-  explicit Session(SessionSettings settings = {});
+  explicit Session(Gateway& gateway, Settings settings = {})
+      : Conversation(gateway, {Caller::Via::http}), settings_(std::move(settings)) {}
 
-  void feed(BytesView bytes, std::vector<Asked>& asked) override;
-  bool end(std::vector<Asked>& asked) override;
-  void reply(std::uint64_t id, port::ClientReply&& reply) override;
   void refuse(const Error& error) override;
-  bool wants_input() const override;
-  bool mid_message() const override {
-    return !to_ask_.empty() || !input_.empty() || to_come_ > 0 || parser_.mid_message();
-  }
 
  private:
-  void parse(BytesView& bytes);
+  /// One request, from its head to the end of its response.
+  struct Exchange {
+    Endpoint endpoint;
+    std::unique_ptr<Codec> codec;
+    Operation operation;
+    std::optional<Response> refusal;
+    Codec::Body body{};
+    bool streamed{};  ///< the operation is submitted, and takes the body as it arrives
+    bool whole{};     ///< the request has arrived
+    Bytes head;       ///< of the response, held back until its first bytes are read
+    std::list<Piece> rest;
+    std::size_t buffered{};  ///< bytes of the gathered body, later of `rest`
+    bool responding{};
+    bool downloading{};
+    bool keep_alive{};
+  };
+
+  void parse(BytesView bytes) override;
+  bool on_end() override;
+  bool can_advance() const override { return may_parse() || may_send(); }
+  bool has_backlog() const override { return !input_.empty() || now_.responding || parser_.mid_message(); }
+  void on_result(const Call& call, Outcome&& outcome) override;
+  void on_part(const Call& call, std::size_t index, Outcome&& outcome) override;
+  Buffers buffers() const override;
+
+  bool may_parse() const {
+    return !closing_ && !now_.whole && !output_full() && (!now_.streamed || channel_.wants_body());
+  }
+  bool may_send() const { return !closing_ && now_.responding && !now_.downloading && !output_full(); }
+  std::optional<Response> open();
   void on_head();
   void on_body();
   void on_whole();
-  void begin_parts();
-  std::size_t gathered_bytes_max();
-
-  void take(Step step);
-  void ask_node(std::vector<Asked>& asked);
+  void respond(Response response);
   void send_more();
-  void respond(const Response& response, bool keep_alive);
-  void end_response();
-  void close_if_over();
+  void send(Bytes bytes);
+  void close_if_ended();
 
-  bool has_room() const { return unread_bytes() < settings_.output_pause_bytes; }
-  bool may_take() const { return !closing_ && !answering_ && has_room() && (!in_parts_ || (*exchange_)->wants_part()); }
-  bool may_send() const { return !closing_ && to_come_ > 0 && has_room() && (*exchange_)->has_more(); }
-
-  SessionSettings settings_;
+  Settings settings_;
   Parser parser_;
-  Bytes input_;                                                  ///< of requests that wait for their turn
-  std::expected<std::unique_ptr<Exchange>, Response> exchange_;  ///< since the head of a request; or why there is none
-  bool ended_ = false;                                           ///< the client sends no more
-  bool in_parts_ = false;                                        ///< the exchange gets the body as it comes
-  bool answering_ = false;                                       ///< the request is whole, its response is not
-  bool keep_alive_ = false;                                      ///< after the response that has begun
-  std::uint64_t to_come_ = 0;                                    ///< bytes of that response
-  std::vector<Asked> to_ask_;                                    ///< with the next call of feed()
-  SlotTable<std::uint64_t> waiting_;                             ///< of each request at the node its place
+  Exchange now_;
+  Bytes input_;  ///< not parsed yet
+  bool ended_ = false;
 };
 
 }  // namespace starling::gateway::http

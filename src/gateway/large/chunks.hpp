@@ -11,13 +11,11 @@
 namespace starling::gateway::large {
 
 using ring::chunk_bytes;
-/// What clients send at a time is a multiple of this, or of half of it; only the end of a value is not.
-inline constexpr std::size_t piece_bytes = 4 * chunk_bytes;
-/// Of one upload so many chunks may be under way, in every release: behind the first one that is missing lie fewer.
+/// In every release, fewer chunks than this are stored beyond the first missing chunk of an upload.
 inline constexpr std::uint64_t chunks_ahead_max = 32;
 
 ring::Key key_of_chunk(const UploadId& upload, std::uint64_t number);
-/// Where an upload is written down for as long as it has chunks.
+/// Returns the key of the upload's entry.
 ring::Key key_of_entry(const UploadId& upload);
 
 }  // namespace starling::gateway::large

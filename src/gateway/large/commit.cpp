@@ -2,91 +2,42 @@
 
 #include <utility>
 
-#include "gateway/call.hpp"
 #include "gateway/large/chunks.hpp"
 
 namespace starling::gateway::large {
 
-namespace {
-/// Ids of requests; chunks have their numbers.
-constexpr std::uint64_t write_request = UINT64_MAX;
-constexpr std::uint64_t entry_request = UINT64_MAX - 1;
-}  // namespace
-
-Commit::Commit(UploadToken token, port::PutRequest put, Bytes type)
-    : token_(std::move(token)),
-      put_(std::move(put)),
-      type_(std::move(type)),
-      terms_({.level = {}, .timeout = put_.timeout}) {
-  put_.key = token_.key;
-  ask(entry_request, read_entry(token_.upload, terms_));
+void read_open_entry(Task& task, const UploadId& upload, const Then<Entry&&, Bytes&&>& then) {
+  task.get(Purpose::upload_record, key_of_entry(upload), {}, [&task, then](port::GetReply&& read) {
+    auto entry = join_entries(read.values);
+    if (entry && entry->in_use()) return then(*std::move(entry), std::move(read.context));
+    if (!entry && entry.error().code != ErrorCode::not_found) return task.fail(entry.error());
+    task.fail({ErrorCode::not_found,
+               "this upload is over: it was aborted, or not committed within a day, or its value was replaced since. "
+               "Begin a new one"});
+  });
 }
 
-void Commit::on_reply(std::uint64_t id, port::ClientReply reply) {
-  if (outcome_) return;
-  if (id == write_request) {
-    outcome_ = std::move(reply);
-  } else if (id == entry_request) {
-    on_entry(std::move(reply));
-  } else {
-    download_->on_reply(id, std::move(reply));
-    gather();
-  }
+void write_entry(Task& task, const UploadId& upload, const Entry& entry, std::optional<Bytes> context,
+                 const Then<>& then) {
+  task.put(Purpose::upload_record, {.key = key_of_entry(upload), .value = encode(entry), .context = std::move(context)},
+           [then](auto&&) { then(); });
 }
 
-/// The entry is read, then written with the size. From then on the chunks go soon if the key has another value.
-void Commit::on_entry(port::ClientReply reply) {
-  if (auto* failure = std::get_if<port::Failure>(&reply)) return give_up(std::move(failure->error));
-  if (std::holds_alternative<port::PutReply>(reply)) return prepare();
-  auto entry = entry_in_use(reply);
-  if (!entry) return give_up(std::move(entry.error()));
-  if (entry->bytes == token_.bytes) return prepare();
-  entry->bytes = token_.bytes;
-  ask(entry_request, write_entry(token_.upload, *entry, std::get<port::GetReply>(reply).context, terms_));
+void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest&>& then) {
+  const Manifest manifest{token.upload, token.bytes, task.gateway().chunk_bytes};
+  read_open_entry(task, token.upload, [&task, manifest, then](Entry&& entry, Bytes&& context) {
+    if (std::exchange(entry.bytes, manifest.bytes) == manifest.bytes) return then(manifest);
+    write_entry(task, manifest.upload, entry, std::move(context), [manifest, then] { then(manifest); });
+  });
 }
 
-void Commit::prepare() {
-  const Manifest manifest{.upload = token_.upload, .bytes = token_.bytes, .chunk_bytes = chunk_bytes};
-  if (manifest.bytes > value_bytes_max) return write(manifest);
-  download_.emplace(manifest, 0, manifest.bytes, terms_);
-  gather();
-}
-
-void Commit::gather() {
-  for (Bytes next = download_->take(); !next.empty(); next = download_->take()) gathered_ += next;
-  if (download_->failed()) return give_up(*download_->failed());
-  if (download_->done()) return write(std::move(gathered_));
-  for (Ask& next : download_->take_asks()) ask(next.id, std::move(next.request));
-}
-
-void Commit::write(std::variant<Bytes, Manifest> value) {
-  put_.value = wrap({.value = std::move(value), .type = std::move(type_)});
-  ask(write_request, std::move(put_));
-}
-
-void Commit::give_up(Error error) { outcome_ = port::Failure{nothing_happened(std::move(error)), {}}; }
-
-Abort::Abort(UploadToken token, const Terms& terms) : token_(std::move(token)), terms_(terms) {
-  ask(0, read_entry(token_.upload, terms_));
-}
-
-void Abort::on_reply(std::uint64_t, port::ClientReply reply) {
-  if (const auto* failure = std::get_if<port::Failure>(&reply)) {
-    outcome_ = std::unexpected(nothing_happened(failure->error));
-    return;
-  }
-  auto* read = std::get_if<port::GetReply>(&reply);
-  auto entry = read != nullptr ? entry_in_use(reply) : fail(ErrorCode::not_found, "it is written that it is over");
-  if (!entry) {
-    outcome_.emplace();
-    return;
-  }
-  if (entry->bytes != 0) {  // committed, or nearly so: if the key has another value, the chunks go all the same
-    outcome_.emplace();
-    return;
-  }
-  entry->unused = Entry::aborted;
-  ask(0, write_entry(token_.upload, *entry, std::move(read->context), terms_));
+void abort_upload(Task& task, const UploadId& upload) {
+  task.get(Purpose::upload_record, key_of_entry(upload), {}, [&task, upload](port::GetReply&& read) {
+    auto entry = join_entries(read.values);
+    if (!entry || !entry->in_use() || entry->bytes != 0) return task.finish(Done{});
+    entry->unused = Entry::aborted;
+    write_entry(task, upload, *entry, std::move(read.context), [&task] { task.finish(Done{}); });
+  });
 }
 
 }  // namespace starling::gateway::large

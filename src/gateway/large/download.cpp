@@ -1,84 +1,91 @@
 #include "gateway/large/download.hpp"
 
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <map>
+#include <vector>
+
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <utility>
-
-#include "base/ensure.hpp"
 #include "gateway/large/chunks.hpp"
 
 namespace starling::gateway::large {
 
 namespace {
-/// So many chunks of one value are asked for or held at a time.
-constexpr std::size_t chunks_ahead = 4;
-constexpr port::QuorumLevel from_one{port::QuorumLevel::Kind::one, 0};
+
+class Download final : public Task::State {
+ public:
+  Download(Task& task, const op::Read& read, Then<Bytes&&> then)
+      : task_(task),
+        left_(read),
+        next_(read.offset / read.value.chunk_bytes),
+        last_((read.offset + read.length - 1) / read.value.chunk_bytes),
+        then_(std::move(then)) {
+    if (!read.streamed) gathered_.reserve(read.length);
+  }
+
+  void read_ahead() {
+    const std::uint64_t window = task_.gateway().budget.tight() ? 1 : 4;
+    while (next_ <= last_ && next_ - first() < window) fetch(next_++, 0);
+  }
+
+ private:
+  std::uint64_t first() const { return left_.offset / left_.value.chunk_bytes; }
+
+  /// Asks one replica first, since a chunk never changes. The chunk is gone only if all replicas lack it.
+  void fetch(std::uint64_t number, std::size_t misses) {
+    using Level = port::QuorumLevel;
+    const std::array levels{Level{Level::Kind::one, 0}, task_.options().r, Level{Level::Kind::all, 0}};
+    if (misses == levels.size())
+      return task_.fail(
+          {ErrorCode::not_found,
+           "the value was replaced or deleted while it was read, and its bytes are gone: read the key again"});
+    task_.get(Purpose::chunk, key_of_chunk(left_.value.upload, number), levels[misses],
+              [this, number, misses](port::GetReply&& read) {
+                read.values.empty() ? fetch(number, misses + 1) : on_chunk(number, read.values);
+              });
+  }
+
+  void on_chunk(std::uint64_t number, std::vector<Bytes>& values) {
+    const Manifest& manifest = left_.value;
+    const std::uint64_t begin = number * manifest.chunk_bytes;
+    if (values.size() > 1 || values.front().size() != std::min(manifest.chunk_bytes, manifest.bytes - begin))
+      return task_.fail(
+          {ErrorCode::storage_failed,
+           fmt::format("the bytes from {} on are not those that were stored: write the value again", begin)});
+    arrived_.emplace(number, std::move(values.front()));
+    while (auto chunk = arrived_.extract(first())) deliver(std::move(chunk.mapped()));
+    if (left_.length == 0) return then_(std::move(gathered_));
+    if (!left_.streamed) return read_ahead();
+    task_.await_reader([this] { read_ahead(); });
+  }
+
+  void deliver(Bytes bytes) {
+    bytes.erase(0, left_.offset % left_.value.chunk_bytes);
+    if (bytes.size() > left_.length) bytes.resize(left_.length);
+    left_.offset += bytes.size();
+    left_.length -= bytes.size();
+    if (left_.streamed) return task_.emit(Data{std::move(bytes)});
+    gathered_ += bytes;
+  }
+
+  Task& task_;
+  op::Read left_;  ///< the range not delivered yet
+  std::uint64_t next_;
+  std::uint64_t last_;
+  Then<Bytes&&> then_;
+  std::map<std::uint64_t, Bytes> arrived_;  ///< out of order
+  Bytes gathered_;
+};
+
 }  // namespace
 
-Download::Download(const Manifest& manifest, std::uint64_t offset, std::uint64_t length, const Terms& terms)
-    : manifest_(manifest), terms_(terms), at_(offset), left_(length), next_number_(offset / manifest.chunk_bytes) {
-  ensure(offset <= manifest.bytes && length <= manifest.bytes - offset, "a range lies within its value");
-  ask_ahead();
-}
-
-void Download::ask_ahead() {
-  while (chunks_.size() < chunks_ahead && next_number_ * manifest_.chunk_bytes < at_ + left_) {
-    chunks_.push_back({.number = next_number_++});
-    get(chunks_.back());
-  }
-}
-
-/// A chunk never changes: whichever replica has it has the right one.
-void Download::get(Chunk& chunk) {
-  ++chunk.attempts;
-  ask(chunk.number, port::GetRequest{.key = key_of_chunk(manifest_.upload, chunk.number),
-                                     .r = chunk.missed ? terms_.level : from_one,
-                                     .timeout = terms_.patience()});
-}
-
-void Download::on_reply(std::uint64_t id, port::ClientReply reply) {
-  if (failed_) return;
-  const auto chunk = std::ranges::find(chunks_, id, &Chunk::number);
-  ensure(chunk != chunks_.end() && !chunk->value, "an answer to what this download never asked");
-  if (auto* failure = std::get_if<port::Failure>(&reply)) {
-    if (worth_repeating(failure->error) && chunk->attempts < attempts_max) return get(*chunk);
-    failed_ = std::move(failure->error);
-    return;
-  }
-  auto& values = std::get<port::GetReply>(reply).values;
-  if (values.empty()) return on_missing(*chunk);
-  take_in(*chunk, values.size() == 1 ? std::move(values.front()) : Bytes());
-}
-
-/// The replica that was asked may have missed it. That all have means that the value is gone.
-void Download::on_missing(Chunk& chunk) {
-  if (!std::exchange(chunk.missed, true)) return get(chunk);
-  failed_ = Error{ErrorCode::not_found,
-                  "the value was replaced or deleted while it was read, and its bytes are gone: read the key again"};
-}
-
-void Download::take_in(Chunk& chunk, Bytes value) {
-  const std::uint64_t begin = chunk.number * manifest_.chunk_bytes;
-  if (value.size() == std::min(manifest_.chunk_bytes, manifest_.bytes - begin)) {
-    chunk.value = std::move(value);
-    return;
-  }
-  failed_ = Error{ErrorCode::storage_failed,
-                  fmt::format("the bytes from {} on are not those that were stored: write the value again", begin)};
-}
-
-Bytes Download::take() {
-  if (failed_ || chunks_.empty() || !chunks_.front().value) return {};
-  Bytes value = *std::move(chunks_.front().value);
-  const std::uint64_t skipped = at_ - chunks_.front().number * manifest_.chunk_bytes;
-  chunks_.pop_front();
-  if (value.size() > skipped + left_) value.resize(skipped + left_);
-  value.erase(0, skipped);
-  at_ += value.size();
-  left_ -= value.size();
-  ask_ahead();
-  return value;
+void download(Task& task, op::Read read, Then<Bytes&&> then) {
+  read.offset = std::min(read.offset, read.value.bytes);
+  read.length = std::min(read.length, read.value.bytes - read.offset);
+  if (read.length == 0) return then({});
+  if (read.streamed || task.reserve(read.length)) task.make<Download>(read, std::move(then)).read_ahead();
 }
 
 }  // namespace starling::gateway::large

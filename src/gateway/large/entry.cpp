@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/large/chunks.hpp"
 #include "wire/msgpack_packer.hpp"
 #include "wire/msgpack_reader.hpp"
 
@@ -40,29 +39,6 @@ Result<Entry> join_entries(const std::vector<Bytes>& siblings) {
     joined = std::move(entry);
   }
   return joined;
-}
-
-port::GetRequest read_entry(const UploadId& upload, const Terms& terms) {
-  return {.key = key_of_entry(upload), .r = {}, .timeout = terms.timeout};
-}
-
-port::PutRequest write_entry(const UploadId& upload, const Entry& entry, std::optional<Bytes> context,
-                             const Terms& terms) {
-  return {.key = key_of_entry(upload),
-          .tombstone = false,
-          .value = encode(entry),
-          .context = std::move(context),
-          .w = {},
-          .timeout = terms.timeout};
-}
-
-Result<Entry> entry_in_use(const port::ClientReply& reply) {
-  if (const auto* failure = std::get_if<port::Failure>(&reply)) return std::unexpected(failure->error);
-  auto entry = join_entries(std::get<port::GetReply>(reply).values);
-  if (entry ? entry->in_use() : entry.error().code != ErrorCode::not_found) return entry;
-  return fail(ErrorCode::not_found,
-              "this upload is over: it was aborted, or not committed within a day, or its value was replaced since. "
-              "Begin a new one");
 }
 
 }  // namespace starling::gateway::large

@@ -31,18 +31,18 @@ struct Content {
   friend bool operator==(const Content&, const Content&) = default;
 };
 
-/// The bytes that are stored for it. A plain value without a type is stored as it is, unless it looks like an envelope.
+/// Returns the bytes to store. A plain value without a type is stored as it is, unless it looks like an envelope.
 Bytes wrap(Content content);
-/// What stored bytes stand for. Bytes that are no envelope are a plain value, whatever they are.
+/// Decodes stored bytes. Anything but an envelope is a plain value.
 Content unwrap(Bytes stored);
-/// Of a large value; nothing for any other.
+/// Returns the manifest of a large value, and nothing for any other.
 std::optional<Manifest> manifest_in(BytesView stored);
-/// An envelope of any kind: wrap() has made it, and unwrap() does not give it back as it is.
+/// Returns whether stored bytes are an envelope.
 bool is_wrapped(BytesView stored);
 
-/// A manifest as clients carry it, to read the value's bytes by.
+/// Returns the handle by which clients read the value.
 Bytes encode(const Manifest& manifest);
-/// `invalid`, in words, for what encode() has not made.
+/// Fails with `invalid` for bytes that encode() did not make.
 Result<Manifest> decode_manifest(BytesView handle);
 
 }  // namespace starling::gateway::large

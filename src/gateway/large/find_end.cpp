@@ -1,73 +1,63 @@
 #include "gateway/large/find_end.hpp"
 
 #include <algorithm>
+#include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "gateway/large/chunks.hpp"
-#include "gateway/large/entry.hpp"
+#include "gateway/large/commit.hpp"
 
 namespace starling::gateway::large {
 
 namespace {
-/// The id of the request that reads the entry; chunks have their numbers.
-constexpr std::uint64_t look_up_id = UINT64_MAX;
+
+/// An exponential, then binary search finds a stored chunk followed by a missing one. Chunks are written in a window,
+/// so other gaps can only lie shortly before it; those chunks are checked one by one.
+struct EndSearch {
+  Task& task;
+  UploadToken token;
+  Then<const UploadToken&> then;
+  std::uint64_t size = task.gateway().chunk_bytes;
+  std::uint64_t low = token.bytes / size;  ///< the chunk before it is stored
+  std::optional<std::uint64_t> missing{};
+  std::uint64_t stride = 1;
+
+  void search() {
+    if (missing && low >= *missing) {
+      token.bytes = std::max(token.bytes, (low - std::min(low, chunks_ahead_max)) * size);
+      return walk();
+    }
+    const std::uint64_t number = missing ? low + (*missing - low) / 2 : low + std::exchange(stride, stride * 2) - 1;
+    task.get(Purpose::chunk, key_of_chunk(token.upload, number), {},
+             [next = *this, number](port::GetReply&& read) mutable {
+               if (read.values.empty())
+                 next.missing = number;
+               else
+                 next.low = number + 1;
+               next.search();
+             });
+  }
+
+  void walk() {
+    task.get(Purpose::chunk, key_of_chunk(token.upload, token.bytes / size), {},
+             [next = *this](port::GetReply&& read) mutable {
+               const std::size_t found = read.values.empty() ? 0 : read.values.front().size();
+               next.token.bytes += found;
+               found == next.size ? next.walk() : next.then(next.token);
+             });
+  }
+};
+
 }  // namespace
 
-FindEnd::FindEnd(UploadToken token, const Terms& terms, Of which)
-    : token_(std::move(token)), terms_(terms), there_(token_.bytes / chunk_bytes) {
-  if (which == Of::any)
-    search();
-  else
-    ask(look_up_id, read_entry(token_.upload, terms_));
+void find_end(Task& task, const UploadToken& token, Then<const UploadToken&> then) {
+  if (token.bytes % task.gateway().chunk_bytes != 0) return then(token);
+  EndSearch{task, token, std::move(then)}.search();
 }
 
-void FindEnd::look_at(std::uint64_t number) {
-  ask(number, port::GetRequest{.key = key_of_chunk(token_.upload, number), .r = {}, .timeout = terms_.patience()});
-}
-
-void FindEnd::on_reply(std::uint64_t id, port::ClientReply reply) {
-  if (const auto* failure = std::get_if<port::Failure>(&reply)) {
-    outcome_ = std::unexpected(failure->error);
-    return;
-  }
-  if (id == look_up_id) {
-    auto entry = entry_in_use(reply);
-    if (!entry)
-      outcome_ = std::unexpected(std::move(entry.error()));
-    else if (token_.bytes % chunk_bytes != 0)
-      outcome_ = token_;
-    else
-      search();
-    return;
-  }
-  const auto& values = std::get<port::GetReply>(reply).values;
-  const auto size = values.empty() ? std::nullopt : std::optional<std::uint64_t>(values.front().size());
-  if (walking_) return walk(size);
-  if (size)
-    there_ = id + 1;
-  else
-    missing_ = id;
-  search();
-}
-
-void FindEnd::search() {
-  if (!missing_) {
-    look_at(there_ + std::exchange(stride_, stride_ * 2) - 1);
-  } else if (there_ < *missing_) {
-    look_at(there_ + (*missing_ - there_) / 2);
-  } else {
-    walking_ = true;
-    const std::uint64_t first = token_.bytes / chunk_bytes;
-    const std::uint64_t doubtful = there_ > chunks_ahead_max ? there_ - chunks_ahead_max : 0;
-    token_.bytes = std::max(first, doubtful) * chunk_bytes;
-    look_at(token_.bytes / chunk_bytes);
-  }
-}
-
-void FindEnd::walk(std::optional<std::uint64_t> size) {
-  token_.bytes += size.value_or(0);
-  if (size == chunk_bytes) return look_at(token_.bytes / chunk_bytes);
-  outcome_ = token_;
+void find_progress(Task& task, const UploadToken& token, const Then<const UploadToken&>& then) {
+  read_open_entry(task, token.upload, [&task, token, then](auto&&, auto&&) { find_end(task, token, then); });
 }
 
 }  // namespace starling::gateway::large

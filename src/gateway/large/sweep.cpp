@@ -1,10 +1,12 @@
 #include "gateway/large/sweep.hpp"
 
 #include <algorithm>
-#include <utility>
+#include <cstdint>
 
 #include "gateway/large/chunks.hpp"
-#include "gateway/large/envelope.hpp"
+#include "gateway/large/commit.hpp"
+#include "gateway/large/find_end.hpp"
+#include "gateway/large/index.hpp"
 
 namespace starling::gateway::large {
 
@@ -12,138 +14,101 @@ namespace {
 
 constexpr port::QuorumLevel from_all{port::QuorumLevel::Kind::all, 0};
 
-port::GetRequest get_from_all(ring::Key key) { return {.key = std::move(key), .r = from_all, .timeout = 10s}; }
-
-port::PutRequest removal(ring::Key key, std::optional<Bytes> context) {
-  return {
-      .key = std::move(key), .tombstone = true, .value = {}, .context = std::move(context), .w = {}, .timeout = 10s};
-}
-
-bool consists_of(const port::GetReply& read, const UploadId& upload) {
+bool refers_to(const port::GetReply& read, const UploadId& upload) {
   return std::ranges::any_of(read.values, [&](const Bytes& value) {
     const auto manifest = manifest_in(value);
     return manifest && manifest->upload == upload;
   });
 }
 
+/// After a failure, the current upload or index is left to the next sweep.
+class Sweep final : public Task::State {
+ public:
+  Sweep(Task& task, WallTime now) : task_(task), now_(now) {}
+
+  void next_index() {
+    if (indexes_read_ == index_keys) return task_.finish(Done{deleted_});
+    task_.on_failure = [this] { next_index(); };
+    index_key_ = key_of_index(indexes_read_++);
+    task_.get(Purpose::sweep, index_key_, {}, [this](port::GetReply&& read) {
+      index_ = std::move(read);
+      kept_ = unvisited_ = join_index(index_.values);
+      next_upload();
+    });
+  }
+
+ private:
+  void next_upload() {
+    if (unvisited_.empty()) return update_index();
+    task_.on_failure = [this] { next_upload(); };
+    upload_ = unvisited_.extract(unvisited_.begin()).value();
+    task_.get(Purpose::sweep, key_of_entry(upload_), from_all, [this](port::GetReply&& read) { on_entry(read); });
+  }
+
+  void update_index() {
+    if (kept_ == join_index(index_.values)) return next_index();
+    task_.on_failure = [this] { next_index(); };
+    task_.put(Purpose::sweep,
+              {.key = index_key_, .tombstone = kept_.empty(), .value = encode(kept_), .context = index_.context},
+              [this](auto&&) { next_index(); });
+  }
+
+  void on_entry(const port::GetReply& read) {
+    const bool expired = older_than(upload_.begun, upload_lifetime);
+    if (read.values.empty() && expired) kept_.erase(upload_);
+    auto entry = join_entries(read.values);
+    if (!entry || (entry->in_use() && entry->bytes == 0 && !expired)) return next_upload();
+    entry_ = *std::move(entry);
+    entry_context_ = read.context;
+    task_.get(Purpose::sweep, entry_.key, from_all, [this](port::GetReply&& value) { on_value(value); });
+  }
+
+  void on_value(const port::GetReply& read) {
+    if (refers_to(read, upload_)) return entry_.in_use() ? next_upload() : mark({});
+    if (entry_.in_use() || entry_.unused == Entry::aborted) return mark(now_);
+    if (!older_than(entry_.unused, sweep_grace)) return next_upload();
+    find_end(task_, {upload_, entry_.key, 0}, [this](const UploadToken& end) {
+      delete_chunks(end.bytes / task_.gateway().chunk_bytes + chunks_ahead_max);
+    });
+  }
+
+  void mark(WallTime unused) {
+    entry_.unused = unused;
+    write_entry(task_, upload_, entry_, entry_context_, [this] { next_upload(); });
+  }
+
+  /// Deletes the last chunk first, so that the end can be found again after an interruption.
+  void delete_chunks(std::uint64_t count) {
+    if (count > 0)
+      return task_.put(Purpose::sweep, {.key = key_of_chunk(upload_, count - 1), .tombstone = true},
+                       [this, count](auto&&) { delete_chunks(count - 1); });
+    task_.put(Purpose::sweep, {.key = key_of_entry(upload_), .tombstone = true, .context = entry_context_},
+              [this](auto&&) {
+                kept_.erase(upload_);
+                ++deleted_;
+                next_upload();
+              });
+  }
+
+  bool older_than(WallTime moment, Duration age) const {
+    return now_.unix_ms > moment.unix_ms + static_cast<std::uint64_t>(age / 1ms);
+  }
+
+  Task& task_;
+  WallTime now_;
+  std::uint32_t indexes_read_ = 0;
+  ring::Key index_key_;
+  port::GetReply index_;
+  Uploads unvisited_;
+  Uploads kept_;
+  UploadId upload_;
+  Entry entry_;
+  Bytes entry_context_;
+  std::uint64_t deleted_ = 0;
+};
+
 }  // namespace
 
-Sweep::Sweep(WallTime now) : now_(now) { read_index(); }
-
-void Sweep::next(Step step, port::ClientRequest request) {
-  step_ = step;
-  ask(0, std::move(request));
-}
-
-bool Sweep::older_than(WallTime moment, Duration age) const {
-  return now_.unix_ms > moment.unix_ms + static_cast<std::uint64_t>(age / 1ms);
-}
-
-void Sweep::on_reply(std::uint64_t id, port::ClientReply reply) {
-  if (step_ == Step::end) {
-    find_->on_reply(id, std::move(reply));
-    return find_end();
-  }
-  if (std::holds_alternative<port::Failure>(reply)) {
-    // Another look will come: this upload, or this index, stays as it is until then.
-    if (step_ != Step::index && step_ != Step::forget_name) return look_at_next();
-    ++index_;
-    return read_index();
-  }
-  auto* read = std::get_if<port::GetReply>(&reply);
-  switch (step_) {
-    case Step::index: return on_index(std::move(*read));
-    case Step::entry: return on_entry(std::move(*read));
-    case Step::value: return on_value(*read);
-    case Step::mark: return look_at_next();
-    case Step::chunk: return clear_next();
-    case Step::forget_entry:
-      gone_.insert(uploads_.back());
-      ++cleared_;
-      return look_at_next();
-    case Step::forget_name: ++index_; return read_index();
-    case Step::end:
-    case Step::done: break;
-  }
-}
-
-// --- The names, an index after the other ---
-
-void Sweep::read_index() {
-  if (index_ == index_keys) {
-    step_ = Step::done;
-    return;
-  }
-  next(Step::index, port::GetRequest{.key = key_of_index(index_), .r = {}, .timeout = {}});
-}
-
-void Sweep::on_index(port::GetReply read) {
-  index_read_ = std::move(read);
-  const Uploads named = join_index(index_read_.values);
-  uploads_.assign(named.begin(), named.end());
-  uploads_.push_back({});  // look_at_next() takes the one before it away
-  gone_.clear();
-  look_at_next();
-}
-
-void Sweep::look_at_next() {
-  uploads_.pop_back();
-  if (!uploads_.empty()) return next(Step::entry, get_from_all(key_of_entry(uploads_.back())));
-  if (gone_.empty()) {
-    ++index_;
-    return read_index();
-  }
-  Uploads left = join_index(index_read_.values);
-  std::erase_if(left, [&](const UploadId& upload) { return gone_.contains(upload); });
-  next(Step::forget_name, port::PutRequest{.key = key_of_index(index_),
-                                           .tombstone = left.empty(),
-                                           .value = encode(left),
-                                           .context = std::move(index_read_.context)});
-}
-
-// --- One upload ---
-
-void Sweep::on_entry(port::GetReply read) {
-  const bool may_go_on = !older_than(uploads_.back().begun, upload_within);
-  auto entry = join_entries(read.values);
-  if (!entry) {
-    if (read.values.empty() && !may_go_on) gone_.insert(uploads_.back());
-    return look_at_next();
-  }
-  if (entry->in_use() && entry->bytes == 0 && may_go_on) return look_at_next();
-  entry_ = *std::move(entry);
-  entry_context_ = std::move(read.context);
-  next(Step::value, get_from_all(entry_.key));
-}
-
-void Sweep::on_value(const port::GetReply& read) {
-  if (consists_of(read, uploads_.back())) return entry_.in_use() ? look_at_next() : mark({});
-  if (entry_.in_use() || entry_.unused == Entry::aborted) return mark(now_);
-  if (!older_than(entry_.unused, unused_for)) return look_at_next();
-  const UploadToken token{.upload = uploads_.back(), .key = entry_.key, .bytes = 0};
-  find_.emplace(token, Terms{.level = {}, .timeout = 10s}, FindEnd::Of::any);
-  step_ = Step::end;
-  find_end();
-}
-
-void Sweep::mark(WallTime unused) {
-  entry_.unused = unused;
-  next(Step::mark, write_entry(uploads_.back(), entry_, std::move(entry_context_), {}));
-}
-
-void Sweep::find_end() {
-  if (!find_->outcome()) {
-    for (Ask& wanted : find_->take_asks()) ask(wanted.id, std::move(wanted.request));
-    return;
-  }
-  if (!*find_->outcome()) return look_at_next();
-  chunks_left_ = (*find_->outcome())->bytes / chunk_bytes + chunks_ahead_max;
-  clear_next();
-}
-
-void Sweep::clear_next() {
-  if (chunks_left_ > 0) return next(Step::chunk, removal(key_of_chunk(uploads_.back(), --chunks_left_), {}));
-  next(Step::forget_entry, removal(key_of_entry(uploads_.back()), std::move(entry_context_)));
-}
+void sweep(Task& task, WallTime now) { task.make<Sweep>(now).next_index(); }
 
 }  // namespace starling::gateway::large

@@ -9,7 +9,7 @@
 
 namespace starling::gateway::large {
 
-/// Names an upload, and the value that it becomes, for ever: the moment when it began, and chance.
+/// Identifies an upload and the value that it becomes: its start time and a random number.
 struct UploadId {
   static constexpr std::size_t bytes = 16;
 
@@ -19,11 +19,11 @@ struct UploadId {
   friend auto operator<=>(const UploadId&, const UploadId&) = default;
 };
 
-/// Sixteen bytes, in order of time.
+/// Returns sixteen bytes that sort by time.
 Bytes encode(const UploadId& id);
-/// Of exactly sixteen bytes.
+/// Takes exactly sixteen bytes.
 UploadId decode_upload_id(BytesView bytes);
-/// Eight bytes, the highest first.
+/// Appends eight bytes, big-endian.
 void append_number(Bytes& out, std::uint64_t number);
 std::uint64_t number_in(BytesView eight_bytes);
 

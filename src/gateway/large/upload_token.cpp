@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "gateway/large/checked.hpp"
+#include "gateway/large/checksum.hpp"
 #include "wire/msgpack_packer.hpp"
 #include "wire/msgpack_reader.hpp"
 

@@ -7,16 +7,16 @@
 
 namespace starling::gateway::large {
 
-/// How far an upload has come. The client carries it from call to call, so that any node can take the next one.
+/// An offset in an upload. The client carries it from call to call, so that any node can take the next one.
 struct UploadToken {
   UploadId upload;
   ring::Key key;  ///< of the value that it becomes
   std::uint64_t bytes{};
 };
 
-/// With a checksum, against typing errors.
+/// Encodes the token with a checksum.
 Bytes encode(const UploadToken& token);
-/// `invalid`, in words, for what encode() has not made.
+/// Fails with `invalid` for bytes that encode() did not make.
 Result<UploadToken> decode_upload_token(BytesView bytes);
 
 }  // namespace starling::gateway::large

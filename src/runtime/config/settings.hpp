@@ -32,6 +32,7 @@ struct Settings {
   } listen;
   struct {
     bool smaller_stores = true;
+    std::vector<std::string> allowed_hosts;
   } http;
   struct {
     std::string client;  ///< where others reach what is listened on; empty: there

@@ -97,6 +97,9 @@ std::vector<Key> address_keys() {
 std::vector<Key> http_keys() {
   return {
       key(
+          "http.allowed_hosts", ListForm{.word = "NAME,..."}, [](auto& s) -> auto& { return s.http.allowed_hosts; },
+          "Further host names that HTTP answers to, such as a proxy's. *.example.com allows all its subdomains."),
+      key(
           "http.smaller_stores", ChoiceForm<bool, KeyKind::flag>{{"true", true}, {"false", false}},
           [](auto& s) -> auto& { return s.http.smaller_stores; },
           "Enables the HTTP routes that are compatible with simpler stores: /put, /get, /set, /fetch and /query."),

@@ -34,6 +34,7 @@ void ClientConnection::refuse(const Error& error) {
 
 std::optional<std::string_view> ClientConnection::overdue(Instant now) {
   if (stream_.stalled(now) > reading_within) return "it does not read its answers";
+  if (stream_.closing() && unread_bytes() > 0) waiting_since_ = now;  // the goodbye follows the last answer
   if (stream_.closing())
     return now - waiting_since_ > goodbye_within ? std::optional("no answer to our goodbye") : std::nullopt;
   // While nothing is read of it, it is not the client that is late.
@@ -88,7 +89,8 @@ void ClientConnection::go_on() {
 
 void ClientConnection::after_change() {
   if (conversation_->has_output()) stream_.touch();
-  if (conversation_->closing() && !stream_.closing()) {
+  if (stream_.closing()) return;
+  if (conversation_->closing()) {
     waiting_since_ = loop_.now();
     stream_.close_when_sent();
   } else if (!conversation_->wants_input()) {

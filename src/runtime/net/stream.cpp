@@ -96,7 +96,7 @@ void Stream::on_read(const char* bytes, std::ptrdiff_t result) {
 
 void Stream::on_end() {
   uv_read_stop(tcp_.as_stream());
-  ended_ = !closing_ && owner_.on_end();
+  ended_ = closing_ ? !said_goodbye_ : owner_.on_end();
   if (!ended_) broke("the other side closed the connection");
 }
 
@@ -158,7 +158,7 @@ void Stream::on_written(std::ptrdiff_t result) {
   output_.clear();
   if (output_.capacity() > owner_.kept_output_bytes()) release(output_);
   owner_.on_taken(taken);
-  if (closing_) say_goodbye();
+  if (closing_ && !dirty_) say_goodbye();  // the owner may just have made its last output
 }
 
 void Stream::say_goodbye() {
@@ -201,7 +201,8 @@ std::size_t Stream::unacknowledged() const {
 links::Packets Stream::packets() const { return socket_ >= 0 ? packets_of(socket_) : links::Packets(); }
 
 Duration Stream::stalled(Instant now) {
-  const std::size_t waiting = waiting_bytes();
+  // The kernel takes more only when much of its buffer is free, so a slow reader shows only in what it acknowledges.
+  const std::size_t waiting = waiting_bytes() == 0 ? 0 : unacknowledged();
   if (waiting != last_waiting_bytes_ || waiting == 0) {
     last_waiting_bytes_ = waiting;
     last_progress_ = now;

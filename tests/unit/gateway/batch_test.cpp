@@ -75,7 +75,9 @@ TEST_CASE("one bad item refuses the whole batch before anything happens") {
         R"([1,3,"INVALID the keys are 1001; at most 1000 are allowed",null])");
   CHECK(client.asked.empty());
   client.call(4, "kv.mget", array(list(std::vector<Packed>(1000, bin("k")))));
-  CHECK(client.asked.size() == 1000);
+  int reads = 0;
+  for (; !client.asked.empty(); ++reads, client.send({})) client.answer_with(port::GetReply{});
+  CHECK(reads == 1000);
 }
 
 TEST_CASE("errors of items take the shape that the client chose") {

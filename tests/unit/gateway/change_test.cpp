@@ -85,7 +85,8 @@ TEST_CASE("a change of no node, or of what is no name, is refused in words") {
   CHECK(refused("cluster.remove", array(7)).contains("MALFORMED the nodes must be an array"));
   CHECK(refused("cluster.remove", array(array("a", 7))).contains("MALFORMED a node must be str or bin"));
   CHECK(refused("cluster.replace", array("a")).contains("MALFORMED this method takes 2 parameters"));
-  CHECK(refused("cluster.abort", array(map("dry_run", true))).contains("INVALID an abort moves nothing"));
+  CHECK(refused("cluster.abort", array(map("dry_run", true))).contains("INVALID cluster.abort has no dry run"));
+  CHECK(refused("repair.now", array(map("dry_run", true))).contains("INVALID repair.now has no dry run"));
   CHECK(refused("cluster.join", array("a", map("dry_run", 1))).contains("MALFORMED dry_run must be true or false"));
 }
 

@@ -12,6 +12,10 @@ namespace starling::gateway {
 /// The client's end of a conversation: sends text, and reads what comes back as text.
 template <class Session>
 struct ConversationClient {
+  template <class... Settings>
+  explicit ConversationClient(Settings... settings) : session(gateway, std::move(settings)...) {}
+
+  Gateway gateway;
   Session session;
   std::vector<Conversation::Asked> asked;
 

@@ -143,6 +143,7 @@ TEST_CASE("one item that is wrong refuses the batch before anything happens, and
   CHECK(has(bad_batch("/v1/batch/put", R"({"value":"1"})"), R"(has no \"key\")"));
   CHECK(has(bad_batch("/v1/batch/put", R"({"key":"a","valeu":"1"})"), "'valeu'"));
   CHECK(has(bad_batch("/v1/batch/delete", R"({"key":"a","context":"?"})"), "not base64"));
+  CHECK(has(bad_batch("/v1/batch/delete", R"({"items":["a"],"bucket":"b"})"), "options go in the address"));
   CHECK(has(bad_batch("/v1/batch/get?w=1", R"(["a"])"), "'w'"));
 }
 
@@ -151,7 +152,9 @@ TEST_CASE("a batch of a thousand is taken, and one more is refused") {
   for (int i = 0; i < 1000; ++i) lines += "{\"key\":\"" + std::to_string(i) + "\"}\n";
   HttpClient client;
   client.send(request("POST /v1/batch/get", "", lines));
-  CHECK(client.asked.size() == 1000);
+  int reads = 0;
+  for (; !client.asked.empty(); ++reads) client.answer_with(port::GetReply{});
+  CHECK(reads == 1000);
   CHECK(has(bad_batch("/v1/batch/get", lines + "{\"key\":\"more\"}"), "at most 1000 lines"));
   std::string numbers = "0";
   for (int i = 0; i < 1000; ++i) numbers += ",0";
@@ -167,7 +170,14 @@ TEST_CASE("answers that are many bytes in all are not gathered without end") {
   client.send(request("POST /v1/batch/get", "", R"(["a","b","c"])"));
   client.answer_with(port::GetReply{{Bytes(65 * 1024 * 1024, 'x')}, "c"});
   client.answer_with(port::GetReply{{"small"}, "c"});
-  const std::string answer = client.answer_with(port::Failure{{ErrorCode::unavailable, "too few"}, {}});
+  client.answer_with(port::Failure{{ErrorCode::unavailable, "too few"}, {}});
+  const std::string answer = client.send({});  // what follows the first value
   CHECK(has(answer, "OVERLOADED"));
   CHECK(has(answer, "UNAVAILABLE"));
+}
+
+TEST_CASE("the lines of a batch share one limit on their parts") {
+  std::string line = R"({"end":[0)";
+  for (int i = 0; i < 20'000; ++i) line += ",0";
+  CHECK(has(bad_batch("/v1/batch/put", line + "]}\n" + line + "]}\n"), "line 2 has more than 32768 parts"));
 }

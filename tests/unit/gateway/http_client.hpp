@@ -10,7 +10,7 @@
 namespace starling::gateway::http {
 
 struct HttpClient : ConversationClient<Session> {
-  explicit HttpClient(SessionSettings settings = {}) : ConversationClient{Session(std::move(settings)), {}} {}
+  explicit HttpClient(Settings settings = {}) : ConversationClient(std::move(settings)) {}
 };
 
 inline const port::PutReply written{.siblings = 1, .context = "c", .stand_ins = {}};

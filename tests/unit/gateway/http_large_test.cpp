@@ -3,9 +3,8 @@
 
 #include <algorithm>
 
-#include "gateway/http/json.hpp"
+#include "gateway/http/json/json.hpp"
 #include "gateway/large/chunks.hpp"
-#include "gateway/large/plain_view.hpp"
 #include "http_client.hpp"
 #include "store_node.hpp"
 
@@ -23,22 +22,13 @@ const Bytes film = noise(9'500'000);
 struct Server {
   gateway::StoreNode node;
   std::uint64_t uploads = 0;
-  gateway::large::Budget budget{};
-  std::optional<Error> refusal{};  ///< of all that begin
-  bool types_known = true;
-
-  Result<gateway::large::UploadId> new_upload() {
-    if (refusal) return std::unexpected(*refusal);
-    return gateway::large::UploadId{.begun = {1'700'000'000'000}, .chance = ++uploads};
-  }
+  std::string older_member{};
 
   /// What a client is answered that sends these bytes and reads all. Each time on a new connection.
   std::string ask(const std::string& bytes) {
-    HttpClient client({.own_names = {},
-                       .smaller_stores = true,
-                       .limits = {},
-                       .intake = {.new_upload = [this] { return new_upload(); }, .budget = &budget},
-                       .types_known = [this] { return types_known; }});
+    HttpClient client;
+    client.gateway.random = [this] { return ++uploads; };
+    client.gateway.older_member = [this](wire::Version) { return older_member; };
     std::string answer;
     std::string_view rest = bytes;
     while (!client.session.closing()) {
@@ -99,9 +89,9 @@ TEST_CASE("a value of any size is written and read like a small one") {
 
 TEST_CASE("where no large value may begin, its writer is told why, and nothing is written") {
   Server server;
-  server.refusal = {ErrorCode::unsupported, "node n3 is too old"};
+  server.older_member = "n3";
   for (const std::string& answer : {server.put("/v1/kv/film", film), server.ask(request("POST /v1/uploads?key=film"))})
-    CHECK(body_of(answer).find("node n3 is too old") != std::string::npos);
+    CHECK(body_of(answer).find("node n3 runs a release") != std::string::npos);
   CHECK(server.node.writes == 0);
   CHECK(status_of(server.put("/v1/kv/small", "text")) == 200);
 }
@@ -134,7 +124,7 @@ TEST_CASE("a download goes on where it was, if the value is still the same") {
 
 TEST_CASE("no type is stored while some node would show it to its clients") {
   Server server;
-  server.types_known = false;
+  server.older_member = "n3";
   server.put("/v1/kv/page", "<p>", "Content-Type: text/html\r\n");
   CHECK(server.node.read(*ring::Key::make({}, "page")).values == std::vector<Bytes>{"<p>"});
 }
@@ -151,9 +141,7 @@ TEST_CASE("a value comes back as the type that it was written with") {
   server.put("/v1/kv/form", "a=b", "Content-Type: application/x-www-form-urlencoded\r\n");
   CHECK(field_of(server.get("/v1/kv/form"), "Content-Type") == "text/plain; charset=utf-8");
 
-  port::ClientReply elsewhere = server.node.read(*ring::Key::make({}, "page"));
-  gateway::large::to_plain(elsewhere);
-  CHECK(std::get<port::GetReply>(elsewhere).values.front() == "<p>");
+  CHECK(has(server.get("/v1/kv/page", "Accept: application/json\r\n"), R"("values":["<p>"])"));
 }
 
 TEST_CASE("what looks like an envelope is stored and read as the bytes that it is") {
@@ -181,6 +169,8 @@ TEST_CASE("large siblings are named, and read one by one or all together") {
   const std::string path = values[0]["path"];
   CHECK(body_of(server.get(path)) == film);
   CHECK(body_of(server.get(path, "Range: bytes=0-9\r\n")) == film.substr(0, 10));
+  CHECK(status_of(server.get(path, "If-Match: \"other\"\r\n")) == 412);
+  CHECK(status_of(server.get(path, "If-None-Match: *\r\n")) == 304);
   CHECK(status_of(server.get(path + "x")) == 400);
 
   const std::string parts = server.get("/v1/kv/film", "Accept: multipart/mixed\r\n");
@@ -203,7 +193,7 @@ TEST_CASE("a condition that does not hold ends a large write before its body has
   server.put("/v1/kv/film", "there");
   const std::string begun = request("PUT /v1/kv/film", "If-None-Match: *\r\n", film).substr(0, 1'000'000);
   CHECK(status_of(server.ask(begun)) == 412);
-  CHECK(server.uploads > 0);
+  CHECK(server.uploads == 0);
   CHECK(status_of(server.put("/v1/kv/new", film, "If-None-Match: *\r\n")) == 200);
   CHECK(body_of(server.get("/v1/kv/new")) == film);
 }

@@ -2,7 +2,7 @@
 
 #include "http_client.hpp"
 
-#include "gateway/http/metrics.hpp"
+#include "gateway/http/codecs/metrics.hpp"
 
 using namespace starling;
 using namespace starling::gateway::http;
@@ -33,7 +33,7 @@ three_sum 1.5
 TEST_CASE("one answer has what was measured, the cluster and its repair") {
   HttpClient client;
   client.send(request("GET /metrics"));
-  REQUIRE(client.asked.size() == 3);
+  REQUIRE(client.asked.size() == 1);
   port::StatsReply stats;
   stats.metrics.push_back(port::gauge("starling_client_connections", "Open.", 5));
   CHECK(client.answer_with(std::move(stats)).empty());

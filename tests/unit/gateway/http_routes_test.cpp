@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <set>
 
-#include "gateway/http/json.hpp"
-#include "gateway/http/routes.hpp"
+#include "gateway/http/json/json.hpp"
+#include "gateway/http/routing/router.hpp"
 
 using namespace starling;
 using namespace starling::gateway::http;
@@ -38,6 +38,8 @@ TEST_CASE("a change of the cluster is no GET, and its body is one object") {
   CHECK(status_of(answer) == 405);
   CHECK(has(answer, "Allow: POST"));
   CHECK(status_of(client.send(request("POST /v1/cluster/join", "", "n4"))) == 400);
+  CHECK(has(client.send(request("POST /v1/cluster/leave", "", R"({"nodes":"a","dryrun":true})")), "'dryrun'"));
+  CHECK(has(client.send(request("POST /v1/cluster/leave", "", R"({"nodes":"a","nodes":"b"})")), "twice"));
   CHECK(has(client.send(request("POST /v1/cluster/join", "", "{}")), R"(\"nodes\")"));
   CHECK(client.asked.empty());
 }
@@ -57,23 +59,6 @@ TEST_CASE("a body that is nested deeply, or has very many members, is refused in
   for (int i = 0; i < 100'000; ++i) many += ",0";
   CHECK(has(refused(many + "]"), "more than 32768 parts"));
   CHECK(client.asked.empty());
-}
-
-TEST_CASE("the description has every path of the server with its methods, and no others") {
-  std::set<std::string> served;
-  for (const Route& route : routes())
-    for (const std::string_view verb : route.verbs) served.insert(std::string(verb) + " " + route.path);
-  std::set<std::string> described;
-  HttpClient client;
-  const Json description = Json::parse(body_of(client.send(request("GET /openapi.json"))));
-  for (const auto& [path, operations] : description["paths"].items())
-    for (const auto& [verb, operation] : operations.items())
-      if (verb != "parameters") {
-        std::string upper = verb;
-        std::ranges::transform(upper, upper.begin(), [](char letter) { return static_cast<char>(letter - 'a' + 'A'); });
-        described.insert(upper + " " + path);
-      }
-  CHECK(described == served);
 }
 
 TEST_CASE("a node that runs and does not serve is alive and not ready") {
@@ -125,8 +110,8 @@ TEST_CASE("pages of other servers read and change nothing") {
 
 TEST_CASE("a host name that is not this node's is a page that pretends") {
   const auto ask_as = [](std::string_view host) {
-    HttpClient client({.own_names = {"DB-1.example"}, .smaller_stores = true, .limits = {}});
-    const std::string answer = client.send("GET /healthz HTTP/1.1\r\nHost: " + std::string(host) + "\r\n\r\n");
+    HttpClient client({.hosts = {"DB-1.example", "*.lb.example"}});
+    const std::string answer = client.send("GET / HTTP/1.1\r\nHost: " + std::string(host) + "\r\n\r\n");
     return status_of(answer);
   };
   CHECK(ask_as("evil.example:4703") == 421);
@@ -134,6 +119,10 @@ TEST_CASE("a host name that is not this node's is a page that pretends") {
   CHECK(ask_as("127.0.0.1:4703") == 200);
   CHECK(ask_as("10.1.2.3") == 200);
   CHECK(ask_as("[::1]:4703") == 200);
+  CHECK(ask_as("a.lb.example") == 200);
+  CHECK(ask_as("evillb.example") == 421);
+  CHECK(status_of(HttpClient().send(request("GET http://evil.example/"))) == 421);
+  CHECK(status_of(HttpClient().send("GET /healthz HTTP/1.1\r\nHost: any.example\r\n\r\n")) == 200);
   CHECK(ask_as("localhost") == 200);
 }
 

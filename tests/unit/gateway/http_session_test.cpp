@@ -54,14 +54,15 @@ TEST_CASE("a client that asks first is told to go on, or why not, before it send
   CHECK(status_of(wrong.send(request("PUT /v1/kv/k?buket=b", asks))) == 400);
   CHECK(wrong.session.closing());
   HttpClient large;
-  CHECK(status_of(large.send(request("PUT /v1/kv/k", "Expect: 100-continue\r\nContent-Length: 8388609\r\n"))) == 413);
+  CHECK(status_of(large.send(request("POST /v1/batch/put", "Expect: 100-continue\r\nContent-Length: 8388609\r\n"))) ==
+        413);
   CHECK(large.session.closing());
 }
 
 TEST_CASE("a body without a declared length is refused where it grows too large") {
-  HttpClient client({.own_names = {}, .smaller_stores = true, .limits = {.head_bytes_max = 1000, .body_bytes_max = 4}});
-  const std::string answer =
-      client.send("PUT /v1/kv/k HTTP/1.1\r\nHost: [::1]\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nabcde\r\n");
+  HttpClient client;
+  const std::string answer = client.send(request("POST /v1/batch/put", "Transfer-Encoding: chunked\r\n") +
+                                         "800001\r\n" + std::string(0x800001, ' '));
   CHECK(status_of(answer) == 413);
   CHECK(client.session.closing());
 }
@@ -127,4 +128,31 @@ TEST_CASE("a client that closes its side with its last request is answered") {
   HttpClient gone_halfway;
   gone_halfway.send("GET /v1/kv/k HTT");
   CHECK(!gone_halfway.session.end(gone_halfway.asked));
+}
+
+TEST_CASE("broken chunks, bare CR and nameless headers are refused, whichever llhttp parses them") {
+  const std::string chunked = request("PUT /v1/kv/k", "Transfer-Encoding: chunked\r\n");
+  std::vector<std::string> broken{"GET /v1/kv/k HTTP/1.1\rX\r\n\r\n", "GET /v1/kv/k HTTP/1.1\r\n\rX\n"};
+  for (const char* body :
+       {"1\r\naXX0\r\n\r\n", "1\rXa\r\n0\r\n\r\n", "1\na\n0\n\n", "1 x\r\na\r\n0\r\n\r\n", "0\r\nIf-Match: *\r\n\r\n"})
+    broken.push_back(chunked + body);
+  for (const char* line : {":\r\n", "A : b\r\n", "A: b\rC: d\r\n", "A: b\r\n folded\r\n", "Host: twice\r\n"})
+    broken.push_back(request("PUT /v1/kv/k", line));
+  for (const std::string& bytes : broken) {
+    CAPTURE(bytes);
+    HttpClient client;
+    CHECK(status_of(client.send(bytes)) == 400);
+    CHECK((client.session.closing() && client.asked.empty()));
+  }
+  CHECK(status_of(HttpClient().send(request("PUT /v1/kv/k", "Transfer-Encoding: gzip, chunked\r\n"))) == 501);
+  for (const std::string& endless : {std::string(40'000, '\n'), chunked + "1;" + std::string(40'000, 'x')})
+    CHECK(status_of(HttpClient().send(endless)) == 431);
+}
+
+TEST_CASE("raw UTF-8 in the target, bare LF in the head, chunk extensions and trailers are accepted") {
+  HttpClient client;
+  client.gateway.wall_time = [] { return WallTime{784'111'777'000}; };
+  client.send("\r\nPUT /v1/kv/São HTTP/1.1\nTransfer-Encoding: Chunked\n\n1;a=b\r\nv\r\n0\r\nX-Sum: 1\r\n\r\n");
+  CHECK(client.newest<port::PutRequest>().key.key() == "São");
+  CHECK(field_of(client.answer_with(written), "Date") == "Sun, 06 Nov 1994 08:49:37 GMT");
 }

@@ -55,9 +55,9 @@ TEST_CASE("no page makes a browser write with a GET") {
   const std::string browser = "User-Agent: Mozilla/5.0 (X11; Linux x86_64) Gecko/20100101 Firefox/128.0\r\n";
   CHECK(status_of(refused("GET /put?key=a&value=1", browser + "Sec-Fetch-Site: cross-site\r\n")) == 403);
   CHECK(status_of(refused("GET /put?key=a&value=1", browser)) == 403);
-  HttpClient typed;
-  typed.send(request("GET /put?key=a&value=1", browser + "Sec-Fetch-Site: none\r\n"));
-  CHECK(typed.asked.size() == 1);
+  HttpClient own_page;
+  own_page.send(request("GET /put?key=a&value=1", browser + "Sec-Fetch-Site: same-origin\r\n"));
+  CHECK(own_page.asked.size() == 1);
   HttpClient program;
   program.send(request("GET /put?key=a&value=1", "User-Agent: curl/8.0\r\n"));
   CHECK(program.asked.size() == 1);
@@ -163,10 +163,19 @@ TEST_CASE("what is no such pair refuses the whole request, and is named") {
 
 TEST_CASE("a switch turns the paths of smaller stores off, and says so") {
   for (const char* line : {"GET /put?key=a&value=1", "GET /get?key=a", "PUT /set", "GET /fetch", "POST /query"}) {
-    HttpClient client({.own_names = {}, .smaller_stores = false, .limits = {}});
+    HttpClient client({.smaller_stores = false});
     const std::string answer = client.send(request(line));
     CHECK(status_of(answer) == 404);
     CHECK(has(answer, "http.smaller_stores"));
     CHECK(client.asked.empty());
   }
+}
+
+TEST_CASE("a /put with w=one reads from one replica when there is no quorum") {
+  HttpClient client;
+  client.send(request("GET /put?key=a&value=1&w=one"));
+  client.answer_with(too_few);
+  CHECK(client.newest<port::GetRequest>().r.kind == port::QuorumLevel::Kind::one);
+  client.answer_with(port::GetReply{{"old"}, "seen"});
+  CHECK(field_of(client.answer_with(replaced), "Cache-Control") == "no-store");
 }

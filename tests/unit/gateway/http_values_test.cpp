@@ -173,3 +173,20 @@ TEST_CASE("a slip in the address is refused, and named") {
   CHECK(has(bad_request("DELETE /v1/kv/k", "Starling-Context: ?\r\n"), "BAD_CONTEXT"));
   CHECK(has(bad_request("DELETE /v1/kv/" + std::string(4097, 'k')), "4096"));
 }
+
+TEST_CASE("a value is wrapped only for a client that prefers JSON, and never with raw") {
+  for (const std::string accept : {"application/json, text/plain, */*", "application/json;q=0", "text/html"})
+    CHECK(body_of(read_answer({{"a"}, "c"}, "Accept: " + accept + "\r\n")) == "a");
+  CHECK(has(read_answer({{"a"}, "c"}, "Accept: Application/JSON, */*; q=0.5\r\n"), "\"values\""));
+  CHECK(field_of(read_answer({{"a"}, "c"}), "Vary") == "Accept");
+  HttpClient client;
+  client.send(request("GET /v1/kv/k?raw", "Accept: application/json\r\n") + request("GET /get?key=k&raw=1"));
+  CHECK(body_of(client.answer_with(port::GetReply{{"a"}, "c"})) == "a");
+  CHECK(status_of(client.answer_with(port::GetReply{{"a", "b"}, "c"})) == 409);
+}
+
+TEST_CASE("a weak ETag satisfies If-None-Match but not If-Match") {
+  const std::string weak = "W/" + field_of(read_answer({{"a"}, "c"}), "ETag") + "\r\n";
+  CHECK(status_of(read_answer({{"a"}, "c"}, "If-None-Match: \"x\", " + weak)) == 304);
+  CHECK(status_of(read_answer({{"a"}, "c"}, "If-Match: " + weak)) == 412);
+}

@@ -17,14 +17,8 @@ namespace {
 /// A client beside a node that answers at once.
 struct Beside {
   StoreNode node;
-  large::Budget budget{};
-  std::optional<Error> refusal{};  ///< of uploads that begin
-  TestClient client{{}, {.new_upload = [this] { return new_upload(); }, .budget = &budget}};
+  TestClient client;
 
-  Result<large::UploadId> new_upload() const {
-    if (refusal) return std::unexpected(*refusal);
-    return large::UploadId{.begun = {1'700'000'000'000}, .chance = 7};
-  }
   /// The last two items of the response.
   msgpack::object_handle answer(std::string_view method, const Packed& params) {
     client.call(1, method, params);
@@ -182,8 +176,8 @@ TEST_CASE("an upload that was aborted is over") {
 
 TEST_CASE("no upload begins where the node refuses it") {
   Beside beside;
-  beside.refusal = {ErrorCode::unsupported, "node n3 is too old"};
-  CHECK(beside.text("kv.upload_begin", array("film")) == R"([1,1,"UNSUPPORTED node n3 is too old",null])");
+  beside.client.gateway.older_member = [](wire::Version) { return "n3"; };
+  CHECK(beside.text("kv.upload_begin", array("film")).starts_with(R"([1,1,"UNSUPPORTED node n3 runs a release)"));
   CHECK(beside.node.writes == 0);
 }
 

@@ -2,12 +2,9 @@
 
 #include <algorithm>
 
+#include "channel_client.hpp"
 #include "gateway/large/chunks.hpp"
-#include "gateway/large/commit.hpp"
-#include "gateway/large/sweep.hpp"
-#include "gateway/large/upload.hpp"
 #include "ring/reserved_bucket.hpp"
-#include "store_node.hpp"
 
 using namespace starling;
 using namespace starling::gateway;
@@ -16,34 +13,9 @@ using namespace starling::gateway::large;
 namespace {
 
 constexpr std::uint64_t hour = 3'600'000;
-constexpr WallTime start{1'700'000'000'000};
 
-UploadToken uploaded(StoreNode& node, std::uint64_t chance, std::size_t size) {
-  Budget budget;
-  Upload upload({.upload = {.begun = start, .chance = chance}, .key = ring::Key::make("", "film").value(), .bytes = 0},
-                {}, Upload::Start::fresh, budget);
-  node.serve(upload);
-  for (std::size_t left = size; left > 0; node.serve(upload)) {
-    const std::size_t taken = std::min(left, upload.wants());
-    upload.write(Bytes(taken, static_cast<char>(chance)));
-    left -= taken;
-  }
-  upload.end();
-  node.serve(upload);
-  return upload.outcome()->value();
-}
-
-void commit(StoreNode& node, const UploadToken& token, std::optional<Bytes> context = {}) {
-  Commit commit(token, {.context = std::move(context)}, {});
-  node.serve(commit);
-  REQUIRE(std::holds_alternative<port::PutReply>(*commit.outcome()));
-}
-
-std::uint64_t sweep(StoreNode& node, std::uint64_t hours_later) {
-  Sweep sweep({start.unix_ms + hours_later * hour});
-  node.serve(sweep);
-  CHECK(sweep.done());
-  return sweep.cleared();
+std::uint64_t sweep(TinyStore& node, std::uint64_t hours_later) {
+  return node.run<Done>("uploads.sweep", op::Sweep{{TinyStore::start.unix_ms + hours_later * hour}}).value().count;
 }
 
 /// Keys of the reserved bucket that have a value.
@@ -52,13 +24,13 @@ std::size_t left_behind(const StoreNode& node) {
       node.keys, [](const auto& one) { return one.first.starts_with(ring::reserved_bucket) && !one.second.empty(); }));
 }
 
-constexpr std::size_t large_size = 9 * 1024 * 1024 + 1;
+constexpr std::size_t large_size = 36 * TinyStore::chunk + 1;
 
 }  // namespace
 
 TEST_CASE("an upload that was left alone goes after a day, and leaves nothing") {
-  StoreNode node;
-  uploaded(node, 1, 40 * chunk_bytes + 5);
+  TinyStore node;
+  node.upload(noise(40 * TinyStore::chunk + 5));
   for (const std::uint64_t hours : {1, 12, 23}) CHECK(sweep(node, hours) == 0);
   CHECK(left_behind(node) == 43);
   CHECK(sweep(node, 25) == 0);
@@ -69,19 +41,19 @@ TEST_CASE("an upload that was left alone goes after a day, and leaves nothing") 
 }
 
 TEST_CASE("a value that is there keeps its chunks, for years") {
-  StoreNode node;
-  commit(node, uploaded(node, 1, large_size));
+  TinyStore node;
+  REQUIRE(node.commit(node.upload(noise(large_size))));
   const std::size_t before = left_behind(node);
   for (const std::uint64_t hours : {1, 30, 40, 10'000, 20'000}) CHECK(sweep(node, hours) == 0);
   CHECK(left_behind(node) == before);
 }
 
 TEST_CASE("the chunks of a value that was replaced go an hour after that was seen, the new ones stay") {
-  StoreNode node;
-  const UploadToken first = uploaded(node, 1, large_size);
-  commit(node, first);
-  const UploadToken second = uploaded(node, 2, large_size);
-  commit(node, second, node.read(first.key).context);
+  TinyStore node;
+  const UploadToken first = node.upload(noise(large_size));
+  REQUIRE(node.commit(first));
+  const UploadToken second = node.upload(noise(large_size));
+  REQUIRE(node.commit(second, {.replace = true}));
   CHECK(sweep(node, 2) == 0);
   CHECK(sweep(node, 4) == 1);
   CHECK(node.read(key_of_chunk(first.upload, 0)).values.empty());
@@ -90,14 +62,14 @@ TEST_CASE("the chunks of a value that was replaced go an hour after that was see
 }
 
 TEST_CASE("siblings all keep their chunks") {
-  StoreNode node;
-  for (const std::uint64_t chance : {1, 2}) commit(node, uploaded(node, chance, large_size));
+  TinyStore node;
+  for (int twice = 0; twice < 2; ++twice) REQUIRE(node.commit(node.upload(noise(large_size))));
   for (const std::uint64_t hours : {2, 4, 50}) CHECK(sweep(node, hours) == 0);
 }
 
 TEST_CASE("nothing is decided while a replica is away") {
-  StoreNode node;
-  const UploadToken token = uploaded(node, 1, large_size);
+  TinyStore node;
+  const UploadToken token = node.upload(noise(large_size));
   node.trouble = [&](const port::ClientRequest& request) -> std::optional<Error> {
     const auto* get = std::get_if<port::GetRequest>(&request);
     if (get == nullptr || get->key != token.key) return std::nullopt;
@@ -112,8 +84,8 @@ TEST_CASE("nothing is decided while a replica is away") {
 
 TEST_CASE("a look that breaks off anywhere is made up for by later ones") {
   for (int broken = 0; broken < 400; broken += 7) {
-    StoreNode node;
-    uploaded(node, 1, 40 * chunk_bytes);
+    TinyStore node;
+    node.upload(noise(40 * TinyStore::chunk));
     sweep(node, 25);
     int asked = 0;
     node.trouble = [&](const port::ClientRequest&) -> std::optional<Error> {
@@ -128,19 +100,17 @@ TEST_CASE("a look that breaks off anywhere is made up for by later ones") {
 }
 
 TEST_CASE("an aborted upload is marked at the next look, and goes an hour later") {
-  StoreNode node;
-  Abort abort(uploaded(node, 1, chunk_bytes), {});
-  node.serve(abort);
+  TinyStore node;
+  REQUIRE(node.abort(node.upload(noise(TinyStore::chunk))));
   CHECK(sweep(node, 1) == 0);
   CHECK(sweep(node, 3) == 1);
   CHECK(left_behind(node) == 0);
 }
 
 TEST_CASE("aborting what is committed takes nothing from it") {
-  StoreNode node;
-  const UploadToken token = uploaded(node, 1, large_size);
-  commit(node, token);
-  Abort abort(token, {});
-  node.serve(abort);
+  TinyStore node;
+  const UploadToken token = node.upload(noise(large_size));
+  REQUIRE(node.commit(token));
+  REQUIRE(node.abort(token));
   for (const std::uint64_t hours : {1, 3, 30, 50}) CHECK(sweep(node, hours) == 0);
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <map>
 #include <optional>
@@ -8,7 +9,6 @@
 #include <vector>
 
 #include "base/random.hpp"
-#include "gateway/large/errand.hpp"
 #include "port/client.hpp"
 
 namespace starling::gateway {
@@ -31,20 +31,17 @@ struct StoreNode {
   };
   std::map<Bytes, std::vector<Sibling>> keys;
   std::uint64_t writes = 0;
+  std::size_t requests = 0;
   /// What a request is answered in place of its due.
   std::function<std::optional<Error>(const port::ClientRequest&)> trouble;
 
   port::ClientReply answer(port::ClientRequest request) {
+    ++requests;
     if (trouble)
       if (auto error = trouble(request)) return port::Failure{*std::move(error), {}};
     if (auto* get = std::get_if<port::GetRequest>(&request)) return read(get->key);
-    return write(std::get<port::PutRequest>(std::move(request)));
-  }
-
-  /// Until the errand asks no more.
-  void serve(large::Errand& errand) {
-    for (auto asks = errand.take_asks(); !asks.empty(); asks = errand.take_asks())
-      for (auto& ask : asks) errand.on_reply(ask.id, answer(std::move(ask.request)));
+    if (auto* put = std::get_if<port::PutRequest>(&request)) return write(std::move(*put));
+    return std::visit([](const auto& other) -> port::ClientReply { return canned(other); }, request);
   }
 
   port::GetReply read(const ring::Key& key) {
@@ -54,13 +51,29 @@ struct StoreNode {
   }
 
  private:
+  static port::ScanReply canned(const port::ScanRequest&) { return {{{"k", {"v"}, "c"}}, ""}; }
+  static port::StatusReply canned(const port::StatusRequest&) { return {.ready = true}; }
+  static port::MembersReply canned(const port::MembersRequest&) { return {}; }
+  static port::RingReply canned(const port::RingRequest&) { return {}; }
+  static port::InfoReply canned(const port::InfoRequest&) { return {}; }
+  static port::StatsReply canned(const port::StatsRequest&) { return {}; }
+  static port::InitReply canned(const port::InitRequest&) { return {}; }
+  static port::RepairStatusReply canned(const port::RepairStatusRequest&) { return {}; }
+  static port::RepairNowReply canned(const port::RepairNowRequest&) { return {}; }
+  static port::ChangeReply canned(const port::ChangeRequest&) { return {}; }
+  static port::BackupReply canned(const port::BackupScanRequest&) { return {}; }
+  static port::BackupReply canned(const port::BackupGetRequest&) { return {}; }
+  static port::PutReply canned(const port::ClientRequest&) { return {}; }
+
   port::PutReply write(port::PutRequest put) {
     auto& siblings = keys[put.key.bytes];
     const bool repeated = std::ranges::any_of(
         siblings, [&](const Sibling& one) { return put.request_id != 0 && one.request == put.request_id; });
     if (!repeated) {
       if (put.context)
-        std::erase_if(siblings, [&](const Sibling& one) { return one.number <= std::stoull(*put.context); });
+        std::erase_if(siblings, [&](const Sibling& one) {
+          return one.number <= std::strtoull(put.context->c_str(), nullptr, 10);
+        });
       if (put.tombstone) siblings.clear();
       if (!put.tombstone) siblings.push_back({std::move(put.value), ++writes, put.request_id});
     }

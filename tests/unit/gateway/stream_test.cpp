@@ -84,9 +84,10 @@ TEST_CASE("bytes mean the same however they are cut") {
     }
   }
   stream += "\xc1 and what follows is not looked at";
-  const SessionLimits unhurried{.in_flight_pause = 1000};
+  const ChannelLimits unhurried{.in_flight_pause = 1000};
   TestClient whole(unhurried);
   whole.send(stream);
+  const Bytes output = whole.take_bytes();
   for (std::size_t piece_max : {1UL, 3UL, 100UL}) {
     TestClient cut(unhurried);
     for (std::size_t at = 0; at < stream.size();) {
@@ -96,12 +97,7 @@ TEST_CASE("bytes mean the same however they are cut") {
     }
     CHECK(cut.session.closing());
     CHECK(cut.asked.size() == whole.asked.size());
-    Bytes output;
-    whole.session.take_output(output);
-    whole.session.wrote(output.size());
     CHECK(cut.take_bytes() == output);
-    whole = TestClient(unhurried);
-    whole.send(stream);
   }
 }
 

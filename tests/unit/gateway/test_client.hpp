@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "gateway/session.hpp"
+#include "gateway/msgpack/session.hpp"
 #include "wire/msgpack_packer.hpp"
 
 /// The client's end of a Session: packs what is sent, and shows what comes back as readable text,
@@ -96,11 +96,11 @@ inline void show(std::ostream& out, const msgpack::object& value) {
 }
 
 struct TestClient {
+  Gateway gateway;
   Session session;
   std::vector<Session::Asked> asked;
 
-  explicit TestClient(const SessionLimits& limits = {}, large::Intake intake = {})
-      : session(limits, std::move(intake)) {}
+  explicit TestClient(const ChannelLimits& limits = {}) : session(gateway, limits) {}
 
   void send(BytesView bytes) { session.feed(bytes, asked); }
   void call(std::uint64_t msgid, std::string_view method, const Packed& params) {

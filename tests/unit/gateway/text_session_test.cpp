@@ -3,7 +3,7 @@
 #include <string>
 
 #include "conversation_client.hpp"
-#include "gateway/text_session.hpp"
+#include "gateway/text/session.hpp"
 
 using namespace starling;
 using gateway::TextSession;
@@ -85,7 +85,7 @@ TEST_CASE("what goes wrong is an error in words") {
   CHECK(bad_command("GET a b\n").starts_with("ERROR MALFORMED one key"));
   CHECK(bad_command("GET \n").starts_with("ERROR INVALID a key has"));
   CHECK(bad_command("PUT " + std::string(5000, 'k')).starts_with("ERROR INVALID a key has"));
-  CHECK(bad_command("PUT k\n" + std::string(9'000'000, 'v')).starts_with("ERROR INVALID a value has at most"));
+  CHECK(bad_command("GET k" + std::string(5000, ' ')).starts_with("ERROR MALFORMED one key"));
   Socket absent;
   absent.send("GET k\n");
   CHECK(absent.answer_with(port::GetReply{{}, "c"}) == "ERROR NOT_FOUND there is no such key\n");

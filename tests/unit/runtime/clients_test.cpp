@@ -9,7 +9,7 @@
 
 #include "free_address.hpp"
 #include "gateway/http/session.hpp"
-#include "gateway/session.hpp"
+#include "gateway/msgpack/session.hpp"
 #include "runtime/net/sockaddr.hpp"
 
 using namespace starling;
@@ -21,8 +21,8 @@ namespace {
 struct Port final : EventSink {
   explicit Port(ClientLimits limits = {})
       : log(port::Severity::error, LogFormat::text, ""), clients(loop, writes, *this, log, 1, limits) {
-    REQUIRE(clients.listen(address, "clients", [] { return std::make_unique<gateway::Session>(); }));
-    REQUIRE(clients.listen(http, "HTTP", [] { return std::make_unique<gateway::http::Session>(); }));
+    REQUIRE(clients.listen(address, "clients", [this] { return std::make_unique<gateway::Session>(shared); }));
+    REQUIRE(clients.listen(http, "HTTP", [this] { return std::make_unique<gateway::http::Session>(shared); }));
   }
   void handle(port::Event&& event) override { asked.push_back(std::get<port::ClientAsked>(std::move(event)).token); }
   void turn() {
@@ -44,6 +44,7 @@ struct Port final : EventSink {
   Address http = free_address();
   StreamQueue writes{loop};
   Log log;
+  gateway::Gateway shared;
   Clients clients;
   std::vector<port::ClientToken> asked;
   bool answering = true;

@@ -1,0 +1,118 @@
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/slot_table.hpp"
+#include "gateway/gateway.hpp"
+#include "gateway/task.hpp"
+
+namespace starling::gateway {
+
+struct ChannelLimits {
+  /// Core requests in flight, and their bytes, at which further operations have to wait.
+  std::uint32_t in_flight_pause = 64;
+  std::size_t in_flight_pause_bytes = 16 * 1024 * 1024;
+  /// Unread output at which further operations and downloads have to wait.
+  std::size_t output_pause_bytes = 1024 * 1024;
+  /// Unread and gathered output beyond which reads fail with OVERLOADED.
+  std::size_t output_bytes_max = 64 * 1024 * 1024;
+};
+
+/// The protocol's side of a channel. Its functions may be called from within any call of the channel.
+class Receiver {
+ public:
+  struct Buffers {
+    std::size_t input{};
+    std::size_t gathered{};  ///< encoded parts that wait for their result
+    std::size_t unread{};
+  };
+
+  virtual ~Receiver() = default;
+  /// Takes the result of an operation, exactly once.
+  virtual void on_result(const Call& call, Outcome&& outcome) = 0;
+  /// Takes an item of a batch, with its index, or the next part of a stream.
+  virtual void on_part(const Call&, std::size_t, Outcome&&) {}
+  virtual Buffers buffers() const { return {}; }
+};
+
+/// A request for the core. Channel::reply() takes its id back.
+struct Asked {
+  std::uint64_t id{};
+  port::ClientRequest request;
+};
+
+/// The entry point of the gateway, for one caller: authorises operations, admits them against the node's budget, and
+/// runs them as core requests. Does no I/O. The driver calls poll() after submitting, and whenever has_work().
+class Channel {
+ public:
+  Channel(Gateway& gateway, Caller caller, Receiver& receiver, const ChannelLimits& limits = {});
+  ~Channel();
+  Channel(const Channel&) = delete;
+  Channel& operator=(const Channel&) = delete;
+
+  void submit(Operation&& operation, std::uint64_t tag = 0);
+  /// Continues the value of the last streamed operation. Ignored if that has ended.
+  void write(BytesView bytes, bool last);
+  bool wants_body() const { return streaming_ != nullptr && streaming_->wants_body(); }
+
+  /// Resumes downloads, and appends the requests that the core has to serve.
+  void poll(std::vector<Asked>& asked);
+  bool has_work() const { return !requests_.empty() || can_resume(); }
+  /// Takes the core's reply to a request, in any order.
+  void reply(std::uint64_t id, port::ClientReply&& reply);
+
+  /// Returns whether the connection's window allows another operation; with `half`, whether half of it is free.
+  bool has_capacity(bool half = false) const {
+    return in_flight() < limits_.in_flight_pause / (half ? 2 : 1) && held_ < limits_.in_flight_pause_bytes &&
+           may_read();
+  }
+  std::size_t in_flight() const { return pending_.size() + blocked_.size(); }
+  /// Charges the budget with the current size of the receiver's buffers.
+  void account();
+  /// Fails with OVERLOADED if the budget does not allow so many more bytes.
+  Result<> admit(std::size_t bytes) const;
+
+  Gateway& gateway() const { return gateway_; }
+  const ChannelLimits& limits() const { return limits_; }
+
+ private:
+  friend class Task;
+
+  struct Pending {
+    Call call;
+    std::size_t bytes{};
+    bool reads{};                      ///< the size of its reply is unknown
+    std::unique_ptr<Task::Step> step;  ///< null: the reply is the operation's result
+  };
+
+  Result<> authorize(const Operation& operation) const;
+  Result<> authorize(const Method& method, std::optional<BytesView> bucket) const;
+  void send(port::ClientRequest&& request, Pending&& pending);
+  void hold(std::size_t bytes);
+  void release(std::size_t bytes);
+  Result<> admit_output(std::size_t bytes) const;
+  Outcome outcome_of(port::ClientReply&& reply) const;
+  bool may_read() const;
+  bool can_resume() const;
+  void reap();
+
+  Gateway& gateway_;
+  Caller caller_;
+  Receiver& receiver_;
+  ChannelLimits limits_;
+  std::vector<Asked> requests_;
+  std::list<Task> tasks_;
+  SlotTable<Pending> pending_{0};
+  std::vector<Task*> blocked_;  ///< wait for the client to read, oldest first
+  Task* streaming_{};
+  std::size_t downloads_{};  ///< resumed and not blocked again
+  std::size_t reads_{};
+  std::size_t held_{};      ///< bytes of operations
+  std::size_t buffered_{};  ///< bytes of the receiver
+};
+
+}  // namespace starling::gateway

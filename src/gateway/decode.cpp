@@ -1,0 +1,178 @@
+#include "gateway/decode.hpp"
+
+#include <cstdint>
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "gateway/arguments.hpp"
+#include "port/every_bucket.hpp"
+#include "ring/member.hpp"
+#include "ring/ring.hpp"
+#include "wire/msgpack_reader.hpp"
+
+namespace starling::gateway {
+
+namespace {
+
+std::optional<ErrorShape> error_shape(Arguments& arguments) {
+  const auto shape = arguments.bytes_option("errors");
+  if (!shape) return std::nullopt;
+  if (*shape != "map" && *shape != "string")
+    arguments.fail(ErrorCode::invalid,
+                   fmt::format("errors must be 'string' or 'map', not {}", gateway::quoted(*shape)));
+  return *shape == "map" ? ErrorShape::map : ErrorShape::string;
+}
+
+Options decode_options(Arguments& arguments) {
+  Options options;
+  for (const auto& [name, encoded] : arguments.options()) {
+    if (name == "r") options.r = arguments.level(name);
+    if (name == "w") options.w = arguments.level(name);
+    if (name == "timeout_ms") options.timeout = arguments.timeout();
+    if (name == "request_id") options.request_id = arguments.request_id();
+    if (name == "sloppy") options.sloppy = arguments.flag(name);
+    if (name == "trace") options.trace = arguments.flag(name);
+    if (name == "large") options.large = arguments.flag(name);
+    if (name == "keys_only") options.keys_only = arguments.flag(name);
+    if (name == "errors") options.errors = error_shape(arguments);
+  }
+  return options;
+}
+
+template <class T>
+T value_or_fail(Arguments& arguments, Result<T> result) {
+  if (result) return *std::move(result);
+  arguments.fail(result.error().code, std::move(result.error().message));
+  return {};
+}
+
+op::Put put_item(Arguments& arguments, BytesView encoded) {
+  const auto parts = arguments.items(encoded, "an item [key, value, context?]", 3);
+  if (parts.size() < 2) {
+    arguments.fail(ErrorCode::malformed, "an item of kv.mput is [key, value, context?]");
+    return {};
+  }
+  op::Put put{.key = arguments.key(parts[0]), .value = arguments.value(parts[1])};
+  if (parts.size() == 3 && !wire::Reader(parts[2]).nil()) put.context = arguments.bytes(parts[2], "a context");
+  return put;
+}
+
+op::Scan page_of(Arguments& arguments, BytesView bucket) {
+  return {
+      .bucket = Bytes(bucket),
+      .prefix = arguments.bytes_option("prefix").value_or(Bytes()),
+      .cursor = arguments.bytes_option("cursor").value_or(Bytes()),
+      .limit = static_cast<std::uint32_t>(arguments.number("limit", 1, arguments.limits().items, scan_items_default))};
+}
+
+large::UploadToken upload_of(Arguments& arguments) {
+  return value_or_fail(arguments, large::decode_upload_token(arguments.bytes(arguments.positional(0), "an upload")));
+}
+
+}  // namespace
+
+Result<Operation> decode(const Method& method, BytesView params) {
+  Arguments arguments(params, method);
+  Operation operation{.method = &method, .options = decode_options(arguments), .action = method.decode(arguments)};
+  if (arguments.error()) return std::unexpected(*arguments.error());
+  return operation;
+}
+
+Action decode_get(Arguments& arguments) { return op::Get{arguments.key(arguments.positional(0))}; }
+
+Action decode_put(Arguments& arguments) {
+  return op::Put{.key = arguments.key(arguments.positional(0)),
+                 .value = arguments.value(arguments.positional(1)),
+                 .context = arguments.bytes_option("context")};
+}
+
+Action decode_delete(Arguments& arguments) {
+  return op::Put{
+      .key = arguments.key(arguments.positional(0)), .context = arguments.bytes_option("context"), .tombstone = true};
+}
+
+Action decode_mget(Arguments& arguments) {
+  op::Batch batch;
+  for (const BytesView key : arguments.items(arguments.positional(0), "the keys", arguments.limits().items))
+    batch.items.emplace_back(op::Get{arguments.key(key)});
+  return batch;
+}
+
+Action decode_mput(Arguments& arguments) {
+  op::Batch batch;
+  for (const BytesView item : arguments.items(arguments.positional(0), "the items", arguments.limits().items))
+    batch.items.emplace_back(put_item(arguments, item));
+  return batch;
+}
+
+Action decode_scan(Arguments& arguments) {
+  op::Scan scan = page_of(arguments, arguments.bytes_option("bucket").value_or(Bytes()));
+  // Bucket and prefix are valid if some key could have them.
+  value_or_fail(arguments, ring::Key::make(scan.bucket, scan.prefix.empty() ? BytesView("any") : scan.prefix));
+  return scan;
+}
+
+Action decode_scan_all(Arguments& arguments) { return page_of(arguments, port::every_bucket); }
+
+Action decode_read(Arguments& arguments) {
+  const BytesView handle = arguments.bytes(arguments.positional(0), "a handle");
+  const std::uint64_t offset = arguments.natural(arguments.positional(1), "an offset", integer_max);
+  const std::uint64_t length = arguments.natural(arguments.positional(2), "a length", arguments.limits().bytes);
+  return op::Read{value_or_fail(arguments, large::decode_manifest(handle)), offset, length};
+}
+
+Action decode_upload_begin(Arguments& arguments) { return op::UploadBegin{arguments.key(arguments.positional(0))}; }
+
+Action decode_upload_write(Arguments& arguments) {
+  return op::UploadWrite{upload_of(arguments), arguments.value(arguments.positional(1))};
+}
+
+Action decode_upload_find(Arguments& arguments) { return op::UploadFind{upload_of(arguments)}; }
+
+Action decode_upload_commit(Arguments& arguments) {
+  return op::UploadCommit{upload_of(arguments), {.key = {}, .context = arguments.bytes_option("context")}};
+}
+
+Action decode_upload_abort(Arguments& arguments) { return op::UploadAbort{upload_of(arguments)}; }
+
+Action decode_backup_read(Arguments& arguments) {
+  op::Scan page = page_of(arguments, {});
+  const auto partition = arguments.natural(arguments.positional(0), "the partition", ring::partitions_max - 1);
+  return op::Direct{port::BackupScanRequest{{static_cast<std::uint16_t>(partition)},
+                                            std::move(page.cursor),
+                                            page.limit,
+                                            arguments.level("r"),
+                                            arguments.timeout()}};
+}
+
+Action decode_backup_write(Arguments& arguments) {
+  auto key =
+      value_or_fail(arguments, ring::Key::from_bytes(Bytes(arguments.bytes(arguments.positional(0), "the key"))));
+  const BytesView state = arguments.bytes(arguments.positional(1), "the state");
+  const Options options = decode_options(arguments);
+  const auto rewind = static_cast<std::uint32_t>(arguments.number("rewind", 1, integer_max >> 32, 0));
+  const bool beside = arguments.flag("beside");
+  if (rewind == 0)
+    return op::Direct{port::RestoreRequest{std::move(key), Bytes(state), options.w, options.timeout}, state.size()};
+  return op::Direct{port::RewindRequest{std::move(key), Bytes(state), rewind - 1, beside, options.w, options.timeout,
+                                        options.request_id},
+                    state.size()};
+}
+
+Action decode_init(Arguments& arguments) {
+  port::InitRequest init;
+  for (const BytesView peer : arguments.items(arguments.positional(0), "the founding peers", ring::members_max))
+    init.peers.push_back(arguments.address(peer));
+  return op::Direct{std::move(init)};
+}
+
+Action decode_repair_now(Arguments& arguments) {
+  port::RepairNowRequest now;
+  if (!arguments.option("partition").empty())
+    now.partition =
+        PartitionId{static_cast<std::uint16_t>(arguments.number("partition", 0, ring::partitions_max - 1, 0))};
+  return op::Direct{now};
+}
+
+}  // namespace starling::gateway

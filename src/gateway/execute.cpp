@@ -1,0 +1,194 @@
+#include "gateway/execute.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/ensure.hpp"
+#include "gateway/batch.hpp"
+#include "gateway/large/commit.hpp"
+#include "gateway/large/download.hpp"
+#include "gateway/large/find_end.hpp"
+#include "gateway/large/sweep.hpp"
+#include "gateway/large/upload.hpp"
+#include "gateway/requests.hpp"
+
+namespace starling::gateway {
+
+namespace {
+
+using large::UploadToken;
+
+/// A write that reads first, or whose value is streamed, large or already uploaded.
+class Write final : public Task::State {
+ public:
+  Write(Task& task, op::Put put) : task_(task), put_(std::move(put)) {}
+
+  /// Stores the task's body: in one piece if it ends within `gathered_max` bytes, else through an upload.
+  void from_body(std::size_t gathered_max) {
+    task_.await_body(gathered_max + 1, [this] { check([this] { store_body(); }); });
+  }
+
+  void from_upload(const UploadToken& token) {
+    put_.key = token.key;
+    check([this, token] { commit(token); });
+  }
+
+ private:
+  /// Evaluates the precondition. The write replaces only what was read: a concurrent write stays, as a sibling.
+  void check(const Then<>& then) {
+    if (!reads_first(put_)) return then();
+    read_for_write(task_, put_, [this, then](port::ClientReply&& reply) {
+      auto* read = std::get_if<port::GetReply>(&reply);
+      if (read == nullptr) return task_.finish_with(std::move(reply));
+      if (put_.precondition) {
+        const std::string etag = etag_of(read->values);
+        if (!put_.precondition->match_holds(etag))
+          return refuse(etag.empty() ? "there is no such key" : "the key has another value by now");
+        if (!put_.precondition->none_match_holds(etag)) return refuse("the key has such a value");
+      }
+      if (!put_.context) put_.context = std::move(read->context);
+      then();
+    });
+  }
+
+  void refuse(std::string_view why) {
+    task_.finish(Conflict{{ErrorCode::invalid, fmt::format("{}: nothing was written", why)}});
+  }
+
+  void store_body() {
+    if (task_.body_ended() && task_.body_bytes() <= task_.gateway().inline_bytes_max) {
+      put_.value = task_.take_body(task_.body_bytes());
+      return store(nullptr);
+    }
+    large::begin_upload(task_, put_.key, [this](const UploadToken& token) { commit(token); });
+  }
+
+  /// Stores an upload that turned out small like any other value.
+  void commit(const UploadToken& token) {
+    large::seal_upload(task_, token, [this](const large::Manifest& manifest) {
+      if (manifest.bytes > task_.gateway().inline_bytes_max) return store(&manifest);
+      large::download(task_, {manifest, 0, manifest.bytes}, [this](Bytes&& value) {
+        put_.value = std::move(value);
+        store(nullptr);
+      });
+    });
+  }
+
+  void store(const large::Manifest* manifest) {
+    task_.send(Purpose::client, put_request(task_.gateway(), std::move(put_), task_.options(), manifest),
+               [this](port::ClientReply&& reply) { task_.finish_with(std::move(reply)); });
+  }
+
+  Task& task_;
+  op::Put put_;
+};
+
+/// Returns how much of a streamed value to gather before it becomes an upload.
+std::size_t gathered_max(const Gateway& gateway, std::uint64_t expected) {
+  if (expected > gateway.inline_bytes_max) return 0;
+  const bool may_be_large = expected == 0 && gateway.older_member(large::envelopes_since).empty();
+  return may_be_large ? gateway.piece_bytes() : gateway.inline_bytes_max;
+}
+
+Then<const UploadToken&> report_progress(Task& task) {
+  return [&task](const UploadToken& token) {
+    const Gateway& gateway = task.gateway();
+    const bool busy = gateway.uploads.many();
+    const bool ended = token.bytes % gateway.chunk_bytes != 0;
+    task.finish(Progress{token, gateway.piece_bytes() / (busy ? 2 : 1), busy || ended ? 0U : 1U});
+  };
+}
+
+void write_at(Task& task, const UploadToken& token, std::uint64_t offset) {
+  large::find_progress(task, token, [&task, offset](const UploadToken& end) {
+    if (offset <= end.bytes) return large::resume_upload(task, {end.upload, end.key, offset}, report_progress(task));
+    auto message = fmt::format("the upload has {0} bytes, and these begin at {1}: resume at {0}", end.bytes, offset);
+    task.finish(Conflict{{ErrorCode::invalid, std::move(message)}, end.bytes});
+  });
+}
+
+void scan_pages(Task& task, op::Scan scan) {
+  task.send(Purpose::client, scan_request(scan, task.options()), [&task, scan](port::ClientReply&& reply) mutable {
+    if (const auto* page = std::get_if<port::ScanReply>(&reply)) scan.cursor = page->cursor;
+    if (!task.emit(0, std::move(reply)) || scan.cursor.empty()) return task.finish(Done{});
+    if (auto admitted = task.admit_output(); !admitted) return task.fail(admitted.error());
+    scan_pages(task, std::move(scan));
+  });
+}
+
+void emit_each(Task& task, std::vector<port::ClientRequest> requests, std::size_t index = 0) {
+  if (index == requests.size()) return task.finish(Done{});
+  task.send(Purpose::client, requests[index], [&task, requests, index](port::ClientReply&& reply) {
+    task.emit(index, std::move(reply));
+    emit_each(task, requests, index + 1);
+  });
+}
+
+struct Start {
+  Task& task;
+  std::optional<std::uint64_t> streamed;
+
+  void operator()(op::Ping&) const { task.finish(Done{}); }
+  void operator()(op::Batch& batch) const { run_batch(task, std::move(batch)); }
+  void operator()(op::Scan& scan) const { scan_pages(task, std::move(scan)); }
+  void operator()(op::UploadFind& find) const { large::find_progress(task, find.token, report_progress(task)); }
+  void operator()(op::UploadAbort& abort) const { large::abort_upload(task, abort.token.upload); }
+  void operator()(op::Sweep& sweep) const { large::sweep(task, sweep.now); }
+  void operator()(op::Get&) const { ensure(false, "a get is a single request"); }
+  void operator()(op::Direct&) const { ensure(false, "a direct operation is a single request"); }
+
+  void operator()(op::Put& put) const {
+    if (!streamed) task.set_body(std::exchange(put.value, {}));
+    task.make<Write>(std::move(put)).from_body(streamed ? gathered_max(task.gateway(), *streamed) : 0);
+  }
+
+  void operator()(op::Read& read) const {
+    task.await_reader([self = &task, read] {
+      large::download(*self, read, [self](Bytes&& bytes) { self->finish(Data{std::move(bytes)}); });
+    });
+  }
+
+  void operator()(op::UploadBegin& begin) const {
+    task.set_body({});
+    large::begin_upload(task, begin.key, report_progress(task));
+  }
+
+  void operator()(op::UploadWrite& piece) const {
+    if (!streamed) task.set_body(std::move(piece.value));
+    if (piece.offset) return write_at(task, piece.token, *piece.offset);
+    large::resume_upload(task, piece.token, report_progress(task));
+  }
+
+  void operator()(op::UploadCommit& commit) const {
+    Write& write = task.make<Write>(std::move(commit.put));
+    if (!commit.find_end) return write.from_upload(commit.token);
+    large::find_progress(task, commit.token, [&write](const UploadToken& end) { write.from_upload(end); });
+  }
+
+  void operator()(op::Metrics&) const {
+    emit_each(task, {port::StatsRequest{}, port::StatusRequest{}, port::RepairStatusRequest{}});
+  }
+};
+
+}  // namespace
+
+std::optional<port::ClientRequest> single_request(const Gateway& gateway, Operation& operation) {
+  if (auto* get = std::get_if<op::Get>(&operation.action)) return get_request(std::move(*get), operation.options);
+  if (auto* put = std::get_if<op::Put>(&operation.action)) {
+    if (operation.streamed || reads_first(*put)) return std::nullopt;
+    return put_request(gateway, std::move(*put), operation.options);
+  }
+  if (auto* scan = std::get_if<op::Scan>(&operation.action); scan != nullptr && !scan->all_pages)
+    return scan_request(*scan, operation.options);
+  if (auto* direct = std::get_if<op::Direct>(&operation.action)) return std::move(direct->request);
+  return std::nullopt;
+}
+
+void execute(Task& task, Operation&& operation) { std::visit(Start{task, operation.streamed}, operation.action); }
+
+}  // namespace starling::gateway

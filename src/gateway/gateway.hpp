@@ -1,0 +1,59 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "gateway/large/active_uploads.hpp"
+#include "gateway/methods.hpp"
+#include "ring/reserved_bucket.hpp"
+#include "wire/version.hpp"
+
+namespace starling::gateway {
+
+struct Caller {
+  enum class Via : std::uint8_t { msgpack, http, text, internal };
+  Via via{};
+};
+
+/// The memory that all connections of a node hold for requests and results.
+struct Budget {
+  std::size_t limit = 192 * 1024 * 1024;
+  /// A connection may hold this much even when the limit is reached, so that small requests are always served.
+  std::size_t guaranteed = 1280 * 1024;
+  std::size_t used{};
+
+  /// The size of a read is unknown until it returns, so reads in flight are paced by an estimate.
+  std::size_t reads{};
+  std::size_t read_estimate{};
+
+  /// Returns whether transfers should use their smallest buffers.
+  bool tight() const { return used > limit / 4; }
+  /// Updates the estimate, a decaying maximum of the sizes read and written.
+  void observe(std::size_t bytes) { read_estimate = std::max(bytes, read_estimate - read_estimate / 8); }
+};
+
+/// The state that all channels of a node share, and the services of its driver. Outlives the channels.
+struct Gateway {
+  std::function<WallTime()> wall_time = [] { return WallTime{}; };
+  std::function<std::uint64_t()> random = [n = std::uint64_t{}]() mutable { return ++n; };
+  /// Returns the name of a member that does not speak this peer protocol version; empty if all do.
+  std::function<std::string(wire::Version)> older_member = [](wire::Version) { return std::string(); };
+  /// Decides whether a caller may use a method. Called for each bucket that the operation names, or once without a
+  /// bucket if it is not limited to any. Unset: everything is allowed.
+  std::function<Result<>(const Caller&, const Method&, std::optional<BytesView> bucket)> authorize{};
+
+  /// Both sizes are the same on all nodes of a cluster. Only simulations and tests reduce them.
+  std::size_t chunk_bytes = ring::chunk_bytes;
+  std::size_t inline_bytes_max = value_bytes_max;  ///< larger values are stored as chunks
+
+  Budget budget{};
+  large::ActiveUploads uploads{};
+
+  /// Returns the unit in which clients send a large value.
+  std::size_t piece_bytes() const { return 4 * chunk_bytes; }
+};
+
+}  // namespace starling::gateway

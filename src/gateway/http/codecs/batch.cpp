@@ -1,0 +1,143 @@
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "gateway/answer.hpp"
+#include "gateway/http/codecs/codec.hpp"
+#include "gateway/http/json/batch_items.hpp"
+#include "gateway/http/json/errors.hpp"
+#include "gateway/http/syntax/fields.hpp"
+
+namespace starling::gateway::http {
+
+namespace {
+
+bool wants_lines(const Request& request, bool sent_lines) {
+  const Accepted accepted = read_accept(request);
+  const double document = weight_of(accepted, "application/json");
+  for (const auto& [type, weight] : accepted)
+    if ((type.contains("ndjson") || type.contains("jsonl")) && weight > 0 && weight >= document) return true;
+  return sent_lines && document == 0;
+}
+
+/// Combines the outcomes of two values of one item. It is done only if both are.
+Outcome combine(Outcome one, Outcome other) {
+  auto* written = std::get_if<port::PutReply>(&one);
+  auto* written_too = std::get_if<port::PutReply>(&other);
+  if (written != nullptr && written_too != nullptr) {
+    written->siblings = std::max(written->siblings, written_too->siblings);
+    written->context.clear();
+    std::ranges::move(written_too->stand_ins, std::back_inserter(written->stand_ins));
+    return one;
+  }
+  auto& failure = std::get<port::Failure>(written != nullptr ? other : one);
+  if (failure.error.code == ErrorCode::in_doubt) return std::move(failure);
+  if (written == nullptr && written_too == nullptr) return other;
+  failure.error = {ErrorCode::in_doubt, "some of the values are written, others are not: " + failure.error.message};
+  return std::move(failure);
+}
+
+void add_trace(Json& object, const port::GetReply& reply) {
+  if (reply.trace.empty()) return;
+  Bytes packed;
+  wire::BytesSink sink(packed);
+  wire::Packer packer(sink);
+  Fields fields(packer, 2);
+  pack_origins(fields, packer, reply.origins);
+  pack_trace(fields, packer, reply.trace);
+  object.update(json_of_msgpack(packed));
+}
+
+class BatchCodec final : public Codec {
+ public:
+  using Codec::Codec;
+
+  Result<Body> decode_head(Operation&) override { return Body::document; }
+
+  Result<> decode_body(Operation& operation, Bytes body) override {
+    auto batch = read_batch_items(body);
+    if (!batch) return std::unexpected(batch.error());
+    lines_ = wants_lines(request_, batch->are_lines);
+    for (BatchItem& item : batch->items)
+      if (const auto added = add_item(std::get<op::Batch>(operation.action), item); !added)
+        return fail(ErrorCode::invalid, fmt::format("{}: {}", item.place, added.error().message));
+    return {};
+  }
+
+  void add_part(std::size_t index, Outcome&& outcome) override {
+    Item& item = items_[owners_[index]];
+    if (item.partial) outcome = combine(*std::move(item.partial), std::move(outcome));
+    if (--item.missing > 0) return void(item.partial = std::move(outcome));
+    Json json = std::move(item.name);
+    if (const auto* failure = std::get_if<port::Failure>(&outcome)) {
+      json["error"] = json_of_error(failure->error, failure->acked);
+    } else if (const auto* read = std::get_if<port::GetReply>(&outcome)) {
+      add_read(json, read->values, read->context);
+      add_trace(json, *read);
+    } else {
+      add_written(json, std::get<port::PutReply>(outcome));
+    }
+    item.text = to_text(json) + (lines_ ? "\n" : &item == &items_.back() ? "" : ",");
+    item.text.shrink_to_fit();
+    gathered_bytes_ += item.text.size();
+  }
+
+  Response encode(const Call&, Outcome&&) override {
+    Response response(200, lines_ ? "application/x-ndjson" : "application/json", Bytes(lines_ ? "" : R"({"items":[)"));
+    for (Item& item : items_) response.body.emplace_back(std::move(item.text));
+    if (!lines_) response.body.emplace_back(Bytes("]}\n"));
+    return response;
+  }
+
+ private:
+  struct Item {
+    Json name;
+    std::size_t missing{};  ///< outcomes: a put has one for each value
+    std::optional<Outcome> partial{};
+    Bytes text{};
+  };
+
+  Result<> add_item(op::Batch& batch, BatchItem& item) {
+    const auto& [method, route, target] = endpoint_;
+    const auto key = ring::Key::make(
+        item.bucket.value_or(target.query.contains("bucket") ? target.query.at("bucket") : ""), item.key);
+    if (!key) return std::unexpected(key.error());
+    if (method->name == "kv.mget")
+      batch.items.emplace_back(op::Get{*key});
+    else if (method->name == "kv.mdelete")
+      batch.items.emplace_back(op::Put{.key = *key, .context = item.context, .tombstone = true});
+    else if (item.values.empty())
+      return fail(ErrorCode::invalid, "there is no value");
+    else if (batch.items.size() + item.values.size() > method->limits.items)
+      return fail(ErrorCode::invalid, fmt::format("a batch has at most {} values", method->limits.items));
+    else if ((context_bytes_ += item.values.size() * item.context.value_or("").size()) > method->limits.bytes)
+      return fail(ErrorCode::invalid,
+                  fmt::format("the contexts of all values have more than {} bytes", method->limits.bytes));
+    else
+      for (Bytes& value : item.values) batch.items.emplace_back(op::Put{*key, std::move(value), item.context});
+
+    Json name = Json::object();
+    if (item.bucket) name["bucket"] = json_of_bytes(*item.bucket);
+    name["key"] = json_of_bytes(item.key);
+    items_.push_back({std::move(name), batch.items.size() - owners_.size()});
+    owners_.resize(batch.items.size(), items_.size() - 1);
+    return {};
+  }
+
+  bool lines_ = false;
+  std::size_t context_bytes_ = 0;
+  std::vector<Item> items_;
+  std::vector<std::size_t> owners_;  ///< for each item of the operation, its index in `items_`
+};
+
+}  // namespace
+
+std::unique_ptr<Codec> batch_codec(const Request& request, const Endpoint& endpoint) {
+  return std::make_unique<BatchCodec>(request, endpoint);
+}
+
+}  // namespace starling::gateway::http

@@ -1,0 +1,25 @@
+#include "gateway/http/codecs/codec.hpp"
+
+#include "gateway/http/json/errors.hpp"
+
+namespace starling::gateway::http {
+
+Response Codec::encode_failure(const port::Failure& failure) { return error_response(failure.error, failure.acked); }
+
+std::unique_ptr<Codec> make_codec(const Request& request, const Endpoint& endpoint) {
+  switch (endpoint.route->format) {
+    case Format::value: return value_codec(request, endpoint);
+    case Format::listing: return listing_codec(request, endpoint);
+    case Format::upload: return upload_codec(request, endpoint);
+    case Format::batch: return batch_codec(request, endpoint);
+    case Format::pairs: return pairs_codec(request, endpoint);
+    case Format::json: return json_codec(request, endpoint);
+    case Format::metrics: return metrics_codec(request, endpoint);
+    case Format::probe:
+    case Format::page:
+    case Format::openapi: break;
+  }
+  return document_codec(request, endpoint);
+}
+
+}  // namespace starling::gateway::http

@@ -1,0 +1,102 @@
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "gateway/answer.hpp"
+#include "gateway/decode.hpp"
+#include "gateway/http/codecs/codec.hpp"
+#include "gateway/http/codecs/openapi.hpp"
+#include "gateway/http/codecs/page.hpp"
+#include "gateway/http/json/errors.hpp"
+#include "gateway/http/json/read_json.hpp"
+
+namespace starling::gateway::http {
+
+namespace {
+
+/// Packs the members of an object as the parameters of a method.
+Result<Bytes> pack_params(const Method& method, Json object) {
+  if (!object.is_object()) return fail(ErrorCode::malformed, "the body must be one JSON object, or empty");
+  Bytes params;
+  wire::BytesSink sink(params);
+  wire::Packer packer(sink);
+  packer.pack_array(static_cast<std::uint32_t>(method.parameters.size() + 1));
+  for (const std::string& name : method.parameters) {
+    if (!object.contains(name))
+      return fail(ErrorCode::malformed, fmt::format("the JSON object must have \"{}\"", name));
+    pack_json(packer, object[name]);
+    object.erase(name);
+  }
+  for (const auto& [name, value] : object.items())
+    if (!method.options.contains(name) && !value.is_null() && value != false)
+      return fail(ErrorCode::invalid,
+                  fmt::format("{} has no option {}: see /openapi.json", method.name, gateway::quoted(name)));
+  pack_json(packer, object);
+  return params;
+}
+
+class JsonCodec final : public Codec {
+ public:
+  using Codec::Codec;
+
+  Result<Body> decode_head(Operation&) override { return Body::document; }
+
+  Result<> decode_body(Operation& operation, Bytes body) override {
+    auto object = body.empty() ? Json::object() : JsonReader().read(body, "the body");
+    if (!object) return std::unexpected(object.error());
+    const auto params = pack_params(*endpoint_.method, *std::move(object));
+    if (!params) return std::unexpected(params.error());
+    auto decoded = decode(*endpoint_.method, *params);
+    if (!decoded) return std::unexpected(decoded.error());
+    operation = *std::move(decoded);
+    return {};
+  }
+
+  Response encode(const Call& call, Outcome&& outcome) override {
+    Bytes packed;
+    wire::BytesSink sink(packed);
+    wire::Packer packer(sink);
+    pack_outcome(packer.pack_array(2), ErrorShape::map, call, outcome);
+    return json_response(200, json_of_msgpack(packed).back());
+  }
+};
+
+/// The probes, the page and the OpenAPI description.
+class DocumentCodec final : public Codec {
+ public:
+  using Codec::Codec;
+
+  Response encode(const Call&, Outcome&& outcome) override {
+    if (endpoint_.route->format == Format::page) return page_response();
+    if (endpoint_.route->format == Format::openapi) return {200, "application/json", Bytes(openapi)};
+    const auto* status = std::get_if<port::StatusReply>(&outcome);
+    if (status == nullptr) return text(200, "ok");
+    if (status->ready) return text(200, "ready");
+    std::string why = "not ready";
+    for (const port::Problem& problem : status->problems) why += fmt::format("\n{}: {}", problem.what, problem.advice);
+    return text(503, why);
+  }
+
+  Response encode_failure(const port::Failure& failure) override {
+    return failure.error.code == ErrorCode::denied ? Codec::encode_failure(failure) : text(503, failure.error.message);
+  }
+
+ private:
+  static Response text(std::uint16_t status, const std::string& line) {
+    return {status, "text/plain; charset=utf-8", line + "\n"};
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Codec> json_codec(const Request& request, const Endpoint& endpoint) {
+  return std::make_unique<JsonCodec>(request, endpoint);
+}
+
+std::unique_ptr<Codec> document_codec(const Request& request, const Endpoint& endpoint) {
+  return std::make_unique<DocumentCodec>(request, endpoint);
+}
+
+}  // namespace starling::gateway::http

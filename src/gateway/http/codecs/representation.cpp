@@ -1,0 +1,139 @@
+#include "gateway/http/codecs/representation.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/base64.hpp"
+#include "base/hash.hpp"
+#include "base/ids.hpp"
+#include "base/utf8.hpp"
+#include "gateway/http/json/errors.hpp"
+#include "gateway/http/syntax/fields.hpp"
+
+namespace starling::gateway::http {
+
+namespace {
+
+std::string type_of(const large::Content& content) {
+  const auto is_control = [](unsigned char letter) { return letter < ' ' || letter == 0x7f; };
+  if (!content.type.empty() && std::ranges::none_of(content.type, is_control)) return content.type;
+  const auto* plain = std::get_if<Bytes>(&content.value);
+  return plain != nullptr && is_utf8(*plain) ? "text/plain; charset=utf-8" : "application/octet-stream";
+}
+
+struct Range {
+  std::uint64_t begin{};
+  std::uint64_t end{};
+};
+
+/// Parses "bytes=0-499", "bytes=500-" or "bytes=-500". Returns nothing for any other Range, which selects the whole
+/// value, and an empty range if it cannot be satisfied.
+std::optional<Range> requested_range(const Request& request, std::string_view etag, std::uint64_t size) {
+  if (request.has("if-range") && request.field("if-range") != etag) return std::nullopt;
+  std::string_view last = request.field("range");
+  if (lower(take_until(last, '=')) != "bytes" || !last.contains('-')) return std::nullopt;
+  const std::string_view first = take_until(last, '-');
+  const auto from = read_natural(first);
+  const auto to = read_natural(last);
+  if ((!first.empty() && !from) || (!last.empty() && !to) || (!from && !to)) return std::nullopt;
+  if (!from) return Range{size - std::min(*to, size), size};
+  if (to && *to < *from) return std::nullopt;
+  return Range{std::min(*from, size), to && *to < size ? *to + 1 : size};
+}
+
+Piece piece_of(large::Content& content, Range range) {
+  if (const large::Manifest* manifest = content.manifest())
+    return op::Read{*manifest, range.begin, range.end - range.begin, true};
+  return std::move(std::get<Bytes>(content.value).erase(range.end).erase(0, range.begin));
+}
+
+Response one_value(const Request& request, large::Content content, std::string_view etag) {
+  const std::uint64_t size = content.size();
+  const auto range = requested_range(request, etag, size);
+  if (range && range->begin >= range->end)
+    return error_response(416, {ErrorCode::invalid, fmt::format("the value has only {} bytes", size)})
+        .with("Content-Range", fmt::format("bytes */{}", size));
+  const std::string type = type_of(content);
+  Response response(range ? 206 : 200, type, piece_of(content, range.value_or(Range{0, size})));
+  if (range)
+    response.fields.push_back({"Content-Range", fmt::format("bytes {}-{}/{}", range->begin, range->end - 1, size)});
+  return std::move(response).with("Accept-Ranges", "bytes");
+}
+
+/// Encodes siblings as multipart/mixed (RFC 2046). Large values are not searched for the boundary: it has 128 bits.
+Response multipart(std::vector<Bytes> values, std::string boundary) {
+  do {
+    boundary = fmt::format("value-{}{}", to_hex(hash64(boundary)), to_hex(hash64("more " + boundary)));
+  } while (std::ranges::any_of(values, [&](const Bytes& value) { return value.contains(boundary); }));
+  Response response(300, "multipart/mixed; boundary=" + boundary, "--" + boundary);
+  for (Bytes& stored : values) {
+    large::Content content = large::unwrap(std::move(stored));
+    response.body.emplace_back(fmt::format("\r\nContent-Type: {}\r\n\r\n", type_of(content)));
+    response.body.push_back(piece_of(content, {0, content.size()}));
+    response.body.emplace_back("\r\n--" + boundary);
+  }
+  response.body.emplace_back(Bytes("--\r\n"));
+  return response;
+}
+
+std::optional<Response> check_precondition(const Request& request, std::string_view etag) {
+  const Precondition precondition = read_precondition(request);
+  if (!precondition.match_holds(etag))
+    return error_response(412, {ErrorCode::invalid, "the key has another value by now"});
+  if (!precondition.none_match_holds(etag)) return Response(304);
+  return std::nullopt;
+}
+
+Response negotiate(const Request& request, port::GetReply& reply, const std::string& etag, bool raw) {
+  const std::size_t count = reply.values.size();
+  if (count == 0) return error_response({ErrorCode::not_found, "there is no such key"});
+  if (count > 1 && raw)
+    return error_response(
+        {ErrorCode::too_many_siblings, fmt::format("the key has {} values: read it without raw to see them", count)});
+  if (auto response = check_precondition(request, etag)) return *std::move(response);
+
+  // Many libraries list JSON beside */* by default. Only a client that prefers it gets one value wrapped.
+  const Accepted accepted = read_accept(request);
+  const double json_weight = weight_of(accepted, "application/json");
+  const bool prefers_json =
+      json_weight > 0 && std::ranges::all_of(accepted, [&](const auto& range) {
+        return range.first == "application/json" || range.first == "multipart/mixed" || range.second < json_weight;
+      });
+  if (count == 1 && (raw || !prefers_json))
+    return one_value(request, large::unwrap(std::move(reply.values.front())), etag);
+  if (count > 1 && weight_of(accepted, "multipart/mixed") > json_weight)
+    return multipart(std::move(reply.values), etag);
+  Json json = Json::object();
+  add_read(json, reply.values, reply.context);
+  return json_response(count > 1 ? 300 : 200, json);
+}
+
+/// Lets caches keep a value only if they revalidate it, and browsers show it but never run it.
+Response with_value_headers(Response response, const std::string& etag) {
+  if (!etag.empty()) response.fields.push_back({"ETag", etag});
+  return std::move(response)
+      .with("Content-Security-Policy", "default-src 'none'; sandbox")
+      .with("Cache-Control", "no-cache");
+}
+
+}  // namespace
+
+Response represent(const Request& request, port::GetReply reply, bool raw) {
+  const std::string etag = etag_of(reply.values);
+  Response response = negotiate(request, reply, etag, raw).with("Vary", "Accept");
+  if (!reply.context.empty()) response.fields.push_back({"Starling-Context", to_base64(reply.context)});
+  return with_value_headers(std::move(response), etag);
+}
+
+Response represent(const Request& request, const large::Manifest& value) {
+  const std::string etag = etag_of({encode(value)});
+  return with_value_headers(check_precondition(request, etag).value_or(one_value(request, {value, {}}, etag)), etag);
+}
+
+}  // namespace starling::gateway::http

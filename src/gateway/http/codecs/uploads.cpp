@@ -1,0 +1,68 @@
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "gateway/http/codecs/codec.hpp"
+#include "gateway/http/json/errors.hpp"
+#include "gateway/http/routing/handles.hpp"
+#include "gateway/http/routing/origin.hpp"
+#include "gateway/http/syntax/fields.hpp"
+
+namespace starling::gateway::http {
+
+namespace {
+
+/// Returns the offset of the body: 100 for "Content-Range: bytes 100-199/200", as `curl -C 100 -T FILE` sends it.
+Result<std::uint64_t> offset_of_body(const Request& request) {
+  if (!request.has("content-range")) return 0;
+  std::string_view range = request.field("content-range");
+  if (lower(range).starts_with("bytes ")) take_until(range, ' ');
+  const auto first = read_natural(take_until(range, '-'));
+  const auto last = read_natural(take_until(range, '/'));
+  if (!first || !last || *last < *first || (range != "*" && read_natural(range).value_or(0) <= *last))
+    return fail(ErrorCode::invalid, "Content-Range must be as in: bytes 100-199/200");
+  if (request.has("content-length") && *last - *first + 1 != request.length)
+    return fail(ErrorCode::invalid,
+                fmt::format("Content-Range names {} bytes, but the body has {}", *last - *first + 1, request.length));
+  return *first;
+}
+
+class UploadCodec final : public Codec {
+ public:
+  using Codec::Codec;
+
+  Result<Body> decode_head(Operation& operation) override {
+    auto* piece = std::get_if<op::UploadWrite>(&operation.action);
+    if (piece == nullptr) return Body::none;
+    const auto offset = offset_of_body(request_);
+    if (!offset) return std::unexpected(offset.error());
+    piece->offset = *offset;
+    return Body::value;
+  }
+
+  Result<> decode_body(Operation& operation, Bytes body) override {
+    std::get<op::UploadWrite>(operation.action).value = std::move(body);
+    return {};
+  }
+
+  Response encode(const Call& call, Outcome&& outcome) override {
+    const auto* progress = std::get_if<Progress>(&outcome);
+    if (progress == nullptr) return Response(204);
+    const std::uint64_t offset = progress->token.bytes;
+    if (call.method->name != "kv.upload_begin")
+      return json_response(200, {{"offset", offset}}).with("Starling-Offset", std::to_string(offset));
+    const std::string url = base_url(request_) + path_of(progress->token);
+    return json_response(201, {{"upload", url}}).with("Location", url).with("Starling-Offset", "0");
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Codec> upload_codec(const Request& request, const Endpoint& endpoint) {
+  return std::make_unique<UploadCodec>(request, endpoint);
+}
+
+}  // namespace starling::gateway::http

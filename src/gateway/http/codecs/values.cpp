@@ -1,0 +1,101 @@
+#include <memory>
+#include <string>
+
+#include "base/base64.hpp"
+#include "gateway/http/codecs/codec.hpp"
+#include "gateway/http/codecs/representation.hpp"
+#include "gateway/http/json/errors.hpp"
+#include "gateway/http/routing/parameters.hpp"
+#include "gateway/http/syntax/fields.hpp"
+
+namespace starling::gateway::http {
+
+namespace {
+
+class ReadCodec final : public Codec {
+ public:
+  using Codec::Codec;
+
+  /// Keeps the handle of a kv.read. That operation reads no bytes, and the response names the range to stream.
+  Result<Body> decode_head(Operation& operation) override {
+    if (const auto* read = std::get_if<op::Read>(&operation.action)) manifest_ = read->value;
+    return Body::none;
+  }
+
+  Response encode(const Call&, Outcome&& outcome) override {
+    auto* read = std::get_if<port::GetReply>(&outcome);
+    if (read == nullptr) return represent(request_, manifest_);
+    const auto& query = endpoint_.target.query;
+    return represent(request_, std::move(*read), query.contains("raw") && read_flag(query.at("raw")) == true);
+  }
+
+ private:
+  large::Manifest manifest_;
+};
+
+/// A put, a delete, or the commit of an upload.
+class WriteCodec final : public Codec {
+ public:
+  using Codec::Codec;
+
+  Result<Body> decode_head(Operation& operation) override {
+    auto* commit = std::get_if<op::UploadCommit>(&operation.action);
+    if (commit != nullptr) commit->find_end = true;
+    op::Put& put = commit != nullptr ? commit->put : std::get<op::Put>(operation.action);
+    if (request_.has("if-match") || request_.has("if-none-match")) {
+      put.precondition = read_precondition(request_);
+      for (const std::string& tag : put.precondition->none_match)
+        if (tag != "*" && !(tag.starts_with('"') && tag.find('"', 1) == tag.size() - 1))
+          return fail(ErrorCode::invalid,
+                      "If-None-Match must be *, or ETags in double quotes with commas between them");
+    }
+    put.replace = endpoint_.route->smaller_store;
+    if (put.replace || put.tombstone) return Body::none;
+    // curl -d and others send this type by default, whatever the body is.
+    if (!request_.field("content-type").starts_with("application/x-www-form-urlencoded"))
+      put.content_type = request_.field("content-type");
+    return commit != nullptr ? Body::none : Body::value;
+  }
+
+  Result<> decode_body(Operation& operation, Bytes body) override {
+    std::get<op::Put>(operation.action).value = std::move(body);
+    return {};
+  }
+
+  Response encode(const Call&, Outcome&& outcome) override {
+    const auto& written = std::get<port::PutReply>(outcome);
+    Json json = Json::object();
+    add_written(json, written);
+    if (written.context.empty()) return json_response(200, json);
+    return json_response(200, json).with("Starling-Context", to_base64(written.context));
+  }
+};
+
+class ListingCodec final : public Codec {
+ public:
+  using Codec::Codec;
+
+  Response encode(const Call& call, Outcome&& outcome) override {
+    const auto& page = std::get<port::ScanReply>(outcome);
+    Json items = Json::array();
+    for (const auto& item : page.items) {
+      Json one{{"key", json_of_bytes(item.key)}};
+      if (!call.options.keys_only) add_read(one, item.values, item.context);
+      items.push_back(std::move(one));
+    }
+    return json_response(200, {{"items", std::move(items)}, {"after", to_base64(page.cursor)}});
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Codec> value_codec(const Request& request, const Endpoint& endpoint) {
+  if (endpoint.method->permission == Permission::read) return std::make_unique<ReadCodec>(request, endpoint);
+  return std::make_unique<WriteCodec>(request, endpoint);
+}
+
+std::unique_ptr<Codec> listing_codec(const Request& request, const Endpoint& endpoint) {
+  return std::make_unique<ListingCodec>(request, endpoint);
+}
+
+}  // namespace starling::gateway::http

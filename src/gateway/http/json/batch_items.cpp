@@ -1,0 +1,140 @@
+#include "gateway/http/json/batch_items.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/base64.hpp"
+#include "gateway/arguments.hpp"
+#include "gateway/http/json/read_json.hpp"
+#include "gateway/operation.hpp"
+
+namespace starling::gateway::http {
+
+namespace {
+
+constexpr std::string_view blanks = " \t\r\n";
+
+/// Decodes one item, and reports its first fault.
+class ItemReader {
+ public:
+  ItemReader(const Json& json, std::string place) : json_(json) { item_.place = std::move(place); }
+
+  Result<BatchItem> read() && {
+    if (const auto key = bytes_of_json(json_)) {
+      item_.key = *key;
+      return std::move(item_);
+    }
+    if (!json_.is_object()) return wrong("is neither a key nor an object with a \"key\"");
+    for (const auto& [name, value] : json_.items())
+      if (!take(name, value)) return wrong(why_);
+    if (!json_.contains("key")) return wrong("has no \"key\"");
+    if (json_.contains("value") && json_.contains("values")) return wrong("has a \"value\" and \"values\"");
+    return std::move(item_);
+  }
+
+ private:
+  bool take(const std::string& name, const Json& value) {
+    if (name == "key") return take_bytes(name, value, item_.key);
+    if (name == "bucket") return take_bytes(name, value, item_.bucket.emplace());
+    if (name == "value") return take_bytes(name, value, item_.values.emplace_back());
+    if (name == "values") return take_values(value);
+    if (name == "context") return take_context(value);
+    why_ = fmt::format("has a member {}, which no item has: these have bucket, key, value or values, and context",
+                       gateway::quoted(name));
+    return false;
+  }
+
+  bool take_bytes(std::string_view name, const Json& value, Bytes& into) {
+    auto bytes = bytes_of_json(value);
+    if (bytes) {
+      into = *std::move(bytes);
+    } else {
+      why_ = fmt::format(R"(has a {} that is neither a text nor {{"base64": "..."}})", name);
+    }
+    return why_.empty();
+  }
+
+  bool take_values(const Json& values) {
+    if (!values.is_array()) why_ = "has \"values\" that are no array";
+    for (const Json& value : values)
+      if (!why_.empty() || !take_bytes("value", value, item_.values.emplace_back())) return false;
+    return why_.empty();
+  }
+
+  bool take_context(const Json& value) {
+    item_.context = value.is_string() ? from_base64(value.get_ref<const std::string&>()) : std::nullopt;
+    if (!item_.context) why_ = "has a context that is not base64";
+    return why_.empty();
+  }
+
+  std::unexpected<Error> wrong(std::string_view why) const {
+    return fail(ErrorCode::invalid, fmt::format("{} {}", item_.place, why));
+  }
+
+  const Json& json_;
+  BatchItem item_;
+  std::string why_;
+};
+
+/// Returns whether a line of an export describes the file rather than a key.
+bool is_mark(const Json& json) {
+  static constexpr std::array names{"starling_export", "reached", "end"};
+  return json.is_object() && !json.contains("key") &&
+         std::ranges::any_of(names, [&](const char* name) { return json.contains(name); });
+}
+
+std::unexpected<Error> too_many(std::string_view what) {
+  return fail(ErrorCode::invalid, fmt::format("a batch has at most {} {}", batch_items_max, what));
+}
+
+Result<BatchItems> read_document(const Json& array) {
+  BatchItems batch;
+  if (!array.is_array()) return fail(ErrorCode::invalid, "the \"items\" are no array");
+  if (array.size() > batch_items_max) return too_many("items");
+  for (const Json& json : array) {
+    auto item = ItemReader(json, fmt::format("item {}", batch.items.size() + 1)).read();
+    if (!item) return std::unexpected(item.error());
+    batch.items.push_back(*std::move(item));
+  }
+  return batch;
+}
+
+Result<BatchItems> read_lines(BytesView text) {
+  BatchItems batch{.are_lines = true, .items = {}};
+  JsonReader reader;
+  std::size_t read = 0;
+  for (std::size_t number = 1; !text.empty(); ++number) {
+    const std::size_t end = std::min(text.find('\n'), text.size());
+    const BytesView line = text.substr(0, end);
+    text.remove_prefix(std::min(end + 1, text.size()));
+    if (line.find_first_not_of(blanks) == BytesView::npos) continue;
+    if (++read > batch_items_max) return too_many("lines");
+    const std::string place = fmt::format("line {}", number);
+    const auto json = reader.read(line, place);
+    if (!json) return std::unexpected(json.error());
+    if (is_mark(*json)) continue;
+    auto item = ItemReader(*json, place).read();
+    if (!item) return std::unexpected(item.error());
+    batch.items.push_back(*std::move(item));
+  }
+  return batch;
+}
+
+}  // namespace
+
+Result<BatchItems> read_batch_items(BytesView body) {
+  const std::size_t begin = std::min(body.find_first_not_of(blanks), body.size());
+  const auto whole = JsonReader().read(body, "the body");
+  if (whole && whole->is_array()) return read_document(*whole);
+  if (whole && whole->is_object() && whole->contains("items")) {
+    if (whole->size() == 1 + whole->count("after")) return read_document((*whole)["items"]);
+    return fail(ErrorCode::invalid, "the body has members other than \"items\": options go in the address");
+  }
+  if (body.substr(begin).starts_with('[')) return std::unexpected(whole.error());
+  return read_lines(body);
+}
+
+}  // namespace starling::gateway::http

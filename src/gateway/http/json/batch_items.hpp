@@ -1,0 +1,30 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/error.hpp"
+
+/// The body of a batch (docs/http.md): a JSON array, a page of a list, or a JSON object a line, as
+/// `kvcli export` writes them.
+namespace starling::gateway::http {
+
+struct BatchItem {
+  std::string place;            ///< "line 7": for messages
+  std::optional<Bytes> bucket;  ///< none: that of the whole batch
+  Bytes key;
+  std::vector<Bytes> values;     ///< several are siblings
+  std::optional<Bytes> context;  ///< what the writer has seen
+};
+
+struct BatchItems {
+  bool are_lines{};  ///< rather than one JSON document
+  std::vector<BatchItem> items;
+};
+
+/// Decodes all items, or fails with the position of the first invalid one.
+Result<BatchItems> read_batch_items(BytesView body);
+
+}  // namespace starling::gateway::http

@@ -1,0 +1,113 @@
+#include "gateway/http/json/json.hpp"
+
+#include <algorithm>
+#include <string>
+
+#include "base/base64.hpp"
+#include "base/ensure.hpp"
+#include "base/utf8.hpp"
+#include "gateway/http/routing/handles.hpp"
+#include "wire/msgpack_reader.hpp"
+
+namespace starling::gateway::http {
+
+namespace {
+
+Json read(wire::Reader& reader) {
+  switch (reader.peek()) {
+    case wire::Kind::nil: reader.nil(); return nullptr;
+    case wire::Kind::boolean: return reader.boolean();
+    case wire::Kind::natural: return reader.natural();
+    case wire::Kind::bytes: return json_of_bytes(reader.bytes());
+    case wire::Kind::array: {
+      Json array = Json::array();
+      for (std::size_t left = reader.array(); left > 0; --left) array.push_back(read(reader));
+      return array;
+    }
+    case wire::Kind::map: {
+      Json map = Json::object();
+      for (std::size_t left = reader.map(); left > 0; --left) {
+        std::string name(reader.bytes());
+        map[std::move(name)] = read(reader);
+      }
+      return map;
+    }
+    case wire::Kind::cut:
+    case wire::Kind::forbidden:
+    case wire::Kind::negative:
+    case wire::Kind::real: break;
+  }
+  ensure(false, "a node packs no such value");
+  return {};
+}
+
+}  // namespace
+
+std::optional<Bytes> bytes_of_json(const Json& json) {
+  if (json.is_string()) return json.get<std::string>();
+  if (!json.is_object() || json.size() != 1 || !json.contains("base64") || !json.front().is_string())
+    return std::nullopt;
+  return from_base64(json.front().get_ref<const std::string&>());
+}
+
+Json json_of_bytes(BytesView bytes) {
+  if (is_utf8(bytes)) return std::string(bytes);
+  return {{"base64", to_base64(bytes)}};
+}
+
+Json json_of_stored(BytesView stored) {
+  if (!large::is_wrapped(stored)) return json_of_bytes(stored);
+  const large::Content content = large::unwrap(Bytes(stored));
+  const large::Manifest* manifest = content.manifest();
+  if (manifest == nullptr) return json_of_bytes(std::get<Bytes>(content.value));
+  Json json{{"size", manifest->bytes}, {"path", path_of(*manifest)}};
+  if (!content.type.empty()) json["type"] = json_of_bytes(content.type);
+  return json;
+}
+
+Json json_of_msgpack(BytesView packed) {
+  wire::Reader reader(packed);
+  return read(reader);
+}
+
+void pack_json(wire::Packer& packer, const Json& json) {
+  if (json.is_object()) {
+    if (const auto bytes = bytes_of_json(json)) return wire::pack_bin(packer, *bytes);
+    packer.pack_map(static_cast<std::uint32_t>(json.size()));
+    for (const auto& [name, value] : json.items()) {
+      wire::pack_str(packer, name);
+      pack_json(packer, value);
+    }
+  } else if (json.is_array()) {
+    packer.pack_array(static_cast<std::uint32_t>(json.size()));
+    for (const Json& item : json) pack_json(packer, item);
+  } else if (json.is_string()) {
+    wire::pack_str(packer, json.get_ref<const std::string&>());
+  } else if (json.is_boolean()) {
+    packer.pack(json.get<bool>());
+  } else if (json.is_number_unsigned()) {
+    packer.pack_uint64(json.get<std::uint64_t>());
+  } else if (json.is_number_integer()) {
+    packer.pack_int64(json.get<std::int64_t>());
+  } else if (json.is_number_float()) {
+    packer.pack_double(json.get<double>());
+  } else {
+    packer.pack_nil();
+  }
+}
+
+void add_read(Json& object, const std::vector<Bytes>& stored, BytesView context) {
+  object["values"] = Json::array();
+  object["context"] = to_base64(context);  // first: adding a member copies the others
+  for (const Bytes& value : stored) object["values"].push_back(json_of_stored(value));
+}
+
+void add_written(Json& object, const port::PutReply& reply) {
+  object["siblings"] = reply.siblings;
+  if (!reply.context.empty()) object["context"] = to_base64(reply.context);
+  for (const NodeId node : reply.stand_ins) object["stand_ins"].push_back(to_string(node));
+}
+
+std::string to_text(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
+
+}  // namespace starling::gateway::http

@@ -1,0 +1,33 @@
+#include "gateway/http/routing/handles.hpp"
+
+#include <algorithm>
+
+#include "base/base64.hpp"
+
+namespace starling::gateway::http {
+
+namespace {
+
+/// Encodes base64url without padding (RFC 4648 §5).
+std::string to_base64url(BytesView bytes) {
+  std::string text = to_base64(bytes);
+  std::erase(text, '=');
+  std::ranges::replace(text, '+', '-');
+  std::ranges::replace(text, '/', '_');
+  return text;
+}
+
+}  // namespace
+
+std::string path_of(const large::Manifest& value) { return "/v1/large/" + to_base64url(encode(value)); }
+
+std::string path_of(const large::UploadToken& upload) { return "/v1/uploads/" + to_base64url(encode(upload)); }
+
+Bytes handle_in_path(std::string text) {
+  std::ranges::replace(text, '-', '+');
+  std::ranges::replace(text, '_', '/');
+  text.resize((text.size() + 3) / 4 * 4, '=');
+  return from_base64(text).value_or(Bytes());
+}
+
+}  // namespace starling::gateway::http

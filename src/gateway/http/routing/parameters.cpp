@@ -1,0 +1,161 @@
+#include "gateway/http/routing/parameters.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <string>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/base64.hpp"
+#include "gateway/decode.hpp"
+#include "gateway/http/routing/handles.hpp"
+#include "gateway/http/syntax/fields.hpp"
+#include "wire/msgpack_packer.hpp"
+
+namespace starling::gateway::http {
+
+namespace {
+
+// Each of these packs the text of a parameter as its option, and returns whether the text was valid.
+
+bool pack_text(wire::Packer& packer, std::string_view text) {
+  wire::pack_str(packer, text);
+  return true;
+}
+
+bool pack_natural(wire::Packer& packer, std::string_view text) {
+  const auto number = read_natural(text);
+  if (number) packer.pack_uint64(*number);
+  return number.has_value();
+}
+
+bool pack_level(wire::Packer& packer, std::string_view text) {
+  return pack_natural(packer, text) || pack_text(packer, text);
+}
+
+bool pack_flag(wire::Packer& packer, std::string_view text) {
+  const auto flag = read_flag(text);
+  if (flag) packer.pack(*flag);
+  return flag.has_value();
+}
+
+bool pack_base64(wire::Packer& packer, std::string_view text) {
+  const auto bytes = from_base64(text);
+  if (bytes) wire::pack_bin(packer, *bytes);
+  return bytes.has_value();
+}
+
+bool pack_duration(wire::Packer& packer, std::string_view text) {
+  const bool in_ms = text.ends_with("ms");
+  if (!text.ends_with('s')) return false;
+  const auto number = read_natural(text.substr(0, text.size() - (in_ms ? 2 : 1)));
+  if (!number || *number > timeout_ms_max) return false;
+  packer.pack_uint64(in_ms ? *number : *number * 1000);
+  return true;
+}
+
+/// How an option is written in a query.
+struct Spelling {
+  std::string_view name;
+  bool (*pack)(wire::Packer&, std::string_view) = pack_text;
+  std::string_view must_be{};
+  std::string_view option = name;
+};
+
+constexpr std::array spellings{
+    Spelling{"key"},
+    Spelling{"value"},
+    Spelling{"bucket"},
+    Spelling{"prefix"},
+    Spelling{"request_id"},
+    Spelling{"r", pack_level},
+    Spelling{"w", pack_level},
+    Spelling{"timeout", pack_duration, "a time of at most 60 s, as in 500ms or 2s", "timeout_ms"},
+    Spelling{"after", pack_base64, "the 'after' of the previous page", "cursor"},
+    Spelling{"limit", pack_natural, "a number"},
+    Spelling{"keys", pack_flag, "true or false", "keys_only"},
+    Spelling{"sloppy", pack_flag, "true or false"},
+    Spelling{"trace", pack_flag, "true or false"},
+    Spelling{"raw", pack_flag, "true or false"},
+};
+
+bool in_query(const Spelling& spelling, const Method& method, const Route& route) {
+  if (route.format == Format::pairs || route.format == Format::json) return false;
+  if (spelling.name == "raw") return method.name == "kv.get";
+  if (spelling.name == "trace") return method.name == "kv.mget";
+  return method.options.contains(spelling.option) ||
+         (!route.path.ends_with('}') && method.parameters.contains(spelling.option));
+}
+
+Result<> pack_positional(wire::Packer& packer, const std::string& name, const Endpoint& endpoint) {
+  const auto& [method, route, target] = endpoint;
+  const bool in_path = route->path.ends_with('}');
+  if (in_path && name == method->parameters.front()) {
+    const auto rest = decode_percent(std::string_view(target.path).substr(route->path.find('{')));
+    if (!rest) return std::unexpected(rest.error());
+    wire::pack_bin(packer, name == "key" ? *rest : handle_in_path(*rest));
+  } else if (name == "key" || name == "value") {
+    if (!in_path && !target.query.contains(name))
+      return fail(ErrorCode::invalid, fmt::format("the address has no {0}: write {1}?{0}=...", name, target.path));
+    wire::pack_bin(packer, in_path ? BytesView() : target.query.at(name));
+  } else if (name == "offset" || name == "length") {
+    packer.pack_uint64(0);
+  } else {
+    packer.pack_array(0);
+  }
+  return {};
+}
+
+Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView text, const Endpoint& endpoint) {
+  const auto spelling = std::ranges::find(spellings, name, &Spelling::name);
+  if (spelling == spellings.end() || !in_query(*spelling, *endpoint.method, *endpoint.route)) {
+    const auto known = query_parameters(*endpoint.method, *endpoint.route);
+    const std::string advice = known.empty() ? "this address takes no parameters; those of a POST go in its JSON body"
+                                             : fmt::format("use {}", fmt::join(known, ", "));
+    return fail(ErrorCode::invalid, fmt::format("there is no parameter {} here: {}", gateway::quoted(name), advice));
+  }
+  wire::pack_str(packer, spelling->option);
+  if (spelling->pack(packer, text)) return {};
+  return fail(ErrorCode::invalid, fmt::format("{} must be {}, not {}", name, spelling->must_be, gateway::quoted(text)));
+}
+
+}  // namespace
+
+std::optional<bool> read_flag(std::string_view text) {
+  if (text.empty() || text == "1" || text == "true") return true;
+  if (text == "0" || text == "false") return false;
+  return std::nullopt;
+}
+
+std::vector<std::string_view> query_parameters(const Method& method, const Route& route) {
+  std::vector<std::string_view> names;
+  for (const Spelling& spelling : spellings)
+    if (in_query(spelling, method, route)) names.push_back(spelling.name);
+  return names;
+}
+
+Result<Operation> decode_target(const Request& request, const Endpoint& endpoint) {
+  const Method& method = *endpoint.method;
+  Bytes params;
+  wire::BytesSink sink(params);
+  wire::Packer packer(sink);
+  // Monitors add cache busters to probes and documents, where no parameter can have a meaning.
+  const bool has_query = endpoint.route->smaller_store || endpoint.route->path.starts_with("/v1/");
+  packer.pack_array(static_cast<std::uint32_t>(method.parameters.size() + has_query));
+  if (!has_query) return decode(method, params);
+  for (const std::string& name : method.parameters)
+    if (auto packed = pack_positional(packer, name, endpoint); !packed) return std::unexpected(packed.error());
+
+  const auto context = method.options.contains("context") ? request.field("starling-context") : "";
+  packer.pack_map(static_cast<std::uint32_t>(endpoint.target.query.size() + !context.empty()));
+  if (!context.empty() && !pack_base64(packer.pack("context"), context))
+    return fail(ErrorCode::bad_context, "the header Starling-Context is not base64");
+  for (const auto& [name, text] : endpoint.target.query)
+    if (auto packed = pack_option(packer, name, text, endpoint); !packed) return std::unexpected(packed.error());
+  if (endpoint.route->format == Format::json) return Operation{&method};
+  return decode(method, params);
+}
+
+}  // namespace starling::gateway::http

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <expected>
+#include <string>
+#include <vector>
+
+#include "gateway/http/syntax/message.hpp"
+#include "gateway/http/syntax/target.hpp"
+#include "gateway/methods.hpp"
+
+namespace starling::gateway::http {
+
+struct Settings {
+  std::vector<std::string> hosts{};  ///< names that the node answers to, besides localhost and IP addresses
+  bool smaller_stores = true;
+};
+
+/// The row of the method table that a request addresses.
+struct Endpoint {
+  const Method* method{};
+  const Route* route{};
+  Target target;
+};
+
+/// Finds the endpoint of a request. Returns a refusal if there is none, if the request's origin may not use it, or if
+/// it would ignore a header that changes the request's meaning.
+std::expected<Endpoint, Response> route_request(const Request& request, const Settings& settings);
+
+}  // namespace starling::gateway::http

@@ -1,0 +1,188 @@
+#include "gateway/msgpack/session.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/release.hpp"
+#include "gateway/answer.hpp"
+#include "gateway/decode.hpp"
+#include "wire/msgpack_packer.hpp"
+#include "wire/msgpack_reader.hpp"
+#include "wire/stranger.hpp"
+
+namespace starling::gateway {
+
+namespace {
+
+constexpr std::uint64_t request_type = 0;
+constexpr std::uint64_t response_type = 1;
+constexpr std::uint64_t notification_type = 2;
+/// The largest value and what surrounds it.
+constexpr std::size_t request_bytes_max = value_bytes_max + 1024 * 1024;
+/// Marks a tag that is the number of a batch. Any other tag is a msgid.
+constexpr std::uint64_t batch_tag = std::uint64_t{1} << 63;
+
+/// Starts a response; the error and the result follow.
+template <class PackOutcome>
+void append_response(Bytes& out, std::uint64_t msgid, PackOutcome pack_both) {
+  wire::BytesSink sink(out);
+  wire::Packer packer(sink);
+  packer.pack_array(4);
+  packer.pack_uint64(response_type);
+  packer.pack_uint64(msgid);
+  pack_both(packer);
+}
+
+/// Of a request that never became whole: its msgid, if that much of it is there.
+std::uint64_t msgid_of(BytesView beginning) {
+  wire::Reader reader(beginning);
+  reader.array();
+  reader.natural(request_type);
+  return reader.natural(integer_max);
+}
+
+bool begins_array(char byte) {
+  const auto marker = static_cast<unsigned char>(byte);
+  return (marker & 0xf0) == 0x90 || marker == 0xdc || marker == 0xdd;
+}
+
+}  // namespace
+
+Session::Session(Gateway& gateway, const ChannelLimits& limits)
+    : Conversation(gateway, {Caller::Via::msgpack}, limits), scan_({.bytes_max = request_bytes_max}) {}
+
+// --- Bytes in ---
+
+/// Most requests arrive whole. Only the bytes that have to wait are copied.
+void Session::parse(BytesView bytes) {
+  if (recognised_ && input_.empty()) {
+    bytes.remove_prefix(handle_all(bytes));
+    if (!closing_ && !bytes.empty()) input_ = bytes;
+    return;
+  }
+  input_.append(bytes);
+  if (recognise_client()) keep_input_from(handle_all(input_));
+}
+
+/// Takes whole requests while they may begin, and returns how many bytes they had.
+std::size_t Session::handle_all(BytesView input) {
+  std::size_t at = 0;
+  held_ = false;
+  while (can_advance()) {
+    const BytesView rest = input.substr(at);
+    const auto end = scan_.advance(rest);
+    if (!end) close_with(msgid_of(rest), end.error());
+    if (!end || !*end) return at;
+    scan_.restart();
+    handle(rest.substr(0, **end));
+    at += **end;
+  }
+  held_ = true;
+  return at;
+}
+
+void Session::keep_input_from(std::size_t at) {
+  input_.erase(0, closing_ ? input_.size() : at);
+  if (input_.empty() && input_.capacity() > kept_bytes) release(input_);
+}
+
+/// True once the first bytes are known for a client's. Everything that a client sends is an array,
+/// so the first byte tells; a stranger is named by its first four.
+bool Session::recognise_client() {
+  if (recognised_ || input_.empty()) return recognised_;
+  recognised_ = begins_array(input_.front());
+  if (recognised_ || input_.size() < wire::recognisable_bytes) return recognised_;
+  const wire::Speaker speaker = wire::recognise(input_);
+  const BytesView words = wire::words_at_client_port(speaker);
+  if (words.empty()) {
+    close_with(0, {ErrorCode::malformed, "this is no MessagePack-RPC: a request is [0, msgid, method, params]"});
+  } else {
+    output_ += wire::refusal(speaker, words);
+    closing_ = true;
+    keep_input_from(0);
+  }
+  return false;
+}
+
+void Session::handle(BytesView message) {
+  wire::Reader reader(message);
+  const std::size_t items = reader.array();
+  const std::uint64_t type = reader.natural();
+  // We know no notifications, and a request sent as one wants no answer: then it gets no effect either.
+  if (reader.ok() && items == 3 && type == notification_type) return;
+  const std::uint64_t msgid = reader.natural(integer_max);
+  if (!reader.ok() || items != 4 || type != request_type)
+    return close_with(msgid, {ErrorCode::malformed, "a request is [0, msgid, method, params]"});
+  const BytesView method = reader.bytes();
+  if (!reader.ok()) return respond(msgid, {ErrorCode::malformed, "the method must be a str"});
+  serve(msgid, method, reader.rest());
+}
+
+void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
+  const Method* method = find_method(name);
+  if (method == nullptr || !method->rpc)
+    return respond(msgid, {ErrorCode::unsupported, fmt::format("there is no method {}", gateway::quoted(name))});
+  auto operation = decode(*method, params);
+  if (!operation) return respond(msgid, operation.error());
+  errors_ = operation->options.errors.value_or(errors_);
+  std::uint64_t tag = msgid;
+  if (const auto* batch = std::get_if<op::Batch>(&operation->action))
+    tag = batch_tag | batches_.insert({msgid, std::vector<Bytes>(batch->items.size())});
+  channel_.submit(*std::move(operation), tag);
+}
+
+// --- Answers back ---
+
+void Session::on_part(const Call& call, std::size_t index, Outcome&& outcome) {
+  Bytes& item = batches_.find(call.tag & ~batch_tag)->items[index];
+  wire::BytesSink sink(item);
+  wire::Packer packer(sink);
+  pack_outcome(packer.pack_array(2), errors_, call, outcome);
+  gathered_bytes_ += item.size();
+}
+
+void Session::on_result(const Call& call, Outcome&& outcome) {
+  if (closing_) return;
+  if ((call.tag & batch_tag) == 0)
+    return append_response(output_, call.tag,
+                           [&](wire::Packer& packer) { pack_outcome(packer, errors_, call, outcome); });
+  Batch& batch = *batches_.find(call.tag & ~batch_tag);
+  if (const auto* failure = std::get_if<port::Failure>(&outcome))
+    respond(batch.msgid, failure->error);
+  else
+    finish(batch);
+  batches_.erase(call.tag & ~batch_tag);
+}
+
+void Session::finish(Batch& batch) {
+  append_response(output_, batch.msgid, [&](wire::Packer& packer) {
+    packer.pack_nil().pack_array(static_cast<std::uint32_t>(batch.items.size()));
+  });
+  std::size_t bytes = 0;
+  for (const Bytes& item : batch.items) bytes += item.size();
+  gathered_bytes_ -= bytes;
+  output_.reserve(output_.size() + bytes);
+  for (Bytes& item : batch.items) output_ += std::exchange(item, {});
+}
+
+void Session::respond(std::uint64_t msgid, const Error& error) {
+  append_response(output_, msgid, [&](wire::Packer& packer) {
+    pack_error(packer, errors_, error);
+    packer.pack_nil();
+  });
+}
+
+void Session::close_with(std::uint64_t msgid, const Error& error) {
+  respond(msgid, error);
+  closing_ = true;
+  keep_input_from(0);
+}
+
+void Session::refuse(const Error& error) {
+  if (!closing_) close_with(0, error);
+}
+
+}  // namespace starling::gateway

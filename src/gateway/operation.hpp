@@ -1,0 +1,172 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "gateway/large/envelope.hpp"
+#include "gateway/large/upload_token.hpp"
+#include "gateway/precondition.hpp"
+#include "port/client.hpp"
+
+namespace starling::gateway {
+
+inline constexpr std::size_t value_bytes_max = 8 * 1024 * 1024;
+inline constexpr std::size_t batch_items_max = 1000;
+inline constexpr std::uint64_t scan_items_default = 100;
+inline constexpr std::uint64_t timeout_ms_max = 60'000;
+/// Bounds every integer of the protocol, because JavaScript and Lua keep numbers as doubles.
+inline constexpr std::uint64_t integer_max = (std::uint64_t{1} << 53) - 1;
+
+enum class ErrorShape : std::uint8_t { string, map };
+
+/// The options that several methods share, and those that shape a result.
+struct Options {
+  port::QuorumLevel r{};
+  port::QuorumLevel w{};
+  std::optional<Duration> timeout{};
+  std::uint64_t request_id{};
+  bool sloppy{};
+  bool trace{};
+  bool large{};  ///< the client can read large values
+  bool keys_only{};
+  std::optional<ErrorShape> errors{};
+};
+
+/// What clients can ask for, independent of any protocol. Each comment names the result.
+namespace op {
+
+/// Done.
+struct Ping {};
+
+/// GetReply, with values as they are stored (large/envelope.hpp).
+struct Get {
+  ring::Key key;
+};
+
+/// PutReply or Conflict.
+struct Put {
+  ring::Key key;
+  Bytes value{};
+  std::optional<Bytes> context{};
+  bool tombstone{};
+  bool replace{};  ///< reads the key first, and overwrites the values read
+  Bytes content_type{};
+  std::optional<Precondition> precondition{};
+};
+
+/// One part for each item, in any order, then Done.
+struct Batch {
+  std::vector<std::variant<Get, Put>> items;
+};
+
+/// ScanReply. With `all_pages` each page is a part, and the result is Done.
+struct Scan {
+  Bytes bucket{};  ///< or port::every_bucket
+  Bytes prefix{};
+  Bytes cursor{};
+  std::uint32_t limit{};
+  bool all_pages{};
+};
+
+/// Data: a range of a large value. With `streamed` the bytes come as parts, and the result is empty.
+struct Read {
+  large::Manifest value;
+  std::uint64_t offset{};
+  std::uint64_t length{};
+  bool streamed{};
+};
+
+/// Progress.
+struct UploadBegin {
+  ring::Key key;
+};
+
+/// Progress or Conflict.
+struct UploadWrite {
+  large::UploadToken token;
+  Bytes value{};
+  std::optional<std::uint64_t> offset{};  ///< replaces the token's offset; checked against the stored chunks
+};
+
+/// Progress.
+struct UploadFind {
+  large::UploadToken token;
+};
+
+/// As Put. Key and value are the upload's.
+struct UploadCommit {
+  large::UploadToken token;
+  Put put{};
+  bool find_end{};  ///< commits all stored bytes, whatever the token's offset
+};
+
+/// Done.
+struct UploadAbort {
+  large::UploadToken token;
+};
+
+/// Done, with the number of uploads whose chunks were deleted.
+struct Sweep {
+  WallTime now;
+};
+
+/// StatsReply, StatusReply and RepairStatusReply as parts, then Done.
+struct Metrics {};
+
+/// The reply to one core request that is not limited to a bucket: administration and backup.
+struct Direct {
+  port::ClientRequest request;
+  std::size_t bytes{};  ///< of its payload
+};
+
+}  // namespace op
+
+using Action = std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin, op::UploadWrite,
+                            op::UploadFind, op::UploadCommit, op::UploadAbort, op::Sweep, op::Metrics, op::Direct>;
+
+struct Method;
+
+struct Operation {
+  const Method* method{};
+  Options options{};
+  Action action{};
+  /// Set if the value of a Put or UploadWrite follows through Channel::write(): its expected size, or 0 if unknown.
+  std::optional<std::uint64_t> streamed{};
+};
+
+/// The part of an operation that comes back with its result.
+struct Call {
+  const Method* method{};
+  Options options{};
+  std::uint64_t tag{};  ///< chosen by the protocol
+};
+
+struct Done {
+  std::uint64_t count{};
+};
+
+struct Data {
+  Bytes bytes;
+};
+
+struct Progress {
+  large::UploadToken token;
+  std::size_t piece{};  ///< bytes that the client should send at a time
+  std::size_t ahead{};  ///< further pieces that it may send without waiting
+};
+
+/// A precondition failed, and nothing was written.
+struct Conflict {
+  Error error;
+  std::optional<std::uint64_t> offset{};  ///< of an upload: where it has to resume
+};
+
+template <class... Replies>
+std::variant<Replies..., Done, Data, Progress, Conflict> with_own_results(const std::variant<Replies...>&);
+
+/// A reply of the core, port::Failure included, or one of the four results above.
+using Outcome = decltype(with_own_results(std::declval<port::ClientReply>()));
+
+}  // namespace starling::gateway

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.hpp"
+
+namespace starling::gateway {
+
+/// Returns the entity tag of a key's stored values, whatever their order; empty if there are none.
+std::string etag_of(const std::vector<Bytes>& stored);
+
+/// A condition on the current values of a key. Each list holds entity tags, or "*" for any value.
+struct Precondition {
+  std::optional<std::vector<std::string>> match{};
+  std::vector<std::string> none_match{};
+
+  bool match_holds(std::string_view etag) const;
+  bool none_match_holds(std::string_view etag) const;
+};
+
+}  // namespace starling::gateway

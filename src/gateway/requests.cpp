@@ -1,0 +1,47 @@
+#include "gateway/requests.hpp"
+
+namespace starling::gateway {
+
+port::GetRequest get_request(op::Get&& get, const Options& options) {
+  return {.key = std::move(get.key), .r = options.r, .timeout = options.timeout, .trace = options.trace};
+}
+
+port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Options& options,
+                             const large::Manifest* manifest) {
+  large::Content content{.value = std::move(put.value), .type = {}};
+  if (manifest != nullptr) content.value = *manifest;
+  // An older member would show its clients the envelope that holds the type.
+  if (!put.content_type.empty() && gateway.older_member(large::envelopes_since).empty())
+    content.type = std::move(put.content_type);
+  return {.key = std::move(put.key),
+          .tombstone = put.tombstone,
+          .value = put.tombstone ? Bytes() : large::wrap(std::move(content)),
+          .context = std::move(put.context),
+          .w = options.w,
+          .timeout = options.timeout,
+          .request_id = options.request_id,
+          .sloppy = options.sloppy,
+          .trace = options.trace};
+}
+
+port::ScanRequest scan_request(const op::Scan& scan, const Options& options) {
+  return {scan.bucket, scan.prefix, scan.cursor, scan.limit, options.r, options.timeout};
+}
+
+void read_for_write(Task& task, const op::Put& put, Then<port::ClientReply&&> then) {
+  using Level = port::QuorumLevel::Kind;
+  const Options& options = task.options();
+  const port::GetRequest get{put.key, {}, options.timeout};
+  const port::QuorumLevel fallback = options.sloppy ? port::QuorumLevel{Level::one, 0} : options.w;
+  if (put.precondition || (fallback.kind != Level::one && fallback.kind != Level::number))
+    return task.send(Purpose::client, get, std::move(then));
+  task.send(Purpose::client, get, [&task, get, fallback, then](port::ClientReply&& reply) {
+    const auto* failure = std::get_if<port::Failure>(&reply);
+    if (failure == nullptr ||
+        (failure->error.code != ErrorCode::unavailable && failure->error.code != ErrorCode::timed_out))
+      return then(std::move(reply));
+    task.send(Purpose::client, port::GetRequest{get.key, fallback, get.timeout}, then);
+  });
+}
+
+}  // namespace starling::gateway

@@ -1,0 +1,20 @@
+#pragma once
+
+#include "gateway/task.hpp"
+
+namespace starling::gateway {
+
+// The one place where the options of a client's read or write reach the core.
+
+port::GetRequest get_request(op::Get&& get, const Options& options);
+/// Wraps the value in its envelope, or `manifest` in its place.
+port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Options& options,
+                             const large::Manifest* manifest = nullptr);
+port::ScanRequest scan_request(const op::Scan& scan, const Options& options);
+
+inline bool reads_first(const op::Put& put) { return put.precondition || (put.replace && !put.context); }
+
+/// Reads the key of a write. An unconditional write that accepts fewer replicas than a quorum falls back to as few.
+void read_for_write(Task& task, const op::Put& put, Then<port::ClientReply&&> then);
+
+}  // namespace starling::gateway

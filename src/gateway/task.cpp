@@ -1,0 +1,184 @@
+#include "gateway/task.hpp"
+
+#include <algorithm>
+#include <optional>
+
+#include "base/ensure.hpp"
+#include "base/error_table.hpp"
+#include "gateway/channel.hpp"
+
+namespace starling::gateway {
+
+namespace {
+
+struct RetryRule {
+  int attempts{};
+  std::optional<Duration> timeout{};  ///< unless the client names one
+};
+
+/// The retry table. A client's own request is never repeated: only the client knows whether that is safe. Chunks never
+/// change and the records of uploads merge, so both are repeated even when in doubt. The next sweep repeats a sweep.
+RetryRule rule_for(Purpose purpose) {
+  switch (purpose) {
+    case Purpose::client: return {.attempts = 1};
+    case Purpose::upload_record: return {.attempts = 5};
+    case Purpose::chunk: return {.attempts = 5, .timeout = 10s};
+    case Purpose::sweep: return {.attempts = 1, .timeout = 10s};
+  }
+  return {};
+}
+
+std::size_t written_bytes(const port::ClientRequest& request) {
+  const auto* put = std::get_if<port::PutRequest>(&request);
+  return put == nullptr ? 0 : put->value.size();
+}
+
+}  // namespace
+
+Task::Task(Channel& channel, const Call& call, std::size_t bytes) : channel_(channel), call_(call), held_(bytes) {
+  channel_.hold(bytes);
+}
+
+Gateway& Task::gateway() const { return channel_.gateway(); }
+
+// --- Core requests ---
+
+void Task::send(Purpose purpose, port::ClientRequest request, Then<port::ClientReply&&> then) {
+  if (finished_) return;
+  // The charge for a value moves from the task to the request that writes it.
+  const std::size_t moved = std::min(held_, written_bytes(request));
+  held_ -= moved;
+  channel_.release(moved);
+  if (purpose == Purpose::client && moved > 0) gateway().budget.observe(moved);
+  attempt(std::make_unique<Step>(Step{*this, purpose, std::move(then), 0, std::move(request)}));
+}
+
+void Task::attempt(std::unique_ptr<Step> step) {
+  ++steps_;
+  const bool last = ++step->attempts == rule_for(step->purpose).attempts;
+  port::ClientRequest request = last ? std::move(step->request) : step->request;
+  const std::size_t bytes = step->purpose == Purpose::chunk ? gateway().chunk_bytes : written_bytes(request);
+  const bool reads = step->purpose == Purpose::client && !std::holds_alternative<port::PutRequest>(request);
+  channel_.send(std::move(request), {{}, bytes, reads, std::move(step)});
+}
+
+void Task::on_reply(std::unique_ptr<Step> step, port::ClientReply&& reply) {
+  --steps_;
+  if (finished_) return;
+  if (auto* failure = std::get_if<port::Failure>(&reply)) {
+    ErrorCode& code = failure->error.code;
+    const bool transient = meaning_of(code).retryable || code == ErrorCode::in_doubt;
+    if (transient && step->attempts < rule_for(step->purpose).attempts) return attempt(std::move(step));
+    // Whatever became of an internal request, the client's key is unchanged.
+    if (step->purpose != Purpose::client && meaning_of(code).may_have_happened) code = ErrorCode::unavailable;
+  }
+  step->then(std::move(reply));
+}
+
+template <class Reply>
+Then<port::ClientReply&&> Task::or_fail(Then<Reply&&> then) {
+  return [this, next = std::move(then)](port::ClientReply&& reply) {
+    if (auto* failure = std::get_if<port::Failure>(&reply)) return fail(std::move(failure->error));
+    next(std::get<Reply>(std::move(reply)));
+  };
+}
+
+void Task::get(Purpose purpose, ring::Key key, port::QuorumLevel r, Then<port::GetReply&&> then) {
+  const auto timeout = options().timeout ? options().timeout : rule_for(purpose).timeout;
+  send(purpose, port::GetRequest{std::move(key), r, timeout}, or_fail<port::GetReply>(std::move(then)));
+}
+
+void Task::put(Purpose purpose, port::PutRequest request, Then<port::PutReply&&> then) {
+  request.timeout = options().timeout ? options().timeout : rule_for(purpose).timeout;
+  send(purpose, std::move(request), or_fail<port::PutReply>(std::move(then)));
+}
+
+// --- The value that the client sends ---
+
+void Task::await_body(std::size_t bytes, Then<> then) {
+  body_wanted_ = bytes;
+  if (body_ended_ || !wants_body()) return then();
+  on_body_ = std::move(then);
+}
+
+void Task::set_body(Bytes body) {
+  body_ = std::move(body);
+  body_ended_ = true;
+}
+
+void Task::add_body(BytesView bytes, bool last) {
+  body_.erase(0, std::exchange(body_taken_, 0));
+  body_ += bytes;
+  body_ended_ = last;
+  if (on_body_ && (body_ended_ || !wants_body())) std::exchange(on_body_, nullptr)();
+}
+
+Bytes Task::take_body(std::size_t bytes_max) {
+  body_wanted_ = bytes_max;
+  if (body_taken_ == 0 && body_.size() <= bytes_max) return std::exchange(body_, {});
+  Bytes taken = body_.substr(body_taken_, bytes_max);
+  body_taken_ += taken.size();
+  if (body_bytes() < bytes_max) body_.substr(std::exchange(body_taken_, 0)).swap(body_);
+  return taken;
+}
+
+// --- Flow control ---
+
+void Task::await_reader(Then<> then) {
+  stop_download();
+  if (!std::exchange(on_reader_, std::move(then))) channel_.blocked_.push_back(this);
+}
+
+void Task::resume() {
+  downloading_ = true;
+  ++channel_.downloads_;
+  std::exchange(on_reader_, nullptr)();
+}
+
+void Task::stop_download() {
+  if (std::exchange(downloading_, false)) --channel_.downloads_;
+}
+
+bool Task::reserve(std::size_t bytes) {
+  if (auto admitted = channel_.admit(bytes); !admitted) {
+    fail(admitted.error());
+    return false;
+  }
+  held_ += bytes;
+  channel_.hold(bytes);
+  return true;
+}
+
+bool Task::may_read() const { return channel_.may_read(); }
+
+Result<> Task::admit_output() const { return channel_.admit_output(0); }
+
+// --- Results ---
+
+bool Task::emit(std::size_t index, port::ClientReply&& reply) {
+  Outcome outcome = channel_.outcome_of(std::move(reply));
+  const bool failed = std::holds_alternative<port::Failure>(outcome);
+  channel_.receiver_.on_part(call_, index, std::move(outcome));
+  channel_.account();
+  return !failed;
+}
+
+void Task::emit(Data data) { channel_.receiver_.on_part(call_, 0, std::move(data)); }
+
+void Task::finish(Outcome&& outcome) {
+  ensure(!std::exchange(finished_, true), "an operation has one result");
+  stop_download();
+  std::erase(channel_.blocked_, this);
+  if (channel_.streaming_ == this) channel_.streaming_ = nullptr;
+  channel_.release(std::exchange(held_, 0));
+  channel_.receiver_.on_result(call_, std::move(outcome));
+}
+
+void Task::finish_with(port::ClientReply&& reply) { finish(channel_.outcome_of(std::move(reply))); }
+
+void Task::fail(Error error) {
+  if (const Then<> handler = on_failure) return handler();
+  finish(port::Failure{std::move(error)});
+}
+
+}  // namespace starling::gateway

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "sim/connection.hpp"
+#include "sim/violation.hpp"
+#include "sim/world.hpp"
+
+namespace starling::sim {
+
+/// Clients of the operations that take several steps: batches, uploads, downloads and the chunk sweep, with tiny
+/// chunks. They check the rule "whole values": every visible large value is readable whole, and is what a client wrote.
+///
+/// They work in rounds of concurrent operations. The sweep assumes that no commit or download outlasts its grace
+/// period, so its clock jumps by that period only between rounds, and only while no write is in doubt.
+class FileClients {
+ public:
+  static constexpr BytesView bucket = "files";
+
+  struct Counts {
+    std::size_t downloads{};  ///< of large values, read whole
+    std::size_t swept{};      ///< uploads whose chunks were deleted
+  };
+
+  FileClients(World& world, std::uint64_t seed) : world_(world), random_(~seed * 11) {}
+
+  /// Reduces the chunk size of all hosts, and works until then.
+  void start(Instant until);
+  /// Runs the world until the last operation has ended.
+  void drain();
+  /// Sweeps the healed cluster and reads every value. Returns the violations of the whole run.
+  std::vector<Violation> verify();
+  const Counts& counts() const { return counts_; }
+
+ private:
+  using Next = std::function<void(Results&)>;
+
+  void next_round();
+  void act();
+  void submit(std::string_view method, gateway::Action action, Next next = {}, std::optional<Bytes> body = {});
+  void upload(const ring::Key& key);
+  void resume(const gateway::large::UploadToken& token, const Bytes& value);
+  void write_batch();
+  void read_all();
+  void check(const ring::Key& key, const Bytes& stored);
+  void sweep();
+  Bytes new_value(const ring::Key& key, std::size_t bytes_max);
+
+  World& world_;
+  Random random_;
+  std::optional<Instant> until_;
+  WallTime sweep_clock_;
+  std::set<std::pair<ring::Key, Bytes>> written_;
+  std::size_t running_ = 0;
+  bool in_doubt_ = false;
+  std::string last_failure_;
+  std::string unreadable_;
+  Verdict verdict_;
+  Counts counts_;
+};
+
+}  // namespace starling::sim

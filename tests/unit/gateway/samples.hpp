@@ -1,0 +1,132 @@
+#pragma once
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "channel_client.hpp"
+#include "gateway/http/json/json.hpp"
+#include "gateway/http/routing/handles.hpp"
+#include "gateway/http/routing/parameters.hpp"
+#include "gateway/http/session.hpp"
+#include "gateway/text/session.hpp"
+#include "test_client.hpp"
+
+namespace starling::gateway {
+
+/// A valid request for one method over one protocol.
+struct Sample {
+  const Method* method{};
+  Caller::Via via{};
+  Bytes bytes;
+  const Route* route{};
+};
+
+/// Generates requests from the method table, and serves them. It holds a large value and an open upload.
+struct SampleStore : TinyStore {
+  SampleStore() {
+    const large::UploadToken stored = upload(noise(inline_max + 1));
+    commit(stored).value();
+    manifest = {stored.upload, stored.bytes, chunk};
+    open = upload("");
+  }
+
+  /// Returns a request for every method over every protocol, route and verb.
+  std::vector<Sample> samples() const {
+    std::vector<Sample> all;
+    for (const Method& method : methods()) {
+      if (method.rpc) all.push_back({&method, Caller::Via::msgpack, rpc_request(method, map("large", true))});
+      if (!method.text_verb.empty()) all.push_back({&method, Caller::Via::text, Bytes(method.text_verb) + " film\n"});
+      for (const Route& route : method.routes)
+        for (const std::string& verb : route.verbs)
+          all.push_back({&method, Caller::Via::http, http_request(method, route, verb), &route});
+    }
+    return all;
+  }
+
+  Bytes rpc_request(const Method& method, const Packed& options) const {
+    std::vector<Packed> params;
+    for (const std::string& name : method.parameters) params.push_back(parameter(method, name));
+    params.push_back(options);
+    return request(1, method.name, list(params));
+  }
+
+  std::unique_ptr<Conversation> connect(Caller::Via via) {
+    if (via == Caller::Via::http) return std::make_unique<http::Session>(gateway);
+    if (via == Caller::Via::text) return std::make_unique<TextSession>(gateway);
+    return std::make_unique<Session>(gateway);
+  }
+
+  /// Sends bytes on a new connection, closes the client's side, and returns all output.
+  Bytes exchange(Caller::Via via, BytesView bytes, std::size_t piece_bytes = Bytes::npos) {
+    const auto session = connect(via);
+    std::vector<Asked> asked;
+    Bytes output;
+    const auto settle = [&] {
+      do {
+        for (Asked& one : std::exchange(asked, {})) session->reply(one.id, answer(std::move(one.request)));
+        session->take_output(output);
+        session->wrote(session->unread_bytes());
+        session->feed({}, asked);
+      } while (!asked.empty() || session->has_output());
+    };
+    for (; !bytes.empty(); bytes.remove_prefix(std::min(piece_bytes, bytes.size()))) {
+      session->feed(bytes.substr(0, piece_bytes), asked);
+      settle();
+    }
+    const bool owes = session->end(asked);
+    settle();
+    ensure(session->in_flight() == 0 && (session->closing() || !owes), "a client waits for ever");
+    return output;
+  }
+
+  large::Manifest manifest;
+  large::UploadToken open;
+
+ private:
+  Packed parameter(const Method& method, std::string_view name) const {
+    if (name == "key" && method.permission == Permission::backup) return bin(key.bytes);
+    if (name == "keys" || name == "nodes") return array("film", "other");
+    if (name == "items") return array(array("a", "1"), array("b", "2"));
+    if (name == "peers") return array("127.0.0.1:4702");
+    if (name == "upload") return bin(encode(open));
+    if (name == "handle") return bin(encode(manifest));
+    if (name == "offset" || name == "length" || name == "partition") return {"\x05"};
+    return bin("film");
+  }
+
+  Bytes http_request(const Method& method, const Route& route, const std::string& verb) const {
+    std::string target(route.path);
+    if (target.ends_with("{key}")) target = "/v1/kv/film";
+    if (target.ends_with("{value}")) target = http::path_of(manifest);
+    if (target.ends_with("{upload}")) target = http::path_of(open);
+    target += '?';
+    for (const std::string_view name : http::query_parameters(method, route))
+      if (method.parameters.contains(name)) target += fmt::format("{}=film&", name);
+
+    Bytes body = route.path.ends_with('}') && method.parameters.contains("value") ? "film" : "";
+    if (route.format == Format::batch) body = R"([{"key":"film","value":"1"}])";
+    if (route.format == Format::pairs && verb != "GET")
+      body = R"([{"key":{"encoding":"string","data":"film"},"value":{"encoding":"binary","data":"AA=="}}])";
+    if (route.format == Format::json && verb == "POST") {
+      auto object = http::Json::object();
+      for (const std::string& name : method.parameters)
+        object[name] = http::json_of_msgpack(parameter(method, name).bytes);
+      body = http::to_text(object);
+    }
+    return fmt::format("{} {} HTTP/1.1\r\nContent-Length: {}\r\n\r\n{}", verb, target, body.size(), body);
+  }
+};
+
+/// Returns an HTTP request with text inserted before the first `mark`.
+inline Bytes inserted(Bytes bytes, std::string_view mark, std::string_view text) {
+  bytes.insert(std::min(bytes.find(mark), bytes.size()), text);
+  return bytes;
+}
+
+}  // namespace starling::gateway
