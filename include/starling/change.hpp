@@ -7,7 +7,7 @@
 #include <vector>
 
 /// What Client::change() takes and gives back, and what Status tells of a change that is under way.
-/// docs/operations.md says when to ask for which.
+/// docs/membership.md says when to ask for which.
 namespace starling::api {
 
 /// A change of who owns what. It is begun by change(), and goes on by itself.

@@ -27,7 +27,7 @@
 ///     auto cart = client->update("cart", Client::Merge::all_items(),
 ///                                [](std::optional<std::string> items) { return items ? *items + ",milk" : "milk"; });
 ///
-/// docs/example.cpp is the longer tour.
+/// docs/examples/example.cpp is the longer tour.
 namespace starling::api {
 
 struct ClientOptions {
@@ -42,7 +42,7 @@ struct ClientOptions {
   std::size_t calls_max{100'000};
   /// Where no node at all can be reached: give up at once, instead of trying until the deadline.
   bool fail_fast{};
-  /// Shown in the nodes' logs.
+  /// Sent in the handshake. Nodes neither log nor store it.
   std::string name{"starling-cpp"};
   /// The id of the cluster, as `kvcli status` shows it. Nodes of others are not asked, whatever address they have.
   /// Empty: that of the first of `nodes` that can be reached.
@@ -103,7 +103,7 @@ class Client {
   /// Returns the value that the key has then. `change` is done once; an error means that it was refused, or is in
   /// doubt.
   ///
-  /// Two writers who count up from the same number both write the next one. For a counter see docs/counter.cpp.
+  /// Two writers who count up from the same number both write the next one. See docs/examples/counter.cpp.
   using Edit = std::function<std::string(std::optional<std::string> value)>;
   Result<std::string> update(std::string_view key, const Merge& merge, const Edit& change,
                              const WriteOptions& options = {});
