@@ -1,4 +1,4 @@
-"""The Python client passes the conformance suite, its plain half and the one for asyncio."""
+"""Runs the conformance suite against the plain and the asyncio client."""
 
 import asyncio
 import pathlib
@@ -15,8 +15,8 @@ import starling  # noqa: E402
 from starling import _errors, _placement, _protocol  # noqa: E402
 
 
-def seconds(case):
-    """The whole time and that of an attempt. Only where a node is to be silent it is short."""
+def timeouts(case):
+    """Returns the client's timeouts. The attempt timeout is short only if a node stays silent."""
     silent = "silence" in case["replies"]
     return {"timeout": case.get("timeout_ms", 60_000) / 1000, "attempt_timeout": 0.2 if silent else 60}
 
@@ -67,8 +67,8 @@ class Bytes(unittest.TestCase):
             self.assertEqual(_placement.partition_of(token, 256), row["partition_of_256"])
         for row in data["partitions"]:
             self.assertEqual(_placement.partition_of(int(row["token"], 16), row["partitions"]), row["partition"])
-        ring = _placement.Ring()
-        ring.learn(_protocol.Responses().feed(b"\x94\x01\x01\xc0" + bytes.fromhex(data["ring"]))[0].result)
+        [response] = _protocol.Responses().feed(b"\x94\x01\x01\xc0" + bytes.fromhex(data["ring"]))
+        ring = _placement.Ring().updated(response.result)
         for row in data["members"]:
             replicas = ring.replicas_of(_placement.token_of(bytes_of(row["bucket"]), bytes_of(row["key"])))
             self.assertEqual([member.id for member in replicas], row["replicas"])
@@ -114,10 +114,10 @@ def written(done):
 
 
 class Calls(unittest.TestCase):
-    """Over real connections, to nodes that play a case."""
+    """Calls over real connections to scripted nodes."""
 
-    def at_once(self, run):
-        """Some cases wait until their time is up."""
+    def run_cases(self, run):
+        """Runs the cases concurrently, because some wait for their timeout."""
         cases = play.read("calls.json")["cases"]
         with ThreadPoolExecutor(len(cases)) as threads:
             for case, done in [(case, threads.submit(run, case)) for case in cases]:
@@ -126,19 +126,19 @@ class Calls(unittest.TestCase):
 
     def test_calls(self):
         def run(case):
-            with play.Nodes(case) as nodes, starling.Client(*nodes.addresses, **seconds(case)) as client:
+            with play.Nodes(case) as nodes, starling.Client(*nodes.addresses, **timeouts(case)) as client:
                 self.check(case, nodes, lambda name, *args, **more: getattr(client, name)(*args, **more))
 
-        self.at_once(run)
+        self.run_cases(run)
 
     def test_calls_of_asyncio(self):
         def run(case):
             with play.Nodes(case) as nodes, asyncio.Runner() as runner:
-                client = starling.AsyncClient(*nodes.addresses, **seconds(case))
+                client = starling.AsyncClient(*nodes.addresses, **timeouts(case))
                 self.check(case, nodes, lambda name, *args, **more: runner.run(getattr(client, name)(*args, **more)))
                 runner.run(client.close())
 
-        self.at_once(run)
+        self.run_cases(run)
 
     def check(self, case, nodes, call):
         ends, done = case["ends"], None
@@ -169,14 +169,14 @@ class Calls(unittest.TestCase):
 
 
 class Play(unittest.TestCase):
-    def test_the_program_plays_a_case_and_tells_what_was_wrong(self):
+    def test_play_reports_unexpected_requests(self):
         for calls, code in ((["k"], 0), (["k", "k"], 1)):
             nodes = subprocess.Popen([sys.executable, play.__file__, "0"], text=True, stdin=subprocess.PIPE,
                                      stdout=subprocess.PIPE, stderr=subprocess.PIPE)
             with starling.Client(*nodes.stdout.readline().split()) as client:
                 self.assertEqual([client.get(key) for key in calls], [b"hello"] * len(calls))
-            _, words = nodes.communicate()
-            self.assertEqual((nodes.returncode, "asked for were" in words), (code, bool(code)))
+            _, errors = nodes.communicate()
+            self.assertEqual((nodes.returncode, "asked for were" in errors), (code, bool(code)))
 
 
 if __name__ == "__main__":

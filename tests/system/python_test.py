@@ -7,6 +7,7 @@ import multiprocessing
 import os
 import pathlib
 import re
+import selectors
 import shutil
 import signal
 import socket
@@ -16,6 +17,7 @@ import threading
 import time
 import unittest
 import unittest.mock
+from concurrent.futures import ThreadPoolExecutor
 
 import harness
 from chaos.cluster import are_settled
@@ -29,16 +31,16 @@ def address(node):
     return "{}:{}".format(*node.client)
 
 
-def joined(values):
-    """Sets as lists of words."""
+def union(values):
+    """Returns the union of comma-separated sets."""
     return b",".join(sorted({word for value in values for word in value.split(b",")}))
 
 
 def with_word(word):
-    return lambda words: joined([words, word]) if words else word
+    return lambda words: union([words, word]) if words else word
 
 
-def one_more(count):
+def increment(count):
     return b"%d" % (int(count or 0) + 1)
 
 
@@ -61,7 +63,7 @@ class Load:
             try:
                 self.client[f"own {name} {number}"] = word
                 self.written[f"own {name} {number}"] = word
-                self.client.update(f"set {number // 50}", with_word(word), merge=joined)
+                self.client.update(f"set {number // 50}", with_word(word), merge=union)
                 self.written[f"set {number // 50}", name, number] = word
             except starling.Error as error:
                 self.failures.append(error)
@@ -72,26 +74,30 @@ class Load:
             thread.join()
 
     def lost(self):
-        """What was written and is not there."""
+        """Returns the acknowledged writes that are missing."""
         keys = {key if isinstance(key, str) else key[0] for key in self.written}
-        there = self.client.mget(keys)
-        words = {key: set(joined(found if isinstance(found, tuple) else [found or b""]).split(b","))
-                 for key, found in there.items()}
+        stored = self.client.mget(keys)
+        words = {key: set(union(found if isinstance(found, tuple) else [found or b""]).split(b","))
+                 for key, found in stored.items()}
         return [key for key, word in self.written.items() if word not in words[key if isinstance(key, str) else key[0]]]
 
 
 class Installed(harness.SystemTest):
-    def test_pip_installs_the_package_from_a_checkout(self):
-        """With what Debian has, and no network; pip leaves files in the folder, so it is given a copy."""
-        shutil.copytree(SOURCE / "src/python", self.root / "python")
+    def test_pip_installs_from_a_git_url(self):
+        """Installs offline, from a repository that holds a copy of the package."""
+        shutil.copytree(SOURCE / "src/python", self.root / "repository/src/python")
+        for command in ("init", "add .", "-c user.name=test -c user.email=test@example.com commit -m test"):
+            subprocess.run(["git", *command.split()], cwd=self.root / "repository", check=True, capture_output=True)
+        documented = re.search(r'pip install "(.*?)"', (SOURCE / "docs/python.md").read_text())[1]
+        requirement = documented.replace("$URL", (self.root / "repository").as_uri())
         pip = subprocess.run([sys.executable, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-deps",
-                              "--target", self.root / "there", self.root / "python"], capture_output=True, text=True)
+                              "--target", self.root / "site", requirement], capture_output=True, text=True)
         self.assertEqual(pip.returncode, 0, pip.stdout + pip.stderr)
-        program = "import importlib.metadata as of, starling; print(starling.__file__, of.version('starling'))"
-        said = subprocess.run([sys.executable, "-c", program], env={"PYTHONPATH": self.root / "there"}, check=True,
-                              capture_output=True, text=True).stdout.split()
-        self.assertEqual(said, [str(self.root / "there/starling/__init__.py"), starling.__version__])
-        self.assertTrue((self.root / "there/starling/py.typed").exists())
+        program = "import importlib.metadata as of, starling; print(starling.__file__, of.version('starling-kv'))"
+        output = subprocess.run([sys.executable, "-c", program], env={"PYTHONPATH": self.root / "site"}, check=True,
+                                capture_output=True, text=True).stdout.split()
+        self.assertEqual(output, [str(self.root / "site/starling/__init__.py"), starling.__version__])
+        self.assertTrue((self.root / "site/starling/py.typed").exists())
 
 
 class UnderFaults(harness.SystemTest):
@@ -107,7 +113,7 @@ class UnderFaults(harness.SystemTest):
         self.assertEqual(load.failures, [])
         self.assertEqual(load.lost(), [])
 
-    def test_kill_9_of_one_node_after_the_other_fails_no_call_and_loses_no_write(self):
+    def test_rolling_kills_fail_no_call_and_lose_no_write(self):
         load = Load(self.client)
         self.addCleanup(load.end)
         for node in self.three * 2:
@@ -117,7 +123,7 @@ class UnderFaults(harness.SystemTest):
             node.start("ready:")
         self.check(load)
 
-    def test_a_node_that_hangs_fails_no_call(self):
+    def test_frozen_node_fails_no_call(self):
         load = Load(self.client)
         self.addCleanup(load.end)
         for node in self.three:
@@ -127,18 +133,18 @@ class UnderFaults(harness.SystemTest):
             node.thaw()
         self.check(load)
 
-    def test_nodes_that_come_back_at_other_addresses_are_found_there(self):
+    def test_nodes_are_found_at_new_addresses(self):
         self.client["k"] = "v"
         for node in self.three:
             node.stop()
             node.client = ("127.0.0.1", next(harness.PORTS))
             node.settings["listen.client"] = address(node)
             node.start("ready:")
-            for _ in range(20):  # of a ring that may have changed it hears beside other answers
+            for _ in range(20):  # the client refreshes the ring only during calls
                 self.assertEqual(self.client["k"], b"v")
                 time.sleep(0.1)
 
-    def test_the_only_node_that_was_named_may_leave_the_cluster(self):
+    def test_only_seed_may_leave_the_cluster(self):
         load = Load(self.client)
         self.addCleanup(load.end)
         self.three.append(self.node("node4", cluster__seeds=self.three[0].peer).start("ready:"))
@@ -150,7 +156,7 @@ class UnderFaults(harness.SystemTest):
         self.check(load)
         self.assertTrue(self.client.call("cluster.status")["ready"])
 
-    def test_a_scan_goes_on_at_another_node_when_its_own_ends(self):
+    def test_scan_fails_over(self):
         keys = {f"key {i}".encode(): b"v" for i in range(3000)}
         self.client.mput(keys, seen=None)
         scan = self.client.items()
@@ -159,7 +165,7 @@ class UnderFaults(harness.SystemTest):
         seen.update(scan)
         self.assertEqual(seen, keys)
 
-    def test_with_two_of_three_dead_a_write_says_that_nothing_happened_or_who_has_it(self):
+    def test_write_without_a_quorum_reports_its_outcome(self):
         self.client["k"] = "v"
         self.three[1].kill()
         self.three[2].kill()
@@ -173,11 +179,28 @@ class UnderFaults(harness.SystemTest):
             self.assertIn("Nothing happened; try again a little later", str(error))
             self.assertTrue(error.retryable)
 
-    def test_tasks_of_asyncio_notice_nothing_of_a_node_that_is_killed(self):
+    def test_w_one_writes_with_one_node_left(self):
+        self.client.put("k", "v", w="all")
+        self.three[1].kill()
+        self.three[2].kill()
+        self.client.put("k", "w", w="one")
+        self.assertEqual(self.client.get("k", r="one"), b"w")
+        self.client.delete("k", w="one")
+        self.assertIsNone(self.client.get("k", r="one"))
+
+    def test_more_concurrent_updates_than_the_sibling_limit_all_succeed(self):
+        async def use():
+            async with starling.AsyncClient(address(self.three[0]), timeout=60) as client:
+                await asyncio.gather(*(client.update("hot", with_word(b"%d" % i), union) for i in range(128)))
+
+        asyncio.run(use())
+        self.assertEqual(len(union(self.client.read("hot").values).split(b",")), 128)
+
+    def test_asyncio_tasks_survive_a_killed_node(self):
         async def use():
             async with starling.AsyncClient(*map(address, self.three), timeout=30) as client:
                 for node in self.three:
-                    writes = [client.update(f"k{i}", one_more) for i in range(300)]
+                    writes = [client.update(f"k{i}", increment) for i in range(300)]
                     done = asyncio.gather(*writes)
                     await asyncio.sleep(0.02)
                     node.kill()
@@ -197,7 +220,7 @@ class OneNode(harness.SystemTest):
         self.client = starling.Client(address(self.node_), timeout=30)
         self.addCleanup(self.client.close)
 
-    def test_processes_that_were_forked_have_connections_of_their_own(self):
+    def test_forked_processes_have_their_own_connections(self):
         self.client["k"] = "v"
 
         def read():
@@ -213,12 +236,12 @@ class OneNode(harness.SystemTest):
         self.assertEqual(set(read_here), {b"v"})
         self.assertEqual(self.client["k"], b"v")
 
-    def test_a_call_that_is_interrupted_leaves_the_client_as_it_was(self):
-        def ring(*_):
+    def test_client_is_usable_after_a_signal(self):
+        def interrupt(*_):
             raise KeyboardInterrupt
 
         self.client["k"] = "v"
-        self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, ring))
+        self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, interrupt))
         self.node_.freeze()
         signal.setitimer(signal.ITIMER_REAL, 0.2)
         with self.assertRaises(KeyboardInterrupt):
@@ -226,7 +249,7 @@ class OneNode(harness.SystemTest):
         self.node_.thaw()
         self.assertEqual(self.client["k"], b"v")
 
-    def test_a_client_that_is_closed_ends_the_calls_of_other_threads(self):
+    def test_close_ends_the_calls_of_other_threads(self):
         self.client["k"] = "v"
         self.node_.freeze()
         self.addCleanup(self.node_.thaw)
@@ -250,7 +273,7 @@ class OneNode(harness.SystemTest):
         with self.assertRaisesRegex(ValueError, "closed"):
             self.client.get("k")
 
-    def test_tasks_that_are_cancelled_or_closed_leave_nothing_behind(self):
+    def test_cancel_and_close_end_tasks_cleanly(self):
         async def use():
             async with starling.AsyncClient(address(self.node_), timeout=30) as client:
                 await client.put("k", "v")
@@ -268,12 +291,30 @@ class OneNode(harness.SystemTest):
 
         asyncio.run(use(), debug=True)
 
-    def test_a_name_server_that_takes_its_time_is_waited_for(self):
-        look_up = socket.getaddrinfo
+    def test_event_loops_share_a_client_and_leak_no_connection(self):
+        self.client["k"] = "v"
+        client = starling.AsyncClient(address(self.node_), timeout=30)
+        descriptors = len(os.listdir("/proc/self/fd"))
+        with ThreadPoolExecutor(4) as threads:
+            self.assertEqual(set(threads.map(lambda _: asyncio.run(client.get("k")), range(60))), {b"v"})
+        self.assertLess(len(os.listdir("/proc/self/fd")), descriptors + 20)
+        asyncio.run(client.close())
+        self.assertLessEqual(len(os.listdir("/proc/self/fd")), descriptors)
+
+    def test_asyncio_works_with_a_selector_that_has_no_descriptor(self):
+        async def use():
+            async with starling.AsyncClient(address(self.node_), timeout=30) as client:
+                return await client.get("k", "missing")
+
+        with unittest.mock.patch("selectors.DefaultSelector", selectors.SelectSelector):
+            self.assertEqual(asyncio.run(use()), "missing")
+
+    def test_slow_name_resolution_is_awaited(self):
+        resolve = socket.getaddrinfo
 
         def slowly(*arguments, **options):
             time.sleep(3)
-            return look_up(*arguments, **options)
+            return resolve(*arguments, **options)
 
         async def use():
             async with starling.AsyncClient(name, timeout=30) as client:
@@ -286,20 +327,20 @@ class OneNode(harness.SystemTest):
                 self.assertEqual(client.get("k"), b"v")
             self.assertEqual(asyncio.run(use()), b"v")
 
-    def test_threads_that_add_to_one_key_at_the_same_time_lose_no_word(self):
+    def test_concurrent_updates_lose_nothing(self):
         def add(name):
             for number in range(20):
-                self.client.update("set", with_word(b"%d-%d" % (name, number)), merge=joined)
+                self.client.update("set", with_word(b"%d-%d" % (name, number)), merge=union)
 
         threads = [threading.Thread(target=add, args=(name,)) for name in range(6)]
         for thread in threads:
             thread.start()
         for thread in threads:
             thread.join()
-        words = self.client.update("set", lambda words: words, merge=joined).split(b",")
+        words = self.client.update("set", lambda words: words, merge=union).split(b",")
         self.assertEqual(len(words), 6 * 20)
 
-    def test_values_of_the_greatest_size_and_any_bytes_come_back_as_they_were(self):
+    def test_binary_and_maximum_size_values_round_trip(self):
         for value in (b"", bytes(range(256)), os.urandom(8 << 20)):
             self.client[b"\x00\xff"] = value
             self.assertEqual(self.client[b"\x00\xff"], value)
@@ -307,7 +348,7 @@ class OneNode(harness.SystemTest):
             self.client.put("k", bytes(10 << 20), seen=None)
         self.assertEqual(self.client[b"\x00\xff"], value)
 
-    def test_a_batch_tells_which_items_failed_and_does_the_others(self):
+    def test_batch_items_fail_independently(self):
         with self.assertRaises(starling.BatchFailed) as failed:
             self.client.mput({"a": "1", "": "2"}, seen=None)
         self.assertEqual(list(failed.exception.failed), [""])
@@ -317,7 +358,7 @@ class OneNode(harness.SystemTest):
 
 
 class NoNode(unittest.TestCase):
-    def test_a_name_that_cannot_be_one_is_told_as_that(self):
+    def test_invalid_host_name_is_reported(self):
         with starling.Client("a..b:4701", timeout=5) as client, self.assertRaisesRegex(starling.Refused, "looked up"):
             client.get("k")
 
@@ -328,7 +369,7 @@ class NoNode(unittest.TestCase):
         with self.assertRaisesRegex(starling.Refused, "a..b:4701 .*(label|encod)"):
             asyncio.run(use())
 
-    def test_a_client_that_reaches_no_node_names_all_that_it_tried_and_why(self):
+    def test_unreachable_nodes_are_listed_with_causes(self):
         port = next(harness.PORTS)
         with starling.Client(f"127.0.0.1:{port}", f"localhost:{port}", timeout=0.5) as client:
             with self.assertRaises(starling.Refused) as refused:
@@ -338,19 +379,35 @@ class NoNode(unittest.TestCase):
 
 
 class Manual(harness.SystemTest):
-    def test_the_examples_of_the_manual_do_what_it_says(self):
+    def test_recipes_are_exact_with_concurrent_writers(self):
+        recipes = {"c": self.enterContext(starling.Client(map(address, self.cluster()), timeout=60))}
+        for example in doctest.DocTestParser().get_examples((SOURCE / "docs/python.md").read_text()):
+            if example.source.startswith(("def ", "import ")):
+                exec(example.source, recipes)
+
+        def work(writer):
+            for number in range(25):
+                recipes["increment"]("visits", writer)
+                recipes["set_item"]("cart", f"{writer}{number + 1}", True)
+                recipes["set_item"]("cart", f"{writer}{number}", False)
+
+        with ThreadPoolExecutor(4) as threads:
+            list(threads.map(work, "abcd"))
+        self.assertEqual((recipes["total"]("visits"), recipes["cart"]("cart")), (100, ["a25", "b25", "c25", "d25"]))
+
+    def test_examples_run_as_written(self):
         text = (SOURCE / "docs/python.md").read_text().replace("127.0.0.1:4701", address(self.lone_node()))
         blocks = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
-        told = "".join(block for block in blocks if block.startswith(">>>"))
-        test = doctest.DocTestParser().get_doctest(told, {}, "python.md", "docs/python.md", 0)
+        examples = "".join(block for block in blocks if block.startswith(">>>"))
+        test = doctest.DocTestParser().get_doctest(examples, {}, "python.md", "docs/python.md", 0)
         self.assertEqual(doctest.DocTestRunner().run(test).failed, 0)
         for program in blocks:
             if not program.startswith(">>>"):
-                said = subprocess.run([sys.executable, "-c", program], check=True, capture_output=True, text=True,
-                                      env={**os.environ, "PYTHONPATH": str(SOURCE / "src/python")})
-                self.assertIn("b'hello'", said.stdout)
-                self.assertIn("b'page/99'", said.stdout)
-                self.assertEqual(said.stderr, "")
+                output = subprocess.run([sys.executable, "-c", program], check=True, capture_output=True, text=True,
+                                        env={**os.environ, "PYTHONPATH": str(SOURCE / "src/python")})
+                self.assertIn("b'hello'", output.stdout)
+                self.assertIn("b'page/99'", output.stdout)
+                self.assertEqual(output.stderr, "")
 
 
 if __name__ == "__main__":

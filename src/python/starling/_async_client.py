@@ -6,13 +6,16 @@ import asyncio
 from typing import (Any, AsyncIterable, Dict, Generic, Iterable, Mapping, Optional, Tuple, Type, TypeVar, Union, cast,
                     overload)
 
-from ._dispatcher import Dispatcher
-from ._files import AsyncFile, anext_of, async_pieces_of
-from ._large import PATIENCE, Progress, Source, Upload, open_value
-from ._operations import ATTEMPT_TIMEOUT, TIMEOUT, Change, K, Merge, Operations, Scan, SeenAll, Steps, Text, pair_of
-from ._protocol import Level, Options, to_bytes
-from ._streams import Streams
-from ._values import Found, Large, MaybeSeen, Now, Reading, Value, Written
+from ._arguments import to_bytes
+from ._files import AsyncFile
+from ._large import TRANSFER_TIMEOUT, Progress, Upload, open_value
+from ._operations import (ATTEMPT_TIMEOUT, TIMEOUT, Change, K, Merge, Operations, Scan, SeenAll, Steps, Text, key_of,
+                          pair_of)
+from ._protocol import Level, Options
+from ._router import Addresses, Cluster
+from ._sessions import LoopSession, Sessions
+from ._sources import Source, async_pieces_of, check_source
+from ._values import Found, Large, MaybeSeen, Replace, Reading, Value, Written
 
 T = TypeVar("T")
 
@@ -20,26 +23,30 @@ T = TypeVar("T")
 class AsyncBucket:
     """The keys of a bucket. docs/python.md explains each call and option."""
 
-    def __init__(self, streams: Streams, operations: Operations) -> None:
-        self._streams = streams
-        self._do = operations
+    def __init__(self, sessions: Sessions[LoopSession], operations: Operations) -> None:
+        self._sessions = sessions
+        self._ops = operations
 
     async def _run(self, steps: Steps[T]) -> T:
         try:
             while True:
-                todo = next(steps)
-                if isinstance(todo, float):
-                    await asyncio.sleep(todo)
-                elif todo:
-                    await self._streams.run(todo)
+                step = next(steps)
+                if isinstance(step, float):
+                    await asyncio.sleep(step)
+                    continue
+                self._sessions.check_open()
+                unfinished = step
+                while unfinished:
+                    await self._sessions.current().run(unfinished)
+                    unfinished = self._sessions.restart_unfinished(step)
         except StopIteration as end:
             return cast(T, end.value)
 
     def bucket(self, name: Text = b"", *, r: Optional[Level] = None, w: Optional[Level] = None,
                timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> AsyncBucket:
-        """A name space of its own, or the default one, with options for all of its calls."""
-        options = self._do.with_options(bucket=to_bytes(name), r=r, w=w, timeout=timeout, sloppy=sloppy)
-        return AsyncBucket(self._streams, options)
+        """Returns a separate key space, or the default one, with default options for its calls."""
+        options = self._ops.with_options(bucket=to_bytes(name, "name"), r=r, w=w, timeout=timeout, sloppy=sloppy)
+        return AsyncBucket(self._sessions, options)
 
     @overload
     async def get(self, key: Text, default: None = None, *, r: Optional[Level] = None,
@@ -51,79 +58,83 @@ class AsyncBucket:
 
     async def get(self, key: Text, default: Any = None, *, r: Optional[Level] = None,
                   timeout: Optional[float] = None) -> Any:
-        """The value, or the Siblings, or `default` where there is none."""
-        return await self._run(self._do.with_options(r=r, timeout=timeout).get(key, default))
+        """Returns the value, the Siblings, or `default` if the key is missing."""
+        return await self._run(self._ops.with_options(r=r, timeout=timeout).get(key, default))
 
     async def read(self, key: Text, *, r: Optional[Level] = None, timeout: Optional[float] = None) -> Reading:
-        """All values and the context, which a missing key has too."""
-        return await self._run(self._do.with_options(r=r, timeout=timeout).read(key))
+        """Returns all values and the context, which a missing key has too."""
+        return await self._run(self._ops.with_options(r=r, timeout=timeout).read(key))
 
     async def exists(self, key: Text, *, r: Optional[Level] = None, timeout: Optional[float] = None) -> bool:
-        return await self._run(self._do.with_options(r=r, timeout=timeout).exists(key))
+        return await self._run(self._ops.with_options(r=r, timeout=timeout).exists(key))
 
-    async def put(self, key: Text, value: Text, *, seen: MaybeSeen = Now.WHAT_IS_THERE, request_id: int = 0,
+    async def put(self, key: Text, value: Text, *, seen: MaybeSeen = Replace.CURRENT, request_id: int = 0,
                   w: Optional[Level] = None, timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Written:
-        """Replaces what is there, or exactly what `seen` stands for. With None it is kept beside all that is there."""
-        do = self._do.with_options(w=w, timeout=timeout, sloppy=sloppy)
-        return await self._run(do.put(key, value, seen, request_id))
+        """Replaces the current values, or only those that `seen` covers. With seen=None it replaces nothing."""
+        ops = self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy)
+        return await self._run(ops.put(key, value, seen, request_id))
 
     async def upload(self, key: Text, source: Union[Source, AsyncIterable[bytes]], *,
-                     seen: MaybeSeen = Now.WHAT_IS_THERE, go_on: bytes = b"", progress: Optional[Progress] = None,
-                     w: Optional[Level] = None, timeout: float = PATIENCE) -> Written:
-        """A value of any size, from a file object or an iterable of bytes. It is there whole, or not at all. `timeout`
-        is how long it may stand still. `progress` is called with each Reached, whose token is for `go_on`."""
-        upload = Upload(self._do.with_options(w=w, timeout=timeout), key, seen, progress)
+                     seen: MaybeSeen = Replace.CURRENT, go_on: bytes = b"", progress: Optional[Progress] = None,
+                     w: Optional[Level] = None, timeout: float = TRANSFER_TIMEOUT) -> Written:
+        """Stores a value of any size atomically, from a binary file or an iterable of bytes.
+
+        `timeout` limits the time without progress. `progress` receives each Reached; `go_on` resumes from its token.
+        """
+        check_source(source, allow_async=True)
+        upload = Upload(self._ops.with_options(w=w, timeout=timeout), key, seen, progress)
         pieces = async_pieces_of(source, await self._run(upload.begin(go_on)))
         while True:
             try:
-                piece = await anext_of(pieces)
+                piece = await pieces.__anext__()
+            except StopAsyncIteration:
+                break
             except Exception:
                 await asyncio.shield(self._run(upload.abort()))
                 raise
-            if piece is None:
-                return await self._run(upload.commit())
             await self._run(upload.write(piece))
+        return await self._run(upload.commit())
 
     async def open(self, key: Union[Text, Value, Large], *, r: Optional[Level] = None,
-                   timeout: float = PATIENCE) -> AsyncFile:
-        """A value of any size, to be read piece by piece; also one that a read has given."""
-        do = self._do.with_options(r=r, timeout=timeout)
-        return AsyncFile(self._run, await self._run(open_value(do, key)))
+                   timeout: float = TRANSFER_TIMEOUT) -> AsyncFile:
+        """Opens the value of a key, or a Large, for reading. Raises KeyError if the key is missing."""
+        ops = self._ops.with_options(r=r, timeout=timeout)
+        return AsyncFile(self._run, await self._run(open_value(ops, key)))
 
-    async def delete(self, key: Text, *, seen: MaybeSeen = Now.WHAT_IS_THERE, w: Optional[Level] = None,
+    async def delete(self, key: Text, *, seen: MaybeSeen = Replace.CURRENT, w: Optional[Level] = None,
                      timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Written:
-        """What is there, or what `seen` stands for. A value that is written at the same moment stays."""
-        return await self._run(self._do.with_options(w=w, timeout=timeout, sloppy=sloppy).delete(key, seen))
+        """Deletes the current values, or only those that `seen` covers. A concurrent write survives."""
+        return await self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).delete(key, seen))
 
     async def update(self, key: Text, change: Change, merge: Optional[Merge] = None, *, r: Optional[Level] = None,
                      w: Optional[Level] = None, timeout: Optional[float] = None) -> Value:
-        """Writes what `change` makes of the value, None where there is none. `merge` makes one value of siblings."""
-        return await self._run(self._do.with_options(r=r, w=w, timeout=timeout).update(key, change, merge))
+        """Writes change(value), or change(None) for a missing key. Not atomic: `merge` combines concurrent results."""
+        return await self._run(self._ops.with_options(r=r, w=w, timeout=timeout).update(key, change, merge))
 
     async def mget(self, keys: Iterable[K], *, r: Optional[Level] = None,
                    timeout: Optional[float] = None) -> Dict[K, Optional[Found]]:
-        return await self._run(self._do.with_options(r=r, timeout=timeout).mget(keys))
+        return await self._run(self._ops.with_options(r=r, timeout=timeout).mget(keys))
 
-    async def mput(self, values: Mapping[K, Text], *, seen: SeenAll[K] = Now.WHAT_IS_THERE, w: Optional[Level] = None,
+    async def mput(self, values: Mapping[K, Text], *, seen: SeenAll[K] = Replace.CURRENT, w: Optional[Level] = None,
                    timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Dict[K, Written]:
-        """`seen` is what mget() has given, or None."""
-        return await self._run(self._do.with_options(w=w, timeout=timeout, sloppy=sloppy).mput(values, seen))
+        """Puts many keys independently. `seen` is the result of mget(), or None."""
+        return await self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).mput(values, seen))
 
     async def mdelete(self, keys: Iterable[K], *, w: Optional[Level] = None, timeout: Optional[float] = None,
                       sloppy: Optional[bool] = None) -> Dict[K, Written]:
-        return await self._run(self._do.with_options(w=w, timeout=timeout, sloppy=sloppy).mdelete(keys))
+        return await self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).mdelete(keys))
 
     def keys(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
              timeout: Optional[float] = None) -> AsyncScanIterator[bytes]:
-        return AsyncScanIterator(self, Scan(self._do.with_options(r=r, timeout=timeout), prefix, cursor, None))
+        return AsyncScanIterator(self, Scan(self._ops.with_options(r=r, timeout=timeout), prefix, cursor, key_of))
 
     def items(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
               timeout: Optional[float] = None) -> AsyncScanIterator[Tuple[bytes, Found]]:
-        return AsyncScanIterator(self, Scan(self._do.with_options(r=r, timeout=timeout), prefix, cursor, pair_of))
+        return AsyncScanIterator(self, Scan(self._ops.with_options(r=r, timeout=timeout), prefix, cursor, pair_of))
 
 
 class AsyncScanIterator(Generic[T]):
-    """In no order that people would know. What is asked for after an error is the same page again."""
+    """Iterates in hash order. After an exception it continues with the same item."""
 
     def __init__(self, bucket: AsyncBucket, scan: Scan[T]) -> None:
         self._bucket = bucket
@@ -131,35 +142,36 @@ class AsyncScanIterator(Generic[T]):
 
     @property
     def cursor(self) -> Optional[bytes]:
-        """For a later scan, which may show some of the items again. None at the end."""
+        """Returns where a later scan can resume, possibly repeating some items. None at the end."""
         return self._scan.cursor
 
     def __aiter__(self) -> AsyncScanIterator[T]:
         return self
 
     async def __anext__(self) -> T:
-        item = await self._bucket._run(self._scan.advance())
-        if item is None:
+        if not await self._bucket._run(self._scan.fill()):
             raise StopAsyncIteration
-        return item
+        return self._scan.items.pop()
 
 
 class AsyncClient(AsyncBucket):
-    """A connection to a cluster, and its default bucket, for all tasks of an event loop."""
+    """A client of a cluster, and its default bucket. Tasks, event loops and forks may share it."""
 
-    def __init__(self, *nodes: str, timeout: float = TIMEOUT, attempt_timeout: float = ATTEMPT_TIMEOUT,
+    def __init__(self, *nodes: Addresses, timeout: float = TIMEOUT, attempt_timeout: float = ATTEMPT_TIMEOUT,
                  name: str = "starling-python") -> None:
-        """`nodes` are addresses of one or more nodes for clients; 127.0.0.1:4701 where none is named. One node is
-        waited for `attempt_timeout` before another is asked. Nothing is sent yet."""
-        streams = Streams(lambda: Dispatcher(nodes or ("127.0.0.1:4701",), name))
-        super().__init__(streams, Operations(Options(timeout=timeout), attempt_timeout))
+        """Takes HOST:PORT addresses, singly or as a list; the default is 127.0.0.1:4701. Connects on first use.
+
+        `attempt_timeout` is how long a call waits for one node before it tries another.
+        """
+        super().__init__(Sessions(Cluster(nodes, name), LoopSession),
+                         Operations(Options(), attempt_timeout).with_options(timeout=timeout))
 
     async def call(self, method: str, *params: Any, timeout: Optional[float] = None) -> Any:
-        """A method of the client protocol, asked of a node that was named."""
-        return await self._run(self._do.with_options(timeout=timeout).call(method, params))
+        """Calls any method of the client protocol, on a configured node if one is reachable."""
+        return await self._run(self._ops.with_options(timeout=timeout).call(method, params))
 
     async def close(self) -> None:
-        await self._streams.close()
+        self._sessions.close()
 
     async def __aenter__(self) -> AsyncClient:
         return self

@@ -1,4 +1,4 @@
-"""The plain client: each call waits for its answer."""
+"""The plain client: each call blocks until it has an outcome."""
 
 from __future__ import annotations
 
@@ -6,13 +6,16 @@ import time
 from typing import (Any, Dict, Generic, Iterable, Iterator, Mapping, Optional, Tuple, Type, TypeVar, Union, cast,
                     overload)
 
-from ._dispatcher import Dispatcher
+from ._arguments import to_bytes
 from ._files import File
-from ._large import PATIENCE, Progress, Source, Upload, open_value, pieces_of
-from ._operations import ATTEMPT_TIMEOUT, TIMEOUT, Change, K, Merge, Operations, Scan, SeenAll, Steps, Text, pair_of
-from ._protocol import Level, Options, to_bytes
-from ._sockets import Sockets
-from ._values import Found, Large, MaybeSeen, Now, Reading, Value, Written
+from ._large import TRANSFER_TIMEOUT, Progress, Upload, open_value
+from ._operations import (ATTEMPT_TIMEOUT, TIMEOUT, Change, K, Merge, Operations, Scan, SeenAll, Steps, Text, key_of,
+                          pair_of)
+from ._protocol import Level, Options
+from ._router import Addresses, Cluster
+from ._sessions import Sessions, ThreadSession
+from ._sources import Source, check_source, pieces_of
+from ._values import Found, Large, MaybeSeen, Replace, Reading, Value, Written
 
 T = TypeVar("T")
 
@@ -20,35 +23,39 @@ T = TypeVar("T")
 class Bucket:
     """The keys of a bucket, like a dict of bytes. docs/python.md explains each call and option."""
 
-    def __init__(self, sockets: Sockets, operations: Operations) -> None:
-        self._sockets = sockets
-        self._do = operations
+    def __init__(self, sessions: Sessions[ThreadSession], operations: Operations) -> None:
+        self._sessions = sessions
+        self._ops = operations
 
     def _run(self, steps: Steps[T]) -> T:
         try:
             while True:
-                todo = next(steps)
-                if isinstance(todo, float):
-                    time.sleep(todo)
-                elif todo:
-                    self._sockets.run(todo)
+                step = next(steps)
+                if isinstance(step, float):
+                    time.sleep(step)
+                    continue
+                self._sessions.check_open()
+                unfinished = step
+                while unfinished:
+                    self._sessions.current().run(unfinished)
+                    unfinished = self._sessions.restart_unfinished(step)
         except StopIteration as end:
             return cast(T, end.value)
 
     def bucket(self, name: Text = b"", *, r: Optional[Level] = None, w: Optional[Level] = None,
                timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Bucket:
-        """A name space of its own, or the default one, with options for all of its calls."""
-        options = self._do.with_options(bucket=to_bytes(name), r=r, w=w, timeout=timeout, sloppy=sloppy)
-        return Bucket(self._sockets, options)
+        """Returns a separate key space, or the default one, with default options for its calls."""
+        options = self._ops.with_options(bucket=to_bytes(name, "name"), r=r, w=w, timeout=timeout, sloppy=sloppy)
+        return Bucket(self._sessions, options)
 
     def __getitem__(self, key: Text) -> Found:
-        return self._run(self._do.get_existing(key))
+        return self._run(self._ops.get_existing(key))
 
     def __setitem__(self, key: Text, value: Text) -> None:
         self.put(key, value)
 
     def __delitem__(self, key: Text) -> None:
-        self._run(self._do.delete(key, Now.WHAT_IS_THERE, must_exist=True))
+        self._run(self._ops.delete(key, Replace.CURRENT, must_exist=True))
 
     def __contains__(self, key: Text) -> bool:
         return self.exists(key)
@@ -65,28 +72,32 @@ class Bucket:
             timeout: Optional[float] = None) -> Union[Found, T]: ...
 
     def get(self, key: Text, default: Any = None, *, r: Optional[Level] = None, timeout: Optional[float] = None) -> Any:
-        """The value, or the Siblings, or `default` where there is none."""
-        return self._run(self._do.with_options(r=r, timeout=timeout).get(key, default))
+        """Returns the value, the Siblings, or `default` if the key is missing."""
+        return self._run(self._ops.with_options(r=r, timeout=timeout).get(key, default))
 
     def read(self, key: Text, *, r: Optional[Level] = None, timeout: Optional[float] = None) -> Reading:
-        """All values and the context, which a missing key has too."""
-        return self._run(self._do.with_options(r=r, timeout=timeout).read(key))
+        """Returns all values and the context, which a missing key has too."""
+        return self._run(self._ops.with_options(r=r, timeout=timeout).read(key))
 
     def exists(self, key: Text, *, r: Optional[Level] = None, timeout: Optional[float] = None) -> bool:
-        """`key in bucket`, with options."""
-        return self._run(self._do.with_options(r=r, timeout=timeout).exists(key))
+        """Returns `key in bucket`, with options."""
+        return self._run(self._ops.with_options(r=r, timeout=timeout).exists(key))
 
-    def put(self, key: Text, value: Text, *, seen: MaybeSeen = Now.WHAT_IS_THERE, request_id: int = 0,
+    def put(self, key: Text, value: Text, *, seen: MaybeSeen = Replace.CURRENT, request_id: int = 0,
             w: Optional[Level] = None, timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Written:
-        """Replaces what is there, or exactly what `seen` stands for. With None it is kept beside all that is there."""
-        do = self._do.with_options(w=w, timeout=timeout, sloppy=sloppy)
-        return self._run(do.put(key, value, seen, request_id))
+        """Replaces the current values, or only those that `seen` covers. With seen=None it replaces nothing."""
+        ops = self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy)
+        return self._run(ops.put(key, value, seen, request_id))
 
-    def upload(self, key: Text, source: Source, *, seen: MaybeSeen = Now.WHAT_IS_THERE, go_on: bytes = b"",
-               progress: Optional[Progress] = None, w: Optional[Level] = None, timeout: float = PATIENCE) -> Written:
-        """A value of any size, from a file object or an iterable of bytes. It is there whole, or not at all. `timeout`
-        is how long it may stand still. `progress` is called with each Reached, whose token is for `go_on`."""
-        upload = Upload(self._do.with_options(w=w, timeout=timeout), key, seen, progress)
+    def upload(self, key: Text, source: Source, *, seen: MaybeSeen = Replace.CURRENT, go_on: bytes = b"",
+               progress: Optional[Progress] = None, w: Optional[Level] = None,
+               timeout: float = TRANSFER_TIMEOUT) -> Written:
+        """Stores a value of any size atomically, from a binary file or an iterable of bytes.
+
+        `timeout` limits the time without progress. `progress` receives each Reached; `go_on` resumes from its token.
+        """
+        check_source(source, allow_async=False)
+        upload = Upload(self._ops.with_options(w=w, timeout=timeout), key, seen, progress)
         pieces = pieces_of(source, self._run(upload.begin(go_on)))
         while True:
             try:
@@ -98,45 +109,46 @@ class Bucket:
                 return self._run(upload.commit())
             self._run(upload.write(piece))
 
-    def open(self, key: Union[Text, Value, Large], *, r: Optional[Level] = None, timeout: float = PATIENCE) -> File:
-        """A value of any size as a file to read from; also one that a read has given."""
-        do = self._do.with_options(r=r, timeout=timeout)
-        return File(self._run, self._run(open_value(do, key)))
+    def open(self, key: Union[Text, Value, Large], *, r: Optional[Level] = None,
+             timeout: float = TRANSFER_TIMEOUT) -> File:
+        """Opens the value of a key, or a Large, for reading. Raises KeyError if the key is missing."""
+        ops = self._ops.with_options(r=r, timeout=timeout)
+        return File(self._run, self._run(open_value(ops, key)))
 
-    def delete(self, key: Text, *, seen: MaybeSeen = Now.WHAT_IS_THERE, w: Optional[Level] = None,
+    def delete(self, key: Text, *, seen: MaybeSeen = Replace.CURRENT, w: Optional[Level] = None,
                timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Written:
-        """What is there, or what `seen` stands for. A value that is written at the same moment stays."""
-        return self._run(self._do.with_options(w=w, timeout=timeout, sloppy=sloppy).delete(key, seen))
+        """Deletes the current values, or only those that `seen` covers. A concurrent write survives."""
+        return self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).delete(key, seen))
 
     def update(self, key: Text, change: Change, merge: Optional[Merge] = None, *, r: Optional[Level] = None,
                w: Optional[Level] = None, timeout: Optional[float] = None) -> Value:
-        """Writes what `change` makes of the value, None where there is none. `merge` makes one value of siblings."""
-        return self._run(self._do.with_options(r=r, w=w, timeout=timeout).update(key, change, merge))
+        """Writes change(value), or change(None) for a missing key. Not atomic: `merge` combines concurrent results."""
+        return self._run(self._ops.with_options(r=r, w=w, timeout=timeout).update(key, change, merge))
 
     def mget(self, keys: Iterable[K], *, r: Optional[Level] = None,
              timeout: Optional[float] = None) -> Dict[K, Optional[Found]]:
-        return self._run(self._do.with_options(r=r, timeout=timeout).mget(keys))
+        return self._run(self._ops.with_options(r=r, timeout=timeout).mget(keys))
 
-    def mput(self, values: Mapping[K, Text], *, seen: SeenAll[K] = Now.WHAT_IS_THERE, w: Optional[Level] = None,
+    def mput(self, values: Mapping[K, Text], *, seen: SeenAll[K] = Replace.CURRENT, w: Optional[Level] = None,
              timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Dict[K, Written]:
-        """`seen` is what mget() has given, or None."""
-        return self._run(self._do.with_options(w=w, timeout=timeout, sloppy=sloppy).mput(values, seen))
+        """Puts many keys independently. `seen` is the result of mget(), or None."""
+        return self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).mput(values, seen))
 
     def mdelete(self, keys: Iterable[K], *, w: Optional[Level] = None, timeout: Optional[float] = None,
                 sloppy: Optional[bool] = None) -> Dict[K, Written]:
-        return self._run(self._do.with_options(w=w, timeout=timeout, sloppy=sloppy).mdelete(keys))
+        return self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).mdelete(keys))
 
     def keys(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
              timeout: Optional[float] = None) -> ScanIterator[bytes]:
-        return ScanIterator(self, Scan(self._do.with_options(r=r, timeout=timeout), prefix, cursor, None))
+        return ScanIterator(self, Scan(self._ops.with_options(r=r, timeout=timeout), prefix, cursor, key_of))
 
     def items(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
               timeout: Optional[float] = None) -> ScanIterator[Tuple[bytes, Found]]:
-        return ScanIterator(self, Scan(self._do.with_options(r=r, timeout=timeout), prefix, cursor, pair_of))
+        return ScanIterator(self, Scan(self._ops.with_options(r=r, timeout=timeout), prefix, cursor, pair_of))
 
 
 class ScanIterator(Generic[T]):
-    """In no order that people would know. next() after an error tries the same page again."""
+    """Iterates in hash order. After an exception it continues with the same item."""
 
     def __init__(self, bucket: Bucket, scan: Scan[T]) -> None:
         self._bucket = bucket
@@ -144,35 +156,36 @@ class ScanIterator(Generic[T]):
 
     @property
     def cursor(self) -> Optional[bytes]:
-        """For a later scan, which may show some of the items again. None at the end."""
+        """Returns where a later scan can resume, possibly repeating some items. None at the end."""
         return self._scan.cursor
 
     def __iter__(self) -> ScanIterator[T]:
         return self
 
     def __next__(self) -> T:
-        item = self._bucket._run(self._scan.advance())
-        if item is None:
+        if not self._bucket._run(self._scan.fill()):
             raise StopIteration
-        return item
+        return self._scan.items.pop()
 
 
 class Client(Bucket):
-    """A connection to a cluster, and its default bucket. Threads may share it."""
+    """A client of a cluster, and its default bucket. Threads, signal handlers and forks may share it."""
 
-    def __init__(self, *nodes: str, timeout: float = TIMEOUT, attempt_timeout: float = ATTEMPT_TIMEOUT,
+    def __init__(self, *nodes: Addresses, timeout: float = TIMEOUT, attempt_timeout: float = ATTEMPT_TIMEOUT,
                  name: str = "starling-python") -> None:
-        """`nodes` are addresses of one or more nodes for clients; 127.0.0.1:4701 where none is named. One node is
-        waited for `attempt_timeout` before another is asked. Nothing is sent yet."""
-        sockets = Sockets(lambda: Dispatcher(nodes or ("127.0.0.1:4701",), name))
-        super().__init__(sockets, Operations(Options(timeout=timeout), attempt_timeout))
+        """Takes HOST:PORT addresses, singly or as a list; the default is 127.0.0.1:4701. Connects on first use.
+
+        `attempt_timeout` is how long a call waits for one node before it tries another.
+        """
+        super().__init__(Sessions(Cluster(nodes, name), ThreadSession),
+                         Operations(Options(), attempt_timeout).with_options(timeout=timeout))
 
     def call(self, method: str, *params: Any, timeout: Optional[float] = None) -> Any:
-        """A method of the client protocol, asked of a node that was named."""
-        return self._run(self._do.with_options(timeout=timeout).call(method, params))
+        """Calls any method of the client protocol, on a configured node if one is reachable."""
+        return self._run(self._ops.with_options(timeout=timeout).call(method, params))
 
     def close(self) -> None:
-        self._sockets.close()
+        self._sessions.close()
 
     def __enter__(self) -> Client:
         return self

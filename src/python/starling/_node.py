@@ -1,65 +1,90 @@
-"""One node as the client sees it, without its socket: what was said there, and when to try it again."""
+"""The client's state for one node, without the socket: connection state, backoff and write latency."""
 
 from __future__ import annotations
 
 import enum
-from typing import Tuple
+from typing import Dict, Tuple
 
+from ._arguments import wrong_type
 from ._protocol import Responses
 
-_FIRST_PAUSE, _LONGEST_PAUSE = 0.05, 2.0
+Address = Tuple[str, int]
+
+_BACKOFF_MIN, _BACKOFF_MAX = 0.05, 2.0
+_LATENCY_LIFETIME = 10.0  # seconds after which a slow node is tried again
 
 
 class State(enum.Enum):
     CLOSED = enum.auto()
-    CONNECTING = enum.auto()  # or waiting for the answer to the greeting: a process that hangs accepts connections too
+    CONNECTING = enum.auto()  # until the response to hello: a frozen process accepts connections too
     USABLE = enum.auto()
 
 
+class WriteLatency:
+    """A moving average of the recent writes that one node coordinated."""
+
+    def __init__(self) -> None:
+        self._in_flight: Dict[int, float] = {}  # start times by msgid, oldest first
+        self._average = 0.0
+        self._expires = 0.0
+
+    def begin(self, msgid: int, now: float) -> None:
+        self._in_flight[msgid] = now
+
+    def end(self, msgid: int, now: float) -> None:
+        if msgid in self._in_flight:
+            sample = now - self._in_flight.pop(msgid)
+            self._average = (self._average + sample) / 2 if now < self._expires else sample
+            self._expires = now + _LATENCY_LIFETIME
+
+    def estimate(self, now: float) -> float:
+        """Returns seconds, 0 if unknown. A write in flight counts with its age, so a stall shows before it ends."""
+        oldest = next(iter(self._in_flight.values()), now)
+        return max(self._average if now < self._expires else 0.0, now - oldest)
+
+
 class Node:
-    def __init__(self, host: str, port: int, configured: bool) -> None:
-        self.host = host
-        self.port = port
-        self.configured = configured  # named by the user, not learnt from the ring
-        self.wanted = configured  # there are keys for it
+    def __init__(self, address: Address, is_seed: bool) -> None:
+        self.address = address
+        self.is_seed = is_seed  # configured by the user, not learned from the ring
         self.state = State.CLOSED
-        self.id = ""  # as its greeting told it
-        self.why = ""  # it could not be reached when last tried
-        self.next_try = 0.0
-        self.give_up_at = 0.0
-        self.last_heard = 0.0
-        self.last_progress = 0.0  # of a message that is longer than what fits a socket at once
-        self.unsent = 0
+        self.id = ""  # from its response to hello
+        self.problem = ""  # why it is not connected
         self.failures = 0
+        self.reconnect_at = 0.0
+        self.connect_deadline = 0.0
+        self.head_start_until = 0.0  # no alternative to this node is dialed earlier
+        self.last_received = 0.0
+        self.last_progress = 0.0  # of a message that takes several reads or writes
+        self.write_latency = WriteLatency()
         self.responses = Responses()
 
     @property
     def usable(self) -> bool:
         return self.state is State.USABLE
 
-    @property
-    def address(self) -> Tuple[str, int]:
-        return self.host, self.port
-
     def __str__(self) -> str:
-        return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
+        host, port = self.address
+        return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
-    def close(self, why: str, now: float) -> None:
+    def close(self, problem: str, now: float) -> None:
         self.state = State.CLOSED
-        self.why = why
-        self.next_try = now + min(_FIRST_PAUSE * 2 ** min(self.failures, 6), _LONGEST_PAUSE)
+        self.problem = problem
+        self.head_start_until = 0.0
+        self.reconnect_at = now + min(_BACKOFF_MIN * 2 ** min(self.failures, 6), _BACKOFF_MAX)
         self.failures += 1
-        self.unsent = 0
         self.responses = Responses()
 
 
-def parse_address(text: str) -> Tuple[str, int]:
-    """"db-1:4701", "127.0.0.1" or "[::1]:4701"; without a port it is that of a node that was not told otherwise."""
+def parse_address(text: object) -> Address:
+    """Parses "db-1:4701", "127.0.0.1" or "[::1]:4701". The default port is 4701."""
+    if not isinstance(text, str):
+        raise wrong_type("a node address", 'a str such as "127.0.0.1:4701"', text)
     host, colon, port = text.rpartition(":")
     if not colon or text.endswith("]"):
         host, port = text, "4701"
     host = host[1:-1] if host.startswith("[") and host.endswith("]") else host
     if not host or ":" in host and not text.startswith("[") or not (port.isascii() and port.isdigit()) \
             or not 0 < int(port) < 65536:
-        raise ValueError(f"{text!r} is no address of a node: say HOST:PORT, as in 127.0.0.1:4701")
+        raise ValueError(f"{text!r} is not a node address: use HOST:PORT, as in 127.0.0.1:4701")
     return host, int(port)

@@ -1,40 +1,42 @@
-"""What a user asks for, as steps: each yields requests that can be under way at once, or a pause in seconds, and goes
-on when they are done. The plain and the asyncio client run the same steps."""
+"""The client's operations as generators without I/O, which the plain and the asyncio client share.
+
+A generator yields a pause in seconds, or a list of calls to run concurrently. It is resumed when the list holds
+finished calls, which may be copies of the original ones.
+"""
 
 from __future__ import annotations
 
 import random
-from typing import (Any, Callable, Dict, Generator, Generic, Iterable, List, Mapping, Optional, Sequence, Tuple,
-                    TypeVar, Union, cast)
+from typing import Any, Callable, Dict, Generator, Generic, Iterable, List, Mapping, Optional, Tuple, TypeVar, Union
 
 from . import _protocol as protocol
-from ._dispatcher import Call
+from ._arguments import check_function, check_keys, check_option, check_timeout, check_token, to_bytes, wrong_type
+from ._call import Call
 from ._errors import BatchFailed, Error, Refused
-from ._protocol import Item, Options, Request, to_bytes
-from ._values import Found, Large, MaybeSeen, Now, Reading, Seen, Siblings, Value, Written, context_of, found_of
+from ._protocol import Item, Options, Request
+from ._values import Found, Large, MaybeSeen, Replace, Reading, Seen, Siblings, Value, Written, context_of, found_of
 
 Text = Union[str, bytes]
 K = TypeVar("K", str, bytes, Text)
 T = TypeVar("T")
 U = TypeVar("U")
-Steps = Generator[Union[Sequence[Call], float], None, T]
+Steps = Generator[Union[List[Call], float], None, T]
 Change = Callable[[Optional[bytes]], Text]
 Merge = Callable[[Siblings], Text]
-#: What an mput() replaces: all that is there, nothing, or what mget() has given.
-SeenAll = Union[Now, None, Mapping[K, Optional[Seen]]]
+#: The values that mput() replaces: the current ones, none, or those that mget() returned.
+SeenAll = Union[Replace, None, Mapping[K, Optional[Seen]]]
 
 TIMEOUT, ATTEMPT_TIMEOUT = 5.0, 1.5
-_AT_ONCE = 256  # items of a batch, so that none waits for others until its time is up
-_PAGE = 1000
+_BATCH_WINDOW = 256  # items in flight, so that none spends its timeout in a queue
+_IDLE_READS = 3  # of unchanged siblings, after which update() no longer expects another writer to merge them
+_PAGE_ITEMS = 1000
 
 
-class _Time:
-    """What a call of several requests has left of its timeout."""
+class _Budget:
+    """The remaining timeout of an operation that takes several requests."""
 
     def __init__(self, options: Options, attempt_timeout: float) -> None:
         self.left = TIMEOUT if options.timeout is None else options.timeout
-        if self.left <= 0:
-            raise ValueError("a timeout is more than 0 seconds")
         self._attempt_timeout = attempt_timeout
 
     def spend(self, seconds: float) -> None:
@@ -42,58 +44,73 @@ class _Time:
 
     @property
     def attempt(self) -> float:
-        """One node is waited for no longer, so that another can be asked."""
+        """Returns how long to wait for one node before trying another."""
         return min(self.left, self._attempt_timeout)
 
     @property
     def node_ms(self) -> int:
-        """The node is told a little less, so that its own word, which is more exact, comes first."""
-        whole = round(self.attempt * 1000)
-        return min(max(whole - whole // 10, 1), 60_000)
+        return protocol.node_timeout_ms(self.attempt)
 
     def call(self, request: Request) -> Call:
         return Call(request, self.left, self.attempt)
 
+    def back_off(self, base: float, round_number: int) -> Steps[None]:
+        """Pauses for an exponentially growing time with jitter."""
+        longest = min(max(base, 0.005) * (1 << min(round_number, 8)), 1.0, self.left / 4)
+        pause = longest * random.SystemRandom().uniform(0.5, 1.0)
+        yield pause
+        self.spend(pause)
+
 
 class Operations:
-    """On the keys of a bucket."""
+    """The operations on one bucket, with one set of options."""
 
     def __init__(self, options: Options, attempt_timeout: float) -> None:
         self.options = options
-        self._attempt_timeout = attempt_timeout
+        self._attempt_timeout = check_timeout("attempt_timeout", attempt_timeout)
 
     def with_options(self, **changed: Any) -> Operations:
-        """None stands for what is set already."""
-        said = {name: value for name, value in changed.items() if value is not None}
-        return Operations(self.options._replace(**said), self._attempt_timeout) if said else self
+        """Returns a copy with other options. None keeps an option as it is."""
+        given = {name: check_option(name, value) for name, value in changed.items() if value is not None}
+        return Operations(self.options._replace(**given), self._attempt_timeout) if given else self
 
-    def _time(self) -> _Time:
-        return _Time(self.options, self._attempt_timeout)
+    def _budget(self) -> _Budget:
+        return _Budget(self.options, self._attempt_timeout)
 
     @staticmethod
-    def _ask(request: Request, time: _Time) -> Steps[Any]:
-        call = time.call(request)
-        yield [call]
-        time.spend(call.took)
-        return call.answer()
+    def _request(request: Request, budget: _Budget) -> Steps[Any]:
+        calls = [budget.call(request)]
+        yield calls
+        budget.spend(calls[0].elapsed)
+        return calls[0].outcome()
 
-    def _read(self, key: bytes, time: _Time) -> Steps[Reading]:
-        request = protocol.read("kv.get", key, self.options, time.node_ms, large=True)
-        return protocol.reading_of((yield from self._ask(request, time)))
+    def _read(self, key: bytes, budget: _Budget, for_write: bool = True) -> Steps[Reading]:
+        return protocol.reading_of((yield from self._request(self._read_request(key, budget, for_write), budget)))
 
-    def _write(self, key: bytes, value: Optional[bytes], context: bytes, time: _Time,
+    def _read_request(self, key: bytes, budget: _Budget, for_write: bool) -> Request:
+        """Builds a read. Before a write it falls back from a quorum to as few replicas as the write needs."""
+        options = self.options
+        level = "one" if options.sloppy else options.w
+        if not for_write or options.r is not None or level in (None, "quorum", "all"):
+            return protocol.read("kv.get", key, options, budget.node_ms, large=True)
+        node_ms = protocol.node_timeout_ms(min(budget.attempt, budget.left / 3))
+        fallback = protocol.read("kv.get", key, options._replace(r=level), node_ms, large=True)
+        return protocol.read("kv.get", key, options, node_ms, large=True)._replace(fallback_params=fallback.params)
+
+    def _write(self, key: bytes, value: Optional[bytes], context: bytes, budget: _Budget,
                request_id: int = 0) -> Steps[Written]:
-        return protocol.written_of((yield from self._ask(self._writing(key, value, context, time, request_id), time)))
+        request = self._write_request(key, value, context, budget, request_id)
+        return protocol.written_of((yield from self._request(request, budget)))
 
-    def _writing(self, key: bytes, value: Optional[bytes], context: bytes, time: _Time,
-                 request_id: int = 0) -> Request:
+    def _write_request(self, key: bytes, value: Optional[bytes], context: bytes, budget: _Budget,
+                       request_id: int = 0) -> Request:
         return protocol.write("kv.delete" if value is None else "kv.put", key, value, context, self.options,
-                              time.node_ms, request_id or protocol.new_request_id())
+                              budget.node_ms, request_id or protocol.new_request_id())
 
     # One key.
 
-    def read(self, key: Text) -> Steps[Reading]:
-        return (yield from self._read(to_bytes(key), self._time()))
+    def read(self, key: Text, for_write: bool = False) -> Steps[Reading]:
+        return (yield from self._read(to_bytes(key), self._budget(), for_write))
 
     def get(self, key: Text, default: T) -> Steps[Union[Found, T]]:
         found = found_of((yield from self.read(key)))
@@ -106,158 +123,196 @@ class Operations:
         return found
 
     def exists(self, key: Text) -> Steps[bool]:
-        time = self._time()
-        request = protocol.read("kv.exists", to_bytes(key), self.options, time.node_ms)
-        return protocol.truth_of((yield from self._ask(request, time)))
+        budget = self._budget()
+        request = protocol.read("kv.exists", to_bytes(key), self.options, budget.node_ms)
+        return protocol.bool_of((yield from self._request(request, budget)))
 
     def put(self, key: Text, value: Text, seen: MaybeSeen, request_id: int = 0) -> Steps[Written]:
-        name, content, time = to_bytes(key), to_bytes(value), self._time()
-        context = context_of((yield from self._read(name, time)) if seen is Now.WHAT_IS_THERE else seen)
-        return (yield from self._write(name, content, context, time, request_id))
+        name, content, budget = to_bytes(key), to_bytes(value), self._budget()
+        if request_id is not None and (request_id is True or not isinstance(request_id, (int, str, bytes))):
+            raise wrong_type("request_id", "an int, str or bytes", request_id)
+        if seen is Replace.CURRENT:
+            seen = yield from self._read(name, budget)
+            request_id = protocol.reusable_request_id(request_id)
+        return (yield from self._write(name, content, context_of(seen), budget, request_id))
 
     def delete(self, key: Text, seen: MaybeSeen, must_exist: bool = False) -> Steps[Written]:
-        """The node could do the reading. But of a delete that finds out itself what to remove, an attempt that was
-        given up, and is carried out late, removes what was written after the delete was done."""
-        name, time = to_bytes(key), self._time()
-        if seen is Now.WHAT_IS_THERE:
-            seen = yield from self._read(name, time)
+        """Deletes with a context, always: a delayed attempt without one would remove later writes."""
+        name, budget = to_bytes(key), self._budget()
+        if seen is Replace.CURRENT:
+            seen = yield from self._read(name, budget)
             if not seen.values and must_exist:
                 raise KeyError(key)
         context = context_of(seen)
         if not context or isinstance(seen, Reading) and not seen.values:
             return Written(0, context)
-        return (yield from self._write(name, None, context, time))
+        return (yield from self._write(name, None, context, budget))
 
     def update(self, key: Text, change: Change, merge: Optional[Merge]) -> Steps[Value]:
-        name, time = to_bytes(key), self._time()
-        reading = yield from self._read(name, time)
-        value = to_bytes(change(_merged(reading, merge)))
-        written = yield from self._write(name, value, reading.context, time)
-        conflicts = 0
-        while merge and written.siblings > 1 and time.left > 0.1:
-            # Others wrote at the same moment. What was asked for is done, and is one of the siblings.
-            conflicts += 1
-            pause = random.uniform(0, min(0.005 * 2**conflicts, 0.25))
-            yield pause
-            time.spend(pause)
+        check_function("change", change)
+        check_function("merge", merge, optional=True)
+        name, budget = to_bytes(key), self._budget()
+        reading = yield from self._read(name, budget)
+        value = to_bytes(change(_merged(reading, merge) if reading.values else None))
+        refusals = 0
+        while True:
+            before = budget.left
             try:
-                reading = yield from self._read(name, time)
-                if len(reading.values) < 2:
-                    return Value(reading.values[0] if reading.values else value, reading.context)
-                value = to_bytes(merge(Siblings(*reading)))
-                written = yield from self._write(name, value, reading.context, time)
-            except Error:
-                break  # the siblings stay, for the next update to merge
+                written = yield from self._write(name, value, reading.context, budget)
+                break
+            except Refused as error:
+                if error.name != "TOO_MANY_SIBLINGS" or not merge or budget.left < 0.1:
+                    raise
+            yield from budget.back_off(before - budget.left, refusals)
+            refusals += 1
+            reading = yield from self._read(name, budget)
+            value = _merged(reading._replace(values=(*reading.values, value)), merge)
+        if not merge:
+            return Value(value, written.context)
+        return (yield from self._resolve(name, value, written, merge, budget, before - budget.left))
+
+    def _resolve(self, key: bytes, value: bytes, written: Written, merge: Merge, budget: _Budget,
+                 write_latency: float) -> Steps[Value]:
+        """Waits until `value`, which is stored, has been merged with its siblings, and returns the merged value.
+
+        Concurrent merges would conflict again. So only the last writer merges, and others step in if it does not.
+        """
+        previous: Tuple[bytes, ...] = ()
+        rounds = idle_reads = 0
+        try:
+            while written.siblings > 1 and budget.left > 0.1:
+                yield from budget.back_off(write_latency, rounds)
+                rounds += 1
+                reading = yield from self._read(key, budget)
+                if len(reading.values) < 2 or value not in reading.values:
+                    return Value(_merged(reading, merge) if reading.values else value, reading.context)
+                idle_reads = idle_reads + 1 if reading.values == previous else 0
+                previous = reading.values
+                if len(previous) == written.siblings and previous[-1] == value or idle_reads >= _IDLE_READS:
+                    value = _merged(reading, merge)
+                    written = yield from self._write(key, value, reading.context, budget)
+        except Error:
+            pass  # the update itself is stored, and the next one merges the siblings
         return Value(value, written.context)
 
     # Many keys.
 
-    def _all(self, requests: Mapping[K, Request], failed: Dict[K, Error], decode: Callable[[Any], U], time: _Time,
-             ) -> Steps[Dict[K, U]]:
-        """Each sent to a replica of its own key, with retries and an outcome of its own."""
-        calls = [(key, time.call(request)) for key, request in requests.items()]
+    def _request_all(self, requests: Mapping[K, Request], failed: Dict[K, Error], decode: Callable[[Any], U],
+                     budget: _Budget) -> Steps[Dict[K, U]]:
+        """Runs each request as a call of its own. Returns the results, and adds the errors to `failed`."""
+        keys = list(requests)
         done: Dict[K, U] = {}
-        for at in range(0, len(calls), _AT_ONCE):
-            some = calls[at:at + _AT_ONCE]
-            yield [call for _, call in some]
-            for key, call in some:
+        for start in range(0, len(keys), _BATCH_WINDOW):
+            window = keys[start:start + _BATCH_WINDOW]
+            calls = [budget.call(requests[key]) for key in window]
+            yield calls
+            for key, call in zip(window, calls):
                 try:
-                    done[key] = decode(call.answer())
+                    done[key] = decode(call.outcome())
                 except Error as error:
                     failed[key] = error
         return done
 
-    def _read_all(self, keys: Iterable[K], failed: Dict[K, Error]) -> Steps[Dict[K, Reading]]:
-        time = self._time()
-        requests = {key: protocol.read("kv.get", to_bytes(key), self.options, time.node_ms, large=True)
-                    for key in keys}
-        return (yield from self._all(requests, failed, protocol.reading_of, time))
+    def _read_all(self, keys: Iterable[K], failed: Dict[K, Error], for_write: bool = True) -> Steps[Dict[K, Reading]]:
+        budget = self._budget()
+        requests = {key: self._read_request(to_bytes(key), budget, for_write) for key in check_keys(keys)}
+        return (yield from self._request_all(requests, failed, protocol.reading_of, budget))
 
     def _write_all(self, values: Mapping[K, Optional[bytes]], contexts: Mapping[K, bytes], failed: Dict[K, Error],
                    ) -> Steps[Dict[K, Written]]:
-        time = self._time()
-        requests = {key: self._writing(to_bytes(key), values[key], context, time) for key, context in contexts.items()}
-        return (yield from self._all(requests, failed, protocol.written_of, time))
+        budget = self._budget()
+        requests = {key: self._write_request(to_bytes(key), values[key], context, budget)
+                    for key, context in contexts.items()}
+        return (yield from self._request_all(requests, failed, protocol.written_of, budget))
 
     def mget(self, keys: Iterable[K]) -> Steps[Dict[K, Optional[Found]]]:
         failed: Dict[K, Error] = {}
-        readings = yield from self._read_all(keys, failed)
-        return _unless(failed, {key: found_of(reading) for key, reading in readings.items()})
+        readings = yield from self._read_all(keys, failed, for_write=False)
+        return _batch_result(failed, {key: found_of(reading) for key, reading in readings.items()})
 
     def mput(self, values: Mapping[K, Text], seen: SeenAll[K]) -> Steps[Dict[K, Written]]:
+        if not hasattr(values, "items"):
+            raise wrong_type("values", "a dict of keys and values", values)
+        if seen is not None and not isinstance(seen, (Replace, Mapping)):
+            raise wrong_type("seen", "the dict that mget() returned, or None", seen)
         contents: Dict[K, Optional[bytes]] = {key: to_bytes(value) for key, value in values.items()}
         failed: Dict[K, Error] = {}
-        there = (yield from self._read_all(contents, failed)) if seen is Now.WHAT_IS_THERE else seen or {}
-        contexts = {key: context_of(there.get(key)) for key in contents if key not in failed}
-        return _unless(failed, (yield from self._write_all(contents, contexts, failed)))
+        replaced = (yield from self._read_all(contents, failed)) if seen is Replace.CURRENT else seen or {}
+        by_name = {to_bytes(key): found for key, found in replaced.items()}
+        contexts = {key: context_of(by_name.get(to_bytes(key))) for key in contents if key not in failed}
+        return _batch_result(failed, (yield from self._write_all(contents, contexts, failed)))
 
     def mdelete(self, keys: Iterable[K]) -> Steps[Dict[K, Written]]:
-        """What is not there is done at once."""
+        """Deletes the keys that exist. The others count as done."""
         failed: Dict[K, Error] = {}
         readings = yield from self._read_all(keys, failed)
         done = {key: Written(0, reading.context) for key, reading in readings.items()}
         contexts = {key: reading.context for key, reading in readings.items() if reading.values}
         deleted = yield from self._write_all(dict.fromkeys(contexts), contexts, failed)
-        return _unless(failed, {key: deleted.get(key, written) for key, written in done.items() if key not in failed})
+        done.update(deleted)
+        return _batch_result(failed, {key: written for key, written in done.items() if key not in failed})
 
     def page(self, prefix: bytes, cursor: bytes, keys_only: bool) -> Steps[protocol.Page]:
-        time = self._time()
-        time = _Time(self.options, time.left / 2)  # a node that hangs leaves time for another
-        request = protocol.scan(prefix, cursor, _PAGE, keys_only, self.options, time.node_ms)
-        return protocol.page_of((yield from self._ask(request, time)))
+        budget = self._budget()
+        budget = _Budget(self.options, budget.left / 2)  # a frozen node leaves half for another
+        request = protocol.scan(prefix, cursor, _PAGE_ITEMS, keys_only, self.options, budget.node_ms)
+        return protocol.page_of((yield from self._request(request, budget)))
 
-    # Anything else.
+    # Other methods.
 
     def call(self, method: str, params: Tuple[Any, ...]) -> Steps[Any]:
-        """How long the node takes is its affair: it may be told a timeout_ms."""
-        time = self._time()
-        return (yield from self._ask(protocol.anything(method, params), _Time(self.options, time.left)))
+        """Calls any method. One attempt may use the whole timeout."""
+        if not isinstance(method, (str, bytes)):
+            raise wrong_type("method", "a str", method)
+        budget = self._budget()
+        return (yield from self._request(protocol.raw(method, params), _Budget(self.options, budget.left)))
 
 
 class Scan(Generic[T]):
-    """Walks a bucket page by page. After an error the same page can be asked for again."""
+    """Walks a bucket page by page. After an exception it continues with the same item."""
 
-    def __init__(self, operations: Operations, prefix: Text, cursor: bytes,
-                 pick: Optional[Callable[[Item], T]]) -> None:
+    def __init__(self, operations: Operations, prefix: Text, cursor: Optional[bytes],
+                 convert: Callable[[Item], T]) -> None:
         self._operations = operations
-        self._prefix = to_bytes(prefix)
-        self._pick = pick  # none: the keys alone
-        self._items: List[Item] = []
-        self._cursor: Optional[bytes] = cursor  # of the page that is being read; none at the end
-        self._next: Optional[bytes] = cursor
+        self._prefix = to_bytes(prefix, "prefix")
+        self._convert = convert
+        self.items: List[T] = []  # the rest of the current page, reversed
+        self._current = self._next = None if cursor is None else check_token("cursor", cursor)
 
     @property
     def cursor(self) -> Optional[bytes]:
-        """Where a later scan goes on: it may show again what this one has shown of its page. None at the end."""
-        return self._cursor if self._items else self._next
+        return self._current if self.items else self._next
 
-    def advance(self) -> Steps[Optional[T]]:
-        """Nothing at the end."""
-        while not self._items:
-            if self._next is None:
-                return None
-            page = yield from self._operations.page(self._prefix, self._next, self._pick is None)
-            self._cursor, self._next, self._items = self._next, page.cursor or None, page.items[::-1]
-        item: Any = self._items.pop()
-        return self._pick(item) if self._pick else cast(T, item.key)
+    def fill(self) -> Steps[bool]:
+        """Fetches pages until `items` is not empty. Returns False at the end of the bucket."""
+        while not self.items and (cursor := self._next) is not None:
+            page = yield from self._operations.page(self._prefix, cursor, keys_only=self._convert is key_of)
+            items = [self._convert(item) for item in reversed(page.items)]
+            if self._next == cursor:  # else another task has fetched this page meanwhile
+                self.items, self._current, self._next = items, cursor, page.cursor or None
+        return bool(self.items)
+
+
+def key_of(item: Item) -> bytes:
+    return item.key
 
 
 def pair_of(item: Item) -> Tuple[bytes, Found]:
     return item.key, item.found
 
 
-def _merged(reading: Reading, merge: Optional[Merge]) -> Optional[bytes]:
+def _merged(reading: Reading, merge: Optional[Merge]) -> bytes:
     if any(isinstance(value, Large) for value in reading.values):
         raise Refused("UNSUPPORTED", "the key has a value of more than 8 MiB: open() reads it, and upload() writes one")
-    if len(reading.values) < 2:
-        return reading.values[0] if reading.values else None
+    if len(reading.values) == 1:
+        return reading.values[0]
     if merge is None:
         siblings = len(reading.values)
         raise Refused("TOO_MANY_SIBLINGS", f"the key has {siblings} siblings, and update() was given no merge function")
     return to_bytes(merge(Siblings(*reading)))
 
 
-def _unless(failed: Dict[K, Error], done: Dict[K, U]) -> Dict[K, U]:
+def _batch_result(failed: Dict[K, Error], done: Dict[K, U]) -> Dict[K, U]:
     if failed:
         raise BatchFailed(failed, done)
     return done

@@ -1,4 +1,4 @@
-"""Which nodes have a key (docs/protocol.md, "Routing by the ring")."""
+"""Maps keys to their replicas (docs/protocol.md)."""
 
 from __future__ import annotations
 
@@ -17,43 +17,41 @@ def partition_of(token: int, partitions: int) -> int:
 
 class Member(NamedTuple):
     id: str
-    address: str  # for clients, host:port; empty where it has none
+    address: str  # for clients, host:port; may be empty
     in_ring: bool
 
 
-class Ring:
-    """The last ring that a client was told. It is only a hint: any node takes any request, a wrong one costs a hop."""
+class Ring(NamedTuple):
+    """A routing hint: any node takes any request, so a stale ring only costs a hop."""
 
-    def __init__(self) -> None:
-        self.cluster_id = ""
-        self.epoch = 0
-        self.members: List[Member] = []
-        self._assignment: Sequence[Sequence[int]] = []
+    cluster_id: str = ""
+    epoch: int = 0
+    members: Sequence[Member] = ()
+    assignment: Sequence[Sequence[int]] = ()
 
     @property
     def known(self) -> bool:
-        return self.epoch > 0 and bool(self._assignment)
+        return self.epoch > 0 and bool(self.assignment)
 
-    def learn(self, told: Mapping[str, Any]) -> None:
-        """Passes over a ring that is older than the known one, or placed by another hash. ValueError and the like for
-        what is no ring."""
+    def updated(self, result: Mapping[str, Any]) -> Ring:
+        """Returns the ring in a result of cluster.ring, or this one if that is older or uses another hash."""
         members = [Member(str(member["id"]), str(member.get("client", "")), bool(member.get("in_ring", True)))
-                   for member in told["members"]]
-        assignment = told["assignment"]
+                   for member in result["members"]]
+        assignment = result["assignment"]
         if any(not 0 <= member < len(members) for replicas in assignment for member in replicas):
-            raise ValueError("a replica that is no member")
-        if told.get("hash", _HASH) != _HASH:
-            return
-        cluster_id, epoch = str(told.get("cluster_id", "")), int(told["epoch"])
+            raise ValueError("a replica is not a member")
+        if result.get("hash", _HASH) != _HASH:
+            return self
+        cluster_id, epoch = str(result.get("cluster_id", "")), int(result["epoch"])
         if cluster_id == self.cluster_id and epoch < self.epoch:
-            return
-        self.cluster_id, self.epoch, self.members, self._assignment = cluster_id, epoch, members, assignment
+            return self
+        return Ring(cluster_id, epoch, members, assignment)
 
     def replicas_of(self, token: int) -> List[Member]:
-        """The preferred one first. Empty while no ring is known."""
+        """Returns the preference list, which is empty while no ring is known."""
         if not self.known:
             return []
-        return [self.members[member] for member in self._assignment[partition_of(token, len(self._assignment))]]
+        return [self.members[member] for member in self.assignment[partition_of(token, len(self.assignment))]]
 
 
 _HASH = "xxh3_64(bucket 0x00 key)"

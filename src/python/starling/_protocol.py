@@ -1,4 +1,4 @@
-"""Requests as bytes, and answers as values (docs/protocol.md). No sockets, no clock."""
+"""Encodes requests and decodes responses (docs/protocol.md)."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import Any, Callable, Dict, List, Mapping, NamedTuple, Optional, Tup
 
 import msgpack  # type: ignore[import]
 
+from ._arguments import to_bytes
 from ._errors import malformed
 from ._placement import token_of
 from ._values import Large, Reading, Written, found_of
@@ -15,13 +16,14 @@ from ._values import Large, Reading, Written, found_of
 Level = Union[int, str]
 T = TypeVar("T")
 
-HELLO = 0  # the msgid of the greeting; requests begin at 1
+HELLO = 0  # the msgid of hello; requests begin at 1
 REQUEST_BYTES_MAX = 9 * 1024 * 1024
-_ANSWER_BYTES_MAX = 1024 * 1024 * 1024
+_RESPONSE_BYTES_MAX = 1024 * 1024 * 1024
+_UNIQUE_ID = 0xABC << 52  # the prefix of request ids that are sent with one context and one value only
 
 
 class Options(NamedTuple):
-    """What holds for a call beyond its key and value."""
+    """The options of a bucket or a call."""
 
     bucket: bytes = b""
     r: Optional[Level] = None
@@ -30,24 +32,25 @@ class Options(NamedTuple):
     sloppy: bool = False
 
 
-class Repeat(enum.Enum):
-    """What repeating a request could do."""
+class Retry(enum.Enum):
+    """Whether a request may be sent again."""
 
-    ALWAYS = enum.auto()  # a read: nothing
-    BY_REQUEST_ID = enum.auto()  # a write: the nodes know a repetition by its id
-    NEVER = enum.auto()  # once it may have been received it is not sent again
+    ALWAYS = enum.auto()  # idempotent
+    BY_REQUEST_ID = enum.auto()  # a write: replicas recognize a retry by its id
+    NEVER = enum.auto()  # sent at most once
 
 
 class Request(NamedTuple):
-    """A method with its parameters, packed once and sent as often as it takes."""
+    """A method and its parameters, encoded once for all attempts."""
 
     method: str
     params: bytes
-    repeat: Repeat = Repeat.ALWAYS
-    token: Optional[int] = None  # where its key lives
-    of_the_asked: bool = False  # it is about the node that answers: those that the user named are asked, if they live
+    retry: Retry = Retry.ALWAYS
+    token: Optional[int] = None  # the hash of its key
+    prefers_seed: bool = False  # the result may depend on the node, so a configured one is asked if possible
     request_id: int = 0
     context: bytes = b""
+    fallback_params: bytes = b""  # replace `params` after an attempt found too few replicas
 
     def message(self, msgid: int) -> bytes:
         return b"\x94\x00" + pack(msgid) + pack(self.method) + self.params
@@ -59,22 +62,23 @@ def pack(value: object) -> bytes:
     return packed
 
 
-def to_bytes(text: Union[str, bytes]) -> bytes:
-    """A str is its UTF-8. Anything else that is not bytes is a mistake of the caller's, a number too."""
-    if isinstance(text, str):
-        return text.encode()
-    if isinstance(text, (bytes, bytearray, memoryview)):
-        return bytes(text)
-    raise TypeError(f"keys and values are str or bytes, not {type(text).__name__}")
-
-
 def new_request_id() -> int:
-    """Below 2⁵³ as all integers of the protocol, and never 0."""
-    return int.from_bytes(os.urandom(8), "big") >> 11 | 1
+    return _UNIQUE_ID | int.from_bytes(os.urandom(8), "big") >> 12
+
+
+def reusable_request_id(request_id: int) -> int:
+    """Removes the prefix of new_request_id() from an id that is about to be sent with another context."""
+    is_unique = isinstance(request_id, int) and request_id >> 52 == _UNIQUE_ID >> 52
+    return request_id - _UNIQUE_ID if is_unique else request_id
+
+
+def node_timeout_ms(attempt_timeout: float) -> int:
+    """Returns a little less than the client waits, so that the node's more precise error arrives first."""
+    return min(max(round(attempt_timeout * 900), 1), 60_000)
 
 
 def _params(*items: object, **options: object) -> bytes:
-    """The parameters and the map of options, in which what was not said is left out."""
+    """Encodes positional parameters and the options that are set."""
     return pack([*items, {name: value for name, value in options.items() if value is not None and value != b""}])
 
 
@@ -83,7 +87,7 @@ def hello(client: str) -> Request:
 
 
 def read(method: str, key: bytes, options: Options, node_ms: int, large: bool = False) -> Request:
-    """With `large`, values of more than a piece are told, and refused otherwise."""
+    """Builds a read. With `large` the node returns handles of large values instead of an error."""
     return Request(method, _params(key, bucket=options.bucket, r=options.r, large=large or None, timeout_ms=node_ms),
                    token=token_of(options.bucket, key))
 
@@ -93,21 +97,21 @@ def read_part(handle: bytes, offset: int, length: int, node_ms: int) -> Request:
 
 
 def upload(method: str, *items: bytes, **options: object) -> Request:
-    """All but the commit. Repeating one does no harm."""
+    """Builds any request of an upload except the commit. All are idempotent."""
     return Request(method, _params(*items, **options))
 
 
 def commit(token: bytes, context: bytes, options: Options, node_ms: int, request_id: int) -> Request:
     params = _params(token, context=context, w=options.w, sloppy=options.sloppy or None, timeout_ms=node_ms,
                      request_id=request_id)
-    return Request("kv.upload_commit", params, Repeat.BY_REQUEST_ID, None, False, request_id, context)
+    return Request("kv.upload_commit", params, Retry.BY_REQUEST_ID, None, False, request_id, context)
 
 
 def write(method: str, key: bytes, value: Optional[bytes], context: bytes, options: Options, node_ms: int,
           request_id: int) -> Request:
     params = _params(key, *(() if value is None else (value,)), bucket=options.bucket, context=context, w=options.w,
                      sloppy=options.sloppy or None, timeout_ms=node_ms, request_id=request_id)
-    return Request(method, params, Repeat.BY_REQUEST_ID, token_of(options.bucket, key), False, request_id, context)
+    return Request(method, params, Retry.BY_REQUEST_ID, token_of(options.bucket, key), False, request_id, context)
 
 
 def scan(prefix: bytes, cursor: bytes, limit: int, keys_only: bool, options: Options, node_ms: int) -> Request:
@@ -119,58 +123,66 @@ def ring() -> Request:
     return Request("cluster.ring", _params())
 
 
-_ONLY_TELL = {"ping", "hello", "cluster.members", "cluster.ring", "cluster.status", "cluster.plan", "node.info",
+_READ_ONLY = {"ping", "hello", "cluster.members", "cluster.ring", "cluster.status", "cluster.plan", "node.info",
               "node.stats", "repair.status", "kv.get", "kv.exists", "kv.mget", "kv.scan", "kv.scan_all", "kv.read",
               "kv.upload_find"}
 
 
-def anything(method: str, params: Tuple[Any, ...]) -> Request:
-    return Request(method, pack(list(params)), Repeat.ALWAYS if method in _ONLY_TELL else Repeat.NEVER,
-                   of_the_asked=True)
+def raw(method: str, params: Tuple[Any, ...]) -> Request:
+    return Request(method, pack(list(params)), Retry.ALWAYS if method in _READ_ONLY else Retry.NEVER,
+                   prefers_seed=True)
 
 
 class Response(NamedTuple):
     msgid: int
-    error: object  # None where there is a result
+    error: object  # None if there is a result
     result: Any
 
 
+class ProtocolError(ValueError):
+    """The peer does not speak MessagePack-RPC."""
+
+
 class Responses:
-    """Takes the bytes of a connection as they come, and gives the messages that are whole."""
+    """Splits the byte stream of a connection into responses."""
 
     def __init__(self) -> None:
         self._unpacker = msgpack.Unpacker(raw=False, strict_map_key=False, unicode_errors="backslashreplace",
-                                          max_buffer_size=_ANSWER_BYTES_MAX)
+                                          max_buffer_size=_RESPONSE_BYTES_MAX)
         self._is_new = True
 
     def feed(self, data: bytes) -> List[Response]:
-        """ValueError for what no node would say."""
+        """Returns the responses that `data` completes. Raises ProtocolError."""
         if self._is_new and data.startswith(b"HTTP/"):
-            raise ValueError("it speaks HTTP; clients use the address of listen.client, whose port is 4701 by default")
+            raise ProtocolError("it speaks HTTP; use the address of listen.client, whose port is 4701 by default")
         self._is_new = False
-        self._unpacker.feed(data)
+        try:
+            self._unpacker.feed(data)
+            messages = list(self._unpacker)
+        except (ValueError, TypeError, msgpack.UnpackException):
+            raise ProtocolError("its response is not MessagePack") from None
         responses = []
-        for message in self._unpacker:
+        for message in messages:
             if not isinstance(message, list) or not message:
-                raise ValueError("it answers with something that is no MessagePack-RPC")
+                raise ProtocolError("its response is not MessagePack-RPC")
             if message[0] == 2:
-                continue  # a notification, which the client never asked for
+                continue  # a notification
             if len(message) != 4 or message[0] != 1 or not isinstance(message[1], int):
-                raise ValueError("it answers with something that is no MessagePack-RPC answer")
+                raise ProtocolError("its message is not a MessagePack-RPC response")
             responses.append(Response(*message[1:]))
         return responses
 
 
 def checked(decode: Callable[[Any], T]) -> Callable[[Any], T]:
-    """Of an answer that has another shape than the protocol says the user is told so."""
+    """Wraps a decoder so that a result of the wrong shape raises MALFORMED."""
 
-    def decode_or_tell(result: Any) -> T:
+    def decode_checked(result: Any) -> T:
         try:
             return decode(result)
         except (KeyError, TypeError, ValueError, AttributeError, IndexError):
             raise malformed() from None
 
-    return decode_or_tell
+    return decode_checked
 
 
 def _value_of(value: Any, context: bytes) -> Any:
@@ -191,14 +203,14 @@ def written_of(result: Dict[str, Any]) -> Written:
 
 
 @checked
-def truth_of(result: Any) -> bool:
+def bool_of(result: Any) -> bool:
     if not isinstance(result, bool):
         raise ValueError
     return result
 
 
 class Item(NamedTuple):
-    """A key that a scan has found. It has no values where only keys were asked for."""
+    """A key from a scan. `found` is None in a scan of keys only."""
 
     key: bytes
     found: Any
@@ -206,7 +218,7 @@ class Item(NamedTuple):
 
 class Page(NamedTuple):
     items: List[Item]
-    cursor: bytes  # for the next page; empty: this was the last
+    cursor: bytes  # for the next page; empty after the last
 
 
 @checked

@@ -1,254 +1,197 @@
-"""Drives a Dispatcher with plain sockets, out of the threads that wait for its calls."""
+"""Drives a Dispatcher with non-blocking sockets."""
 
 from __future__ import annotations
 
+import _thread
+import collections
 import os
 import selectors
 import socket
-import threading
 import time
-from typing import Callable, Dict, List, Optional, Sequence, Tuple
+from typing import Any, Deque, Dict, List, Optional
 
-from ._dispatcher import TICK, Call, Dispatcher
+from ._call import Call
+from ._dispatcher import TICK, Close, Dispatcher, Open
 from ._node import Node
+from ._router import Cluster
 
-_READ = 1 << 18
-_Address = Tuple[int, Tuple[object, ...]]  # family, and what connect() takes
+_READ_BYTES = 1 << 18
+
+
+def _describe(error: OSError) -> str:
+    """Returns the text of a system call's error. Re-raises any other, such as a signal handler's TimeoutError."""
+    if error.errno is None:
+        raise error
+    return str(error.strerror)
 
 
 class _Connection:
     def __init__(self, node: Node) -> None:
         self.node = node
-        self.socket: Optional[socket.socket] = None  # none: its name is being looked up
-        self.addresses: Optional[List[_Address]] = None  # that have not been tried
-        self.why = ""
-        self.open = False
-        self.out = bytearray()
+        self.socket: Optional[socket.socket] = None  # None while the name is being resolved
+        self.addresses: Optional[List[Any]] = None  # results of getaddrinfo() that are still to be tried
+        self.problem = ""
+        self.established = False
+        self.output = bytearray()
+        self.blocked = False  # the socket's send buffer is full
 
-    def look_up(self) -> None:
+    def resolve(self) -> None:
         try:
-            found = socket.getaddrinfo(self.node.host, self.node.port, type=socket.SOCK_STREAM)
-            self.addresses = [(family, address) for family, _, _, _, address in found]
+            self.addresses = socket.getaddrinfo(*self.node.address, type=socket.SOCK_STREAM)
         except (OSError, UnicodeError) as error:
-            self.why = f"its name cannot be looked up: {getattr(error, 'strerror', None) or error}"
+            self.problem = f"its name cannot be looked up: {_describe(error) if isinstance(error, OSError) else error}"
             self.addresses = []
 
 
-class _Waiter:
-    """A thread, and how many of its calls are under way."""
-
-    def __init__(self, calls: Sequence[Call], lock: threading.Lock) -> None:
-        self.missing = len(calls)
-        self.condition = threading.Condition(lock)
-        for call in calls:
-            call.on_done = self.one_less
-
-    def one_less(self, _: Call) -> None:
-        self.missing -= 1
-        if not self.missing:
-            self.condition.notify()
-
-
 class Sockets:
-    """Any thread may call run(). One of those that wait does the waiting for all sockets; when its own calls are done,
-    another takes over. So there is no thread of the client's own, and nothing runs between calls."""
+    """Any thread may append to `inbox` and set `retired`. One thread at a time may call poll()."""
 
-    def __init__(self, new_dispatcher: Callable[[], Dispatcher]) -> None:
-        self._new_dispatcher = new_dispatcher
-        self._process = 0
+    def __init__(self, cluster: Cluster) -> None:
+        self.inbox: Deque[Call] = collections.deque()
+        self.retired = False  # nothing more is sent
+        self.polls = 0
+        self.selector = selectors.DefaultSelector()
+        self._dispatcher = Dispatcher(cluster)
         self._connections: Dict[Node, _Connection] = {}
-        self._selector: Optional[selectors.BaseSelector] = None
-        self._closed = False
-        self._begin()
+        self._updating = False
+        self._tick_at = 0.0
 
-    def _begin(self) -> None:
-        """Also after a fork: the connections are the parent's. They are closed here, and not a byte is sent on them."""
+    @property
+    def poll_interval(self) -> float:
+        """Returns how long the next poll() may be delayed while no socket is ready."""
+        if self.inbox:
+            return 0.0
+        return TICK if all(connection.socket for connection in self._connections.values()) else 0.001
+
+    def poll(self, timeout: float) -> None:
+        """Waits for the sockets, handles their events and starts the calls in the inbox.
+
+        An exception during the wait is harmless. One during the update may leave any state behind, such as half a
+        message, so the next poll() retires the sockets.
+        """
+        if self._updating:
+            self.retired = True
+            return
+        events = self.selector.select(timeout)
+        self._updating = True
+        now = time.monotonic()
+        for key, ready in events:
+            if not isinstance(key.data, _Connection):
+                key.data()
+            elif not key.data.established:
+                self._finish_connect(key.data, now)
+            elif ready & selectors.EVENT_READ:
+                self._read(key.data, now)
+        for connection in list(self._connections.values()):
+            if connection.socket is None:
+                self._dispatcher.resolving(connection.node, now)
+                if connection.addresses is not None:
+                    connection.node.problem = ""
+                    self._connect(connection, now)
+        if now >= self._tick_at:
+            self._tick_at = now + TICK / 4
+            self._dispatcher.tick(now)
+        while self.inbox:
+            self._dispatcher.start(self.inbox.popleft(), time.monotonic())
+        self._apply_effects(now)
+        self.polls += 1
+        self._updating = False
+
+    def close(self) -> None:
+        """Closes the descriptors without unregistering them: after a fork the parent shares the selector."""
+        self.selector.close()
         for connection in self._connections.values():
             if connection.socket:
                 connection.socket.close()
-        if self._selector:
-            self._selector.close()
-        self._process = os.getpid()
-        self._dispatcher = self._new_dispatcher()
-        self._connections = {}
-        self._selector = selectors.DefaultSelector()
-        self._lock = threading.Lock()
-        self._waiters: List[_Waiter] = []
-        self._driver: Optional[_Waiter] = None
 
-    def run(self, calls: Sequence[Call]) -> None:
-        """Until all of them are done."""
-        if self._process != os.getpid():
-            self._begin()
-        with self._lock:
-            if self._closed:
-                raise ValueError("the client is closed")
-            waiter = _Waiter(calls, self._lock)
-            if self._driver is None:
-                self._take_events(0)  # a connection that broke meanwhile is not written to
-            self._waiters.append(waiter)
-            try:
-                for call in calls:
-                    self._dispatcher.start(call, time.monotonic())
-                self._carry_out()
-                while waiter.missing:
-                    if self._driver is None:
-                        self._driver = waiter
-                    if self._driver is waiter:
-                        self._take_events(TICK)
-                    else:
-                        waiter.condition.wait()
-            finally:
-                self._leave(waiter, calls)
+    def _apply_effects(self, now: float) -> None:
+        while effects := self._dispatcher.take_effects():
+            for effect in effects:
+                if isinstance(effect, Open):
+                    self._open(effect.node, now)
+                elif effect.node not in self._connections:
+                    continue
+                elif isinstance(effect, Close):
+                    self._close_socket(self._connections.pop(effect.node))
+                else:
+                    self._connections[effect.node].output += effect.data
+        for connection in self._connections.values():
+            if connection.output and not self.retired:
+                self._write(connection, now)
 
-    def _leave(self, waiter: _Waiter, calls: Sequence[Call]) -> None:
-        for call in calls:
-            if not call.done:  # an interruption from the keyboard
-                self._dispatcher.abandon(call)
-        self._waiters.remove(waiter)
-        if self._driver is waiter:
-            self._driver = None
-        if self._driver is None and self._waiters:
-            self._waiters[0].condition.notify()
-        self._close_selector()
-
-    def close(self) -> None:
-        if self._process != os.getpid():
-            return
-        with self._lock:
-            if not self._closed:
-                self._closed = True
-                self._dispatcher.stop(time.monotonic())
-                self._carry_out()
-                self._close_selector()
-
-    def _close_selector(self) -> None:
-        """Unless another thread still waits there. It will see that its calls have ended, and be the last."""
-        if self._closed and self._driver is None and self._selector:
-            self._selector.close()
-
-    def _take_events(self, patience: float) -> None:
-        """Others may start calls meanwhile: the lock is free as long as this waits."""
-        assert self._selector
-        if any(connection.socket is None for connection in self._connections.values()):
-            patience = min(patience, 0.001)
-        if patience:
-            self._lock.release()
-        try:
-            events = self._selector.select(patience)
-        finally:
-            if patience:
-                self._lock.acquire()
-        if self._closed:
-            return
-        now = time.monotonic()
-        for key, ready in events:
-            connection = key.data
-            if self._connections.get(connection.node) is not connection:
-                continue
-            if ready & selectors.EVENT_WRITE:
-                self._writable(connection, now)
-            if ready & selectors.EVENT_READ and connection.open:
-                self._readable(connection, now)
-        for connection in list(self._connections.values()):
-            if connection.socket is None and connection.addresses is None:
-                self._dispatcher.looking_up(connection.node, now)
-            elif connection.socket is None:
-                self._try_next_address(connection, now)
-            elif connection.out or connection.node.unsent:
-                self._dispatcher.unsent(connection.node, len(connection.out), now)
-        self._dispatcher.tick(now)
-        self._carry_out()
-
-    def _carry_out(self) -> None:
-        self._dispatcher.carry_out(self._open, self._close, self._send)
-
-    def _open(self, node: Node) -> None:
+    def _open(self, node: Node, now: float) -> None:
         connection = self._connections[node] = _Connection(node)
-        if node.host.replace(".", "").isdigit() or ":" in node.host:
-            connection.look_up()  # an IP address: no name server is asked
-            self._try_next_address(connection, time.monotonic())
-        else:
-            threading.Thread(target=connection.look_up, daemon=True).start()
-
-    def _try_next_address(self, connection: _Connection, now: float) -> None:
-        assert self._selector
-        self._forget(connection)
-        while connection.addresses:
-            family, address = connection.addresses.pop(0)
-            connection.socket = socket.socket(family, socket.SOCK_STREAM)
-            connection.socket.setblocking(False)
-            connection.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        host = node.address[0]
+        if not host.replace(".", "").isdigit() and ":" not in host:
             try:
-                connection.socket.connect(address)
-            except BlockingIOError:
-                pass
-            except OSError as error:
-                connection.why = error.strerror or str(error)
-                self._forget(connection)
-                continue
-            self._selector.register(connection.socket, selectors.EVENT_WRITE, connection)
-            return
-        self._broken(connection, connection.why, now)
+                _thread.start_new_thread(connection.resolve, ())  # Thread.start() takes locks
+                return
+            except RuntimeError:
+                pass  # an atexit handler cannot start threads
+        connection.resolve()
+        self._connect(connection, now)
 
-    def _writable(self, connection: _Connection, now: float) -> None:
-        assert self._selector and connection.socket
-        if connection.open:
-            return self._flush(connection)
-        error = connection.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
-        if error:
-            connection.why = os.strerror(error)
-            return self._try_next_address(connection, now)
-        connection.open = True
-        self._selector.modify(connection.socket, selectors.EVENT_READ, connection)
+    def _connect(self, connection: _Connection, now: float) -> None:
+        """Starts connecting to the next address of the node, or reports the failure of the last."""
+        while connection.addresses:
+            self._close_socket(connection)
+            family, _, _, _, address = connection.addresses.pop(0)
+            try:
+                connection.socket = socket.socket(family, socket.SOCK_STREAM)
+                connection.socket.setblocking(False)
+                connection.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                self.selector.register(connection.socket, selectors.EVENT_WRITE, connection)
+                return connection.socket.connect(address)
+            except BlockingIOError:
+                return
+            except OSError as error:
+                connection.problem = _describe(error)
+        self._fail(connection, connection.problem, now)
+
+    def _finish_connect(self, connection: _Connection, now: float) -> None:
+        assert connection.socket
+        if error := connection.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
+            connection.problem = os.strerror(error)
+            return self._connect(connection, now)
+        connection.established = True
+        self.selector.modify(connection.socket, selectors.EVENT_READ, connection)
         self._dispatcher.connected(connection.node, now)
 
-    def _readable(self, connection: _Connection, now: float) -> None:
+    def _read(self, connection: _Connection, now: float) -> None:
         assert connection.socket
         try:
-            data = connection.socket.recv(_READ)
+            data = connection.socket.recv(_READ_BYTES)
         except BlockingIOError:
             return
         except OSError as error:
-            return self._broken(connection, error.strerror or str(error), now)
+            return self._fail(connection, _describe(error), now)
         if not data:
-            return self._broken(connection, "the node closed the connection", now)
+            return self._fail(connection, "the node closed the connection", now)
         self._dispatcher.received(connection.node, data, now)
 
-    def _send(self, node: Node, data: bytes) -> None:
-        connection = self._connections.get(node)
-        if connection is None:
-            return
-        connection.out += data
-        if len(connection.out) == len(data):
-            self._flush(connection)
-
-    def _flush(self, connection: _Connection) -> None:
-        """What does not fit waits until the socket is writable. A failed write shows as a failed read too."""
-        assert self._selector and connection.socket
+    def _write(self, connection: _Connection, now: float) -> None:
+        assert connection.socket
         try:
-            del connection.out[:connection.socket.send(connection.out)]
+            del connection.output[:connection.socket.send(connection.output)]
+            if connection.blocked:
+                connection.node.last_progress = now
         except BlockingIOError:
             pass
-        except OSError:
-            connection.out.clear()
-        events = selectors.EVENT_READ | (selectors.EVENT_WRITE if connection.out else 0)
-        if self._selector.get_key(connection.socket).events != events:
-            self._selector.modify(connection.socket, events, connection)
+        except OSError as error:
+            connection.problem = _describe(error)
+            connection.output.clear()  # the next read fails too, and reports it
+        if connection.blocked != bool(connection.output):
+            connection.blocked = not connection.blocked
+            events = selectors.EVENT_READ | (selectors.EVENT_WRITE if connection.blocked else 0)
+            self.selector.modify(connection.socket, events, connection)
 
-    def _forget(self, connection: _Connection) -> None:
-        assert self._selector
+    def _close_socket(self, connection: _Connection) -> None:
         if connection.socket:
-            if connection.socket in self._selector.get_map():
-                self._selector.unregister(connection.socket)
+            if connection.socket in self.selector.get_map():
+                self.selector.unregister(connection.socket)
             connection.socket.close()
             connection.socket = None
 
-    def _close(self, node: Node) -> None:
-        connection = self._connections.pop(node, None)
-        if connection:
-            self._forget(connection)
-
-    def _broken(self, connection: _Connection, why: str, now: float) -> None:
-        self._close(connection.node)
-        self._dispatcher.broken(connection.node, why, now)
+    def _fail(self, connection: _Connection, problem: str, now: float) -> None:
+        self._close_socket(self._connections.pop(connection.node))
+        self._dispatcher.disconnected(connection.node, problem, now)

@@ -1,13 +1,15 @@
-"""What calls give back: bytes that remember what their reader has seen."""
+"""The results of calls, each with its causal context."""
 
 from __future__ import annotations
 
 import enum
 from typing import Any, Iterable, NamedTuple, Optional, Tuple, Union, cast
 
+from ._arguments import BINARY, wrong_type
+
 
 class Value(bytes):
-    """The value of a key. `context` stands for what this read, or write, has seen of the key."""
+    """The value of a key, with the causal context of the read or write that returned it."""
 
     context: bytes
 
@@ -18,13 +20,13 @@ class Value(bytes):
 
 
 class Large:
-    """Stands for a value of more than 8 MiB, whose bytes open() reads."""
+    """A reference to a value of more than 8 MiB. open() reads it."""
 
     __slots__ = ("size", "handle", "context")
 
     def __init__(self, size: int, handle: bytes, context: bytes = b"") -> None:
         self.size = size
-        self.handle = handle  #: names the value: the same whenever it is read
+        self.handle = handle  #: identifies the value across reads
         self.context = context
 
     def __eq__(self, other: object) -> bool:
@@ -38,8 +40,7 @@ class Large:
 
 
 class Siblings(Tuple[bytes, ...]):
-    """The values of a key, where several were written without knowledge of each other. One of more than 8 MiB is a
-    Large in its place."""
+    """The concurrent values of a key. One of more than 8 MiB appears as a Large."""
 
     context: bytes
 
@@ -53,48 +54,50 @@ class Siblings(Tuple[bytes, ...]):
 
 
 class Reading(NamedTuple):
-    """All that a read found: no value, one, or siblings. There is a context for a missing key too."""
+    """The result of read(): any number of values, and a context even if there is none."""
 
     values: Tuple[bytes, ...]
     context: bytes
 
 
 class Written:
-    """What a write has left."""
+    """The result of a write."""
 
     __slots__ = ("siblings", "context", "stand_ins")
 
     def __init__(self, siblings: int, context: bytes = b"", stand_ins: Tuple[str, ...] = ()) -> None:
-        self.siblings = siblings  #: values that the key has: 1 where all is resolved, 0 after a delete
-        self.context = context  #: empty where there are siblings that the writer has not read
-        self.stand_ins = stand_ins  #: of a sloppy write: nodes that keep it for replicas that were away
+        self.siblings = siblings  #: number of values: 1 without a conflict, 0 after a delete
+        self.context = context  #: empty if there are siblings that the writer has not read
+        self.stand_ins = stand_ins  #: fallback nodes that hold a sloppy write
 
     def __repr__(self) -> str:
         return f"Written(siblings={self.siblings})"
 
 
 Found = Union[Value, Siblings, Large]
-#: What stands for a read or write of the same key: its result, or the context alone.
+#: The result of an earlier read or write of the same key, or its context.
 Seen = Union[Value, Siblings, Large, Reading, Written, bytes]
 
 
-class Now(enum.Enum):
-    """What a write replaces where its caller does not say what it has seen."""
+class Replace(enum.Enum):
+    """The default of `seen`: read the key first, and replace its current values."""
 
-    WHAT_IS_THERE = enum.auto()
+    CURRENT = enum.auto()
 
 
-#: None has seen nothing, as a get() that found nothing.
-MaybeSeen = Union[Seen, None, Now]
+#: None, which get() returns for a missing key, replaces nothing.
+MaybeSeen = Union[Seen, None, Replace]
 
 
 def context_of(seen: Optional[Seen]) -> bytes:
     if seen is None or isinstance(seen, Reading):
         return seen.context if seen else b""
     if not isinstance(seen, (Value, Siblings, Large, Written)):
-        return seen
+        if not isinstance(seen, BINARY):
+            raise wrong_type("seen", "the result of a read or write, its context, or None", seen)
+        return bytes(seen)
     if not seen.context:
-        raise ValueError("that write has left siblings which it had not seen: read the key, and give what that returns")
+        raise ValueError("seen has no context, because that write left siblings: read the key and pass the result")
     return seen.context
 
 

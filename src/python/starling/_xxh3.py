@@ -17,7 +17,7 @@ _SECRET = bytes.fromhex(
     "a8fa763fe39c343ff9dcbbc7c70b4f1d8a51e04bcdb45931c89f7ec9d9787364eac5ac8334d3ebc3c581a0fffa1363eb"
     "170ddd51b7f0da49d316552629d4689e2b16be587d47a1fc8ff8b8d17ad031ce45cb3a8f95160428afd7fbcabb4b407e"
 )
-# The secret as the numbers that are read from it: at every byte, once and for all.
+# The integers at every byte offset of the secret, precomputed.
 _KEY: List[int] = [unpack_from("<Q", _SECRET, at)[0] for at in range(len(_SECRET) - 7)]
 
 

@@ -1,4 +1,4 @@
-"""The core of the Python client, which does no I/O: whom it asks, what it repeats, and how calls end."""
+"""The core of the Python client, without I/O: routing, retries and outcomes."""
 
 import os
 import pathlib
@@ -6,15 +6,15 @@ import pickle
 import re
 import unittest
 
-from town import LOST, SILENCE, Town, error
+from fake_cluster import LOST, SILENCE, FakeCluster, error
 
 import msgpack
 import starling
-from starling import _dispatcher, _errors, _placement, _protocol, _values
-from starling._operations import Scan
+from starling import _errors, _node, _placement, _protocol, _values
+from starling._operations import Scan, key_of
 
 DOCS = pathlib.Path(__file__).resolve().parent.parent.parent.parent / "docs"
-NOW = _values.Now.WHAT_IS_THERE
+CURRENT = _values.Replace.CURRENT
 FOUND = {"found": True, "values": [b"v"], "context": b"seen"}
 WRITTEN = {"siblings": 1, "context": b"new"}
 
@@ -24,106 +24,145 @@ def option(params, name):
 
 
 def scripted(*replies):
-    """To one request after the other."""
+    """Returns a script that gives these replies in order."""
     left = list(replies)
     return lambda *_: left.pop(0)
 
 
 class Routing(unittest.TestCase):
-    def test_a_key_goes_to_its_first_replica_though_another_node_was_named(self):
-        town = Town(lambda *_: FOUND, members=("b:1", "a:1"))
+    def test_key_goes_to_its_first_replica(self):
+        cluster = FakeCluster(lambda *_: FOUND, members=("b:1", "a:1"))
         for _ in range(3):
-            town.run(town.do.get("k", None))
-        self.assertEqual(town.asked[-1][0], "b:1")
+            cluster.run(cluster.ops.get("k", None))
+        self.assertEqual(cluster.requests[-1][0], "b:1")
 
-    def test_where_the_first_replica_is_dead_the_second_is_asked(self):
-        town = Town(lambda *_: FOUND, members=("b:1", "c:1"))
-        town.dead = {"b:1"}
+    def test_dead_replica_is_skipped(self):
+        cluster = FakeCluster(lambda *_: FOUND, members=("b:1", "c:1"))
+        cluster.dead = {"b:1"}
         for _ in range(4):
-            town.run(town.do.get("k", None))
-        self.assertEqual(town.asked[-1][0], "c:1")
+            cluster.run(cluster.ops.get("k", None))
+        self.assertEqual(cluster.requests[-1][0], "c:1")
 
-    def test_a_node_that_has_gone_to_another_cluster_is_not_asked(self):
-        town = Town(lambda *_: FOUND, members=("b:1", "a:1"))
-        town.clusters["b:1"] = "another"
+    def test_node_of_another_cluster_is_skipped(self):
+        cluster = FakeCluster(lambda *_: FOUND, members=("b:1", "a:1"))
+        cluster.clusters["b:1"] = "another"
         for _ in range(5):
-            town.run(town.do.get("k", None))
-        self.assertEqual({address for address, *_ in town.asked}, {"a:1"})
+            cluster.run(cluster.ops.get("k", None))
+        self.assertEqual({address for address, *_ in cluster.requests}, {"a:1"})
 
-    def test_a_ring_that_is_older_than_the_known_one_is_passed_over(self):
+    def test_connects_only_to_the_nodes_it_needs(self):
+        members = [f"n{i}:1" for i in range(30)]
+        cluster = FakeCluster(lambda *_: FOUND, seeds=members[::-1], members=members)
+        for _ in range(5):
+            cluster.run(cluster.ops.get("k", None))
+        self.assertEqual(set(map(str, cluster.open)), {"n29:1", "n0:1"})
+
+    def test_frozen_and_dead_seeds_barely_delay_the_first_call(self):
+        cluster = FakeCluster(lambda *_: FOUND, seeds=("a:1", "b:1", "c:1"))
+        cluster.frozen, cluster.dead = {"a:1"}, {"b:1"}
+        self.assertEqual(cluster.run(cluster.ops.with_options(timeout=0.2).get("k", None)), b"v")
+
+    def test_cancelled_call_counts_against_its_node_and_is_not_retried(self):
+        cluster = FakeCluster(lambda *_: SILENCE, members=("a:1", "b:1"))
+        [call] = next(cluster.ops.put("k", "v", None))
+        cluster.dispatcher.start(call, cluster.now)
+        cluster.apply_effects()
+        call.cancelled = True
+        for _ in range(100):
+            cluster.tick()
+        self.assertEqual((cluster.closed, len(cluster.requests)), (["a:1"], 1))
+
+    def test_slow_replica_is_avoided_until_it_has_recovered(self):
+        def script(address, *_):
+            cluster.now += latencies[address]
+            return WRITTEN
+
+        def coordinators():
+            for _ in range(10):
+                cluster.run(cluster.ops.put("k", "v", None))
+            return {address for address, *_ in cluster.requests[-8:]}
+
+        latencies = {"a:1": 1.0, "b:1": 0.002}
+        cluster = FakeCluster(script, members=("a:1", "b:1"))
+        self.assertEqual(coordinators(), {"b:1"})
+        latencies["a:1"] = 0.01
+        cluster.now += 10
+        self.assertEqual(coordinators(), {"a:1"})
+
+    def test_older_ring_is_ignored(self):
         ring = _placement.Ring()
         members = [{"id": "1", "client": "a:1"}, {"id": "2", "client": "b:1"}]
-        ring.learn({"cluster_id": "c", "epoch": 2, "members": members, "assignment": [[1]]})
-        ring.learn({"cluster_id": "c", "epoch": 1, "members": members, "assignment": [[0]]})
+        ring = ring.updated({"cluster_id": "c", "epoch": 2, "members": members, "assignment": [[1]]})
+        ring = ring.updated({"cluster_id": "c", "epoch": 1, "members": members, "assignment": [[0]]})
         self.assertEqual(ring.replicas_of(7)[0].id, "2")
-        ring.learn({"cluster_id": "founded anew", "epoch": 1, "members": members, "assignment": [[0]]})
+        ring = ring.updated({"cluster_id": "another", "epoch": 1, "members": members, "assignment": [[0]]})
         self.assertEqual(ring.replicas_of(7)[0].id, "1")
 
-    def test_an_address_is_host_and_port_or_the_caller_is_told_how_it_looks(self):
+    def test_address_parsing(self):
         right = {"db:1": ("db", 1), "[::1]:2": ("::1", 2), "db": ("db", 4701), "[::1]": ("::1", 4701)}
-        self.assertEqual({text: _dispatcher.parse_address(text) for text in right}, right)
+        self.assertEqual({text: _node.parse_address(text) for text in right}, right)
         for text in ("", ":1", "db:", "db:x", "db:0", "db:65536", "::1", "db:²"):
             with self.assertRaisesRegex(ValueError, "HOST:PORT"):
-                _dispatcher.parse_address(text)
+                _node.parse_address(text)
 
 
 class Outcomes(unittest.TestCase):
-    def test_a_read_whose_node_hangs_up_is_asked_of_another(self):
-        town = Town(scripted(LOST, FOUND), named=("a:1", "b:1"))
-        self.assertEqual(town.run(town.do.get("k", None)), b"v")
-        self.assertEqual([address for address, *_ in town.asked], ["a:1", "b:1"])
+    def test_read_fails_over_after_a_disconnect(self):
+        cluster = FakeCluster(scripted(LOST, FOUND), seeds=("a:1", "b:1"))
+        self.assertEqual(cluster.run(cluster.ops.get("k", None)), b"v")
+        self.assertEqual([address for address, *_ in cluster.requests], ["a:1", "b:1"])
 
-    def test_a_write_is_repeated_under_the_same_request_id_and_is_done(self):
-        town = Town(scripted(LOST, error("IN_DOUBT", acked=["x"]), WRITTEN), named=("a:1", "b:1"))
-        self.assertEqual(town.run(town.do.put("k", "v", None)).siblings, 1)
-        self.assertEqual(len({option(params, "request_id") for _, _, params in town.asked}), 1)
+    def test_write_is_retried_with_the_same_request_id(self):
+        cluster = FakeCluster(scripted(LOST, error("IN_DOUBT", acked=["x"]), WRITTEN), seeds=("a:1", "b:1"))
+        self.assertEqual(cluster.run(cluster.ops.put("k", "v", None)).siblings, 1)
+        self.assertEqual(len({option(params, "request_id") for _, _, params in cluster.requests}), 1)
 
-    def test_a_write_that_was_in_doubt_once_stays_in_doubt(self):
-        town = Town(scripted(error("IN_DOUBT", "1 of 2", acked=["x"]), error("DENIED", "no")))
+    def test_write_in_doubt_stays_in_doubt(self):
+        cluster = FakeCluster(scripted(error("IN_DOUBT", "1 of 2", acked=["x"]), error("DENIED", "no")))
         with self.assertRaises(starling.InDoubt) as failed:
-            town.run(town.do.put("k", "v", b"seen"))
+            cluster.run(cluster.ops.put("k", "v", b"seen"))
         doubt = failed.exception
         self.assertEqual((doubt.name, doubt.code, doubt.retryable, doubt.acked), ("IN_DOUBT", 9, False, ("x",)))
-        self.assertEqual((doubt.context, doubt.request_id), (b"seen", option(town.asked[0][2], "request_id")))
+        self.assertEqual((doubt.context, doubt.request_id), (b"seen", option(cluster.requests[0][2], "request_id")))
         self.assertIn("These nodes have it: x.", str(doubt))
 
-    def test_what_is_wrong_with_a_request_is_told_at_once(self):
-        town = Town(scripted(error("INVALID", "r must be from 1 to 16", code=1, retryable=False)))
+    def test_invalid_request_is_not_retried(self):
+        cluster = FakeCluster(scripted(error("INVALID", "r must be from 1 to 16", code=1, retryable=False)))
         with self.assertRaises(starling.Refused) as failed:
-            town.run(town.do.get("k", None))
+            cluster.run(cluster.ops.get("k", None))
         self.assertEqual(str(failed.exception), "INVALID: r must be from 1 to 16. Nothing happened.")
 
-    def test_what_may_pass_is_tried_again_until_the_time_is_up(self):
-        town = Town(lambda *_: error("UNAVAILABLE", "1 of 3 replicas can be reached"))
-        began = town.now
+    def test_retryable_error_is_retried_until_the_deadline(self):
+        cluster = FakeCluster(lambda *_: error("UNAVAILABLE", "1 of 3 replicas can be reached"))
+        began = cluster.now
         with self.assertRaises(starling.Refused) as failed:
-            town.run(town.do.with_options(timeout=2.0).put("k", "v", None))
+            cluster.run(cluster.ops.with_options(timeout=2.0).put("k", "v", None))
         self.assertTrue(failed.exception.retryable)
-        self.assertGreater(len(town.asked), 8)
-        self.assertLess(town.now - began, 2.1)
+        self.assertGreater(len(cluster.requests), 8)
+        self.assertLess(cluster.now - began, 2.1)
 
-    def test_a_node_that_falls_silent_is_given_up_and_another_asked(self):
-        town = Town(lambda address, *_: SILENCE if address == "a:1" else FOUND, named=("a:1", "b:1"))
+    def test_silent_node_is_disconnected(self):
+        cluster = FakeCluster(lambda address, *_: SILENCE if address == "a:1" else FOUND, seeds=("a:1", "b:1"))
         for _ in range(3):
-            self.assertEqual(town.run(town.do.get("k", None)), b"v")
-            town.now += 1
-        self.assertEqual(town.given_up, ["a:1"])
+            self.assertEqual(cluster.run(cluster.ops.get("k", None)), b"v")
+            cluster.now += 1
+        self.assertEqual(cluster.closed, ["a:1"])
 
-    def test_an_answer_that_takes_long_to_arrive_is_waited_for_as_long_as_it_comes(self):
-        town = Town(lambda *_: SILENCE)
-        steps = town.do.with_options(timeout=60.0).get("k", None)
+    def test_slowly_arriving_response_does_not_time_out(self):
+        cluster = FakeCluster(lambda *_: SILENCE)
+        steps = cluster.ops.with_options(timeout=60.0).get("k", None)
         [call] = next(steps)
-        town.dispatcher.start(call, town.now)
-        town.carry_out()
-        [node] = town.open
+        cluster.dispatcher.start(call, cluster.now)
+        cluster.apply_effects()
+        [node] = cluster.open
         answer = msgpack.packb([1, 1, None, {**FOUND, "values": [b"v" * 100]}])
         for byte in answer:
-            town.now += 0.1
-            town.dispatcher.received(node, bytes([byte]), town.now)
-            town.dispatcher.tick(town.now)
-        self.assertEqual((call.done, call.attempts), (True, 0))
+            cluster.now += 0.1
+            cluster.dispatcher.received(node, bytes([byte]), cluster.now)
+            cluster.dispatcher.tick(cluster.now)
+        self.assertEqual((call.done, call.tried), (True, []))
 
-    def test_a_value_may_be_the_answer_of_another_server_wherever_it_is_cut(self):
+    def test_http_is_detected_only_at_the_start_of_a_connection(self):
         responses = _protocol.Responses()
         with self.assertRaisesRegex(ValueError, "listen.client"):
             responses.feed(b"HTTP/1.1 400 Bad Request")
@@ -132,120 +171,156 @@ class Outcomes(unittest.TestCase):
         self.assertEqual(responses.feed(message[:at]), [])
         self.assertEqual(responses.feed(message[at:])[0].result["values"], [b"HTTP/1.1 200 OK"])
 
-    def test_questions_to_a_node_go_to_one_that_was_named_as_long_as_one_lives(self):
-        town = Town(lambda _, method, __: "pong" if method == "ping" else FOUND, members=("b:1", "a:1"))
+    def test_raw_calls_prefer_a_seed(self):
+        cluster = FakeCluster(lambda _, method, __: "pong" if method == "ping" else FOUND, members=("b:1", "a:1"))
         for _ in range(3):
-            town.run(town.do.get("k", None) if not town.asked else town.do.call("ping", ()))
-        self.assertEqual({address for address, method, _ in town.asked if method == "ping"}, {"a:1"})
-        town.dead = {"a:1"}
-        [named] = [node for node in town.open if str(node) == "a:1"]
-        town.open.discard(named)
-        town.dispatcher.broken(named, "it has left", town.now)
-        self.assertEqual(town.run(town.do.call("ping", ())), "pong")
-        self.assertEqual(town.asked[-1][0], "b:1")
+            cluster.run(cluster.ops.get("k", None) if not cluster.requests else cluster.ops.call("ping", ()))
+        self.assertEqual({address for address, method, _ in cluster.requests if method == "ping"}, {"a:1"})
+        cluster.dead = {"a:1"}
+        [seed] = [node for node in cluster.open if str(node) == "a:1"]
+        cluster.open.discard(seed)
+        cluster.dispatcher.disconnected(seed, "it has left", cluster.now)
+        self.assertEqual(cluster.run(cluster.ops.call("ping", ())), "pong")
+        self.assertEqual(cluster.requests[-1][0], "b:1")
 
-    def test_what_changes_the_cluster_is_asked_for_once(self):
-        town = Town(lambda *_: LOST, named=("a:1", "b:1"))
+    def test_ring_change_is_sent_once(self):
+        cluster = FakeCluster(lambda *_: LOST, seeds=("a:1", "b:1"))
         with self.assertRaises(starling.InDoubt):
-            town.run(town.do.call("cluster.join", ("n4",)))
-        self.assertEqual(len(town.asked), 1)
+            cluster.run(cluster.ops.call("cluster.join", ("n4",)))
+        self.assertEqual(len(cluster.requests), 1)
 
-    def test_bytes_that_are_no_answer_break_the_connection_and_nothing_else(self):
+    def test_garbage_only_breaks_the_connection(self):
         for noise in (b"HTTP/1.1 400 Bad Request\r\n\r\n", b"\xc1", msgpack.packb([1, 2]), msgpack.packb({})):
-            town = Town(lambda *_: FOUND, named=("a:1",))
-            town.run(town.do.get("k", None))
-            [node] = town.open
-            town.dispatcher.received(node, noise, town.now)
-            town.carry_out()
-            self.assertEqual(town.open, set())
-            self.assertEqual(town.run(town.do.get("k", None)), b"v")
+            cluster = FakeCluster(lambda *_: FOUND, seeds=("a:1",))
+            cluster.run(cluster.ops.get("k", None))
+            [node] = cluster.open
+            cluster.dispatcher.received(node, noise, cluster.now)
+            cluster.apply_effects()
+            self.assertEqual(cluster.open, set())
+            self.assertEqual(cluster.run(cluster.ops.get("k", None)), b"v")
 
-    def test_an_answer_of_another_shape_is_told_as_that(self):
+    def test_result_of_the_wrong_shape_is_malformed(self):
         for answer in (None, 7, {}, {"values": 1, "context": b""}, {"values": [7], "context": b""}):
-            town = Town(lambda *_, answer=answer: answer)
+            cluster = FakeCluster(lambda *_, answer=answer: answer)
             with self.assertRaisesRegex(starling.Refused, "MALFORMED: .*version\\? Nothing happened"):
-                town.run(town.do.get("k", None))
+                cluster.run(cluster.ops.get("k", None))
 
 
 class Operations(unittest.TestCase):
-    def test_a_put_replaces_what_is_there_by_reading_it_first(self):
-        town = Town(scripted(FOUND, WRITTEN))
-        town.run(town.do.put("k", "w", NOW))
-        self.assertEqual([method for _, method, _ in town.asked], ["kv.get", "kv.put"])
-        self.assertEqual(option(town.asked[1][2], "context"), b"seen")
+    def test_put_reads_the_context_first(self):
+        cluster = FakeCluster(scripted(FOUND, WRITTEN))
+        cluster.run(cluster.ops.put("k", "w", CURRENT))
+        self.assertEqual([method for _, method, _ in cluster.requests], ["kv.get", "kv.put"])
+        self.assertEqual(option(cluster.requests[1][2], "context"), b"seen")
 
-    def test_a_delete_reads_first_so_that_it_never_removes_what_comes_later(self):
-        town = Town(scripted(FOUND, {"siblings": 0}))
-        town.run(town.do.delete("k", NOW))
-        self.assertEqual(option(town.asked[1][2], "context"), b"seen")
-        town = Town(scripted({"values": [], "context": b"c"}))
-        self.assertEqual(town.run(town.do.delete("k", NOW)).siblings, 0)
-        town = Town(scripted({"values": [], "context": b"c"}))
+    def test_delete_reads_the_context_first(self):
+        cluster = FakeCluster(scripted(FOUND, {"siblings": 0}))
+        cluster.run(cluster.ops.delete("k", CURRENT))
+        self.assertEqual(option(cluster.requests[1][2], "context"), b"seen")
+        cluster = FakeCluster(scripted({"values": [], "context": b"c"}))
+        self.assertEqual(cluster.run(cluster.ops.delete("k", CURRENT)).siblings, 0)
+        cluster = FakeCluster(scripted({"values": [], "context": b"c"}))
         with self.assertRaises(KeyError):
-            town.run(town.do.delete("k", NOW, must_exist=True))
+            cluster.run(cluster.ops.delete("k", CURRENT, must_exist=True))
 
-    def test_what_was_read_is_all_that_is_replaced_if_that_was_nothing_too(self):
-        town = Town(lambda *_: {**WRITTEN, "values": [], "context": b"of none"})
-        nothing = town.run(town.do.get("k", None))
-        town.run(town.do.put("k", "v", nothing))
-        self.assertEqual((town.asked[1][1], option(town.asked[1][2], "context")), ("kv.put", None))
-        town.run(town.do.put("k", "v", town.run(town.do.read("k"))))
-        self.assertEqual(option(town.asked[3][2], "context"), b"of none")
-        self.assertEqual(town.run(town.do.delete("k", nothing)).siblings, 0)
-        self.assertEqual(len(town.asked), 4)
+    def test_write_replaces_only_what_was_seen(self):
+        cluster = FakeCluster(lambda *_: {**WRITTEN, "values": [], "context": b"of none"})
+        nothing = cluster.run(cluster.ops.get("k", None))
+        cluster.run(cluster.ops.put("k", "v", nothing))
+        self.assertEqual((cluster.requests[1][1], option(cluster.requests[1][2], "context")), ("kv.put", None))
+        cluster.run(cluster.ops.put("k", "v", cluster.run(cluster.ops.read("k"))))
+        self.assertEqual(option(cluster.requests[3][2], "context"), b"of none")
+        self.assertEqual(cluster.run(cluster.ops.delete("k", nothing)).siblings, 0)
+        self.assertEqual(len(cluster.requests), 4)
 
-    def test_a_batch_replaces_what_a_batch_has_read(self):
-        town = Town(lambda _, method, params: WRITTEN if method == "kv.put" else
-                    {"values": [b"v"] if params[0] == b"a" else [], "context": params[0]})
-        found = town.run(town.do.mget(["a", "b"]))
+    def test_mput_replaces_what_mget_returned(self):
+        cluster = FakeCluster(lambda _, method, params: WRITTEN if method == "kv.put" else
+                              {"values": [b"v"] if params[0] == b"a" else [], "context": params[0]})
+        found = cluster.run(cluster.ops.mget(["a", "b"]))
         self.assertEqual(found, {"a": b"v", "b": None})
-        for seen, contexts in ((found, {b"a": b"a", b"b": None}), (NOW, {b"a": b"a", b"b": b"b"}),
+        for seen, contexts in ((found, {b"a": b"a", b"b": None}), (CURRENT, {b"a": b"a", b"b": b"b"}),
                                (None, {b"a": None, b"b": None})):
-            town.asked.clear()
-            town.run(town.do.mput({"a": "1", "b": "2"}, seen))
-            self.assertEqual({params[0]: option(params, "context") for _, method, params in town.asked
+            cluster.requests.clear()
+            cluster.run(cluster.ops.mput({"a": "1", "b": "2"}, seen))
+            self.assertEqual({params[0]: option(params, "context") for _, method, params in cluster.requests
                               if method == "kv.put"}, contexts)
 
-    def test_an_update_merges_what_others_wrote_at_the_same_moment(self):
+    def test_update_merges_concurrent_writes(self):
         both = {"values": [b"a,b", b"a,c"], "context": b"both"}
-        town = Town(scripted(FOUND, {"siblings": 2}, both, WRITTEN))
+        cluster = FakeCluster(scripted(FOUND, {"siblings": 2}, both, WRITTEN))
         seen = []
 
         def merge(values):
             seen.append(tuple(values))
             return b"a,b,c"
 
-        self.assertEqual(town.run(town.do.update("k", lambda value: value + b"!", merge)), b"a,b,c")
+        self.assertEqual(cluster.run(cluster.ops.update("k", lambda _: b"a,c", merge)), b"a,b,c")
         self.assertEqual(seen, [(b"a,b", b"a,c")])
-        self.assertEqual(option(town.asked[-1][2], "context"), b"both")
+        self.assertEqual(option(cluster.requests[-1][2], "context"), b"both")
 
-    def test_an_update_whose_own_write_is_done_does_not_fail_by_what_follows(self):
-        town = Town(scripted(FOUND, {"siblings": 2}, error("DENIED", "no")))
-        self.assertEqual(town.run(town.do.update("k", lambda _: "mine", lambda _: "merged")), b"mine")
+    def test_update_leaves_the_merge_to_a_later_writer_unless_that_fails(self):
+        conflict = {"values": [b"a", b"mine", b"z"], "context": b"all"}
+        merged = {"values": [b"y", b"z"], "context": b"later"}
+        for replies, writes in (([conflict, merged], 1), ([conflict] * 4 + [WRITTEN], 2)):
+            cluster = FakeCluster(scripted(FOUND, {"siblings": 2}, *replies))
+            self.assertEqual(cluster.run(cluster.ops.update("k", lambda _: "mine", max)), b"z")
+            self.assertEqual([method for _, method, _ in cluster.requests].count("kv.put"), writes)
 
-    def test_siblings_are_never_one_of_them(self):
+    def test_update_at_the_sibling_limit_merges_and_changes_once(self):
+        full = {"values": [b"a", b"b"], "context": b"all"}
+        cluster = FakeCluster(scripted(FOUND, error("TOO_MANY_SIBLINGS"), full, WRITTEN))
+        self.assertEqual(cluster.run(cluster.ops.update("k", scripted("mine"), b",".join)), b"a,b,mine")
+
+    def test_read_before_a_weak_write_falls_back_to_one_replica(self):
+        def script(_, method, params):
+            if method != "kv.get":
+                return WRITTEN
+            return FOUND if option(params, "r") == "one" else error("UNAVAILABLE")
+
+        cluster = FakeCluster(script)
+        for ops in (cluster.ops.with_options(w="one"), cluster.ops.with_options(sloppy=True)):
+            for steps in (ops.put("k", "v", CURRENT), ops.delete("k", CURRENT), ops.update("k", bytes, None),
+                          ops.mput({"k": "v"}, CURRENT), ops.mdelete(["k"])):
+                cluster.requests.clear()
+                cluster.run(steps)
+                self.assertEqual([option(params, "r") for *_, params in cluster.requests], [None, "one", None])
+            for steps in (ops.get("k", None), ops.with_options(r="quorum").put("k", "v", CURRENT)):
+                self.assertRaises(starling.Refused, cluster.run, steps)
+
+    def test_request_id_promises_one_context_unless_the_context_is_read_again(self):
+        cluster = FakeCluster(scripted(WRITTEN, FOUND, WRITTEN))
+        cluster.run(cluster.ops.put("k", "v", None))
+        first = option(cluster.requests[0][2], "request_id")
+        cluster.run(cluster.ops.put("k", "v", CURRENT, first))
+        self.assertEqual((first >> 52, option(cluster.requests[2][2], "request_id") >> 52), (0xABC, 0))
+
+    def test_stored_update_succeeds_even_if_the_merge_fails(self):
+        cluster = FakeCluster(scripted(FOUND, {"siblings": 2}, error("DENIED", "no")))
+        self.assertEqual(cluster.run(cluster.ops.update("k", lambda _: "mine", lambda _: "merged")), b"mine")
+
+    def test_siblings_never_pass_for_one_value(self):
         both = {"values": [b"a", b"b"], "context": b"both"}
-        town = Town(lambda *_: both)
-        found = town.run(town.do.get("k", None))
+        cluster = FakeCluster(lambda *_: both)
+        found = cluster.run(cluster.ops.get("k", None))
         self.assertIsInstance(found, starling.Siblings)
         self.assertEqual((found, found.context), ((b"a", b"b"), b"both"))
         with self.assertRaisesRegex(starling.Refused, "2 siblings.*merge"):
-            town.run(town.do.update("k", lambda value: value, None))
+            cluster.run(cluster.ops.update("k", lambda value: value, None))
         with self.assertRaises(TypeError):
-            town.run(town.do.put("k", found, None))
+            cluster.run(cluster.ops.put("k", found, None))
 
-    def test_a_function_that_forgets_to_return_a_value_changes_nothing(self):
-        town = Town(lambda *_: FOUND)
+    def test_change_that_returns_none_writes_nothing(self):
+        cluster = FakeCluster(lambda *_: FOUND)
         with self.assertRaisesRegex(TypeError, "not NoneType"):
-            town.run(town.do.update("k", lambda _: None, None))
-        self.assertEqual(len(town.asked), 1)
+            cluster.run(cluster.ops.update("k", lambda _: None, None))
+        self.assertEqual(len(cluster.requests), 1)
 
-    def test_a_write_with_what_left_unseen_siblings_is_refused_in_words(self):
-        town = Town(lambda *_: WRITTEN)
+    def test_seen_without_a_context_is_rejected(self):
+        cluster = FakeCluster(lambda *_: WRITTEN)
         with self.assertRaisesRegex(ValueError, "read the key"):
-            town.run(town.do.put("k", "v", starling.Written(2)))
+            cluster.run(cluster.ops.put("k", "v", starling.Written(2)))
 
-    def test_a_scan_that_fails_goes_on_with_the_same_page(self):
+    def test_failed_scan_retries_the_same_page(self):
         pages = {b"": ([b"a", b"b"], b"1"), b"1": ([], b"2"), b"2": ([b"c"], b"")}
         failures = [error("DENIED", "no")]
 
@@ -255,33 +330,37 @@ class Operations(unittest.TestCase):
                 return failures.pop()
             return {"items": [{"key": key} for key in keys], "cursor": cursor}
 
-        town = Town(script)
-        scan = Scan(town.do, "", b"", None)
-        self.assertEqual([town.run(scan.advance()), scan.cursor], [b"a", b""])
-        self.assertEqual([town.run(scan.advance()), scan.cursor], [b"b", b"1"])
+        cluster = FakeCluster(script)
+        scan = Scan(cluster.ops, "", b"", key_of)
+
+        def advance():
+            return scan.items.pop() if cluster.run(scan.fill()) else None
+
+        self.assertEqual([advance(), scan.cursor], [b"a", b""])
+        self.assertEqual([advance(), scan.cursor], [b"b", b"1"])
         with self.assertRaises(starling.Refused):
-            town.run(scan.advance())
-        self.assertEqual([town.run(scan.advance()), scan.cursor], [b"c", None])
-        self.assertIsNone(town.run(scan.advance()))
+            advance()
+        self.assertEqual([advance(), scan.cursor], [b"c", None])
+        self.assertIsNone(advance())
 
 
-class Words(unittest.TestCase):
-    def test_the_table_of_errors_is_that_of_the_protocol(self):
+class Package(unittest.TestCase):
+    def test_error_table_matches_the_protocol(self):
         rows = re.findall(r"(?m)^\| (\d+) \| `([A-Z_]+)` \| (yes|) ?\|", (DOCS / "protocol.md").read_text())
-        told = {name: (int(code), bool(retryable)) for code, name, retryable in rows}
-        self.assertEqual(told, {name: (row.code, row.retryable) for name, row in _errors.MEANINGS.items()})
+        documented = {name: (int(code), bool(retryable)) for code, name, retryable in rows}
+        self.assertEqual(documented, {name: (row.code, row.retryable) for name, row in _errors.ERROR_KINDS.items()})
 
-    def test_the_package_is_of_the_release_that_it_comes_with(self):
+    def test_version_matches_the_release(self):
         self.assertEqual(starling.__version__, os.environ.get("VERSION", starling.__version__))
 
-    def test_values_and_errors_can_be_sent_to_another_process(self):
+    def test_values_and_errors_can_be_pickled(self):
         for value in (starling.Value(b"v", b"c"), starling.Siblings([b"a", b"b"], b"c")):
             copy = pickle.loads(pickle.dumps(value))
             self.assertEqual((type(copy), copy, copy.context), (type(value), value, b"c"))
         doubt = pickle.loads(pickle.dumps(starling.InDoubt("IN_DOUBT", "words", ("x",))))
         self.assertEqual((doubt.name, doubt.acked), ("IN_DOUBT", ("x",)))
 
-    def test_a_number_is_no_value(self):
+    def test_number_is_not_a_value(self):
         with self.assertRaisesRegex(TypeError, "not int"):
             _protocol.to_bytes(3)
 

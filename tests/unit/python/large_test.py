@@ -1,24 +1,24 @@
-"""Values of any size in the Python client, against nodes that are made of a script."""
+"""Large values in the Python client, against scripted nodes."""
 
 import io
 import unittest
 
-from town import LOST, Town, error
+from fake_cluster import LOST, FakeCluster, error
 
 import starling
-from starling import _files, _large, _values
+from starling import _files, _sources, _values
 
 MEBIBYTE = 1 << 20
-NOW = _values.Now.WHAT_IS_THERE
+CURRENT = _values.Replace.CURRENT
 
 
 def bytes_of(size):
-    """Of which no two pieces are the same."""
+    """Returns bytes in which no two pieces are equal."""
     return b"".join(b"%08d" % i for i in range(size // 8 + 1))[:size]
 
 
-class Vault:
-    """What nodes do with large values, all of them as one. A token is the upload's name and how far it has come."""
+class FakeStore:
+    """The large-value methods of a cluster. An upload token is KEY@OFFSET."""
 
     def __init__(self):
         self.values, self.uploads, self.lose = {}, {}, 0
@@ -74,41 +74,42 @@ class Vault:
 
 class LargeValues(unittest.TestCase):
     def setUp(self):
-        self.vault = Vault()
-        self.town = Town(self.vault, named=("a:1", "b:1"))
+        self.store = FakeStore()
+        self.cluster = FakeCluster(self.store, seeds=("a:1", "b:1"))
         self.client = starling.Client("a:1")
-        self.client._run = self.town.run
+        self.client._run = self.cluster.run
 
-    def test_a_file_comes_out_as_it_went_in_though_nodes_are_lost(self):
+    def test_round_trip_with_lost_connections(self):
         for size in (0, 5, 8 * MEBIBYTE, 8 * MEBIBYTE + 1, 21 * MEBIBYTE + 12345):
             film = bytes_of(size)
-            self.vault.lose = 1
+            self.store.lose = 1
             self.assertEqual(self.client.upload("film", io.BytesIO(film)).siblings, 1)
-            self.assertEqual(self.vault.values, {b"film": film})
-            self.vault.lose = 1
+            self.assertEqual(self.store.values, {b"film": film})
+            self.store.lose = 1
             with self.client.open("film") as file:
                 self.assertEqual((len(file), file.context, file.read() == film), (size, b"seen", True))
                 self.assertEqual((file.seek(size // 2), file.read(10)), (size // 2, film[size // 2:][:10]))
                 self.assertEqual((file.seek(-3, 2), file.read()) if size else (), (size - 3, film[-3:]) if size else ())
 
-    def test_an_upload_goes_on_from_its_last_token(self):
+    def test_upload_resumes_from_its_last_token(self):
         film, reached = bytes_of(30 * MEBIBYTE + 7), []
 
-        def tell(how_far):
-            reached.append(how_far)
-            if how_far.stored > 15 * MEBIBYTE:
+        def on_progress(progress):
+            reached.append(progress)
+            if progress.stored > 15 * MEBIBYTE:
                 raise KeyboardInterrupt
 
         with self.assertRaises(KeyboardInterrupt):
-            self.client.upload("film", io.BytesIO(film), progress=tell)
-        self.assertEqual(self.vault.values, {})
-        writes = len(self.town.asked)
+            self.client.upload("film", io.BytesIO(film), progress=on_progress)
+        self.assertEqual(self.store.values, {})
+        writes = len(self.cluster.requests)
         self.client.upload("film", io.BytesIO(film), go_on=reached[-1].token)
-        self.assertEqual(self.vault.values, {b"film": film})
-        sent = sum(len(params[1]) for _, method, params in self.town.asked[writes:] if method == "kv.upload_write")
+        self.assertEqual(self.store.values, {b"film": film})
+        sent = sum(len(params[1]) for _, method, params in self.cluster.requests[writes:]
+                   if method == "kv.upload_write")
         self.assertLess(sent, 16 * MEBIBYTE)
 
-    def test_a_source_that_fails_leaves_nothing(self):
+    def test_failing_source_aborts_the_upload(self):
         def torn():
             yield bytes(9 * MEBIBYTE)
             yield b"more"
@@ -116,10 +117,10 @@ class LargeValues(unittest.TestCase):
 
         with self.assertRaises(OSError):
             self.client.upload("film", torn())
-        self.assertEqual((self.vault.values, self.vault.uploads), ({}, {}))
+        self.assertEqual((self.store.values, self.store.uploads), ({}, {}))
 
-    def test_a_large_value_is_told_deleted_and_not_taken_for_a_small_one(self):
-        self.vault.values[b"film"] = bytes_of(9 * MEBIBYTE)
+    def test_large_value_never_passes_for_a_small_one(self):
+        self.store.values[b"film"] = bytes_of(9 * MEBIBYTE)
         film = self.client["film"]
         self.assertEqual((film.size, film.context), (9 * MEBIBYTE, b"seen"))
         self.assertEqual(self.client.open(film).read(5), b"00000")
@@ -133,18 +134,29 @@ class LargeValues(unittest.TestCase):
         with self.assertRaises(KeyError):
             self.client.open("film")
 
-    def test_a_scan_tells_large_values(self):
-        self.vault.scan = lambda options: {"cursor": b"", "items": [
+    def test_open_takes_a_stored_name_for_a_key(self):
+        self.store.values = {b"latest": b"report", b"report": b"text", b"long": bytes(5000)}
+        self.assertEqual(self.client.open(self.client["latest"]).read(), b"text")
+        self.assertRaises(KeyError, self.client.open, self.client["report"])
+        self.assertEqual(self.client.open(self.client["long"]).read(), bytes(5000))
+
+    def test_long_timeout_stays_within_the_limit_of_nodes(self):
+        self.client.upload("film", bytes(9 * MEBIBYTE), timeout=600)
+        self.client.open("film", timeout=600).read(1)
+        self.assertEqual(max(params[-1]["timeout_ms"] for *_, params in self.cluster.requests), 60_000)
+
+    def test_scan_returns_large_values(self):
+        self.store.scan = lambda options: {"cursor": b"", "items": [
             {"key": b"film", "values": [], "large": [{"size": 9, "read": b"film"}], "context": b"seen"}]}
         self.assertEqual(list(self.client.items()), [(b"film", starling.Large(9, b"film"))])
 
-    def test_pieces_skip_what_is_stored(self):
-        for source in (b"abcdef", [b"ab", b"cd", b"", b"ef"], io.BytesIO(b"abcdef")):
-            self.assertEqual(b"".join(_large.pieces_of(source, 3)), b"def")
+    def test_pieces_skip_the_stored_bytes(self):
+        for source in (b"abcdef", [b"ab", b"cd", b"", b"ef"], ["é", "cdef"], io.BytesIO(b"abcdef")):
+            self.assertEqual(b"".join(_sources.pieces_of(source, 3)), b"def")
 
-    def test_nothing_lies_before_the_first_byte(self):
+    def test_negative_seek_is_rejected(self):
         with self.assertRaises(ValueError):
-            _files._place(-1, 0, 0, 5)
+            _files._seek_target(-1, 0, 0, 5)
 
 
 if __name__ == "__main__":

@@ -7,3 +7,7 @@ test('unit python large values', find_program('/usr/bin/python3', 'python3'),
   args: files('large_test.py'),
   env: {'PYTHONDONTWRITEBYTECODE': '1'},
   suite: 'unit')
+test('unit python arguments', find_program('/usr/bin/python3', 'python3'),
+  args: files('arguments_test.py'),
+  env: {'PYTHONDONTWRITEBYTECODE': '1'},
+  suite: 'unit')

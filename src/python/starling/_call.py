@@ -1,0 +1,64 @@
+"""One request with its retries and its outcome."""
+
+from __future__ import annotations
+
+from typing import Any, Callable, List, Optional
+
+from ._errors import Error, InDoubt, Refused
+from ._node import Node
+from ._protocol import Request, Retry
+
+
+class Call:
+    def __init__(self, request: Request, timeout: float, attempt_timeout: float) -> None:
+        self.request = request
+        self.timeout = timeout
+        self.attempt_timeout = attempt_timeout
+        self.on_done: Optional[Callable[[Call], None]] = None
+        self.cancelled = False  # the caller has stopped waiting: no further attempt starts
+        self.started = 0.0
+        self.node: Optional[Node] = None  # of the attempt in flight
+        self.attempt_started = 0.0
+        self.tried: List[Node] = []  # the node of each failed attempt
+        self.retry_at = 0.0
+        self.in_doubt: Optional[Error] = None  # the error of an attempt that may have been applied
+        self.result: Any = None
+        self.error: Optional[Error] = None
+        self.elapsed = 0.0
+        self.done = False
+
+    @property
+    def deadline(self) -> float:
+        return self.started + self.timeout
+
+    def outcome(self) -> Any:
+        """Returns the result of a finished call, or raises its error."""
+        if self.error:
+            raise self.error
+        return self.result
+
+    def unanswered(self, name: str, message: str) -> Error:
+        """Returns the error of an attempt that was sent and got no response."""
+        return (Refused if self.request.retry is Retry.ALWAYS else InDoubt)(name, message)
+
+    def finish(self, now: float, result: Any = None, error: Optional[Error] = None) -> None:
+        """Sets the outcome. A write that was in doubt once stays in doubt, unless a later attempt succeeded."""
+        if error and self.in_doubt:
+            message = error.message
+            if not isinstance(error, InDoubt):
+                message = f"an earlier attempt may have been applied; the last one ended with: {message}"
+            error = InDoubt("IN_DOUBT", message, error.acked or self.in_doubt.acked)
+            error.request_id, error.context = self.request.request_id, self.request.context
+        self.result, self.error, self.elapsed = result, error, now - self.started
+        self.done = True
+        if self.on_done:
+            self.on_done(self)
+
+    def restarted(self) -> Call:
+        """Returns a copy for another dispatcher. A suspended thread may still change the original."""
+        copy = Call(self.request, self.timeout, self.attempt_timeout)
+        copy.started = self.started
+        if self.node and self.request.retry is not Retry.ALWAYS:
+            copy.in_doubt = InDoubt("CONNECTION_LOST", "the connection was closed before the response")
+        copy.in_doubt = self.in_doubt or copy.in_doubt
+        return copy

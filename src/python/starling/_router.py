@@ -1,0 +1,92 @@
+"""Ranks the nodes that could take a request."""
+
+from __future__ import annotations
+
+from typing import Dict, Iterable, List, Optional, Set, Union
+
+from ._arguments import TEXT, to_bytes
+from ._node import Address, Node, State, parse_address
+from ._placement import Member, Ring
+from ._protocol import Request
+
+Addresses = Union[str, Iterable[str]]
+
+# A replica is slow if its writes take this factor, and this many seconds, longer than those of the fastest.
+_SLOW_FACTOR, _SLOW_MARGIN = 3, 0.05
+
+
+class Cluster:
+    """The configuration and the routing hints that all sessions of a client share. Every change is atomic."""
+
+    def __init__(self, nodes: Iterable[Addresses], client_name: str) -> None:
+        groups = [node if isinstance(node, Iterable) and not isinstance(node, TEXT) else [node] for node in nodes]
+        self.seeds = [parse_address(text) for group in groups or [["127.0.0.1:4701"]] for text in group]
+        if not self.seeds:
+            raise ValueError("the list of nodes is empty: give at least one HOST:PORT")
+        self.client_name = to_bytes(client_name, "name").decode()
+        self.ring = Ring()
+        self.refresh_at = 0.0
+        self.unresponsive: Set[Address] = set()  # dialed, and no response to hello since
+
+
+class Router:
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self.nodes = {address: Node(address, is_seed=True) for address in cluster.seeds}
+        self._seeds = list(self.nodes.values())
+        self._by_member: Dict[Member, Optional[Node]] = {}
+        self._round_robin = 0
+
+    def connections_changed(self) -> None:
+        """Clears the cache, and forgets failed nodes whose address has left the ring."""
+        self._by_member.clear()
+        addresses = {member.address for member in self._cluster.ring.members}
+        self.nodes = {address: node for address, node in self.nodes.items()
+                      if node.is_seed or node.state is not State.CLOSED or str(node) in addresses}
+
+    def replicas(self, request: Request, now: float) -> List[Node]:
+        """Returns the preference list of the request's key, with slow replicas last."""
+        if request.token is None:
+            return []
+        nodes = self._nodes_of(self._cluster.ring.replicas_of(request.token))
+        if nodes and nodes[0].usable and nodes[0].write_latency.estimate(now) <= _SLOW_MARGIN:
+            return nodes
+        fastest = min((node.write_latency.estimate(now) for node in nodes if not node.failures), default=0.0)
+        limit = fastest * _SLOW_FACTOR + _SLOW_MARGIN
+        return sorted(nodes, key=lambda node: node.write_latency.estimate(now) > limit)
+
+    def candidates(self, request: Request, replicas: List[Node]) -> List[Node]:
+        """Returns every node that may take the request, the best first."""
+        if request.prefers_seed and not all(node.failures for node in self._seeds):
+            return self._seeds
+        connected = [node for node in self.nodes.values() if node.usable]
+        self._round_robin += 1
+        first = self._round_robin % max(len(connected), 1)
+        # Behind NAT a replica is reachable only as a seed, and is recognized when that seed says its id.
+        seeds_first = self._seeds if request.prefers_seed else [n for n in self._seeds if replicas and not n.id]
+        return list(dict.fromkeys([*replicas, *seeds_first, *connected[first:], *connected[:first], *self._seeds,
+                                   *self._nodes_of(self._cluster.ring.members)]))
+
+    def _nodes_of(self, members: Iterable[Member]) -> List[Node]:
+        nodes = []
+        for member in members:
+            if member not in self._by_member:
+                self._by_member[member] = self._find(member)
+            if node := self._by_member[member]:
+                nodes.append(node)
+        return nodes
+
+    def _find(self, member: Member) -> Optional[Node]:
+        """Looks a member up by its id, else by its advertised address."""
+        for node in self.nodes.values():
+            if node.usable and node.id == member.id:
+                return node
+        if not member.in_ring:
+            return None
+        try:
+            address = parse_address(member.address)
+        except ValueError:
+            return None
+        if address not in self.nodes:
+            self.nodes[address] = Node(address, is_seed=False)
+        return self.nodes[address]
