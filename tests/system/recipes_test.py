@@ -1,5 +1,6 @@
 """The commands in the docs of HTTP and of smaller stores, run as they are written, answer as it says there."""
 
+import http.client
 import os
 import pathlib
 import re
@@ -84,6 +85,37 @@ class Recipes(harness.SystemTest):
 
     def test_smaller_stores(self):
         self.try_all("smaller-stores.md")
+
+
+class ConcurrentWriters(harness.SystemTest):
+    def test_if_none_match_keeps_exactly_the_values_that_it_accepted(self):
+        ports = [next(harness.PORTS) for _ in range(3)]
+        nodes = [self.node(f"node{port}", cluster__init="false", listen__http=f"127.0.0.1:{port}").start()
+                 for port in ports]
+        client = self.enterContext(nodes[0].connect())
+        client.call("cluster.init", [node.peer for node in nodes])
+        writers = {b"%d" % port: http.client.HTTPConnection("127.0.0.1", port) for port in ports}
+        for node, writer in zip(nodes, writers.values()):
+            node.wait_for("ready:")
+            self.addCleanup(writer.close)
+
+        def race(key):
+            """Returns the values that were accepted."""
+            accepted = []
+            for value, writer in writers.items():
+                writer.request("PUT", f"/v1/kv/{key}", value, {"If-None-Match": "*"})
+            for value, writer in writers.items():
+                response = writer.getresponse()
+                self.assertIn(response.status, (200, 201, 204, 412), response.read())
+                if response.status != 412:
+                    accepted.append(value)
+            return accepted
+
+        for key in map(str, range(30)):
+            accepted = race(key)
+            self.assertTrue(accepted)
+            self.assertEqual(race(key), [])
+            self.assertCountEqual(client.get(key)[b"values"], accepted)
 
 
 if __name__ == "__main__":
