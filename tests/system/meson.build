@@ -17,11 +17,22 @@ foreach name : ['moving', 'one_node', 'addresses', 'operator', 'reload', 'three_
     timeout: patience)
 endforeach
 
-test('system python', python,
-  args: files('python_test.py'),
-  env: {'KVNODE': kvnode.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
-  depends: kvnode,
+foreach name : ['python', 'python_interruption', 'gunicorn']
+  test('system ' + name.replace('_', ' '), python,
+    args: files(name + '_test.py'),
+    env: {'KVNODE': kvnode.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+    depends: kvnode,
+    suite: 'system',
+    timeout: patience)
+endforeach
+
+fault_driver = executable('fault_driver', 'fault_driver.cpp', dependencies: client)
+test('system client faults', python,
+  args: files('client_faults_test.py'),
+  env: {'KVNODE': kvnode.full_path(), 'FAULT_DRIVER': fault_driver.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+  depends: [kvnode, fault_driver],
   suite: 'system',
+  priority: 1,
   timeout: patience)
 
 # What takes more than a minute begins early, so that none of it runs alone at the end.
