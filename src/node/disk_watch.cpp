@@ -3,7 +3,7 @@
 namespace starling::node {
 
 namespace {
-constexpr Duration disk_look_period = 1s;
+constexpr Duration disk_check_period = 1s;
 }  // namespace
 
 void DiskWatch::start(bool full, port::Tickets& tickets, Instant now, port::Outbox& out) {
@@ -11,15 +11,15 @@ void DiskWatch::start(bool full, port::Tickets& tickets, Instant now, port::Outb
   full_ = true;
   out.notice(port::NoticeKind::disk_full, port::Severity::warning, {},
              "the disk of this node is full: it refuses writes until space is freed; reads and deletes still work");
-  look_later(tickets, now, out);
+  schedule_check(tickets, now, out);
 }
 
 void DiskWatch::on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, port::Tickets& tickets,
                           Instant now, port::Outbox& out) {
   const bool refused = !answer && answer.error().code == ErrorCode::disk_full;
   if (!full_) return start(refused, tickets, now, out);
-  if (ticket != look_) return;
-  if (refused) return look_later(tickets, now, out);
+  if (ticket != check_) return;
+  if (refused) return schedule_check(tickets, now, out);
   full_ = false;
   out.notice(port::NoticeKind::disk_has_room, port::Severity::info, {},
              "the disk of this node has free space again: it accepts writes");
@@ -27,13 +27,13 @@ void DiskWatch::on_stored(port::Ticket ticket, const Result<storage::Answer>& an
 
 void DiskWatch::on_timer(port::Ticket ticket, port::Tickets& tickets, port::Outbox& out) {
   if (!full_ || ticket != timer_) return;
-  look_ = tickets.next();
-  out.store(look_, storage::LookForRoom{});
+  check_ = tickets.next();
+  out.store(check_, storage::LookForRoom{});
 }
 
-void DiskWatch::look_later(port::Tickets& tickets, Instant now, port::Outbox& out) {
+void DiskWatch::schedule_check(port::Tickets& tickets, Instant now, port::Outbox& out) {
   timer_ = tickets.next();
-  out.arm(timer_, now + disk_look_period);
+  out.arm(timer_, now + disk_check_period);
 }
 
 }  // namespace starling::node

@@ -19,11 +19,11 @@ class DiskWatch {
   bool full() const { return full_; }
 
  private:
-  void look_later(port::Tickets& tickets, Instant now, port::Outbox& out);
+  void schedule_check(port::Tickets& tickets, Instant now, port::Outbox& out);
 
   bool full_{};
   port::Ticket timer_;
-  port::Ticket look_;
+  port::Ticket check_;
 };
 
 }  // namespace starling::node

@@ -12,13 +12,13 @@ bool is_any_of(const Command& command) {
   return (std::holds_alternative<Kinds>(command) || ...);
 }
 
-/// True for commands that change nothing: they need no commit, and may be run one by one.
+/// Returns whether the command changes nothing, and so needs no transaction.
 inline bool is_read(const Command& command) {
   return is_any_of<Get, GetDigest, Scan, CountHints, ListHints, CheckActors, ListActors, Survey, BuildTree, DropTree,
                    SumLeaves, ScanUnseen, ListDigests, RefuseReads, ListPartitions, Measure, LookForRoom>(command);
 }
 
-/// What a command about one key does with it. Valid as long as the command is.
+/// How a single-key command accesses its key. Refers into the command.
 struct Access {
   enum class Kind { row, digest, write };
   Kind kind;
@@ -29,7 +29,7 @@ struct Access {
   bool writes() const { return kind == Kind::write; }
 };
 
-/// None for a command that is about more, or about something else.
+/// Returns nullopt unless the command is about exactly one key.
 inline std::optional<Access> access_of(const Command& command) {
   using enum Access::Kind;
   if (const auto* get = std::get_if<Get>(&command)) return Access{row, get->partition, get->key, {}};

@@ -6,7 +6,7 @@
 
 namespace starling::storage {
 
-/// A node's word that this actor of its own has issued no more than so many dots.
+/// The highest counter that a node believes one of its actors has issued.
 struct ActorClaim {
   PartitionId partition;
   ActorId actor;

@@ -6,7 +6,7 @@
 
 namespace starling::storage {
 
-/// An open file of the system, closed with this object. -1: none.
+/// Owns a file descriptor, or -1.
 class Descriptor {
  public:
   Descriptor() = default;

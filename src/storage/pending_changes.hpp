@@ -9,22 +9,22 @@
 
 namespace starling::storage {
 
-/// What a batch has changed that is not synced yet. A loss of power may take that back, so no read may show it.
+/// Tracks the unsynced changes of a batch. A power loss may undo them, so reads must not see them.
 ///
 /// Other keys are read as they were before the batch. The context of a read has the base of its partition in it
 /// (causal::fill), and a write to any key moves that base. So the base from before the batch is kept here: a context
 /// that covers a lost dot would replace the write that gets this dot next.
 class PendingChanges {
  public:
-  /// Before a Put or a Merge is executed, with the base that its partition has then.
+  /// Records a Put or Merge before it runs, with the current base of its partition.
   void add_write(const Access& write, const causal::VersionVector& base);
-  /// Before any other command is executed.
+  /// Records any other command before it runs.
   void add(const Command& command);
   void clear();
 
   bool hides_all() const { return hides_all_; }
   bool hides(PartitionId partition, Token token) const;
-  /// Null where no key of the partition was written. Valid until the next change.
+  /// Returns the base from before the batch, or null if the partition is unchanged. Valid until the next change.
   const causal::VersionVector* base_before(PartitionId partition) const;
 
  private:
@@ -35,7 +35,7 @@ class PendingChanges {
   };
 
   std::vector<Write> writes_;
-  std::vector<causal::VersionVector> bases_;  ///< before each of these; further ones are kept for their memory
+  std::vector<causal::VersionVector> bases_;  ///< their bases before the batch; extra elements are reused
   std::vector<PartitionId> partitions_;       ///< in which any key may have changed
   bool hides_all_{};
 };

@@ -14,7 +14,7 @@ constexpr std::size_t hints_at_once = 1000;
 
 struct Loaded {
   Identity identity;
-  Renaming::Records records;  ///< of other rooms
+  Renaming::Records records;  ///< owned by other modules
 };
 
 Result<Loaded> load(Engine& engine) {

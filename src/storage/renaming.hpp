@@ -9,12 +9,11 @@
 
 namespace starling::storage {
 
-/// What a data directory is to be from now on.
+/// Describes the new identity of a data directory.
 struct Renaming {
-  /// Every node that the directory knows gets another id, this one among them.
+  /// Maps each known node, including this one, to its new id.
   std::function<NodeId(NodeId)> node;
-  /// The records of other rooms as they have to be then. Those left out are removed. None at all: the directory stays
-  /// as it is.
+  /// `records` returns the new records of other modules; omitted ones are removed. Nullopt cancels the renaming.
   using Records = std::map<std::string, Bytes>;
   std::function<Result<std::optional<Records>>(const Records&)> records;
 };

@@ -144,7 +144,7 @@ class Shard {
   Result<> transact(std::span<Command> commands, std::vector<Result<Answer>>& answers);
   void undo(const Error& failure);
   std::vector<Result<Answer>> answer_failed(const Error& failure, std::span<Command> commands);
-  void make_room(std::span<Command> commands, std::span<Result<Answer>> answers);
+  void retry_on_reserve(std::span<Command> commands, std::span<Result<Answer>> answers);
   bool begin_on_reserve();
   void poison(const Error& failure);
   Result<> load_states();

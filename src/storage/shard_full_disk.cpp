@@ -5,14 +5,14 @@
 #include "causal/codec.hpp"
 #include "storage/shard.hpp"
 
-/// What goes on where the disk is full: reads, and commands that make room or need next to none.
+/// On a full disk a shard still runs reads, and commands that free space or need almost none.
 namespace starling::storage {
 
 namespace {
 
-/// None of these is used up by an attempt that failed: they can be executed once more. The entry of an upload
-/// makes room: its chunks go only after it was marked.
-struct MakesRoom {
+/// Selects the commands that may use the reserve. A failed attempt must leave them intact for the retry. An upload
+/// entry qualifies because its chunks are deleted only after it is marked.
+struct MayUseReserve {
   bool operator()(const Put& put) const { return put.sibling.tombstone || put.key.kind == ring::KeyKind::upload_entry; }
   bool operator()(const Merge& merge) const {
     const auto object = causal::decode_filled_object(merge.object);
@@ -28,13 +28,13 @@ struct MakesRoom {
   bool operator()(const auto&) const { return false; }
 };
 
-bool makes_room(const Command& command) { return std::visit(MakesRoom{}, command); }
+bool may_use_reserve(const Command& command) { return std::visit(MayUseReserve{}, command); }
 
 }  // namespace
 
 std::vector<Result<Answer>> Shard::answer_failed(const Error& failure, std::span<Command> commands) {
   std::vector<Result<Answer>> answers(commands.size(), std::unexpected(failure));
-  if (!poison_ && failure.code == ErrorCode::disk_full) make_room(commands, answers);
+  if (!poison_ && failure.code == ErrorCode::disk_full) retry_on_reserve(commands, answers);
   for (std::size_t i = 0; i < commands.size(); ++i) {
     if (is_read(commands[i]))
       answers[i] = read(commands[i]);
@@ -44,13 +44,13 @@ std::vector<Result<Answer>> Shard::answer_failed(const Error& failure, std::span
   return answers;
 }
 
-/// All of them together, or one by one where that is more than the reserve has room for. No hint is kept for them: for
-/// many small keys these would take more room than deletes make, and anti-entropy does without.
-void Shard::make_room(std::span<Command> commands, std::span<Result<Answer>> answers) {
+/// Retries the eligible commands as one transaction, or singly if that does not fit. Keeps no hints: for small keys
+/// they would take more space than the deletes free, and anti-entropy covers them.
+void Shard::retry_on_reserve(std::span<Command> commands, std::span<Result<Answer>> answers) {
   std::vector<Command> chosen;
   std::vector<std::size_t> places;
   for (std::size_t i = 0; i < commands.size(); ++i) {
-    if (!makes_room(commands[i])) continue;
+    if (!may_use_reserve(commands[i])) continue;
     chosen.push_back(std::move(commands[i]));
     places.push_back(i);
   }

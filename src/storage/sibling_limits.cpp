@@ -19,7 +19,7 @@ std::size_t value_bytes(const causal::Object& object) {
   return bytes;
 }
 
-/// Of those siblings that stay when the other state is joined.
+/// Returns the size of the siblings that survive a join with `other`.
 std::size_t bytes_that_stay(const causal::Object& object, const causal::Object& other) {
   std::size_t bytes = 0;
   for (const causal::Sibling& sibling : object.siblings)

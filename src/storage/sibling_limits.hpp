@@ -6,21 +6,18 @@
 #include "causal/object.hpp"
 #include "storage/commands.hpp"
 
-/// How much one key can hold.
+/// Limits on the siblings of one key.
 namespace starling::storage {
 
-/// A put that is bounded in siblings leaves a key no more bytes of them than this. What three replicas have taken
-/// without knowing of each other still fits in one message.
+/// Total sibling size that a bounded put may leave. The join of three such replicas still fits in one message.
 inline constexpr std::size_t sibling_bytes_max = 16 * 1024 * 1024;
-/// Larger rows no engine keeps (SQLite: a billion bytes).
+/// Stays below SQLite's row limit of a billion bytes.
 inline constexpr std::size_t row_bytes_max = 900'000'000;
 
-/// `too_many_siblings` where the key can take no further one. A put that makes them fewer, or smaller together, is let
-/// through even where they remain too many.
+/// Returns `too_many_siblings` if the key is at its limit, unless the put reduces their number or total size.
 Result<> check_put(const causal::Object& stored, const Put& put);
 
-/// Whether another replica's state can be joined into ours: its values are here or come with it, and there is a row
-/// for all of them.
+/// Checks that all values of the joined state are available and fit in one row.
 Result<> check_join(const causal::Object& stored, const causal::Seen& seen, const causal::Object& incoming);
 
 }  // namespace starling::storage

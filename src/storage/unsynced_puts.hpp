@@ -10,11 +10,10 @@
 
 namespace starling::storage {
 
-/// Each with its place in the batch.
+/// Puts with their indexes in the batch.
 using UnsyncedPuts = std::vector<std::pair<std::size_t, UnsyncedPut>>;
 
-/// Of a batch that is written and not synced yet: the puts that may go to the other replicas now. The node must have
-/// booted with `Sending::before_sync`.
+/// Returns the puts of an unsynced batch that may be replicated already. Requires `Sending::before_sync`.
 ///
 /// These are the first put of each partition. So other replicas know at most one dot of an actor that its disk lacks,
 /// and a higher counter still shows a directory that was rolled back. Chunks keep their own pace (node/chunk_pacer.hpp).

@@ -8,8 +8,7 @@
 
 namespace starling::node {
 
-/// What an operator should know of a change before it is made, and perhaps did not mean: a member that lives is
-/// removed, or fewer members are left than each key has replicas.
+/// Returns warnings for a ring change that removes a live member or leaves fewer members than replicas.
 std::vector<std::string> warnings_on(const Cluster& cluster, port::ChangeRequest::Kind kind,
                                      const topology::Intent& intent);
 

@@ -6,7 +6,7 @@
 
 namespace starling::node {
 
-/// The operator has asked for more answers than each key has replicas: requests that do not say r or w are refused.
+/// Reports default quorums that exceed the number of replicas.
 std::vector<port::Problem> levels_problems(port::QuorumLevel read, port::QuorumLevel write, std::size_t replicas);
 
 }  // namespace starling::node

@@ -20,15 +20,15 @@ struct Named {
 
 std::vector<Named> everybody(const std::vector<wire::MemberUpdate>& members, const std::vector<wire::JoinAsk>& joiners);
 
-/// "n2", or its id where its name is not known.
+/// Returns "n2", or the id if the name is unknown.
 std::string short_name_of(const membership::Membership& membership, NodeId node);
-/// "node 'n2'", likewise.
+/// Returns "node 'n2'".
 std::string name_of(const membership::Membership& membership, NodeId node);
-/// "node 'n2' (10.0.0.2:4702)", as far as it is known.
+/// Returns "node 'n2' (10.0.0.2:4702)", omitting unknown parts.
 std::string full_name_of(const membership::Membership& membership, NodeId node);
-/// "n1, n2 and n3", sorted; of more than eight the first, and how many more there are.
+/// Returns "n1, n2 and n3", sorted, and abbreviated beyond eight names.
 std::string listed(std::vector<std::string> names);
-/// "node 'n2' and node 'n3'"
+/// Returns "node 'n2' and node 'n3'".
 std::string names_of(const membership::Membership& membership, const auto& nodes) {
   std::vector<std::string> names;
   for (const NodeId node : nodes) names.push_back(name_of(membership, node));

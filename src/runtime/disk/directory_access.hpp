@@ -6,8 +6,8 @@
 
 namespace starling::runtime {
 
-/// Whether this process may keep data there: in the directory and the files in it, or where it is to be made. An error
-/// names what is in the way, whose that is, and who kvnode runs as.
+/// Checks that this process can create or write the directory and its files. An error names the path, its owner and the
+/// user of the process.
 Result<> check_rights(const std::filesystem::path& directory);
 
 }  // namespace starling::runtime

@@ -11,8 +11,7 @@ namespace starling::runtime {
 namespace {
 
 constexpr std::size_t large_value_bytes = 64 * 1024;
-/// A commit takes so much of large values, while no small write waits; and beside small writes, which wait for all of
-/// it.
+/// Bytes of large values per commit: with no small write waiting, and with small writes, which they delay.
 constexpr std::size_t commit_bytes_alone = 4 * 1024 * 1024;
 constexpr std::size_t commit_bytes_beside = 512 * 1024;
 
@@ -21,7 +20,7 @@ std::size_t rows_of(const storage::Command& command) {
   return page == nullptr ? 1 : std::max<std::size_t>(page->rows.size(), 1);
 }
 
-/// 0 for everything but a large value.
+/// Returns the size of the large value that the command writes, or 0.
 std::size_t large_bytes_of(const storage::Command& command) {
   const auto access = storage::access_of(command);
   return access && access->written.size() >= large_value_bytes ? access->written.size() : 0;
@@ -32,7 +31,7 @@ bool reads_key(const storage::Command& command) {
   return access && !access->writes();
 }
 
-/// None for what does more than to write one key.
+/// Returns the key of a single-key write, or null.
 const ring::Key* written_key(const storage::Command& command) {
   const auto access = storage::access_of(command);
   return access && access->writes() ? &access->key : nullptr;
@@ -84,8 +83,8 @@ void take_next(DiskBatch& waiting, DiskBatch& next, bool small_before) {
   if (waiting.large_bytes <= most) return std::swap(waiting, next);
 
   std::size_t taken = 0;
-  std::vector<ring::Key> left;  // the keys of writes that stay
-  bool others_left = false;     // something stays that nothing overtakes
+  std::vector<ring::Key> left;  // keys of deferred writes
+  bool others_left = false;     // a deferred command must not be overtaken
   split(waiting, next, [&](const storage::Command& command) {
     const ring::Key* key = written_key(command);
     const std::size_t bytes = large_bytes_of(command);

@@ -13,7 +13,7 @@ namespace starling::runtime {
 struct DiskBatch {
   std::vector<port::Ticket> tickets;
   std::vector<storage::Command> commands;
-  std::size_t rows{};         ///< that they read or write; a commit is paid by these
+  std::size_t rows{};         ///< rows read or written
   std::size_t large{};        ///< commands that write a large value
   std::size_t large_bytes{};  ///< of those values
 
@@ -24,13 +24,12 @@ struct DiskBatch {
   void clear();
 };
 
-/// Moves out what `chosen` says, asked for each command in order.
+/// Moves the commands for which `chosen` is true to `next`, in order.
 void split(DiskBatch& waiting, DiskBatch& next, const std::function<bool(const storage::Command&)>& chosen);
 
-/// Moves from `waiting` to `next`, which is empty, what the disk thread is to do next. Small requests do not wait for
-/// large ones: reads go first, as if they had come before all that is not answered yet, and a commit takes a few large
-/// values at a time. Writes of one key stay in order, and no write overtakes what is not about one key. `small_before`:
-/// the last time there was more than large values.
+/// Moves the next batch from `waiting` to the empty `next`. Reads go first and a commit takes only a few large values,
+/// so that small requests do not wait. Writes of one key stay in order, and no write overtakes a multi-key command.
+/// `small_before`: the previous batch had small commands.
 void take_next(DiskBatch& waiting, DiskBatch& next, bool small_before);
 
 }  // namespace starling::runtime

@@ -12,7 +12,7 @@ namespace starling::runtime {
 
 namespace {
 
-/// Held on the disk for the time when it is full: little of a small one.
+/// Returns the size of the reserve: `most`, or less on a small disk.
 std::uint64_t reserve_on_disk_of(std::filesystem::path directory, std::uint64_t most) {
   constexpr std::uint64_t share = 32;
   std::error_code ignored;
@@ -65,7 +65,7 @@ storage::SqliteOptions sqlite_options(const Settings& settings) {
           .reserve_bytes = reserve_on_disk_of(settings.node.data_dir, 8ULL << 20)};
 }
 
-/// Cleaning needs room for two segments, so they are smaller on a small disk.
+/// Uses smaller segments on a small disk, because compaction needs space for two of them.
 storage::LogEngineOptions log_options(const Settings& settings, std::uint64_t seed) {
   constexpr std::uint64_t segments_in_reserve = 4;
   const std::uint64_t reserve_bytes = reserve_on_disk_of(settings.node.data_dir, 64ULL << 20);

@@ -21,7 +21,7 @@ EngineKind engine_of(const Settings& settings);
 /// Returns when writes are replicated. Only the log engine with full durability can send before its sync.
 storage::Sending sending_of(const Settings& settings);
 
-/// The memory of `storage.cache`, and what shares it.
+/// The division of `storage.cache` between digests and the engine.
 struct Cache {
   std::uint64_t bytes{};
   std::uint64_t digest_bytes() const { return bytes / 8; }

@@ -9,26 +9,26 @@
 
 namespace starling::runtime {
 
-/// How many values were at most as large as each of a few bounds.
+/// A Prometheus histogram with fixed buckets.
 class Histogram {
  public:
-  /// `bounds`: rising, and there for as long as this is.
+  /// Takes ascending upper bounds, which must outlive the histogram.
   explicit Histogram(std::span<const double> bounds) : bounds_(bounds), counts_(bounds.size() + 1) {}
 
   void add(double value) {
     ++counts_[static_cast<std::size_t>(std::ranges::lower_bound(bounds_, value) - bounds_.begin())];
     sum_ += value;
   }
-  /// All its samples, each with these labels.
+  /// Appends the buckets, sum and count with these labels.
   void append_to(port::Metric& metric, const port::Metric::Labels& labels) const;
 
  private:
   std::span<const double> bounds_;
-  std::vector<std::uint64_t> counts_;  ///< of the values between two bounds, and of those above the last one
+  std::vector<std::uint64_t> counts_;  ///< per bucket, not cumulative; the last one is unbounded
   double sum_{};
 };
 
-/// In seconds: for what takes between half a millisecond and ten seconds.
+/// Returns latency buckets in seconds, from 0.5 ms to 10 s.
 std::span<const double> bounds_of_times();
 
 }  // namespace starling::runtime

@@ -6,7 +6,7 @@
 
 namespace starling::runtime {
 
-/// What this process takes of its machine, under the names that programs of all kinds use for it.
+/// Returns the standard Prometheus process metrics.
 std::vector<port::Metric> machine_metrics();
 
 }  // namespace starling::runtime

@@ -8,8 +8,8 @@ namespace starling::runtime {
 
 namespace {
 
-/// One that is not answered by then counts as having taken so long, and another is followed.
-constexpr Duration answer_within = 10s;
+/// An unanswered request is recorded with this latency.
+constexpr Duration reply_timeout = 10s;
 
 std::optional<wire::RequestId> question_in(const wire::Message& message) {
   if (const auto* read = std::get_if<wire::ReadRequest>(&message)) return read->request;
@@ -27,16 +27,16 @@ double seconds(Duration time) { return std::chrono::duration<double>(time).count
 
 }  // namespace
 
-void AnswerTimes::on_sent(NodeId to, const wire::Message& message, Instant now) {
+void PeerLatencies::on_sent(NodeId to, const wire::Message& message, Instant now) {
   const auto question = question_in(message);
   if (!question) return;
   Peer& peer = peers_[to];
-  if (peer.followed && now - peer.followed->sent < answer_within) return;
+  if (peer.followed && now - peer.followed->sent < reply_timeout) return;
   if (peer.followed) peer.seconds.add(seconds(now - peer.followed->sent));
   peer.followed = {*question, now};
 }
 
-void AnswerTimes::on_arrived(NodeId from, const wire::Message& message, Instant now) {
+void PeerLatencies::on_arrived(NodeId from, const wire::Message& message, Instant now) {
   const auto answered = answer_in(message);
   if (!answered) return;
   const auto peer = peers_.find(from);
@@ -44,7 +44,7 @@ void AnswerTimes::on_arrived(NodeId from, const wire::Message& message, Instant 
   peer->second.seconds.add(seconds(now - std::exchange(peer->second.followed, std::nullopt)->sent));
 }
 
-void AnswerTimes::append_to(std::vector<port::Metric>& metrics, const NameOf& name_of) const {
+void PeerLatencies::append_to(std::vector<port::Metric>& metrics, const NameOf& name_of) const {
   port::Metric times{"starling_peer_answer_seconds",
                      "How long other nodes take to answer reads and writes of clients, by node.",
                      port::Metric::Type::histogram,

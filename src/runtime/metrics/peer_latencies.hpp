@@ -13,9 +13,8 @@
 
 namespace starling::runtime {
 
-/// How long each other node takes to answer what clients wait for: reads and merges. One question for each node is
-/// followed at a time, so that this costs next to nothing however many there are.
-class AnswerTimes {
+/// Measures the latency of reads and merges per peer, sampling one request per peer at a time.
+class PeerLatencies {
  public:
   void on_sent(NodeId to, const wire::Message& message, Instant now);
   void on_arrived(NodeId from, const wire::Message& message, Instant now);

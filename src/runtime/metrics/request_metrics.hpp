@@ -10,7 +10,7 @@
 
 namespace starling::runtime {
 
-/// What clients ask of this node, how it ends and how long it takes.
+/// Counts client requests by kind and outcome, and measures their latency.
 class RequestMetrics {
  public:
   enum class Kind : std::uint8_t { get, put, remove, scan, other };

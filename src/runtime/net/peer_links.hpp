@@ -33,7 +33,7 @@ class PeerLinks final : private links::Driver {
   std::size_t links_up() const { return links_.up(); }
   std::vector<port::Problem> problems() const { return links_.problems(); }
   const PeerTraffic& traffic() const { return traffic_; }
-  const AnswerTimes& answer_times() const { return answer_times_; }
+  const PeerLatencies& answer_times() const { return answer_times_; }
 
  private:
   Instant now() const override { return loop_.now(); }
@@ -54,7 +54,7 @@ class PeerLinks final : private links::Driver {
   Log& log_;
   std::unique_ptr<Listener> listener_;
   PeerTraffic traffic_;
-  AnswerTimes answer_times_;
+  PeerLatencies answer_times_;
   links::Links links_;
 };
 

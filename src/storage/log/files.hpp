@@ -9,15 +9,13 @@
 
 #include "base/bytes.hpp"
 #include "base/error.hpp"
+#include "storage/reserve.hpp"
 
 namespace starling::storage::log {
 
 /// An open file of the log. What goes wrong is `disk_full`, or `storage_failed` for everything else.
-class File {
+class File : public ResizableFile {
  public:
-  virtual ~File() = default;
-
-  virtual Result<std::uint64_t> size() = 0;
   /// As many as `to` has room for, or an error.
   virtual Result<> read(std::uint64_t at, std::span<char> to) = 0;
   /// These bytes are going to be read. Asks the disk for them without waiting; false if they are in memory.
@@ -26,11 +24,6 @@ class File {
   virtual void evict(std::uint64_t at, std::uint64_t size) = 0;
   /// Some of them may be there after an error.
   virtual Result<> write(std::uint64_t at, BytesView bytes) = 0;
-  /// The file grows to so many bytes, which have their room on the disk from then on.
-  virtual Result<> grow(std::uint64_t size) = 0;
-  virtual Result<> truncate(std::uint64_t size) = 0;
-  /// What was written is on the disk. After an error nobody knows what of it is, and no later sync will tell.
-  virtual Result<> sync() = 0;
 };
 
 /// The directory of a log: the system's (disk_files.hpp), or one that can fail (sim/vfs/log_files.hpp).

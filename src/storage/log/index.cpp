@@ -11,12 +11,12 @@ namespace {
 constexpr std::size_t slots_max = 128;
 constexpr std::size_t leaves_max = 512;
 
-/// As `<` has it, which the compiler would call, and not put in place: a search is nothing but this.
+/// Compares like `<`, which the compiler does not inline.
 bool comes_before(const SlotId& one, const SlotId& other) {
   return one.token == other.token ? one.ordinal < other.ordinal : one.token.value < other.token.value;
 }
 
-/// Tokens are hashes: a token is where it would be among `count` that are spread evenly, or a few places away.
+/// Estimates a position by interpolation. Tokens are hashes, so they are spread evenly.
 std::size_t guess_place(Token token, Token lowest, Token highest, std::size_t count) {
   if (token <= lowest || count == 0) return 0;
   if (token >= highest) return count - 1;
@@ -26,7 +26,7 @@ std::size_t guess_place(Token token, Token lowest, Token highest, std::size_t co
 
 template <class Child>
 void prefetch_around(const std::vector<Child>& children, std::size_t guess) {
-  constexpr std::size_t around = 6;  // places, by which most guesses are off at most
+  constexpr std::size_t around = 6;  // covers the error of most estimates
   const std::size_t first = guess - std::min(guess, around);
   prefetch(children.data() + first, std::min(2 * around, children.size() - first) * sizeof(Child));
 }
@@ -34,7 +34,7 @@ void prefetch_around(const std::vector<Child>& children, std::size_t guess) {
 
 Index::Index() : branches_(1) { branches_.front().children.resize(1); }
 
-/// Where the guess is far off, the strides grow.
+/// Returns the lower bound of `id`, by exponential search from `guess`.
 template <class Child>
 std::size_t Index::first_from(const std::vector<Child>& children, SlotId id, std::size_t guess) {
   if (children.empty()) return 0;
@@ -64,8 +64,8 @@ std::size_t Index::last_up_to(const std::vector<Child>& children, SlotId id, std
   return from < children.size() && children[from].id == id ? from : from - 1;
 }
 
-/// The next branch tells where this one ends, so that none of its leaves is read yet.
-Index::Spot Index::guess_leaf(SlotId id) const {
+/// Takes the upper bound from the next branch, to avoid touching a leaf.
+Index::Position Index::guess_leaf(SlotId id) const {
   const std::size_t guess = guess_place(id.token, Token{}, branches_.back().id.token, branches_.size());
   const std::size_t branch = last_up_to(branches_, id, guess);
   const auto& [lowest, leaves] = branches_[branch];
@@ -74,8 +74,8 @@ Index::Spot Index::guess_leaf(SlotId id) const {
           static_cast<std::uint16_t>(guess_place(id.token, lowest.token, highest.token, leaves.size()))};
 }
 
-/// The next leaf tells where this one ends, so that none of its slots is read yet.
-Index::Spot Index::guess_slot(Spot guess, SlotId id) const {
+/// Takes the upper bound from the next leaf, to avoid touching a slot.
+Index::Position Index::guess_slot(Position guess, SlotId id) const {
   const auto& leaves = branches_[guess.branch].children;
   const std::size_t leaf = last_up_to(leaves, id, guess.leaf);
   const auto& [lowest, slots] = leaves[leaf];
@@ -84,45 +84,46 @@ Index::Spot Index::guess_slot(Spot guess, SlotId id) const {
           static_cast<std::uint16_t>(guess_place(id.token, lowest.token, highest.token, slots.size()))};
 }
 
-Index::Spot Index::spot_from(Spot near, SlotId id) const {
+Index::Position Index::position_from(Position near, SlotId id) const {
   near.slot = static_cast<std::uint16_t>(first_from(leaf_at(near), id, near.slot));
-  remembered(id) = {id.token, near};
+  cached(id) = {id.token, near};
   return near;
 }
 
-Index::Spot Index::spot_of(SlotId id) const {
-  const auto& [token, spot] = remembered(id);
-  return token == id.token && holds(spot, id) ? spot : spot_from(guess_slot(guess_leaf(id), id), id);
+Index::Position Index::position_of(SlotId id) const {
+  const auto& [token, position] = cached(id);
+  return token == id.token && holds(position, id) ? position : position_from(guess_slot(guess_leaf(id), id), id);
 }
 
-bool Index::holds(const Spot& at, SlotId id) const {
+bool Index::holds(const Position& at, SlotId id) const {
   return at.leaf < branches_[at.branch].children.size() && at.slot < leaf_at(at).size() &&
          leaf_at(at)[at.slot].id == id;
 }
 
 Place Index::find(SlotId id) const {
-  const Spot at = spot_of(id);
+  const Position at = position_of(id);
   return holds(at, id) ? leaf_at(at)[at.slot].place : Place{};
 }
 
-/// Prefetches have loops of their own: their misses of the TLB overlap only where no search stands between them.
+/// Prefetches in separate loops: TLB misses overlap only with no search between them.
 void Index::find_all(std::span<const SlotId> ids, std::span<Place> places) const {
-  std::array<Spot, 32> spots;
-  for (std::size_t done = 0; done < ids.size(); done += spots.size()) {
-    const auto some = ids.subspan(done, std::min(spots.size(), ids.size() - done));
-    for (std::size_t i = 0; i < some.size(); ++i) spots[i] = guess_leaf(some[i]);
-    for (std::size_t i = 0; i < some.size(); ++i) prefetch_around(branches_[spots[i].branch].children, spots[i].leaf);
-    for (std::size_t i = 0; i < some.size(); ++i) spots[i] = guess_slot(spots[i], some[i]);
-    for (std::size_t i = 0; i < some.size(); ++i) prefetch_around(leaf_at(spots[i]), spots[i].slot);
+  std::array<Position, 32> positions;
+  for (std::size_t done = 0; done < ids.size(); done += positions.size()) {
+    const auto some = ids.subspan(done, std::min(positions.size(), ids.size() - done));
+    for (std::size_t i = 0; i < some.size(); ++i) positions[i] = guess_leaf(some[i]);
+    for (std::size_t i = 0; i < some.size(); ++i)
+      prefetch_around(branches_[positions[i].branch].children, positions[i].leaf);
+    for (std::size_t i = 0; i < some.size(); ++i) positions[i] = guess_slot(positions[i], some[i]);
+    for (std::size_t i = 0; i < some.size(); ++i) prefetch_around(leaf_at(positions[i]), positions[i].slot);
     for (std::size_t i = 0; i < some.size(); ++i) {
-      const Spot at = spot_from(spots[i], some[i]);
+      const Position at = position_from(positions[i], some[i]);
       places[done + i] = holds(at, some[i]) ? leaf_at(at)[at.slot].place : Place{};
     }
   }
 }
 
 Place Index::set(SlotId id, Place place) {
-  const Spot at = spot_of(id);
+  const Position at = position_of(id);
   auto& leaves = branches_[at.branch].children;
   auto& slots = leaves[at.leaf].children;
   const auto slot = slots.begin() + static_cast<std::ptrdiff_t>(at.slot);
@@ -143,7 +144,7 @@ Place Index::set(SlotId id, Place place) {
   return {};
 }
 
-void Index::erase(const Spot& at) {
+void Index::erase(const Position& at) {
   auto& leaves = branches_[at.branch].children;
   auto& slots = leaves[at.leaf].children;
   slots.erase(slots.begin() + static_cast<std::ptrdiff_t>(at.slot));
@@ -152,7 +153,7 @@ void Index::erase(const Spot& at) {
   leaves.erase(leaves.begin() + static_cast<std::ptrdiff_t>(at.leaf));
 }
 
-/// Where keys come in their order the nodes stay full.
+/// Splits a node in half, or the last node at its end, so that sorted inserts leave full nodes.
 template <class Child>
 void Index::split(std::vector<Node<Child>>& nodes, std::size_t at) {
   std::vector<Child>& lower = nodes[at].children;

@@ -10,8 +10,8 @@
 
 namespace starling::storage::log {
 
-/// Where the entries of one table stand, in the order of their tokens: a tree of three levels, 24 bytes an entry and
-/// about a third more for what is free in its leaves.
+/// Maps the ids of one table to places in the log, in token order. A three-level B-tree with 24-byte slots, whose
+/// leaves are between half full and full.
 class Index {
  public:
   struct Slot {
@@ -21,18 +21,18 @@ class Index {
 
   Index();
 
-  /// Nowhere where there is none.
+  /// Returns the place of `id`, or an empty place.
   Place find(SlotId id) const;
-  /// The same for many, whose waits for memory overlap.
+  /// Looks up many ids, overlapping their cache misses.
   void find_all(std::span<const SlotId> ids, std::span<Place> places) const;
-  /// Returns what was there before. Nowhere removes it.
+  /// Returns the previous place. An empty `place` removes the id.
   Place set(SlotId id, Place place);
   std::size_t size() const { return size_; }
 
-  /// Every slot from `first` on, until `visit` returns false. It must not change the index.
+  /// Visits the slots from `first` on until `visit` returns false. `visit` must not change the index.
   template <class Visit>
   void visit_from(SlotId first, const Visit& visit) const {
-    for (Spot at = spot_of(first); at.branch < branches_.size(); ++at.branch, at.leaf = 0) {
+    for (Position at = position_of(first); at.branch < branches_.size(); ++at.branch, at.leaf = 0) {
       const auto& leaves = branches_[at.branch].children;
       for (; at.leaf < leaves.size(); ++at.leaf, at.slot = 0)
         for (const auto& slots = leaves[at.leaf].children; at.slot < slots.size(); ++at.slot)
@@ -41,7 +41,7 @@ class Index {
   }
 
  private:
-  /// What stands in it has `id` at least.
+  /// `id` is a lower bound of the children's ids.
   template <class Child>
   struct Node {
     SlotId id;
@@ -50,15 +50,15 @@ class Index {
   using Leaf = Node<Slot>;
   using Branch = Node<Leaf>;
 
-  /// Where an id stands, or would.
-  struct Spot {
+  /// The position of an id, or its insertion point.
+  struct Position {
     std::uint32_t branch{};
     std::uint16_t leaf{};
     std::uint16_t slot{};
   };
   struct Found {
     Token token;
-    Spot spot;
+    Position position;
   };
 
   template <class Child>
@@ -67,20 +67,20 @@ class Index {
   static std::size_t last_up_to(const std::vector<Child>& children, SlotId id, std::size_t guess);
   template <class Child>
   static void split(std::vector<Node<Child>>& nodes, std::size_t at);
-  /// The right branch, and a guess at the leaf.
-  Spot guess_leaf(SlotId id) const;
-  /// From there the right leaf, and a guess at the slot.
-  Spot guess_slot(Spot guess, SlotId id) const;
-  Spot spot_from(Spot near, SlotId id) const;
-  Spot spot_of(SlotId id) const;
-  bool holds(const Spot& at, SlotId id) const;
-  Found& remembered(SlotId id) const { return found_[id.token.value % found_.size()]; }
-  const std::vector<Slot>& leaf_at(const Spot& at) const { return branches_[at.branch].children[at.leaf].children; }
-  void erase(const Spot& at);
+  /// Finds the branch and estimates the leaf.
+  Position guess_leaf(SlotId id) const;
+  /// Finds the leaf and estimates the slot.
+  Position guess_slot(Position guess, SlotId id) const;
+  Position position_from(Position near, SlotId id) const;
+  Position position_of(SlotId id) const;
+  bool holds(const Position& at, SlotId id) const;
+  Found& cached(SlotId id) const { return found_[id.token.value % found_.size()]; }
+  const std::vector<Slot>& leaf_at(const Position& at) const { return branches_[at.branch].children[at.leaf].children; }
+  void erase(const Position& at);
 
-  std::vector<Branch> branches_;  ///< the first one, and its first leaf, stay
+  std::vector<Branch> branches_;  ///< the first branch and its first leaf are never removed
   std::size_t size_{};
-  /// Where ids stood lately, and may stand still: a write looks its key up several times.
+  /// Recent lookups, possibly stale. A write looks up its key several times.
   mutable std::array<Found, 256> found_{};
 };
 

@@ -25,9 +25,7 @@ Log::Log(Files& files, const LogOptions& options)
 Result<Log> Log::open(Files& files, const LogOptions& options, const std::optional<LogStart>& start,
                       const EntryVisitor& visit) {
   Log log(files, options);
-  auto spare_room = options.has_spare_room ? SpareRoom::open(files) : SpareRoom();
-  if (!spare_room) return std::unexpected(std::move(spare_room.error()));
-  log.spare_room_ = *std::move(spare_room);
+  if (auto opened = log.open_reserve(); !opened) return std::unexpected(std::move(opened.error()));
   auto found = recover(files, start, visit);
   if (!found) return std::unexpected(std::move(found.error()));
   log.segments_ = std::move(found->segments);
@@ -41,9 +39,9 @@ Result<Log> Log::open(Files& files, const LogOptions& options, const std::option
   if (!names) return std::unexpected(names.error());
   for (const std::string& name : *names)
     if (number_in(name, free_prefix)) log.free_.push_back(name);
-  log.use_spare_room(true);
+  log.use_reserve(true);
   auto ready = log.segments_.empty() ? log.create(1) : log.secure_end();
-  log.use_spare_room(false);
+  log.use_reserve(false);
   if (!ready) return std::unexpected(std::move(ready.error()));
   return log;
 }
@@ -111,7 +109,7 @@ Result<std::unique_ptr<File>> Log::create_file(const Head& head, BytesView bytes
   auto done = is_new ? Result<>{} : wait_for(sync_names);
   auto file = done ? files_->open(is_new ? name : free_.back()) : std::unexpected(done.error());
   if (!file) return file;
-  done = is_new ? find_room(bytes.size(), [&] { return (*file)->write(0, bytes); }) : (*file)->write(0, bytes);
+  done = is_new ? retry_with_space(bytes.size(), [&] { return (*file)->write(0, bytes); }) : (*file)->write(0, bytes);
   if (done) done = wait_for([&] { return (*file)->sync(); });
   if (done && !is_new) done = files_->rename(free_.back(), name);
   if (done && !is_new) free_.pop_back();
@@ -127,7 +125,7 @@ Result<> Log::append(Bytes& frame) {
   const std::uint64_t end = segment.end + frame.size();
   ensure(end <= std::numeric_limits<std::uint32_t>::max(), "a segment is smaller than 4 GiB");
   fill_ahead(segment, end);
-  const auto done = find_room(frame.size(), [&] { return write(segment, segment.end, frame); });
+  const auto done = retry_with_space(frame.size(), [&] { return write(segment, segment.end, frame); });
   if (done) cache_.on_appended(newest(), segment.end, frame);
   frame.resize(size);
   if (!done) return done;
@@ -196,17 +194,26 @@ LogStart Log::end() const {
   return end;
 }
 
+Result<> Log::open_reserve() {
+  if (!options_.has_reserve) return {};
+  auto file = files_->open("reserve");
+  auto opened = file ? Reserve::open(*std::move(file)) : std::unexpected(file.error());
+  if (!opened) return std::unexpected(std::move(opened.error()));
+  reserve_ = *std::move(opened);
+  return {};
+}
+
 template <class Act>
-Result<> Log::find_room(std::uint64_t bytes, const Act& act) {
+Result<> Log::retry_with_space(std::uint64_t bytes, const Act& act) {
   for (;;) {
     auto done = act();
     if (done || done.error().code != ErrorCode::disk_full) return done;
     const auto removed = remove_free();
     if (!removed) return std::unexpected(removed.error());
     if (*removed) continue;
-    const std::uint64_t held = spare_room_.held();
-    if (!uses_spare_room_ || held == 0) return done;
-    if (!spare_room_.hold(held - std::min(held, bytes + options_.fill_bytes))) return done;
+    const std::uint64_t held = reserve_.held();
+    if (!uses_reserve_ || held == 0) return done;
+    if (!reserve_.hold(held - std::min(held, bytes + options_.fill_bytes))) return done;
   }
 }
 

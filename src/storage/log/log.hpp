@@ -14,7 +14,7 @@
 #include "storage/log/files.hpp"
 #include "storage/log/frame.hpp"
 #include "storage/log/segment_cache.hpp"
-#include "storage/log/spare_room.hpp"
+#include "storage/reserve.hpp"
 
 namespace starling::storage::log {
 
@@ -23,7 +23,7 @@ struct LogOptions {
   std::uint64_t fill_bytes = 256ULL << 10;    ///< so far ahead of its end it is filled with zeros
   std::uint64_t cache_bytes{};                ///< of memory, for segments that are read: the newest ones
   std::size_t open_files_max{};               ///< of segments
-  bool has_spare_room{};
+  bool has_reserve{};
   std::uint64_t seed{};  ///< what no client can guess
 };
 
@@ -106,11 +106,11 @@ class Log {
   /// That a start now would read at most, were nothing more saved than when this log was opened.
   std::uint64_t written() const { return written_; }
 
-  SpareRoom& spare_room() { return spare_room_; }
+  Reserve& reserve() { return reserve_; }
   /// Removes files that are kept for the next segments. False if there are none.
   Result<bool> remove_free();
   /// From now on what finds no room on the disk takes it from the spare room, or does not.
-  void use_spare_room(bool may) { uses_spare_room_ = may; }
+  void use_reserve(bool may) { uses_reserve_ = may; }
 
  private:
   Log(Files& files, const LogOptions& options);
@@ -125,8 +125,9 @@ class Log {
   Result<File*> open_file(Segment& segment);
   Result<> read_file(const Place& place, Bytes& to);
   Result<> load_into_cache(Place piece);
+  Result<> open_reserve();
   template <class Act>
-  Result<> find_room(std::uint64_t bytes, const Act& act);
+  Result<> retry_with_space(std::uint64_t bytes, const Act& act);
 
   Files* files_;
   LogOptions options_;
@@ -143,8 +144,8 @@ class Log {
   std::size_t open_files_{};
   std::uint64_t found_in_a_row_{};  ///< entries that were fetched since one had to come from the disk
   std::vector<std::string> free_;   ///< names of files for the next segments
-  SpareRoom spare_room_;
-  bool uses_spare_room_{};
+  Reserve reserve_;
+  bool uses_reserve_{};
 };
 
 }  // namespace starling::storage::log

@@ -5,7 +5,7 @@
 
 #include "base/byte_stream.hpp"
 #include "base/hash.hpp"
-#include "storage/log/room.hpp"
+#include "storage/log/free_space.hpp"
 #include "storage/log/store.hpp"
 
 namespace starling::storage {
@@ -22,17 +22,17 @@ constexpr Token highest_token{~std::uint64_t{0}};
 
 TableId hints_for(NodeId target) { return {.kind = TableId::Kind::hints, .target = target}; }
 
-/// So far ahead of its end a segment is filled with zeros: a sixty-fourth of it, or a page.
+/// Returns how far past its end a segment is filled with zeros.
 constexpr std::uint64_t fill_bytes_of(std::uint64_t segment_bytes) {
   return std::max<std::uint64_t>(segment_bytes / 64, 4096);
 }
 
-/// Of an index, written to the disk before anything else is done.
+/// Slots saved per maintenance step.
 constexpr std::size_t slots_at_once = 10'000;
 
-/// So many bytes are written to the log, for each slot of the indexes, before these are saved again.
+/// Log bytes per index slot between two saves of the index.
 constexpr std::uint64_t written_for_a_slot = 100;
-/// And so many while they are saved, if writes go on without a pause. All at once, it would leave requests in a queue.
+/// Log bytes per saved slot during a save under load. Saving at full speed would delay requests.
 constexpr std::uint64_t written_while_a_slot_is_saved = 20;
 
 /// The row of a hint: its partition, then the payload.
@@ -57,7 +57,7 @@ HintRow decode_hint(BytesView row) {
 
 struct LogEngine::State {
   std::unique_ptr<log::Store> store;
-  log::Room room;
+  log::FreeSpace space;
   Durability durability;
   std::uint64_t segment_bytes;
   Bytes entry;  ///< read last
@@ -77,13 +77,13 @@ Result<std::unique_ptr<LogEngine>> LogEngine::open(std::unique_ptr<log::Files> f
                                                    .fill_bytes = fill_bytes_of(options.segment_bytes),
                                                    .cache_bytes = options.cache_bytes,
                                                    .open_files_max = options.open_files_max,
-                                                   .has_spare_room = options.reserve_bytes != 0,
+                                                   .has_reserve = options.reserve_bytes != 0,
                                                    .seed = options.seed});
   if (!store) return std::unexpected(std::move(store.error()));
-  if (auto resumed = log::Cleaner(**store).resume(); !resumed) return std::unexpected(std::move(resumed.error()));
-  log::Room room(**store, options.segment_bytes, options.reserve_bytes);
+  if (auto resumed = log::Compactor(**store).resume(); !resumed) return std::unexpected(std::move(resumed.error()));
+  log::FreeSpace space(**store, options.segment_bytes, options.reserve_bytes);
   return std::unique_ptr<LogEngine>(new LogEngine(
-      std::unique_ptr<State>(new State{*std::move(store), room, options.durability, options.segment_bytes})));
+      std::unique_ptr<State>(new State{*std::move(store), space, options.durability, options.segment_bytes})));
 }
 
 Result<std::unique_ptr<LogEngine>> LogEngine::open_damaged(std::unique_ptr<log::Files> files,
@@ -91,9 +91,9 @@ Result<std::unique_ptr<LogEngine>> LogEngine::open_damaged(std::unique_ptr<log::
   auto store = log::Store::open_damaged(
       std::move(files), {.segment_bytes = options.segment_bytes, .open_files_max = options.open_files_max});
   if (!store) return std::unexpected(std::move(store.error()));
-  log::Room room(**store, options.segment_bytes, 0);
+  log::FreeSpace space(**store, options.segment_bytes, 0);
   return std::unique_ptr<LogEngine>(new LogEngine(
-      std::unique_ptr<State>(new State{*std::move(store), room, options.durability, options.segment_bytes})));
+      std::unique_ptr<State>(new State{*std::move(store), space, options.durability, options.segment_bytes})));
 }
 
 LogEngine::LogEngine(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -102,7 +102,7 @@ LogEngine::LogEngine(std::unique_ptr<State> state) : state_(std::move(state)) {}
 LogEngine::~LogEngine() {
   rollback();
   log::Store& store = *state_->store;
-  if (store.is_damaged() || state_->room.is_full()) return;
+  if (store.is_damaged() || state_->space.is_full()) return;
   const auto save_all = [&] {
     for (bool more = true; more; more = store.saves_index())
       if (!store.save_index(slots_at_once)) return false;
@@ -116,13 +116,13 @@ LogEngine::~LogEngine() {
 // --- Transactions -----------------------------------------------------------------------------
 
 Result<> LogEngine::begin() {
-  auto may = state_->room.may_grow();
-  return may ? state_->room.begin() : may;
+  auto may = state_->space.may_grow();
+  return may ? state_->space.begin() : may;
 }
 
 Result<> LogEngine::begin_on_reserve() {
-  auto may = state_->room.use_spare_room();
-  return may ? state_->room.begin() : may;
+  auto may = state_->space.use_reserve();
+  return may ? state_->space.begin() : may;
 }
 
 Result<> LogEngine::commit() {
@@ -130,7 +130,7 @@ Result<> LogEngine::commit() {
   return written ? sync() : written;
 }
 
-Result<> LogEngine::commit_unsynced() { return state_->room.commit(); }
+Result<> LogEngine::commit_unsynced() { return state_->space.commit(); }
 
 Result<> LogEngine::sync() {
   auto synced = state_->durability == Durability::full ? state_->store->sync() : Result<>{};
@@ -190,7 +190,7 @@ Result<Engine::States> LogEngine::load_states() {
   return loaded;
 }
 
-/// A partition has one state, so that it needs no key.
+/// Stores each state under its partition number, without a key.
 Result<> LogEngine::save_states(std::span<const StateRow> changed) {
   for (const auto& [partition, bytes] : changed) {
     const Entry entry{.table = states, .id = {Token{partition.value}}, .erased = false, .key = {}, .row = bytes};
@@ -257,16 +257,16 @@ Result<> LogEngine::save_record(const std::string& name, BytesView bytes) {
 
 // --- Housekeeping -----------------------------------------------------------------------------
 
-Result<> LogEngine::look_for_room() { return state_->room.look(); }
+Result<> LogEngine::look_for_room() { return state_->space.check(); }
 
-/// The indexes are saved so often that it adds a sixth to what is written, or after a few segments. Of these
-/// a chunk counts an eighth: a start passes it quickly.
+/// Saves the index when that adds at most a sixth to the bytes written, and at most every four segments. Chunks count
+/// an eighth, because recovery replays them quickly.
 Result<> LogEngine::maintain(Pace pace) {
   log::Store& store = *state_->store;
-  auto kept = state_->room.is_full() ? store.give_up_saving() : Result<>{};
-  if (kept) kept = state_->room.maintain(pace);
+  auto kept = state_->space.is_full() ? store.give_up_saving() : Result<>{};
+  if (kept) kept = state_->space.maintain(pace);
   if (kept) kept = pace == Pace::idle ? store.sync() : store.log().prepare_memory();
-  if (!kept || state_->room.is_full()) return kept;
+  if (!kept || state_->space.is_full()) return kept;
   if (store.saves_index()) {
     const bool is_ahead = store.saved_slots() * written_while_a_slot_is_saved > store.unsaved_bytes();
     return is_ahead && pace == Pace::busy ? Result<>{} : store.save_index(slots_at_once);
@@ -278,7 +278,7 @@ Result<> LogEngine::maintain(Pace pace) {
   return store.unsaved_bytes() > worth_it ? store.save_index(slots_at_once) : Result<>{};
 }
 
-bool LogEngine::has_chores() const { return state_->room.is_cleaning() || state_->store->saves_index(); }
+bool LogEngine::has_chores() const { return state_->space.is_compacting() || state_->store->saves_index(); }
 
 Result<> LogEngine::check() { return state_->store->log().check(); }
 

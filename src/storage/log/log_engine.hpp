@@ -11,14 +11,14 @@ namespace starling::storage {
 
 struct LogEngineOptions {
   Durability durability = Durability::full;
-  std::uint64_t segment_bytes = 16ULL << 20;  ///< of a file of the log, about
-  std::uint64_t cache_bytes = 256ULL << 20;   ///< of memory, beside the index
-  std::size_t open_files_max = 256;           ///< of segments; beyond that a read opens its segment first
-  std::uint64_t reserve_bytes{};              ///< held on the disk for what makes room when it is full; 0: none
-  std::uint64_t seed{};                       ///< what no client can guess
+  std::uint64_t segment_bytes = 16ULL << 20;  ///< approximate size of a log file
+  std::uint64_t cache_bytes = 256ULL << 20;   ///< memory for cached segments
+  std::size_t open_files_max = 256;           ///< segment files kept open
+  std::uint64_t reserve_bytes{};              ///< disk space reserved for deletes and compaction; 0: none
+  std::uint64_t seed{};                       ///< random, and secret from clients
 };
 
-/// Everything in one log, and where it stands in memory (docs/storage-log.md).
+/// An append-only log with an in-memory index (docs/storage-log.md).
 class LogEngine final : public Engine {
  public:
   static Result<std::unique_ptr<LogEngine>> open(std::unique_ptr<log::Files> files, const LogEngineOptions& options);

@@ -7,7 +7,7 @@
 
 namespace starling::storage::log {
 
-/// Where an entry stands in the log. Without a size: nowhere.
+/// The location of an entry in the log. Empty if `size` is 0.
 struct Place {
   std::uint32_t segment{};
   std::uint32_t offset{};
@@ -17,10 +17,9 @@ struct Place {
   friend bool operator==(const Place&, const Place&) = default;
 };
 
-/// What an index knows a key by: its token, and a number that tells keys of one token apart.
+/// Identifies a key in an index: its token, and an ordinal that separates keys with the same token.
 ///
-/// A start finds out from this alone which of two entries is the newer one of the same key. A number that is free again
-/// may go to another key: whatever comes later in the log counts.
+/// Recovery matches entries by this id without reading keys. Ordinals are reused; the later entry wins.
 struct SlotId {
   Token token;
   std::uint32_t ordinal{};

@@ -15,13 +15,13 @@ BytesView SegmentCache::find(const Place& place) const {
 }
 
 void SegmentCache::on_created(std::uint32_t segment, BytesView head) {
-  if (!make_room(segment, head_bytes)) return;
+  if (!evict_for(segment, head_bytes)) return;
   const auto before = copies_.find(segment - 1);
-  if (before != copies_.end() && loading_ != before->first) keep_free(before->second.shrink());
+  if (before != copies_.end() && loading_ != before->first) recycle(before->second.shrink());
   add(begin(segment, head_bytes), 0, head);
 }
 
-/// Only large entries are left out. Each gap makes one more piece of the copy, and every read searches the pieces.
+/// Omits only large entries, because each gap adds a piece that reads must search.
 void SegmentCache::on_appended(std::uint32_t segment, std::uint32_t offset, BytesView frame) {
   const auto copy = copies_.find(segment);
   if (copy == copies_.end() || loading_ == segment) return;
@@ -30,7 +30,7 @@ void SegmentCache::on_appended(std::uint32_t segment, std::uint32_t offset, Byte
     const std::size_t size = entry_size(frame.substr(at));
     ensure(size > 0, "a frame that the log has written is made of entries");
     const bool is_large = size >= large_bytes;
-    if (is_large || at - from >= large_bytes) {  // in parts, since the copy may lack room for all
+    if (is_large || at - from >= large_bytes) {  // in parts, since the whole frame may not fit
       add(copy->second, offset + from, frame.substr(from, at - from));
       from = is_large ? at + size : at;
     }
@@ -45,7 +45,7 @@ void SegmentCache::forget(std::uint32_t segment) {
   auto copy = copies_.extract(segment);
   if (!copy) return;
   bytes_ -= copy.mapped().bytes();
-  keep_free(copy.mapped().end());
+  recycle(copy.mapped().end());
 }
 
 char* SegmentCache::next_huge_page(std::uint32_t segment) {
@@ -53,7 +53,7 @@ char* SegmentCache::next_huge_page(std::uint32_t segment) {
   return copy == copies_.end() ? nullptr : copy->second.next_huge_page();
 }
 
-/// Requests wait for the loading. So one segment is loaded at a time, and a piece of it with every few misses.
+/// Loads one segment at a time, a piece every few misses, because requests wait for the load.
 Place SegmentCache::on_missed(std::uint32_t segment, std::uint32_t end) {
   constexpr std::uint64_t often = 1000;
   constexpr std::uint64_t misses_for_a_piece = 16;
@@ -61,7 +61,7 @@ Place SegmentCache::on_missed(std::uint32_t segment, std::uint32_t end) {
   const std::uint64_t misses = ++misses_[segment];
   if (loading_ && misses % misses_for_a_piece == 0)
     return {*loading_, static_cast<std::uint32_t>(copies_.at(*loading_).bytes()), bytes_of_a_piece};
-  if (loading_ || misses % often != 0 || copies_.contains(segment) || !make_room(segment, end)) return {};
+  if (loading_ || misses % often != 0 || copies_.contains(segment) || !evict_for(segment, end)) return {};
   begin(segment, end);
   loading_ = segment;
   return {};
@@ -73,11 +73,11 @@ void SegmentCache::on_loaded(BytesView piece, std::uint32_t end, bool is_newest)
   add(copy, from, piece);
   if (copy.bytes() > from && copy.bytes() < end) return;
   loading_.reset();
-  if (!is_newest) keep_free(copy.shrink());
+  if (!is_newest) recycle(copy.shrink());
 }
 
-/// At the cost of segments that are older: they are the next to go anyway.
-bool SegmentCache::make_room(std::uint32_t segment, std::uint32_t end) {
+/// Evicts older segments until this one fits. Returns false if it cannot.
+bool SegmentCache::evict_for(std::uint32_t segment, std::uint32_t end) {
   const std::uint64_t wanted = std::max<std::uint64_t>(end, options_.segment_bytes);
   if (wanted > options_.cache_bytes) return false;
   while (bytes_ + wanted > options_.cache_bytes) {
@@ -100,8 +100,8 @@ void SegmentCache::add(SegmentCopy& copy, std::uint64_t offset, BytesView bytes)
   bytes_ += copy.bytes() - before;
 }
 
-/// For the next copy: given back in such pieces the memory would be scattered.
-void SegmentCache::keep_free(Bytes memory) {
+/// Keeps a buffer for the next copy, to avoid fragmenting the heap.
+void SegmentCache::recycle(Bytes memory) {
   if (memory.capacity() > free_.capacity()) free_ = std::move(memory);
 }
 

@@ -10,7 +10,7 @@
 
 namespace starling::storage::log {
 
-/// From this size on entries are in no copy: the memory is worth more to small ones.
+/// Entries of this size or more are not cached.
 inline constexpr std::uint64_t large_bytes = 64 * 1024;
 
 /// Decides which segments have a copy in memory: the newest ones, as they are written or once they are read often.
@@ -19,38 +19,38 @@ class SegmentCache {
   struct Options {
     std::uint64_t cache_bytes{};
     std::uint64_t segment_bytes{};
-    std::uint64_t copy_bytes{};  ///< a little more: a segment's last frame goes beyond its size
+    std::uint64_t copy_bytes{};  ///< larger, because the last frame overruns `segment_bytes`
   };
   explicit SegmentCache(const Options& options) : options_(options) {}
 
-  /// Nothing where the copy lacks a part of it.
+  /// Returns the cached bytes, or an empty view.
   BytesView find(const Place& place) const;
 
-  /// The segment before this one gets no more frames.
+  /// Starts a copy of a new segment and completes the previous one.
   void on_created(std::uint32_t segment, BytesView head);
   void on_appended(std::uint32_t segment, std::uint32_t offset, BytesView frame);
   void forget(std::uint32_t segment);
-  /// Of the segment's copy, if it has one.
+  /// Calls SegmentCopy::next_huge_page(). Returns null if the segment is not cached.
   char* next_huge_page(std::uint32_t segment);
 
-  /// A small entry has to be read from this segment, which ends at `end`. Returns a piece, of any segment, that the log
-  /// is to read for on_loaded(), or nowhere. The piece may reach beyond the end of its segment.
+  /// Counts a miss in a segment that ends at `end`. Returns a range to read and pass to on_loaded(), or an empty place.
+  /// The range may be in another segment, and may extend past its end.
   Place on_missed(std::uint32_t segment, std::uint32_t end);
-  /// `end` and `is_newest` are of the segment of that piece.
+  /// Adds the range that on_missed() asked for. `end` and `is_newest` describe its segment.
   void on_loaded(BytesView piece, std::uint32_t end, bool is_newest);
 
  private:
-  bool make_room(std::uint32_t segment, std::uint32_t end);
+  bool evict_for(std::uint32_t segment, std::uint32_t end);
   SegmentCopy& begin(std::uint32_t segment, std::uint32_t end);
   void add(SegmentCopy& copy, std::uint64_t offset, BytesView bytes);
-  void keep_free(Bytes memory);
+  void recycle(Bytes memory);
 
   Options options_;
   std::map<std::uint32_t, SegmentCopy> copies_;
   std::unordered_map<std::uint32_t, std::uint64_t> misses_;
   std::uint64_t bytes_{};                 ///< of all copies
   std::optional<std::uint32_t> loading_;  ///< the segment whose copy has not reached its end yet
-  Bytes free_;                            ///< memory of a copy that has ended
+  Bytes free_;                            ///< buffer of an evicted copy, for reuse
 };
 
 }  // namespace starling::storage::log

@@ -13,8 +13,7 @@ namespace {
 
 constexpr std::size_t huge_page_bytes = 2 * 1024 * 1024;
 
-/// Entries are read at random, and each would be a miss of the TLB. This is for memory that is in use already, which
-/// the kernel joins in the background: in a virtual machine the first touch of a huge page can take milliseconds.
+/// Asks the kernel to merge used memory into huge pages in the background, so that random reads miss the TLB less.
 void want_huge_pages(void* memory, std::size_t bytes) {
   if (std::align(huge_page_bytes, huge_page_bytes, memory, bytes))
     madvise(memory, bytes - bytes % huge_page_bytes, MADV_HUGEPAGE);
@@ -27,7 +26,7 @@ void SegmentCopy::begin(Bytes memory, std::uint64_t bytes_max) {
   memory_.clear();
   memory_.reserve(bytes_max);
   pieces_.assign(1, {});
-  told_ = 0;
+  last_page_ = 0;
 }
 
 void SegmentCopy::add(std::uint64_t offset, BytesView bytes) {
@@ -51,7 +50,7 @@ char* SegmentCopy::next_huge_page() {
   std::size_t left = std::min(memory_.capacity() - memory_.size(), huge_page_bytes / 4);
   if (memory_.capacity() < huge_page_bytes || !std::align(huge_page_bytes, 1, page, left)) return nullptr;
   const auto at = static_cast<std::size_t>(static_cast<char*>(page) - memory_.data());
-  return std::exchange(told_, at) == at ? nullptr : memory_.data() + at;
+  return std::exchange(last_page_, at) == at ? nullptr : memory_.data() + at;
 }
 
 Bytes SegmentCopy::shrink() {
@@ -65,7 +64,7 @@ Bytes SegmentCopy::end() {
   return std::exchange(memory_, {});
 }
 
-/// Before Linux 5.14 this fails, and the first touch provides the page.
+/// Has no effect before Linux 5.14.
 void populate(char* page) { madvise(page, 1, MADV_POPULATE_WRITE); }
 
 }  // namespace starling::storage::log

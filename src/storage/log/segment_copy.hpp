@@ -7,25 +7,24 @@
 
 namespace starling::storage::log {
 
-/// What memory has of a segment: pieces of it, in their order.
+/// The cached ranges of one segment, in order.
 class SegmentCopy {
  public:
-  /// `memory` is what another one has left, for so many bytes at least.
+  /// Starts an empty copy of up to `bytes_max` bytes, reusing the buffer `memory`.
   void begin(Bytes memory, std::uint64_t bytes_max);
 
-  /// What stands in the segment from `offset` on, behind all that was added before. Passed over where no memory is
-  /// left.
+  /// Appends the segment's bytes at `offset`, unless the buffer is full. Offsets must increase.
   void add(std::uint64_t offset, BytesView bytes);
-  /// Nothing where the copy lacks a part of it.
+  /// Returns the range, or an empty view if any of it is missing.
   BytesView find(std::uint64_t offset, std::uint64_t size) const;
 
-  /// The huge page that add() is going to touch first soon, if there is one. Each is told once.
+  /// Returns the huge page that add() will reach soon, once per page. Otherwise returns null.
   char* next_huge_page();
 
   std::uint64_t bytes() const { return memory_.size(); }
-  /// No more is going to be added. Returns memory that is left, if it is much.
+  /// Completes the copy. If the buffer is at least half empty, replaces it and returns it for reuse.
   Bytes shrink();
-  /// Ends the copy. Its memory can be the next one's.
+  /// Empties the copy and returns its buffer for reuse.
   Bytes end();
 
  private:
@@ -35,11 +34,10 @@ class SegmentCopy {
   };
   std::vector<Piece> pieces_;
   Bytes memory_;
-  std::size_t told_{};  ///< where in memory the last page of next_huge_page() begins
+  std::size_t last_page_{};  ///< offset of the last result of next_huge_page()
 };
 
-/// Has the kernel provide the page now, and changes no byte of it. In a virtual machine a huge one can take
-/// milliseconds.
+/// Faults the page in without changing it. A huge page can take milliseconds in a virtual machine.
 void populate(char* page);
 
 }  // namespace starling::storage::log

@@ -14,9 +14,9 @@ namespace starling::storage::log {
 
 namespace {
 
-/// More does not fit into the numbers of a place.
+/// Keeps offsets within the 32 bits of a Place.
 constexpr std::size_t frame_bytes_max = 3'000'000'000;
-/// Of memory, from one frame to the next.
+/// A larger frame buffer is released between transactions.
 constexpr std::size_t frame_bytes_kept = 16 * 1024 * 1024;
 
 }  // namespace
@@ -86,7 +86,7 @@ void Store::rollback() {
   }
 }
 
-/// Where the disk is full the next start reads more.
+/// Gives up on a full disk; the next start then replays more of the log.
 Result<> Store::save_index(std::size_t slots) {
   if (!index_writer_) {
     const std::uint64_t written = log_->written();
@@ -168,14 +168,14 @@ void Store::set(TableId table, SlotId id, Place place) {
   if (in_transaction_) changes_.push_back({table, id, before});
 }
 
-/// The first number that no key of this token has.
+/// Returns the token's lowest unused ordinal.
 SlotId Store::free_id(TableId table, Token token) const {
   SlotId id{token};
   index(table).visit_from(id, [&](const Index::Slot& slot) { return slot.id == id && ++id.ordinal != 0; });
   return id;
 }
 
-/// Of the only key that has this token, if it is one.
+/// Returns the id of the token's key if there is exactly one.
 std::optional<SlotId> Store::only_id(TableId table, Token token) const {
   std::optional<SlotId> id;
   int found = 0;
@@ -207,7 +207,7 @@ void Store::expect(TableId table, std::span<const Token> tokens) {
   places.resize(ids.size());
   index(table).find_all(ids, places);
   std::erase_if(places, [&](const Place& place) { return !place || is_in_frame(place); });
-  if (places.size() > 1) log_->fetch(places);  // a lone entry has no other one to wait with
+  if (places.size() > 1) log_->fetch(places);  // a single read has nothing to overlap with
 }
 
 Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, Bytes& bytes, Heat heat) {
@@ -258,7 +258,7 @@ Result<> Store::scan(TableId table, const ring::Key* after, Token last, const En
   return more ? Result<>{} : std::unexpected(std::move(more.error()));
 }
 
-/// Rows that are near each other in their order are far apart in the log.
+/// Prefetches the next `count` rows of a scan, which are scattered over the log.
 void Store::fetch(const Index& index, SlotId first, Token last, std::size_t count) {
   std::vector<Place> places;
   places.reserve(count);
@@ -270,7 +270,7 @@ void Store::fetch(const Index& index, SlotId first, Token last, std::size_t coun
   log_->fetch(places);
 }
 
-/// In the order of their keys, and none of them again. False when that is enough.
+/// Visits the entries of one token in key order. Returns false if the visitor stopped.
 Result<bool> Store::show(std::vector<Place>& places, const ring::Key* after, const EntryVisitor& visit) {
   if (places.size() > 1) {
     std::map<Bytes, Place> ordered;

@@ -25,59 +25,59 @@ class Store {
   bool is_damaged() const { return is_damaged_; }
 
   Result<> begin();
-  /// After `disk_full` it may be tried again, or rolled back.
+  /// Appends the transaction. After `disk_full` it may be retried or rolled back.
   Result<> commit();
   void rollback();
-  /// What was committed survives a loss of power.
+  /// Makes all commits durable.
   Result<> sync() { return log_->sync(); }
   bool in_transaction() const { return in_transaction_; }
 
-  /// A new key of this table.
+  /// Adds a key that the table does not have.
   Result<> insert(TableId table, const ring::Key& key, BytesView row);
-  /// One that is there.
+  /// Replaces the row of an existing key.
   Result<> update(TableId table, const ring::Key& key, BytesView row);
-  /// False if there is none.
+  /// Removes a key. Returns false if it does not exist.
   Result<bool> erase(TableId table, const ring::Key& key);
-  /// The entry of an id, of which the caller has found out that it is the right one.
+  /// Writes an entry whose id the caller has already resolved.
   Result<> write(const Entry& entry);
-  /// All keys that have these tokens.
+  /// Removes all keys with tokens in [first, last].
   Result<> erase_range(TableId table, Token first, Token last);
 
-  /// Keys of these tokens are looked up next.
+  /// Prefetches the entries of these tokens.
   void expect(TableId table, std::span<const Token> tokens);
   /// A cold entry comes from the disk, and another thread may read meanwhile (Log::read_cold()).
   enum class Heat : std::uint8_t { warm, cold };
-  /// The entry of a key. It stands in `bytes`.
+  /// Returns the entry of a key, as a view into `bytes`.
   Result<std::optional<Entry>> find(TableId table, const ring::Key& key, Bytes& bytes, Heat heat = Heat::warm);
-  /// The entry at a place of an index, in `bytes`.
+  /// Returns the entry at `place`, as a view into `bytes`.
   Result<Entry> read(const Place& place, Bytes& bytes, Heat heat = Heat::warm);
   using EntryVisitor = std::function<bool(const Entry& entry)>;
-  /// All of a table in the order of tokens and keys, until `visit` returns false. It must change nothing.
+  /// Visits a table in (token, key) order until `visit` returns false. `visit` must not write.
   Result<> scan(TableId table, const EntryVisitor& visit) {
     return scan(table, nullptr, Token{~std::uint64_t{0}}, visit);
   }
-  /// Those behind `after` and up to token `last`.
+  /// Visits only the keys after `after`, up to token `last`.
   Result<> scan(TableId table, const ring::Key& after, Token last, const EntryVisitor& visit) {
     return scan(table, &after, last, visit);
   }
 
-  /// Saves so many slots of the indexes for the next start, from where the last call has got to.
+  /// Writes the next `slots` slots of the saved index.
   Result<> save_index(std::size_t slots);
-  /// For the room that it takes. Harmless where nothing is being saved.
+  /// Deletes a partly saved index, if any, to free its space.
   Result<> give_up_saving();
-  /// The indexes are being saved.
+  /// Returns whether a save is in progress.
   bool saves_index() const { return index_writer_.has_value(); }
-  /// How far that has got.
+  /// Returns the progress of that save.
   std::uint64_t saved_slots() const { return index_writer_ ? index_writer_->saved_slots() : 0; }
-  /// That were written to the log since the last saving began.
+  /// Returns the bytes appended since the last save began.
   std::uint64_t unsaved_bytes() const { return log_->written() - saved_; }
-  /// Those of them that are chunks, and were written since the start.
+  /// Returns how many of those bytes are chunks written by this process.
   std::uint64_t unsaved_chunk_bytes() const { return unsaved_chunk_bytes_; }
 
   const Index& index(TableId table) const;
   const Indexes& indexes() const { return indexes_; }
   Log& log() { return *log_; }
-  /// That entries take which have not been replaced.
+  /// Returns the total size of the entries in the indexes.
   std::uint64_t live_bytes() const { return live_bytes_; }
 
  private:
@@ -88,7 +88,7 @@ class Store {
   };
   Store() = default;
 
-  /// Of the frame under way: where its bytes are going to be.
+  /// Returns where the current transaction's frame will be written.
   Place frame_place() const { return log_->next(); }
   std::optional<SlotId> only_id(TableId table, Token token) const;
   SlotId free_id(TableId table, Token token) const;
@@ -109,9 +109,9 @@ class Store {
   bool in_transaction_{};
   Bytes frame_;
   std::vector<Change> changes_;
-  std::vector<Place> chunks_;  ///< in the frame: an upload is not to push small values out of the system's memory
+  std::vector<Place> chunks_;  ///< in the current frame; evicted from the page cache after the sync
   Bytes shown_;                ///< the entry that a scan is at
-  /// Kept for their memory.
+  /// Reused buffers.
   std::pair<std::vector<SlotId>, std::vector<Place>> expected_;
 };
 

@@ -8,11 +8,11 @@
 #include <utility>
 
 #include "storage/sqlite/database.hpp"
+#include "storage/sqlite/free_space.hpp"
 #include "storage/sqlite/hint_table.hpp"
-#include "storage/sqlite/log_mover.hpp"
-#include "storage/sqlite/room.hpp"
 #include "storage/sqlite/row_table.hpp"
 #include "storage/sqlite/state_table.hpp"
+#include "storage/sqlite/wal.hpp"
 
 namespace starling::storage {
 
@@ -23,8 +23,8 @@ struct SqliteEngine::State {
   HintTable hints;
   Statement begin, commit, load_records, save_record, erase_record;
   std::uint64_t commits{};
-  std::optional<LogMover> log;
-  std::optional<Room> room;
+  std::optional<Wal> log;
+  std::optional<FreeSpace> space;
 };
 
 // --- Opening and closing ----------------------------------------------------------------------
@@ -52,7 +52,7 @@ Result<std::unique_ptr<SqliteEngine>> SqliteEngine::open(const SqliteOptions& op
   };
   if (auto prepared = state->database.prepare_all(statements); !prepared)
     return std::unexpected(std::move(prepared.error()));
-  state->room.emplace(state->database, *state->log, options);
+  state->space.emplace(state->database, *state->log, options);
   return std::unique_ptr<SqliteEngine>(new SqliteEngine(std::move(state)));
 }
 
@@ -63,17 +63,17 @@ SqliteEngine::~SqliteEngine() { rollback(); }
 // --- Transactions -----------------------------------------------------------------------------
 
 Result<> SqliteEngine::begin() {
-  auto may = state_->room->may_grow();
+  auto may = state_->space->may_grow();
   return may ? state_->begin.run(state_->database) : may;
 }
 
 Result<> SqliteEngine::begin_on_reserve() {
-  auto may = state_->room->use_reserve();
+  auto may = state_->space->use_reserve();
   return may ? state_->begin.run(state_->database) : may;
 }
 
 Result<> SqliteEngine::commit() {
-  auto committed = state_->room->cover_growth();
+  auto committed = state_->space->cover_growth();
   if (committed) committed = state_->commit.run(state_->database);
   if (committed) ++state_->commits;
   return committed;
@@ -82,7 +82,7 @@ Result<> SqliteEngine::commit() {
 void SqliteEngine::rollback() {
   const bool full = state_->database.was_full();
   state_->database.rollback();
-  if (full) state_->room->on_full();
+  if (full) state_->space->on_full();
 }
 
 // --- Rows, states, hints, records --------------------------------------------------------------------
@@ -98,7 +98,7 @@ Result<> SqliteEngine::insert(const ring::Key& key, BytesView row) {
 /// SQLite joins pages that have little left on them where a row goes, and not where one becomes smaller. On a full disk
 /// deletes are to leave whole pages free.
 Result<> SqliteEngine::update(const ring::Key& key, BytesView row) {
-  if (!state_->room->on_reserve()) return state_->rows.update(state_->database, key, row);
+  if (!state_->space->on_reserve()) return state_->rows.update(state_->database, key, row);
   auto erased = state_->rows.erase(state_->database, key);
   return erased ? state_->rows.insert(state_->database, key, row) : erased;
 }
@@ -164,9 +164,9 @@ Result<> SqliteEngine::save_record(const std::string& name, BytesView bytes) {
 
 // --- Housekeeping -----------------------------------------------------------------------------
 
-Result<> SqliteEngine::look_for_room() { return state_->room->look(); }
+Result<> SqliteEngine::look_for_room() { return state_->space->check(); }
 
-Result<> SqliteEngine::maintain(Pace pace) { return state_->room->maintain(pace); }
+Result<> SqliteEngine::maintain(Pace pace) { return state_->space->maintain(pace); }
 
 Result<> SqliteEngine::check() {
   auto verdict = state_->database.text("PRAGMA quick_check(1)");

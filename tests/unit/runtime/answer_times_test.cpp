@@ -11,7 +11,7 @@ namespace {
 
 const NodeId other{7};
 
-double value_of(const AnswerTimes& times, std::string_view part) {
+double value_of(const PeerLatencies& times, std::string_view part) {
   std::vector<port::Metric> metrics;
   times.append_to(metrics, [](NodeId) { return std::string("b"); });
   const auto& samples = metrics.at(0).samples;
@@ -24,7 +24,7 @@ double value_of(const AnswerTimes& times, std::string_view part) {
 }  // namespace
 
 TEST_CASE("the time from a question to its own answer is measured, one question at a time") {
-  AnswerTimes times;
+  PeerLatencies times;
   times.on_sent(other, wire::ReadRequest{.request = {1}}, Instant{10s});
   times.on_sent(other, wire::MergeRequest{.request = {2}}, Instant{11s});
   times.on_arrived(other, wire::MergeReply{.request = {2}}, Instant{12s});
@@ -37,7 +37,7 @@ TEST_CASE("the time from a question to its own answer is measured, one question 
 }
 
 TEST_CASE("a question that is never answered counts with the time that was waited for it") {
-  AnswerTimes times;
+  PeerLatencies times;
   times.on_sent(other, wire::ReadRequest{.request = {1}}, Instant{10s});
   times.on_sent(other, wire::ReadRequest{.request = {2}}, Instant{22s});
   CHECK(value_of(times, "sum") == 12);
@@ -46,7 +46,7 @@ TEST_CASE("a question that is never answered counts with the time that was waite
 }
 
 TEST_CASE("what no client waits for is not measured") {
-  AnswerTimes times;
+  PeerLatencies times;
   times.on_sent(other, wire::MergeRequest{.request = {1}, .background = true}, Instant{10s});
   times.on_arrived(other, wire::MergeReply{.request = {1}}, Instant{11s});
   CHECK(value_of(times, "count") == -1);

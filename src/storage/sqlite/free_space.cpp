@@ -1,4 +1,4 @@
-#include "storage/sqlite/room.hpp"
+#include "storage/sqlite/free_space.hpp"
 
 #include <sqlite3.h>
 
@@ -11,10 +11,10 @@ namespace {
 constexpr std::uint64_t least_growth = 16 * page_bytes;
 }  // namespace
 
-Room::Room(Database& database, LogMover& log, const SqliteOptions& options)
+FreeSpace::FreeSpace(Database& database, Wal& log, const SqliteOptions& options)
     : database_(database), log_(log), unit_(options.reserve_bytes) {
   if (unit_ == 0) return;
-  reserve_.emplace(options.directory / (options.file + "-reserve"), options.vfs);
+  reserve_ = open_sqlite_reserve(options.directory / (options.file + "-reserve"), options.vfs);
   const std::pair<Statement*, const char*> statements[] = {{&count_pages_, "PRAGMA page_count"},
                                                            {&count_free_pages_, "PRAGMA freelist_count"}};
   const bool prepared = database_.prepare_all(statements).has_value();
@@ -24,13 +24,13 @@ Room::Room(Database& database, LogMover& log, const SqliteOptions& options)
 
 // --- Transactions -----------------------------------------------------------------------------
 
-Result<> Room::may_grow() {
+Result<> FreeSpace::may_grow() {
   on_reserve_ = false;
   if (!full_) return {};
-  return std::exchange(worth_a_look_, false) ? look() : std::unexpected(full());
+  return std::exchange(check_due_, false) ? check() : std::unexpected(full());
 }
 
-Result<> Room::use_reserve() {
+Result<> FreeSpace::use_reserve() {
   if (!reserve_) return std::unexpected(full());
   on_full();
   if (bytes_max_ == 0)
@@ -40,7 +40,7 @@ Result<> Room::use_reserve() {
   return {};
 }
 
-Result<> Room::cover_growth() {
+Result<> FreeSpace::cover_growth() {
   if (!reserve_) return {};
   const std::uint64_t size = database_bytes();
   if (on_reserve_) return size <= bytes_max_ ? Result<>{} : std::unexpected(full());
@@ -51,16 +51,16 @@ Result<> Room::cover_growth() {
   return std::unexpected(full());
 }
 
-void Room::on_full() {
+void FreeSpace::on_full() {
   if (!reserve_ || std::exchange(full_, true)) return;
   bytes_max_ = 0;
-  worth_a_look_ = true;
+  check_due_ = true;
 }
 
 // --- Between transactions ---------------------------------------------------------------------
 
-/// Where the file has pages that are free there has to be room for a short log only.
-Result<> Room::look() {
+/// Requires space for only a short WAL if the database has free pages.
+Result<> FreeSpace::check() {
   if (!full_) return {};
   if (auto emptied = empty_log(); !emptied) return emptied;
   const bool has_free_pages = free_bytes() >= unit_;
@@ -71,7 +71,7 @@ Result<> Room::look() {
   return {};
 }
 
-Result<> Room::maintain(Engine::Pace pace) {
+Result<> FreeSpace::maintain(Engine::Pace pace) {
   const std::uint64_t log_bytes_max = pace == Engine::Pace::idle ? 0 : unit_ / 8;
   const bool was_full = full_;
   if (!full_ && !(tight_ && log_.bytes() > log_bytes_max)) {
@@ -82,30 +82,30 @@ Result<> Room::maintain(Engine::Pace pace) {
   }
   on_full();
   auto emptied = empty_log();
-  worth_a_look_ = true;
-  if (emptied && !was_full) (void)look();  // The next write is told.
+  check_due_ = true;
+  if (emptied && !was_full) (void)check();  // The next write reports the result.
   return emptied;
 }
 
-/// Lets the reserve go for it, and holds what there is afterwards, up to one unit. Into the last quarter of what that
-/// is when the disk has just run full the database may grow.
-Result<> Room::empty_log() {
+/// Releases the reserve, checkpoints the WAL, and reserves up to one unit again. The database may grow into the last
+/// quarter of that unit.
+Result<> FreeSpace::empty_log() {
   reserve_->hold(0);
   auto done = log_.empty();
-  for (std::uint64_t eighths = 8; eighths > 0 && !reserve_->hold(unit_ * eighths / 8);) --eighths;
+  reserve_->refill(unit_);
   const std::uint64_t kept = unit_ * 3 / 4;
   if (bytes_max_ != 0) return done;
   bytes_max_ = database_bytes() + least_growth + (reserve_->held() > kept ? reserve_->held() - kept : 0);
   return done;
 }
 
-std::uint64_t Room::pages(Statement& count) {
+std::uint64_t FreeSpace::pages(Statement& count) {
   const std::uint64_t pages = count.step() == SQLITE_ROW ? static_cast<std::uint64_t>(count.integer(0)) : 0;
   count.reset();
   return pages * page_bytes;
 }
 
-std::uint64_t Room::file_bytes() {
+std::uint64_t FreeSpace::file_bytes() {
   sqlite3_file* file = nullptr;
   sqlite3_int64 bytes = 0;
   sqlite3_file_control(database_.handle(), "main", SQLITE_FCNTL_FILE_POINTER, &file);

@@ -10,24 +10,24 @@
 
 namespace starling::storage {
 
-/// Moves what is in the log into the file, between transactions: beside the writer where there is a connection for it.
-/// What it is given must outlive it.
-class LogMover {
+/// Checkpoints the write-ahead log between transactions, in the background if there is a second connection. The
+/// constructor's arguments must outlive it.
+class Wal {
  public:
-  LogMover(Database& database, StateTable& states, const SqliteOptions& options);
-  LogMover(const LogMover&) = delete;
-  LogMover& operator=(const LogMover&) = delete;
-  ~LogMover();
+  Wal(Database& database, StateTable& states, const SqliteOptions& options);
+  Wal(const Wal&) = delete;
+  Wal& operator=(const Wal&) = delete;
+  ~Wal();
 
-  /// Opens the connection beside.
+  /// Opens the background connection.
   Result<> open(const SqliteOptions& options);
 
-  /// Cheap when there is nothing to do.
+  /// Starts or finishes a checkpoint if one is due.
   Result<> maintain(Engine::Pace pace);
-  /// All of it, while the writer waits; the disk has the log's room back.
+  /// Checkpoints and truncates the whole WAL. Blocks the writer.
   Result<> empty();
 
-  /// In the log and not yet in the file; the log's own length says less, it is reused.
+  /// Returns the bytes that await a checkpoint. The WAL file is reused and may be larger.
   std::uint64_t bytes() const { return pages_ * page_bytes; }
   std::uint64_t checkpoints() const { return checkpoints_; }
 
@@ -36,14 +36,14 @@ class LogMover {
   Result<> end_pass();
   Result<> fold_states();
   Result<> checkpoint(int mode);
-  Result<> checkpoint_beside();
+  Result<> checkpoint_in_background();
 
   Database& database_;
   StateTable& states_;
   std::optional<Checkpointer> beside_;
-  std::uint64_t begin_pages_;  ///< beyond so many in the log a checkpoint begins
+  std::uint64_t begin_pages_;  ///< WAL size at which a checkpoint starts
   std::uint64_t pages_{};
-  bool committed_{};  ///< anything since this was made
+  bool committed_{};  ///< true after the first commit
   std::uint64_t checkpoints_{};
 };
 

@@ -1,4 +1,4 @@
-#include "storage/log/cleaner.hpp"
+#include "storage/log/compactor.hpp"
 
 #include <algorithm>
 #include <array>
@@ -15,7 +15,7 @@ namespace {
 constexpr TableId own_table{.kind = TableId::Kind::own};
 constexpr SlotId oldest_slot{};
 
-/// What is moved with one frame.
+/// Bytes scanned per transaction.
 constexpr std::uint64_t piece_bytes = 256 * 1024;
 
 Bytes encode_oldest(std::uint32_t segment) {
@@ -24,7 +24,7 @@ Bytes encode_oldest(std::uint32_t segment) {
   return std::move(out).take();
 }
 
-/// Entries of one table that follow each other: its index looks them up together.
+/// Consecutive entries of one table, looked up in its index as a batch.
 struct Run {
   static constexpr std::size_t size_max = 32;
   std::array<Entry, size_max> entries;
@@ -48,7 +48,7 @@ Run take_run(BytesView& entries) {
 
 }  // namespace
 
-Result<> Cleaner::resume() {
+Result<> Compactor::resume() {
   const Place place = store_.index(own_table).find(oldest_slot);
   if (!place) return store_.log().remove_before(1);
   Bytes bytes;
@@ -57,7 +57,7 @@ Result<> Cleaner::resume() {
   return store_.log().remove_before(static_cast<std::uint32_t>(ByteReader(entry->row).varint()));
 }
 
-Result<bool> Cleaner::clean(std::uint64_t bytes) {
+Result<bool> Compactor::compact(std::uint64_t bytes) {
   Log& log = store_.log();
   for (std::uint64_t left = bytes; left > 0;) {
     const std::uint32_t segment = log.oldest();
@@ -68,7 +68,7 @@ Result<bool> Cleaner::clean(std::uint64_t bytes) {
     left -= std::min<std::uint64_t>(left, std::max<std::uint64_t>(*reached - offset_, head_bytes));
     offset_ = *reached;
     if (offset_ < log.end_of(segment)) continue;
-    // What was moved is on the disk before the segment goes, and so is the word that it is not missing.
+    // The copies and the new oldest segment number must be durable before the removal.
     auto gone = store_.sync();
     if (gone) gone = log.remove_before(segment + 1);
     if (!gone) return std::unexpected(std::move(gone.error()));
@@ -76,8 +76,8 @@ Result<bool> Cleaner::clean(std::uint64_t bytes) {
   return true;
 }
 
-/// Up to the returned offset.
-Result<std::uint32_t> Cleaner::move_piece(std::uint32_t segment, std::uint64_t bytes) {
+/// Copies the live entries of the next `bytes` in one transaction. Returns the offset reached.
+Result<std::uint32_t> Compactor::move_piece(std::uint32_t segment, std::uint64_t bytes) {
   Log& log = store_.log();
   std::uint32_t at = offset_;
   auto done = store_.begin();
@@ -94,7 +94,7 @@ Result<std::uint32_t> Cleaner::move_piece(std::uint32_t segment, std::uint64_t b
   return at;
 }
 
-Result<> Cleaner::move(const Log::FrameAt& frame, std::uint32_t segment, std::uint32_t offset) {
+Result<> Compactor::move(const Log::FrameAt& frame, std::uint32_t segment, std::uint32_t offset) {
   offset += frame_header_bytes;
   for (BytesView rest = frame.entries; !rest.empty();) {
     const Run run = take_run(rest);
