@@ -44,7 +44,42 @@ groups:
         for: 30m
         annotations:
           summary: "the disk of {{ $labels.instance }} is full within a day"
-          description: "Make room, or add a node: writes are refused on a full disk."
+          description: "Free space, or add a node: writes are refused on a full disk."
+
+      - alert: StarlingDiskLow
+        expr: starling_disk_free_bytes < 0.1 * starling_data_bytes
+        for: 5m
+        annotations:
+          summary: "{{ $labels.instance }} has less than 10 % of its disk free"
+          description: "Enlarge the disk, delete keys or add nodes."
+
+      - alert: StarlingOutOfInodes
+        expr: starling_disk_out_of_inodes == 1
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }} has no free inodes"
+          description: "Remove unused files from the file system of its data directory."
+
+      - alert: StarlingIndexNearlyFull
+        expr: starling_index_entries > 0.8 * (starling_index_capacity > 0)
+        for: 5m
+        annotations:
+          summary: "{{ $labels.instance }} will soon have no memory for new keys"
+          description: "Restart it with more memory, delete keys or add nodes."
+
+      - alert: StarlingMemoryHigh
+        expr: process_resident_memory_bytes > 0.9 * starling_memory_limit_bytes
+        for: 5m
+        annotations:
+          summary: "{{ $labels.instance }} uses over 90 % of its memory limit"
+          description: "Raise the limit, or lower storage.cache."
+
+      - alert: StarlingRestarts
+        expr: resets(starling_uptime_seconds[1h]) > 3
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }} keeps restarting"
+          description: "Read its log, and the kernel's log for out-of-memory kills."
 
       - alert: StarlingHintsStay
         expr: starling_hints_oldest_seconds > 3600

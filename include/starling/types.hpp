@@ -144,6 +144,18 @@ struct ScanPage {
   std::string cursor{};  ///< for the next page; empty: this was the last
 };
 
+/// The resources that one node uses.
+struct Usage {
+  std::uint64_t keys{};                            ///< an estimate; each chunk of a large value counts as a key
+  std::uint64_t data_bytes{};                      ///< size of the data directory
+  std::optional<std::uint64_t> disk_free_bytes{};  ///< absent if the file system does not report it
+  std::uint64_t memory_bytes{};                    ///< resident
+  std::uint64_t memory_limit_bytes{};
+  std::uint64_t index_entries{};
+  std::uint64_t index_capacity{};                  ///< entries at which new keys are refused; 0: unlimited
+  std::uint64_t uptime_seconds{};
+};
+
 /// A node as the asked node believes it to be.
 struct Member {
   std::string id{};  ///< sixteen hex digits
@@ -160,6 +172,8 @@ struct Member {
   std::string standing{};  ///< in a RingInfo: "active", "joining" or "leaving"
   std::string release{};   ///< that it runs; empty if that is not known, or if a node of release 0.1.0 answered
   bool slow_disk{};        ///< it commits much more slowly than the others, so requests avoid it
+  /// Only in a Status. Each status request polls the other members, so theirs appear from the second request on.
+  std::optional<Usage> usage{};
 };
 
 /// Who owns what. `assignment[p]` lists the replicas of partition p, the preferred coordinator

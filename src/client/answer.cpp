@@ -5,6 +5,21 @@
 namespace starling::client {
 namespace {
 
+api::Usage usage_of(wire::Reader& map) {
+  api::Usage usage;
+  read_fields(map, [&](BytesView name, wire::Reader& value) {
+    if (name == "keys") usage.keys = value.natural();
+    if (name == "data_bytes") usage.data_bytes = value.natural();
+    if (name == "disk_free_bytes") usage.disk_free_bytes = value.natural();
+    if (name == "memory_bytes") usage.memory_bytes = value.natural();
+    if (name == "memory_limit_bytes") usage.memory_limit_bytes = value.natural();
+    if (name == "index_entries") usage.index_entries = value.natural();
+    if (name == "index_capacity") usage.index_capacity = value.natural();
+    if (name == "uptime_seconds") usage.uptime_seconds = value.natural();
+  });
+  return usage;
+}
+
 api::Member member_of(wire::Reader& map) {
   api::Member member;
   read_fields(map, [&](BytesView name, wire::Reader& value) {
@@ -22,6 +37,7 @@ api::Member member_of(wire::Reader& map) {
     if (name == "slow_disk") member.slow_disk = value.boolean();
     if (name == "standing") member.standing = value.bytes();
     if (name == "release") member.release = value.bytes();
+    if (name == "usage") member.usage = usage_of(value);
   });
   return member;
 }

@@ -30,6 +30,19 @@ std::string_view word_for(ring::Standing standing) {
   return "";
 }
 
+void pack_usage(Packer& packer, const wire::Usage& usage) {
+  wire::pack_str(packer, "usage");
+  Fields fields(packer, 7 + (usage.disk_free_bytes ? 1 : 0));
+  fields.natural("keys", usage.keys);
+  fields.natural("data_bytes", usage.data_bytes);
+  if (usage.disk_free_bytes) fields.natural("disk_free_bytes", *usage.disk_free_bytes);
+  fields.natural("memory_bytes", usage.memory_bytes);
+  fields.natural("memory_limit_bytes", usage.memory_limit_bytes);
+  fields.natural("index_entries", usage.index_entries);
+  fields.natural("index_capacity", usage.index_capacity);
+  fields.natural("uptime_seconds", usage.uptime_seconds);
+}
+
 }  // namespace
 
 std::string_view name_of(wire::MemberState state) {
@@ -68,7 +81,7 @@ void pack_info(Packer& packer, const port::InfoReply& info) {
 
 void pack_member(Packer& packer, const port::MemberInfo& member, std::optional<ring::Standing> standing) {
   const wire::MemberUpdate& update = member.update;
-  Fields fields(packer, 12 + (standing ? 1 : 0) + (member.slow_disk ? 1 : 0));
+  Fields fields(packer, 12 + (standing ? 1 : 0) + (member.slow_disk ? 1 : 0) + (member.usage ? 1 : 0));
   fields.id("id", update.node.value);
   fields.text("name", update.name);
   fields.text("zone", update.zone);
@@ -83,6 +96,7 @@ void pack_member(Packer& packer, const port::MemberInfo& member, std::optional<r
   fields.text("release", release_of(update));
   if (standing) fields.text("standing", word_for(*standing));
   if (member.slow_disk) fields.boolean("slow_disk", true);
+  if (member.usage) pack_usage(packer, *member.usage);
 }
 
 void pack_members(Packer& packer, const std::vector<port::MemberInfo>& members) {

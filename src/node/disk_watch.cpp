@@ -1,5 +1,7 @@
 #include "node/disk_watch.hpp"
 
+#include "node/report/usage_problems.hpp"
+
 namespace starling::node {
 
 namespace {
@@ -16,7 +18,8 @@ void DiskWatch::start(bool full, port::Tickets& tickets, Instant now, port::Outb
 
 void DiskWatch::on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, port::Tickets& tickets,
                           Instant now, port::Outbox& out) {
-  const bool refused = !answer && answer.error().code == ErrorCode::disk_full;
+  const bool refused =
+      !answer && answer.error().code == ErrorCode::disk_full && answer.error().message != storage::index_full_message;
   if (!full_) return start(refused, tickets, now, out);
   if (ticket != check_) return;
   if (refused) return schedule_check(tickets, now, out);
@@ -29,6 +32,18 @@ void DiskWatch::on_timer(port::Ticket ticket, port::Tickets& tickets, port::Outb
   if (!full_ || ticket != timer_) return;
   check_ = tickets.next();
   out.store(check_, storage::LookForRoom{});
+}
+
+std::optional<wire::Usage> DiskWatch::usage() const {
+  auto current = usage_;
+  if (current) current->disk_full = full_;
+  return current;
+}
+
+bool DiskWatch::is_short_of_space() const {
+  if (full_ || !usage_) return full_;
+  return is_index_nearly_full(*usage_) ||
+         (usage_->disk_free_bytes && *usage_->disk_free_bytes < usage_->data_bytes / 4);
 }
 
 void DiskWatch::schedule_check(port::Tickets& tickets, Instant now, port::Outbox& out) {

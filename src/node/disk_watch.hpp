@@ -1,5 +1,7 @@
 #pragma once
 
+#include <optional>
+
 #include "port/outbox.hpp"
 #include "port/tickets.hpp"
 
@@ -17,10 +19,16 @@ class DiskWatch {
   void on_timer(port::Ticket ticket, port::Tickets& tickets, port::Outbox& out);
 
   bool full() const { return full_; }
+  void set_usage(const wire::Usage& usage) { usage_ = usage; }
+  /// Returns the latest measurement, if the driver makes any.
+  std::optional<wire::Usage> usage() const;
+  /// Returns whether disk or memory is too scarce to keep partitions that have been handed over.
+  bool is_short_of_space() const;
 
  private:
   void schedule_check(port::Tickets& tickets, Instant now, port::Outbox& out);
 
+  std::optional<wire::Usage> usage_;
   bool full_{};
   port::Ticket timer_;
   port::Ticket check_;

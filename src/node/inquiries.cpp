@@ -72,7 +72,14 @@ void InquiryDispatch::operator()(port::RingRequest&&) {
 }
 
 void InquiryDispatch::operator()(port::StatusRequest&&) {
-  auto status = make_status({rooms.ring(), members(), rooms.membership, rooms.waiting(), rooms.disk.full(),
+  auto known = members();
+  for (port::MemberInfo& member : known) {
+    if (member.self)
+      member.usage = rooms.disk.usage();
+    else if (rooms.cluster)
+      member.usage = rooms.cluster->reaches.usage_of(member.update.node, now);
+  }
+  auto status = make_status({rooms.ring(), std::move(known), rooms.membership, rooms.waiting(), rooms.disk.full(),
                              rooms.membership.breaks().repeated(now)});
   if (rooms.cluster) {
     add_change(*rooms.cluster, now, status);

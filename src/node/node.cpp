@@ -18,6 +18,11 @@ void Node::start(Instant now, port::Outbox& out) {
   if (rooms_->life != Rooms::Life::halted) rooms_->after_step(effects_before, now, out);
 }
 
+void Node::set_usage(const wire::Usage& usage) {
+  rooms_->disk.set_usage(usage);
+  if (rooms_->cluster) rooms_->cluster->reaches.set_usage(rooms_->disk.usage());
+}
+
 std::string Node::name_of(NodeId node) const {
   const auto* known = node == rooms_->boot.node ? nullptr : rooms_->membership.find(node);
   return known ? known->name : std::string();

@@ -32,6 +32,8 @@ class Node {
   void start(Instant now, port::Outbox& out);
   void step(port::Event&& event, Instant now, port::Outbox& out);
   void step(const ConfigChanged& event, Instant now, port::Outbox& out);
+  /// Records the latest measurement of this node's resources.
+  void set_usage(const wire::Usage& usage);
 
   /// What people call another node; empty where that is not known.
   std::string name_of(NodeId node) const;

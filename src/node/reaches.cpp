@@ -19,7 +19,7 @@ std::vector<NodeId> missed_by_us(const port::View& view, NodeId self) {
 void Reaches::ask(const port::View& view, NodeId self, port::Outbox& out) {
   if (view.now < next_question_) return;
   next_question_ = view.now + ask_again;
-  const wire::Reach ours{.missed = missed_by_us(view, self), .reply_wanted = true};
+  const wire::Reach ours{.missed = missed_by_us(view, self), .reply_wanted = true, .usage = usage_};
   for (const ring::Member& member : view.ring.members())
     if (member.id != self && view.peers.reachable(member.id)) out.send(member.id, ours);
 }
@@ -27,8 +27,8 @@ void Reaches::ask(const port::View& view, NodeId self, port::Outbox& out) {
 void Reaches::on_message(NodeId from, const wire::Reach& reach, const port::View& view, NodeId self,
                          port::Outbox& out) {
   if (view.ring.find(from) == nullptr) return;
-  told_[from] = {reach.missed, view.now};
-  if (reach.reply_wanted) out.send(from, wire::Reach{.missed = missed_by_us(view, self)});
+  told_[from] = {reach.missed, view.now, reach.usage};
+  if (reach.reply_wanted) out.send(from, wire::Reach{.missed = missed_by_us(view, self), .usage = usage_});
 }
 
 std::vector<port::Reach> Reaches::told(const port::View& view) const {
@@ -36,6 +36,11 @@ std::vector<port::Reach> Reaches::told(const port::View& view) const {
   for (const auto& [node, told] : told_)
     if (view.now - told.at <= valid && view.ring.find(node) != nullptr) lately.push_back({node, told.missed});
   return lately;
+}
+
+std::optional<wire::Usage> Reaches::usage_of(NodeId node, Instant now) const {
+  const auto found = told_.find(node);
+  return found != told_.end() && now - found->second.at <= valid ? found->second.usage : std::nullopt;
 }
 
 }  // namespace starling::node

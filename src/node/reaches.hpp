@@ -17,11 +17,18 @@ class Reaches {
   /// Returns the members' recent reports.
   std::vector<port::Reach> told(const port::View& view) const;
 
+  /// Sets the usage that this node reports.
+  void set_usage(const std::optional<wire::Usage>& usage) { usage_ = usage; }
+  /// Returns the usage that another member has reported in the last few seconds.
+  std::optional<wire::Usage> usage_of(NodeId node, Instant now) const;
+
  private:
   struct Told {
     std::vector<NodeId> missed;
     Instant at;
+    std::optional<wire::Usage> usage;
   };
+  std::optional<wire::Usage> usage_;
   std::map<NodeId, Told> told_;
   Instant next_question_;
 };

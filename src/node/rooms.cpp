@@ -58,6 +58,7 @@ void Rooms::after_step(std::size_t effects_before, Instant now, port::Outbox& ou
   if (!cluster) start.find_ring(*this, now, out);
   if (cluster) {
     cluster->after_step(now, out);
+    if (disk.is_short_of_space()) cluster->transfer.forgo_grace();
     stranger.after_step(*this, *cluster, now, out);
     start.take_place(*this, *cluster, now, out);
     cluster->handle_lost_peers(now, out);

@@ -104,6 +104,7 @@ struct MemberInfo {
   bool in_ring{};
   bool self{};
   bool slow_disk{};
+  std::optional<wire::Usage> usage{};  ///< only in a status, and only if the member has reported it lately
 };
 struct MembersReply {
   std::vector<MemberInfo> members;

@@ -36,7 +36,9 @@ Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, const wi
       log_(log),
       node_(node),
       random_(random.fork()),
-      data_room_(std::move(data_dir), loop.now()),
+      usage_(
+          std::move(data_dir), [&lane] { return lane.counts(); },
+          [&log](const std::string& warning) { log.warning(warning); }, loop.now()),
       streams_(loop),
       timers_(loop, *this),
       datagrams_(loop, *this),
@@ -99,6 +101,7 @@ void Driver::on_stored(port::Ticket ticket, Result<storage::Answer>&& answer) {
 }
 
 void Driver::on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall) {
+  if (std::holds_alternative<port::StatusRequest>(request)) node_.set_usage(usage_.update(loop_.now()));
   events_.emplace_back(std::in_place_type<port::ClientAsked>, token, std::move(request), wall);
 }
 
@@ -132,7 +135,7 @@ void Driver::tick() {
   links_.tick();
   clients_.tick();
   housekeeping_.tick(now);
-  data_room_.tick(now);
+  node_.set_usage(usage_.update(now));
 }
 
 /// A node that waits for an answer to one that is dropped is told that none came in time.
@@ -180,7 +183,7 @@ void Driver::add_counters(port::StatsReply& reply) const {
 
 std::vector<port::Metric> Driver::metrics() const {
   std::vector<port::Metric> metrics = machine_metrics();
-  data_room_.append_to(metrics);
+  usage_.append_to(metrics);
   clients_.requests().append_to(metrics);
   metrics.push_back(port::gauge("starling_client_connections", "Connections of clients that are open.",
                                 static_cast<double>(clients_.connections())));

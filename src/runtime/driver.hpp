@@ -8,8 +8,8 @@
 #include "gateway/gateway.hpp"
 #include "node/node.hpp"
 #include "runtime/disk/disk_thread.hpp"
-#include "runtime/disk/disk_usage.hpp"
 #include "runtime/housekeeping.hpp"
+#include "runtime/metrics/usage_monitor.hpp"
 #include "runtime/net/clients.hpp"
 #include "runtime/net/datagrams.hpp"
 #include "runtime/net/peer_links.hpp"
@@ -83,7 +83,7 @@ class Driver final : public EventSink {
   gateway::Gateway gateway_{.wall_time = wall_time,
                             .random = [this] { return random_.next(); },
                             .older_member = [this](wire::Version version) { return node_.older_member(version); }};
-  DataRoom data_room_;
+  UsageMonitor usage_;
   Histogram lateness_{bounds_of_times()};  ///< of ticks
   Instant next_tick_;
 

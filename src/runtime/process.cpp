@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
+#include <new>
 
 #include "base/ensure.hpp"
 
@@ -52,10 +53,18 @@ void keep_freed_memory() {
 #endif
 }
 
+void exit_out_of_memory() {
+  constexpr std::string_view message =
+      "kvnode: out of memory: raise the memory limit (ulimit -d, ulimit -v) and start the node again\n";
+  (void)!write(STDERR_FILENO, message.data(), message.size());
+  _exit(1);
+}
+
 }  // namespace
 
 void prepare_process() {
   keep_freed_memory();
+  std::set_new_handler(exit_out_of_memory);
   std::signal(SIGPIPE, SIG_IGN);
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) return;

@@ -16,6 +16,7 @@
 #include "runtime/process.hpp"
 #include "runtime/start_job.hpp"
 #include "storage/boot.hpp"
+#include "storage/disk_space.hpp"
 #include "storage/shard.hpp"
 
 namespace starling::runtime {
@@ -55,6 +56,14 @@ node::Config node_config(const Settings& settings, const Endpoints& endpoints, s
           .repair = {.interval = settings.repair.interval,
                      .rate = settings.repair.rate_bytes,
                      .scrub_period = settings.scrub.period}};
+}
+
+/// Names a lack of inodes, which the system reports as a lack of space.
+Error with_inode_advice(Error error, const Settings& settings) {
+  const auto disk = storage::measure_disk(settings.node.data_dir);
+  if (disk && disk->out_of_inodes && !error.message.contains("inodes"))
+    error.message += ". The disk has no free inodes: remove unused files from its file system";
+  return error;
 }
 
 void report_boot(const storage::BootRecord& boot, bool left_alone, Log& log) {
@@ -199,7 +208,7 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
   const Endpoints& endpoints = **found;
   Random random = seeded_random();
   auto opened = open_storage(settings, random);
-  if (!opened) return std::unexpected(opened.error());
+  if (!opened) return std::unexpected(with_inode_advice(opened.error(), settings));
   auto& [engine, boot, left_alone] = *opened;
   const Cache cache = cache_of(settings);
   auto shard = storage::Shard::open(

@@ -209,6 +209,10 @@ struct SaveRecord {
 /// `disk_full` while the disk has no room for what makes the data grow. Counts as a read.
 struct LookForRoom {};
 
+/// The message of the `disk_full` error that refuses a new key for lack of memory. Other writes still succeed.
+inline constexpr const char* index_full_message =
+    "the node has no memory for new keys: delete keys, add nodes, or restart it with more memory";
+
 struct Done {};
 
 /// No alias: what copies, moves and destroys any kind is compiled in commands.cpp alone: a third less to build.

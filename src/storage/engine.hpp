@@ -26,6 +26,18 @@ struct EngineStats {
   std::uint64_t checkpoints{};
 };
 
+/// The size of an engine's in-memory index. All zeros if it has none.
+struct IndexUsage {
+  std::uint64_t rows{};
+  std::uint64_t entries{};   ///< rows, hints, states and records
+  std::uint64_t capacity{};  ///< entries at which clients' new keys are refused; 0: unlimited
+
+  bool admits_put() const { return capacity == 0 || entries < capacity; }
+  /// Allows an eighth more for writes that are already issued. A replica that misses one keeps tombstones from being
+  /// reaped, and then deletes free no memory.
+  bool admits_replication() const { return capacity == 0 || entries < capacity + capacity / 8; }
+};
+
 /// Ordered rows, partition states and small named records, with transactions: all that a shard
 /// needs of a disk. An engine knows no siblings and no contexts; it keeps bytes.
 ///
@@ -134,6 +146,7 @@ class Engine {
   /// Reads everything and looks for damage. A crash is no reason to: it takes as long as there is data.
   virtual Result<> check() = 0;
   virtual EngineStats stats() const = 0;
+  virtual IndexUsage index_usage() const { return {}; }
 };
 
 }  // namespace starling::storage

@@ -65,6 +65,8 @@ class Shard {
   bool poisoned() const { return poison_.has_value(); }
   /// Those that are built, for mark_clean_stop(): what is committed after that they know nothing of.
   KeptTrees trees() const;
+  /// Estimates the live keys, chunks included, without reading the disk. Lags while Merkle trees are being built.
+  std::uint64_t count_keys() const;
 
  private:
   /// The outer failure is the engine's and ends the batch, the inner one is the command's own.
@@ -167,6 +169,7 @@ class Shard {
   Result<bool> recover_row(const ring::Key& key, Result<causal::Object> object, const causal::Seen& before,
                            causal::Seen& shown);
   Result<std::vector<Found>> find_spent(PartitionIndex& index);
+  bool admits_hint() const { return hints_total_ < hints_max_ && engine_->index_usage().admits_put(); }
   Result<KeptHint> keep_hint(const Engine::Hint& hint);
   Result<> add_hint(const Engine::Hint& hint);
   Outcome<Answer> add_payload(const Engine::Hint& hint, causal::Object payload);

@@ -47,7 +47,7 @@ Result<> Shard::load_payload_dots() {
 // --- Keeping ----------------------------------------------------------------------------------
 
 Result<KeptHint> Shard::keep_hint(const Engine::Hint& hint) {
-  if (hints_total_ >= hints_max_) return KeptHint{hint.target, hint.partition, false};
+  if (!admits_hint()) return KeptHint{hint.target, hint.partition, false};
   if (auto added = add_hint(hint); !added) return std::unexpected(std::move(added.error()));
   return KeptHint{hint.target, hint.partition, true};
 }
@@ -89,8 +89,8 @@ Shard::Outcome<Answer> Shard::execute(const KeepPayload& keep) {
   if (!payload) return Result<Answer>(std::unexpected(std::move(payload.error())));
   if (!causal::can_follow(*payload, {}, {}))
     return Result<Answer>(fail(ErrorCode::malformed, "a payload without its values"));
-  if (hints_total_ >= hints_max_)
-    return Result<Answer>(fail(ErrorCode::overloaded, "this node has reached handoff.max_hints"));
+  if (!admits_hint())
+    return Result<Answer>(fail(ErrorCode::overloaded, "this node has reached handoff.max_hints or its memory limit"));
   return add_payload({keep.target, keep.key, keep.partition}, *std::move(payload));
 }
 

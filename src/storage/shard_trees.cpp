@@ -17,6 +17,18 @@ KeptTrees Shard::trees() const {
   return trees;
 }
 
+std::uint64_t Shard::count_keys() const {
+  std::uint64_t values = 0;
+  std::uint64_t tombstones = 0;
+  for (const Slot& slot : slots_) {
+    if (!slot.index) continue;
+    values += slot.index->tree().live();
+    tombstones += slot.index->tree().spent();
+  }
+  const std::uint64_t indexed = engine_->index_usage().rows;
+  return indexed == 0 ? values : indexed - std::min(indexed, tombstones);
+}
+
 Shard::Outcome<Answer> Shard::execute(const Survey& survey) {
   SurveyAnswer answer;
   answer.partitions.reserve(survey.partitions.size());

@@ -39,6 +39,8 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
   auto& [object, exists] = **stored;
+  if (!exists && !put.sibling.tombstone && !engine_->index_usage().admits_put())
+    return Result<Answer>(fail(ErrorCode::disk_full, index_full_message));
   if (auto room = check_put(object, put); !room) return Result<Answer>(std::unexpected(std::move(room.error())));
 
   const Place place = place_of(put.partition, put.key, object, exists);
@@ -125,6 +127,8 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   if (!found) return std::unexpected(std::move(found.error()));
   if (!*found) return Result<MergeAnswer>(std::unexpected(std::move(found->error())));
   auto& [stored, exists] = **found;
+  if (!exists && object.live() && !engine_->index_usage().admits_replication())
+    return Result<MergeAnswer>(fail(ErrorCode::disk_full, index_full_message));
   if (auto can = check_join(stored, slot(partition).state.seen(), object); !can)
     return Result<MergeAnswer>(std::unexpected(std::move(can.error())));
 

@@ -44,7 +44,7 @@ class Transfer {
   void start_over(const std::vector<PartitionId>& partitions, const View& view, port::Outbox& out);
   /// What a former owner has and we do not. Told once.
   std::optional<Heir::Lacking> take_lacking() { return heir_.take_lacking(); }
-  /// This node is a stranger here who would like to come back.
+  /// Drops handed-over partitions without waiting, until the next ring.
   void forgo_grace() { leftovers_.forgo_grace(); }
 
   const Arrivals& arrivals() const { return arrivals_; }

@@ -166,8 +166,12 @@ auto fields(Of<StreamAck> auto& m) { return std::tie(m.sequence); }
 constexpr MessageKind kind(Type<PushPull>) { return {20, "push_pull"}; }
 auto fields(Of<PushPull> auto& m) { return std::tie(m.reply_wanted, m.epoch, m.members); }
 
+auto fields(Of<Usage> auto& m) {
+  return std::tie(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
+                  m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes);
+}
 constexpr MessageKind kind(Type<Reach>) { return {44, "reach", 2}; }
-auto fields(Of<Reach> auto& m) { return std::tie(m.missed, m.reply_wanted); }
+auto fields(Of<Reach> auto& m) { return list(m.missed, m.reply_wanted, since(3, m.usage)); }
 
 constexpr MessageKind kind(Type<CommitLatency>) { return {45, "commit_latency", 3}; }
 auto fields(Of<CommitLatency> auto& m) { return std::tie(m.mean, m.slow, m.reply_wanted); }

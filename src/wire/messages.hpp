@@ -16,6 +16,7 @@
 #include "wire/repair_messages.hpp"
 #include "wire/request.hpp"
 #include "wire/topology_messages.hpp"
+#include "wire/usage.hpp"
 #include "wire/version.hpp"
 
 /// Every message between nodes, as plain values. Requests name themselves by an id that their
@@ -247,6 +248,7 @@ struct PushPull {
 struct Reach {
   std::vector<NodeId> missed;
   bool reply_wanted{};
+  std::optional<Usage> usage{};  ///< of the sender
   friend bool operator==(const Reach&, const Reach&) = default;
 };
 /// The sender's recent commit latency (node/slow_disks.hpp).

@@ -11,6 +11,7 @@ namespace starling::wire {
 /// 2: gossip says what each member runs; an object that is too large for a message goes in parts (causal/parts.hpp);
 /// nodes tell each other whom they do not reach.
 /// 3: nodes compare their commit latencies; request ids are bound to their writes (causal/retry.hpp).
+/// Nodes report their resource usage.
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
 inline constexpr Version newest_version = 3;

@@ -159,7 +159,8 @@ class OneNode(harness.SystemTest):
 
     def test_status_and_ring_tell_how_the_cluster_is(self):
         self.assertTrue(self.cli.text("status").startswith("All is well.\n"))
-        self.assertEqual(self.cli.text("cluster", "status"), self.cli.text("status"))
+        self.assertEqual(self.cli.text("cluster", "status").split("KEYS")[0], self.cli.text("status").split("KEYS")[0])
+        self.assertRegex(self.cli.text("status"), r"KEYS +DISK USED +DISK FREE +MEMORY +UPTIME\n\S+ +\d+ ")
         self.assertEqual(self.cli.json("status")["partitions_below_quorum"], 0)
         ring = self.cli.json("ring")
         self.assertEqual((len(ring["members"]), len(ring["assignment"])), (1, 256))

@@ -33,6 +33,17 @@ class LogEngine(harness.SystemTest):
     def test_a_node_says_where_sending_before_the_sync_has_no_effect(self):
         self.lone_node(storage__engine="sqlite", storage__send_before_sync="true").wait_for("has no effect")
 
+    def test_the_status_shows_the_usage_of_every_node(self) -> None:
+        with self.cluster(storage__engine="log")[0].connect() as client:
+            def usage(field: bytes) -> list[int]:
+                return [member.get(b"usage", {}).get(field, 0) for member in client.call("cluster.status")[b"members"]]
+
+            for key in range(10):
+                client.put(f"key{key}", "value")
+            self.wait_until(lambda: usage(b"keys") == [10, 10, 10])
+            for field in b"data_bytes", b"disk_free_bytes", b"memory_bytes", b"index_capacity", b"uptime_seconds":
+                self.wait_until(lambda: all(usage(field)))
+
     def kill_and_stop(self, nodes):
         load = Workload(nodes, connections=8)
         for life in range(6):

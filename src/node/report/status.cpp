@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <map>
 
+#include "node/report/usage_problems.hpp"
+
 namespace starling::node {
 
 namespace {
@@ -139,9 +141,12 @@ std::vector<port::MemberInfo> list_members(const std::vector<wire::MemberUpdate>
 port::StatusReply make_status(StatusSource source) {
   port::StatusReply status{.ready = source.waiting.empty()};
   if (!source.waiting.empty()) status.problems.push_back({"this node does not serve yet", source.waiting});
-  if (source.disk_full)
-    status.problems.push_back({"the disk of this node is full: it refuses writes; reads and deletes still work",
-                               "enlarge the disk, free space on it, or delete keys; writes resume within seconds"});
+  for (const auto& member : source.members) {
+    const wire::Usage usage = member.usage.value_or(wire::Usage{.disk_full = member.self && source.disk_full});
+    const std::string name = member.self ? "this node" : title(member.update);
+    for (const auto& problem : {disk_problem(usage, name), memory_problem(usage, name)})
+      if (problem) status.problems.push_back(*problem);
+  }
   if (source.ring) {
     status.cluster = source.ring->cluster();
     status.epoch = source.ring->epoch();

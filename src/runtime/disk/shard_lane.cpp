@@ -21,6 +21,8 @@ std::vector<Result<storage::Answer>> ShardLane::run(std::span<storage::Command> 
   if (unsynced && sending_ == storage::Sending::before_sync) unsynced(storage::unsynced_puts(commands, answers));
   running_ = {};
   shard_.sync(answers);
+  index_entries_ = engine_.index_usage().entries;
+  if (keys_wanted_.exchange(false)) keys_ = shard_.count_keys();
   is_at_work_ = false;
   return answers;
 }
@@ -43,6 +45,14 @@ Result<bool> ShardLane::maintain(storage::Engine::Pace pace) {
   is_at_work_ = false;
   if (!kept) return std::unexpected(std::move(kept.error()));
   return engine_.has_chores();
+}
+
+ShardLane::Counts ShardLane::counts() {
+  if (const auto inside = try_enter())
+    keys_ = shard_.count_keys();
+  else
+    keys_wanted_ = true;
+  return {.keys = keys_, .index_entries = index_entries_, .index_capacity = index_capacity_};
 }
 
 }  // namespace starling::runtime

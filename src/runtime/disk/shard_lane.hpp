@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <mutex>
 #include <span>
@@ -47,6 +48,14 @@ class ShardLane {
   /// A step of housekeeping. True: there is more to do.
   Result<bool> maintain(storage::Engine::Pace pace);
 
+  struct Counts {
+    std::uint64_t keys{};
+    std::uint64_t index_entries{};
+    std::uint64_t index_capacity{};
+  };
+  /// Never waits. While the disk thread is inside, `keys` dates from the previous call.
+  Counts counts();
+
  private:
   Result<> wait_outside(const std::function<Result<>()>& wait);
 
@@ -54,6 +63,10 @@ class ShardLane {
   storage::Engine& engine_;
   storage::Shard& shard_;
   storage::Sending sending_;
+  std::uint64_t index_capacity_ = engine_.index_usage().capacity;
+  std::atomic<std::uint64_t> index_entries_ = engine_.index_usage().entries;
+  std::atomic<std::uint64_t> keys_{};
+  std::atomic<bool> keys_wanted_{};
   bool is_at_work_{};                          ///< the disk thread is; a start and a stop commit without the lane
   std::span<const storage::Command> running_;  ///< while they are executed and written
 };

@@ -58,6 +58,11 @@ Cache cache_of(const Settings& settings, std::uint64_t memory) {
   return {settings.storage.cache_bytes.value_or(std::max(memory / 8 / mebibyte * mebibyte, mebibyte))};
 }
 
+std::uint64_t log_memory_of(const Settings& settings, std::uint64_t memory) {
+  const std::uint64_t rest = memory / 4 + (56ULL << 20) + cache_of(settings, memory).digest_bytes();
+  return std::max(memory - std::min(memory, rest), memory / 8);
+}
+
 storage::SqliteOptions sqlite_options(const Settings& settings) {
   return {.directory = settings.node.data_dir,
           .durability = settings.storage.durability,
@@ -74,7 +79,8 @@ storage::LogEngineOptions log_options(const Settings& settings, std::uint64_t se
           .cache_bytes = cache_of(settings).engine_bytes(),
           .open_files_max = descriptors_for_log(descriptors_max(), ClientLimits{}.connections_max),
           .reserve_bytes = reserve_bytes,
-          .seed = seed};
+          .seed = seed,
+          .memory_bytes = log_memory_of(settings)};
 }
 
 }  // namespace starling::runtime

@@ -29,6 +29,8 @@ struct Cache {
 };
 /// Returns the cache size for a node that may use `memory` bytes.
 Cache cache_of(const Settings& settings, std::uint64_t memory = memory_max());
+/// Returns the memory for the log's index and cache. The rest is for digests, requests, stacks and the allocator.
+std::uint64_t log_memory_of(const Settings& settings, std::uint64_t memory = memory_max());
 
 storage::SqliteOptions sqlite_options(const Settings& settings);
 /// Returns the log engine's options. Clients must not be able to guess `seed`.

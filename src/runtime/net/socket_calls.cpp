@@ -1,6 +1,7 @@
 #include "runtime/net/socket_calls.hpp"
 
 #include <liburing.h>
+#include <sched.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -61,14 +62,19 @@ void SocketCalls::make(std::span<SocketCall> calls) {
       io_uring_prep_recv(entry, call.socket, call.data, call.size, flags);
     io_uring_sqe_set_data(entry, &call);
   }
-  for (std::size_t done = 0; done < calls.size();) {
-    // A signal may interrupt the wait. Submitted calls stay queued, and the next iteration awaits them.
-    io_uring_submit_and_wait(ring, static_cast<unsigned>(calls.size() - done));
-    for (io_uring_cqe* completion = nullptr; io_uring_peek_cqe(ring, &completion) == 0; ++done) {
-      static_cast<SocketCall*>(io_uring_cqe_get_data(completion))->result = completion->res;
-      io_uring_cqe_seen(ring, completion);
-    }
+  // The kernel takes calls in order. If it leaves any, the ring is given up for plain system calls.
+  io_uring_submit_and_wait(ring, static_cast<unsigned>(calls.size()));
+  const std::size_t submitted = calls.size() - io_uring_sq_ready(ring);
+  for (std::size_t done = 0; done < submitted; ++done) {
+    io_uring_cqe* completion = nullptr;
+    // These calls never block, so they complete even if waiting fails.
+    while (io_uring_wait_cqe(ring, &completion) != 0) sched_yield();
+    static_cast<SocketCall*>(io_uring_cqe_get_data(completion))->result = completion->res;
+    io_uring_cqe_seen(ring, completion);
   }
+  if (submitted == calls.size()) return;
+  ring_.reset();
+  make(calls.subspan(submitted));
 }
 
 }  // namespace starling::runtime

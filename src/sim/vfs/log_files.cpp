@@ -33,6 +33,7 @@ class OpenLogFile final : public storage::log::File {
     if (is_dead()) return failed();
     const auto mishap = mount_.begin(Call::write);
     if (mishap) bytes = bytes.substr(0, bytes.size() / 2);
+    if (mount_.copy_on_write && mount_.files().bytes() + bytes.size() > mount_.capacity) return full();
     const bool fits = mount_.cut_to_what_fits(bytes, at, file());
     if (!bytes.empty()) file().write(at, bytes);
     if (!mishap) return fits ? Result<>{} : full();
@@ -81,6 +82,7 @@ Result<std::vector<std::string>> LogFiles::names() {
 Result<std::unique_ptr<storage::log::File>> LogFiles::open(const std::string& name) {
   if (auto begun = begin(Call::open); !begun) return std::unexpected(std::move(begun.error()));
   const auto there = mount_.files().find(name);
+  if (!there && space().out_of_inodes) return full();
   return std::make_unique<OpenLogFile>(mount_, there ? *there : mount_.files().create(name));
 }
 
@@ -102,6 +104,12 @@ Result<> LogFiles::sync_names() {
   mount_.files().sync_names();
   mount_.files().forget_nameless();
   return {};
+}
+
+storage::DiskSpace LogFiles::space() {
+  const std::uint64_t capacity = std::min(mount_.capacity, storage::unlimited_space.free_bytes);
+  return {.free_bytes = capacity - std::min(capacity, mount_.files().bytes()),
+          .out_of_inodes = mount_.files().names().size() >= mount_.inodes};
 }
 
 }  // namespace starling::sim::vfs

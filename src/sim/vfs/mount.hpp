@@ -43,6 +43,9 @@ class Mount {
 
   /// So many bytes fit on the disk; what is there stays.
   std::uint64_t capacity = ~std::uint64_t{0};
+  /// For the log engine: the most files, and whether overwriting needs free space, as on btrfs.
+  std::uint64_t inodes = ~std::uint64_t{0};
+  bool copy_on_write = false;
   /// In the moment before each call.
   std::function<void()> on_call;
 

@@ -15,8 +15,8 @@ namespace {
 constexpr TableId own_table{.kind = TableId::Kind::own};
 constexpr SlotId oldest_slot{};
 
-/// Bytes scanned per transaction.
-constexpr std::uint64_t piece_bytes = 256 * 1024;
+/// Returns the bytes to scan per transaction. A segment overruns its size by its last frame, and must fit the reserve.
+std::uint64_t piece_bytes(const Log& log) { return std::min<std::uint64_t>(256 * 1024, log.segment_bytes() / 4); }
 
 Bytes encode_oldest(std::uint32_t segment) {
   ByteWriter out(varint_bytes_max);
@@ -63,7 +63,7 @@ Result<bool> Compactor::compact(std::uint64_t bytes) {
     const std::uint32_t segment = log.oldest();
     if (segment == log.newest()) return false;
     if (std::exchange(segment_, segment) != segment) offset_ = head_bytes;
-    const auto reached = move_piece(segment, std::min(left, piece_bytes));
+    const auto reached = move_piece(segment, std::min(left, piece_bytes(log)));
     if (!reached) return std::unexpected(reached.error());
     left -= std::min<std::uint64_t>(left, std::max<std::uint64_t>(*reached - offset_, head_bytes));
     offset_ = *reached;
@@ -83,6 +83,8 @@ Result<std::uint32_t> Compactor::move_piece(std::uint32_t segment, std::uint64_t
   auto done = store_.begin();
   while (done && at < log.end_of(segment) && at - offset_ < bytes) {
     const auto frame = log.read_frame(segment, at);
+    // A large frame is copied on its own. Otherwise it would grow with every pass.
+    if (frame && at != offset_ && frame->next - at > piece_bytes(log)) break;
     done = frame ? move(*frame, segment, at) : std::unexpected(frame.error());
     if (done) at = frame->next;
   }

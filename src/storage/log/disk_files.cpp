@@ -131,6 +131,7 @@ class DiskFiles final : public Files {
   }
 
   Result<> sync_names() override { return sync_directory(directory_); }
+  DiskSpace space() override { return measure_disk(directory_).value_or(unlimited_space); }
 
  private:
   Descriptor lock_;  ///< of a file that is there for nothing else

@@ -9,6 +9,7 @@
 
 #include "base/bytes.hpp"
 #include "base/error.hpp"
+#include "storage/disk_space.hpp"
 #include "storage/reserve.hpp"
 
 namespace starling::storage::log {
@@ -39,6 +40,7 @@ class Files {
   virtual Result<> rename(const std::string& from, const std::string& to) = 0;
   /// Which names there are is on the disk.
   virtual Result<> sync_names() = 0;
+  virtual DiskSpace space() { return unlimited_space; }
 };
 
 /// All that a file holds.

@@ -7,47 +7,58 @@
 
 namespace starling::storage::log {
 
-/// Keeps the log short, and room on the disk, so that it can go on and be made smaller once the disk is full.
+/// Schedules compaction by the garbage in the log and the free space on the disk, and handles a full disk.
 ///
-/// - Ordinary writes leave the spare room alone. The first one that finds no other room is refused, and so are all that
-///   come, until check() has found room again.
-/// - What makes room writes into the spare room, and cleaning gets that back.
+/// Once a write finds the disk full, ordinary transactions are refused until check() finds free space. Deletes and
+/// compaction write into the reserve meanwhile, and compaction refills it.
 class FreeSpace {
  public:
-  /// `spare_bytes`: held on the disk when it is full; 0: none.
-  FreeSpace(Store& store, std::uint64_t segment_bytes, std::uint64_t spare_bytes);
+  FreeSpace(Store& store, std::uint64_t segment_bytes, std::uint64_t reserve_bytes);
 
-  /// Before an ordinary transaction.
+  /// Admits an ordinary transaction, or returns `disk_full`.
   Result<> may_grow();
-  /// Before one that makes room.
+  /// Admits a transaction that may use the reserve.
   Result<> use_reserve();
   Result<> begin();
   Result<> commit();
 
   bool is_full() const { return full_; }
+  /// Returns `disk_full` if the disk is still full after a bounded amount of compaction.
   Result<> check();
+  /// Runs one step of compaction if one is due.
   Result<> maintain(Engine::Pace pace);
-  /// The last maintain() has cleaned a part of the log, which is still too long.
-  bool is_compacting() const { return has_cleaned_ && too_long(); }
+  /// Returns whether the last step made progress and another is due.
+  bool is_compacting() const { return progressed_ && (full_ ? is_in_pass() : garbage() > garbage_allowed()); }
+  /// Returns by how much the log can grow without using the reserve.
+  std::uint64_t free_bytes() const;
 
  private:
-  void on_full();
-  Result<bool> compact(std::uint64_t bytes);
   std::uint64_t garbage() const { return store_.log().bytes() - store_.live_bytes(); }
-  std::uint64_t garbage_allowed() const { return store_.live_bytes() / 2 + 2 * segment_bytes_; }
-  bool too_long() const { return garbage() > garbage_allowed(); }
-  /// The cleaner has not kept up with the writes. Only then does it delay them: its work is spread evenly over them.
-  bool is_behind() const { return garbage() > garbage_allowed() + cleaner_.passed(); }
+  std::uint64_t garbage_allowed() const;
+  std::uint64_t headroom() const;
+  void measure();
+  Result<> keep_up(std::uint64_t written, Engine::Pace pace);
+
+  void on_full();
+  std::unexpected<Error> refusal() const;
+  Result<> resume_writes();
+  bool is_in_pass() const { return store_.log().oldest() <= pass_end_; }
+  Result<> reclaim();
+  Result<> restore_reserve(std::uint64_t written);
   bool hold(std::uint64_t bytes);
+  Result<> compact(std::uint64_t bytes);
 
   Store& store_;
-  Compactor cleaner_;
+  Compactor compactor_;
   std::uint64_t segment_bytes_;
-  std::uint64_t spare_bytes_;
-  std::uint64_t written_{};  ///< since the log was cleaned
-  bool has_cleaned_{};
+  std::uint64_t reserve_bytes_;
+  std::uint64_t capacity_{};     ///< size that the log can reach on this disk
+  std::uint64_t measured_at_{};  ///< Log::written() when `capacity_` was measured
+  std::uint64_t written_{};      ///< bytes committed since the last maintain()
+  std::uint32_t pass_end_{};     ///< last segment of the compaction pass on a full disk
+  bool progressed_{};
   bool full_{};
-  bool check_due_{};
+  bool check_due_{};  ///< space may have been freed since the last check()
 };
 
 }  // namespace starling::storage::log

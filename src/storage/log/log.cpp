@@ -62,7 +62,7 @@ Result<> Log::secure_end() {
   if (auto file = open_file(segment); !file) return std::unexpected(std::move(file.error()));
   Bytes bytes(std::min<std::uint64_t>(segment.end, segment.file_bytes) - proven_, '\0');
   auto done = segment.file->read(proven_, bytes);
-  if (done) done = segment.file->write(proven_, bytes);
+  if (done) done = retry_with_space(bytes.size(), [&] { return segment.file->write(proven_, bytes); });
   if (done) done = sync();
   if (done) done = files_->sync_names();
   return done;
@@ -71,7 +71,10 @@ Result<> Log::secure_end() {
 // --- Writing ----------------------------------------------------------------------------------
 
 Result<> Log::prepare() {
-  if (segments_.rbegin()->second.end < options_.segment_bytes) return {};
+  const std::uint32_t end = next().offset;
+  if (end < options_.segment_bytes) return {};
+  // Without an inode for a new segment, deletes and compaction extend the current one.
+  if (uses_reserve_ && end < 3 * options_.segment_bytes && free_.empty() && disk_space().out_of_inodes) return {};
   if (auto synced = sync(); !synced) return synced;
   return create(newest() + 1);
 }
@@ -83,9 +86,13 @@ Result<> Log::create(std::uint32_t number) {
                   .end = head_bytes};
   const Bytes head = encode_head(segment.head);
   make_room_for_file();
-  auto file = create_file(segment.head, head);
-  if (!file) return std::unexpected(std::move(file.error()));
-  segment.file = *std::move(file);
+  auto created = retry_with_space(head.size(), [&]() -> Result<> {
+    auto file = create_file(segment.head, head);
+    if (!file) return std::unexpected(std::move(file.error()));
+    segment.file = *std::move(file);
+    return {};
+  });
+  if (!created) return created;
   const auto size = segment.file->size();
   if (!size) return std::unexpected(size.error());
   segment.file_bytes = *size;
@@ -109,7 +116,9 @@ Result<std::unique_ptr<File>> Log::create_file(const Head& head, BytesView bytes
   auto done = is_new ? Result<>{} : wait_for(sync_names);
   auto file = done ? files_->open(is_new ? name : free_.back()) : std::unexpected(done.error());
   if (!file) return file;
-  done = is_new ? retry_with_space(bytes.size(), [&] { return (*file)->write(0, bytes); }) : (*file)->write(0, bytes);
+  // The old segment's last frame may have overrun further than the new one's will, which would waste the difference.
+  if (!is_new) done = wait_for([&] { return (*file)->truncate(options_.segment_bytes); });
+  if (done) done = (*file)->write(0, bytes);
   if (done) done = wait_for([&] { return (*file)->sync(); });
   if (done && !is_new) done = files_->rename(free_.back(), name);
   if (done && !is_new) free_.pop_back();
@@ -358,9 +367,15 @@ Result<bool> Log::keep_free(std::uint32_t segment, std::uint64_t file_bytes) {
     return false;
   const std::string name = name_of(free_prefix, segment);
   if (auto renamed = files_->rename(name_of(segment_prefix, segment), name); !renamed)
-    return std::unexpected(std::move(renamed.error()));
+    return renamed.error().code == ErrorCode::disk_full ? Result<bool>(false) : std::unexpected(renamed.error());
   free_.push_back(name);
   return true;
+}
+
+std::uint64_t Log::recycled_bytes() const {
+  if (segments_.empty()) return 0;
+  const Segment& last = segments_.rbegin()->second;
+  return free_.size() * options_.segment_bytes + last.file_bytes - std::min<std::uint64_t>(last.file_bytes, last.end);
 }
 
 Result<bool> Log::remove_free() {

@@ -106,6 +106,11 @@ class Log {
   /// That a start now would read at most, were nothing more saved than when this log was opened.
   std::uint64_t written() const { return written_; }
 
+  std::uint64_t segment_bytes() const { return options_.segment_bytes; }
+  void set_cache_bytes(std::uint64_t bytes) { cache_.resize(bytes); }
+  DiskSpace disk_space() const { return files_->space(); }
+  /// Returns the space that the log's files already hold for future frames.
+  std::uint64_t recycled_bytes() const;
   Reserve& reserve() { return reserve_; }
   /// Removes files that are kept for the next segments. False if there are none.
   Result<bool> remove_free();
@@ -126,6 +131,7 @@ class Log {
   Result<> read_file(const Place& place, Bytes& to);
   Result<> load_into_cache(Place piece);
   Result<> open_reserve();
+  /// Calls `act` until it finds disk space, releasing recycled files and then, if allowed, the reserve.
   template <class Act>
   Result<> retry_with_space(std::uint64_t bytes, const Act& act);
 

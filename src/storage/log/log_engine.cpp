@@ -35,6 +35,11 @@ constexpr std::uint64_t written_for_a_slot = 100;
 /// Log bytes per saved slot during a save under load. Saving at full speed would delay requests.
 constexpr std::uint64_t written_while_a_slot_is_saved = 20;
 
+/// Approximate size of a slot in the saved index.
+constexpr std::uint64_t saved_slot_bytes = 20;
+/// Memory budgeted per slot: 50 bytes with half-full leaves and Merkle trees, plus IndexUsage's margin for replicas.
+constexpr std::uint64_t slot_memory_bytes = 56;
+
 /// The row of a hint: its partition, then the payload.
 Bytes encode_hint(PartitionId partition, BytesView payload) {
   ByteWriter out(varint_bytes_max + payload.size());
@@ -58,10 +63,19 @@ HintRow decode_hint(BytesView row) {
 struct LogEngine::State {
   std::unique_ptr<log::Store> store;
   log::FreeSpace space;
-  Durability durability;
-  std::uint64_t segment_bytes;
+  LogEngineOptions options;
   Bytes entry;  ///< read last
   std::uint64_t commits{};
+
+  /// Returns whether a saved index would leave at least half of the free space.
+  bool has_space_for_index() const { return space.free_bytes() / 2 >= store->count_slots() * saved_slot_bytes; }
+
+  /// Limits the cache to the memory that the index leaves.
+  void fit_cache() {
+    if (options.memory_bytes == 0) return;
+    const std::uint64_t index_bytes = std::min(options.memory_bytes, store->count_slots() * slot_memory_bytes);
+    store->log().set_cache_bytes(std::min(options.cache_bytes, options.memory_bytes - index_bytes));
+  }
 
   Result<> put(TableId table, const ring::Key& key, BytesView row) {
     const auto found = store->find(table, key, entry);
@@ -82,8 +96,8 @@ Result<std::unique_ptr<LogEngine>> LogEngine::open(std::unique_ptr<log::Files> f
   if (!store) return std::unexpected(std::move(store.error()));
   if (auto resumed = log::Compactor(**store).resume(); !resumed) return std::unexpected(std::move(resumed.error()));
   log::FreeSpace space(**store, options.segment_bytes, options.reserve_bytes);
-  return std::unique_ptr<LogEngine>(new LogEngine(
-      std::unique_ptr<State>(new State{*std::move(store), space, options.durability, options.segment_bytes})));
+  return std::unique_ptr<LogEngine>(
+      new LogEngine(std::unique_ptr<State>(new State{*std::move(store), space, options})));
 }
 
 Result<std::unique_ptr<LogEngine>> LogEngine::open_damaged(std::unique_ptr<log::Files> files,
@@ -92,8 +106,8 @@ Result<std::unique_ptr<LogEngine>> LogEngine::open_damaged(std::unique_ptr<log::
       std::move(files), {.segment_bytes = options.segment_bytes, .open_files_max = options.open_files_max});
   if (!store) return std::unexpected(std::move(store.error()));
   log::FreeSpace space(**store, options.segment_bytes, 0);
-  return std::unique_ptr<LogEngine>(new LogEngine(
-      std::unique_ptr<State>(new State{*std::move(store), space, options.durability, options.segment_bytes})));
+  return std::unique_ptr<LogEngine>(
+      new LogEngine(std::unique_ptr<State>(new State{*std::move(store), space, options})));
 }
 
 LogEngine::LogEngine(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -110,7 +124,7 @@ LogEngine::~LogEngine() {
   };
   // An index that is being saved lacks what was written since it was begun.
   if (store.saves_index() && !save_all()) return;
-  if (store.unsaved_bytes() > 0) save_all();
+  if (store.unsaved_bytes() > 0 && state_->has_space_for_index()) save_all();
 }
 
 // --- Transactions -----------------------------------------------------------------------------
@@ -133,7 +147,7 @@ Result<> LogEngine::commit() {
 Result<> LogEngine::commit_unsynced() { return state_->space.commit(); }
 
 Result<> LogEngine::sync() {
-  auto synced = state_->durability == Durability::full ? state_->store->sync() : Result<>{};
+  auto synced = state_->options.durability == Durability::full ? state_->store->sync() : Result<>{};
   if (synced) ++state_->commits;
   return synced;
 }
@@ -263,24 +277,31 @@ Result<> LogEngine::look_for_room() { return state_->space.check(); }
 /// an eighth, because recovery replays them quickly.
 Result<> LogEngine::maintain(Pace pace) {
   log::Store& store = *state_->store;
+  state_->fit_cache();
   auto kept = state_->space.is_full() ? store.give_up_saving() : Result<>{};
   if (kept) kept = state_->space.maintain(pace);
   if (kept) kept = pace == Pace::idle ? store.sync() : store.log().prepare_memory();
-  if (!kept || state_->space.is_full()) return kept;
+  if (!kept) return kept;
+  if (state_->space.is_full()) return store.saves_index() ? Result<>{} : store.remove_stale_index();
   if (store.saves_index()) {
     const bool is_ahead = store.saved_slots() * written_while_a_slot_is_saved > store.unsaved_bytes();
     return is_ahead && pace == Pace::busy ? Result<>{} : store.save_index(slots_at_once);
   }
-  std::size_t slots = 0;
-  for (const auto& [table, index] : store.indexes()) slots += index.size();
-  const std::uint64_t few_segments = 4 * state_->segment_bytes + store.unsaved_chunk_bytes() / 8 * 7;
-  const std::uint64_t worth_it = std::max(few_segments, written_for_a_slot * slots);
+  if (!state_->has_space_for_index()) return store.remove_stale_index();
+  const std::uint64_t few_segments = 4 * state_->options.segment_bytes + store.unsaved_chunk_bytes() / 8 * 7;
+  const std::uint64_t worth_it = std::max(few_segments, written_for_a_slot * store.count_slots());
   return store.unsaved_bytes() > worth_it ? store.save_index(slots_at_once) : Result<>{};
 }
 
 bool LogEngine::has_chores() const { return state_->space.is_compacting() || state_->store->saves_index(); }
 
 Result<> LogEngine::check() { return state_->store->log().check(); }
+
+IndexUsage LogEngine::index_usage() const {
+  return {.rows = state_->store->index(rows).size(),
+          .entries = state_->store->count_slots(),
+          .capacity = state_->options.memory_bytes / slot_memory_bytes};
+}
 
 EngineStats LogEngine::stats() const {
   return {.file_bytes = state_->store->log().bytes(),

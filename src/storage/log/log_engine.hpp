@@ -16,6 +16,7 @@ struct LogEngineOptions {
   std::size_t open_files_max = 256;           ///< segment files kept open
   std::uint64_t reserve_bytes{};              ///< disk space reserved for deletes and compaction; 0: none
   std::uint64_t seed{};                       ///< random, and secret from clients
+  std::uint64_t memory_bytes{};               ///< for the index and the cache together; 0: unlimited
 };
 
 /// An append-only log with an in-memory index (docs/storage-log.md).
@@ -60,6 +61,7 @@ class LogEngine final : public Engine {
   bool has_chores() const override;
   Result<> check() override;
   EngineStats stats() const override;
+  IndexUsage index_usage() const override;
 
  private:
   struct State;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/release.hpp"
 #include "storage/log/entry.hpp"
 #include "storage/log/frame.hpp"
 
@@ -46,6 +47,13 @@ void SegmentCache::forget(std::uint32_t segment) {
   if (!copy) return;
   bytes_ -= copy.mapped().bytes();
   recycle(copy.mapped().end());
+}
+
+void SegmentCache::resize(std::uint64_t cache_bytes) {
+  if (std::exchange(options_.cache_bytes, cache_bytes) <= cache_bytes) return;
+  // A copy allocates a whole segment, however little of it is filled.
+  while (!copies_.empty() && std::max(bytes_, options_.segment_bytes) > cache_bytes) forget(copies_.begin()->first);
+  if (bytes_ + free_.capacity() > cache_bytes) release(free_);
 }
 
 char* SegmentCache::next_huge_page(std::uint32_t segment) {

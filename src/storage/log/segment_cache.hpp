@@ -30,6 +30,8 @@ class SegmentCache {
   void on_created(std::uint32_t segment, BytesView head);
   void on_appended(std::uint32_t segment, std::uint32_t offset, BytesView frame);
   void forget(std::uint32_t segment);
+  /// Changes the size limit, and frees the oldest copies beyond it.
+  void resize(std::uint64_t cache_bytes);
   /// Calls SegmentCopy::next_huge_page(). Returns null if the segment is not cached.
   char* next_huge_page(std::uint32_t segment);
 

@@ -94,6 +94,7 @@ Result<> Store::save_index(std::size_t slots) {
     if (!begun) return begun.error().code == ErrorCode::disk_full ? Result<>{} : std::unexpected(begun.error());
     index_writer_.emplace(*std::move(begun));
     saved_ = written;
+    may_have_saved_index_ = true;
     unsaved_chunk_bytes_ = 0;
   }
   const auto whole = index_writer_->step(indexes_, slots);
@@ -106,6 +107,16 @@ Result<> Store::save_index(std::size_t slots) {
 Result<> Store::give_up_saving() {
   auto writer = std::exchange(index_writer_, std::nullopt);
   return writer ? writer->give_up() : Result<>{};
+}
+
+Result<> Store::remove_stale_index() {
+  if (unsaved_bytes() < log_->bytes() || !std::exchange(may_have_saved_index_, false)) return {};
+  const auto names = files_->names();
+  if (!names) return std::unexpected(names.error());
+  for (const std::string& name : *names)
+    if (number_in(name, index_prefix))
+      if (auto removed = files_->remove(name); !removed) return removed;
+  return {};
 }
 
 // --- Changes ----------------------------------------------------------------------------------
@@ -193,6 +204,12 @@ const Index& Store::index(TableId table) const {
   static const Index empty;
   const auto found = indexes_.find(table);
   return found == indexes_.end() ? empty : found->second;
+}
+
+std::uint64_t Store::count_slots() const {
+  std::uint64_t slots = 0;
+  for (const auto& [table, table_index] : indexes_) slots += table_index.size();
+  return slots;
 }
 
 bool Store::is_in_frame(const Place& place) const {

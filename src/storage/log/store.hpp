@@ -65,6 +65,8 @@ class Store {
   Result<> save_index(std::size_t slots);
   /// Deletes a partly saved index, if any, to free its space.
   Result<> give_up_saving();
+  /// Deletes the saved index once all of the log has been rewritten, after which no start can use it.
+  Result<> remove_stale_index();
   /// Returns whether a save is in progress.
   bool saves_index() const { return index_writer_.has_value(); }
   /// Returns the progress of that save.
@@ -76,6 +78,7 @@ class Store {
 
   const Index& index(TableId table) const;
   const Indexes& indexes() const { return indexes_; }
+  std::uint64_t count_slots() const;
   Log& log() { return *log_; }
   /// Returns the total size of the entries in the indexes.
   std::uint64_t live_bytes() const { return live_bytes_; }
@@ -106,6 +109,7 @@ class Store {
   std::uint64_t unsaved_chunk_bytes_{};
   std::uint64_t live_bytes_{};
   bool is_damaged_{};
+  bool may_have_saved_index_{true};
   bool in_transaction_{};
   Bytes frame_;
   std::vector<Change> changes_;

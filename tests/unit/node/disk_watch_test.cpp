@@ -76,3 +76,19 @@ TEST_CASE_FIXTURE(Watched, "a start on a full disk is told too") {
   CHECK(notices() == 1);
   CHECK(look());
 }
+
+TEST_CASE_FIXTURE(Watched, "a full index is not reported as a full disk") {
+  answer(put, fail(ErrorCode::disk_full, storage::index_full_message));
+  CHECK_FALSE(watch.full());
+}
+
+TEST_CASE_FIXTURE(Watched, "space is short when the disk or the index is nearly full") {
+  watch.set_usage({.data_bytes = 90, .disk_free_bytes = 10});
+  CHECK(watch.is_short_of_space());
+  watch.set_usage({.index_entries = 90, .index_capacity = 100});
+  CHECK(watch.is_short_of_space());
+  watch.set_usage({.data_bytes = 50, .disk_free_bytes = 50, .index_entries = 50, .index_capacity = 100});
+  CHECK_FALSE(watch.is_short_of_space());
+  answer(put, no_room);
+  CHECK(watch.is_short_of_space());
+}

@@ -64,6 +64,20 @@ TEST_CASE_FIXTURE(Cluster, "a full disk is told, with what to do about it") {
   CHECK(says(reply, "the disk of this node is full"));
 }
 
+TEST_CASE_FIXTURE(Cluster, "another member's lack of disk space, inodes or memory is reported") {
+  const auto with = [&](const wire::Usage& usage) {
+    auto known = list_members(gossip, &*ring, {1});
+    known.back().usage = usage;
+    return make_status({&*ring, known, peers, {}});
+  };
+  CHECK(with({.data_bytes = 80, .disk_free_bytes = 20, .index_entries = 79, .index_capacity = 100}).problems.empty());
+  CHECK(says(with({.data_bytes = 95, .disk_free_bytes = 5}), "less than 10 % free"));
+  CHECK(says(with({.disk_full = true}), "the disk of node '"));
+  CHECK(says(with({.disk_full = true, .out_of_inodes = true}), "no free inodes"));
+  CHECK(says(with({.index_entries = 80, .index_capacity = 100}), "low on memory"));
+  CHECK(says(with({.index_entries = 100, .index_capacity = 100}), "no memory for new keys"));
+}
+
 TEST_CASE_FIXTURE(Cluster, "one dead node is named, and degrades its partitions without breaking a quorum") {
   lose(3, wire::MemberState::dead);
   const auto reply = status();

@@ -6,9 +6,9 @@
 #include <thread>
 
 #include "../../support/temp_directory.hpp"
-#include "runtime/disk/disk_usage.hpp"
 #include "runtime/metrics/machine_metrics.hpp"
 #include "runtime/metrics/request_metrics.hpp"
+#include "runtime/metrics/usage_monitor.hpp"
 
 using namespace starling;
 using namespace starling::runtime;
@@ -70,19 +70,21 @@ TEST_CASE("the machine is measured") {
 TEST_CASE("the data directory is measured at the start, and again every few seconds") {
   const test::TempDirectory directory;
   std::ofstream(directory.path() / "data") << std::string(1000, 'x');
-  DataRoom room(directory.path(), Instant{0s});
+  UsageMonitor monitor(
+      directory.path(), [] { return ShardLane::Counts{}; }, [](const std::string&) {}, Instant{0s});
   const auto taken = [&] {
     std::vector<port::Metric> metrics;
-    room.append_to(metrics);
+    monitor.append_to(metrics);
     CHECK(value_of(metrics, "starling_disk_free_bytes") > 0);
     return value_of(metrics, "starling_data_bytes");
   };
   CHECK(taken() == 1000);
-  std::ofstream(directory.path() / "more") << std::string(500, 'x');
-  room.tick(Instant{1s});
+  std::filesystem::create_directory(directory.path() / "log");
+  std::ofstream(directory.path() / "log/more") << std::string(500, 'x');
+  monitor.update(Instant{1s});
   CHECK(taken() == 1000);
   for (int i = 0; i < 10'000 && taken() == 1000; ++i) {
-    room.tick(Instant{6s});
+    monitor.update(Instant{6s});
     std::this_thread::sleep_for(1ms);
   }
   CHECK(taken() == 1500);

@@ -1,12 +1,17 @@
 #include "runtime/net/socket_calls.hpp"
 
 #include <doctest/doctest.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
 #include <string>
+#include <thread>
 #include <vector>
 
 using namespace starling::runtime;
@@ -72,4 +77,25 @@ TEST_CASE("a call that cannot go on says why at once, and holds up none of the o
     CHECK(some[4].result == -EBADF);
     CHECK(some[5].result == 4);
   }
+}
+
+TEST_CASE("calls fall back to plain system calls when io_uring_enter fails") {
+  SocketCalls calls;
+  Pair pair;
+  std::string sent = "ab", received(10, '\0');
+  std::array some{SocketCall{Kind::write, pair.ends[0], sent.data(), sent.size()},
+                  SocketCall{Kind::read, pair.ends[1], received.data(), received.size()}};
+  std::thread([&] {  // The filter ends with its thread.
+    sock_filter rules[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+                           BPF_JUMP(BPF_JMP | BPF_JEQ, SYS_io_uring_enter, 0, 1),
+                           BPF_STMT(BPF_RET, SECCOMP_RET_ERRNO | EPERM), BPF_STMT(BPF_RET, SECCOMP_RET_ALLOW)};
+    const sock_fprog filter{.len = 4, .filter = rules};
+    CHECK(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0);
+    CHECK(prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0);
+    calls.make(some);
+  })
+      .join();
+  CHECK(calls.way() == SocketCalls::Way::one_by_one);
+  CHECK(some[0].result == 2);
+  CHECK(some[1].result == 2);
 }

@@ -10,6 +10,18 @@
 namespace starling::cli {
 namespace {
 
+Json json_usage(const api::Usage& usage) {
+  Json json{{"keys", usage.keys},
+            {"data_bytes", usage.data_bytes},
+            {"memory_bytes", usage.memory_bytes},
+            {"memory_limit_bytes", usage.memory_limit_bytes},
+            {"index_entries", usage.index_entries},
+            {"index_capacity", usage.index_capacity},
+            {"uptime_seconds", usage.uptime_seconds}};
+  if (usage.disk_free_bytes) json["disk_free_bytes"] = *usage.disk_free_bytes;
+  return json;
+}
+
 Json json_member(const api::Member& member) {
   Json json{{"id", member.id},
             {"name", member.name},
@@ -24,6 +36,7 @@ Json json_member(const api::Member& member) {
             {"self", member.self},
             {"release", member.release}};
   if (!member.standing.empty()) json["standing"] = member.standing;
+  if (member.usage) json["usage"] = json_usage(*member.usage);
   return json;
 }
 

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <map>
+#include <thread>
 
+#include "base/words.hpp"
 #include "cli/cluster/change_words.hpp"
 #include "cli/cluster/member_words.hpp"
 #include "cli/commands.hpp"
@@ -49,6 +51,31 @@ void print_members(const std::vector<api::Member>& members, const Places& places
   }
   table.print();
   if (!former.empty()) print_line("No members any more: " + former);
+}
+
+void print_usage(const std::vector<api::Member>& members) {
+  if (std::ranges::none_of(members, [](const api::Member& member) { return member.usage.has_value(); })) return;
+  Table table({"NAME", "KEYS", "DISK USED", "DISK FREE", "MEMORY", "UPTIME"});
+  for (const api::Member& member : members) {
+    if (!member.usage) continue;
+    const api::Usage& usage = *member.usage;
+    table.add({member.name, std::to_string(usage.keys), bytes_in_words(usage.data_bytes),
+               usage.disk_free_bytes ? bytes_in_words(*usage.disk_free_bytes) : "-",
+               fmt::format("{} of {}", bytes_in_words(usage.memory_bytes), bytes_in_words(usage.memory_limit_bytes)),
+               in_words(std::chrono::seconds(usage.uptime_seconds))});
+  }
+  print_line("");
+  table.print();
+}
+
+/// Asks again for up to 0.3 s while a live member's usage is missing: the first request makes the node poll the others.
+api::Result<api::Status> status_with_usage(api::Client& client) {
+  const auto is_missing = [](const api::Member& one) { return one.in_ring && one.state == "alive" && !one.usage; };
+  for (auto pause = 10ms;; pause *= 2) {
+    api::Result<api::Status> reply = client.status();
+    if (!reply || pause > 160ms || std::ranges::none_of(reply->members, is_missing)) return reply;
+    std::this_thread::sleep_for(pause);
+  }
 }
 
 void print_json_status(const api::Status& status) {
@@ -115,6 +142,7 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   }
   print_line("");
   print_members(status.members, Places(ring));
+  print_usage(status.members);
   print_upgrade(status.members);
   print_change(status);
   for (const api::Problem& problem : status.problems) {
@@ -131,7 +159,7 @@ ExitCode status(Session& session, const StatusArguments& arguments) {
   if (!client) return report(client.error());
   if (arguments.wait)
     if (const ExitCode waited = wait_until_settled(**client); waited != ExitCode::ok) return waited;
-  api::Result<api::Status> status = (*client)->status();
+  api::Result<api::Status> status = status_with_usage(**client);
   if (!status) return report(status.error());
   std::ranges::sort(status->members, comes_before);
   if (session.settings.format == Format::json) {

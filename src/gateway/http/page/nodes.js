@@ -30,7 +30,23 @@ function dissent({ dissenting, tone }) {
   return html("small", { class: "dissent" }, `${listed(dissenting)} ${dissenting.length === 1 ? one : many} it`);
 }
 
+function showUsage(nodes) {
+  const titles = ["Keys", "Disk", "Memory", "Uptime"];
+  const cells = usage => [
+    plain.format(usage.keys),
+    [sized(usage.data_bytes), "disk_free_bytes" in usage ? html("small", {}, `${sized(usage.disk_free_bytes)} free`) : ""],
+    [sized(usage.memory_bytes), html("small", {}, `of ${sized(usage.memory_limit_bytes)}`)],
+    lasting(usage.uptime_seconds * 1000)];
+  const row = ({ name, usage }) => html("tr", {}, html("th", { scope: "row" }, name),
+    (usage ? cells(usage) : titles.map(() => "–")).map(cell => html("td", { class: "amount" }, cell)));
+  show("usage", html("table", {},
+    html("thead", {}, html("tr", {}, html("th", { scope: "col" }, "Name"),
+      titles.map(title => html("th", { scope: "col", class: "amount" }, title)))),
+    html("tbody", {}, nodes.map(row))));
+}
+
 function showMembers({ status, ring, nodes }) {
+  showUsage(nodes);
   const shares = new Map(ring.members.map(member => [member.id, 0]));
   for (const replicas of ring.assignment)
     for (const member of replicas) shares.set(ring.members[member].id, shares.get(ring.members[member].id) + 1);

@@ -1,0 +1,92 @@
+#include "runtime/metrics/usage_monitor.hpp"
+
+#include <uv.h>
+
+#include <system_error>
+#include <utility>
+
+#include "node/report/usage_problems.hpp"
+#include "runtime/memory_limit.hpp"
+#include "storage/disk_space.hpp"
+
+namespace starling::runtime {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr Duration sample_period = 5s;
+constexpr Duration warning_period = 1h;
+
+std::uint64_t bytes_below(const fs::path& directory) {
+  std::uint64_t bytes = 0;
+  std::error_code failed;
+  fs::recursive_directory_iterator entry(directory, fs::directory_options::skip_permission_denied, failed);
+  for (; !failed && entry != fs::recursive_directory_iterator(); entry.increment(failed)) {
+    std::error_code skipped;  // a directory, or a file that was just removed
+    if (const auto size = entry->file_size(skipped); !skipped) bytes += size;
+  }
+  return bytes;
+}
+
+wire::Usage sample_usage(const fs::path& directory) {
+  wire::Usage usage{.data_bytes = bytes_below(directory), .memory_limit_bytes = memory_max()};
+  if (std::size_t resident = 0; uv_resident_set_memory(&resident) == 0) usage.memory_bytes = resident;
+  if (const auto disk = storage::measure_disk(directory)) {
+    usage.disk_free_bytes = disk->free_bytes;
+    usage.out_of_inodes = disk->out_of_inodes;
+  }
+  return usage;
+}
+
+}  // namespace
+
+UsageMonitor::UsageMonitor(fs::path directory, std::function<ShardLane::Counts()> count,
+                           std::function<void(const std::string&)> warn, Instant now)
+    : directory_(std::move(directory)),
+      count_(std::move(count)),
+      warn_(std::move(warn)),
+      started_(now),
+      next_sample_(now + sample_period),
+      usage_(sample_usage(directory_)) {}
+
+const wire::Usage& UsageMonitor::update(Instant now) {
+  if (sample_.valid() && sample_.wait_for(0s) != std::future_status::timeout) usage_ = sample_.get();
+  if (!sample_.valid() && now >= next_sample_) {
+    next_sample_ = now + sample_period;
+    // Runs deferred if there is no memory for a thread.
+    sample_ = std::async(std::launch::async | std::launch::deferred, sample_usage, directory_);
+  }
+  const ShardLane::Counts counts = count_();
+  usage_.keys = counts.keys;
+  usage_.index_entries = counts.index_entries;
+  usage_.index_capacity = counts.index_capacity;
+  usage_.uptime_seconds = static_cast<std::uint64_t>((now - started_) / 1s);
+  warn_of_problems(now);
+  return usage_;
+}
+
+void UsageMonitor::warn_of_problems(Instant now) {
+  for (const auto& problem : {node::disk_problem(usage_, "this node"), node::memory_problem(usage_, "this node")}) {
+    if (!problem || now < muted_until_[problem->what]) continue;
+    muted_until_[problem->what] = now + warning_period;
+    warn_(problem->what + "; " + problem->advice);
+  }
+}
+
+void UsageMonitor::append_to(std::vector<port::Metric>& metrics) const {
+  const auto add = [&](std::string_view name, std::string_view help, std::uint64_t value) {
+    metrics.push_back(port::gauge(name, help, static_cast<double>(value)));
+  };
+  add("starling_keys", "Estimated keys on this node, including chunks of large values.", usage_.keys);
+  add("starling_data_bytes", "Size of the data directory.", usage_.data_bytes);
+  if (usage_.disk_free_bytes)
+    add("starling_disk_free_bytes", "Free space on the disk of the data directory.", *usage_.disk_free_bytes);
+  add("starling_disk_out_of_inodes", "1 if that disk has no free inodes.", usage_.out_of_inodes ? 1 : 0);
+  add("starling_memory_limit_bytes", "Memory that the machine, cgroup and ulimit allow.", usage_.memory_limit_bytes);
+  add("starling_index_entries", "Entries in the in-memory index.", usage_.index_entries);
+  add("starling_index_capacity", "Entries at which new keys are refused; 0 if unlimited.", usage_.index_capacity);
+  add("starling_uptime_seconds", "Time since the node started.", usage_.uptime_seconds);
+}
+
+}  // namespace starling::runtime
