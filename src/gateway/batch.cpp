@@ -32,7 +32,8 @@ class BatchRun final : public Task::State {
 
   void start(std::size_t index) {
     auto* get = std::get_if<op::Get>(&items_[index]);
-    Result<> allowed = get != nullptr ? task_.admit_output() : Result<>();
+    Result<> allowed =
+        get != nullptr ? task_.admit_output(task_.gateway().budget.known_size(get->key.token)) : Result<>();
     // Otherwise a batch could wait for one timeout after another.
     if (timeouts_ >= window_max)
       allowed =

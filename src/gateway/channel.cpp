@@ -67,7 +67,9 @@ void Channel::submit(Operation&& operation, std::uint64_t tag) {
   const Call call{operation.method, operation.options, tag};
   const std::size_t bytes = payload_of(operation.action);
   if (auto allowed = authorize(operation); !allowed) return receiver_.on_result(call, port::Failure{allowed.error()});
-  if (auto admitted = admit(bytes); !admitted) return receiver_.on_result(call, port::Failure{admitted.error()});
+  const auto* get = std::get_if<op::Get>(&operation.action);
+  if (auto admitted = admit(get != nullptr ? gateway_.budget.known_size(get->key.token) : bytes); !admitted)
+    return receiver_.on_result(call, port::Failure{admitted.error()});
 
   if (auto request = single_request(gateway_, operation)) {
     if (bytes > 0) gateway_.budget.observe(bytes);
@@ -100,6 +102,12 @@ void Channel::write(BytesView bytes, bool last) {
 }
 
 void Channel::send(port::ClientRequest&& request, Pending&& pending) {
+  if (const auto* put = std::get_if<port::PutRequest>(&request))
+    gateway_.budget.note_size(put->key.token, put->value.size());
+  if (const auto* get = std::get_if<port::GetRequest>(&request)) {
+    pending.key = get->key.token;
+    pending.bytes += gateway_.budget.known_size(pending.key);
+  }
   hold(pending.bytes);
   reads_ += pending.reads;
   gateway_.budget.reads += pending.reads;
@@ -129,7 +137,9 @@ void Channel::reply(std::uint64_t id, port::ClientReply&& reply) {
   if (pending.reads) {
     --reads_;
     --gateway_.budget.reads;
-    gateway_.budget.observe(payload_of(reply));
+    const std::size_t bytes = payload_of(reply);
+    gateway_.budget.observe(bytes);
+    if (std::holds_alternative<port::GetReply>(reply)) gateway_.budget.note_size(pending.key, bytes);
   }
   if (pending.step) {
     Task& task = pending.step->task;

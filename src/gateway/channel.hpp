@@ -87,6 +87,7 @@ class Channel {
     std::size_t bytes{};
     bool reads{};                      ///< the size of its reply is unknown
     std::unique_ptr<Task::Step> step;  ///< null: the reply is the operation's result
+    Token key{};                       ///< of a get
   };
 
   Result<> authorize(const Operation& operation) const;

@@ -8,14 +8,15 @@ port::GetRequest get_request(op::Get&& get, const Options& options) {
 
 port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Options& options,
                              const large::Manifest* manifest) {
-  large::Content content{.value = std::move(put.value), .type = {}};
-  if (manifest != nullptr) content.value = *manifest;
   // An older member would show its clients the envelope that holds the type.
-  if (!put.content_type.empty() && gateway.older_member(large::envelopes_since).empty())
-    content.type = std::move(put.content_type);
+  if (!put.content_type.empty() && !gateway.older_member(large::envelopes_since).empty()) put.content_type.clear();
+  const auto stored = [&] {
+    if (manifest != nullptr) return large::wrap({*manifest, std::move(put.content_type)});
+    return large::wrap({std::move(put.value), std::move(put.content_type)});
+  };
   return {.key = std::move(put.key),
           .tombstone = put.tombstone,
-          .value = put.tombstone ? Bytes() : large::wrap(std::move(content)),
+          .value = put.tombstone ? Bytes() : stored(),
           .context = std::move(put.context),
           .w = options.w,
           .timeout = options.timeout,

@@ -151,7 +151,7 @@ bool Task::reserve(std::size_t bytes) {
 
 bool Task::may_read() const { return channel_.may_read(); }
 
-Result<> Task::admit_output() const { return channel_.admit_output(0); }
+Result<> Task::admit_output(std::size_t bytes) const { return channel_.admit_output(bytes); }
 
 // --- Results ---
 

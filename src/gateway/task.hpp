@@ -59,7 +59,7 @@ class Task {
   /// Returns whether another read of unknown size may start.
   bool may_read() const;
   /// Fails with OVERLOADED if the client cannot be given further values.
-  Result<> admit_output() const;
+  Result<> admit_output(std::size_t bytes = 0) const;
 
   /// Delivers a part. Returns false if it was a failure, or became one for lack of memory.
   bool emit(std::size_t index, port::ClientReply&& reply);

@@ -5,7 +5,8 @@ patience = 1800
 # Debian's own Python first: that is the one which has python3-msgpack.
 python = find_program('/usr/bin/python3', 'python3')
 foreach name : ['moving', 'one_node', 'addresses', 'operator', 'reload', 'three_nodes', 'healing', 'hostile_clients',
-                 'strangers', 'service_manager', 'http', 'large_http', 'proxy', 'recipes', 'openapi', 'metrics', 'ports']
+                 'strangers', 'service_manager', 'http', 'large_http', 'proxy', 'bounded_memory', 'recipes',
+                 'openapi', 'metrics', 'ports']
   measuring = name == 'hostile_clients'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),

@@ -57,3 +57,17 @@ TEST_CASE("all protocols share one budget, and small requests pass when it is sp
   }
   CHECK(store.gateway.budget.used == 0);
 }
+
+TEST_CASE("readers of a big value on many connections are admitted before it is read") {
+  TinyStore store;
+  store.gateway.budget = {.limit = 3000, .guaranteed = 500};
+  REQUIRE(store.run<port::PutReply>("kv.put", op::Put{store.key, Bytes(1000, 'v')}));
+  std::list<ChannelClient> clients;
+  std::size_t reads = 0;
+  for (int i = 0; i < 10; ++i) {
+    clients.emplace_back(store.gateway, store).channel.submit({&method_named("kv.get"), {}, op::Get{store.key}});
+    reads += clients.back().poll().size();
+  }
+  CHECK(reads == 3);
+  CHECK(store.run<port::GetReply>("kv.get", op::Get{*ring::Key::make("", "small")}));
+}
