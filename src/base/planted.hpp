@@ -23,6 +23,7 @@ enum class Bug : std::uint8_t {
 
   // storage
   tombstone_dropped,
+  uncovered_row_current,
   seen_not_saved,
   batch_not_undone,
   digest_outdated,

@@ -17,7 +17,6 @@ namespace starling::storage {
 
 namespace {
 
-constexpr const char* clean_stop_record = "storage.clean_stop";
 constexpr const char* place_record = "storage.disk";
 constexpr const char* former_place_record = "storage.place";  ///< for release 0.1
 /// There during a life whose dots may leave the node before they are on its disk. It says how many of each actor:

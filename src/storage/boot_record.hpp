@@ -20,6 +20,9 @@ inline constexpr const char* lost_ranges_record = "lost_ranges";
 /// the other nodes know. The node removes it once that is shown.
 inline constexpr const char* moved_record = "moved";
 
+/// The ring. A salvage reads the number of partitions from it.
+inline constexpr const char* ring_record = "ring";
+
 /// What a data directory knows when it is opened: who we are and everything that SaveRecord kept.
 struct BootRecord {
   NodeId node;            ///< minted when the directory was empty

@@ -2,13 +2,14 @@ storage_sources = files(
   'commands.cpp', 'digest_cache.cpp', 'disk_space.cpp', 'kept_state.cpp', 'kept_trees.cpp',
   'log/compactor.cpp', 'log/disk_files.cpp', 'log/entry.cpp', 'log/file_names.cpp', 'log/frame.cpp', 'log/index.cpp', 'log/log.cpp',
   'log/log_engine.cpp', 'log/recovery.cpp', 'log/free_space.cpp', 'log/salvage_log.cpp', 'log/saved_index.cpp', 'log/segment_cache.cpp', 'log/segment_copy.cpp', 'reserve.cpp', 'log/store.cpp', 'memory/memory_engine.cpp', 'partition_index.cpp', 'pending_changes.cpp', 'renaming.cpp', 'replaced_writes.cpp', 'row.cpp', 'row_page.cpp', 'salvage.cpp', 'seal.cpp',
+  'log/damage.cpp', 'log/files.cpp', 'log/manifest.cpp', 'log/staged_log.cpp',
   'shard_full_disk.cpp', 'shard_hints.cpp', 'shard_pages.cpp', 'shard_partitions.cpp', 'shard_reads.cpp',
   'shard_recovery.cpp', 'shard_trees.cpp', 'sibling_limits.cpp', 'sqlite/check_mark.cpp', 'sqlite/checkpointer.cpp',
   'sqlite/configure.cpp', 'sqlite/database.cpp', 'sqlite/file_layer.cpp', 'sqlite/file_lock.cpp',
   'sqlite/hint_table.cpp', 'sqlite/log_file.cpp', 'sqlite/wal.cpp', 'sqlite/page_cache.cpp',
   'sqlite/page_file.cpp', 'sqlite/reserve_file.cpp', 'sqlite/free_space.cpp', 'sqlite/row_table.cpp', 'sqlite/salvage_file.cpp',
   'sqlite/sqlite_engine.cpp', 'sqlite/state_table.cpp', 'unsynced_puts.cpp')
-storage_planted = files('boot.cpp', 'merkle_tree.cpp', 'shard.cpp', 'shard_reaping.cpp', 'shard_writes.cpp')
+storage_planted = files('boot.cpp', 'log/row_contexts.cpp', 'merkle_tree.cpp', 'shard.cpp', 'shard_reaping.cpp', 'shard_writes.cpp')
 storage_sound = static_library('storage_sound', storage_sources, build_by_default: false,
   include_directories: src_include, dependencies: [causal, ring, sqlite, fmt])
 storage_lib = static_library('storage', storage_planted, objects: storage_sound.extract_all_objects(recursive: false),

@@ -13,6 +13,8 @@ namespace starling::storage {
 
 /// Names that begin so are storage's own.
 inline constexpr std::string_view reserved_prefix = "storage.";
+/// Present after a clean stop; holds the Merkle trees.
+inline constexpr const char* clean_stop_record = "storage.clean_stop";
 
 /// A named record, sealed with its name.
 inline Result<> save_sealed_record(Engine& engine, const std::string& name, Bytes bytes) {

@@ -12,7 +12,7 @@ namespace {
 
 constexpr Token last_token{~std::uint64_t{0}};
 constexpr std::size_t rows_per_commit = 10'000;
-constexpr std::size_t bytes_per_commit = 64 * 1024 * 1024;
+constexpr std::size_t bytes_per_commit = 8 * 1024 * 1024;
 
 class Salvaging {
  public:

@@ -166,8 +166,6 @@ class Shard {
   Result<> may_be_read(PartitionId partition) const;
   Place place_of(PartitionId partition, const ring::Key& key, const causal::Object& object, bool exists);
   Result<> keep(const Place& place, const causal::Object& stripped);
-  Result<bool> recover_row(const ring::Key& key, Result<causal::Object> object, const causal::Seen& before,
-                           causal::Seen& shown);
   Result<std::vector<Found>> find_spent(PartitionIndex& index);
   bool admits_hint() const { return hints_total_ < hints_max_ && engine_->index_usage().admits_put(); }
   Result<KeptHint> keep_hint(const Engine::Hint& hint);

@@ -9,7 +9,28 @@ namespace starling::storage {
 namespace {
 
 constexpr std::size_t rows_per_step = 1000;
-constexpr std::size_t bytes_per_step = 64 * 1024 * 1024;
+constexpr std::size_t bytes_per_step = 4 * 1024 * 1024;
+
+/// Calls `visit` with each key of the partition and its decoded row. `visit` may write.
+template <class Visit>
+Result<> for_each_row(Engine& engine, const Recover& range, const Visit& visit) {
+  ring::Key after{.bytes = {}, .token = range.first};
+  for (bool more = true; std::exchange(more, false);) {
+    std::vector<std::pair<ring::Key, Bytes>> page;
+    std::size_t bytes = 0;
+    auto done = engine.scan(after, range.last, [&](Token token, BytesView key, BytesView row) {
+      page.emplace_back(ring::Key{.bytes = Bytes(key), .token = token}, row);
+      bytes += row.size();
+      more = page.size() == rows_per_step || bytes >= bytes_per_step;
+      return more ? Engine::Visit::stop : Engine::Visit::go_on;
+    });
+    for (const auto& [key, row] : page)
+      if (done) done = visit(key, decode_row(key.token, key.bytes, row));
+    if (!done) return done;
+    if (more) after = page.back().first;
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -24,48 +45,34 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   slot.index.reset();
   slot.damaged = false;
   ++slot.life;
-  const causal::Seen before = slot.state.seen();
+  const causal::VersionVector before = slot.state.seen().base();
   causal::Seen shown;
   RecoverAnswer answer;
-  ring::Key after{.bytes = {}, .token = recover.first};
-  std::vector<std::pair<ring::Key, Bytes>> rows;
-  bool more = false;
-  do {
-    rows.clear();
-    std::size_t bytes = 0;
-    auto scanned = engine_->scan(after, recover.last, [&](Token token, BytesView key, BytesView row) {
-      rows.emplace_back(ring::Key{.bytes = Bytes(key), .token = token}, row);
-      bytes += row.size();
-      more = rows.size() == rows_per_step || bytes >= bytes_per_step;
-      return more ? Engine::Visit::stop : Engine::Visit::go_on;
-    });
-    if (!scanned) return std::unexpected(std::move(scanned.error()));
-    for (const auto& [key, row] : rows) {
-      auto object = decode_row(key.token, key.bytes, row);
-      if (auto kept = recover_row(key, std::move(object), before, shown); !kept)
-        return std::unexpected(std::move(kept.error()));
-      else
-        ++(*kept ? answer.kept : answer.lost);
-      after = key;
+  bool rewrite = false;
+  auto done = for_each_row(*engine_, recover, [&](const ring::Key& key, const Result<causal::Object>& object) {
+    ++(object ? answer.kept : answer.lost);
+    if (!object) {
+      digests_.keep(key.token, 0);
+      return engine_->erase(key);
     }
-  } while (std::exchange(more, false));
+    for (const causal::Sibling& sibling : object->siblings) {
+      shown.add(sibling.dot);
+      rewrite |= !object->context.covers(sibling.dot) && !before.covers(sibling.dot);
+    }
+    return Result<>{};
+  });
+  // The rows of a salvaged log already carry their contexts, so this transaction stays small.
+  if (done && (rewrite || !shown.base().covers(before)))
+    done = for_each_row(*engine_, recover, [&](const ring::Key& key, Result<causal::Object> object) -> Result<> {
+      if (!object) return fail(ErrorCode::storage_failed, object.error().message);
+      object->context.join(before);
+      for (const causal::Sibling& sibling : object->siblings) object->context.advance(sibling.dot);
+      return engine_->update(key, encode_row(key.token, *object));
+    });
+  if (!done) return std::unexpected(std::move(done.error()));
   slot.state = causal::PartitionState(ActorId{}, 0, std::move(shown));
   touch(recover.partition);
   return answer;
-}
-
-/// False where the row is damaged: it goes.
-Result<bool> Shard::recover_row(const ring::Key& key, Result<causal::Object> object, const causal::Seen& before,
-                                causal::Seen& shown) {
-  if (!object) {
-    digests_.keep(key.token, 0);
-    if (auto erased = engine_->erase(key); !erased) return std::unexpected(std::move(erased.error()));
-    return false;
-  }
-  for (const causal::Sibling& sibling : object->siblings) shown.add(sibling.dot);
-  const Bytes row = encode_row(key.token, causal::fill(*std::move(object), before));
-  if (auto updated = engine_->update(key, row); !updated) return std::unexpected(std::move(updated.error()));
-  return true;
 }
 
 Shard::Outcome<Answer> Shard::execute(const RefuseReads& refuse) {

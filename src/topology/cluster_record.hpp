@@ -6,6 +6,7 @@
 #include "base/error.hpp"
 #include "base/hash.hpp"
 #include "base/ids.hpp"
+#include "storage/boot_record.hpp"
 #include "wire/messages.hpp"
 
 namespace starling::topology {
@@ -13,7 +14,7 @@ namespace starling::topology {
 /// The names under which storage keeps what this room must not forget. The ring is saved after the
 /// cluster, and storage keeps the order: a node is in a cluster exactly when it has a ring.
 inline constexpr const char* cluster_record_name = "cluster";
-inline constexpr const char* ring_record_name = "ring";
+inline constexpr const char* ring_record_name = storage::ring_record;
 inline constexpr const char* proposal_record_name = "founding";
 inline constexpr const char* invitation_record_name = "invitation";
 

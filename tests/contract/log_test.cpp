@@ -11,8 +11,7 @@
 #include "sim/vfs/log_files.hpp"
 #include "storage/log/disk_files.hpp"
 #include "storage/log/log_engine.hpp"
-#include "storage/memory/memory_engine.hpp"
-#include "storage/salvage.hpp"
+#include "storage/log/salvage_log.hpp"
 #include "support/temp_directory.hpp"
 
 /// What the log engine makes of the files that it finds.
@@ -37,6 +36,10 @@ class Logged {
     if (!opened) return std::unexpected(std::move(opened.error()));
     engine_ = *std::move(opened);
     return {};
+  }
+  Result<storage::Salvage> salvage() {
+    LogFiles directory(mount);
+    return storage::log::salvage_log(directory, options_);
   }
   /// In good order: the index is saved.
   void close() { engine_.reset(); }
@@ -120,22 +123,86 @@ TEST_CASE("of a damaged log everything is saved but the frame that was hit, wher
     log.flip(name, random.below(log.mount.files().file(log.mount.files().find(name).value()).bytes().size()));
     if (log.open()) continue;
     ++damaged;
-    const auto opened = LogEngine::open_damaged(std::make_unique<LogFiles>(log.mount), {});
-    REQUIRE_MESSAGE(opened, opened.error().message);
-    storage::MemoryEngine fresh;
-    const auto saved = storage::salvage(**opened, fresh);
+    const auto saved = log.salvage();
     REQUIRE(saved);
     CHECK(saved->rows >= 39);
     CHECK(saved->lost.size() == 1);
+    REQUIRE(log.open());
+    CHECK(log.whole_rows(40) == saved->rows);
   }
   CHECK(damaged > 50);
+}
+
+TEST_CASE("a lost newest segment is noticed through the saved index, and through the manifest") {
+  for (const bool clean_stop : {false, true}) {
+    Logged log;
+    log.write(0, 20);
+    REQUIRE(log.engine().maintain(Engine::Pace::busy));
+    clean_stop ? log.close() : log.kill();
+    if (clean_stop) log.mount.files().remove("manifest");
+    log.mount.files().remove(log.files("segment-").back());
+    REQUIRE_FALSE(log.open());
+    REQUIRE(log.salvage());
+    REQUIRE(log.open());
+    CHECK(log.whole_rows(10) == 10);
+  }
+}
+
+TEST_CASE("records survive the loss of their segment") {
+  Logged log;
+  REQUIRE(log.engine().begin());
+  REQUIRE(log.engine().save_record("identity", "seven"));
+  REQUIRE(log.engine().commit());
+  REQUIRE(log.engine().maintain(Engine::Pace::busy));
+  log.write(0, 40);
+  log.kill();
+  log.mount.files().remove(log.files("segment-").front());
+  REQUIRE_FALSE(log.open());
+  REQUIRE(log.salvage());
+  REQUIRE(log.open());
+  CHECK(log.engine().load_records().value().front() == Engine::Record("identity", "seven"));
+}
+
+TEST_CASE("a salvage needs no more disk space than the reserve") {
+  Logged log({.segment_bytes = 4096, .cache_bytes = 0, .reserve_bytes = 16384, .seed = 1});
+  log.write(0, 400);
+  log.kill();
+  log.flip(log.files("segment-")[1], 200);
+  log.mount.capacity = log.mount.files().bytes();
+  REQUIRE(log.salvage());
+  REQUIRE(log.open());
+  CHECK(log.whole_rows(400) == 399);
+}
+
+TEST_CASE("a salvage resumes after a power failure at any call") {
+  Logged log;
+  log.write(0, 12, 400);
+  log.write(0, 20);
+  log.kill();
+  log.flip(log.files("segment-")[3], 200);
+  std::vector<FileSystem> moments;
+  log.mount.on_call = [&] { moments.push_back(log.mount.files()); };
+  REQUIRE(log.salvage());
+  log.mount.on_call = nullptr;
+  Random random(1);
+  for (FileSystem& files : moments) {
+    files.lose_power(Fate::drawn(random.fork()));
+    log.mount.replace(std::move(files));
+    if (!log.open()) {
+      REQUIRE(log.salvage());
+      REQUIRE(log.open());
+    }
+    CHECK(log.whole_rows(20) == 19);
+    CHECK(log.engine().load_records().value().front().first == storage::lost_ranges_record);
+    log.kill();
+  }
 }
 
 TEST_CASE("what is not damaged is not salvaged") {
   Logged log;
   log.write(0, 40);
   log.kill();
-  CHECK_FALSE(LogEngine::open_damaged(std::make_unique<LogFiles>(log.mount), {}));
+  CHECK_FALSE(log.salvage());
 }
 
 TEST_CASE("after a clean stop a start reads no segment, and finds all that is there") {

@@ -65,7 +65,7 @@ class Healing(harness.SystemTest):
         said = victim.log.read_text()
         self.assertIn("was damaged", said)
         self.assertIn("may lack writes that this node once had", said)
-        self.assertTrue(log.with_name("starling.log.damaged").exists())
+        self.assertTrue((log / "damaged-0000000001").exists())
         self.wait_until(lambda: self.is_verified(victim))
         self.check_all_keys(victim, KEYS)
         victim.stop()

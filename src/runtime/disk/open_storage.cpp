@@ -107,23 +107,39 @@ Result<OpenStorage> begin_life(Result<std::unique_ptr<storage::Engine>> engine, 
   return OpenStorage{*std::move(engine), *std::move(boot), *left_alone};
 }
 
-std::string words_of(const storage::Salvage& salvage, const Settings& settings, const std::string& file) {
-  return fmt::format(
-      "{} was damaged: {} rows could be read and are kept, what is missing will be fetched from the other replicas; "
-      "what was damaged is kept as {}{}, to be removed when you like",
-      (settings.node.data_dir / file).native(), salvage.rows, file, storage::damaged_suffix);
+Result<storage::Salvage> salvage_log_of(const Settings& settings, const storage::LogEngineOptions& options) {
+  const auto files = storage::log::open_disk_files(settings.node.data_dir / log_directory);
+  return files ? storage::log::salvage_log(**files, options) : std::unexpected(files.error());
 }
 
-/// Opens it with `open`. Where that meets damage, once more after `salvage`.
+/// Returns the message for damage that could not be salvaged, with the remedy.
+Error salvage_failure(const Error& damage, const Error& failure, const Settings& settings) {
+  if (failure.code == ErrorCode::disk_full)
+    return {failure.code, fmt::format("{}, and the disk lacks the free space to salvage it ({}). Free some space or "
+                                      "enlarge the disk, then start the node again",
+                                      damage.message, failure.message)};
+  const std::string cause = failure.message == damage.message ? "" : ": " + failure.message;
+  return {damage.code,
+          fmt::format("{}. Salvage failed{}. If the disk is sound and other replicas have the data, move {} aside, start "
+                      "the node, and run 'kvcli cluster replace OLD NEW' with the ids from 'kvcli cluster members'",
+                      damage.message, cause, settings.node.data_dir.native())};
+}
+
+/// Opens the engine with `open`. If that meets damage, salvages and opens it again. `remains`: the damaged files.
 template <class Open, class Salvage>
-Result<OpenStorage> open_or_salvage(const Settings& settings, Random& random, const std::string& file, const Open& open,
-                                    const Salvage& salvage) {
+Result<OpenStorage> open_or_salvage(const Settings& settings, Random& random, const std::string& file,
+                                    const std::string& remains, const Open& open, const Salvage& salvage) {
   auto opened = begin_life(open(), settings, random);
   if (!opened && opened.error().code == ErrorCode::storage_failed) {
+    const Error damage = opened.error();
     const auto saved = salvage();
-    if (!saved) return opened;
+    if (!saved && saved.error().code == ErrorCode::invalid) return opened;
+    if (!saved) return std::unexpected(salvage_failure(damage, saved.error(), settings));
     opened = begin_life(open(), settings, random);
-    if (opened) opened->boot.damage.push_back(words_of(*saved, settings, file));
+    if (opened)
+      opened->boot.damage.push_back(
+          fmt::format("{} was damaged: {} rows were salvaged ({}). Check the disk; {}{} can be deleted",
+                      (settings.node.data_dir / file).native(), saved->rows, damage.message, file, remains));
   }
   if (opened) check_mark_of(settings).clear();
   return opened;
@@ -139,12 +155,12 @@ Result<OpenStorage> open_storage(const Settings& settings, Random& random) {
   if (engine_of(settings) == EngineKind::log) {
     const storage::LogEngineOptions options = log_options(settings, random.next());
     return open_or_salvage(
-        settings, random, log_directory, [&] { return open_log(settings, options); },
-        [&] { return storage::salvage_log(settings.node.data_dir / log_directory, options); });
+        settings, random, log_directory, "/damaged-*", [&] { return open_log(settings, options); },
+        [&] { return salvage_log_of(settings, options); });
   }
   const storage::SqliteOptions options = sqlite_options(settings);
   return open_or_salvage(
-      settings, random, options.file, [&] { return open_file(options); },
+      settings, random, options.file, storage::damaged_suffix, [&] { return open_file(options); },
       [&] { return storage::salvage_file(options); });
 }
 

@@ -11,6 +11,12 @@ inline constexpr std::string_view segment_prefix = "segment-";
 inline constexpr std::string_view index_prefix = "index-";
 /// Of a file that was a segment, and is going to be another one.
 inline constexpr std::string_view free_prefix = "free-";
+/// A damaged segment that a salvage has kept for the operator.
+inline constexpr std::string_view damaged_prefix = "damaged-";
+inline constexpr const char* reserve_file_name = "reserve";
+/// Markers of an unfinished salvage (salvage_log.cpp).
+inline constexpr const char* staging_marker = "salvage";
+inline constexpr const char* install_marker = "salvaged";
 
 /// "segment-0000000012".
 std::string name_of(std::string_view prefix, std::uint32_t number);

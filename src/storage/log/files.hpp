@@ -1,10 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
 #include <span>
 #include <string>
-#include <utility>
+#include <string_view>
 #include <vector>
 
 #include "base/bytes.hpp"
@@ -43,13 +44,17 @@ class Files {
   virtual DiskSpace space() { return unlimited_space; }
 };
 
-/// All that a file holds.
-inline Result<Bytes> read_all(File& file) {
-  const auto size = file.size();
-  if (!size) return std::unexpected(size.error());
-  Bytes bytes(*size, '\0');
-  if (auto got = file.read(0, bytes); !got) return std::unexpected(std::move(got.error()));
-  return bytes;
-}
+/// Returns the whole content of a file.
+Result<Bytes> read_all(File& file);
+Result<bool> has_file(Files& files, const std::string& name);
+/// Returns the numbers of the files with this prefix, ascending.
+Result<std::vector<std::uint32_t>> file_numbers(Files& files, std::string_view prefix);
+/// Removes the files whose name is one of `kinds`, or one of them followed by a number.
+Result<> remove_files(Files& files, std::initializer_list<std::string_view> kinds);
+
+/// Replaces a small file atomically, adding a checksum. The new name is durable after Files::sync_names().
+Result<> replace_checksummed(Files& files, const std::string& name, Bytes content);
+/// Returns the content of such a file: `not_found` if it is missing, `storage_failed` if it is damaged.
+Result<Bytes> read_checksummed(Files& files, const std::string& name);
 
 }  // namespace starling::storage::log

@@ -22,11 +22,11 @@ Log::Log(Files& files, const LogOptions& options)
               .segment_bytes = options.segment_bytes,
               .copy_bytes = options.segment_bytes + options.fill_bytes}) {}
 
-Result<Log> Log::open(Files& files, const LogOptions& options, const std::optional<LogStart>& start,
-                      const EntryVisitor& visit) {
+Result<Log> Log::open(Files& files, const LogOptions& options, const std::optional<LogStart>& start, Position proven,
+ const EntryVisitor& visit) {
   Log log(files, options);
   if (auto opened = log.open_reserve(); !opened) return std::unexpected(std::move(opened.error()));
-  auto found = recover(files, start, visit);
+  auto found = recover(files, start, proven, visit);
   if (!found) return std::unexpected(std::move(found.error()));
   log.segments_ = std::move(found->segments);
   log.last_ = found->last;
@@ -43,15 +43,6 @@ Result<Log> Log::open(Files& files, const LogOptions& options, const std::option
   auto ready = log.segments_.empty() ? log.create(1) : log.secure_end();
   log.use_reserve(false);
   if (!ready) return std::unexpected(std::move(ready.error()));
-  return log;
-}
-
-Result<Log> Log::open_damaged(Files& files, const LogOptions& options, const EntryVisitor& visit) {
-  auto found = recover_damaged(files, visit);
-  if (!found) return std::unexpected(std::move(found.error()));
-  if (!found->is_damaged) return fail(ErrorCode::invalid, "everything could be read: nothing is damaged");
-  Log log(files, options);
-  log.segments_ = std::move(found->segments);
   return log;
 }
 
@@ -205,7 +196,7 @@ LogStart Log::end() const {
 
 Result<> Log::open_reserve() {
   if (!options_.has_reserve) return {};
-  auto file = files_->open("reserve");
+  auto file = files_->open(reserve_file_name);
   auto opened = file ? Reserve::open(*std::move(file)) : std::unexpected(file.error());
   if (!opened) return std::unexpected(std::move(opened.error()));
   reserve_ = *std::move(opened);

@@ -54,12 +54,9 @@ struct LogStart {
 class Log {
  public:
   using EntryVisitor = std::function<void(const Place& place, const Entry& entry)>;
-  /// Shows all that the log holds behind `start`, or all at all, in its order. `storage_failed` for damage.
-  static Result<Log> open(Files& files, const LogOptions& options, const std::optional<LogStart>& start,
+  /// Replays the log as recover() does, and prepares it for appending.
+  static Result<Log> open(Files& files, const LogOptions& options, const std::optional<LogStart>& start, Position proven,
                           const EntryVisitor& visit);
-
-  /// All that can be read of a damaged one, around the damage. Nothing may be written to it.
-  static Result<Log> open_damaged(Files& files, const LogOptions& options, const EntryVisitor& visit);
 
   /// Before a frame is begun: there is a segment that takes it.
   Result<> prepare();

@@ -7,6 +7,7 @@
 #include "base/hash.hpp"
 #include "storage/log/free_space.hpp"
 #include "storage/log/store.hpp"
+#include "storage/records.hpp"
 
 namespace starling::storage {
 
@@ -66,6 +67,7 @@ struct LogEngine::State {
   LogEngineOptions options;
   Bytes entry;  ///< read last
   std::uint64_t commits{};
+  std::uint32_t manifest_segment{};  ///< the newest segment when the manifest was written; 0 after a record changed
 
   /// Returns whether a saved index would leave at least half of the free space.
   bool has_space_for_index() const { return space.free_bytes() / 2 >= store->count_slots() * saved_slot_bytes; }
@@ -100,23 +102,14 @@ Result<std::unique_ptr<LogEngine>> LogEngine::open(std::unique_ptr<log::Files> f
       new LogEngine(std::unique_ptr<State>(new State{*std::move(store), space, options})));
 }
 
-Result<std::unique_ptr<LogEngine>> LogEngine::open_damaged(std::unique_ptr<log::Files> files,
-                                                           const LogEngineOptions& options) {
-  auto store = log::Store::open_damaged(
-      std::move(files), {.segment_bytes = options.segment_bytes, .open_files_max = options.open_files_max});
-  if (!store) return std::unexpected(std::move(store.error()));
-  log::FreeSpace space(**store, options.segment_bytes, 0);
-  return std::unique_ptr<LogEngine>(
-      new LogEngine(std::unique_ptr<State>(new State{*std::move(store), space, options})));
-}
-
 LogEngine::LogEngine(std::unique_ptr<State> state) : state_(std::move(state)) {}
 
 /// What cannot be saved the next start reads from the log.
 LogEngine::~LogEngine() {
   rollback();
   log::Store& store = *state_->store;
-  if (store.is_damaged() || state_->space.is_full()) return;
+  (void)update_manifest();
+  if (state_->space.is_full()) return;
   const auto save_all = [&] {
     for (bool more = true; more; more = store.saves_index())
       if (!store.save_index(slots_at_once)) return false;
@@ -195,7 +188,7 @@ Result<> LogEngine::scan(const ring::Key& after, Token last, const RowVisitor& v
 // --- States, hints, records -------------------------------------------------------------------
 
 Result<Engine::States> LogEngine::load_states() {
-  States loaded{.rows = {}, .complete = !state_->store->is_damaged()};
+  States loaded;
   auto scanned = state_->store->scan(states, [&](const Entry& entry) {
     loaded.rows.emplace_back(static_cast<std::uint16_t>(entry.id.token.value), entry.row);
     return true;
@@ -264,6 +257,7 @@ Result<std::vector<Engine::Record>> LogEngine::load_records() {
 
 Result<> LogEngine::save_record(const std::string& name, BytesView bytes) {
   const ring::Key key{.bytes = name, .token = Token{hash64(name)}};
+  state_->manifest_segment = 0;
   if (!bytes.empty()) return state_->put(records, key, bytes);
   const auto erased = state_->store->erase(records, key);
   return erased ? Result<>{} : std::unexpected(erased.error());
@@ -281,6 +275,7 @@ Result<> LogEngine::maintain(Pace pace) {
   auto kept = state_->space.is_full() ? store.give_up_saving() : Result<>{};
   if (kept) kept = state_->space.maintain(pace);
   if (kept) kept = pace == Pace::idle ? store.sync() : store.log().prepare_memory();
+  if (kept) kept = update_manifest();
   if (!kept) return kept;
   if (state_->space.is_full()) return store.saves_index() ? Result<>{} : store.remove_stale_index();
   if (store.saves_index()) {
@@ -291,6 +286,17 @@ Result<> LogEngine::maintain(Pace pace) {
   const std::uint64_t few_segments = 4 * state_->options.segment_bytes + store.unsaved_chunk_bytes() / 8 * 7;
   const std::uint64_t worth_it = std::max(few_segments, written_for_a_slot * store.count_slots());
   return store.unsaved_bytes() > worth_it ? store.save_index(slots_at_once) : Result<>{};
+}
+
+/// Rewrites the manifest after a record has changed or a segment was added. On a full disk it waits.
+Result<> LogEngine::update_manifest() {
+  const std::uint32_t newest = state_->store->log().newest();
+  if (state_->space.is_full() || std::exchange(state_->manifest_segment, newest) == newest) return {};
+  auto current = load_records();
+  if (!current) return std::unexpected(std::move(current.error()));
+  std::erase_if(*current, [](const Record& record) { return record.first == clean_stop_record; });
+  auto saved = state_->store->save_manifest(*std::move(current));
+  return saved || saved.error().code == ErrorCode::disk_full ? Result<>{} : saved;
 }
 
 bool LogEngine::has_chores() const { return state_->space.is_compacting() || state_->store->saves_index(); }

@@ -23,9 +23,6 @@ struct LogEngineOptions {
 class LogEngine final : public Engine {
  public:
   static Result<std::unique_ptr<LogEngine>> open(std::unique_ptr<log::Files> files, const LogEngineOptions& options);
-  /// What can be read of a damaged one, for salvage(): nothing may be written to it.
-  static Result<std::unique_ptr<LogEngine>> open_damaged(std::unique_ptr<log::Files> files,
-                                                         const LogEngineOptions& options);
   ~LogEngine() override;
 
   Result<> begin() override;
@@ -66,6 +63,7 @@ class LogEngine final : public Engine {
  private:
   struct State;
   explicit LogEngine(std::unique_ptr<State> state);
+  Result<> update_manifest();
 
   std::unique_ptr<State> state_;
 };

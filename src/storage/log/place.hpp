@@ -7,12 +7,21 @@
 
 namespace starling::storage::log {
 
+/// A byte position in the log.
+struct Position {
+  std::uint32_t segment{};
+  std::uint32_t offset{};
+
+  friend auto operator<=>(const Position&, const Position&) = default;
+};
+
 /// The location of an entry in the log. Empty if `size` is 0.
 struct Place {
   std::uint32_t segment{};
   std::uint32_t offset{};
   std::uint32_t size{};
 
+  Position begin() const { return {segment, offset}; }
   explicit operator bool() const { return size != 0; }
   friend bool operator==(const Place&, const Place&) = default;
 };

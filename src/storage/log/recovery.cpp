@@ -13,27 +13,6 @@ namespace starling::storage::log {
 
 namespace {
 
-Result<std::vector<std::uint32_t>> all_segments(Files& files) {
-  const auto names = files.names();
-  if (!names) return std::unexpected(names.error());
-  std::vector<std::uint32_t> numbers;
-  for (const std::string& name : *names)
-    if (const auto number = number_in(name, segment_prefix)) numbers.push_back(*number);
-  std::ranges::sort(numbers);
-  return numbers;
-}
-
-/// The numbers of those that continue each other up to the newest. What is older than a gap was removed once, and a
-/// loss of power has taken that back.
-Result<std::vector<std::uint32_t>> find_segments(Files& files) {
-  auto numbers = all_segments(files);
-  if (!numbers || numbers->empty()) return numbers;
-  std::size_t first = numbers->size() - 1;
-  while (first > 0 && (*numbers)[first - 1] + 1 == (*numbers)[first]) --first;
-  numbers->erase(numbers->begin(), numbers->begin() + static_cast<std::ptrdiff_t>(first));
-  return numbers;
-}
-
 Result<Head> read_head(File& file, std::uint32_t number) {
   Bytes bytes(head_bytes, '\0');
   if (auto got = file.read(0, bytes); !got) return std::unexpected(std::move(got.error()));
@@ -42,24 +21,13 @@ Result<Head> read_head(File& file, std::uint32_t number) {
   return fail(ErrorCode::storage_failed, fmt::format("{} is damaged at its head", name_of(segment_prefix, number)));
 }
 
-/// `entries` are in `bytes`, which the segment holds.
-void show_entries(std::uint32_t segment, BytesView bytes, BytesView entries, const Log::EntryVisitor& visit) {
-  while (!entries.empty()) {
-    const auto offset = static_cast<std::uint32_t>(entries.data() - bytes.data());
-    const std::size_t left = entries.size();
-    const auto entry = take_entry(entries);
-    ensure(entry.has_value(), "what a whole frame holds is whole");
-    visit({segment, offset, static_cast<std::uint32_t>(left - entries.size())}, *entry);
-  }
-}
-
-class Recovering {
+class Replay {
  public:
-  Recovering(Files& files, const std::optional<LogStart>& start, const Log::EntryVisitor& visit)
+  Replay(Files& files, const std::optional<LogStart>& start, const Log::EntryVisitor& visit)
       : files_(files), start_(start), visit_(visit) {}
 
   Result<Recovered> run() {
-    const auto numbers = find_segments(files_);
+    const auto numbers = contiguous_segments(files_);
     if (!numbers) return std::unexpected(numbers.error());
     for (const std::uint32_t number : *numbers) {
       const bool is_known = start_ && number < start_->segment;
@@ -78,6 +46,9 @@ class Recovering {
     if (!file) return std::unexpected(std::move(file.error()));
     const auto head = read_head(**file, number);
     if (!head) return std::unexpected(head.error());
+    const auto size = (*file)->size();
+    if (!size) return std::unexpected(size.error());
+    if (*size + frame_unit <= end->second) return damaged(number, static_cast<std::uint32_t>(*size));
     found_.segments[number] = {.file = {}, .head = *head, .end = end->second, .file_bytes = end->second};
     return {};
   }
@@ -113,7 +84,7 @@ class Recovering {
     while (segment.end < bytes.size()) {
       const auto frame = open_frame(bytes.substr(segment.end), segment.head.mark);
       if (!frame || frame->previous != found_.last.checksum) return;
-      show_entries(segment.head.segment, bytes, frame->entries, visit_);
+      visit_entries(segment.head.segment, bytes, frame->entries, visit_);
       found_.last = {.checksum = frame->checksum, .offset = segment.end};
       found_.proven = std::max(found_.proven, frame->proven);
       segment.end += frame->bytes;
@@ -142,55 +113,42 @@ class Recovering {
 
 }  // namespace
 
-Result<Recovered> recover(Files& files, const std::optional<LogStart>& start, const Log::EntryVisitor& visit) {
-  return Recovering(files, start, visit).run();
+Result<std::vector<std::uint32_t>> contiguous_segments(Files& files) {
+  auto numbers = file_numbers(files, segment_prefix);
+  if (!numbers || numbers->empty()) return numbers;
+  std::size_t first = numbers->size() - 1;
+  while (first > 0 && (*numbers)[first - 1] + 1 == (*numbers)[first]) --first;
+  numbers->erase(numbers->begin(), numbers->begin() + static_cast<std::ptrdiff_t>(first));
+  return numbers;
 }
 
-Result<Recovered> recover_damaged(Files& files, const Log::EntryVisitor& visit) {
-  const auto numbers = all_segments(files);
-  if (!numbers) return std::unexpected(numbers.error());
-  Recovered found;
-  for (const std::uint32_t number : *numbers) {
-    auto file = files.open(name_of(segment_prefix, number));
-    if (!file) return std::unexpected(std::move(file.error()));
-    const auto bytes = read_all(**file);
-    if (!bytes) return std::unexpected(bytes.error());
-    const auto head = decode_head(*bytes);
-    Segment& segment = found.segments[number];
-    segment = {.file = {}, .head = {.segment = number}, .end = head_bytes, .file_bytes = bytes->size()};
-    if (head) segment.head.mark = head->mark;
-    found.is_damaged |= !head || (found.segments.size() > 1 && head->previous != found.last.checksum);
-    if (head) found.last.checksum = head->checksum;
-    for (std::size_t at = head_bytes; at < bytes->size();) {
-      const BytesView rest = BytesView(*bytes).substr(at);
-      // Without a head any frame of this segment tells the mark.
-      std::uint64_t mark = segment.head.mark;
-      if (mark == 0 && is_mark_of(mark_in(rest), number)) mark = mark_in(rest);
-      const auto frame = open_frame(rest, mark);
-      at += frame ? frame->bytes : frame_unit;
-      if (!frame) continue;
-      found.is_damaged |= frame->previous != found.last.checksum;
-      segment.head.mark = mark;
-      segment.end = static_cast<std::uint32_t>(at);
-      found.last.checksum = frame->checksum;
-      show_entries(number, *bytes, frame->entries, visit);
-    }
-  }
-  return found;
+Result<Recovered> recover(Files& files, const std::optional<LogStart>& start, Position proven,
+                          const Log::EntryVisitor& visit) {
+  auto found = Replay(files, start, visit).run();
+  if (!found) return found;
+  const auto newest = found->segments.rbegin();
+  const Position end = found->segments.empty() ? Position{} : Position{newest->first, newest->second.end};
+  if (end >= proven) return found;
+  return fail(ErrorCode::storage_failed, fmt::format("the end of the log is missing: it had reached byte {} of {}",
+                                                     proven.offset, name_of(segment_prefix, proven.segment)));
 }
 
-Result<bool> has_reached(Files& files, const LogStart& start) {
-  const auto numbers = find_segments(files);
-  if (!numbers) return std::unexpected(numbers.error());
-  if (!std::ranges::binary_search(*numbers, start.segment)) return false;
-  auto file = files.open(name_of(segment_prefix, start.segment));
-  if (!file) return std::unexpected(std::move(file.error()));
-  const auto size = (*file)->size();
-  if (!size) return std::unexpected(size.error());
-  if (*size < start.offset) return false;
+bool has_reached(Files& files, const LogStart& start) {
+  const std::string name = name_of(segment_prefix, start.segment);
+  if (!has_file(files, name).value_or(false)) return false;
+  const auto file = files.open(name);
   Bytes bytes(start.offset - start.last.offset, '\0');
-  if (auto got = (*file)->read(start.last.offset, bytes); !got) return std::unexpected(std::move(got.error()));
-  return checksum_in(bytes) == start.last.checksum;
+  return file && (*file)->read(start.last.offset, bytes) && checksum_in(bytes) == start.last.checksum;
+}
+
+void visit_entries(std::uint32_t segment, BytesView bytes, BytesView entries, const Log::EntryVisitor& visit) {
+  while (!entries.empty()) {
+    const auto offset = static_cast<std::uint32_t>(entries.data() - bytes.data());
+    const std::size_t left = entries.size();
+    const auto entry = take_entry(entries);
+    ensure(entry.has_value(), "what a whole frame holds is whole");
+    visit({segment, offset, static_cast<std::uint32_t>(left - entries.size())}, *entry);
+  }
 }
 
 }  // namespace starling::storage::log

@@ -3,27 +3,32 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "storage/log/log.hpp"
 
 namespace starling::storage::log {
 
-/// What a start finds of a log.
+/// The state of a log after replay.
 struct Recovered {
   std::map<std::uint32_t, Segment> segments;
   LastFrame last;
-  std::uint32_t proven{};  ///< so much of the newest segment is known to have been on the disk
-  bool is_damaged{};       ///< where that is no error
+  std::uint32_t proven{};  ///< bytes of the newest segment that are known to be durable
 };
 
-/// Reads all frames behind `start`, or all that there are, up to the end that a stop has left. `storage_failed` where a
-/// frame is missing or damaged that was on the disk once: that is no torn end.
-Result<Recovered> recover(Files& files, const std::optional<LogStart>& start, const Log::EntryVisitor& visit);
+/// Returns the numbers of the segments that lead up to the newest without a hole. Older ones are compacted segments
+/// that a power failure has brought back, unless Compactor::resume() finds one missing.
+Result<std::vector<std::uint32_t>> contiguous_segments(Files& files);
 
-/// The same around damage: every frame that is whole, of every segment that is there.
-Result<Recovered> recover_damaged(Files& files, const Log::EntryVisitor& visit);
+/// Replays the frames after `start`, or all of them, and stops at a torn end. Returns `storage_failed` if a frame that
+/// was once durable is damaged or missing, or if the log ends before `proven`.
+Result<Recovered> recover(Files& files, const std::optional<LogStart>& start, Position proven,
+                          const Log::EntryVisitor& visit);
 
-/// Whether the log has come as far as this, and in this way.
-Result<bool> has_reached(Files& files, const LogStart& start);
+/// Returns whether the log has the frame that `start` follows.
+bool has_reached(Files& files, const LogStart& start);
+
+/// Visits the `entries` of an intact frame, which are a view into the `bytes` of the segment.
+void visit_entries(std::uint32_t segment, BytesView bytes, BytesView entries, const Log::EntryVisitor& visit);
 
 }  // namespace starling::storage::log

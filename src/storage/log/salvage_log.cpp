@@ -1,61 +1,208 @@
 #include "storage/log/salvage_log.hpp"
 
-#include <fcntl.h>
-#include <fmt/format.h>
-#include <stdio.h>
-
-#include <cerrno>
-#include <system_error>
+#include <algorithm>
+#include <map>
 #include <utility>
 
-#include "storage/log/disk_files.hpp"
+#include "ring/ring.hpp"
+#include "storage/kept_state.hpp"
+#include "storage/log/damage.hpp"
+#include "storage/log/file_names.hpp"
+#include "storage/log/manifest.hpp"
+#include "storage/log/row_contexts.hpp"
+#include "storage/log/saved_index.hpp"
+#include "storage/log/staged_log.hpp"
+#include "storage/records.hpp"
 
-namespace starling::storage {
+/// A salvage has three phases, and a marker file says which one to resume:
+///
+///   none            records and partition states are staged; the old log is untouched
+///   staging_marker  rows and hints are staged, and each old segment is removed; the file holds the RowContexts
+///   install_marker  the staged log is installed
+namespace starling::storage::log {
 
 namespace {
 
-namespace fs = std::filesystem;
+constexpr TokenRange every_token{Token{}, Token{~std::uint64_t{0}}};
 
-Result<Salvage> copy_log(const fs::path& from, const fs::path& to, const LogEngineOptions& options) {
-  auto damaged_files = log::open_disk_files(from);
-  if (!damaged_files) return std::unexpected(std::move(damaged_files.error()));
-  auto damaged = LogEngine::open_damaged(*std::move(damaged_files), options);
-  if (!damaged) return std::unexpected(std::move(damaged.error()));
-  auto fresh_files = log::open_disk_files(to);
-  if (!fresh_files) return std::unexpected(std::move(fresh_files.error()));
-  LogEngineOptions beside = options;
-  beside.reserve_bytes = 0;  // The next one who opens it takes one.
-  auto fresh = LogEngine::open(*std::move(fresh_files), beside);
-  if (!fresh) return std::unexpected(std::move(fresh.error()));
-  return salvage(**damaged, **fresh);
-}
+class LogSalvage {
+ public:
+  LogSalvage(Files& files, const LogEngineOptions& options) : files_(files), options_(options), staged_(files) {}
 
-/// In one step, so that at any moment there is one of the two under the name.
-Result<> exchange(const fs::path& one, const fs::path& other) {
-  if (renameat2(AT_FDCWD, one.c_str(), AT_FDCWD, other.c_str(), RENAME_EXCHANGE) == 0) return {};
-  return fail(ErrorCode::storage_failed, fmt::format("a new log could not be put in the place of {}: {}", one.native(),
-                                                     std::generic_category().message(errno)));
-}
+  /// Runs the first two phases. Returns the number of rows staged.
+  Result<std::uint64_t> run() {
+    const auto saved_contexts = read_checksummed(files_, staging_marker);
+    if (!saved_contexts && saved_contexts.error().code != ErrorCode::not_found)
+      return std::unexpected(saved_contexts.error());
+    auto done = locate_damage();
+    if (done && !saved_contexts && damage_.damaged.empty()) done = fail(ErrorCode::invalid, "the log is not damaged");
+    if (done) done = replay();
+    if (done) done = saved_contexts ? resume(*saved_contexts) : stage_metadata();
+    if (done) done = stage_segments();
+    if (done) done = files_.sync_names();
+    if (done) done = remove_files(files_, {index_prefix, manifest_file});
+    if (done) done = files_.sync_names();
+    if (done) done = files_.rename(staging_marker, install_marker);
+    if (!done) return std::unexpected(std::move(done.error()));
+    return rows_;
+  }
+
+ private:
+  Result<> locate_damage() {
+    manifest_ = read_manifest(files_).value_or(Manifest{});
+    auto saved = load_index(files_);
+    if (!saved) return std::unexpected(std::move(saved.error()));
+    auto damage = map_damage(files_, std::max(manifest_.end, saved->proven));
+    if (!damage) return std::unexpected(std::move(damage.error()));
+    damage_ = *std::move(damage);
+    indexes_ = std::move(saved->indexes);
+    if (saved->start) indexed_to_ = {saved->start->segment, saved->start->offset};
+    return {};
+  }
+
+  /// Returns the gap that contains or follows `position`.
+  const Gap& gap_at(Position position) const { return *std::ranges::upper_bound(damage_.gaps, position, {}, &Gap::to); }
+
+  /// Returns the horizon of an entry. Gaps before the saved index hide nothing: it names each key's newest entry.
+  Position horizon_of(const Place& place) const { return gap_at(std::max(place.begin(), indexed_to_)).from; }
+
+  /// Completes the index, and collects the records and partition states.
+  Result<> replay() {
+    for (const auto& record : manifest_.records) records_[Token{hash64(record.first)}] = record;
+    const auto apply = [this](const Place& place, const Entry& entry) {
+      if (entry.table.kind == TableId::Kind::states) apply_state(place, entry);
+      if (entry.table.kind == TableId::Kind::records && place.begin() >= manifest_.end)
+        records_[entry.id.token] = Engine::Record(entry.key, entry.row);
+      if (place.begin() >= indexed_to_) indexes_[entry.table].set(entry.id, entry.erased ? Place{} : place);
+    };
+    for (const std::uint32_t segment : damage_.segments)
+      if (auto read = visit_intact(files_, segment, apply); !read) return read;
+    return {};
+  }
+
+  void apply_state(const Place& place, const Entry& entry) {
+    const PartitionId partition{static_cast<std::uint16_t>(entry.id.token.value)};
+    const auto kept = decode_kept(partition, entry.row);
+    if (!kept) return;
+    contexts_.add(partition, horizon_of(place), kept->state.seen());
+    is_dropping_[partition] = kept->going;
+  }
+
+  Result<> count_partitions() {
+    if (is_dropping_.empty()) return {};
+    const std::uint64_t token = hash64(ring_record);
+    const auto stored = ring::decode_ring(unseal(records_[Token{token}].second, token).value_or(BytesView()));
+    if (!stored) return fail(ErrorCode::storage_failed, "neither the log nor its manifest has the ring");
+    contexts_.set_partitions(stored->partitions());
+    return {};
+  }
+
+  Result<> open_staged() {
+    return staged_.open({.segment_bytes = options_.segment_bytes, .fill_bytes = 0, .seed = options_.seed});
+  }
+
+  Result<> stage_metadata() {
+    auto done = count_partitions();
+    if (done) done = remove_files(files_, {reserve_file_name, free_prefix, damaged_prefix});
+    for (const std::uint32_t segment : damage_.obsolete)
+      if (done) done = files_.remove(name_of(segment_prefix, segment));
+    if (done) done = StagedLog::discard(files_);
+    if (done) done = open_staged();
+    if (!done) return done;
+
+    Bytes lost = encode_ranges({every_token});
+    seal(lost, hash64(lost_ranges_record));
+    records_[Token{hash64(lost_ranges_record)}] = {lost_ranges_record, lost};
+    records_.erase(Token{hash64(clean_stop_record)});
+    for (const auto& [token, record] : records_)
+      if (!record.second.empty())
+        staged_.add({.table = {TableId::Kind::records}, .id = {token}, .key = record.first, .row = record.second});
+    for (const auto& [partition, dropping] : is_dropping_) {
+      const Bytes state = dropping ? encode_going(partition) : encode_kept(partition, {});
+      staged_.add({.table = {TableId::Kind::states}, .id = {Token{partition.value}}, .key = {}, .row = state});
+    }
+    done = staged_.sync();
+    return done ? replace_checksummed(files_, staging_marker, contexts_.encode()) : done;
+  }
+
+  Result<> resume(BytesView saved_contexts) {
+    auto contexts = RowContexts::decode(saved_contexts);
+    if (!contexts) return std::unexpected(std::move(contexts.error()));
+    contexts_ = *std::move(contexts);
+    return open_staged();
+  }
+
+  /// Removes segments strictly oldest first, so that a resumed salvage uncovers no replaced entry.
+  Result<> stage_segments() {
+    const auto stage_if_live = [this](const Place& place, const Entry& entry) {
+      if (indexes_[entry.table].find(entry.id) == place) stage(place, entry);
+    };
+    for (const std::uint32_t segment : damage_.segments) {
+      auto done = files_.sync_names();
+      if (done) done = visit_intact(files_, segment, stage_if_live);
+      if (done && damage_.damaged.contains(segment)) done = stage_from_gaps(segment);
+      if (done) done = staged_.sync();
+      if (done) done = retire(segment);
+      if (!done) return done;
+    }
+    return {};
+  }
+
+  /// Stages the intact entries of damaged frames, where the saved index locates them.
+  Result<> stage_from_gaps(std::uint32_t segment) {
+    const auto file = files_.open(name_of(segment_prefix, segment));
+    if (!file) return std::unexpected(file.error());
+    for (const auto& [table, index] : indexes_)
+      index.visit_from({}, [&](const Index::Slot& slot) {
+        if (slot.place.segment != segment || slot.place.begin() < gap_at(slot.place.begin()).from) return true;
+        Bytes bytes(slot.place.size, '\0');
+        BytesView rest = bytes;
+        const auto entry = (*file)->read(slot.place.offset, bytes) ? take_entry(rest) : std::nullopt;
+        if (entry && entry->id == slot.id) stage(slot.place, *entry);
+        return true;
+      });
+    return {};
+  }
+
+  void stage(const Place& place, const Entry& entry) {
+    if (entry.table.kind == TableId::Kind::hints) staged_.add(entry);
+    if (entry.table.kind != TableId::Kind::rows) return;
+    staged_.add({.table = entry.table, .id = entry.id, .key = entry.key, .row = contexts_.fill(entry, horizon_of(place))});
+    ++rows_;
+  }
+
+  /// Removes a segment, but keeps a damaged one for the operator if the disk has space.
+  Result<> retire(std::uint32_t segment) {
+    const std::string name = name_of(segment_prefix, segment);
+    const bool keep = damage_.damaged.contains(segment) && files_.space().free_bytes > 2 * options_.reserve_bytes;
+    return keep ? files_.rename(name, name_of(damaged_prefix, segment)) : files_.remove(name);
+  }
+
+  Files& files_;
+  const LogEngineOptions& options_;
+  StagedLog staged_;
+  Manifest manifest_;
+  DamageMap damage_;
+  Indexes indexes_;
+  Position indexed_to_;                      ///< the saved index reflects the log up to here
+  std::map<Token, Engine::Record> records_;  ///< erased ones are empty
+  std::map<PartitionId, bool> is_dropping_;  ///< for every partition that has a state
+  RowContexts contexts_;
+  std::uint64_t rows_{};
+};
 
 }  // namespace
 
-Result<Salvage> salvage_log(const fs::path& directory, const LogEngineOptions& options) {
-  const fs::path fresh = directory.native() + ".salvaged";
-  const fs::path kept = directory.native() + ".damaged";
-  std::error_code ignored;
-  fs::remove_all(fresh, ignored);
-  auto saved = copy_log(directory, fresh, options);
-  if (saved)
-    if (auto placed = exchange(directory, fresh); !placed) saved = std::unexpected(std::move(placed.error()));
-  if (!saved) {
-    fs::remove_all(fresh, ignored);
-    return saved;
-  }
-  fs::remove_all(kept, ignored);
-  fs::rename(fresh, kept, ignored);
-  if (auto synced = log::sync_directory(directory.parent_path()); !synced)
-    return std::unexpected(std::move(synced.error()));
-  return saved;
+Result<Salvage> salvage_log(Files& files, const LogEngineOptions& options) {
+  const auto is_staged = has_file(files, install_marker);
+  if (!is_staged) return std::unexpected(is_staged.error());
+  const auto staged_rows = *is_staged ? Result<std::uint64_t>(0) : LogSalvage(files, options).run();
+  auto done = staged_rows ? files.sync_names() : std::unexpected(staged_rows.error());
+  if (done) done = StagedLog::install(files);
+  if (done) done = files.remove(install_marker);
+  if (done) done = files.sync_names();
+  if (!done) return std::unexpected(std::move(done.error()));
+  return Salvage{.rows = *staged_rows, .lost = {every_token}};
 }
 
-}  // namespace starling::storage
+}  // namespace starling::storage::log

@@ -1,15 +1,15 @@
 #pragma once
 
-#include <filesystem>
-
 #include "storage/log/log_engine.hpp"
 #include "storage/salvage.hpp"
 
-namespace starling::storage {
+namespace starling::storage::log {
 
-/// Puts a new log with all that can still be read in the place of a damaged one, which no engine has open. The damaged
-/// one stays beside it, as DIRECTORY.damaged. Any row may be missing: which ones stood in the damage nobody knows.
-/// Fails, and leaves everything as it is, where salvage() does.
-Result<Salvage> salvage_log(const std::filesystem::path& directory, const LogEngineOptions& options);
+/// Rewrites a damaged log in place, keeping every entry that is still readable. No engine may have it open.
+///
+/// Rows get their full context (row_contexts.hpp), partitions forget what they have seen, and all token ranges are
+/// marked as lost. Beyond the index, this needs one segment of memory and about one of disk space, which the reserve
+/// provides. After an interruption the next call resumes. Returns `invalid`, and changes nothing, if nothing is damaged.
+Result<Salvage> salvage_log(Files& files, const LogEngineOptions& options);
 
-}  // namespace starling::storage
+}  // namespace starling::storage::log

@@ -1,7 +1,6 @@
 #include "storage/log/saved_index.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 #include <vector>
 
@@ -22,12 +21,8 @@ constexpr std::size_t slot_bytes_max = 16 + 2 * varint_bytes_max;
 
 /// The numbers of the files that hold indexes, the newest first.
 Result<std::vector<std::uint32_t>> saved_numbers(Files& files) {
-  const auto names = files.names();
-  if (!names) return std::unexpected(names.error());
-  std::vector<std::uint32_t> numbers;
-  for (const std::string& name : *names)
-    if (const auto number = number_in(name, index_prefix)) numbers.push_back(*number);
-  std::ranges::sort(numbers, std::greater());
+  auto numbers = file_numbers(files, index_prefix);
+  if (numbers) std::ranges::reverse(*numbers);
   return numbers;
 }
 
@@ -133,12 +128,13 @@ namespace {
 /// Nothing where it ends early, or is damaged.
 class IndexReader {
  public:
-  explicit IndexReader(BytesView bytes) : bytes_(bytes) {}
+  explicit IndexReader(File& file) : file_(file), size_(file.size().value_or(0)) {}
 
   std::optional<SavedIndex> run() {
     SavedIndex saved;
     auto frame = next();
-    if (!frame || !read_start(frame->entries, saved.start)) return std::nullopt;
+    if (!frame || !read_start(frame->entries, saved.start.emplace())) return std::nullopt;
+    saved.proven = {saved.start->segment, saved.start->offset};
     while ((frame = next())) {
       if (frame->entries.empty()) return saved;
       if (!read_slots(frame->entries, saved)) return std::nullopt;
@@ -148,10 +144,14 @@ class IndexReader {
 
  private:
   std::optional<Frame> next() {
+    bytes_.resize(frame_header_bytes);
+    if (!file_.read(offset_, bytes_) || offset_ + frame_size(bytes_) > size_) return std::nullopt;
+    bytes_.resize(frame_size(bytes_));
+    if (!file_.read(offset_, bytes_)) return std::nullopt;
     const auto frame = open_frame(bytes_, index_mark);
     if (!frame || frame->previous != last_checksum_) return std::nullopt;
     last_checksum_ = frame->checksum;
-    bytes_.remove_prefix(std::min<std::size_t>(bytes_.size(), frame->bytes));
+    offset_ += frame->bytes;
     return frame;
   }
 
@@ -179,32 +179,35 @@ class IndexReader {
       const auto size = static_cast<std::uint32_t>(in.varint());
       id.ordinal = static_cast<std::uint32_t>(in.varint());
       if (in.failed()) break;
-      index.set(id, {static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(at >> 32), size});
+      const Place place{static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(at >> 32), size};
+      index.set(id, place);
+      saved.proven = std::max(saved.proven, place.begin());
       saved.live_bytes += size;
     }
     return in.finished();
   }
 
-  BytesView bytes_;
+  File& file_;
+  std::uint64_t size_;
+  std::uint64_t offset_{};
+  Bytes bytes_;  ///< the current frame
   std::uint64_t last_checksum_{};
 };
 
 }  // namespace
 
-Result<std::optional<SavedIndex>> load_index(Files& files) {
+Result<SavedIndex> load_index(Files& files, std::uint32_t oldest) {
   const auto numbers = saved_numbers(files);
   if (!numbers) return std::unexpected(numbers.error());
+  Position proven;
   for (const std::uint32_t number : *numbers) {
-    auto file = files.open(name_of(index_prefix, number));
-    if (!file) return std::unexpected(std::move(file.error()));
-    const auto bytes = read_all(**file);
-    if (!bytes) return std::unexpected(bytes.error());
-    auto saved = IndexReader(*bytes).run();
-    const auto fits = saved ? has_reached(files, saved->start) : false;
-    if (!fits) return std::unexpected(fits.error());
-    if (*fits) return saved;
+    const auto file = files.open(name_of(index_prefix, number));
+    auto saved = file ? IndexReader(**file).run() : std::nullopt;
+    if (!saved) continue;
+    saved->proven = proven = std::max(proven, saved->proven);
+    if (saved->start->segment >= oldest && has_reached(files, *saved->start)) return *std::move(saved);
   }
-  return std::nullopt;
+  return SavedIndex{.proven = proven};
 }
 
 }  // namespace starling::storage::log

@@ -52,11 +52,12 @@ class IndexWriter {
 
 struct SavedIndex {
   Indexes indexes;
-  std::uint64_t live_bytes{};  ///< of the entries in them
-  LogStart start;
+  std::uint64_t live_bytes{};     ///< of the entries in them
+  std::optional<LogStart> start;  ///< where replay begins; nothing if there is no usable index
+  Position proven;                ///< the log was durable up to here, even if it no longer matches the index
 };
 
-/// The newest one that is whole, and is one of this log.
-Result<std::optional<SavedIndex>> load_index(Files& files);
+/// Returns the newest intact index that matches the log and starts in segment `oldest` or later.
+Result<SavedIndex> load_index(Files& files, std::uint32_t oldest = 0);
 
 }  // namespace starling::storage::log

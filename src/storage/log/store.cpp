@@ -9,6 +9,8 @@
 #include "base/release.hpp"
 #include "ring/reserved_bucket.hpp"
 #include "storage/log/file_names.hpp"
+#include "storage/log/manifest.hpp"
+#include "storage/log/recovery.hpp"
 
 namespace starling::storage::log {
 
@@ -19,32 +21,29 @@ constexpr std::size_t frame_bytes_max = 3'000'000'000;
 /// A larger frame buffer is released between transactions.
 constexpr std::size_t frame_bytes_kept = 16 * 1024 * 1024;
 
+Result<> check_no_salvage(Files& files) {
+  for (const char* marker : {staging_marker, install_marker}) {
+    const auto found = has_file(files, marker);
+    if (!found) return std::unexpected(found.error());
+    if (*found) return fail(ErrorCode::storage_failed, "a salvage of the log was interrupted");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Store>> Store::open(std::unique_ptr<Files> files, const LogOptions& options) {
   std::unique_ptr<Store> store(new Store());
   store->files_ = std::move(files);
-  auto saved = load_index(*store->files_);
+  if (auto finished = check_no_salvage(*store->files_); !finished) return std::unexpected(std::move(finished.error()));
+  const auto segments = contiguous_segments(*store->files_);
+  if (!segments) return std::unexpected(segments.error());
+  auto saved = load_index(*store->files_, segments->empty() ? 0 : segments->front());
   if (!saved) return std::unexpected(std::move(saved.error()));
-  std::optional<LogStart> start;
-  if (*saved) {
-    start = std::move((*saved)->start);
-    store->indexes_ = std::move((*saved)->indexes);
-    store->live_bytes_ = (*saved)->live_bytes;
-  }
-  auto log = Log::open(*store->files_, options, start, [&](const Place& place, const Entry& entry) {
-    store->set(entry.table, entry.id, entry.erased ? Place{} : place);
-  });
-  if (!log) return std::unexpected(std::move(log.error()));
-  store->log_.emplace(*std::move(log));
-  return store;
-}
-
-Result<std::unique_ptr<Store>> Store::open_damaged(std::unique_ptr<Files> files, const LogOptions& options) {
-  std::unique_ptr<Store> store(new Store());
-  store->files_ = std::move(files);
-  store->is_damaged_ = true;
-  auto log = Log::open_damaged(*store->files_, options, [&](const Place& place, const Entry& entry) {
+  store->indexes_ = std::move(saved->indexes);
+  store->live_bytes_ = saved->live_bytes;
+  const Position proven = std::max(saved->proven, read_manifest(*store->files_).value_or(Manifest{}).end);
+  auto log = Log::open(*store->files_, options, saved->start, proven, [&](const Place& place, const Entry& entry) {
     store->set(entry.table, entry.id, entry.erased ? Place{} : place);
   });
   if (!log) return std::unexpected(std::move(log.error()));
@@ -55,7 +54,7 @@ Result<std::unique_ptr<Store>> Store::open_damaged(std::unique_ptr<Files> files,
 // --- Transactions -----------------------------------------------------------------------------
 
 Result<> Store::begin() {
-  ensure(!in_transaction_ && !is_damaged_, "one transaction at a time, and none in a damaged log");
+  ensure(!in_transaction_, "one transaction at a time");
   if (auto ready = log_->prepare(); !ready) return ready;
   if (frame_.capacity() > frame_bytes_kept) release(frame_);
   frame_.assign(frame_header_bytes, '\0');
@@ -111,12 +110,13 @@ Result<> Store::give_up_saving() {
 
 Result<> Store::remove_stale_index() {
   if (unsaved_bytes() < log_->bytes() || !std::exchange(may_have_saved_index_, false)) return {};
-  const auto names = files_->names();
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names)
-    if (number_in(name, index_prefix))
-      if (auto removed = files_->remove(name); !removed) return removed;
-  return {};
+  return remove_files(*files_, {index_prefix});
+}
+
+Result<> Store::save_manifest(std::vector<Engine::Record> records) {
+  if (auto synced = sync(); !synced) return synced;
+  const Manifest manifest{.end = log_->next().begin(), .records = std::move(records)};
+  return log_->wait_for([&] { return write_manifest(*files_, manifest); });
 }
 
 // --- Changes ----------------------------------------------------------------------------------

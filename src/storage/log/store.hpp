@@ -20,10 +20,6 @@ class Store {
  public:
   static Result<std::unique_ptr<Store>> open(std::unique_ptr<Files> files, const LogOptions& options);
 
-  /// All that can be read of a damaged one. Nothing may be written to it.
-  static Result<std::unique_ptr<Store>> open_damaged(std::unique_ptr<Files> files, const LogOptions& options);
-  bool is_damaged() const { return is_damaged_; }
-
   Result<> begin();
   /// Appends the transaction. After `disk_full` it may be retried or rolled back.
   Result<> commit();
@@ -61,6 +57,8 @@ class Store {
     return scan(table, &after, last, visit);
   }
 
+  /// Syncs the log and writes the manifest.
+  Result<> save_manifest(std::vector<Engine::Record> records);
   /// Writes the next `slots` slots of the saved index.
   Result<> save_index(std::size_t slots);
   /// Deletes a partly saved index, if any, to free its space.
@@ -108,7 +106,6 @@ class Store {
   std::uint64_t saved_{};  ///< of what the log has written
   std::uint64_t unsaved_chunk_bytes_{};
   std::uint64_t live_bytes_{};
-  bool is_damaged_{};
   bool may_have_saved_index_{true};
   bool in_transaction_{};
   Bytes frame_;

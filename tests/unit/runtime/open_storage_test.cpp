@@ -112,7 +112,7 @@ TEST_CASE("a damaged log gives way to what can be read of it, and that is told")
   CHECK(again->boot.lost.size() == 1);
   REQUIRE(again->boot.damage.size() == 1);
   CHECK(again->boot.damage[0].find("was damaged: 99 rows") != std::string::npos);
-  CHECK(std::filesystem::exists(place.path() / "starling.log.damaged"));
+  CHECK(std::filesystem::exists(place.path() / "starling.log/damaged-0000000001"));
   Bytes row;
   int rows = 0;
   for (std::uint64_t i = 0; i < 100; ++i)
