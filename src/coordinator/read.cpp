@@ -43,7 +43,7 @@ Read::Outcome Read::on_storage(Result<storage::Answer>&& answer, Step& step) {
   if (!answer) return failed(*place, answer.error().code, step);
   auto* got = std::get_if<storage::GetAnswer>(&*answer);
   ensure(got != nullptr, "storage answered a get with something else");
-  return take_object(*place, std::move(got->object), step);
+  return take_object(*place, std::move(got->object), got->verified, step);
 }
 
 Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
@@ -60,7 +60,7 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
     step.out.notice(port::NoticeKind::message_malformed, port::Severity::warning, from, object.error().message);
     return failed(*place, ErrorCode::malformed, step);
   }
-  return take_object(*place, std::move(*object), step);
+  return take_object(*place, std::move(*object), reply.verified, step);
 }
 
 Read::Outcome Read::on_late(Step& step) {
@@ -128,11 +128,11 @@ Read::Outcome Read::take_digest(std::uint32_t place, std::uint64_t digest, Step&
   return conclude(step);
 }
 
-Read::Outcome Read::take_object(std::uint32_t place, causal::Object&& object, Step& step) {
+Read::Outcome Read::take_object(std::uint32_t place, causal::Object&& object, bool verified, Step& step) {
   attempt_->heard.yes(place);
   attempt_->full.answered(place);
   if (attempt_->heard.needed() > 1) compare(causal::digest(object));
-  attempt_->answers.push_back({place, std::move(object)});
+  attempt_->answers.push_back({place, std::move(object), verified});
   return conclude(step);
 }
 

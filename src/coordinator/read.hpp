@@ -46,7 +46,7 @@ class Read {
   Outcome failed(std::uint32_t place, ErrorCode why, Step& step);
   Outcome give_up(Step& step);
   Outcome take_digest(std::uint32_t place, std::uint64_t digest, Step& step);
-  Outcome take_object(std::uint32_t place, causal::Object&& object, Step& step);
+  Outcome take_object(std::uint32_t place, causal::Object&& object, bool verified, Step& step);
   void compare(std::uint64_t digest);
   Outcome conclude(Step& step);
   causal::Object everything_heard(Step& step);

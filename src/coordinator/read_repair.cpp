@@ -1,9 +1,11 @@
 #include "coordinator/read_repair.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "causal/codec.hpp"
+#include "causal/lost_row.hpp"
 #include "wire/object_bytes.hpp"
 
 namespace starling::coordinator {
@@ -17,6 +19,19 @@ std::vector<causal::Dot> dots_of(const causal::Object& object) {
   return dots;
 }
 
+/// Returns the state of a verified replica that the join would erase only because another has lost its row.
+std::optional<causal::Object> surviving_state(const std::vector<FullAnswer>& answers) {
+  std::optional<causal::Object> latest;
+  for (const FullAnswer& answer : answers) {
+    const auto has_lost_it = [&](const FullAnswer& other) {
+      return causal::check_for_lost_row(answer.object, other.object) == causal::JoinCheck::row_lost;
+    };
+    if (!answer.verified || std::ranges::none_of(answers, has_lost_it)) continue;
+    if (!latest || causal::has_later_write(answer.object, *latest)) latest = answer.object;
+  }
+  return latest;
+}
+
 }  // namespace
 
 causal::Object join_and_repair(const ring::Key& key, PartitionId partition, const ReplicaSet& replicas,
@@ -26,8 +41,9 @@ causal::Object join_and_repair(const ring::Key& key, PartitionId partition, cons
     std::vector<causal::Dot> dots;
   };
   std::vector<Held> held;
+  auto survivor = surviving_state(answers);
   causal::Object joined;
-  for (auto& [place, object] : answers) {
+  for (auto& [place, object, verified] : answers) {
     held.push_back({replicas[place], dots_of(object)});
     joined = causal::join(std::move(joined), std::move(object));
   }
@@ -50,6 +66,8 @@ causal::Object join_and_repair(const ring::Key& key, PartitionId partition, cons
                                                     .object = bytes,
                                                     .ttl = step.ttl()});
   }
+  // The survivor's replica refuses the empty state, and repairs the others.
+  if (survivor && joined.siblings.empty()) return *std::move(survivor);
   return joined;
 }
 

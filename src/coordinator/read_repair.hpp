@@ -14,6 +14,7 @@ namespace starling::coordinator {
 struct FullAnswer {
   std::uint32_t place{};  ///< of the replica in the request's set
   causal::Object object;
+  bool verified{};  ///< as in storage::GetAnswer
 };
 
 /// Joins what the replicas hold, and sends the result to each of them that holds other siblings:

@@ -93,6 +93,11 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
 }
 
 void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>&& answer) const {
+  if (const auto* merged = answer ? std::get_if<storage::MergeAnswer>(&*answer) : nullptr) {
+    if (ticket.room != port::Room::replica) cluster.replica.show_to_others(*answer, cluster.ring(), out);
+    if (merged->row_restored) out.notice(port::NoticeKind::row_restored);
+    if (merged->row_lost) cluster.reaches.on_row_lost(now, out);
+  }
   switch (ticket.room) {
     case port::Room::topology: return cluster.changes.on_saved(cluster, answer, now, out);
     case port::Room::coordinator:

@@ -5,6 +5,7 @@
 #include "node/lone_cluster.hpp"
 #include "node/report/change_status.hpp"
 #include "node/report/levels_problem.hpp"
+#include "node/report/loss_problems.hpp"
 #include "node/report/node_names.hpp"
 #include "node/report/repair_report.hpp"
 #include "node/report/repair_words.hpp"
@@ -91,6 +92,7 @@ void InquiryDispatch::operator()(port::StatusRequest&&) {
       status.problems.push_back(std::move(problem));
     for (const auto& [node, latency] : rooms.cluster->slow_disks.members())
       status.problems.push_back(slow_disk_problem(full_name_of(rooms.membership, node), latency));
+    for (auto& problem : loss_problems(*rooms.cluster, now)) status.problems.push_back(std::move(problem));
     if (auto problem = still_alone_problem(rooms.boot.records, *rooms.ring(), rooms.config))
       status.problems.push_back(*std::move(problem));
     if (auto problem = foreign_node_problem(rooms.membership, now)) status.problems.push_back(*std::move(problem));

@@ -1,6 +1,6 @@
 node_report = files('report/change_reply.cpp', 'report/change_status.cpp', 'report/change_warnings.cpp',
   'report/levels_problem.cpp', 'report/usage_problems.cpp',
-  'report/node_names.cpp', 'report/repair_report.cpp', 'report/repair_words.cpp', 'report/status.cpp')
+  'report/node_names.cpp', 'report/repair_report.cpp', 'report/repair_words.cpp', 'report/loss_problems.cpp', 'report/status.cpp')
 node_lib = static_library('node',
   'last_seen.cpp', 'change_requests.cpp', 'chunk_pacer.cpp', 'cluster.cpp', 'disk_watch.cpp', 'events.cpp', 'forced_removal.cpp', 'fork.cpp', 'inquiries.cpp', 'lone_cluster.cpp',
   'memory_of_cluster.cpp', 'messages.cpp', 'node.cpp', 'peer_book.cpp', 'quorum_watch.cpp', 'reaches.cpp',

@@ -19,7 +19,7 @@ std::vector<NodeId> missed_by_us(const port::View& view, NodeId self) {
 void Reaches::ask(const port::View& view, NodeId self, port::Outbox& out) {
   if (view.now < next_question_) return;
   next_question_ = view.now + ask_again;
-  const wire::Reach ours{.missed = missed_by_us(view, self), .reply_wanted = true, .usage = usage_};
+  const wire::Reach ours = report(view, self, true);
   for (const ring::Member& member : view.ring.members())
     if (member.id != self && view.peers.reachable(member.id)) out.send(member.id, ours);
 }
@@ -27,8 +27,8 @@ void Reaches::ask(const port::View& view, NodeId self, port::Outbox& out) {
 void Reaches::on_message(NodeId from, const wire::Reach& reach, const port::View& view, NodeId self,
                          port::Outbox& out) {
   if (view.ring.find(from) == nullptr) return;
-  told_[from] = {reach.missed, view.now, reach.usage};
-  if (reach.reply_wanted) out.send(from, wire::Reach{.missed = missed_by_us(view, self), .usage = usage_});
+  told_[from] = {reach.missed, view.now, reach.usage, reach.lost_rows};
+  if (reach.reply_wanted) out.send(from, report(view, self, false));
 }
 
 std::vector<port::Reach> Reaches::told(const port::View& view) const {
@@ -41,6 +41,24 @@ std::vector<port::Reach> Reaches::told(const port::View& view) const {
 std::optional<wire::Usage> Reaches::usage_of(NodeId node, Instant now) const {
   const auto found = told_.find(node);
   return found != told_.end() && now - found->second.at <= valid ? found->second.usage : std::nullopt;
+}
+
+wire::Reach Reaches::report(const port::View& view, NodeId self, bool reply_wanted) const {
+  return {missed_by_us(view, self), reply_wanted, usage_, own_lost_rows(view.now)};
+}
+
+void Reaches::on_row_lost(Instant now, port::Outbox& out) {
+  lost_rows_ = own_lost_rows(now) + 1;
+  lost_rows_until_ = now + 1h;
+  out.notice(port::NoticeKind::row_lost, lost_rows_ == 1 ? port::Severity::warning : port::Severity::count, {},
+             "another replica has lost a row without noticing; the value is kept and sent back. See 'kvcli status'");
+}
+
+std::uint64_t Reaches::lost_rows(Instant now) const {
+  std::uint64_t sum = own_lost_rows(now);
+  for (const auto& entry : told_)
+    if (now - entry.second.at <= valid) sum += entry.second.lost_rows;
+  return sum;
 }
 
 }  // namespace starling::node

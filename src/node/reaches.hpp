@@ -22,12 +22,23 @@ class Reaches {
   /// Returns the usage that another member has reported in the last few seconds.
   std::optional<wire::Usage> usage_of(NodeId node, Instant now) const;
 
+  /// Counts a row that another replica turned out to have lost.
+  void on_row_lost(Instant now, port::Outbox& out);
+  /// Returns that count over all members. Each member's count expires an hour after its last increase.
+  std::uint64_t lost_rows(Instant now) const;
+
  private:
+  wire::Reach report(const port::View& view, NodeId self, bool reply_wanted) const;
+  std::uint64_t own_lost_rows(Instant now) const { return now < lost_rows_until_ ? lost_rows_ : 0; }
+
   struct Told {
     std::vector<NodeId> missed;
     Instant at;
     std::optional<wire::Usage> usage;
+    std::uint64_t lost_rows{};
   };
+  std::uint64_t lost_rows_{};
+  Instant lost_rows_until_;
   std::optional<wire::Usage> usage_;
   std::map<NodeId, Told> told_;
   Instant next_question_;

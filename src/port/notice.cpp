@@ -41,6 +41,8 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::key_exchanged: return "key_exchanged";
     case NoticeKind::tree_built: return "tree_built";
     case NoticeKind::tree_wrong: return "tree_wrong";
+    case NoticeKind::row_lost: return "row_lost";
+    case NoticeKind::row_restored: return "row_restored";
     case NoticeKind::tombstone_reaped: return "tombstone_reaped";
     case NoticeKind::node_ready: return "node_ready";
     case NoticeKind::recovering: return "recovering";

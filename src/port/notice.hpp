@@ -52,6 +52,8 @@ enum class NoticeKind : std::uint8_t {
   key_exchanged,
   tree_built,
   tree_wrong,
+  row_lost,      ///< by another replica; this one kept the value
+  row_restored,  ///< on this replica
   tombstone_reaped,
   // node
   node_ready,

@@ -24,6 +24,12 @@ void PeerViews::catch_up(NodeId peer, PartitionId partition, const ring::Ring& r
   if (!std::exchange(of(peer, partition).caught_up, true)) ++progress_;
 }
 
+bool PeerViews::match(NodeId peer, PartitionId partition, std::uint64_t stamp, const ring::Ring& ring, NodeId self) {
+  of(peer, partition).matched_at = stamp;
+  return std::ranges::all_of(ring.owners(partition),
+                             [&](NodeId owner) { return owner == self || of(owner, partition).matched_at == stamp; });
+}
+
 void PeerViews::start_over(PartitionId partition) {
   for (auto& [share, view] : views_)
     if (share.second == partition) view.caught_up = false;

@@ -20,6 +20,7 @@ struct PeerView {
   bool caught_up{};                 ///< once, in this life, we lacked nothing of what it had
   bool differs{};                   ///< at the last look
   bool roots_differed{};            ///< at the last look, though both had seen the same
+  std::uint64_t matched_at{};       ///< PartitionSurvey::unverified when both trees were last equal
   std::uint64_t bytes_fetched{};    ///< of rows that we lacked
   std::uint64_t bytes_pushed{};     ///< of keys that differed
 };
@@ -37,6 +38,8 @@ class PeerViews {
   void verify(NodeId peer, PartitionId partition, Instant now, const ring::Ring& ring);
   /// A replica that is not read yet may have nothing, and proves nothing.
   void catch_up(NodeId peer, PartitionId partition, const ring::Ring& ring);
+  /// Records that the peer's tree equalled ours under this stamp. Returns whether all other owners' have now.
+  bool match(NodeId peer, PartitionId partition, std::uint64_t stamp, const ring::Ring& ring, NodeId self);
   /// We have lost something: nobody's state of this partition counts as reached any more.
   void start_over(PartitionId partition);
   /// With how many other replicas we have caught up.

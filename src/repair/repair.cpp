@@ -238,6 +238,9 @@ void Repair::heed(Responder::Agreed agreed, Step& step) {
   for (auto& survey : agreed.equal) {
     views_.catch_up(agreed.peer, survey.partition, step.view.ring);
     if (survey.tree_built) views_.verify(agreed.peer, survey.partition, step.view.now, step.view.ring);
+    if (survey.tree_built && survey.unverified != 0 &&
+        views_.match(agreed.peer, survey.partition, survey.unverified, step.view.ring, self_))
+      step.store(storage::MarkVerified{survey.partition, survey.unverified});
     views_.learn(agreed.peer, survey.partition, std::move(survey.seen));
   }
 }

@@ -97,7 +97,8 @@ SenderRing Replica::on_message(NodeId from, wire::MergeRequest request, const ri
   if (!key) return refuse(from, request, std::move(key.error()), ring, out);
   if (planted(Bug::acknowledged_early)) out.send(from, wire::MergeReply{.request = request.request});
   out.store(wait_for_storage({Kind::merge, from, request.request, now + request.ttl, bytes}),
-            storage::Merge{request.partition, std::move(*key), std::move(request.object), request.background});
+            storage::Merge{request.partition, std::move(*key), std::move(request.object), request.background,
+                           request.authoritative});
   return SenderRing::known;
 }
 
@@ -154,7 +155,8 @@ void Replica::show_to_others(const storage::Answer& answer, const ring::Ring& ri
                                          .partition = state.partition,
                                          .key = state.key.bytes,
                                          .object = state.object,
-                                         .ttl = 2s});
+                                         .ttl = 2s,
+                                         .authoritative = state.authoritative});
 }
 
 void Replica::on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const ring::Ring& ring, Instant now,

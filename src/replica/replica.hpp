@@ -46,6 +46,8 @@ class Replica {
                   port::Outbox& out);
 
   std::size_t in_flight() const { return waiting_.size(); }
+  /// Sends MergeAnswer::to_show, if any, to the other owners. on_storage() does so for the merges of this module.
+  void show_to_others(const storage::Answer& answer, const ring::Ring& ring, port::Outbox& out) const;
 
  private:
   enum class Kind : std::uint8_t { read_in_full, read_digest, merge, payload, scan };
@@ -62,7 +64,6 @@ class Replica {
                      port::Outbox& out) const;
   Result<void> admit_payload(const wire::StandInRequest& request, const ring::Ring& ring, port::Outbox& out) const;
   Result<void> admit(std::size_t bytes, port::Outbox& out) const;
-  void show_to_others(const storage::Answer& answer, const ring::Ring& ring, port::Outbox& out) const;
   /// For the command whose answer it waits for.
   port::Ticket wait_for_storage(const Waiting& waiting);
 

@@ -25,7 +25,8 @@ Bytes encode_what_fits(causal::Object object) {
 
 wire::ReadReply full_reply(wire::RequestId request, Result<storage::Answer>&& answer) {
   if (!answer) return {.request = request, .error = std::move(answer.error())};
-  return {.request = request, .object = encode_what_fits(std::move(expect<storage::GetAnswer>(*answer).object))};
+  auto& [object, verified] = expect<storage::GetAnswer>(*answer);
+  return {.request = request, .object = encode_what_fits(std::move(object)), .verified = verified};
 }
 
 wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer>&& answer) {

@@ -12,6 +12,7 @@
 #include "storage/kept_state.hpp"
 #include "storage/records.hpp"
 #include "storage/salvage.hpp"
+#include "storage/verification.hpp"
 
 namespace starling::storage {
 
@@ -81,6 +82,7 @@ class Booting {
       boot_.damage.push_back(fmt::format("the record \"{}\" was damaged", name));
       if (name == unsynced_record) boot_.records.emplace(name, encoded_any);
     }
+    boot_.records.erase(Verification::record_name);
     find_identity();
     find_unsynced_dots();
     find_place();

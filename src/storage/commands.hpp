@@ -25,6 +25,7 @@ struct Get {
 };
 struct GetAnswer {
   causal::Object object;  ///< filled; no siblings (but base(seen) as its context) where there is no row
+  bool verified{};        ///< see verification.hpp
 };
 
 /// Reads what lives of a key as one number (causal::digest). Counts as a read.
@@ -57,6 +58,7 @@ struct PutAnswer {
   causal::VersionVector context;  ///< of the result, filled
   Bytes object;                   ///< the result, filled and encoded: what the other replicas merge
   std::vector<KeptHint> hints;    ///< one for each of `hinted`
+  bool dropped{};                 ///< it repeats a replaced write, so `object` lacks `dot`
 };
 /// May come before the answer to a put, with the same ticket: the put is written, and its sync is under way.
 struct UnsyncedPut {
@@ -69,12 +71,16 @@ struct Merge {
   ring::Key key;
   Bytes object;  ///< filled and encoded
   bool looks_for_strays{};
+  /// Where the join is empty, this state stands: the sender has dropped a duplicate write, or returns a lost row.
+  bool authoritative{};
 };
 struct MergeAnswer {
   bool changed{};
   /// The joined state, where the other replicas should get it (storage/replaced_writes.hpp): a stray was looked for and
   /// may be there, or one was dropped. No dot tells them of a drop.
   std::optional<Merge> to_show{};
+  bool row_lost{};      ///< the sender has lost the row (causal/lost_row.hpp); `to_show` is ours, unchanged
+  bool row_restored{};  ///< we had lost it
 };
 
 /// Reads rows of one partition in (token, key) order, tombstone-only ones included (a reader that
@@ -219,7 +225,7 @@ struct Done {};
 struct Command : std::variant<Get, GetDigest, Put, Merge, Scan, KeepHint, KeepPayload, CountHints, ListHints,
                               SettleHints, MoveHints, CheckActors, ListActors, DoubtActors, SaveRecord, Survey,
                               BuildTree, DropTree, SumLeaves, ScanUnseen, ListDigests, MergePage, Reap, Recover,
-                              RefuseReads, ListPartitions, Measure, DropPartition, LookForRoom> {
+                              RefuseReads, ListPartitions, Measure, DropPartition, LookForRoom, MarkVerified> {
   using variant::variant;
   Command();
   Command(const Command&);

@@ -25,9 +25,16 @@ struct PartitionSurvey {
   std::uint64_t tombstones{};  ///< rows that hold a tombstone or nothing but a context (known once the tree is built)
   bool tree_built{};
   bool damaged{};  ///< a row that was to be read is damaged: Recover it
+  std::uint64_t unverified{};  ///< 0, or the stamp for MarkVerified
 };
 struct SurveyAnswer {
   std::vector<PartitionSurvey> partitions;  ///< in the order of the question
+};
+
+/// Reports that the partition matched every other replica while it had this stamp (verification.hpp).
+struct MarkVerified {
+  PartitionId partition;
+  std::uint64_t stamp{};
 };
 
 /// Goes on building the tree of a partition by reading its rows, a bounded number of them at a time. Counts as a read.

@@ -144,6 +144,7 @@ Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>
     answers.push_back(*std::move(outcome));
   }
   if (auto written = write_new_rows(); !written) return written;
+  if (auto saved = verification_.save(*engine_); !saved) return saved;
   return save_touched_states();
 }
 
@@ -185,7 +186,7 @@ Result<> Shard::load_states() {
     slot(partition).state = std::move(kept->state);
     slot(partition).going = kept->going;
   }
-  return {};
+  return verification_.load(*engine_);
 }
 
 Result<> Shard::save_touched_states() {

@@ -18,6 +18,7 @@
 #include "storage/partition_index.hpp"
 #include "storage/pending_changes.hpp"
 #include "storage/replaced_writes.hpp"
+#include "storage/verification.hpp"
 
 namespace starling::storage {
 
@@ -135,6 +136,7 @@ class Shard {
   Outcome<Answer> execute(const ListDigests& list);
   Outcome<Answer> execute(MergePage& page);
   Outcome<Answer> execute(const Reap& reap);
+  Outcome<Answer> execute(const MarkVerified& mark);
   Outcome<Answer> execute(const Recover& recover);
   Outcome<Answer> execute(const RefuseReads& refuse);
   Outcome<Answer> execute(const ListPartitions& list);
@@ -158,8 +160,10 @@ class Shard {
   Slot& slot(PartitionId partition);
   void touch(PartitionId partition);
   Outcome<Stored> load(PartitionId partition, const ring::Key& key);
-  enum class Incoming : std::uint8_t { one, hinted, of_many, of_many_new };
+  enum class Incoming : std::uint8_t { one, hinted, authoritative, of_many, of_many_new };
   Outcome<MergeAnswer> merge(PartitionId partition, const ring::Key& key, causal::Object object, Incoming incoming);
+  Result<std::optional<MergeAnswer>> guard_row(const Place& place, const causal::Object& stored,
+                                               const causal::Object& object, Incoming incoming);
   Result<std::vector<bool>> may_be_there(const std::vector<ScannedRow>& rows);
   bool is_going(PartitionId partition) const;
   Result<> may_be_used(PartitionId partition) const;
@@ -187,6 +191,7 @@ class Shard {
   PendingChanges pending_;
   DigestCache digests_;
   ReplacedWrites replaced_;
+  Verification verification_;
   std::uint64_t hints_max_;
   std::size_t tree_rows_;
   std::map<NodeId, std::uint64_t> hints_;  ///< how many for whom; those that have none are not here

@@ -23,6 +23,7 @@ struct MayUseReserve {
   bool operator()(const DoubtActors&) const { return true; }
   bool operator()(const SaveRecord&) const { return true; }
   bool operator()(const Reap&) const { return true; }
+  bool operator()(const MarkVerified&) const { return true; }
   bool operator()(const Recover&) const { return true; }
   bool operator()(const DropPartition&) const { return true; }
   bool operator()(const auto&) const { return false; }

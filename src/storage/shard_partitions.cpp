@@ -62,6 +62,7 @@ Shard::Outcome<Answer> Shard::execute(const DropPartition& drop) {
   slot.state = {};
   slot.index.reset();
   slot.damaged = false;
+  verification_.confirm(drop.partition, verification_.stamp(drop.partition));
   slot.going = more;
   return DropPartitionAnswer{more};
 }

@@ -11,9 +11,8 @@ Shard::Outcome<Answer> Shard::execute(const Get& get, const causal::VersionVecto
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
   causal::Object& object = (*stored)->object;
-  if (base == nullptr) return GetAnswer{causal::fill(std::move(object), slot(get.partition).state.seen())};
-  object.context.join(*base);
-  return GetAnswer{std::move(object)};
+  object.context.join(base != nullptr ? *base : slot(get.partition).state.seen().base());
+  return GetAnswer{std::move(object), verification_.stamp(get.partition) == 0};
 }
 
 Shard::Outcome<Answer> Shard::execute(const GetDigest& get) {

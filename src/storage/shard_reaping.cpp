@@ -71,6 +71,7 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
     const bool says_nothing = stripped.siblings.empty() && stripped.context.empty();
     if (gone == 0 && !says_nothing) continue;
     if (auto kept = keep(place, stripped); !kept) return std::unexpected(std::move(kept.error()));
+    if (stripped.live()) verification_.invalidate(reap.partition);
     answer.reaped += gone;
     answer.rows_gone += says_nothing ? 1 : 0;
   }

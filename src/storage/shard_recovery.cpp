@@ -1,5 +1,8 @@
+#include <algorithm>
 #include <utility>
 
+#include "causal/codec.hpp"
+#include "causal/lost_row.hpp"
 #include "storage/row.hpp"
 #include "storage/shard.hpp"
 
@@ -71,8 +74,43 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
     });
   if (!done) return std::unexpected(std::move(done.error()));
   slot.state = causal::PartitionState(ActorId{}, 0, std::move(shown));
+  verification_.invalidate(recover.partition);
   touch(recover.partition);
   return answer;
+}
+
+/// Handles a merge that would leave the key without siblings (causal/lost_row.hpp). Returns nothing if the merge is to
+/// go ahead.
+Result<std::optional<MergeAnswer>> Shard::guard_row(const Place& place, const causal::Object& stored,
+                                                    const causal::Object& object, Incoming incoming) {
+  const causal::Seen& seen = slot(place.partition).state.seen();
+  const auto is_new = [&](const auto& one) { return !seen.base().covers(one.dot) && !stored.context.covers(one.dot); };
+  if (std::ranges::any_of(object.siblings, is_new)) return std::nullopt;  // the common case, without a copy
+  causal::Object ours = causal::fill(stored, seen);
+  const auto show_ours = [&] {
+    return Merge{.partition = place.partition, .key = place.key, .object = causal::encode(ours), .authoritative = true};
+  };
+  if (incoming != Incoming::authoritative) {
+    const auto check = causal::check_for_lost_row(ours, object);
+    if (check == causal::JoinCheck::sound || verification_.stamp(place.partition) != 0) return std::nullopt;
+    if (check == causal::JoinCheck::undecided) return MergeAnswer{};
+    return MergeAnswer{.to_show = show_ours(), .row_lost = true};
+  }
+  if (!object.live() || !causal::join_is_empty(ours, object)) return std::nullopt;
+  if (causal::has_later_write(ours, object)) return MergeAnswer{.to_show = show_ours()};
+  ours.siblings = object.siblings;
+  ours.context.join(object.context);
+  replaced_.look_at(slot(place.partition).life, place.key, ours);
+  MergeAnswer answer{.changed = true};
+  answer.row_restored = !replaced_.settle(ours);
+  if (!answer.row_restored) answer.to_show = show_ours();
+  if (auto kept = keep(place, causal::strip(std::move(ours), seen)); !kept) return std::unexpected(kept.error());
+  return answer;
+}
+
+Shard::Outcome<Answer> Shard::execute(const MarkVerified& mark) {
+  verification_.confirm(mark.partition, mark.stamp);
+  return Done{};
 }
 
 Shard::Outcome<Answer> Shard::execute(const RefuseReads& refuse) {

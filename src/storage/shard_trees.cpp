@@ -38,6 +38,7 @@ Shard::Outcome<Answer> Shard::execute(const Survey& survey) {
     found.partition = partition;
     found.seen = slot.state.seen();
     found.damaged = slot.damaged;
+    found.unverified = verification_.stamp(partition);
     if (!slot.index || !slot.index->built()) continue;
     const MerkleTree& tree = slot.index->tree();
     found.root = tree.root();

@@ -53,7 +53,8 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   PutAnswer answer{.dot = outcome.dot,
                    .siblings = live_siblings(outcome.filled),
                    .context = outcome.filled.context,
-                   .object = causal::encode(outcome.filled)};
+                   .object = causal::encode(outcome.filled),
+                   .dropped = outcome.filled.find(outcome.dot) == nullptr};
   for (const NodeId target : put.hinted) {
     const auto kept = keep_hint({target, put.key, put.partition});
     if (!kept) return std::unexpected(kept.error());
@@ -70,8 +71,9 @@ Shard::Outcome<Answer> Shard::execute(Merge& merge) {
   if (auto may = may_be_used(merge.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
   auto incoming = causal::decode_filled_object(merge.object);
   if (!incoming) return Result<Answer>(std::unexpected(std::move(incoming.error())));
+  const Incoming plain = merge.looks_for_strays ? Incoming::hinted : Incoming::one;
   auto merged = this->merge(merge.partition, merge.key, *std::move(incoming),
-                            merge.looks_for_strays ? Incoming::hinted : Incoming::one);
+                            merge.authoritative ? Incoming::authoritative : plain);
   if (!merged) return std::unexpected(std::move(merged.error()));
   if (!*merged) return Result<Answer>(std::unexpected(std::move(merged->error())));
   return **std::move(merged);
@@ -91,6 +93,7 @@ Shard::Outcome<Answer> Shard::execute(MergePage& page) {
   }
   if (passed_over) return Result<Answer>(std::unexpected(*std::move(passed_over)));
   if (!page.seen) return Done{};
+  if (!slot(page.partition).state.seen().covers(*page.seen)) verification_.invalidate(page.partition);
   slot(page.partition).state.join_seen(*page.seen);
   touch(page.partition);
   return Done{};
@@ -136,14 +139,21 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   place.asked_for &= incoming == Incoming::one || incoming == Incoming::hinted || exists;
   place.can_wait = incoming == Incoming::of_many_new;
   if (planted(Bug::leaf_not_updated)) place.share.reset();
+  auto guarded = guard_row(place, stored, object, incoming);
+  if (!guarded) return std::unexpected(std::move(guarded.error()));
+  if (*guarded) return **std::move(guarded);
   causal::PartitionState& state = slot(partition).state;
   replaced_.look_at(slot(partition).life, key, stored, object);
   const auto seen_by_sender = incoming == Incoming::hinted ? object.context : causal::VersionVector();
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
-  const bool dropped = replaced_.settle(outcome.filled);
+  // An empty join says nothing about replaced writes: we may have lost the row.
+  const bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);
   MergeAnswer answer{.changed = outcome.changed || dropped};
   if (dropped || (incoming == Incoming::hinted && has_stray(outcome.filled, seen_by_sender)))
-    answer.to_show = Merge{partition, key, causal::encode(outcome.filled)};
+    answer.to_show = Merge{.partition = partition,
+                           .key = key,
+                           .object = causal::encode(outcome.filled),
+                           .authoritative = outcome.filled.siblings.empty()};
   if ((answer.changed || outcome.learned) && !planted(Bug::seen_not_saved)) touch(partition);
   if (answer.changed) {
     if (auto kept = keep(place, causal::strip(std::move(outcome.filled), state.seen())); !kept)

@@ -62,10 +62,10 @@ constexpr std::uint32_t count_fields(const std::tuple<Field...>& fields, Version
 constexpr MessageKind kind(Type<ReadRequest>) { return {0, "read_request"}; }
 auto fields(Of<ReadRequest> auto& m) { return std::tie(m.request, m.epoch, m.partition, m.key, m.full, m.ttl); }
 constexpr MessageKind kind(Type<ReadReply>) { return {1, "read_reply"}; }
-auto fields(Of<ReadReply> auto& m) { return std::tie(m.request, m.error, m.digest, m.object); }
+auto fields(Of<ReadReply> auto& m) { return list(m.request, m.error, m.digest, m.object, since(3, m.verified)); }
 constexpr MessageKind kind(Type<MergeRequest>) { return {2, "merge_request"}; }
 auto fields(Of<MergeRequest> auto& m) {
-  return std::tie(m.request, m.epoch, m.partition, m.key, m.object, m.ttl, m.background);
+  return list(m.request, m.epoch, m.partition, m.key, m.object, m.ttl, m.background, since(3, m.authoritative));
 }
 constexpr MessageKind kind(Type<MergeReply>) { return {3, "merge_reply"}; }
 auto fields(Of<MergeReply> auto& m) { return std::tie(m.request, m.error); }
@@ -94,7 +94,7 @@ auto fields(Of<ActorCheck::Claim> auto& m) { return std::tie(m.partition, m.acto
 constexpr MessageKind kind(Type<ActorCheck>) { return {8, "actor_check"}; }
 auto fields(Of<ActorCheck> auto& m) { return std::tie(m.request, m.claims); }
 constexpr MessageKind kind(Type<ActorCheckReply>) { return {9, "actor_check_reply"}; }
-auto fields(Of<ActorCheckReply> auto& m) { return std::tie(m.request, m.error, m.ahead); }
+auto fields(Of<ActorCheckReply> auto& m) { return list(m.request, m.error, m.ahead, since(3, m.acknowledged)); }
 constexpr MessageKind kind(Type<RingFetch>) { return {10, "ring_fetch"}; }
 auto fields(Of<RingFetch> auto&) { return std::tie(); }
 constexpr MessageKind kind(Type<RingIs>) { return {11, "ring_is"}; }
@@ -171,7 +171,7 @@ auto fields(Of<Usage> auto& m) {
                   m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes);
 }
 constexpr MessageKind kind(Type<Reach>) { return {44, "reach", 2}; }
-auto fields(Of<Reach> auto& m) { return list(m.missed, m.reply_wanted, since(3, m.usage)); }
+auto fields(Of<Reach> auto& m) { return list(m.missed, m.reply_wanted, since(3, m.usage), since(3, m.lost_rows)); }
 
 constexpr MessageKind kind(Type<CommitLatency>) { return {45, "commit_latency", 3}; }
 auto fields(Of<CommitLatency> auto& m) { return std::tie(m.mean, m.slow, m.reply_wanted); }

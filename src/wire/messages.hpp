@@ -42,6 +42,7 @@ struct ReadReply {
   std::optional<Error> error;
   std::uint64_t digest{};
   Bytes object;  ///< filled and encoded when asked in full, else empty
+  bool verified{};  ///< as in storage::GetAnswer
   friend bool operator==(const ReadReply&, const ReadReply&) = default;
 };
 
@@ -54,6 +55,7 @@ struct MergeRequest {
   Bytes object;
   Duration ttl{};
   bool background{};  ///< no client waits for it
+  bool authoritative{};  ///< as in storage::Merge
   friend bool operator==(const MergeRequest&, const MergeRequest&) = default;
 };
 struct MergeReply {
@@ -144,6 +146,7 @@ struct ActorCheckReply {
   RequestId request;
   std::optional<Error> error;
   std::vector<PartitionId> ahead;  ///< where the replier has seen more than the claim
+  std::optional<ActorCheck::Claim> acknowledged{};  ///< the last write that the asker has acknowledged to the replier
   friend bool operator==(const ActorCheckReply&, const ActorCheckReply&) = default;
 };
 
@@ -249,6 +252,7 @@ struct Reach {
   std::vector<NodeId> missed;
   bool reply_wanted{};
   std::optional<Usage> usage{};  ///< of the sender
+  std::uint64_t lost_rows{};     ///< recently found by the sender
   friend bool operator==(const Reach&, const Reach&) = default;
 };
 /// The sender's recent commit latency (node/slow_disks.hpp).

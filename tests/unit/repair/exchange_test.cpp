@@ -42,8 +42,7 @@ TEST_CASE("keys that differ though both have seen the same are found by the tree
   REQUIRE(damaged.size() < world.ring.partitions());
   world.start();
   world.pass(1min);
-  // That b has seen them and does not hold them looks everywhere like deletes which all have seen.
-  for (const NodeId id : {a, b, c}) CHECK(live(world, id, 200) == 198);
+  for (const NodeId id : {a, b, c}) CHECK(live(world, id, 200) == 200);
   CHECK(world.noticed(a, port::NoticeKind::key_exchanged) >= 2);
   CHECK(world.noticed(a, port::NoticeKind::key_exchanged) <= 4);
   for (const NodeId id : {a, b, c}) {
