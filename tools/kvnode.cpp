@@ -47,13 +47,17 @@ int main(int argc, char** argv) {
                  "Convert this node's data to the other storage engine, and exit. Repeat the command to resume")
       ->transform(CLI::CheckedTransformer(engines))
       ->option_text("sqlite|log");
+  bool restored = false;
+  app.add_flag("--restored", restored,
+               "The data directory is a snapshot or an old copy: catch up with the other replicas before answering "
+               "reads. Needed for one start only");
   app.set_version_flag("--version", "kvnode " STARLING_VERSION);
   app.footer(starling::runtime::help_for_keys());
   app.allow_extras();  // the keys: read_flags() knows them, and what was meant by a wrong one
   CLI11_PARSE(app, argc, argv);
 
   const std::vector<std::string> flags = app.remaining();
-  const auto settings = starling::runtime::load_settings(file, flags);
+  auto settings = starling::runtime::load_settings(file, flags);
   if (!settings) {
     fmt::print(stderr, "kvnode: {}\n", settings.error().message);
     return 2;
@@ -63,6 +67,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   if (convert_to) return convert(*settings, *convert_to);
+  settings->restored = restored;
   const auto again = [&] { return starling::runtime::load_settings_again(file, flags); };
   if (auto served = starling::runtime::serve(*settings, again); !served) {
     fmt::print(stderr, "kvnode: {}\n", starling::printable(served.error().message));

@@ -275,6 +275,13 @@ void Coordinator::take_over(port::QuorumLevel read, port::QuorumLevel write, Dur
 
 void Coordinator::confirm_actors() { state_->requests.confirm_actors(); }
 
+std::optional<wire::ActorCheck::Claim> Coordinator::last_acknowledged(NodeId replica, const ring::Ring& ring) const {
+  const auto& acks = state_->requests.last_acks();
+  const auto found = acks.find(replica);
+  if (found == acks.end() || ring.version(found->second.write.partition) != found->second.version) return std::nullopt;
+  return found->second.write;
+}
+
 std::vector<NodeId> Coordinator::take_unhinted() { return std::exchange(state_->unhinted, {}); }
 
 std::size_t Coordinator::in_flight() const { return state_->requests.size(); }

@@ -60,6 +60,8 @@ class Coordinator {
 
   /// Nodes that are owed something for which no hint had room, since this was asked last.
   std::vector<NodeId> take_unhinted();
+  /// Returns the last write that `replica` has acknowledged to this node, unless its partition has moved since.
+  std::optional<wire::ActorCheck::Claim> last_acknowledged(NodeId replica, const ring::Ring& ring) const;
   /// The operator has changed what requests mean that begin from here on and do not say it themselves.
   void take_over(port::QuorumLevel read, port::QuorumLevel write, Duration timeout);
   /// From now on this node may issue dots (Config::may_issue).

@@ -80,7 +80,7 @@ void InFlight::wake(std::uint64_t number, const View& view, port::Outbox& out) {
 }
 
 Step InFlight::step_at(Instant deadline, const View& view, port::Outbox& out, std::uint64_t number) {
-  return {config_, self_, secret_, read_latency_, view, out, number, deadline, deadline};
+  return {config_, self_, secret_, read_latency_, last_acks_, view, out, number, deadline, deadline};
 }
 
 void InFlight::settle(Work& work, Progress progress, Step& step) {

@@ -71,6 +71,7 @@ class InFlight {
 
   /// For what a request wants to know before it is started.
   Step step_at(Instant deadline, const View& view, port::Outbox& out, std::uint64_t number = 0);
+  const std::map<NodeId, LastAck>& last_acks() const { return last_acks_; }
 
  private:
   struct Work {
@@ -124,6 +125,7 @@ class InFlight {
   NodeId self_;
   Secret secret_;
   LatencyEstimate read_latency_;
+  std::map<NodeId, LastAck> last_acks_;
   SlotTable<Work> works_;
   std::size_t bytes_{};  ///< of those that are waited for
   std::size_t listening_{};

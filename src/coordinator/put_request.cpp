@@ -107,6 +107,8 @@ Progress PutRequest::on_storage(Result<storage::Answer>&& answer, Step& step) {
   ensure(put != nullptr, "storage answered a put with something else");
   committed_ = true;
   siblings_ = put->siblings;
+  if (!put->dropped) dot_ = put->dot;
+  for (const NodeId early : acked_) record_ack(early, step);
   context_ = std::move(put->context);
   object_ = std::move(put->object);
   acked_.reserve(set_->replicas.size());
@@ -204,11 +206,16 @@ Progress PutRequest::on_message(NodeId from, const wire::MergeReply& reply, Step
 
 Progress PutRequest::on_peer_lost(NodeId peer, Step& step) { return on_vote(peer, false, step); }
 
+void PutRequest::record_ack(NodeId replica, Step& step) const {
+  if (dot_) step.last_acks[replica] = {{write_.partition, dot_->actor, dot_->n}, version_};
+}
+
 Progress PutRequest::on_vote(NodeId voter, bool yes, Step& step) {
   if (!sent_ || voter == step.self) return Progress::waiting;
   if (const auto place = set_->replicas.place_of(voter)) {
     const bool news = yes ? set_->acks.yes(*place) : set_->acks.no(*place);
     if (yes && news) acked_.push_back(voter);
+    if (yes && news) record_ack(voter, step);
   } else if (!stand_ins_ || !stand_ins_->on_answer(voter, yes)) {
     return Progress::waiting;
   }

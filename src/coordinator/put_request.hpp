@@ -45,6 +45,7 @@ class PutRequest {
   void replicate(Step& step);
   void forget_acks_of_former_owners(Epoch before);
   void enlist_stand_ins(Step& step);
+  void record_ack(NodeId replica, Step& step) const;
   Progress on_vote(NodeId voter, bool yes, Step& step);
   Progress conclude(Step& step);
   void answer_when_decided(Step& step);
@@ -69,6 +70,7 @@ class PutRequest {
   bool committed_{};
   bool answered_{};
   std::uint32_t siblings_{};
+  std::optional<causal::Dot> dot_;  ///< once committed, if the replicated state has it
   causal::VersionVector context_;  ///< of the result
 };
 

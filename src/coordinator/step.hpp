@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 
 #include "base/hash.hpp"
 #include "base/ids.hpp"
@@ -19,12 +20,19 @@ enum class Progress : std::uint8_t {
   next_stage,  ///< wants to begin its next stage under a new number: what is still on its way belongs to the last one
 };
 
+/// The last write that a replica has acknowledged to this node, and the partition's version at that time.
+struct LastAck {
+  wire::ActorCheck::Claim write;
+  Epoch version;
+};
+
 /// One reaction of one request: what it may know, and where its effects go.
 struct Step {
   const Config& config;
   NodeId self;
   const Secret& secret;
   LatencyEstimate& read_latency;
+  std::map<NodeId, LastAck>& last_acks;
   const View& view;
   port::Outbox& out;
   std::uint64_t number{};  ///< of the request: in its tickets and its messages

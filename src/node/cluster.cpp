@@ -92,6 +92,7 @@ void Cluster::on_node_stored(port::Ticket ticket, const Result<storage::Answer>&
                              port::Outbox& out) {
   actor_witness.on_stored(ticket, answer, out);
   recovering.on_stored(ticket, answer, tickets, out);
+  if (answer && std::holds_alternative<storage::RecoverAnswer>(*answer)) reviewed_.reset();
   actor_check.on_stored(ticket, answer, ring(), now, out);
   if (ticket == book_saving_ && !answer) book_saved_ = 0;  // disk full: retry at the next poll
 }

@@ -74,8 +74,11 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::ScanReply&& message);
   void operator()(wire::ForwardReply&& message);
 
-  void operator()(wire::ActorCheck&& message) { cluster.actor_witness.on_message(from, message, cluster.ring(), out); }
-  void operator()(wire::ActorCheckReply&& message) { cluster.actor_check.on_reply(from, message, out); }
+  void operator()(wire::ActorCheck&& message) {
+    const ring::Ring& ring = cluster.ring();
+    cluster.actor_witness.on_message(from, message, ring, out, cluster.coordinator.last_acknowledged(from, ring));
+  }
+  void operator()(wire::ActorCheckReply&& message) { cluster.actor_check.on_reply(from, message, cluster.ring(), out); }
   void operator()(wire::RingFetch&& message) { cluster.book.on_message(from, message, out); }
   void operator()(wire::RingIs&& message) { hear_of(message.ring); }
 

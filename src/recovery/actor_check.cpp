@@ -35,7 +35,7 @@ void ActorCheck::doubt_all(const ring::Ring& ring, port::Outbox& out) {
   waiting_.clear();
   rolled_back_ = true;
   out.notice(port::NoticeKind::actor_doubted, port::Severity::warning, {},
-             "a peer knows a later boot of this data directory, which must have been rolled back: every partition will "
+             "a peer knows a later state of this data directory, which must have been rolled back: every partition will "
              "issue its next write under a new actor");
   stage_ = Stage::doubting;
   store(out);
@@ -50,6 +50,8 @@ void ActorCheck::store(port::Outbox& out) {
 
 void ActorCheck::on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, const ring::Ring& ring,
                            Instant now, port::Outbox& out) {
+  if (lookups_.erase(ticket) != 0 && answer && !rolled_back_)
+    if (std::get<storage::CheckActorsAnswer>(*answer).ahead.empty()) doubt_all(ring, out);
   if (ticket != storing_) return;
   if (!answer) return arm(now + confirm_again, out);
   if (stage_ == Stage::doubting) {
@@ -61,6 +63,10 @@ void ActorCheck::on_stored(port::Ticket ticket, const Result<storage::Answer>& a
   ++question_.value;
   if (const auto* actors = std::get_if<storage::ListActorsAnswer>(&*answer)) divide(actors->claims, ring);
   divide(retired_, ring);
+  for (const NodeId neighbour : ring.neighbours_of(self_)) {
+    unheard_.insert(neighbour);
+    if (!waiting_.contains(neighbour)) on_connected(neighbour, out);
+  }
   if (waiting_.empty()) return conclude(out);
   ask_all(now, out);
 }
@@ -86,16 +92,24 @@ void ActorCheck::ask_all(Instant now, port::Outbox& out) {
 }
 
 void ActorCheck::on_connected(NodeId node, port::Outbox& out) {
-  if (stage_ != Stage::asking) return;
-  if (auto found = waiting_.find(node); found != waiting_.end()) out.send(node, found->second);
+  if (auto found = waiting_.find(node); found != waiting_.end())
+    out.send(node, found->second);
+  else if (unheard_.contains(node))
+    out.send(node, wire::ActorCheck{});  // only for the acknowledged write; the start does not wait for it
 }
 
-void ActorCheck::on_reply(NodeId from, const wire::ActorCheckReply& reply, port::Outbox& out) {
+void ActorCheck::on_reply(NodeId from, const wire::ActorCheckReply& reply, const ring::Ring& ring, port::Outbox& out) {
+  const auto& write = reply.acknowledged;
+  if (!reply.error && unheard_.erase(from) != 0 && write && write->partition.value < ring.partitions() &&
+      ring.owns(self_, write->partition))
+    out.store(*lookups_.insert(tickets_.next()).first,
+              storage::CheckActors{{{write->partition, write->actor, write->counter - 1}}});
   if (stage_ != Stage::asking || reply.error) return;  // an error: asked again until the time is up
   auto neighbour = waiting_.find(from);
   if (neighbour == waiting_.end() || reply.request != question_) return;
   for (const auto& claim : neighbour->second.claims)
     if (std::ranges::find(reply.ahead, claim.partition) != reply.ahead.end()) doubted_.insert(claim.partition);
+  rolled_back_ |= !doubted_.empty();
   waiting_.erase(neighbour);
   if (waiting_.empty()) conclude(out);
 }
@@ -109,7 +123,6 @@ void ActorCheck::on_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
 
 void ActorCheck::conclude(port::Outbox& out) {
   const std::size_t ahead = doubted_.size();
-  rolled_back_ |= ahead > 0;
   std::vector<std::string> silent;
   for (const auto& [node, check] : waiting_) {
     silent.push_back(to_string(node));
@@ -134,7 +147,8 @@ void ActorCheck::arm(Instant at, port::Outbox& out) {
   out.arm(timer_, at);
 }
 
-void ActorWitness::on_message(NodeId from, const wire::ActorCheck& check, const ring::Ring& ring, port::Outbox& out) {
+void ActorWitness::on_message(NodeId from, const wire::ActorCheck& check, const ring::Ring& ring, port::Outbox& out,
+                              std::optional<wire::ActorCheck::Claim> acknowledged) {
   const auto refuse = [&](Error error) {
     out.send(from, wire::ActorCheckReply{.request = check.request, .error = std::move(error), .ahead = {}});
   };
@@ -149,14 +163,14 @@ void ActorWitness::on_message(NodeId from, const wire::ActorCheck& check, const 
   storage::CheckActors command;
   for (const auto& claim : check.claims) command.claims.push_back({claim.partition, claim.actor, claim.counter});
   const port::Ticket ticket = tickets_.next();
-  asked_.insert_or_assign(from, Question{ticket, check.request});
+  asked_.insert_or_assign(from, Question{ticket, check.request, acknowledged});
   out.store(ticket, std::move(command));
 }
 
 void ActorWitness::on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, port::Outbox& out) {
   const auto asked = std::ranges::find_if(asked_, [&](const auto& each) { return each.second.looking_up == ticket; });
   if (asked == asked_.end()) return;
-  wire::ActorCheckReply reply{.request = asked->second.request};
+  wire::ActorCheckReply reply{.request = asked->second.request, .acknowledged = asked->second.acknowledged};
   if (!answer)
     reply.error = answer.error();
   else if (const auto* checked = std::get_if<storage::CheckActorsAnswer>(&*answer))

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -17,6 +18,9 @@ namespace starling::recovery {
 /// whether it has seen more than we have issued. An actor that a peer knows better, or that not
 /// everybody has confirmed in time, is put in doubt, durably, and the next put mints a new one.
 /// (riak_kv #679, #1094, #1643.)
+///
+/// A node that only stored other nodes' writes has no such dots. So each neighbour also names the last write that this
+/// node has acknowledged to it; a directory that lacks that write was rolled back.
 class ActorCheck {
  public:
   /// `retired`: actors that issue no more. The others are asked about them too, since that shows a rollback.
@@ -30,14 +34,14 @@ class ActorCheck {
   void doubt_all(const ring::Ring& ring, port::Outbox& out);
   void on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, const ring::Ring& ring, Instant now,
                  port::Outbox& out);
-  void on_reply(NodeId from, const wire::ActorCheckReply& reply, port::Outbox& out);
+  void on_reply(NodeId from, const wire::ActorCheckReply& reply, const ring::Ring& ring, port::Outbox& out);
   void on_connected(NodeId node, port::Outbox& out);
   void on_timer(port::Ticket ticket, Instant now, port::Outbox& out);
 
   /// A peer knows more of what this directory has done than the directory does.
   bool rolled_back() const { return rolled_back_; }
   /// Every actor is either confirmed or durably in doubt.
-  bool done() const { return stage_ == Stage::done; }
+  bool done() const { return stage_ == Stage::done && lookups_.empty(); }
 
  private:
   enum class Stage : std::uint8_t { idle, listing, asking, doubting, done };
@@ -58,6 +62,8 @@ class ActorCheck {
   Waiting waiting_;
   wire::RequestId question_;  ///< the last one; answers to earlier ones may be about less
   std::set<PartitionId> doubted_;
+  std::set<NodeId> unheard_;        ///< neighbours that have not replied since the start
+  std::set<port::Ticket> lookups_;  ///< of acknowledged writes
   bool rolled_back_{};
   port::Ticket storing_;
   port::Ticket timer_;
@@ -69,13 +75,16 @@ class ActorWitness {
  public:
   explicit ActorWitness(port::Tickets& tickets) : tickets_(tickets) {}
 
-  void on_message(NodeId from, const wire::ActorCheck& check, const ring::Ring& ring, port::Outbox& out);
+  /// `acknowledged`: the last write that `from` has acknowledged to us.
+  void on_message(NodeId from, const wire::ActorCheck& check, const ring::Ring& ring, port::Outbox& out,
+                  std::optional<wire::ActorCheck::Claim> acknowledged = {});
   void on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, port::Outbox& out);
 
  private:
   struct Question {
     port::Ticket looking_up;
     wire::RequestId request;
+    std::optional<wire::ActorCheck::Claim> acknowledged;
   };
 
   port::Tickets& tickets_;

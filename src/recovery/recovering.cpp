@@ -48,11 +48,12 @@ Recovering::Recovering(const storage::BootRecord& boot) : lost_(boot.lost) {
 
 void Recovering::start(bool in_doubt, const ring::Ring& ring, NodeId self, port::Tickets& tickets, port::Outbox& out) {
   std::erase_if(partitions_, [&](PartitionId partition) { return partition.value >= ring.partitions(); });
-  for (const PartitionId partition : ring.partitions_of(self)) {
+  for (std::uint32_t number = 0; number < ring.partitions(); ++number) {
+    const PartitionId partition{static_cast<std::uint16_t>(number)};  // former owners still hand their rows over
     if (std::ranges::none_of(lost_, [&](const auto& range) { return overlaps(range, ring, partition); })) continue;
     const port::Ticket ticket = *telling_.insert(tickets.next()).first;
     out.store(ticket, storage::Recover{partition, ring.first_token(partition), ring.last_token(partition)});
-    partitions_.insert(partition);
+    if (ring.owns(self, partition)) partitions_.insert(partition);
   }
   if (in_doubt) {
     const auto ours = ring.partitions_of(self);
@@ -61,6 +62,10 @@ void Recovering::start(bool in_doubt, const ring::Ring& ring, NodeId self, port:
   if (!telling_.empty() || in_doubt) save(tickets, out);
   if (partitions_.empty()) return;
   refuse_reads(tickets, out);
+  if (ring.preference_list({0}).size() == 1)
+    return out.notice(port::NoticeKind::recovering, port::Severity::warning, {},
+                      "this node may lack writes that it once had, and there is no other replica: it serves what it "
+                      "has. 'kvcli restore' brings back what a backup holds");
   out.notice(port::NoticeKind::recovering, port::Severity::warning, {},
              fmt::format("{} partitions{} may lack writes that this node once had; they are fetched from the "
                          "other replicas, and until then this node answers no read of them",
@@ -121,7 +126,7 @@ void Recovering::review(const std::function<std::size_t(PartitionId)>& caught_up
   std::erase_if(thorough_, [&](PartitionId partition) { return !partitions_.contains(partition); });
   refuse_reads(tickets, out);
   save(tickets, out);
-  if (partitions_.empty())
+  if (partitions_.empty() && ring.preference_list({0}).size() > 1)
     out.notice(port::NoticeKind::recovered, port::Severity::info, {}, "has caught up with the other replicas");
 }
 

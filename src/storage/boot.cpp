@@ -134,10 +134,10 @@ class Booting {
     const bool here = record   ? record.mapped() == encoded(place_.now)
                       : former ? former.mapped() == encoded(place_.formerly)
                                : false;
-    boot_.elsewhere = moved || !here;
+    boot_.elsewhere = moved || !here || place_.restored;
     if (!boot_.elsewhere) return;
     // Until another node has confirmed it, nothing is written.
-    boot_.whole = moved ? moved.mapped() == encoded_whole : !boot_.unclean_stop;
+    boot_.whole = !place_.restored && (moved ? moved.mapped() == encoded_whole : !boot_.unclean_stop);
     doubt_all_ |= !boot_.whole;
   }
 

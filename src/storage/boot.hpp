@@ -14,6 +14,7 @@ struct Place {
   std::uint64_t now{};
   std::uint64_t formerly{};  ///< the same place as an earlier release has named it
   std::uint64_t machine{};   ///< this start of the operating system, whose memory keeps what is written and not synced
+  bool restored{};           ///< the operator says that the directory is an old copy
 };
 
 /// When the first replica of a put sends it to the others (unsynced_puts.hpp).

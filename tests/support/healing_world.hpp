@@ -248,7 +248,7 @@ class HealingWorld : public port::Peers {
       const Bytes object = causal::encode(std::get<storage::GetAnswer>(found).object);
       out.send(from, wire::ReadReply{.request = read->request, .error = {}, .object = object});
     } else if (const auto* merge = std::get_if<wire::MergeRequest>(&message)) {
-      run(id, storage::Merge{merge->partition, *ring::Key::from_bytes(merge->key), merge->object});
+      show(id, run(id, storage::Merge{merge->partition, *ring::Key::from_bytes(merge->key), merge->object}));
       out.send(from, wire::MergeReply{.request = merge->request, .error = {}});
     } else {
       return false;
@@ -283,13 +283,22 @@ class HealingWorld : public port::Peers {
           answer(id, *store);
       }
   }
+  /// Does what replica::Replica::show_to_others() does in a node.
+  void show(NodeId id, const storage::Answer& answered) {
+    const auto* merged = std::get_if<storage::MergeAnswer>(&answered);
+    if (merged == nullptr || !merged->to_show) return;
+    for (const NodeId owner : ring.owners(merged->to_show->partition))
+      if (owner != id) run(owner, *merged->to_show);
+  }
   void answer(NodeId id, port::Store& store) {
     asks[id] += std::holds_alternative<storage::Survey>(store.command) ? 1 : 0;
     if (const auto* drop = std::get_if<storage::DropTree>(&store.command)) trees_dropped[id].push_back(drop->partition);
     act(id, [&](Replica& replica, port::Outbox& next) {
       std::vector<storage::Command> batch;
       batch.push_back(std::move(store.command));
-      replica.on_storage(store.ticket, std::move(at(id).shard.run(batch).front()), view(), next);
+      auto answered = std::move(at(id).shard.run(batch).front());
+      if (answered) show(id, *answered);
+      replica.on_storage(store.ticket, std::move(answered), view(), next);
     });
   }
 

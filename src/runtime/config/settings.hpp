@@ -17,6 +17,7 @@ enum class GossipPace : std::uint8_t { lan, wan, local };
 
 /// Everything that an operator decides about one node: the defaults, then a file, then flags.
 struct Settings {
+  bool restored{};  ///< kvnode --restored; not a configuration key
   struct {
     std::string name;  ///< empty: the host's name and the client port
     std::filesystem::path data_dir = "starling-data";

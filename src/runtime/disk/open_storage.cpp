@@ -48,7 +48,8 @@ storage::Place place_of(const Settings& settings) {
   const auto& born = directory.stx_btime;
   return {.now = hash64(fmt::format("{} {}.{}", directory.stx_ino, born.tv_sec, born.tv_nsec)),
           .formerly = hash64(fmt::format("{} {}", settings.listen.peer, directory.stx_ino)),
-          .machine = machine_start(settings)};
+          .machine = machine_start(settings),
+          .restored = settings.restored};
 }
 
 Result<std::unique_ptr<storage::Engine>> open_file(const storage::SqliteOptions& options) {

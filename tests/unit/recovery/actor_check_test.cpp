@@ -28,7 +28,7 @@ struct Starting {
   void answer(const Result<storage::Answer>& said) { check.on_stored(last_store(), said, ring, now, out); }
 
   void reply(NodeId from, std::vector<PartitionId> ahead) {
-    check.on_reply(from, {.request = last_question(), .error = {}, .ahead = std::move(ahead)}, out);
+    check.on_reply(from, {.request = last_question(), .error = {}, .ahead = std::move(ahead)}, ring, out);
   }
 
   wire::RequestId last_question() {
@@ -123,7 +123,7 @@ TEST_CASE_FIXTURE(Starting,
   check.on_ring(out);
   list_actors();
   reply(second, {});
-  check.on_reply(fourth, {.request = before, .error = {}, .ahead = {}}, out);
+  check.on_reply(fourth, {.request = before, .error = {}, .ahead = {}}, ring, out);
   CHECK_FALSE(check.done());
   reply(fourth, {});
   CHECK(check.done());
@@ -155,6 +155,16 @@ TEST_CASE_FIXTURE(Starting, "an answer for partitions that were not asked about 
   reply(second, {PartitionId{3}});
   reply(third, {});
   CHECK(check.done());
+}
+
+TEST_CASE("a directory that lacks a write which it has acknowledged to a neighbour was rolled back") {
+  for (const bool has_it : {true, false}) {
+    Starting node;
+    const wire::ActorCheck::Claim write{PartitionId{2}, ActorId{90}, 4};
+    node.check.on_reply(NodeId{2}, {.request = node.last_question(), .acknowledged = write}, node.ring, node.out);
+    node.answer(storage::Answer{storage::CheckActorsAnswer{std::vector<PartitionId>(has_it, write.partition)}});
+    CHECK(node.check.rolled_back() == !has_it);
+  }
 }
 
 TEST_CASE("a node without actors has nothing to confirm") {
