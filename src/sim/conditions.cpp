@@ -31,6 +31,9 @@ Visibility shows(FaultKind kind) {
     case FaultKind::failing_disk:
     case FaultKind::full_disk:
     case FaultKind::unreadable_disk:
+    case FaultKind::corrupt_block:
+    case FaultKind::unreadable_block:
+    case FaultKind::lost_file:
     case FaultKind::kill:
     case FaultKind::restart:
     case FaultKind::blackout:
@@ -100,7 +103,7 @@ Conditions::Machine Conditions::condition_of(HostIndex index) {
   Host& host = world_.host(index);
   if (!host.up() || host.frozen()) return Machine::gone;
   const bool quick = host.disk().speed() == DiskSpeed{} && !host.disk().stalled() && host.clock().is_right();
-  if (!host.ready() || !quick) return Machine::degraded;
+  if (!host.ready() || !quick || host.disk().may_be_damaged()) return Machine::degraded;
   switch (host.disk().ailment()) {
     case Ailment::none: return Machine::healthy;
     case Ailment::full: return Machine::full;

@@ -6,6 +6,7 @@
 #include "sim/vfs/log_files.hpp"
 #include "sim/vfs/mount.hpp"
 #include "storage/log/log_engine.hpp"
+#include "storage/log/salvage_log.hpp"
 #include "storage/sqlite/sqlite_engine.hpp"
 
 namespace starling::sim {
@@ -57,19 +58,31 @@ Opened open_sqlite(vfs::Mount& mount) {
                                       .checkpoints_beside = false,
                                       .vfs = mount.name()});
 }
-Opened open_log(vfs::Mount& mount) {
-  return storage::LogEngine::open(
-      std::make_unique<vfs::LogFiles>(mount),
-      {.segment_bytes = 32U << 10, .cache_bytes = 64U << 10, .reserve_bytes = 128U << 10, .seed = 1});
+constexpr storage::LogEngineOptions small_log{
+    .segment_bytes = 32U << 10, .cache_bytes = 64U << 10, .reserve_bytes = 128U << 10, .seed = 1};
+
+/// As storage::salvage_file(), with the new file on a disk of its own.
+bool salvage_sqlite(vfs::Mount& mount) {
+  vfs::Mount other;
+  {
+    const Opened damaged = open_sqlite(mount);
+    const Opened fresh = open_sqlite(other);
+    if (!damaged || !fresh || !storage::salvage(**damaged, **fresh)) return false;
+  }
+  other.files().sync_all();
+  mount.replace(other.files());
+  return true;
 }
 
 /// An engine on a file system in memory.
 class FileDirectory final : public Directory {
  public:
-  FileDirectory(Opened (&open)(vfs::Mount&), Random random) : open_(open), random_(random) {}
+  FileDirectory(EngineKind kind, Random random) : kind_(kind), random_(random) {}
 
   Result<storage::Engine*> open() override {
-    auto opened = open_(mount_);
+    Opened opened = kind_ == EngineKind::sqlite
+                        ? open_sqlite(mount_)
+                        : Opened(storage::LogEngine::open(std::make_unique<vfs::LogFiles>(mount_), small_log));
     if (!opened) return std::unexpected(std::move(opened.error()));
     engine_ = *std::move(opened);
     return engine_.get();
@@ -103,6 +116,12 @@ class FileDirectory final : public Directory {
     }
   }
   void turn_bit(std::uint64_t) override {}
+  vfs::FileSystem* files() override { return &mount_.files(); }
+  bool salvage() override {
+    close();
+    vfs::LogFiles log(mount_);
+    return kind_ == EngineKind::sqlite ? salvage_sqlite(mount_) : storage::log::salvage_log(log, small_log).has_value();
+  }
 
  private:
   vfs::Fate draw_fate() {
@@ -116,7 +135,7 @@ class FileDirectory final : public Directory {
     return {.mishap = vfs::Mishap::lost_sync, .nth = 1 + random_.below(4), .written = draw_fate()};
   }
 
-  Opened (&open_)(vfs::Mount&);
+  EngineKind kind_;
   Random random_;
   vfs::Mount mount_;
   std::unique_ptr<storage::Engine> engine_;
@@ -126,8 +145,7 @@ class FileDirectory final : public Directory {
 }  // namespace
 
 std::unique_ptr<Directory> make_directory(EngineKind kind, Random random) {
-  if (kind == EngineKind::sqlite) return std::make_unique<FileDirectory>(open_sqlite, random);
-  if (kind == EngineKind::log) return std::make_unique<FileDirectory>(open_log, random);
+  if (kind != EngineKind::memory) return std::make_unique<FileDirectory>(kind, random);
   return std::make_unique<MemoryDirectory>();
 }
 

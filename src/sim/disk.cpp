@@ -18,9 +18,22 @@ constexpr Duration idle_after = 1s;
 }  // namespace
 
 Result<storage::BootRecord> Disk::boot() {
+  auto record = open();
+  if (!record && record.error().code == ErrorCode::storage_failed && directory_->salvage()) record = open();
+  if (record && std::exchange(check_at_start_, false)) may_be_damaged_ = false;
+  return record;
+}
+
+void Disk::damage(const std::string& file, std::uint64_t offset, vfs::Damage damage) {
+  vfs::damage_file(*files(), file, offset, damage);
+  may_be_damaged_ = was_damaged_ = true;
+}
+
+Result<storage::BootRecord> Disk::open() {
   auto engine = directory_->open();
   if (!engine) return std::unexpected(std::move(engine.error()));
   engine_ = *engine;
+  if (auto intact = check_at_start_ ? engine_->check() : Result<>{}; !intact) return std::unexpected(intact.error());
   auto record = storage::boot(*engine_, random_, storage::Durability::full,
                               {.now = place_, .machine = directory_->machine_starts()}, sending_);
   if (!record) return record;
@@ -118,6 +131,7 @@ void Disk::keep_house(storage::Engine::Pace pace) {
   auto kept = engine_->maintain(pace);
   // A full disk is told to the next write; everything else means that the engine is lost.
   if (kept || kept.error().code == ErrorCode::disk_full) return;
+  check_at_start();
   agenda_.after(hop, [this, life = life_, error = std::move(kept.error())] {
     if (life == life_) on_broken(error);
   });
@@ -147,6 +161,7 @@ void Disk::crash() {
 }
 
 void Disk::leave() {
+  if (shard_ && shard_->poisoned()) check_at_start();
   ++life_;
   idle_awaited_ = false;
   held_ = false;
@@ -167,6 +182,7 @@ void Disk::use(EngineKind kind) {
 void Disk::restore(const DirectoryCopy& copy) {
   ensure(!shard_, "a directory is replaced while no process has it open");
   directory_->restore(copy);
+  may_be_damaged_ = was_damaged_;
 }
 
 }  // namespace starling::sim

@@ -9,6 +9,7 @@
 #include "port/event.hpp"
 #include "sim/agenda.hpp"
 #include "sim/directory.hpp"
+#include "sim/vfs/damage.hpp"
 #include "storage/boot.hpp"
 #include "storage/shard.hpp"
 
@@ -71,6 +72,12 @@ class Disk {
   }
   Ailment ailment() const { return ailment_; }
   void turn_bit(std::uint64_t choice) { directory_->turn_bit(choice); }
+  vfs::FileSystem* files() { return directory_->files(); }
+  void damage(const std::string& file, std::uint64_t offset, vfs::Damage damage);
+  /// Returns whether the files may have damage that no full check has found yet.
+  bool may_be_damaged() const { return may_be_damaged_; }
+  /// Makes the next start read all files, as it does after a storage failure.
+  void check_at_start() { check_at_start_ = true; }
   /// Nothing is read or written for so long from now on, whatever was said before; 0: it goes on.
   void stall(Duration length);
   bool stalled() const { return agenda_.now() < stalled_until_; }
@@ -84,6 +91,7 @@ class Disk {
   std::function<void(Disk&)> on_opened;
 
  private:
+  Result<storage::BootRecord> open();
   bool passes_sync(const storage::Command& command) const;
   void begin();
   void run();
@@ -114,6 +122,9 @@ class Disk {
   std::vector<Result<storage::Answer>> unsynced_;  ///< the answers to these, if they are written already
   std::uint64_t life_{};
   bool closed_in_order_{};
+  bool check_at_start_{};
+  bool may_be_damaged_{};
+  bool was_damaged_{};  ///< ever, so copies may be too
   Instant worked_at_;
   bool idle_awaited_{};
 };

@@ -24,6 +24,9 @@ std::string_view name_of(FaultKind kind) {
     case FaultKind::failing_disk: return "failing_disk";
     case FaultKind::full_disk: return "full_disk";
     case FaultKind::unreadable_disk: return "unreadable_disk";
+    case FaultKind::corrupt_block: return "corrupt_block";
+    case FaultKind::unreadable_block: return "unreadable_block";
+    case FaultKind::lost_file: return "lost_file";
     case FaultKind::kill: return "kill";
     case FaultKind::restart: return "restart";
     case FaultKind::blackout: return "blackout";

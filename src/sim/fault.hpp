@@ -32,6 +32,9 @@ enum class FaultKind : std::uint8_t {
   failing_disk,
   full_disk,
   unreadable_disk,
+  corrupt_block,
+  unreadable_block,
+  lost_file,
   // processes
   kill,
   restart,

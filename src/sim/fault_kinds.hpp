@@ -52,6 +52,9 @@ Fault stalled_disk(const Draw& draw);
 Fault failing_disk(const Draw& draw);
 Fault full_disk(const Draw& draw);
 Fault unreadable_disk(const Draw& draw);
+Fault corrupt_block(const Draw& draw);
+Fault unreadable_block(const Draw& draw);
+Fault lost_file(const Draw& draw);
 
 Fault kill(const Draw& draw);
 Fault restart(const Draw& draw);

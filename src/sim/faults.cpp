@@ -42,6 +42,9 @@ constexpr std::pair<FaultKind, Drawer> drawers[] = {
     {FaultKind::wall_jump, wall_jump},
     {FaultKind::upgrade, upgrade},
     {FaultKind::narrow_link, narrow_link},
+    {FaultKind::corrupt_block, corrupt_block},
+    {FaultKind::unreadable_block, unreadable_block},
+    {FaultKind::lost_file, lost_file},
 };
 constexpr std::pair<FaultKind, Drawer> order_drawers[] = {
     {FaultKind::join, join},
@@ -55,7 +58,9 @@ static_assert(std::size(drawers) + std::size(order_drawers) == fault_kinds);
 
 /// What a machine has acknowledged goes.
 bool forgets(FaultKind kind) {
-  return kind == FaultKind::wipe || kind == FaultKind::restore || kind == FaultKind::clone || kind == FaultKind::remove;
+  using enum FaultKind;
+  return kind == wipe || kind == restore || kind == clone || kind == remove || kind == corrupt_block ||
+         kind == unreadable_block || kind == lost_file;
 }
 
 bool lets_leave(FaultKind kind) {

@@ -18,6 +18,8 @@ void Ledger::on_committed(const storage::Command& command, const Result<storage:
   if (get && answer) on_state(get->key, std::get<storage::GetAnswer>(*answer).object);
   if (merge && answer)
     if (const auto object = causal::decode_object(merge->object)) on_merged(merge->partition, *object);
+  if (const auto* merged = answer ? std::get_if<storage::MergeAnswer>(&*answer) : nullptr; merged && merged->row_lost)
+    report("no lost row", "a replica had to defend its value against a state that nothing explains", merge->key);
   const auto* page = std::get_if<storage::MergePage>(&command);
   if (page && answer)
     for (const auto& row : page->rows) on_merged(page->partition, row.object);

@@ -19,7 +19,7 @@ planted_core_lib = static_library('planted_core',
 
 sim_lib = static_library('sim',
   'agenda.cpp', 'archivist.cpp', 'apart.cpp', 'availability.cpp', 'checker.cpp', 'clients.cpp', 'clock.cpp', 'conditions.cpp', 'convergence.cpp', 'directory.cpp', 'disk.cpp',
-  'connection.cpp', 'file_clients.cpp',
+  'connection.cpp', 'damage_faults.cpp', 'file_clients.cpp',
   'dump.cpp', 'end_rules.cpp', 'fault.cpp', 'fault_kinds.cpp', 'faults.cpp', 'history.cpp', 'host.cpp',
   'key_history.cpp', 'ledger.cpp', 'machine_faults.cpp', 'moves.cpp', 'mutants.cpp', 'network.cpp', 'network_faults.cpp', 'orders.cpp',
   'promises.cpp', 'read_rules.cpp', 'recovery.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'story.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'workload.cpp', 'world.cpp',

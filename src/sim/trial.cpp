@@ -166,6 +166,8 @@ class Trial {
   void recover() {
     const Instant healed_at = world_.now();
     world_.retire(spare_);
+    world_.host(forgetful_).disk().ail(Ailment::none);
+    world_.scrub(forgetful_);
     const bool wiped = std::ranges::any_of(world_.losses(), &Loss::silent);
     if (wiped || leaves_one_dead_) {
       world_.retire(forgetful_);

@@ -18,7 +18,7 @@ namespace starling::sim {
 struct TrialConfig {
   std::uint64_t seed = 1;
   std::size_t hosts = 5;  ///< that found the cluster; fewer in some seeds in which it grows
-  EngineKind engine = EngineKind::memory;
+  EngineKind engine = EngineKind::log;
   Duration faults_for = 20s;  ///< some seeds take their time, and four times as long
   /// After the last fault each step of the way back must be done within this: see Recovery.
   Duration recovery = 60s;

@@ -98,6 +98,19 @@ void World::tell_who_moved() {
   for (const auto& host : hosts_) host->resolve_seeds(addresses);
 }
 
+void World::scrub(HostIndex index) {
+  Host& damaged = host(index);
+  if (!damaged.disk().may_be_damaged() || !in_service(index)) return;
+  const NodeId before = damaged.id();
+  damaged.kill();
+  damaged.disk().check_at_start();
+  damaged.start();
+  if (damaged.disk().ailment() != Ailment::none || (damaged.up() && damaged.id() == before)) return;
+  damaged.kill();
+  damaged.disk().wipe();
+  note({.host = index, .until = now(), .shows = now(), .silent = true});
+}
+
 void World::heal() {
   ++heals_;
   network_.links().mend_all();

@@ -15,7 +15,7 @@ struct WorldConfig {
   std::uint64_t seed = 1;
   std::size_t hosts = 3;
   std::size_t spare = 0;  ///< of these hosts, the last ones: switched off until they are put to use
-  EngineKind engine = EngineKind::memory;
+  EngineKind engine = EngineKind::log;
   storage::Sending sending{};
   node::Config node;  ///< names and addresses are filled in
 };
@@ -57,6 +57,9 @@ class World {
   /// find each other.
   void tell_who_moved();
   void cut(HostIndex a, HostIndex b);
+  /// Restarts a host that may be damaged with a check of all its files, as the scrub would in time. A directory that
+  /// cannot be salvaged is wiped, as the node's last message advises.
+  void scrub(HostIndex index);
   /// No partition, nobody frozen, everybody who is in service is up.
   void heal();
   /// How often that was done: what was to go wrong later no longer must.

@@ -64,7 +64,7 @@ TEST_CASE("writes during a partition that nobody has noticed yet reach the other
 TEST_CASE("a read at all repairs a replica that lost what it had, and leaves the others alone") {
   node::Config node = Scene::small_node();
   node.repair.settle = 1h;  // anti-entropy would find the same
-  Scene scene(34, 3, many_keys, EngineKind::memory, node);
+  Scene scene(34, 3, many_keys, EngineKind::log, node);
   const DirectoryCopy empty = scene.world.host(2).disk().copy();
   for (std::size_t key = 0; key < key_count; ++key) scene.put(0, key, Op::Strength::all);
   scene.world.host(2).kill();
@@ -139,7 +139,7 @@ namespace {
 /// Five nodes of which two, replicas of the first key, have just been killed; the third one coordinates.
 struct SloppyScene : Changing {
   explicit SloppyScene(std::uint64_t seed, node::Config node = small_node())
-      : Changing(seed, 5, {.keys = 1}, EngineKind::memory, std::move(node)) {
+      : Changing(seed, 5, {.keys = 1}, EngineKind::log, std::move(node)) {
     put(0, 0, Op::Strength::all);
     std::vector<HostIndex> replicas;
     for (const NodeId id : replicas_of(world, 0))

@@ -193,7 +193,7 @@ TEST_CASE("a value is there whole or not at all when the node that commits it is
 }
 
 TEST_CASE("an upload goes on while a node joins and another leaves, and its chunks move with the rest") {
-  Changing scene(35, 5, {}, EngineKind::memory, Scene::small_node(), 1);
+  Changing scene(35, 5, {}, EngineKind::log, Scene::small_node(), 1);
   Viewer viewer{scene.world};
   const Bytes bytes = film(3);
   viewer.after_answer = [&] {

@@ -16,7 +16,7 @@ using Kind = port::ChangeRequest::Kind;
 /// A cluster that loses members for good, and an operator who lets the others go on by force.
 struct Disaster : Scene {
   Disaster(std::uint64_t seed, std::size_t hosts)
-      : Scene(seed, hosts, {.clients = 1, .keys = key_count}, EngineKind::memory, quick_node()) {}
+      : Scene(seed, hosts, {.clients = 1, .keys = key_count}, EngineKind::log, quick_node()) {}
 
   static node::Config quick_node() {
     node::Config node = small_node();

@@ -17,7 +17,7 @@ constexpr Workload steady{.clients = 3, .keys = 20, .think_max = 40ms, .strong_p
 /// With clients at work.
 struct Busy : Changing {
   Busy(std::uint64_t seed, std::size_t hosts, std::size_t founders)
-      : Changing(seed, hosts, steady, EngineKind::memory, quick_node(), hosts - founders) {
+      : Changing(seed, hosts, steady, EngineKind::log, quick_node(), hosts - founders) {
     clients.start(world.now() + 600s);
   }
 
@@ -137,7 +137,7 @@ TEST_CASE("a change whose newcomer does not get on is aborted, and all is as bef
 TEST_CASE("a change that waits for a slow transfer has not stalled") {
   node::Config slow = Busy::quick_node();
   slow.transfer.rate = 4;  // half a minute for a row
-  Changing scene(9, 2, {}, EngineKind::memory, slow, 1);
+  Changing scene(9, 2, {}, EngineKind::log, slow, 1);
   for (std::size_t key = 0; key < 4; ++key) scene.put(0, key);
   scene.join(0, 1);
   const auto violation = Settling(scene.world, 15s).run();

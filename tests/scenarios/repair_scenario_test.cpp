@@ -48,7 +48,7 @@ void lose(Scene& scene, HostIndex host, const DirectoryCopy& earlier) {
 }  // namespace
 
 TEST_CASE("a replica that has missed writes of which no hint is left gets them though nobody reads") {
-  Scene scene(51, 3, many_keys, EngineKind::memory, quick());
+  Scene scene(51, 3, many_keys, EngineKind::log, quick());
   const DirectoryCopy empty = scene.world.host(2).disk().copy();
   put_all(scene, 0, Op::Strength::all);
   lose(scene, 2, empty);
@@ -62,7 +62,7 @@ TEST_CASE("a replica that has missed writes of which no hint is left gets them t
 }
 
 TEST_CASE("two replicas that have both missed something heal each other") {
-  Scene scene(52, 3, many_keys, EngineKind::memory, quick());
+  Scene scene(52, 3, many_keys, EngineKind::log, quick());
   const DirectoryCopy empty = scene.world.host(1).disk().copy();
   for (std::size_t key = 0; key < key_count; ++key) scene.put(key % 3, key, Op::Strength::all);
   lose(scene, 1, empty);
@@ -79,7 +79,7 @@ TEST_CASE("two replicas that have both missed something heal each other") {
 }
 
 TEST_CASE("writes that are under way while replicas look at each other are not pulled") {
-  Scene scene(53, 3, {.keys = key_count, .think_max = 10ms}, EngineKind::memory, quick());
+  Scene scene(53, 3, {.keys = key_count, .think_max = 10ms}, EngineKind::log, quick());
   scene.clients.start(scene.world.now() + 60s);
   scene.world.run_for(70s);
   CHECK(noticed(scene, port::NoticeKind::repair_looked) > 60);
@@ -89,7 +89,7 @@ TEST_CASE("writes that are under way while replicas look at each other are not p
 }
 
 TEST_CASE("replicas that have nothing to tell each other hardly speak") {
-  Scene scene(54, 3, many_keys, EngineKind::memory, quick());
+  Scene scene(54, 3, many_keys, EngineKind::log, quick());
   put_all(scene, 0, Op::Strength::all);
   scene.world.run_for(10s);
   const auto before = noticed(scene, port::NoticeKind::repair_looked);
@@ -102,7 +102,7 @@ TEST_CASE("a pull that is cut off at any point loses nothing, and the next one f
     node::Config node = quick();
     node.repair.page_bytes = 1;  // a row at a time
     node.repair.rate = 2'000;
-    Scene scene(60 + after, 3, many_keys, EngineKind::memory, node);
+    Scene scene(60 + after, 3, many_keys, EngineKind::log, node);
     const DirectoryCopy empty = scene.world.host(2).disk().copy();
     put_all(scene, 0, Op::Strength::all);
     lose(scene, 2, empty);
@@ -142,7 +142,7 @@ void remove_all(Scene& scene, HostIndex host, Op::Strength strength) {
 }  // namespace
 
 TEST_CASE("deletes vanish from every disk once everybody has seen them") {
-  Scene scene(71, 3, many_keys, EngineKind::memory, quick());
+  Scene scene(71, 3, many_keys, EngineKind::log, quick());
   put_all(scene, 0, Op::Strength::all);
   remove_all(scene, 1, Op::Strength::all);
   CHECK(rows_of(scene, 0) == key_count);
@@ -153,7 +153,7 @@ TEST_CASE("deletes vanish from every disk once everybody has seen them") {
 }
 
 TEST_CASE("deletes stay while one replica may not have seen them, and go when it has") {
-  Scene scene(72, 3, many_keys, EngineKind::memory, quick());
+  Scene scene(72, 3, many_keys, EngineKind::log, quick());
   put_all(scene, 0, Op::Strength::all);
   scene.world.run_for(10s);
   scene.world.host(2).kill();
@@ -169,7 +169,7 @@ TEST_CASE("deletes stay while one replica may not have seen them, and go when it
 }
 
 TEST_CASE("a replica that comes back with an old directory brings nothing back to life") {
-  Scene scene(73, 3, many_keys, EngineKind::memory, quick());
+  Scene scene(73, 3, many_keys, EngineKind::log, quick());
   put_all(scene, 0, Op::Strength::all);
   const DirectoryCopy before = scene.world.host(2).disk().copy();
   remove_all(scene, 1, Op::Strength::all);

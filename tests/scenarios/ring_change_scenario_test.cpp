@@ -20,7 +20,7 @@ node::Config impatient_node() {
 /// Without anybody at work but the test.
 struct Quiet : Changing {
   Quiet(std::uint64_t seed, std::size_t hosts, std::size_t spare)
-      : Changing(seed, hosts, many_keys, EngineKind::memory, impatient_node(), spare) {}
+      : Changing(seed, hosts, many_keys, EngineKind::log, impatient_node(), spare) {}
 
   void leave(HostIndex at, HostIndex leaver) {
     order(at, Kind::leave, {leaver});

@@ -17,7 +17,7 @@ inline const Workload many_keys{.keys = key_count};
 
 /// A founded cluster whose every commit is watched, with clients whose every answer is written down.
 struct Scene {
-  explicit Scene(std::uint64_t seed, std::size_t hosts, Workload workload = {}, EngineKind engine = EngineKind::memory,
+  explicit Scene(std::uint64_t seed, std::size_t hosts, Workload workload = {}, EngineKind engine = EngineKind::log,
                  node::Config node = small_node(), std::size_t spare = 0)
       : world({.seed = seed, .hosts = hosts, .spare = spare, .engine = engine, .node = std::move(node)}),
         clients(world, workload, history) {

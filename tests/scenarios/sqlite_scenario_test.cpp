@@ -5,7 +5,7 @@
 namespace starling::sim {
 namespace {
 
-constexpr EngineKind engines[] = {EngineKind::memory, EngineKind::sqlite};
+constexpr EngineKind engines[] = {EngineKind::memory, EngineKind::sqlite, EngineKind::log};
 
 TEST_CASE("clusters of five over SQLite keep their promises under whatever 20 seeds bring") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {

@@ -39,7 +39,7 @@ void add_what(CLI::App& app, Plan& plan) {
   const std::map<std::string, sim::EngineKind> engines{
       {"memory", sim::EngineKind::memory}, {"sqlite", sim::EngineKind::sqlite}, {"log", sim::EngineKind::log}};
   app.add_option("--engine", plan.engine,
-                 "What keeps the data: memory, or sqlite or log on a file system that can fail")
+                 "Storage engine: log (default) or sqlite on a file system that can fail, or a faster model in memory")
       ->transform(CLI::CheckedTransformer(engines))
       ->option_text("memory|sqlite|log");
   const std::map<std::string, sim::RingChanges> changes{

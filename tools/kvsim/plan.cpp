@@ -8,7 +8,7 @@ namespace starling::kvsim {
 std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   std::string command = fmt::format("kvsim --seed {} --nodes {}", trial.seed, trial.hosts);
   if (trial.engine == sim::EngineKind::sqlite) command += " --engine sqlite";
-  if (trial.engine == sim::EngineKind::log) command += " --engine log";
+  if (trial.engine == sim::EngineKind::memory) command += " --engine memory";
   if (trial.ring_changes == sim::RingChanges::never) command += " --ring-changes never";
   if (trial.ring_changes == sim::RingChanges::always) command += " --ring-changes always";
   if (plan.mutant) command += fmt::format(" --mutant {}", plan.mutant->name);

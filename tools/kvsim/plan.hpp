@@ -17,7 +17,7 @@ struct Plan {
   std::uint64_t seeds = 1;  ///< counting up
   std::size_t jobs = 1;
   std::size_t nodes = 5;
-  sim::EngineKind engine = sim::EngineKind::memory;
+  sim::EngineKind engine = sim::EngineKind::log;
   const sim::Mutant* mutant{};                          ///< the bug that is planted, if any
   std::optional<std::set<std::size_t>> only;            ///< of the drawn faults; without it all of them
   std::optional<std::chrono::milliseconds> stop_after;  ///< of simulated time: then the cluster is healed

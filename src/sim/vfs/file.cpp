@@ -12,6 +12,8 @@ void File::apply(const Change& change, Bytes& to) {
 }
 
 void File::write(std::uint64_t at, BytesView bytes) {
+  bad_blocks_.erase(bad_blocks_.lower_bound(at / block_bytes),
+                    bad_blocks_.lower_bound((at + bytes.size() + block_bytes - 1) / block_bytes));
   apply(unsynced_.emplace_back(Change{.at = at, .bytes = Bytes(bytes)}), cached_);
 }
 
@@ -52,6 +54,22 @@ void File::keep_what_survives(const Change& change, Fate& fate) {
 void File::flip_bit(std::uint64_t bit) {
   for (Bytes* image : {&cached_, &durable_})
     if (bit / 8 < image->size()) (*image)[bit / 8] = static_cast<char>((*image)[bit / 8] ^ (1 << (bit % 8)));
+}
+
+void File::fill_block(std::uint64_t block, char byte) {
+  for (Bytes* image : {&cached_, &durable_})
+    for (std::uint64_t at = block * block_bytes; at < image->size() && at / block_bytes == block; ++at)
+      (*image)[at] = byte;
+}
+
+void File::break_block(std::uint64_t block) {
+  fill_block(block, '\0');
+  bad_blocks_.insert(block);
+}
+
+bool File::is_readable(std::uint64_t at, std::uint64_t size) const {
+  const auto bad = bad_blocks_.lower_bound(at / block_bytes);
+  return bad == bad_blocks_.end() || *bad * block_bytes >= at + size;
 }
 
 }  // namespace starling::sim::vfs

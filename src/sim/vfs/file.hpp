@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "base/bytes.hpp"
@@ -16,6 +17,7 @@ namespace starling::sim::vfs {
 class File {
  public:
   static constexpr std::uint64_t sector_bytes = 512;
+  static constexpr std::uint64_t block_bytes = 4096;
 
   const Bytes& bytes() const { return cached_; }
   void write(std::uint64_t at, BytesView bytes);
@@ -30,6 +32,11 @@ class File {
 
   /// A bit that turned on the disk, and was read from there.
   void flip_bit(std::uint64_t bit);
+  /// Overwrites a block, in memory and on the disk.
+  void fill_block(std::uint64_t block, char byte);
+  /// Makes reads of a block fail. A write remaps it, and what the write does not cover is then zero.
+  void break_block(std::uint64_t block);
+  bool is_readable(std::uint64_t at, std::uint64_t size) const;
 
  private:
   struct Change {
@@ -40,6 +47,7 @@ class File {
   static void apply(const Change& change, Bytes& to);
   void keep_what_survives(const Change& change, Fate& fate);
 
+  std::set<std::uint64_t> bad_blocks_;
   Bytes cached_;
   Bytes durable_;
   std::vector<Change> unsynced_;

@@ -22,6 +22,7 @@ class OpenLogFile final : public storage::log::File {
   /// One that comes back short was asked for what is there, and is an error.
   Result<> read(std::uint64_t at, std::span<char> to) override {
     if (is_dead() || mount_.begin(Call::read) || at + to.size() > file().bytes().size()) return failed();
+    if (!file().is_readable(at, to.size())) return failed();
     file().bytes().copy(to.data(), to.size(), at);
     return {};
   }

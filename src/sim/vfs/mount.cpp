@@ -36,6 +36,7 @@ struct Mount::OpenFile {
     if (dead()) return SQLITE_IOERR;
     const auto mishap = mount->begin(Call::read);
     if (mishap && *mishap != Mishap::short_read) return SQLITE_IOERR_READ;
+    if (!file().is_readable(at, size)) return SQLITE_IOERR_READ;
     const Bytes& bytes = file().bytes();
     std::uint64_t got = at < bytes.size() ? std::min<std::uint64_t>(size, bytes.size() - at) : 0;
     if (mishap) got /= 2;
