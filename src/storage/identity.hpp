@@ -7,7 +7,7 @@
 
 namespace starling::storage {
 
-/// Who a data directory is, kept twice.
+/// The identity of a data directory. Two records hold a copy each.
 struct Identity {
   NodeId node;
   Generation generation;

@@ -33,8 +33,8 @@ struct DamageScene : Scene {
 
   void change(std::size_t key, HostIndex host, bool deletes) {
     get(host, key);
-    const OpId id = deletes ? clients.remove(0, host, key, Op::Strength::all)
-                            : clients.put(0, host, key, Op::Strength::all, false);
+    const OpId id =
+        deletes ? clients.remove(0, host, key, Op::Strength::all) : clients.put(0, host, key, Op::Strength::all, false);
     REQUIRE(done(id).outcome == Outcome::done);
   }
 

@@ -7,14 +7,16 @@ namespace starling::node {
 std::vector<port::Problem> loss_problems(const Cluster& cluster, Instant now) {
   std::vector<port::Problem> problems;
   if (const std::uint64_t lost = cluster.reaches.lost_rows(now); lost != 0)
-    problems.push_back({fmt::format("a replica has lost rows without noticing; others kept the values and sent them back "
-                                    "({} times, most recently within the last hour)",
-                                    lost),
-                        "run 'kvcli repair now', and check the disk of the node whose counter row_restored has grown"});
+    problems.push_back(
+        {fmt::format("a replica has lost rows without noticing; others kept the values and sent them back "
+                     "({} times, most recently within the last hour)",
+                     lost),
+         "run 'kvcli repair now', and check the disk of the node whose counter row_restored has grown"});
   if (!cluster.boot.lost.empty() && cluster.ring().preference_list({0}).size() == 1)
-    problems.push_back({"this node's files were damaged and there is no other replica: some keys may be missing, have "
-                        "an older value, or be back after a delete",
-                        "check the disk and run 'kvcli restore' with the latest backup; a restart clears this message"});
+    problems.push_back(
+        {"this node's files were damaged and there is no other replica: some keys may be missing, have "
+         "an older value, or be back after a delete",
+         "check the disk and run 'kvcli restore' with the latest backup; a restart clears this message"});
   return problems;
 }
 

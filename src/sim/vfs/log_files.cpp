@@ -19,7 +19,7 @@ class OpenLogFile final : public storage::log::File {
     return file().bytes().size();
   }
 
-  /// One that comes back short was asked for what is there, and is an error.
+  /// Treats a short read as an error, since the log only reads bytes that exist.
   Result<> read(std::uint64_t at, std::span<char> to) override {
     if (is_dead() || mount_.begin(Call::read) || at + to.size() > file().bytes().size()) return failed();
     if (!file().is_readable(at, to.size())) return failed();

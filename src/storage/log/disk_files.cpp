@@ -25,7 +25,7 @@ std::unexpected<Error> failed(const char* what, const fs::path& path, int why) {
               fmt::format("{} {}: {}", what, path.native(), std::generic_category().message(why)));
 }
 
-/// A sync that has found no room has lost what it was to write.
+/// Returns the error of a failed sync. It has lost data, so even ENOSPC is fatal.
 std::unexpected<Error> lost(const fs::path& path, int why) {
   auto error = failed("cannot sync", path, why);
   error.error().code = ErrorCode::storage_failed;
@@ -38,7 +38,7 @@ class DiskFile final : public File {
 
   Result<std::uint64_t> size() override {
     struct stat known {};
-    if (fstat(file_.number(), &known) != 0) return failed("cannot look at", path_, errno);
+    if (fstat(file_.number(), &known) != 0) return failed("cannot stat", path_, errno);
     return static_cast<std::uint64_t>(known.st_size);
   }
 
@@ -65,7 +65,7 @@ class DiskFile final : public File {
     posix_fadvise(file_.number(), static_cast<off_t>(at), static_cast<off_t>(size), POSIX_FADV_DONTNEED);
   }
 
-  /// Much is written in pieces, and the disk begins with each while the next one is copied. Errors of that are told by
+  /// Splits large writes, and starts the writeback of each piece while the next is copied. Writeback errors surface at
   /// the next sync.
   Result<> write(std::uint64_t at, BytesView bytes) override {
     constexpr std::size_t piece_bytes = 256 * 1024;
@@ -83,7 +83,7 @@ class DiskFile final : public File {
 
   Result<> grow(std::uint64_t size) override {
     const int why = posix_fallocate(file_.number(), 0, static_cast<off_t>(size));
-    return why == 0 ? Result<>{} : failed("cannot take room for", path_, why);
+    return why == 0 ? Result<>{} : failed("cannot allocate space for", path_, why);
   }
 
   Result<> truncate(std::uint64_t size) override {
@@ -149,7 +149,7 @@ Result<std::unique_ptr<Files>> open_disk_files(const fs::path& directory) {
   std::error_code why;
   fs::create_directories(directory, why);
   if (why) return failed("cannot create", directory, why.value());
-  // A process that was killed may have left it to the system to remember the name.
+  // A killed process may have created the directory without syncing its parent.
   if (auto kept = sync_directory(fs::absolute(directory).parent_path()); !kept)
     return std::unexpected(std::move(kept.error()));
   const fs::path path = directory / "lock";

@@ -7,10 +7,10 @@
 
 namespace starling::storage::log {
 
-/// The names in it are on the disk.
+/// Makes the entries of a directory durable.
 Result<> sync_directory(const std::filesystem::path& directory);
 
-/// A directory of the system, for one log alone. Creates it where it is missing; `denied` while another log has it, in
+/// Opens and locks a log's directory, creating it if necessary. Returns `denied` if it is already locked, by
 /// this process or another one.
 Result<std::unique_ptr<Files>> open_disk_files(const std::filesystem::path& directory);
 

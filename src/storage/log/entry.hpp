@@ -17,7 +17,7 @@ struct TableId {
     states = 2,   ///< the token is the partition
     records = 3,  ///< the token is a hash of the name, which is the key
     hints = 4,    ///< one table for each node that is owed them
-    own = 5,      ///< what the log keeps about itself
+    own = 5,      ///< the number of the oldest segment
   };
   Kind kind{};
   NodeId target{};  ///< of hints
@@ -25,7 +25,7 @@ struct TableId {
   friend auto operator<=>(const TableId&, const TableId&) = default;
 };
 
-/// One change: what a key of a table has from now on, or that it is gone.
+/// A key's new row, or its erasure.
 struct Entry {
   TableId table;
   SlotId id;
@@ -37,11 +37,11 @@ struct Entry {
 /// Adds the entry to `to`; returns its size.
 std::uint32_t append_entry(Bytes& to, const Entry& entry);
 
-/// Of the entry that `bytes` begins with; 0 where there is none.
+/// Returns the size of the entry at the start of `bytes`, or 0.
 std::size_t entry_size(BytesView bytes);
 
-/// The entry that `bytes` begins with, its key and row in place. Takes it off them. Nothing where there is none, or it
-/// is damaged.
+/// Decodes the entry at the start of `bytes` and advances past it. Key and row are views. Returns nothing if the entry
+/// is missing or damaged.
 std::optional<Entry> take_entry(BytesView& bytes);
 
 }  // namespace starling::storage::log

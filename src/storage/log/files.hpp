@@ -15,16 +15,16 @@
 
 namespace starling::storage::log {
 
-/// An open file of the log. What goes wrong is `disk_full`, or `storage_failed` for everything else.
+/// An open file of the log. Errors are `disk_full` or `storage_failed`.
 class File : public ResizableFile {
  public:
-  /// As many as `to` has room for, or an error.
+  /// Fills `to` completely, or fails.
   virtual Result<> read(std::uint64_t at, std::span<char> to) = 0;
-  /// These bytes are going to be read. Asks the disk for them without waiting; false if they are in memory.
+  /// Starts reading ahead without waiting. Returns false if the bytes are already cached.
   virtual bool fetch(std::uint64_t at, std::uint64_t size) = 0;
-  /// These bytes are on the disk, and the system has better use for the memory that it keeps them in.
+  /// Drops durable bytes from the page cache.
   virtual void evict(std::uint64_t at, std::uint64_t size) = 0;
-  /// Some of them may be there after an error.
+  /// Writes all bytes. After an error, part of them may have been written.
   virtual Result<> write(std::uint64_t at, BytesView bytes) = 0;
 };
 
@@ -34,12 +34,12 @@ class Files {
   virtual ~Files() = default;
 
   virtual Result<std::vector<std::string>> names() = 0;
-  /// Creates it where it is missing.
+  /// Opens a file, creating it if necessary.
   virtual Result<std::unique_ptr<File>> open(const std::string& name) = 0;
   virtual Result<> remove(const std::string& name) = 0;
-  /// In one step. What had the new name is gone.
+  /// Renames atomically, replacing `to`.
   virtual Result<> rename(const std::string& from, const std::string& to) = 0;
-  /// Which names there are is on the disk.
+  /// Makes creations, removals and renames durable.
   virtual Result<> sync_names() = 0;
   virtual DiskSpace space() { return unlimited_space; }
 };

@@ -47,7 +47,7 @@ std::optional<Head> decode_head(BytesView bytes) {
   return head;
 }
 
-/// Checksum, mark, the checksum before, then the size without what fills it up, and what is proven.
+/// Header: checksum, mark, previous checksum, size without padding, proven bytes.
 std::uint64_t seal_frame(Bytes& bytes, std::uint64_t mark, const Frame& frame) {
   ensure(bytes.size() >= frame_header_bytes && bytes.size() <= 0xffff'ffffULL - frame_unit, "the size of a frame");
   ByteWriter out(frame_header_bytes);

@@ -5,16 +5,15 @@
 
 #include "base/bytes.hpp"
 
-/// The two things that a file of the log is made of: a head, then frames. Each frame is a commit.
+/// The format of a segment: a head, then one frame per commit.
 ///
-/// A frame names the checksum of the one before it, so that what an earlier life has left behind the end is never taken
-/// for a part of the log. The mark is random, and in no answer to a client: nobody can store a value that looks like a
-/// frame.
+/// Each frame holds its predecessor's checksum, so stale frames past the end are never mistaken for part of the log.
+/// The mark is random and never sent to clients, so a stored value cannot imitate a frame.
 namespace starling::storage::log {
 
 inline constexpr std::size_t head_bytes = 64;
 inline constexpr std::size_t frame_header_bytes = 32;
-/// Frames begin at multiples of it.
+/// The alignment of frames.
 inline constexpr std::size_t frame_unit = 64;
 
 struct Head {
@@ -24,32 +23,32 @@ struct Head {
   std::uint64_t checksum{};  ///< of this head; the first frame names it
 };
 
-/// A mark from a random number. It tells the segment, so that frames are known which an earlier one has left in a file.
+/// Returns a mark that includes the segment number, which identifies stale frames in a recycled file.
 std::uint64_t make_mark(std::uint64_t random, std::uint32_t segment);
 bool is_mark_of(std::uint64_t mark, std::uint32_t segment);
 
 Bytes encode_head(Head& head);
-/// Nothing for damage, and for what is no head.
+/// Returns nothing unless `bytes` starts with an intact head.
 std::optional<Head> decode_head(BytesView bytes);
 
 struct Frame {
   std::uint64_t previous{};
-  std::uint32_t proven{};  ///< up to here the segment was on the disk when this was written
+  std::uint32_t proven{};  ///< bytes of the segment that were durable when this frame was written
   std::uint64_t checksum{};
-  std::uint32_t bytes{};  ///< up to the next one
+  std::uint32_t bytes{};  ///< including padding
   BytesView entries;
 };
 
-/// Completes a frame: `bytes` has room for its header, then its entries. `entries` and `bytes` of `frame` do not
-/// matter. Returns the checksum.
+/// Fills in the header at the start of `bytes` from `frame.previous` and `frame.proven`, and pads the frame.
+/// Returns its checksum.
 std::uint64_t seal_frame(Bytes& bytes, std::uint64_t mark, const Frame& frame);
-/// Of the frame that begins with this header, without what fills it up.
+/// Returns the size, without padding, that a frame header states.
 std::uint32_t frame_size(BytesView header);
-/// The checksum that a head or frame says it has.
+/// Returns the checksum field of a head or frame, unverified.
 std::uint64_t checksum_in(BytesView bytes);
-/// The mark that a frame says it has.
+/// Returns the mark field of a frame, unverified.
 std::uint64_t mark_in(BytesView bytes);
-/// The frame that `bytes` begins with, if it is whole.
+/// Returns the frame at the start of `bytes`, if it is intact.
 std::optional<Frame> open_frame(BytesView bytes, std::uint64_t mark);
 
 }  // namespace starling::storage::log

@@ -23,7 +23,7 @@ Log::Log(Files& files, const LogOptions& options)
               .copy_bytes = options.segment_bytes + options.fill_bytes}) {}
 
 Result<Log> Log::open(Files& files, const LogOptions& options, const std::optional<LogStart>& start, Position proven,
- const EntryVisitor& visit) {
+                      const EntryVisitor& visit) {
   Log log(files, options);
   if (auto opened = log.open_reserve(); !opened) return std::unexpected(std::move(opened.error()));
   auto found = recover(files, start, proven, visit);
@@ -40,15 +40,15 @@ Result<Log> Log::open(Files& files, const LogOptions& options, const std::option
   for (const std::string& name : *names)
     if (number_in(name, free_prefix)) log.free_.push_back(name);
   log.use_reserve(true);
-  auto ready = log.segments_.empty() ? log.create(1) : log.secure_end();
+  auto ready = log.segments_.empty() ? log.create(1) : log.rewrite_tail();
   log.use_reserve(false);
   if (!ready) return std::unexpected(std::move(ready.error()));
   return log;
 }
 
-/// A sync that failed in an earlier life may have left a hole that only the disk knows of: the system reads from its
-/// memory, and takes that for clean. So what no later frame has proven is written once more.
-Result<> Log::secure_end() {
+/// Rewrites the unproven tail. After a failed sync in an earlier process, the page cache may hold bytes that never
+/// reached the disk and are not marked dirty.
+Result<> Log::rewrite_tail() {
   Segment& segment = segments_.rbegin()->second;
   if (auto file = open_file(segment); !file) return std::unexpected(std::move(file.error()));
   Bytes bytes(std::min<std::uint64_t>(segment.end, segment.file_bytes) - proven_, '\0');
@@ -76,7 +76,7 @@ Result<> Log::create(std::uint32_t number) {
                   .head = {.segment = number, .mark = make_mark(random.next(), number), .previous = last_.checksum},
                   .end = head_bytes};
   const Bytes head = encode_head(segment.head);
-  make_room_for_file();
+  limit_open_files();
   auto created = retry_with_space(head.size(), [&]() -> Result<> {
     auto file = create_file(segment.head, head);
     if (!file) return std::unexpected(std::move(file.error()));
@@ -96,10 +96,10 @@ Result<> Log::create(std::uint32_t number) {
   return {};
 }
 
-/// Nothing is written to a segment before its head is on the disk.
+/// Creates a segment file and makes its head durable before any frame is written.
 ///
-/// One that takes the place of an earlier one has its room already, and a sync of it is cheap. It gets its name when it
-/// has its head, and its head when a loss of power cannot bring the name back that it had.
+/// A recycled file is already allocated, which makes syncs cheaper. It gets the new head only once a power failure
+/// cannot bring back its old name, and the new name only after the head.
 Result<std::unique_ptr<File>> Log::create_file(const Head& head, BytesView bytes) {
   const std::string name = name_of(segment_prefix, head.segment);
   const bool is_new = free_.empty();
@@ -151,15 +151,15 @@ Result<> Log::write(Segment& segment, std::uint64_t at, BytesView bytes) {
   return bytes.size() < large_bytes ? call() : wait_for(call);
 }
 
-/// A sync of a file that has grown takes nearly twice as long. Where there is no room it grows with each frame. Zeros
-/// would double what is written of large frames, so among these there are only enough for the small ones between them.
+/// Preallocates with zeros, because syncing a file that has grown takes nearly twice as long. Among large frames, where
+/// zeros would double the bytes written, it preallocates only enough for the small ones.
 void Log::fill_ahead(Segment& segment, std::uint64_t end) {
-  constexpr std::uint64_t a_while = 64;  // frames
+  constexpr std::uint64_t small_run = 64;  // frames
   const bool is_large = end - segment.end >= std::min(options_.fill_bytes, large_bytes);
   const bool follows_large = small_frames_ == 0;
   small_frames_ = is_large ? 0 : small_frames_ + 1;
   if ((is_large && follows_large) || end <= segment.file_bytes || end >= options_.segment_bytes) return;
-  const std::uint64_t ahead = small_frames_ < a_while ? options_.fill_bytes / 16 : options_.fill_bytes;
+  const std::uint64_t ahead = small_frames_ < small_run ? options_.fill_bytes / 16 : options_.fill_bytes;
   const std::uint64_t wanted = std::min(end + ahead, options_.segment_bytes);
   if (write(segment, end, Bytes(wanted - end, '\0'))) segment.file_bytes = wanted;
 }
@@ -246,8 +246,8 @@ Result<> Log::read_cold(const Place& place, Bytes& to) {
   return done;
 }
 
-/// To ask the system for an entry that it has in memory costs as much as to read it. So while it has had the last ones,
-/// it is asked for a sample only.
+/// Prefetching a cached entry costs as much as reading it. So while recent entries were all in the page cache, only a
+/// sample is prefetched.
 void Log::fetch(std::span<const Place> places) {
   constexpr std::size_t prefetched_bytes_max = 512;
   constexpr std::uint64_t sample = 16;
@@ -280,7 +280,7 @@ Result<> Log::load_into_cache(Place piece) {
 }
 
 /// At the limit of open files, all but the newest are closed.
-void Log::make_room_for_file() {
+void Log::limit_open_files() {
   if (open_files_ < options_.open_files_max) return;
   for (auto& [number, other] : segments_)
     if (number != newest()) other.file.reset();
@@ -289,7 +289,7 @@ void Log::make_room_for_file() {
 
 Result<File*> Log::open_file(Segment& segment) {
   if (segment.file) return segment.file.get();
-  make_room_for_file();
+  limit_open_files();
   auto file = files_->open(name_of(segment_prefix, segment.head.segment));
   if (!file) return std::unexpected(std::move(file.error()));
   segment.file = *std::move(file);
@@ -325,7 +325,7 @@ Result<> Log::check() {
 
 // --- Removing ---------------------------------------------------------------------------------
 
-/// By their names: a loss of power may have brought back some that were removed long ago.
+/// Goes by the directory listing, since a power failure may have brought back segments that were removed earlier.
 Result<> Log::remove_before(std::uint32_t number) {
   if (number < oldest())
     return fail(ErrorCode::storage_failed, fmt::format("{} is missing", name_of(segment_prefix, number)));
@@ -351,7 +351,7 @@ Result<> Log::remove_before(std::uint32_t number) {
   return {};
 }
 
-/// For a segment to come, if it is as large as one and there are not enough. False: it may go.
+/// Recycles the file if it has the usual size and more are needed. Returns false if it should be removed.
 Result<bool> Log::keep_free(std::uint32_t segment, std::uint64_t file_bytes) {
   constexpr std::size_t enough = 2;
   if (free_.size() >= enough || file_bytes < options_.segment_bytes || file_bytes >= 2 * options_.segment_bytes)

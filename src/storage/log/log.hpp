@@ -19,29 +19,29 @@
 namespace starling::storage::log {
 
 struct LogOptions {
-  std::uint64_t segment_bytes = 16ULL << 20;  ///< a segment that has reached them gets no more frames
-  std::uint64_t fill_bytes = 256ULL << 10;    ///< so far ahead of its end it is filled with zeros
-  std::uint64_t cache_bytes{};                ///< of memory, for segments that are read: the newest ones
+  std::uint64_t segment_bytes = 16ULL << 20;  ///< a segment of this size gets no more frames
+  std::uint64_t fill_bytes = 256ULL << 10;    ///< preallocated with zeros past the end
+  std::uint64_t cache_bytes{};                ///< for copies of the newest segments
   std::size_t open_files_max{};               ///< of segments
   bool has_reserve{};
-  std::uint64_t seed{};  ///< what no client can guess
+  std::uint64_t seed{};  ///< for segment marks; clients must not be able to guess it
 };
 
 /// A file of the log.
 struct Segment {
-  std::shared_ptr<File> file;  ///< while it is open: that of the newest one always is
+  std::shared_ptr<File> file;  ///< null while closed; the newest segment is always open
   Head head;
   std::uint32_t end{};         ///< of the last frame
-  std::uint64_t file_bytes{};  ///< that are there at least
+  std::uint64_t file_bytes{};  ///< a lower bound of the file's size
 };
 
-/// The frame that the next one names; at the beginning of a segment its head.
+/// The frame, or segment head, that the next frame chains to.
 struct LastFrame {
   std::uint64_t checksum{};
   std::uint32_t offset{};
 };
 
-/// A place between two frames, and what has to be known of all before it.
+/// A frame boundary at which replay can begin.
 struct LogStart {
   std::uint32_t segment{};
   std::uint32_t offset{};
@@ -49,48 +49,48 @@ struct LogStart {
   std::map<std::uint32_t, std::uint32_t> ends;  ///< of the segments before that one
 };
 
-/// A sequence of frames in segments, the oldest of which can go. One that has failed may not be used any more, but
-/// after `disk_full`.
+/// A sequence of frames in segment files, which are removed oldest first. After any error other than `disk_full` the
+/// log must not be used.
 class Log {
  public:
   using EntryVisitor = std::function<void(const Place& place, const Entry& entry)>;
   /// Replays the log as recover() does, and prepares it for appending.
-  static Result<Log> open(Files& files, const LogOptions& options, const std::optional<LogStart>& start, Position proven,
-                          const EntryVisitor& visit);
+  static Result<Log> open(Files& files, const LogOptions& options, const std::optional<LogStart>& start,
+                          Position proven, const EntryVisitor& visit);
 
-  /// Before a frame is begun: there is a segment that takes it.
+  /// Starts a new segment if the current one is full. Call before building a frame.
   Result<> prepare();
-  /// Where the next frame is going to be.
+  /// Returns the position of the next frame.
   Place next() const { return {.segment = newest(), .offset = segments_.rbegin()->second.end}; }
-  /// `frame` has room for a header, and then its entries. After a failure the log is as it was.
+  /// Appends a frame: space for the header, then the entries. A failure leaves the log unchanged.
   Result<> append(Bytes& frame);
   /// Takes the memory for the next frames through wait_for(), so that no read waits for the kernel to clear it.
   Result<> prepare_memory();
-  /// This entry of the last frame is seldom read: it leaves the system's memory with the next sync.
+  /// Marks an entry of the last frame for eviction from the page cache at the next sync.
   void mark_cold(const Place& place);
-  /// Behind all that was appended.
+  /// Returns the current end as a starting point for replay.
   LogStart end() const;
-  /// All that was appended is on the disk.
+  /// Makes all appended frames durable.
   Result<> sync();
 
   void wait_by(const Engine::WaitForDisk& wait) { wait_by_ = wait; }
-  /// Makes a slow call of the file system, while another thread may read entries. It must change nothing that reads
-  /// look at.
+  /// Runs a slow file-system call while another thread may read entries. The call must not change any state that
+  /// reads use.
   Result<> wait_for(const std::function<Result<>()>& call) { return wait_by_ ? wait_by_(call) : call(); }
 
-  /// The bytes of an entry.
+  /// Reads the bytes of an entry.
   Result<> read(const Place& place, Bytes& to);
-  /// The same for one that is seldom read, through wait_for(). Other reads may use `to` meanwhile.
+  /// Reads an entry through wait_for(), without caching it. Other reads may use `to` meanwhile.
   Result<> read_cold(const Place& place, Bytes& to);
-  /// These are going to be read, soon and in this order: memory and disk look for all of them at once.
+  /// Prefetches entries that are about to be read.
   void fetch(std::span<const Place> places);
-  /// The frame at this place, which is before the end of the segment: its entries, and where the next one is.
+  /// The entries of a frame, and the offset of the next one.
   struct FrameAt {
     Bytes entries;
     std::uint32_t next{};
   };
   Result<FrameAt> read_frame(std::uint32_t segment, std::uint32_t offset);
-  /// Reads everything from the files.
+  /// Reads every frame from the files and verifies its checksum.
   Result<> check();
 
   std::uint32_t end_of(std::uint32_t segment) const { return segments_.at(segment).end; }
@@ -100,7 +100,7 @@ class Log {
   /// Removes every segment before this one. `storage_failed` if this one is missing.
   Result<> remove_before(std::uint32_t segment);
   std::uint64_t bytes() const { return bytes_; }
-  /// That a start now would read at most, were nothing more saved than when this log was opened.
+  /// Returns the bytes replayed at the start, rounded to segments, plus those appended since.
   std::uint64_t written() const { return written_; }
 
   std::uint64_t segment_bytes() const { return options_.segment_bytes; }
@@ -109,9 +109,9 @@ class Log {
   /// Returns the space that the log's files already hold for future frames.
   std::uint64_t recycled_bytes() const;
   Reserve& reserve() { return reserve_; }
-  /// Removes files that are kept for the next segments. False if there are none.
+  /// Removes the recycled files. Returns false if there are none.
   Result<bool> remove_free();
-  /// From now on what finds no room on the disk takes it from the spare room, or does not.
+  /// Sets whether writes on a full disk may take space from the reserve.
   void use_reserve(bool may) { uses_reserve_ = may; }
 
  private:
@@ -122,8 +122,8 @@ class Log {
   Result<bool> keep_free(std::uint32_t segment, std::uint64_t file_bytes);
   Result<> write(Segment& segment, std::uint64_t at, BytesView bytes);
   void fill_ahead(Segment& segment, std::uint64_t end);
-  Result<> secure_end();
-  void make_room_for_file();
+  Result<> rewrite_tail();
+  void limit_open_files();
   Result<File*> open_file(Segment& segment);
   Result<> read_file(const Place& place, Bytes& to);
   Result<> load_into_cache(Place piece);
@@ -138,14 +138,14 @@ class Log {
   Engine::WaitForDisk wait_by_;
   std::map<std::uint32_t, Segment> segments_;
   LastFrame last_;
-  std::uint32_t proven_{};  ///< so much of the newest segment is on the disk, and all of the others
+  std::uint32_t proven_{};  ///< durable bytes of the newest segment
   std::uint64_t bytes_{};   ///< of all segments
   std::uint64_t written_{};
   std::uint64_t small_frames_{};  ///< that were written since the last large one
   std::vector<Place> cold_;       ///< in the newest segment, since the last sync
   bool is_broken_{};              ///< a sync has failed
   std::size_t open_files_{};
-  std::uint64_t found_in_a_row_{};  ///< entries that were fetched since one had to come from the disk
+  std::uint64_t found_in_a_row_{};  ///< prefetches since the last page-cache miss
   std::vector<std::string> free_;   ///< names of files for the next segments
   Reserve reserve_;
   bool uses_reserve_{};

@@ -38,7 +38,7 @@ class Replay {
   }
 
  private:
-  /// One of which nothing has to be read. One that was gone by then is not needed.
+  /// Checks the head and size of a segment that the saved index covers. Skips one that was compacted before.
   Result<> open_known(std::uint32_t number) {
     const auto end = start_->ends.find(number);
     if (end == start_->ends.end()) return {};
@@ -91,7 +91,7 @@ class Replay {
     }
   }
 
-  /// A later frame that was written when the bad one had been on the disk tells damage from a torn end.
+  /// Tells damage from a torn end: a later frame proves that the bad one had been durable.
   static Result<> check_end(const Segment& segment, BytesView bytes) {
     for (std::size_t at = segment.end; at < bytes.size(); at += frame_unit) {
       const auto later = open_frame(bytes.substr(at), segment.head.mark);

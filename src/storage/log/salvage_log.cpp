@@ -167,7 +167,8 @@ class LogSalvage {
   void stage(const Place& place, const Entry& entry) {
     if (entry.table.kind == TableId::Kind::hints) staged_.add(entry);
     if (entry.table.kind != TableId::Kind::rows) return;
-    staged_.add({.table = entry.table, .id = entry.id, .key = entry.key, .row = contexts_.fill(entry, horizon_of(place))});
+    staged_.add(
+        {.table = entry.table, .id = entry.id, .key = entry.key, .row = contexts_.fill(entry, horizon_of(place))});
     ++rows_;
   }
 

@@ -13,13 +13,13 @@ namespace starling::storage::log {
 
 namespace {
 
-/// Stands for the mark of a segment: this file has frames too, but nothing in them comes from a client.
+/// A fixed frame mark suffices, since an index holds no client data.
 constexpr std::uint64_t index_mark = 0x31'7865'646e'69ULL;  // "index1"
-/// So much of a file is synced or freed at a time, while writes wait.
+/// Bytes synced or freed per step. Writes wait for each step.
 constexpr std::uint64_t step_bytes = 512 * 1024;
 constexpr std::size_t slot_bytes_max = 16 + 2 * varint_bytes_max;
 
-/// The numbers of the files that hold indexes, the newest first.
+/// Returns the numbers of the index files, newest first.
 Result<std::vector<std::uint32_t>> saved_numbers(Files& files) {
   auto numbers = file_numbers(files, index_prefix);
   if (numbers) std::ranges::reverse(*numbers);
@@ -55,7 +55,7 @@ Result<IndexWriter> IndexWriter::begin(Files& files, Log& log) {
   return writer;
 }
 
-/// Each frame has slots of one table. One without any is the last one.
+/// Each frame holds slots of one table. An empty frame ends the file.
 Result<bool> IndexWriter::step(const Indexes& indexes, std::size_t slots) {
   const auto at = next_ ? indexes.find(table_) : indexes.upper_bound(table_);
   if (is_whole_ || at == indexes.end()) {
@@ -83,7 +83,7 @@ Result<bool> IndexWriter::step(const Indexes& indexes, std::size_t slots) {
   return written ? Result<bool>(false) : std::unexpected(std::move(written.error()));
 }
 
-/// Synced bit by bit, so that the last sync does not take long.
+/// Syncs incrementally, to keep the final sync short.
 Result<> IndexWriter::write(Bytes frame) {
   last_checksum_ = seal_frame(frame, index_mark, {.previous = last_checksum_});
   auto done = file_->write(end_, frame);
@@ -93,7 +93,7 @@ Result<> IndexWriter::write(Bytes frame) {
   return log_->wait_for([this] { return file_->sync(); });
 }
 
-/// The file counts from its last frame on, and speaks of entries that are on the disk by then.
+/// Syncs the log first: once the file has its last frame, every entry that it names must be durable.
 Result<> IndexWriter::finish() {
   auto done = log_->sync();
   if (done) done = write(Bytes(frame_header_bytes, '\0'));
@@ -125,7 +125,7 @@ Result<> IndexWriter::give_up() {
 
 namespace {
 
-/// Nothing where it ends early, or is damaged.
+/// Reads an index file frame by frame. run() returns nothing if it is incomplete, damaged or unreadable.
 class IndexReader {
  public:
   explicit IndexReader(File& file) : file_(file), size_(file.size().value_or(0)) {}

@@ -16,18 +16,17 @@ using Indexes = std::map<TableId, Index>;
 
 /// Writes the indexes into a file, so that a start reads only what was written to the log since then.
 ///
-/// In steps, between which the log and the indexes go on: an entry may be saved at a place that it got after the first
-/// step, or one that it has left. Either way a start reads all that came after the first step, and the last word
-/// counts.
+/// The snapshot is fuzzy: writes continue between the steps, so a slot may be older or newer than the first step. A
+/// start replays everything after the first step, which corrects both cases, because the last entry of a key wins.
 class IndexWriter {
  public:
-  /// Of a log without a transaction.
+  /// Starts a new index file. No transaction may be open.
   static Result<IndexWriter> begin(Files& files, Log& log);
 
-  /// So many slots more. Once all are saved, a piece of the files before this one goes. True when these are gone.
+  /// Saves up to `slots` more slots, or afterwards deletes part of the older files. Returns true when both are done.
   Result<bool> step(const Indexes& indexes, std::size_t slots);
   std::uint64_t saved_slots() const { return saved_slots_; }
-  /// Ends at once, and leaves one index: the file goes unless it is whole.
+  /// Stops at once, and removes the new file if it is incomplete or else the older ones.
   Result<> give_up();
 
  private:
@@ -46,7 +45,7 @@ class IndexWriter {
   std::uint64_t synced_{};
   std::uint64_t last_checksum_{};
   std::uint64_t saved_slots_{};
-  TableId table_;               ///< where it has got to
+  TableId table_;               ///< being saved
   std::optional<SlotId> next_;  ///< of that table; nothing: all of it is saved
 };
 
