@@ -1,5 +1,5 @@
-#include "base/planted.hpp"
 #include "scene.hpp"
+#include "sim/mutants.hpp"
 
 using namespace starling;
 using namespace starling::sim;
