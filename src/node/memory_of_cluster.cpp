@@ -35,6 +35,7 @@ MemoryOfCluster recall(const storage::BootRecord& boot) {
   memory.fenced = !record(boot, fence_record_name).empty();
   if (ring.empty()) {
     // Without a ring the cluster was never decided, unless what is missing here has been damaged.
+    if (!boot.lost.empty()) memory.unreadable = unreadable("ring", "it was not among the salvaged records");
     if (!boot.damage.empty() && !boot.fresh) memory.unreadable = unreadable("ring", boot.damage.front());
     return memory;
   }

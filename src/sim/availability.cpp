@@ -136,6 +136,7 @@ void Availability::poll(World& world) {
     const bool is_news = ended_.insert(host).second;
     // A node that has never run has no reserve, and cannot store its identity.
     if (!world.host(host).has_run() && world.host(host).disk().ailment() == Ailment::full) continue;
+    if (world.host(host).disk().may_be_damaged()) continue;
     const bool forgets = std::ranges::find(world.losses(), host, &Loss::host) != world.losses().end();
     if (is_news && !forgets && !is_copy(world, host) && conditions_.disk_works(host, world.now() - grace_.mended))
       verdict_.report("availability", 0, fmt::format("n{} ended though its disk works: {}", host, halted->why));

@@ -27,6 +27,7 @@ enum class Ailment : std::uint8_t {
 struct DirectoryCopy {
   storage::MemoryEngine memory;
   vfs::FileSystem files;
+  bool may_be_damaged{};
 };
 
 /// A data directory: what lasts between the processes that open it, one at a time.

@@ -26,7 +26,7 @@ Result<storage::BootRecord> Disk::boot() {
 
 void Disk::damage(const std::string& file, std::uint64_t offset, vfs::Damage damage) {
   vfs::damage_file(*files(), file, offset, damage);
-  may_be_damaged_ = was_damaged_ = true;
+  may_be_damaged_ = true;
 }
 
 Result<storage::BootRecord> Disk::open() {
@@ -179,10 +179,16 @@ void Disk::use(EngineKind kind) {
   directory_ = make_directory(kind, directory_random_);
 }
 
+DirectoryCopy Disk::copy() const {
+  DirectoryCopy copy = directory_->copy();
+  copy.may_be_damaged = may_be_damaged_;
+  return copy;
+}
+
 void Disk::restore(const DirectoryCopy& copy) {
   ensure(!shard_, "a directory is replaced while no process has it open");
   directory_->restore(copy);
-  may_be_damaged_ = was_damaged_;
+  may_be_damaged_ = copy.may_be_damaged;
 }
 
 }  // namespace starling::sim

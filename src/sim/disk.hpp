@@ -57,7 +57,7 @@ class Disk {
   bool closed_in_order() const { return closed_in_order_; }
 
   /// The directory as it is at this moment. A process may be at work on it.
-  DirectoryCopy copy() const { return directory_->copy(); }
+  DirectoryCopy copy() const;
   /// Everything is replaced: by an older copy of this directory, or by one of another's. Without a process.
   void restore(const DirectoryCopy& copy);
   /// A read, past the queue and at no cost, to see what is there. Only while a process runs.
@@ -124,7 +124,6 @@ class Disk {
   bool closed_in_order_{};
   bool check_at_start_{};
   bool may_be_damaged_{};
-  bool was_damaged_{};  ///< ever, so copies may be too
   Instant worked_at_;
   bool idle_awaited_{};
 };

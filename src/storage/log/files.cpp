@@ -63,7 +63,8 @@ Result<> replace_checksummed(Files& files, const std::string& name, Bytes conten
   auto done = (*file)->truncate(0);
   if (done) done = (*file)->write(0, content);
   if (done) done = (*file)->sync();
-  if (done) return files.rename(temporary, name);
+  if (done) done = files.rename(temporary, name);
+  if (done) return files.sync_names();
   (void)files.remove(temporary);
   return done;
 }

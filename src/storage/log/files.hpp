@@ -52,7 +52,7 @@ Result<std::vector<std::uint32_t>> file_numbers(Files& files, std::string_view p
 /// Removes the files whose name is one of `kinds`, or one of them followed by a number.
 Result<> remove_files(Files& files, std::initializer_list<std::string_view> kinds);
 
-/// Replaces a small file atomically, adding a checksum. The new name is durable after Files::sync_names().
+/// Replaces a small file atomically and durably, adding a checksum.
 Result<> replace_checksummed(Files& files, const std::string& name, Bytes content);
 /// Returns the content of such a file: `not_found` if it is missing, `storage_failed` if it is damaged.
 Result<Bytes> read_checksummed(Files& files, const std::string& name);
