@@ -81,6 +81,12 @@ groups:
           summary: "{{ $labels.instance }} keeps restarting"
           description: "Read its log, and the kernel's log for out-of-memory kills."
 
+      - alert: StarlingRowsLost
+        expr: starling_events_total{event="row_restored"} > 0
+        annotations:
+          summary: "{{ $labels.instance }} lost rows without noticing, and other replicas sent them back"
+          description: "Check its disk and memory, and run 'kvcli repair now'."
+
       - alert: StarlingHintsStay
         expr: starling_hints_oldest_seconds > 3600
         annotations:
