@@ -14,6 +14,6 @@ from ._files import AsyncFile, File
 from ._large import Reached
 from ._values import Large, Reading, Siblings, Value, Written
 
-__version__ = "0.2.0"
+__version__ = "0.3.0"
 __all__ = ["AsyncBucket", "AsyncClient", "AsyncFile", "BatchFailed", "Bucket", "Client", "Error", "File", "InDoubt",
            "Large", "Reached", "Reading", "Refused", "Siblings", "Value", "Written"]
