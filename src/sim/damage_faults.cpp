@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "sim/fault_kinds.hpp"
 #include "sim/world.hpp"
 
@@ -19,11 +21,15 @@ void damage_directory(World& world, HostIndex index, vfs::Damage damage, Random 
     if (const auto last = files->file(id).bytes().find_last_not_of('\0'); last != Bytes::npos)
       sizes.emplace_back(name, last + 1);
   if (sizes.empty()) return;
-  const auto& [name, size] = sizes[random.below(sizes.size())];
-  host.disk().damage(name, random.below(size), damage);
+  // Most stored bytes are garbage. The live rows of a busy key are near the end of the newest segment or of the WAL.
+  const bool hits_live_rows = random.chance(1, 2);
+  const auto& [name, size] = hits_live_rows ? sizes.back() : sizes[random.below(sizes.size())];
+  const std::uint64_t latest = std::min(size, files->file(files->names().at(name)).written_at());
+  const std::uint64_t offset = hits_live_rows ? latest - std::min(latest, random.below(1024)) : random.below(size);
+  host.disk().damage(name, offset, damage);
   world.note({.host = index, .until = world.now(), .shows = world.now()});
   // SQLite can lose the node's identity, which the checker has to know at once.
-  if (is_sqlite) world.scrub(index);
+  if (is_sqlite || (hits_live_rows && random.chance(1, 2))) world.scrub(index);
 }
 
 Fault damage_fault(const Draw& draw, vfs::Damage damage, std::string_view what) {

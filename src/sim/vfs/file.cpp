@@ -12,6 +12,7 @@ void File::apply(const Change& change, Bytes& to) {
 }
 
 void File::write(std::uint64_t at, BytesView bytes) {
+  written_at_ = at;
   bad_blocks_.erase(bad_blocks_.lower_bound(at / block_bytes),
                     bad_blocks_.lower_bound((at + bytes.size() + block_bytes - 1) / block_bytes));
   apply(unsynced_.emplace_back(Change{.at = at, .bytes = Bytes(bytes)}), cached_);

@@ -21,6 +21,8 @@ class File {
 
   const Bytes& bytes() const { return cached_; }
   void write(std::uint64_t at, BytesView bytes);
+  /// Returns the offset of the latest write.
+  std::uint64_t written_at() const { return written_at_; }
   void truncate(std::uint64_t size);
 
   /// Everything is on the disk.
@@ -48,6 +50,7 @@ class File {
   void keep_what_survives(const Change& change, Fate& fate);
 
   std::set<std::uint64_t> bad_blocks_;
+  std::uint64_t written_at_{};
   Bytes cached_;
   Bytes durable_;
   std::vector<Change> unsynced_;
