@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -7,40 +8,46 @@
 
 #include "starling/client.hpp"
 
-/// What a backup is made of: keys as their replicas hold them, with all that a restore needs to know of their writes.
-/// `kvcli backup` and `kvcli restore` are built on it.
+/// Access to keys as replicas store them, with their causal history. `kvcli backup` and `kvcli restore` use it.
 namespace starling::api {
 
 struct StoredKey {
   std::string key;                  ///< bucket, a zero byte, and the key
-  std::vector<std::string> states;  ///< what Backup::write() takes, in this order
-  std::uint32_t values{};           ///< how many it has; 0: what is kept is that it was deleted
+  std::vector<std::string> states;  ///< the state in parts, for Backup::write() in this order
+  std::uint32_t values{};           ///< number of values; 0: deleted
 };
 struct StoredPage {
   std::vector<StoredKey> items;
-  std::string cursor;  ///< where the next page begins; empty: that was the last one of the partition
+  std::string cursor;  ///< of the next page; empty after the partition's last page
+};
+struct StoredState {
+  std::vector<std::string> states;
+  std::string context;  ///< for Backup::put()
 };
 
-/// As the client, for any thread at any time. The client must outlive it.
+/// Thread-safe. The client must outlive it. Keys have the form of StoredKey::key.
 class Backup {
  public:
-  /// `partitions`: how many there are, as RingInfo says.
+  /// `partitions`: the size of RingInfo::assignment.
   Backup(Client& client, std::uint32_t partitions) : client_(client), partitions_(partitions) {}
 
-  /// A page of one partition: deleted keys too, and the pieces of large values. What was acknowledged before the first
-  /// page was asked for is there.
+  /// Reads a page of one partition, including deleted and internal keys.
   void read(std::uint32_t partition, std::string_view cursor, const ReadOptions& options, Callback<StoredPage> then);
+  /// Reads up to 1 MiB of the large value with this AnyValue::handle.
+  void read_range(std::string_view handle, Range range, std::chrono::milliseconds timeout, Callback<std::string> then);
+  /// Reads the state of one key.
+  void get(std::string_view key, const ReadOptions& options, Callback<StoredState> then);
 
-  /// Joins one state with what the cluster has. What was written or deleted later in the cluster that the state is from
-  /// stays so. It can be repeated.
+  /// Joins a state with the cluster's. Later writes and deletes stay. Idempotent.
   void write(std::string_view key, std::string_view state, const WriteOptions& options, Callback<Written> then);
+  /// Writes a value in its stored form, replacing the values that WriteOptions::context covers.
+  void put(std::string_view key, std::string_view value, const WriteOptions& options, Callback<Written> then);
 
-  /// One value of a state, in place of whatever the cluster has of its key by now, or beside it. Nothing is written
-  /// where the key has what it had then. For a key whose state is in one part.
   struct Rewind {
     std::uint32_t value{1};  ///< from 1 to StoredKey::values
-    bool beside{};
+    bool beside{};           ///< adds it as a sibling
   };
+  /// Replaces the key's values by one value of a single-part state, unless the key is still in that state.
   void rewind(std::string_view key, std::string_view state, const Rewind& which, const WriteOptions& options,
               Callback<Written> then);
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -19,11 +20,11 @@ namespace of_client {
 /// Writes many keys, many at once, in bounded memory:
 ///
 ///     Client::BulkWriter bulk(client);
-///     for (const auto& [key, value] : records) bulk.set(key, value);    // waits where too much is under way
+///     for (const auto& [key, value] : records) bulk.set(key, value);    // waits while too much is in flight
 ///     const auto report = bulk.finish();
 ///     for (const auto& [key, error] : report.failed) std::cerr << key << ": " << error.message << '\n';
 ///
-/// A load may be done again from its beginning, or with the keys that have failed: set() leaves one value. Several
+/// A load can be repeated, as a whole or for the keys that failed: set() leaves one value. Several
 /// threads may write at once. A BulkWriter must not outlive its client.
 class BulkWriter {
  public:
@@ -43,20 +44,24 @@ class BulkWriter {
     std::vector<Unwritten> in_doubt{};
   };
 
-  /// `options` hold for each write; its timeout is 30 s unless it is said. `bytes_max`: of keys and values under way.
+  /// `options` apply to each write; the default timeout is 30 s. `bytes_max` bounds the keys and values in flight.
   explicit BulkWriter(Client& client, WriteOptions options = {}, std::size_t bytes_max = 16 * 1024 * 1024);
-  /// Waits for what is under way.
+  /// Waits for the writes in flight.
   ~BulkWriter();
   BulkWriter(const BulkWriter&) = delete;
   BulkWriter& operator=(const BulkWriter&) = delete;
 
-  /// What Client::set() and Client::put() do. put() saves the read where no key can be there yet.
+  /// Write like Client::set() and Client::put(). put() saves the read, for keys that cannot exist yet.
   void set(std::string_view key, std::string_view value);
   void put(std::string_view key, std::string_view value);
+  /// Runs a write of several asynchronous calls within the same bounds: waits until `bytes` fit, then calls `start`.
+  /// The write must call its Completion exactly once.
+  using Completion = std::function<void(Result<void>)>;
+  void run(std::string_view key, std::size_t bytes, const std::function<void(Completion)>& start);
 
-  /// At any time, from any thread.
+  /// Returns the counts so far. Thread-safe.
   Progress progress() const;
-  /// Waits until every write has ended. What is written afterwards is the next report's.
+  /// Waits until every write has ended. Later writes count toward the next report.
   Report finish();
 
  private:

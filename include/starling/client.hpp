@@ -192,6 +192,10 @@ class Client {
   Result<Status> status();
   Result<NodeInfo> info();
   Result<NodeStats> stats();
+  /// Lists the cluster's unfinished uploads.
+  Result<std::vector<UploadInfo>> uploads(const UploadListOptions& options = {});
+  /// Aborts the upload with this UploadInfo::id and deletes its chunks. Refuses one that was committed.
+  Result<void> abort_upload(std::string_view id, std::chrono::milliseconds timeout = {});
   Result<RepairStatus> repair_status();
   /// Has the asked node compare all of its partitions with their other replicas now, or only one of
   /// them. Returns at once with their number; repair_status() tells how far it has come.

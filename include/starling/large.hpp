@@ -51,6 +51,7 @@ struct AnyValue {
   std::uint64_t size{};
   std::string bytes{};   ///< the content of a small value
   std::string handle{};  ///< the stable id of a large value; empty for a small value
+  std::string content_type{};
 
   bool is_large() const { return !handle.empty(); }
 };

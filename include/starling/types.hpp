@@ -70,6 +70,7 @@ struct WriteOptions {
   /// Zero: the client finds one. It repeats by itself until the timeout.
   std::uint64_t request_id{};
   std::stop_token stop{};  ///< ends the call early, as its timeout would: in doubt, if it was under way
+  std::string content_type{};  ///< stored with the value, and sent as Content-Type over HTTP
 };
 
 /// What a read found.
@@ -135,6 +136,7 @@ struct ScanItem {
   std::string context{};
   std::string bucket{};
   std::vector<AnyValue> large{};  ///< the key's values of more than 8 MiB, for Client::read(); never in `values`
+  std::vector<std::string> content_types{};  ///< of `values`; empty if none has one
 };
 
 /// Items come in the order of their place in the hash space: every key once, in no order that
@@ -154,6 +156,21 @@ struct Usage {
   std::uint64_t index_entries{};
   std::uint64_t index_capacity{};                  ///< entries at which new keys are refused; 0: unlimited
   std::uint64_t uptime_seconds{};
+};
+
+/// An upload that takes disk space and has not become a value.
+struct UploadInfo {
+  std::string id{};
+  std::string bucket{};
+  std::string key{};
+  std::string state{};    ///< "open", "restoring" or "aborted"
+  std::uint64_t bytes{};  ///< stored so far, per replica
+  std::chrono::milliseconds age{};
+};
+
+struct UploadListOptions {
+  bool recent{};                        ///< only uploads of the last two days, which is faster
+  std::chrono::milliseconds timeout{};  ///< zero: the client's default
 };
 
 /// A node as the asked node believes it to be.

@@ -53,6 +53,7 @@ api::AnyValue large_value_of(wire::Reader& map) {
   read_fields(map, [&](BytesView name, wire::Reader& value) {
     if (name == "size") large.size = value.natural();
     if (name == "read") large.handle = value.bytes();
+    if (name == "content_type") large.content_type = value.bytes();
   });
   if (large.handle.empty()) map.fail();
   return large;
@@ -78,6 +79,7 @@ api::ScanItem scan_item_of(wire::Reader& map) {
     if (name == "context") item.context = value.bytes();
     if (name == "bucket") item.bucket = value.bytes();
     if (name == "large") item.large = any_values(value);
+    if (name == "content_types") item.content_types = byte_strings(value);
   });
   return item;
 }
@@ -155,12 +157,15 @@ api::Result<api::Reading> decode_reading(wire::Reader result) {
 
 api::Result<api::Holding> decode_holding(wire::Reader result) {
   api::Holding holding;
+  std::vector<std::string> types;
   read_fields(result, [&](BytesView name, wire::Reader& value) {
     if (name == "values") holding.values = any_values(value);
     if (name == "context") holding.context = value.bytes();
     if (name == "trace") holding.trace = trace_of(value);
     if (name == "origins") holding.origins = origins_of(value);
+    if (name == "content_types") types = byte_strings(value);
   });
+  for (std::size_t i = 0; i < types.size() && i < holding.values.size(); ++i) holding.values[i].content_type = types[i];
   return checked(result, std::move(holding));
 }
 
@@ -183,6 +188,15 @@ api::Result<api::StoredPage> decode_stored_page(wire::Reader result) {
     });
   });
   return checked(result, std::move(page));
+}
+
+api::Result<api::StoredState> decode_stored_state(wire::Reader result) {
+  api::StoredState state;
+  read_fields(result, [&](BytesView name, wire::Reader& value) {
+    if (name == "states") state.states = byte_strings(value);
+    if (name == "context") state.context = value.bytes();
+  });
+  return checked(result, std::move(state));
 }
 
 api::Result<bool> decode_nothing(wire::Reader) { return true; }

@@ -32,6 +32,7 @@ api::Result<UploadReached> decode_upload(wire::Reader result);
 api::Result<bool> decode_bool(wire::Reader result);
 api::Result<api::ScanPage> decode_scan_page(wire::Reader result);
 api::Result<api::StoredPage> decode_stored_page(wire::Reader result);
+api::Result<api::StoredState> decode_stored_state(wire::Reader result);
 api::Result<std::vector<api::Member>> decode_members(wire::Reader result);
 api::Result<api::RingInfo> decode_ring_info(wire::Reader result);
 api::Result<api::Status> decode_status(wire::Reader result);

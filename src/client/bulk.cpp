@@ -24,23 +24,26 @@ struct BulkWriter::State {
   }
 
   void write(Write how, std::string_view key, std::string_view value) {
-    if (background.on_own_thread()) return end(std::string(key), would_wait_for_itself());
-    const std::size_t size = key.size() + value.size();
-    window.enter(size);
-    (client.*how)(key, value, options, [this, size, key = std::string(key)](Result<Written> written) mutable {
-      end(std::move(key), std::move(written));
-      window.leave(size);
+    run(key, key.size() + value.size(), [&](auto done) { (client.*how)(key, value, options, std::move(done)); });
+  }
+
+  void run(std::string_view key, std::size_t bytes, const auto& start) {
+    if (background.on_own_thread()) return record(std::string(key), Result<void>(would_wait_for_itself()));
+    window.enter(bytes);
+    start([this, bytes, name = std::string(key)](auto written) mutable -> void {
+      this->record(std::move(name), std::move(written));
+      window.leave(bytes);
     });
   }
 
-  void end(std::string key, Result<Written> written) {
+  void record(std::string key, auto written) {
     const std::lock_guard lock(mutex);
     if (written) {
       ++report.done;
       return;
     }
-    auto& those = written.error().outcome == Outcome::in_doubt ? report.in_doubt : report.failed;
-    those.push_back({std::move(key), std::move(written).error()});
+    auto& list = written.error().outcome == Outcome::in_doubt ? report.in_doubt : report.failed;
+    list.push_back({std::move(key), std::move(written).error()});
   }
 
   Client& client;
@@ -57,6 +60,9 @@ BulkWriter::~BulkWriter() { state_->window.wait_until_empty(); }
 
 void BulkWriter::set(std::string_view key, std::string_view value) { state_->write(&Client::set, key, value); }
 void BulkWriter::put(std::string_view key, std::string_view value) { state_->write(&Client::put, key, value); }
+void BulkWriter::run(std::string_view key, std::size_t bytes, const std::function<void(Completion)>& start) {
+  state_->run(key, bytes, start);
+}
 
 BulkWriter::Progress BulkWriter::progress() const {
   const std::lock_guard lock(state_->mutex);

@@ -119,6 +119,7 @@ Bytes pack_put(std::string_view key, std::string_view value, const api::WriteOpt
                const RequestTerms& terms, Bytes memory) {
   OptionsMap map;
   add_write(map, options, terms);
+  map.add_bytes("content_type", options.content_type);
   return pack_params_in(std::move(memory), map, key, value);
 }
 
@@ -165,6 +166,7 @@ Bytes pack_upload(std::string_view token, const RequestTerms& terms) {
 Bytes pack_upload_commit(std::string_view token, api::WriteOptions options, const RequestTerms& terms) {
   OptionsMap map;
   options.bucket.clear();  // the token knows it
+  map.add_bytes("content_type", options.content_type);
   add_write(map, options, terms);
   return pack_params(map, token);
 }
@@ -180,6 +182,12 @@ Bytes pack_scan(const api::ScanOptions& options, const RequestTerms& terms) {
   map.add_level("r", options.r);
   if (options.keys_only) map.add_flag("keys_only");
   map.add_terms(terms);
+  return pack_params(map);
+}
+
+Bytes pack_upload_list(bool recent) {
+  OptionsMap map;
+  if (recent) map.add_flag("recent");
   return pack_params(map);
 }
 

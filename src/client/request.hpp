@@ -44,6 +44,7 @@ Bytes pack_upload_write(std::string_view token, std::string_view bytes, const ap
 Bytes pack_upload(std::string_view token, const RequestTerms& terms);
 Bytes pack_upload_commit(std::string_view token, api::WriteOptions options, const RequestTerms& terms);
 Bytes pack_scan(const api::ScanOptions& options, const RequestTerms& terms);
+Bytes pack_upload_list(bool recent);
 Bytes pack_read_stored(std::uint32_t partition, std::string_view cursor, const api::ReadOptions& options,
                        const RequestTerms& terms);
 Bytes pack_write_stored(std::string_view key, std::string_view state, const api::Backup::Rewind* which,

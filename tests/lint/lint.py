@@ -38,12 +38,15 @@ MAY_INCLUDE = {
     "links": PORT | {"links"},
     "names": BASE | {"names"},
     "runtime": NODE | {"gateway", "links", "names", "runtime"},
-    "sim": NODE | {"gateway", "links", "sim"},
+    "sim": NODE | {"gateway", "links", "backup", "sim"},
     "client": VALUES | {"wire", "names", "client", "starling"},
+    "text": BASE | {"text"},
+    "backup": VALUES | {"gateway", "client", "starling", "text", "backup"},
 }
 # Storage has two sides: the values that the core exchanges with it, and the engines that drivers own.
 STORAGE_VALUES = {"storage/commands.hpp", "storage/healing_commands.hpp", "storage/merkle_tree.hpp",
                   "storage/boot_record.hpp"}
+LARGE_FORMATS = {f"gateway/large/{name}.hpp" for name in ("chunks", "entry", "envelope", "index")}
 MAY_INCLUDE_ENGINES = {"storage", "runtime", "sim", "tools", "tests"}
 
 THIRD_PARTY = [  # (header pattern, where it may be included)
@@ -55,7 +58,7 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
     (r"sodium.*|xxhash\.h", ("src/base/",)),
     (r"toml\+\+/.*", ("src/runtime/", "tools/")),
     (r"CLI/.*", ("src/runtime/", "tools/")),
-    (r"nlohmann/.*", ("src/runtime/", "src/gateway/http/", "tools/", "tests/")),
+    (r"nlohmann/.*", ("src/runtime/", "src/gateway/http/", "src/backup/", "tools/", "tests/")),
     (r"llhttp\.h", ("src/gateway/http/",)),
     (r"histedit\.h|editline/.*", ("tools/",)),
     (r"doctest/.*|rapidcheck.*", ("tests/",)),
@@ -103,6 +106,11 @@ def check_project_include(path: str, header: str):
         return None  # a header beside the file
     if target not in MAY_INCLUDE[room]:
         return f"{room} may not include {target}: arrows run downward only"
+    if room == "backup" and target == "gateway" and header not in LARGE_FORMATS:
+        return "backup may include only the stored formats of large values from the gateway"
+    if (room == "sim" or path.startswith("src/backup/core/")) and target in ("backup", "client", "text") \
+            and not header.startswith("backup/core/"):
+        return "simulated code may include only backup/core, which does no I/O"
     if target == "storage" and room not in MAY_INCLUDE_ENGINES and header not in STORAGE_VALUES:
         return f"{room} may see storage's values ({', '.join(sorted(STORAGE_VALUES))}), not its engines"
     return None

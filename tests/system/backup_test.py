@@ -1,7 +1,9 @@
 """kvcli backup and restore against real nodes: a cluster is lost as a whole, and another one has all that it had."""
 
+import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import tarfile
@@ -177,6 +179,17 @@ class Backup(harness.SystemTest):
             client.call("kv.put", "same", "known", {"context": context})
             self.assertEqual(read(node, ["same"]), {"same": [b"known"]})
 
+    def test_siblings_of_more_than_one_part_are_replaced_too(self) -> None:
+        node = self.lone_node()
+        values = [b"a" * 5_000_000, b"b" * 5_000_000]
+        with node.connect() as client:
+            for value in values:
+                client.call("kv.put", "k", value)
+        run(node, "backup", self.kept)
+        run(node, "delete", "k")
+        run(node, "restore", self.kept, "--replace", "--yes")
+        self.assertTrue(read(node, ["k"]) == {"k": values})
+
     def test_one_bucket_or_prefix_comes_back_beside_what_is_there(self):
         node = self.lone_node("old")
         with node.connect() as client:
@@ -200,14 +213,17 @@ class Backup(harness.SystemTest):
         process = subprocess.Popen([KVCLI, "-n", address, "backup", self.kept, "--rate", "20KB"],
                                    stderr=subprocess.PIPE, text=True)
         self.wait_until(lambda: len(list(self.kept.glob("partition-?????"))) > 3)
+        process.send_signal(signal.SIGSTOP)
+        self.assertIn("another backup is writing", run(node, "backup", self.kept, code=USAGE))
         process.send_signal(signal.SIGINT)
-        self.assertIn("goes on with it", process.communicate(timeout=harness.PATIENCE)[1])
+        process.send_signal(signal.SIGCONT)
+        self.assertIn("resumes it", process.communicate(timeout=harness.PATIENCE)[1])
         self.assertEqual(process.returncode, ERROR)
-        self.assertIn("not whole", run(node, "backup", "verify", self.kept, code=ERROR))
+        self.assertIn("unfinished", run(node, "backup", "verify", self.kept, code=ERROR))
 
-        self.assertIn("goes on", run(node, "backup", self.kept))
+        self.assertIn("resuming", run(node, "backup", self.kept))
         self.assertIn("3000 keys", run(node, "backup", "verify", self.kept))
-        self.assertIn("which is whole", run(node, "backup", self.kept))
+        self.assertIn("nothing was saved", run(node, "backup", self.kept, code=USAGE))
 
         damaged = max(self.kept.glob("partition-?????"), key=lambda path: path.stat().st_size)
         content = bytearray(damaged.read_bytes())
@@ -241,6 +257,73 @@ class Backup(harness.SystemTest):
         self.assertEqual(read(node, ["key0"], bucket="other"), {"key0": [b"elsewhere"]})
         run(node, "get", "film", "-o", self.root / "film")
         self.assertEqual((self.root / "film").read_bytes(), bytes(9_000_000))
+
+    def test_an_unfinished_backup_of_last_week_is_resumed_only_on_request(self) -> None:
+        node = self.lone_node()
+        run(node, "backup", self.kept)
+        metadata = json.loads((self.kept / "backup.json").read_text())
+        del metadata["ended"]
+        (self.kept / "backup.json").write_text(json.dumps({**metadata, "begun": "2020-01-01 00:00:00 UTC"}))
+        self.assertIn("--resume", run(node, "backup", self.kept, code=USAGE))
+        run(node, "backup", self.kept, "--resume")
+
+    def test_a_backup_and_an_export_of_30bae78_restore_and_a_value_broken_in_them_is_named(self) -> None:
+        with tarfile.open(pathlib.Path(__file__).with_name("saved-by-30bae78.tar.xz")) as archive:
+            archive.extractall(self.root)
+        restored, imported = self.lone_node("restored"), self.lone_node("imported")
+        for command in ["backup", "verify"], ["restore"]:  # film-b was replaced during that backup
+            output = run(restored, *command, self.root / "backup", code=ERROR)
+            self.assertEqual(re.findall(r'key "(.*)" is unreadable', output), ["film-b"])
+        self.assertEqual(read(restored, ["film-b"]), {"film-b": []})
+        run(restored, "restore", self.root / "backup", "--prefix", "siblings")
+        run(imported, "import", self.root / "export.jsonl")
+        for node in restored, imported:
+            self.assertEqual(read(node, ["siblings"]), {"siblings": [b"one", b"two"]})
+            self.assertEqual(read(node, [b"\xff"], bucket="other"), {b"\xff": [b"\0\1"]})
+            run(node, "get", "intact", "-o", self.root / "copy")
+            self.assertEqual((self.root / "copy").read_bytes(), b"".join(bytes([65 + i]) * 360_000 for i in range(25)))
+
+    def test_content_types_survive_a_backup_and_an_export(self) -> None:
+        node, restored, imported = (self.lone_node(name) for name in ("first", "restored", "imported"))
+        with node.connect() as client:
+            client.call("kv.put", "k", "untyped")
+            client.call("kv.put", "k", "<p>", {"content_type": "text/html"})
+            upload = client.call("kv.upload_begin", "k")
+            for _ in range(9):
+                upload = client.call("kv.upload_write", upload[b"upload"], b"x" * 2**20)
+            client.call("kv.upload_commit", upload[b"upload"], {"content_type": "video/mp4"})
+        run(node, "backup", self.kept)
+        run(restored, "restore", self.kept)
+        run(node, "export", self.root / "export")
+        run(imported, "import", self.root / "export")
+        self.assertIn("0 keys written", run(imported, "import", self.root / "export", "--existing", "merge"))
+        for copy in restored, imported:
+            with copy.connect() as client:
+                got = client.call("kv.get", "k", {"large": True})
+            types = dict(zip(got[b"content_types"], got[b"values"]))
+            self.assertEqual((types[b""], types[b"text/html"], types[b"video/mp4"][b"size"]),
+                             (b"untyped", b"<p>", 9 * 2**20))
+
+    def test_the_script_of_the_manual_keeps_the_newest_backups_and_all_of_them_after_a_failure(self) -> None:
+        manual = (pathlib.Path(__file__).parents[2] / "docs/backup.md").read_text()
+        script = re.findall(r"```sh\n(#!/bin/sh.*?)```", manual, re.DOTALL)[0]
+        node = self.lone_node()
+        self.kept.mkdir()
+        environment = {"PATH": f"{pathlib.Path(KVCLI).resolve().parent}:{os.environ['PATH']}",
+                       "STARLING_NODE": f"{node.client[0]}:{node.client[1]}"}
+
+        def nightly() -> int:
+            return subprocess.run(["sh", "-c", script, "starling-backup", self.kept, "2"], env=environment,
+                                  timeout=harness.PATIENCE).returncode
+
+        for night in range(3):
+            run(node, "put", f"key{night}", "value")
+            self.assertEqual(nightly(), OK)
+        node.kill()
+        self.assertNotEqual(nightly(), OK)
+        older, newer = sorted(self.kept.glob("backup-*"))
+        self.assertIn("2 keys of", run(node, "backup", "verify", older))
+        self.assertIn("3 keys of", run(node, "backup", "verify", newer))
 
     def test_directories_that_are_no_backups_are_refused_in_words(self):
         node = self.lone_node()

@@ -188,7 +188,7 @@ class ExportTest(harness.SystemTest):
             self.out.run("export", "--resume", "f")
             self.assertEqual(self.exported(), self.exported("whole"))
             self.assertEqual((self.root / "f").read_bytes().splitlines()[-1], b'{"end":{"keys":120}}')
-        self.assertIn("whole: 120 keys", self.out.told("export", "--resume", "f"))
+        self.assertIn("complete: 120 keys", self.out.told("export", "--resume", "f"))
         self.assertIn("of cluster", self.into.told("export", "--resume", "f", code=USAGE))
 
     def test_ctrl_c_ends_an_export_so_that_it_can_go_on(self):
@@ -204,7 +204,7 @@ class ExportTest(harness.SystemTest):
         gate.opened.set()
         _, words = exporting.communicate(timeout=harness.PATIENCE)
         self.assertEqual(exporting.returncode, ERROR, words)
-        self.assertIn("'kvcli export --resume f' goes on", words.decode())
+        self.assertIn("'kvcli export --resume f' continues", words.decode())
         cli.run("export", "f", "--resume")
         self.assertEqual(len(self.exported()), 30_000)
 
@@ -214,7 +214,7 @@ class ExportTest(harness.SystemTest):
         importing.stdin.write(b"".join(lines[:60]))
         importing.stdin.flush()
         self.wait_until(lambda: len(everything(self.new)) == 60)
-        self.assertIn("--from-line 61 goes on", self.interrupt(importing))
+        self.assertIn("--from-line 61 continues", self.interrupt(importing))
         words = self.into.told("import", "--from-line", "61", "-", stdin=b"".join(lines))
         self.assertIn("40 keys written", words)
         self.assertEqual(len(everything(self.new)), 100)
@@ -273,7 +273,7 @@ class ExportTest(harness.SystemTest):
         self.out.run("export", "f")
         without_end = b"".join((self.root / "f").read_bytes().splitlines(keepends=True)[:-1])
         words = self.into.told("import", "-", code=ERROR, stdin=without_end)
-        self.assertIn("behind line 11 the end of the export is missing", words)
+        self.assertIn("after line 11 the end of the export is missing", words)
         self.assertEqual(everything(self.new), everything(self.old))
 
     def test_memory_is_bounded_however_large_the_values_are(self):
@@ -305,7 +305,7 @@ class ExportTest(harness.SystemTest):
         exporting = self.start(self.out, "export", "f", preexec_fn=small_files)
         _, told = exporting.communicate(timeout=harness.PATIENCE)
         self.assertEqual(exporting.returncode, ERROR, told)
-        self.assertIn(b"'kvcli export --resume f' goes on", told)
+        self.assertIn(b"'kvcli export --resume f' continues", told)
         self.assertIn("the end of the export is missing", self.into.told("import", "f", code=ERROR))
         self.out.run("export", "--resume", "f")
         self.assertEqual(len(self.exported()), 10_000)

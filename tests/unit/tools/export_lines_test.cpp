@@ -1,9 +1,9 @@
-#include "cli/backup/export_lines.hpp"
+#include "backup/export_lines.hpp"
 
 #include <doctest/doctest.h>
 #include <rapidcheck.h>
 
-namespace starling::cli {
+namespace starling::backup {
 namespace {
 
 using namespace std::string_literals;
@@ -36,13 +36,14 @@ TEST_CASE("text stays readable, and what no editor shows is base64") {
 }
 
 TEST_CASE("every line comes back as it was") {
-  comes_back(ExportBegins{"880bec0acac8a7dd", {}});
-  comes_back(ExportBegins{"880bec0acac8a7dd", std::vector{""s, "users"s, "\xFE"s}});
-  comes_back(ExportReached{12, 3, "\1\0\0key"s});
-  comes_back(ExportEnds{1'000'000});
+  comes_back(ExportHeader{"880bec0acac8a7dd", {}});
+  comes_back(ExportHeader{"880bec0acac8a7dd", std::vector{""s, "users"s, "\xFE"s}});
+  comes_back(ExportCheckpoint{12, 3, "\1\0\0key"s});
+  comes_back(ExportTrailer{1'000'000});
   comes_back(ExportedKey{"", "film", {}, {9'000'000, 5'000'000'000}});
   comes_back(ExportedPiece{"\0\xFFpiece"s});
   comes_back(ExportedPiece{});
+  comes_back(ExportedKey{"", "logo", {"a"}, {9'000'000}, {"", "image/png"}});
   comes_back(ExportedKey{"", R"({"base64":"eA=="})", {"starling_export", "\xEF\xBB\xBFx", "\u2028", "[1,2]", "\\"}});
 }
 
@@ -54,34 +55,35 @@ TEST_CASE("keys and values of any bytes come back") {
 }
 
 TEST_CASE("what marks a place is told from keys without reading the line") {
-  for (const std::string& line : {line_of(ExportBegins{}), line_of(ExportReached{}), line_of(ExportEnds{})})
-    CHECK(marks_place(line));
-  CHECK(!marks_place(line_of(ExportedKey{"end", "reached", {"x"}})));
-  CHECK(!marks_place(line_of(ExportedPiece{"x"})));
+  for (const std::string& line : {line_of(ExportHeader{}), line_of(ExportCheckpoint{}), line_of(ExportTrailer{})})
+    CHECK(is_marker(line));
+  CHECK(!is_marker(line_of(ExportedKey{"end", "reached", {"x"}})));
+  CHECK(!is_marker(line_of(ExportedPiece{"x"})));
   CHECK(is_piece(line_of(ExportedPiece{"x"})));
   CHECK(!is_piece(line_of(ExportedKey{"piece", "piece", {"x"}})));
-  CHECK(!marks_place("{"));
-  CHECK(!marks_place(""));
+  CHECK(!is_marker("{"));
+  CHECK(!is_marker(""));
 }
 
 TEST_CASE("another line is refused with the cause") {
   CHECK(refusal("key\tvalue") == "is no line of an export, which begins with '{'");
   CHECK(refusal("{\"key\":\"k\"}\r{\"key\":\"l\"}") == "has no line ends but CR: save the file with LF");
   CHECK(refusal(R"({"key":"k","val)") == "is cut off: it ends before its closing bracket");
-  CHECK(refusal(R"({"key":"k" "values":["v"]})") == "is no JSON at byte 19");
+  CHECK(refusal(R"({"key":"k" "values":["v"]})") == "is invalid JSON at byte 19");
   CHECK(refusal("{\"key\":\"Orl\xE9ns\",\"values\":[\"v\"]}") ==
         "is not UTF-8 from byte 13 on: save the file as UTF-8");
   CHECK(refusal(R"({"key":"k","value":"v"})") == "has a field 'value', which no export has");
   CHECK(refusal(R"({"key":"k"})") == "has no 'values'");
   CHECK(refusal(R"({"key":"k","values":[]})") == "has no value");
-  CHECK(refusal(R"({"key":"k","values":"v"})") == "has values that are no array");
+  CHECK(refusal(R"({"key":"k","values":"v"})") == "has values that are not an array");
   CHECK(refusal(R"({"key":7,"values":["v"]})") == R"(has a key that is neither a text nor {"base64":"..."})");
-  CHECK(refusal(R"({"key":"k","values":[{"base64":"?"}]})") == "has a value that is no base64");
-  CHECK(refusal(R"({"key":"k","values":[],"large":[0]})") == "has sizes that are none");
+  CHECK(refusal(R"({"key":"k","values":[{"base64":"?"}]})") == "has a value that is not base64");
+  CHECK(refusal(R"({"key":"k","values":[],"large":[0]})") == "has invalid sizes");
   CHECK(refusal(R"({"piece":7})") == R"(has a piece that is neither a text nor {"base64":"..."})");
+  CHECK(refusal(R"({"key":"k","values":["v"],"content_types":[]})") == "needs one content type per value");
   CHECK(refusal(R"({"users":[]})") == "has no 'key'");
   CHECK(refusal(R"({"starling_export":2})").find("version 2") != std::string::npos);
 }
 
 }  // namespace
-}  // namespace starling::cli
+}  // namespace starling::backup

@@ -2,13 +2,15 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <expected>
 #include <memory>
 #include <string>
 #include <string_view>
 
-#include "cli/backup/export_file.hpp"
-
 namespace starling::cli {
+
+template <class T>
+using Done = std::expected<T, std::string>;  ///< or an error message
 
 /// The target of a download: a temporary file that is renamed when complete. Pipes and devices are written directly.
 class DownloadFile {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/words.hpp"
-#include "cli/backup/patience.hpp"
+#include "backup/environment.hpp"
 #include "cli/data/download_file.hpp"
 #include "cli/data/transfer_progress.hpp"
 #include "cli/data/upload_checkpoint.hpp"
@@ -31,7 +31,7 @@ ExitCode refuse_file(std::string_view path, std::string_view what) {
 
 /// Returns how long a transfer may make no progress.
 std::chrono::milliseconds stall_timeout(const Session& session) {
-  return std::max<std::chrono::milliseconds>(session.settings.timeout, patience);
+  return std::max<std::chrono::milliseconds>(session.settings.timeout, backup::outage_timeout);
 }
 
 struct Input {

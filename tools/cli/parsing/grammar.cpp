@@ -4,6 +4,7 @@
 #include "cli/completion/completion.hpp"
 #include "cli/data/line_commands.hpp"
 #include "cli/output.hpp"
+#include "cli/data/upload_commands.hpp"
 #include "cli/parsing/grammar_builder.hpp"
 #include "cli/parsing/usage_errors.hpp"
 #include "cli/shell/shell.hpp"
@@ -151,6 +152,7 @@ void add_commands(const Builder& build) {
   add_key_commands(build);
   add_many_key_commands(build);
   add_export_commands(build);
+  add_upload_commands(build);
   add_backup_commands(build);
   add_cluster_commands(build);
   add_repair_commands(build);

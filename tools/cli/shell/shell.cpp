@@ -17,7 +17,7 @@
 #include "cli/parsing/run_line.hpp"
 #include "cli/shell/prompt.hpp"
 #include "cli/shell/shell_words.hpp"
-#include "cli/text/text_encoding.hpp"
+#include "text/text_encoding.hpp"
 
 namespace starling::cli {
 namespace {
@@ -87,9 +87,9 @@ class Lines {
 
 /// A script's first line tells how an editor has saved it.
 std::expected<void, std::string> take_mark_off(std::string& line) {
-  const auto saved = saved_as(line);
+  const auto saved = text::detect_encoding(line);
   if (!saved) return std::unexpected(saved.error());
-  if (saved->encoding != Encoding::bytes) return std::unexpected("the text is UTF-16: save it as UTF-8");
+  if (saved->encoding != text::Encoding::bytes) return std::unexpected("the text is UTF-16: save it as UTF-8");
   line.erase(0, saved->mark_bytes);
   return {};
 }

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/utf8.hpp"
-#include "cli/text/text_encoding.hpp"
+#include "text/text_encoding.hpp"
 
 namespace starling::cli {
 namespace {
@@ -14,17 +14,17 @@ namespace {
 constexpr std::size_t legible_bytes_max = 60;
 
 std::expected<std::string, std::string> decoded_by_mark(std::string text) {
-  const auto saved = saved_as(text);
+  const auto saved = text::detect_encoding(text);
   if (!saved) return std::unexpected(saved.error());
   text.erase(0, saved->mark_bytes);
-  if (saved->encoding == Encoding::bytes) return text;
-  if (auto utf8 = from_utf16(text, saved->encoding)) return *std::move(utf8);
+  if (saved->encoding == text::Encoding::bytes) return text;
+  if (auto utf8 = text::from_utf16(text, saved->encoding)) return *std::move(utf8);
   return std::unexpected("the text begins as UTF-16 and is damaged: save it as UTF-8");
 }
 
 std::expected<std::string, std::string> decoded(std::string text, const std::string& encoding) {
   if (encoding == "bytes") return text;
-  auto utf8 = encoding.empty() ? decoded_by_mark(std::move(text)) : from_named(std::move(text), encoding);
+  auto utf8 = encoding.empty() ? decoded_by_mark(std::move(text)) : text::from_named(std::move(text), encoding);
   if (utf8 && utf8->find('\n') == utf8->npos) std::ranges::replace(*utf8, '\r', '\n');
   return utf8;
 }
@@ -125,7 +125,7 @@ std::string not_utf8(const std::vector<Row>& rows) {
   for (const Row& row : rows) {
     const auto field = std::ranges::find_if_not(row.fields, is_utf8);
     if (field == row.fields.end()) continue;
-    const auto read = from_named(*field, "windows-1252");
+    const auto read = text::from_named(*field, "windows-1252");
     const bool legible = read && read->size() <= legible_bytes_max && std::ranges::none_of(*read, is_control);
     return fmt::format("line {} is not UTF-8: --encoding windows-1252 reads {} there", row.line,
                        legible ? fmt::format("'{}'", *read) : "what many Windows programs save");

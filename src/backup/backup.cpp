@@ -1,0 +1,139 @@
+#include "backup/backup.hpp"
+
+#include <fmt/format.h>
+#include <sys/file.h>
+
+#include <cerrno>
+
+#include "backup/backup_reader.hpp"
+#include "backup/client_cluster.hpp"
+#include "backup/core/partition_backup.hpp"
+#include "backup/partition_file.hpp"
+
+namespace starling::backup {
+namespace {
+
+/// An older unfinished backup is probably an earlier run of a scheduled job, and its data is stale.
+constexpr auto resume_within = 12h;
+
+std::string resume_advice(const std::string& directory) {
+  return fmt::format("the backup is unfinished: 'kvcli backup {}' resumes it", directory);
+}
+
+/// Creates the directory and locks it against other backups while the returned file is open.
+Outcome<File> lock_directory(const std::string& directory) {
+  std::error_code error;
+  std::filesystem::create_directory(directory, error);
+  if (error) return usage_error(fmt::format("{} cannot be created: {}", directory, error.message()));
+  auto file = File::open(directory + "/.", "re");
+  // Other errors mean that the file system has no locks.
+  if (file && flock(file->descriptor(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    return usage_error(fmt::format("another backup is writing to {}: wait for it, or name a new directory", directory));
+  return file;
+}
+
+Outcome<Metadata> start_backup(const std::string& directory, const api::RingInfo& ring) {
+  std::error_code ignored;
+  std::filesystem::remove(directory + "/backup.json.part", ignored);
+  if (!std::filesystem::is_empty(directory, ignored))
+    return usage_error(directory + " is not empty and holds no backup: name a new directory");
+  Metadata metadata{.format = backup_format,
+                    .cluster = ring.cluster_id,
+                    .epoch = ring.epoch,
+                    .replicas = ring.replicas,
+                    .partitions = static_cast<std::uint32_t>(ring.assignment.size()),
+                    .begun = format_utc(std::time(nullptr))};
+  for (const api::Member& member : ring.members) metadata.members.push_back(member.name);
+  if (auto saved = save_metadata(directory, metadata); !saved) return std::unexpected(saved.error());
+  return metadata;
+}
+
+Outcome<Metadata> resume_backup(const BackupOptions& options, const api::RingInfo& ring, Observer& observer) {
+  auto found = load_metadata(options.directory);
+  if (!found) return found;
+  const auto refuse = [&](const std::string& content, std::string_view alternative = "") {
+    return usage_error(fmt::format("{} holds {}, and nothing was saved: name a new directory{}", options.directory, content, alternative));
+  };
+  if (found->finished()) return refuse("the finished backup of " + found->begun);
+  if (found->cluster != ring.cluster_id || found->partitions != ring.assignment.size())
+    return refuse("an unfinished backup of another cluster, " + found->cluster);
+  if (!options.resume && found->begun < format_utc(std::time(nullptr) - resume_within / 1s))
+    return refuse("an unfinished backup of " + found->begun, ", or complete that backup with --resume");
+  observer.note("resuming the backup of " + found->begun);
+  found->format = backup_format;  // files of an older format are taken again
+  return found;
+}
+
+Outcome<> save_partition(Cluster& cluster, const Observer& observer, const BackupOptions& options, std::uint32_t partition) {
+  const auto path = partition_path(options.directory, partition);
+  auto file = PartitionWriter::create(path);
+  if (!file) return std::unexpected(file.error());
+  PartitionBackup source(cluster, partition);
+  Prefetcher<PartitionBackup::Block> blocks(observer, std::bind_front(&PartitionBackup::next, &source));
+  blocks.start();
+  for (bool more = true; more;) {
+    auto due = std::chrono::steady_clock::now();
+    const auto block = blocks.wait();
+    if (!block) return std::unexpected(block.error());
+    more = !source.done();
+    if (more) blocks.start();
+    if (auto written = file->write(*block); !written) return written;
+    if (options.rate == 0) continue;
+    for (const Record& record : *block) due += std::chrono::nanoseconds(size_of(record) * std::nano::den / options.rate);
+    std::this_thread::sleep_until(due);
+  }
+  auto finished = file->finish();
+  if (finished && !options.share.empty()) share_file(partition_path(options.share, partition), path);
+  return finished;
+}
+
+}  // namespace
+
+Outcome<Metadata> take_backup(const Environment& environment, const BackupOptions& options) {
+  const std::string& directory = options.directory;
+  Observer& observer = environment.observer;
+  if (!options.share.empty() && !holds_backup(options.share)) return usage_error("there is no backup in " + options.share);
+  const auto ring = environment.client.ring();
+  if (!ring) return cluster_error(ring.error());
+  if (ring->epoch == 0) return usage_error("the node belongs to no cluster yet: there is nothing to back up");
+  const auto lock = lock_directory(directory);
+  if (!lock) return std::unexpected(lock.error());
+  auto metadata = holds_backup(directory) ? resume_backup(options, *ring, observer) : start_backup(directory, *ring);
+  if (!metadata) return metadata;
+
+  ClientCluster cluster(environment, metadata->partitions);
+  BackupReader reader(directory, *metadata, observer);
+  for (std::uint32_t partition = 0; partition < metadata->partitions; ++partition) {
+    if (!read_partition(directory, backup_format, partition, [](const Record&, Location) { return true; })) {
+      if (auto saved = save_partition(cluster, observer, options, partition); !saved) {
+        observer.note(resume_advice(directory));
+        return std::unexpected(saved.error());
+      }
+    }
+    reader.read(partition);
+  }
+  metadata->ended = format_utc(std::time(nullptr));
+  metadata->counts = reader.counts();
+  if (auto saved = save_metadata(directory, *metadata); !saved) return std::unexpected(saved.error());
+  if (reader.damaged())
+    return local_error("the backup has all keys but those above, which the cluster cannot read: restore, rewrite or delete them");
+  return metadata;
+}
+
+Outcome<Metadata> verify_backup(const std::string& directory, Observer& observer) {
+  auto metadata = load_metadata(directory);
+  if (!metadata) return metadata;
+  if (!metadata->finished()) return local_error(resume_advice(directory));
+  BackupReader reader(directory, *metadata, observer);
+  for (std::uint32_t partition = 0; partition < metadata->partitions; ++partition) {
+    if (observer.cancelled()) return local_error("interrupted");
+    reader.read(partition);
+  }
+  if (reader.damaged())
+    return local_error(fmt::format("the backup in {} is damaged: a restore skips what is named above", directory));
+  if (reader.counts() != metadata->counts)
+    return local_error(fmt::format("the files in {} do not match its backup.json: some belong to another backup", directory));
+  return metadata;
+}
+
+}  // namespace starling::backup

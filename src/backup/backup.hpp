@@ -1,0 +1,28 @@
+#pragma once
+
+#include "backup/metadata.hpp"
+
+namespace starling::backup {
+
+struct BackupOptions {
+  std::string directory;
+  std::uint64_t rate{};  ///< bytes per second; 0: unlimited
+  std::string share;     ///< an older backup, to whose unchanged files this one links
+  bool resume{};         ///< continues an unfinished backup of any age
+};
+/// Takes a backup, or continues an unfinished one. Succeeds only if every value in it is readable.
+Outcome<Metadata> take_backup(const Environment& environment, const BackupOptions& options);
+
+/// Reads a whole backup. Succeeds only if it is finished and every value in it is readable.
+Outcome<Metadata> verify_backup(const std::string& directory, Observer& observer);
+
+struct RestoreOptions {
+  std::string directory;
+  Buckets buckets;
+  std::string prefix;
+  bool replace{};  ///< undoes later writes and deletes
+};
+/// Restores the selected keys and returns their number. Of a damaged backup it restores what is readable, then fails.
+Outcome<std::uint64_t> restore_backup(const Environment& environment, const Metadata& metadata, const RestoreOptions& options);
+
+}  // namespace starling::backup

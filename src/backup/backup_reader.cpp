@@ -1,0 +1,51 @@
+#include "backup/backup_reader.hpp"
+
+#include <fmt/format.h>
+
+#include "backup/partition_file.hpp"
+
+namespace starling::backup {
+
+BackupReader::BackupReader(std::filesystem::path directory, const Metadata& metadata, Observer& observer, Buckets buckets, std::string prefix)
+    : directory_(std::move(directory)), metadata_(metadata), observer_(observer), buckets_(std::move(buckets)), prefix_(std::move(prefix)) {
+  if (metadata_.format > 1) return;
+  // Format 1 spreads the chunks of a value over all files. Damage is reported by read().
+  for (std::uint32_t partition = 0; partition < metadata_.partitions; ++partition) {
+    (void)read_partition(directory_, metadata_.format, partition, [this](const Record& record, Location location) {
+      catalog_.add(record, location);
+      return !observer_.cancelled();
+    });
+  }
+}
+
+void BackupReader::read(std::uint32_t partition, const std::function<bool(SavedKey)>& visit) {
+  const bool self_contained = metadata_.format > 1;
+  if (self_contained) catalog_ = {};
+  const auto bytes = read_partition(directory_, metadata_.format, partition, [&](const Record& record, Location location) {
+    if (self_contained) catalog_.add(record, location);
+    auto saved = check(record);
+    return !saved || !visit || visit(*std::move(saved));
+  });
+  if (!bytes) {
+    damaged_ = true;
+    observer_.skipped(bytes.error());
+  }
+  counts_.bytes += bytes.value_or(0);
+  observer_.progress((partition + 1.0) / metadata_.partitions, counts_.keys, counts_.bytes);
+}
+
+std::optional<SavedKey> BackupReader::check(const Record& record) {
+  const std::size_t separator = record.key.find('\0');
+  const auto bucket = std::string_view(record.key).substr(0, separator);
+  const auto key = std::string_view(record.key).substr(separator + 1);
+  if (!is_client_key(record) || !selects(buckets_, bucket) || !key.starts_with(prefix_)) return std::nullopt;
+  ++(record.values > 0 ? counts_.keys : counts_.deleted);
+  auto saved = catalog_.resolve(record);
+  if (saved) return saved;
+  damaged_ = true;
+  const std::string name = quote_key(key) + (bucket.empty() ? "" : " in bucket " + quote_key(bucket));
+  observer_.skipped(local_error(fmt::format("key {} is unreadable: the backup lacks part of its value", name)).error());
+  return std::nullopt;
+}
+
+}  // namespace starling::backup

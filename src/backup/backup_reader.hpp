@@ -1,0 +1,36 @@
+#pragma once
+
+#include <functional>
+
+#include "backup/core/catalog.hpp"
+#include "backup/metadata.hpp"
+
+namespace starling::backup {
+
+/// Reads the keys of a backup with their chunks, and reports damaged files and unreadable values to the observer.
+/// Backup, verify and restore all judge a backup through it.
+class BackupReader {
+ public:
+  BackupReader(std::filesystem::path directory, const Metadata& metadata, Observer& observer, Buckets buckets = {},
+               std::string prefix = {});
+
+  /// Checks the selected keys of a partition and passes them to `visit`, until that returns false.
+  void read(std::uint32_t partition, const std::function<bool(SavedKey)>& visit = {});
+  /// Returns the totals so far. Keys count if they are selected.
+  const Counts& counts() const { return counts_; }
+  bool damaged() const { return damaged_; }
+
+ private:
+  std::optional<SavedKey> check(const Record& record);
+
+  std::filesystem::path directory_;
+  const Metadata& metadata_;
+  Observer& observer_;
+  Buckets buckets_;
+  std::string prefix_;
+  Catalog catalog_;
+  Counts counts_;
+  bool damaged_{};
+};
+
+}  // namespace starling::backup

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <utility>
+
+#include "backup/core/cluster.hpp"
+#include "backup/environment.hpp"
+
+namespace starling::backup {
+
+/// Sends the requests of backup and restore through the client library.
+class ClientCluster final : public Cluster {
+ public:
+  ClientCluster(const Environment& environment, std::uint32_t partitions)
+      : environment_(environment), backup_(environment.client, partitions) {}
+
+  void scan(std::uint32_t partition, BytesView cursor, api::Callback<api::StoredPage> then) override {
+    backup_.read(partition, cursor, {.r = environment_.r, .timeout = environment_.timeout}, std::move(then));
+  }
+  void read(const large::Manifest& value, api::Range range, api::Callback<Bytes> then) override {
+    backup_.read_range(encode(value), range, environment_.timeout, std::move(then));
+  }
+  void get(BytesView key, api::Callback<api::StoredState> then) override {
+    backup_.get(key, environment_.read_options(), std::move(then));
+  }
+  void join(BytesView key, BytesView state, api::Callback<api::Written> then) override {
+    backup_.write(key, state, environment_.write_options(), std::move(then));
+  }
+  void put(BytesView key, BytesView value, BytesView context, api::Callback<api::Written> then) override {
+    backup_.put(key, value, environment_.write_options({}, Bytes(context)), std::move(then));
+  }
+  WallTime now() const override {
+    return {static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1ms)};
+  }
+
+ private:
+  const Environment& environment_;
+  api::Backup backup_;
+};
+
+}  // namespace starling::backup

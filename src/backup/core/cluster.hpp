@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+
+#include "base/bytes.hpp"
+#include "base/time.hpp"
+#include "gateway/large/envelope.hpp"
+#include "starling/backup.hpp"
+
+namespace starling::backup {
+
+namespace large = gateway::large;
+
+/// The requests that backup and restore send, implemented by the client library and by the simulator.
+/// They mean the same as in api::Backup. Callbacks run one at a time, and never inside the call.
+class Cluster {
+ public:
+  virtual ~Cluster() = default;
+
+  virtual void scan(std::uint32_t partition, BytesView cursor, api::Callback<api::StoredPage> then) = 0;
+  virtual void read(const large::Manifest& value, api::Range range, api::Callback<Bytes> then) = 0;
+  virtual void get(BytesView key, api::Callback<api::StoredState> then) = 0;
+  virtual void join(BytesView key, BytesView state, api::Callback<api::Written> then) = 0;
+  virtual void put(BytesView key, BytesView value, BytesView context, api::Callback<api::Written> then) = 0;
+  virtual WallTime now() const = 0;
+};
+
+}  // namespace starling::backup

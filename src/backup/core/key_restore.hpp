@@ -1,0 +1,16 @@
+#pragma once
+
+#include "backup/core/large_restore.hpp"
+
+namespace starling::backup {
+
+enum class RestoreMode : std::uint8_t {
+  join,     ///< later writes and deletes stay
+  replace,  ///< the saved values replace later writes and deletes
+};
+
+/// Restores one key: first the chunks of its large values, then its state. Stopping at any point leaves every value
+/// readable, and repeating it changes nothing. `cluster` and `source` must live until `done` is called.
+void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode, Completion done);
+
+}  // namespace starling::backup

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "backup/core/records.hpp"
+
+namespace starling::backup {
+
+/// Produces the records of one partition: its client keys, each after the chunks of its large values.
+///
+/// Chunks are read through the manifest, whichever partitions hold them. If they are gone, the value was replaced, and
+/// the page is read again. A value that is still there then is damaged in the cluster: its key is saved without the
+/// missing chunks, and Catalog::resolve() fails for it.
+class PartitionBackup {
+ public:
+  using Block = std::vector<Record>;
+
+  PartitionBackup(Cluster& cluster, std::uint32_t partition) : cluster_(cluster), partition_(partition) {}
+
+  bool done() const { return done_; }
+  /// Sends one request and yields the next records, possibly none. After an error the call can be repeated.
+  void next(api::Callback<Block> then);
+
+ private:
+  Block on_page(api::StoredPage page);
+  api::Result<Block> on_chunks(const api::Result<Bytes>& bytes);
+  /// Appends the page's keys to `block` if all their chunks are saved.
+  Block finish_page(Block block);
+
+  struct Progress {
+    std::uint64_t bytes{};
+    int failures{};
+  };
+
+  Cluster& cluster_;
+  std::uint32_t partition_;
+  Bytes cursor_;  ///< of `page_`
+  api::StoredPage page_;
+  std::vector<large::Manifest> pending_;  ///< of `page_`; the last is being read
+  std::map<large::UploadId, Progress> progress_;
+  bool done_{};
+};
+
+}  // namespace starling::backup

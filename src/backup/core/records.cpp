@@ -1,0 +1,65 @@
+#include "backup/core/records.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "causal/codec.hpp"
+#include "gateway/large/chunks.hpp"
+
+namespace starling::backup {
+
+bool is_client_key(const Record& record) { return ring::classify(record.key) == ring::KeyKind::client; }
+
+std::size_t size_of(const Record& record) {
+  std::size_t bytes = record.key.size();
+  for (const Bytes& part : record.states) bytes += part.size();
+  return bytes;
+}
+
+api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts) {
+  causal::Object state;
+  for (const Bytes& encoded : parts) {
+    auto part = causal::decode_filled_object(encoded);
+    if (!part) return api::Error{api::ErrorCode::malformed, {}, "invalid state of a key: " + part.error().message};
+    state = causal::join(std::move(state), *std::move(part));
+  }
+  return state;
+}
+
+std::vector<Bytes> visible_values(const causal::Object& state) {
+  std::vector<Bytes> values;
+  std::set<std::uint64_t> requests;
+  for (const causal::Sibling& sibling : state.siblings)
+    if (!sibling.tombstone && (sibling.request == 0 || requests.insert(sibling.request).second))
+      values.push_back(sibling.value);
+  std::ranges::sort(values);
+  return values;
+}
+
+std::vector<large::Manifest> manifests_of(const causal::Object& state) {
+  std::vector<large::Manifest> manifests;
+  for (const causal::Sibling& sibling : state.siblings) {
+    const auto manifest = large::manifest_in(sibling.value);
+    if (manifest && std::ranges::count(manifests, *manifest) == 0) manifests.push_back(*manifest);
+  }
+  return manifests;
+}
+
+std::uint64_t chunk_count(const large::Manifest& value) { return (value.bytes - 1) / value.chunk_bytes + 1; }
+
+Record chunk_record(const large::UploadId& upload, std::uint64_t number, Bytes chunk) {
+  // Any dot will do: a restore writes chunks anew and never joins them.
+  const causal::Object state = causal::put({}, {}, {.dot = {ActorId{1}, 1}, .value = std::move(chunk)});
+  return {large::key_of_chunk(upload, number).bytes, {causal::encode(state)}, 1};
+}
+
+std::optional<Bytes> chunk_in(const std::vector<Bytes>& parts) {
+  const auto state = decode_state(parts);
+  if (!state) return std::nullopt;
+  std::vector<Bytes> values = visible_values(*state);
+  if (values.empty() || values.front() != values.back()) return std::nullopt;
+  return std::move(values.front());
+}
+
+}  // namespace starling::backup

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "backup/core/cluster.hpp"
+#include "causal/object.hpp"
+
+namespace starling::backup {
+
+/// One key with its state. A backup is a sequence of records.
+using Record = api::StoredKey;
+
+bool is_client_key(const Record& record);
+/// Returns the bytes of the key and its state.
+std::size_t size_of(const Record& record);
+
+/// Joins the parts of a state. Fails with `malformed` if one does not decode.
+api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts);
+/// Returns the values that a read shows, sorted. Attempts of one request count once.
+std::vector<Bytes> visible_values(const causal::Object& state);
+/// Returns the manifests of a state's large values, each once.
+std::vector<large::Manifest> manifests_of(const causal::Object& state);
+
+std::uint64_t chunk_count(const large::Manifest& value);
+Record chunk_record(const large::UploadId& upload, std::uint64_t number, Bytes chunk);
+/// Returns the chunk that a state holds, or nothing if it is deleted, ambiguous or malformed.
+std::optional<Bytes> chunk_in(const std::vector<Bytes>& parts);
+
+}  // namespace starling::backup

@@ -1,0 +1,49 @@
+#include "backup/environment.hpp"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include "client/retry.hpp"
+
+namespace starling::backup {
+
+std::unexpected<Failure> usage_error(std::string message) {
+  return std::unexpected(Failure{Failure::Kind::usage, {.message = std::move(message)}});
+}
+
+std::unexpected<Failure> local_error(std::string message) {
+  return std::unexpected(Failure{Failure::Kind::local, {.message = std::move(message)}});
+}
+
+std::unexpected<Failure> cluster_error(api::Error error) {
+  return std::unexpected(Failure{Failure::Kind::cluster, std::move(error)});
+}
+
+std::unexpected<Failure> file_error(std::string_view path, std::string_view verb) {
+  return local_error(fmt::format("{} cannot be {}: {}", path, verb, std::strerror(errno)));
+}
+
+api::ReadOptions Environment::read_options(std::string bucket) const {
+  return {std::move(bucket), r, std::max(timeout, outage_timeout)};
+}
+
+api::WriteOptions Environment::write_options(std::string bucket, std::string context) const {
+  return {std::move(bucket), std::move(context), w, std::max(timeout, outage_timeout)};
+}
+
+bool selects(const Buckets& buckets, std::string_view bucket) {
+  return !buckets || std::ranges::find(*buckets, bucket) != buckets->end();
+}
+
+bool is_transient(const api::Error& error) { return client::worth_repeating(client::Repeat::always, error, true); }
+
+std::string quote_key(std::string_view key) {
+  constexpr std::size_t shown_max = 200;
+  return fmt::format("{:?}{}", key.substr(0, shown_max), key.size() > shown_max ? "..." : "");
+}
+
+std::string count_keys(std::uint64_t count) { return fmt::format("{} {}", count, count == 1 ? "key" : "keys"); }
+
+}  // namespace starling::backup

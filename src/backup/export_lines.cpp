@@ -1,0 +1,249 @@
+#include "backup/export_lines.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <initializer_list>
+
+#include <nlohmann/json.hpp>
+
+#include "base/base64.hpp"
+#include "base/utf8.hpp"
+
+namespace starling::backup {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+template <class T>
+using Read = std::expected<T, std::string>;
+
+constexpr int version = 1;
+constexpr std::string_view header_field = "starling_export";
+constexpr std::string_view checkpoint_field = "reached";
+constexpr std::string_view trailer_field = "end";
+constexpr std::string_view piece_field = "piece";
+
+// --- Writing ---
+
+/// Returns whether editors display and preserve these bytes. Others are written as base64.
+bool may_be_text(std::string_view bytes) {
+  return is_utf8(bytes) && std::ranges::none_of(bytes, [](unsigned char byte) {
+           return (byte < 0x20 && byte != '\t' && byte != '\n' && byte != '\r') || byte == 0x7F;
+         });
+}
+
+void append_bytes(std::string& line, std::string_view bytes) {
+  if (may_be_text(bytes)) {
+    line += Json(bytes).dump();
+    return;
+  }
+  line += R"({"base64":")";
+  line += to_base64(bytes);
+  line += R"("})";
+}
+
+void append_array(std::string& line, const std::vector<std::string>& items) {
+  line += '[';
+  for (const std::string& item : items) {
+    if (&item != &items.front()) line += ',';
+    append_bytes(line, item);
+  }
+  line += ']';
+}
+
+// --- Reading ---
+
+std::unexpected<std::string> wrong(std::string why) { return std::unexpected(std::move(why)); }
+
+Read<std::string> bytes_of(const Json& json, std::string_view name) {
+  if (json.is_string()) return json.get<std::string>();
+  if (json.is_object() && json.size() == 1 && json.contains("base64") && json["base64"].is_string()) {
+    if (auto bytes = from_base64(json["base64"].get_ref<const std::string&>())) return *std::move(bytes);
+    return wrong(fmt::format("has a {} that is not base64", name));
+  }
+  return wrong(fmt::format(R"(has a {} that is neither a text nor {{"base64":"..."}})", name));
+}
+
+Read<std::vector<std::string>> array_of(const Json& json, std::string_view name) {
+  if (!json.is_array()) return wrong(fmt::format("has {} that are not an array", name));
+  std::vector<std::string> items;
+  for (const Json& each : json) {
+    Read<std::string> item = bytes_of(each, "value");
+    if (!item) return std::unexpected(std::move(item).error());
+    items.push_back(*std::move(item));
+  }
+  return items;
+}
+
+/// Refuses unknown fields, which might change the meaning of the line.
+Read<void> only(const Json& json, std::initializer_list<std::string_view> names) {
+  for (const auto& field : json.items())
+    if (std::ranges::find(names, field.key()) == names.end())
+      return wrong(fmt::format("has a field '{}', which no export has", field.key()));
+  return {};
+}
+
+std::uint64_t number_of(const Json& json, std::string_view name) {
+  const auto found = json.find(name);
+  return found != json.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
+}
+
+Read<ExportLine> read_header(const Json& json) {
+  if (number_of(json, header_field) != version)
+    return wrong(fmt::format("begins an export of version {}, and this kvcli reads version {}: use a newer one",
+                             json[header_field].dump(), version));
+  ExportHeader header;
+  if (const auto cluster = json.find("cluster"); cluster != json.end() && cluster->is_string())
+    header.cluster = cluster->get<std::string>();
+  if (!json.contains("buckets")) return header;
+  auto buckets = array_of(json["buckets"], "buckets");
+  if (!buckets) return std::unexpected(std::move(buckets).error());
+  header.buckets = *std::move(buckets);
+  return header;
+}
+
+Read<ExportLine> read_checkpoint(const Json& json) {
+  if (!json.is_object() || !json.contains("cursor")) return wrong("is a checkpoint without a cursor");
+  auto cursor = bytes_of(json["cursor"], "cursor");
+  if (!cursor) return std::unexpected(std::move(cursor).error());
+  return ExportCheckpoint{number_of(json, "keys"), number_of(json, "bucket"), *std::move(cursor)};
+}
+
+Read<ExportLine> read_piece(const Json& json) {
+  if (json.is_null()) return ExportedPiece{};
+  auto bytes = bytes_of(json, "piece");
+  if (!bytes) return std::unexpected(std::move(bytes).error());
+  return ExportedPiece{*std::move(bytes)};
+}
+
+Read<std::vector<std::uint64_t>> sizes_of(const Json& json) {
+  std::vector<std::uint64_t> sizes;
+  for (const Json& size : json) {
+    if (!json.is_array() || !size.is_number_unsigned() || size == 0) return wrong("has invalid sizes");
+    sizes.push_back(size.get<std::uint64_t>());
+  }
+  return sizes;
+}
+
+Read<ExportLine> read_key(const Json& json) {
+  if (!json.contains("key")) return wrong("has no 'key'");
+  if (Read<void> known = only(json, {"bucket", "key", "values", "large", "content_types"}); !known)
+    return std::unexpected(known.error());
+  if (!json.contains("values")) return wrong("has no 'values'");
+  ExportedKey exported;
+  if (json.contains("bucket")) {
+    auto bucket = bytes_of(json["bucket"], "bucket");
+    if (!bucket) return std::unexpected(std::move(bucket).error());
+    exported.bucket = *std::move(bucket);
+  }
+  auto key = bytes_of(json["key"], "key");
+  if (!key) return std::unexpected(std::move(key).error());
+  auto values = array_of(json["values"], "values");
+  if (!values) return std::unexpected(std::move(values).error());
+  if (json.contains("large")) {
+    auto sizes = sizes_of(json["large"]);
+    if (!sizes) return std::unexpected(std::move(sizes).error());
+    exported.large = *std::move(sizes);
+  }
+  if (values->empty() && exported.large.empty()) return wrong("has no value");
+  if (json.contains("content_types")) {
+    auto types = array_of(json["content_types"], "content types");
+    if (!types) return std::unexpected(std::move(types).error());
+    if (types->size() != values->size() + exported.large.size()) return wrong("needs one content type per value");
+    exported.content_types = *std::move(types);
+  }
+  exported.key = *std::move(key);
+  exported.values = *std::move(values);
+  return exported;
+}
+
+std::string describe(const Json::parse_error& error, std::string_view text) {
+  if (std::string_view(error.what()).find("UTF-8") != std::string_view::npos)
+    return fmt::format("is not UTF-8 from byte {} on: save the file as UTF-8", error.byte);
+  if (text.find('\r') != text.npos) return "has no line ends but CR: save the file with LF";
+  if (error.byte > text.size()) return "is cut off: it ends before its closing bracket";
+  return fmt::format("is invalid JSON at byte {}", error.byte);
+}
+
+}  // namespace
+
+std::string line_of(const ExportHeader& header) {
+  std::string line = fmt::format(R"({{"{}":{},"cluster":"{}")", header_field, version, header.cluster);
+  if (header.buckets) {
+    line += R"(,"buckets":)";
+    append_array(line, *header.buckets);
+  }
+  return line += "}\n";
+}
+
+std::string line_of(const ExportedKey& key) {
+  std::string line = "{";
+  if (!key.bucket.empty()) {
+    line += R"("bucket":)";
+    append_bytes(line, key.bucket);
+    line += ',';
+  }
+  line += R"("key":)";
+  append_bytes(line, key.key);
+  line += R"(,"values":)";
+  append_array(line, key.values);
+  if (!key.large.empty()) line += R"(,"large":)" + Json(key.large).dump();
+  if (std::ranges::any_of(key.content_types, [](const std::string& type) { return !type.empty(); })) {
+    line += R"(,"content_types":)";
+    append_array(line, key.content_types);
+  }
+  return line += "}\n";
+}
+
+std::string line_of(const ExportedPiece& piece) {
+  std::string line = fmt::format(R"({{"{}":)", piece_field);
+  if (piece.bytes)
+    append_bytes(line, *piece.bytes);
+  else
+    line += "null";
+  return line += "}\n";
+}
+
+std::string line_of(const ExportCheckpoint& checkpoint) {
+  std::string line =
+      fmt::format(R"({{"{}":{{"keys":{},"bucket":{},"cursor":)", checkpoint_field, checkpoint.keys, checkpoint.bucket);
+  append_bytes(line, checkpoint.cursor);
+  return line += "}}\n";
+}
+
+std::string line_of(const ExportTrailer& trailer) {
+  return fmt::format(R"({{"{}":{{"keys":{}}}}})", trailer_field, trailer.keys) + '\n';
+}
+
+std::expected<ExportLine, std::string> read_export_line(std::string_view text) {
+  if (!text.substr(std::min(text.find_first_not_of(" \t"), text.size())).starts_with('{'))
+    return wrong("is no line of an export, which begins with '{'");
+  Json json;
+  try {
+    json = Json::parse(text);
+  } catch (const Json::parse_error& error) {
+    return wrong(describe(error, text));
+  }
+  if (json.contains(header_field)) return read_header(json);
+  if (json.contains(checkpoint_field)) return read_checkpoint(json[checkpoint_field]);
+  if (json.contains(piece_field)) return read_piece(json[piece_field]);
+  if (json.contains(trailer_field)) return ExportTrailer{number_of(json[trailer_field], "keys")};
+  return read_key(json);
+}
+
+namespace {
+
+bool begins_with(std::string_view text, std::string_view name) {
+  return text.substr(std::min<std::size_t>(2, text.size())).starts_with(name);
+}
+
+}  // namespace
+
+bool is_marker(std::string_view text) {
+  return begins_with(text, header_field) || begins_with(text, checkpoint_field) || begins_with(text, trailer_field);
+}
+
+bool is_piece(std::string_view text) { return begins_with(text, piece_field); }
+
+}  // namespace starling::backup

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+/// The lines of an export, each a JSON object. docs/backup.md describes them.
+namespace starling::backup {
+
+/// The first line.
+struct ExportHeader {
+  std::string cluster;                              ///< its id
+  std::optional<std::vector<std::string>> buckets;  ///< none: all
+  friend bool operator==(const ExportHeader&, const ExportHeader&) = default;
+};
+
+struct ExportedKey {
+  std::string bucket;  ///< empty: the default one
+  std::string key;
+  std::vector<std::string> values;
+  std::vector<std::uint64_t> large{};  ///< sizes of further values, whose pieces follow in this order
+  std::vector<std::string> content_types{};  ///< of `values`, then of `large`; may be empty if none has one
+
+  std::string_view content_type(std::size_t index) const {
+    return index < content_types.size() ? content_types[index] : std::string_view();
+  }
+  friend bool operator==(const ExportedKey&, const ExportedKey&) = default;
+};
+
+/// The next bytes of a key's large values.
+struct ExportedPiece {
+  /// Nothing retracts the key, because it was replaced while it was read. Its new values follow.
+  std::optional<std::string> bytes;
+  friend bool operator==(const ExportedPiece&, const ExportedPiece&) = default;
+};
+
+/// Vouches for all lines before it. An interrupted export resumes from the last one.
+struct ExportCheckpoint {
+  std::uint64_t keys{};  ///< so far
+  std::size_t bucket{};  ///< index into ExportHeader::buckets
+  std::string cursor;    ///< of the scan of this bucket; empty: from its start
+  friend bool operator==(const ExportCheckpoint&, const ExportCheckpoint&) = default;
+};
+
+/// The last line, without which the export is incomplete.
+struct ExportTrailer {
+  std::uint64_t keys{};
+  friend bool operator==(const ExportTrailer&, const ExportTrailer&) = default;
+};
+
+using ExportLine = std::variant<ExportHeader, ExportedKey, ExportedPiece, ExportCheckpoint, ExportTrailer>;
+
+/// Encodes a line, including its LF.
+std::string line_of(const ExportHeader& header);
+std::string line_of(const ExportedKey& key);
+std::string line_of(const ExportedPiece& piece);
+std::string line_of(const ExportCheckpoint& checkpoint);
+std::string line_of(const ExportTrailer& trailer);
+
+/// Parses a line without its line end. An error continues the phrase "line 7 ".
+std::expected<ExportLine, std::string> read_export_line(std::string_view text);
+
+/// Returns whether the first bytes are those of a header, checkpoint or trailer.
+bool is_marker(std::string_view text);
+bool is_piece(std::string_view text);
+
+}  // namespace starling::backup

@@ -1,0 +1,43 @@
+#include "backup/file.hpp"
+
+#include <unistd.h>
+
+#include <cerrno>
+
+namespace starling::backup {
+
+Outcome<File> File::open(const std::string& path, const char* mode) {
+  std::FILE* file = path == "-" ? fdopen(dup(STDOUT_FILENO), "w") : std::fopen(path.c_str(), mode);
+  if (file == nullptr) return file_error(path, *mode == 'r' ? "read" : "written");
+  return File(path == "-" ? "standard output" : path, file);
+}
+
+Outcome<std::string> File::read(std::uint64_t offset, std::size_t bytes) {
+  std::string content(bytes, '\0');
+  if (fseeko(file_.get(), static_cast<off_t>(offset), SEEK_SET) != 0) return file_error(path_, "read");
+  if (std::fread(content.data(), 1, bytes, file_.get()) == bytes) return content;
+  return std::ferror(file_.get()) != 0 ? file_error(path_, "read") : local_error(path_ + " is truncated");
+}
+
+void File::write(std::string_view bytes) {
+  if (written_ && !bytes.empty() && std::fwrite(bytes.data(), 1, bytes.size(), file_.get()) != bytes.size())
+    written_ = file_error(path_, "written");
+}
+
+Outcome<> File::flush() {
+  if (written_ && std::fflush(file_.get()) != 0) written_ = file_error(path_, "written");
+  return written_;
+}
+
+Outcome<> File::sync() {
+  // Pipes and terminals cannot be synced.
+  if (flush() && fsync(descriptor()) != 0 && errno != EINVAL) written_ = file_error(path_, "written");
+  return written_;
+}
+
+Outcome<> File::commit_as(const std::string& path) {
+  if (sync() && std::rename(path_.c_str(), path.c_str()) != 0) written_ = file_error(path, "written");
+  return written_;
+}
+
+}  // namespace starling::backup

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "backup/environment.hpp"
+
+namespace starling::backup {
+
+/// A buffered file whose errors name it.
+class File {
+ public:
+  /// Opens a path with a mode of fopen(). "-" is standard output.
+  static Outcome<File> open(const std::string& path, const char* mode);
+
+  Outcome<std::string> read(std::uint64_t offset, std::size_t bytes);
+  /// Appends bytes. After a failure it writes nothing more, and flush() and sync() fail.
+  void write(std::string_view bytes);
+  Outcome<> flush();
+  /// Makes all written bytes durable.
+  Outcome<> sync();
+  /// Syncs the file and then gives it its final name.
+  Outcome<> commit_as(const std::string& path);
+  int descriptor() const { return fileno(file_.get()); }
+
+ private:
+  struct Close {
+    void operator()(std::FILE* file) const { std::fclose(file); }
+  };
+  File(std::string path, std::FILE* file) : path_(std::move(path)), file_(file) {}
+
+  std::string path_;
+  std::unique_ptr<std::FILE, Close> file_;
+  Outcome<> written_;
+};
+
+}  // namespace starling::backup

@@ -1,0 +1,212 @@
+#include "backup/import.hpp"
+
+#include <fmt/format.h>
+
+#include <atomic>
+#include <mutex>
+#include <unordered_set>
+
+#include "backup/core/steps.hpp"
+#include "backup/key_import.hpp"
+#include "text/line_reader.hpp"
+
+namespace starling::backup {
+namespace {
+
+constexpr std::size_t reported_max = 20;
+
+/// Reads the lines of an export and feeds their keys to the bulk writer.
+class Import {
+ public:
+  Import(const Environment& environment, const ImportOptions& options, text::LineReader lines)
+      : environment_(environment), observer_(environment.observer), options_(options), lines_(std::move(lines)) {
+    lines_.while_waiting([this] { return !stopped(); });
+  }
+
+  Outcome<ImportCounts> run() {
+    const Outcome<> read = read_lines();
+    if (!read && !recognised_) return std::unexpected(read.error());
+    writer_.finish();
+    abandon_large();
+    report_failures();
+    if (!read) observer_.skipped(read.error());
+    if (stopped()) {
+      const std::size_t next = counts_.failed.count > 0 ? counts_.failed.first : line_ + 1;
+      observer_.skipped(local_error(fmt::format("stopped: the same command with --from-line {} continues", next)).error());
+    } else if (awaits_trailer_) {
+      report_truncated(line_);
+    }
+    if (unselected_ > 0)
+      observer_.note(count_keys(unselected_) + " of other buckets left out: --bucket selects among those of the file");
+    if (reported_ > reported_max) observer_.note(fmt::format("and {} more failed", reported_ - reported_max));
+    return counts_;
+  }
+
+ private:
+  bool stopped() const { return outage_ || observer_.cancelled(); }
+
+  Outcome<> read_lines() {
+    while (!stopped()) {
+      const auto line = lines_.next();
+      if (!line) return stopped() ? Outcome<>() : local_error(line.error());
+      if (!*line) return line_ > 0 ? Outcome<>() : usage_error("there is nothing to import: the text is empty");
+      line_ = (*line)->number;
+      if (auto taken = take_line((*line)->text); !taken) return taken;
+      report_failures();
+      std::optional<double> share;
+      if (lines_.bytes() > 0) share = static_cast<double>(lines_.bytes_read()) / static_cast<double>(lines_.bytes());
+      observer_.progress(share, keys_, lines_.bytes_read());
+    }
+    return {};
+  }
+
+  Outcome<> take_line(const std::string& line) {
+    if (line.find_first_not_of(" \t") == line.npos) return {};
+    if (line_ < options_.from_line && !is_marker(line)) {
+      keys_ += is_piece(line) ? 0 : 1;
+      return {};
+    }
+    auto parsed = read_export_line(line);
+    if (parsed) {
+      recognised_ = true;
+      std::visit([this](auto& content) { take(content); }, *parsed);
+      return {};
+    }
+    std::string message = fmt::format("line {} {}", line_, parsed.error());
+    if (!recognised_) return usage_error(std::move(message));
+    report(local_error(std::move(message)).error());
+    abandon_large();  // the line may have been one of its pieces
+    return {};
+  }
+
+  void take(const ExportHeader&) {
+    if (std::exchange(awaits_trailer_, true)) report_truncated(line_ - 1);
+    keys_ = 0;
+  }
+
+  void take(ExportedKey& item) {
+    ++keys_;
+    abandon_large();
+    if (!selects(options_.buckets, item.bucket)) {
+      ++unselected_;
+    } else if (item.large.empty()) {
+      submit(item);
+    } else {
+      writer_.finish();  // an earlier line may have the same key
+      large_line_ = line_;
+      large_.emplace(environment_, options_.existing, std::move(item));
+    }
+  }
+
+  void take(const ExportedPiece& piece) {
+    if (!piece.bytes) {
+      --keys_;
+      large_.reset();
+    }
+    if (!large_) return;
+    large_->write(*piece.bytes);
+    if (!large_->done()) return;
+    record(large_line_, large_->key(), large_->result());
+    large_.reset();
+  }
+
+  void take(const ExportCheckpoint&) {}
+
+  void take(const ExportTrailer& trailer) {
+    awaits_trailer_ = false;
+    if (trailer.keys != keys_)
+      observer_.note(fmt::format("line {}: the export had {}, and this file has {}", line_, count_keys(trailer.keys), keys_));
+  }
+
+  void submit(ExportedKey& item) {
+    const std::string id = item.bucket + '\0' + item.key;
+    while (!claim(id)) writer_.finish();
+    std::size_t bytes = id.size();
+    for (const std::string& value : item.values) bytes += value.size();
+    writer_.run(id, bytes, [&](const Completion& done) {
+      auto on_imported = [this, id, done, line = line_, key = item.key](const api::Result<Imported>& result) {
+        record(line, key, result);
+        release(id);
+        done({});
+      };
+      import_key(environment_, options_.existing, std::move(item), std::move(on_imported));
+    });
+  }
+
+  /// Returns false while an earlier line with the same key is in flight.
+  bool claim(const std::string& id) {
+    const std::lock_guard lock(mutex_);
+    return in_flight_.insert(id).second;
+  }
+
+  void release(const std::string& id) {
+    const std::lock_guard lock(mutex_);
+    in_flight_.erase(id);
+  }
+
+  void abandon_large() {
+    if (large_) record(large_line_, large_->key(), api::Error{.message = "pieces of its value are missing"});
+    large_.reset();
+  }
+
+  void record(std::size_t line, std::string_view key, const api::Result<Imported>& result) {
+    const std::lock_guard lock(mutex_);
+    if (result) {
+      if (*result == Imported::incomplete) counts_.incomplete.add(line);
+      (*result == Imported::written ? counts_.written : *result == Imported::unchanged ? counts_.unchanged : counts_.skipped).add(line);
+      return;
+    }
+    api::Error error = result.error();
+    if (is_transient(error)) outage_ = true;  // the client has retried it for outage_timeout
+    error.message = fmt::format("line {}, key {}: {}", line, quote_key(key), error.message);
+    failures_.push_back(cluster_error(std::move(error)).error());
+    counts_.failed.add(line);
+  }
+
+  void report_failures() {
+    const std::lock_guard lock(mutex_);
+    for (const Failure& failure : failures_) report(failure);
+    failures_.clear();
+  }
+
+  void report(const Failure& failure) {
+    if (++reported_ <= reported_max) observer_.skipped(failure);
+  }
+
+  void report_truncated(std::size_t last_line) {
+    const std::string message = fmt::format("after line {} the end of the export is missing: the file is truncated, or the export was "
+                    "interrupted ('kvcli export --resume FILE' continues it)", last_line);
+    observer_.skipped(local_error(message).error());
+  }
+
+  const Environment& environment_;
+  Observer& observer_;
+  const ImportOptions& options_;
+  text::LineReader lines_;
+  std::size_t line_{};  ///< the number of the last line read
+  bool recognised_{};   ///< some line was valid
+  bool awaits_trailer_{};
+  std::uint64_t keys_{};  ///< since the last header
+  std::uint64_t unselected_{};
+  std::size_t reported_{};
+  std::optional<LargeImport> large_;
+  std::size_t large_line_{};
+  std::atomic<bool> outage_{};
+
+  std::mutex mutex_;  ///< guards the next three
+  std::unordered_set<std::string> in_flight_;
+  std::vector<Failure> failures_;
+  ImportCounts counts_;
+
+  api::Client::BulkWriter writer_{environment_.client};
+};
+
+}  // namespace
+
+Outcome<ImportCounts> import_keys(const Environment& environment, const ImportOptions& options) {
+  auto lines = text::LineReader::open(options.file.empty() ? "-" : options.file);
+  if (!lines) return usage_error(lines.error());
+  return Import(environment, options, *std::move(lines)).run();
+}
+
+}  // namespace starling::backup

@@ -1,0 +1,38 @@
+#pragma once
+
+#include "backup/environment.hpp"
+
+namespace starling::backup {
+
+/// What an import does with a key that already has other values.
+enum class Existing : std::uint8_t {
+  skip,
+  replace,
+  merge,  ///< adds the imported values as siblings
+};
+
+struct ImportOptions {
+  std::string file;  ///< "-" or empty: standard input
+  Buckets buckets;
+  Existing existing{};
+  std::size_t from_line{1};
+};
+
+struct ImportCounts {
+  struct Lines {
+    std::uint64_t count{};
+    std::size_t first{};  ///< line number
+    void add(std::size_t line) { first = count++ == 0 ? line : std::min(first, line); }
+  };
+  Lines written;
+  Lines unchanged;
+  Lines skipped;
+  Lines incomplete;  ///< skipped keys that have some of the imported siblings and nothing else
+  Lines failed;
+};
+
+/// Writes the keys of an export, except values that are already there. Reports failed lines to the observer, and
+/// fails only if the input is no export.
+Outcome<ImportCounts> import_keys(const Environment& environment, const ImportOptions& options);
+
+}  // namespace starling::backup

@@ -1,0 +1,133 @@
+#include "backup/key_import.hpp"
+
+#include <memory>
+#include <numeric>
+
+#include "backup/core/steps.hpp"
+
+namespace starling::backup {
+namespace {
+
+/// Treats a value without a content type as matching any, since exports of earlier releases have none.
+bool type_matches(const api::AnyValue& current, std::string_view imported) {
+  return imported.empty() || current.content_type == imported;
+}
+
+/// Returns the indexes of the small values that the key lacks, and removes the others from `current`.
+std::vector<std::size_t> missing_values(const ExportedKey& item, std::vector<api::AnyValue>& current) {
+  std::vector<std::size_t> missing;
+  for (std::size_t i = 0; i < item.values.size(); ++i) {
+    const auto same = std::ranges::find_if(current, [&](const api::AnyValue& value) {
+      return !value.is_large() && value.bytes == item.values[i] && type_matches(value, item.content_type(i));
+    });
+    if (same == current.end())
+      missing.push_back(i);
+    else
+      current.erase(same);
+  }
+  return missing;
+}
+
+api::WriteOptions options_for(const Environment& environment, const ExportedKey& item, std::size_t index, std::string context) {
+  api::WriteOptions options = environment.write_options(item.bucket, std::move(context));
+  options.content_type = item.content_type(index);
+  return options;
+}
+
+}  // namespace
+
+void import_key(const Environment& environment, Existing existing, ExportedKey item, std::function<void(api::Result<Imported>)> done) {
+  const auto shared = std::make_shared<const ExportedKey>(std::move(item));
+  auto on_read = [&environment, existing, shared, done = std::move(done)](api::Result<api::Holding> current) {
+    if (!current) return done(current.error());
+    const bool found = current->found();
+    std::vector<std::size_t> missing = missing_values(*shared, current->values);
+    const bool has_others = !current->values.empty();
+    if (missing.empty() && (!has_others || existing == Existing::merge)) return done(Imported::unchanged);
+    if (found && existing == Existing::skip) return done(has_others ? Imported::skipped : Imported::incomplete);
+    if (found && existing == Existing::merge) current->context.clear();
+    if (existing == Existing::replace) {
+      missing.resize(shared->values.size());
+      std::iota(missing.begin(), missing.end(), 0);
+    }
+    const auto put = [&environment, shared, missing, context = current->context](std::size_t i, const Completion& next) {
+      const auto options = options_for(environment, *shared, missing[i], context);
+      environment.client.put(shared->key, shared->values[missing[i]], options, completes(next));
+    };
+    run_steps(missing.size(), 1, put, [done](const api::Result<void>& written) {
+      if (!written) return done(written.error());
+      done(Imported::written);
+    });
+  };
+  environment.client.look(shared->key, environment.read_options(shared->bucket), std::move(on_read));
+}
+
+LargeImport::LargeImport(const Environment& environment, Existing existing, ExportedKey item)
+    : environment_(environment), existing_(existing), item_(std::move(item)) {
+  auto current = environment_.client.look(item_.key, environment_.read_options(item_.bucket));
+  if (!check(current)) return;
+  current_ = *std::move(current);
+  if (!current_.found()) existing_ = Existing::replace;
+  if (existing_ == Existing::merge) current_.context.clear();
+  // The context covers all current values, so where siblings are involved none of them can be kept.
+  if (existing_ == Existing::replace && current_.values.size() + item_.values.size() + item_.large.size() > 2)
+    current_.values.clear();
+  start_value();
+}
+
+LargeImport::~LargeImport() {
+  if (upload_) upload_->abort();
+}
+
+void LargeImport::start_value() {
+  offset_ = 0;
+  candidates_.clear();
+  const std::string_view type = item_.content_type(item_.values.size() + index_);
+  for (const api::AnyValue& value : current_.values)
+    if (value.is_large() && value.size == item_.large[index_] && type_matches(value, type)) candidates_.push_back(value);
+  if (candidates_.empty()) start_upload({});
+}
+
+void LargeImport::write(std::string_view piece) {
+  while (!done() && !piece.empty()) {
+    const std::string_view part = piece.substr(0, item_.large[index_] - offset_);
+    piece.remove_prefix(part.size());
+    if (!candidates_.empty()) compare(part);
+    if (result_ && upload_) check(upload_->write(part));
+    offset_ += part.size();
+    if (result_ && offset_ == item_.large[index_]) finish_value();
+  }
+}
+
+void LargeImport::compare(std::string_view piece) {
+  const api::AnyValue same_prefix = candidates_.front();
+  std::erase_if(candidates_, [&](const api::AnyValue& value) {
+    const auto bytes = environment_.client.read(value, api::Range{offset_, piece.size()});
+    return check(bytes) && *bytes != piece;
+  });
+  if (candidates_.empty()) start_upload(same_prefix);
+}
+
+void LargeImport::start_upload(const api::AnyValue& same_prefix) {
+  if (!may_write()) return;
+  upload_.emplace(environment_.client, item_.key, options_for(environment_, item_, item_.values.size() + index_, current_.context));
+  const auto copy = [this](std::string_view piece) { return upload_->write(piece); };
+  if (offset_ > 0) check(environment_.client.read(same_prefix, copy, {0, offset_}));
+}
+
+void LargeImport::finish_value() {
+  if (upload_ && !check(upload_->commit())) return;
+  upload_.reset();
+  if (++index_ < item_.large.size()) return start_value();
+  for (const std::size_t i : missing_values(item_, current_.values))
+    if (may_write())
+      check(environment_.client.put(item_.key, item_.values[i], options_for(environment_, item_, i, current_.context)));
+}
+
+bool LargeImport::may_write() {
+  if (!result_) return false;
+  result_ = existing_ == Existing::skip ? Imported::skipped : Imported::written;
+  return existing_ != Existing::skip;
+}
+
+}  // namespace starling::backup

@@ -1,0 +1,69 @@
+#include "backup/metadata.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <fstream>
+
+#include <nlohmann/json.hpp>
+
+#include "backup/partition_file.hpp"
+
+namespace starling::backup {
+namespace {
+
+std::string metadata_path(const std::filesystem::path& directory) { return directory / "backup.json"; }
+
+}  // namespace
+
+bool holds_backup(const std::filesystem::path& directory) {
+  std::error_code ignored;
+  return std::filesystem::exists(metadata_path(directory), ignored);
+}
+
+Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
+  const std::string path = metadata_path(directory);
+  std::ifstream file(path);
+  if (!file)
+    return usage_error(fmt::format("there is no backup in {}: {}", directory.string(), file_error(path, "read").error().error.message));
+  try {
+    const auto json = nlohmann::ordered_json::parse(file);
+    const int format = json.at("starling_backup");
+    if (format < 1 || format > backup_format)
+      return usage_error(fmt::format("{} has format {}, and this release reads up to {}: use a newer kvcli", path, format, backup_format));
+    Metadata metadata{.format = format,
+                      .cluster = json.at("cluster"),
+                      .epoch = json.at("epoch"),
+                      .replicas = json.at("replicas"),
+                      .partitions = json.at("partitions"),
+                      .members = json.at("members"),
+                      .begun = json.at("begun"),
+                      .ended = json.value("ended", "")};
+    if (metadata.finished()) metadata.counts = {json.at("keys"), json.at("deleted"), json.at("bytes")};
+    return metadata;
+  } catch (const std::exception&) {
+    return usage_error(path + " is damaged, or does not belong to a backup");
+  }
+}
+
+Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& metadata) {
+  nlohmann::ordered_json json{{"starling_backup", metadata.format}, {"cluster", metadata.cluster},
+      {"epoch", metadata.epoch}, {"replicas", metadata.replicas}, {"partitions", metadata.partitions},
+      {"members", metadata.members}, {"begun", metadata.begun}};
+  if (metadata.finished()) {
+    json["ended"] = metadata.ended;
+    json["keys"] = metadata.counts.keys;
+    json["deleted"] = metadata.counts.deleted;
+    json["bytes"] = metadata.counts.bytes;
+  }
+  auto file = File::open(metadata_path(directory) + ".part", "we");
+  if (!file) return std::unexpected(file.error());
+  file->write(json.dump(2) + '\n');
+  if (auto saved = file->commit_as(metadata_path(directory)); !saved) return saved;
+  auto entries = File::open(directory / ".", "re");
+  return entries ? entries->sync() : std::unexpected(entries.error());
+}
+
+std::string format_utc(std::time_t time) { return fmt::format("{:%Y-%m-%d %H:%M:%S} UTC", fmt::gmtime(time)); }
+
+}  // namespace starling::backup

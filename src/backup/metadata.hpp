@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <ctime>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "backup/environment.hpp"
+
+namespace starling::backup {
+
+struct Counts {
+  std::uint64_t keys{};  ///< client keys with a value
+  std::uint64_t deleted{};
+  std::uint64_t bytes{};  ///< of the files
+  friend bool operator==(const Counts&, const Counts&) = default;
+};
+
+/// The content of backup.json.
+struct Metadata {
+  int format{};
+  std::string cluster;
+  std::uint64_t epoch{};
+  std::uint32_t replicas{};
+  std::uint32_t partitions{};
+  std::vector<std::string> members{};
+  std::string begun;    ///< every write acknowledged before is in the backup
+  std::string ended{};  ///< empty until the backup is finished
+  Counts counts{};
+
+  bool finished() const { return !ended.empty(); }
+};
+
+/// Returns whether a backup was started in the directory.
+bool holds_backup(const std::filesystem::path& directory);
+Outcome<Metadata> load_metadata(const std::filesystem::path& directory);
+/// Writes backup.json atomically and syncs the directory.
+Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& metadata);
+
+/// Returns a time like "2026-01-31 08:15:00 UTC". These sort in chronological order.
+std::string format_utc(std::time_t time);
+
+}  // namespace starling::backup

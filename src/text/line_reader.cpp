@@ -1,0 +1,130 @@
+#include "text/line_reader.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+namespace starling::text {
+namespace {
+
+constexpr std::size_t read_at_once = 1024 * 1024;
+/// A node shows at most 256 MiB of a key's siblings, and base64 takes a third more.
+constexpr std::size_t line_bytes_max = std::size_t{400} * 1024 * 1024;
+constexpr int wait_ms = 250;
+constexpr std::size_t beginning_bytes = 4;  ///< enough to detect the encoding
+
+}  // namespace
+
+LineReader::Read<LineReader> LineReader::open(const std::string& path) {
+  const int file = path == "-" ? dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  struct stat about {};
+  if (file < 0 || fstat(file, &about) != 0)
+    return std::unexpected(fmt::format("{} cannot be read: {}", path, std::strerror(errno)));
+  LineReader lines(file, S_ISREG(about.st_mode) ? static_cast<std::uint64_t>(about.st_size) : 0);
+  if (S_ISDIR(about.st_mode)) return std::unexpected(fmt::format("{} is a directory", path));
+  while (lines.buffer_.size() < beginning_bytes) {
+    const Read<bool> more = lines.read_more();
+    if (!more) return std::unexpected(more.error());
+    if (!*more) break;
+  }
+  const auto saved = detect_encoding(std::string_view(lines.buffer_).substr(0, beginning_bytes));
+  if (!saved) return std::unexpected(saved.error());
+  lines.detected_ = *saved;
+  lines.offset_ = lines.at_ = lines.searched_ = saved->mark_bytes;
+  return lines;
+}
+
+LineReader::LineReader(LineReader&& other) noexcept
+    : file_(std::exchange(other.file_, -1)),
+      keep_waiting_(std::move(other.keep_waiting_)),
+      bytes_(other.bytes_),
+      offset_(other.offset_),
+      number_(other.number_),
+      detected_(other.detected_),
+      buffer_(std::move(other.buffer_)),
+      at_(other.at_),
+      searched_(other.searched_) {}
+
+LineReader::~LineReader() {
+  if (file_ >= 0) close(file_);
+}
+
+LineReader::Read<std::optional<LineReader::Line>> LineReader::next() {
+  for (;;) {
+    if (const std::size_t end = find_end(); end != buffer_.npos) return take(end - at_, true);
+    if (buffer_.size() - at_ > line_bytes_max)
+      return std::unexpected(fmt::format("line {} has more than {} bytes", number_ + 1, line_bytes_max));
+    const Read<bool> more = read_more();
+    if (!more) return std::unexpected(more.error());
+    if (*more) continue;
+    if (at_ == buffer_.size()) return std::optional<Line>();
+    return take(buffer_.size() - at_, false);
+  }
+}
+
+bool LineReader::wait_for_input() const {
+  if (!keep_waiting_) return true;
+  pollfd input{.fd = file_, .events = POLLIN, .revents = 0};
+  int ready = 0;
+  while (ready == 0) {
+    ready = poll(&input, 1, wait_ms);
+    if (ready == 0 && !keep_waiting_()) return false;
+  }
+  return ready > 0;
+}
+
+LineReader::Read<bool> LineReader::read_more() {
+  buffer_.erase(0, at_);
+  searched_ -= at_;
+  at_ = 0;
+  const std::size_t before = buffer_.size();
+  buffer_.resize(before + read_at_once);
+  const ssize_t count = wait_for_input() ? read(file_, buffer_.data() + before, read_at_once) : -1;
+  buffer_.resize(before + static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
+  // Ctrl-C causes EINTR.
+  if (count < 0) return std::unexpected(fmt::format("reading failed after line {}: {}", number_, std::strerror(errno)));
+  return count > 0;
+}
+
+std::size_t LineReader::find_end() {
+  for (;;) {
+    const std::size_t found = buffer_.find('\n', searched_);
+    if (encoding() == Encoding::bytes || found == buffer_.npos) {
+      searched_ = found == buffer_.npos ? buffer_.size() : found;
+      return found;
+    }
+    // A UTF-16 newline must be aligned: the same bytes can straddle two other characters.
+    const std::size_t unit = found - (found - at_) % 2;
+    if (unit + 2 > buffer_.size()) {
+      searched_ = unit;
+      return buffer_.npos;
+    }
+    if (std::string_view(buffer_).substr(unit, 2) ==
+        (encoding() == Encoding::utf16_big ? std::string_view("\0\n", 2) : std::string_view("\n\0", 2)))
+      return unit;
+    searched_ = unit + 2;
+  }
+}
+
+LineReader::Read<std::optional<LineReader::Line>> LineReader::take(std::size_t bytes, bool has_end) {
+  Line line{++number_, buffer_.substr(at_, bytes), has_end};
+  const std::size_t taken = bytes + (!has_end ? 0 : encoding() == Encoding::bytes ? 1 : 2);
+  at_ += taken;
+  offset_ += taken;
+  searched_ = at_;
+  if (encoding() != Encoding::bytes) {
+    auto text = from_utf16(line.text, encoding());
+    if (!text) return std::unexpected(fmt::format("line {} is damaged UTF-16: save the text as UTF-8", line.number));
+    line.text = *std::move(text);
+  }
+  if (has_end && line.text.ends_with('\r')) line.text.pop_back();
+  return line;
+}
+
+}  // namespace starling::text

@@ -1,0 +1,98 @@
+#include <fmt/format.h>
+
+#include "backup/backup.hpp"
+#include "base/words.hpp"
+#include "cli/agreement.hpp"
+#include "cli/backup/console.hpp"
+#include "cli/output.hpp"
+
+namespace starling::cli {
+namespace {
+
+std::string format_counts(const backup::Counts& counts) {
+  return fmt::format("{} keys, {}", counts.keys, bytes_in_words(counts.bytes));
+}
+
+ExitCode run_backup(Session& session, const backup::BackupOptions& options) {
+  return run_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
+    const auto taken = backup::take_backup(environment, options);
+    if (!taken) return std::unexpected(taken.error());
+    environment.observer.note(fmt::format("{} in {}", format_counts(taken->counts), options.directory));
+    return {};
+  });
+}
+
+ExitCode run_verify(Session& /*session*/, const std::string& directory) {
+  Console console;
+  const auto found = backup::verify_backup(directory, console);
+  if (!found) return console.finish(std::unexpected(found.error()));
+  console.note(fmt::format("{} of cluster {}, begun at {}: whole and sound", format_counts(found->counts), found->cluster, found->begun));
+  return ExitCode::ok;
+}
+
+struct RestoreArguments {
+  backup::RestoreOptions options;
+  std::vector<std::string> buckets;
+  bool yes{};
+};
+
+/// Says what the restore will do, and asks for confirmation if it discards values.
+ExitCode announce_restore(const backup::Metadata& metadata, const std::string& cluster, const RestoreArguments& arguments) {
+  const bool same = metadata.cluster == cluster;
+  say(fmt::format("the backup of {} with {} keys, of {} cluster, {}", metadata.begun, metadata.counts.keys,
+                  same ? "this" : "another", metadata.cluster));
+  if (!arguments.options.replace) {
+    say(same ? "Keys that were written or deleted since stay as they are."
+             : fmt::format("Keys that also exist in cluster {} get the saved values as siblings.", cluster));
+    return ExitCode::ok;
+  }
+  say("Keys written since LOSE their new values, and deleted keys return. Keys that are not in the backup stay.");
+  return arguments.yes ? ExitCode::ok : ask_to_go_on();
+}
+
+ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
+  const auto metadata = backup::load_metadata(arguments.options.directory);
+  if (!metadata) return Console().finish(std::unexpected(metadata.error()));
+  const auto info = session.client().and_then([](api::Client* client) { return client->info(); });
+  if (!info) return report(info.error());
+  if (const ExitCode agreed = announce_restore(*metadata, info->cluster_id, arguments); agreed != ExitCode::ok) return agreed;
+  return run_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
+    const auto keys = backup::restore_backup(environment, *metadata, arguments.options);
+    if (!keys) return std::unexpected(keys.error());
+    environment.observer.note(fmt::format("{} keys restored", *keys));
+    return {};
+  });
+}
+
+}  // namespace
+
+void add_backup_commands(const Builder& build) {
+  auto out = std::make_shared<backup::BackupOptions>();
+  CLI::App* save = build.app.add_subcommand("backup", "Back up the running cluster")->fallthrough();
+  save->add_option("directory", out->directory, "A new directory, or that of an interrupted backup")->type_name("DIRECTORY");
+  save->add_option("--rate", out->rate, "Limit in bytes per second, like 20MB")->transform(CLI::AsSizeValue(true))->type_name("BYTES");
+  save->add_option("--share", out->share, "Hard-link unchanged files of this older backup")->type_name("DIRECTORY");
+  save->add_flag("--resume", out->resume, "Continue an interrupted backup even if it is over 12 hours old");
+  save->callback([save, out, build] {
+    if (!save->get_subcommands().empty()) return;
+    if (out->directory.empty()) throw CLI::RequiredError("directory");
+    build.exit_code = run_backup(build.session, *out);
+  });
+
+  auto verified = std::make_shared<std::string>();
+  CLI::App* verify = build.command(*save, "verify", "Check that every value in a backup is readable", verified, run_verify);
+  verify->add_option("directory", *verified, "The backup")->required()->type_name("DIRECTORY");
+
+  auto in = std::make_shared<RestoreArguments>();
+  CLI::App* restore = build.command(build.app, "restore", "Restore a backup into the cluster", [build, in] {
+    in->options.buckets = buckets_of(build, in->buckets);
+    return run_restore(build.session, *in);
+  });
+  restore->add_option("directory", in->options.directory, "The backup")->required()->type_name("DIRECTORY");
+  restore->add_option("--prefix", in->options.prefix, "Only keys with this prefix");
+  restore->add_flag("--replace", in->options.replace, "Undo later writes and deletes of the saved keys");
+  restore->add_flag("--yes", in->yes, "Do not ask for confirmation");
+  add_buckets(restore, in->buckets);
+}
+
+}  // namespace starling::cli
