@@ -52,7 +52,8 @@ Outcome<Metadata> resume_backup(const BackupOptions& options, const api::RingInf
   auto found = load_metadata(options.directory);
   if (!found) return found;
   const auto refuse = [&](const std::string& content, std::string_view alternative = "") {
-    return usage_error(fmt::format("{} holds {}, and nothing was saved: name a new directory{}", options.directory, content, alternative));
+    return usage_error(fmt::format("{} holds {}, and nothing was saved: name a new directory{}", options.directory,
+                                   content, alternative));
   };
   if (found->finished()) return refuse("the finished backup of " + found->begun);
   if (found->cluster != ring.cluster_id || found->partitions != ring.assignment.size())
@@ -64,7 +65,8 @@ Outcome<Metadata> resume_backup(const BackupOptions& options, const api::RingInf
   return found;
 }
 
-Outcome<> save_partition(Cluster& cluster, const Observer& observer, const BackupOptions& options, std::uint32_t partition) {
+Outcome<> save_partition(Cluster& cluster, const Observer& observer, const BackupOptions& options,
+                         std::uint32_t partition) {
   const auto path = partition_path(options.directory, partition);
   auto file = PartitionWriter::create(path);
   if (!file) return std::unexpected(file.error());
@@ -79,7 +81,8 @@ Outcome<> save_partition(Cluster& cluster, const Observer& observer, const Backu
     if (more) blocks.start();
     if (auto written = file->write(*block); !written) return written;
     if (options.rate == 0) continue;
-    for (const Record& record : *block) due += std::chrono::nanoseconds(size_of(record) * std::nano::den / options.rate);
+    for (const Record& record : *block)
+      due += std::chrono::nanoseconds(size_of(record) * std::nano::den / options.rate);
     std::this_thread::sleep_until(due);
   }
   auto finished = file->finish();
@@ -92,7 +95,8 @@ Outcome<> save_partition(Cluster& cluster, const Observer& observer, const Backu
 Outcome<Metadata> take_backup(const Environment& environment, const BackupOptions& options) {
   const std::string& directory = options.directory;
   Observer& observer = environment.observer;
-  if (!options.share.empty() && !holds_backup(options.share)) return usage_error("there is no backup in " + options.share);
+  if (!options.share.empty() && !holds_backup(options.share))
+    return usage_error("there is no backup in " + options.share);
   const auto ring = environment.client.ring();
   if (!ring) return cluster_error(ring.error());
   if (ring->epoch == 0) return usage_error("the node belongs to no cluster yet: there is nothing to back up");
@@ -116,7 +120,8 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   metadata->counts = reader.counts();
   if (auto saved = save_metadata(directory, *metadata); !saved) return std::unexpected(saved.error());
   if (reader.damaged())
-    return local_error("the backup has all keys but those above, which the cluster cannot read: restore, rewrite or delete them");
+    return local_error(
+        "the backup has all keys but those above, which the cluster cannot read: restore, rewrite or delete them");
   return metadata;
 }
 
@@ -132,7 +137,8 @@ Outcome<Metadata> verify_backup(const std::string& directory, Observer& observer
   if (reader.damaged())
     return local_error(fmt::format("the backup in {} is damaged: a restore skips what is named above", directory));
   if (reader.counts() != metadata->counts)
-    return local_error(fmt::format("the files in {} do not match its backup.json: some belong to another backup", directory));
+    return local_error(
+        fmt::format("the files in {} do not match its backup.json: some belong to another backup", directory));
   return metadata;
 }
 

@@ -23,6 +23,7 @@ struct RestoreOptions {
   bool replace{};  ///< undoes later writes and deletes
 };
 /// Restores the selected keys and returns their number. Of a damaged backup it restores what is readable, then fails.
-Outcome<std::uint64_t> restore_backup(const Environment& environment, const Metadata& metadata, const RestoreOptions& options);
+Outcome<std::uint64_t> restore_backup(const Environment& environment, const Metadata& metadata,
+                                      const RestoreOptions& options);
 
 }  // namespace starling::backup

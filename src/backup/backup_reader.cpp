@@ -6,8 +6,13 @@
 
 namespace starling::backup {
 
-BackupReader::BackupReader(std::filesystem::path directory, const Metadata& metadata, Observer& observer, Buckets buckets, std::string prefix)
-    : directory_(std::move(directory)), metadata_(metadata), observer_(observer), buckets_(std::move(buckets)), prefix_(std::move(prefix)) {
+BackupReader::BackupReader(std::filesystem::path directory, const Metadata& metadata, Observer& observer,
+                           Buckets buckets, std::string prefix)
+    : directory_(std::move(directory)),
+      metadata_(metadata),
+      observer_(observer),
+      buckets_(std::move(buckets)),
+      prefix_(std::move(prefix)) {
   if (metadata_.format > 1) return;
   // Format 1 spreads the chunks of a value over all files. Damage is reported by read().
   for (std::uint32_t partition = 0; partition < metadata_.partitions; ++partition) {
@@ -21,11 +26,12 @@ BackupReader::BackupReader(std::filesystem::path directory, const Metadata& meta
 void BackupReader::read(std::uint32_t partition, const std::function<bool(SavedKey)>& visit) {
   const bool self_contained = metadata_.format > 1;
   if (self_contained) catalog_ = {};
-  const auto bytes = read_partition(directory_, metadata_.format, partition, [&](const Record& record, Location location) {
-    if (self_contained) catalog_.add(record, location);
-    auto saved = check(record);
-    return !saved || !visit || visit(*std::move(saved));
-  });
+  const auto bytes =
+      read_partition(directory_, metadata_.format, partition, [&](const Record& record, Location location) {
+        if (self_contained) catalog_.add(record, location);
+        auto saved = check(record);
+        return !saved || !visit || visit(*std::move(saved));
+      });
   if (!bytes) {
     damaged_ = true;
     observer_.skipped(bytes.error());

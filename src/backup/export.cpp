@@ -56,7 +56,8 @@ Outcome<ExportState> starting_state(const ExportOptions& options, const std::str
     return usage_error(path + " exists: name another file, or continue an interrupted export with --resume");
   auto state = read_export_state(path);
   if (state && state->header.cluster != cluster)
-    return usage_error(fmt::format("{} is an export of cluster {}, and this is {}", path, state->header.cluster, cluster));
+    return usage_error(
+        fmt::format("{} is an export of cluster {}, and this is {}", path, state->header.cluster, cluster));
   if (state && options.buckets && options.buckets != state->header.buckets)
     return usage_error(path + " was started with other buckets: omit --bucket to resume it");
   return state;
@@ -78,7 +79,9 @@ Outcome<> check_lists_all_buckets(api::Client& client) {
   const auto page = client.scan({.limit = 1, .keys_only = true, .all_buckets = true});
   if (page) return {};
   if (page.error().code != api::ErrorCode::unsupported) return cluster_error(page.error());
-  return local_error("a node of release 0.1.0 cannot list all buckets: name them with --bucket ('' is the default bucket), or upgrade the nodes");
+  return local_error(
+      "a node of release 0.1.0 cannot list all buckets: name them with --bucket ('' is the default bucket), or upgrade "
+      "the nodes");
 }
 
 std::vector<api::AnyValue> take_values(api::ScanItem& item) {
@@ -98,7 +101,8 @@ class Export {
 
   Outcome<> run() {
     ExportCheckpoint next = written_;
-    Prefetcher<api::ScanPage> pages(environment_.observer, [&](api::Callback<api::ScanPage> then) { scan(next, std::move(then)); });
+    Prefetcher<api::ScanPage> pages(environment_.observer,
+                                    [&](api::Callback<api::ScanPage> then) { scan(next, std::move(then)); });
     if (next.bucket < bucket_count()) pages.start();
     while (next.bucket < bucket_count()) {
       auto page = pages.wait();
@@ -123,8 +127,11 @@ class Export {
   std::size_t bucket_count() const { return buckets_ ? buckets_->size() : 1; }
 
   void scan(const ExportCheckpoint& from, api::Callback<api::ScanPage> then) {
-    const api::ScanOptions options{.bucket = buckets_ ? (*buckets_)[from.bucket] : "", .cursor = from.cursor,
-                                   .timeout = environment_.timeout, .r = environment_.r, .all_buckets = !buckets_};
+    const api::ScanOptions options{.bucket = buckets_ ? (*buckets_)[from.bucket] : "",
+                                   .cursor = from.cursor,
+                                   .timeout = environment_.timeout,
+                                   .r = environment_.r,
+                                   .all_buckets = !buckets_};
     environment_.client.scan(options, std::move(then));
   }
 
@@ -161,7 +168,8 @@ class Export {
       if (!current) return cluster_error(current.error());
       if (std::ranges::count(current->values, value.handle, &api::AnyValue::handle) == 0)
         return write_key(bucket, key, std::move(current->values));
-      environment_.observer.skipped(local_error(fmt::format("key {} is unreadable: restore, rewrite or delete it", quote_key(key))).error());
+      environment_.observer.skipped(
+          local_error(fmt::format("key {} is unreadable: restore, rewrite or delete it", quote_key(key))).error());
       return {};
     }
     ++written_.keys;

@@ -23,7 +23,7 @@ struct ExportedKey {
   std::string bucket;  ///< empty: the default one
   std::string key;
   std::vector<std::string> values;
-  std::vector<std::uint64_t> large{};  ///< sizes of further values, whose pieces follow in this order
+  std::vector<std::uint64_t> large{};        ///< sizes of further values, whose pieces follow in this order
   std::vector<std::string> content_types{};  ///< of `values`, then of `large`; may be empty if none has one
 
   std::string_view content_type(std::size_t index) const {

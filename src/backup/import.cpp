@@ -32,7 +32,8 @@ class Import {
     if (!read) observer_.skipped(read.error());
     if (stopped()) {
       const std::size_t next = counts_.failed.count > 0 ? counts_.failed.first : line_ + 1;
-      observer_.skipped(local_error(fmt::format("stopped: the same command with --from-line {} continues", next)).error());
+      observer_.skipped(
+          local_error(fmt::format("stopped: the same command with --from-line {} continues", next)).error());
     } else if (awaits_trailer_) {
       report_truncated(line_);
     }
@@ -115,7 +116,8 @@ class Import {
   void take(const ExportTrailer& trailer) {
     awaits_trailer_ = false;
     if (trailer.keys != keys_)
-      observer_.note(fmt::format("line {}: the export had {}, and this file has {}", line_, count_keys(trailer.keys), keys_));
+      observer_.note(
+          fmt::format("line {}: the export had {}, and this file has {}", line_, count_keys(trailer.keys), keys_));
   }
 
   void submit(ExportedKey& item) {
@@ -153,7 +155,10 @@ class Import {
     const std::lock_guard lock(mutex_);
     if (result) {
       if (*result == Imported::incomplete) counts_.incomplete.add(line);
-      (*result == Imported::written ? counts_.written : *result == Imported::unchanged ? counts_.unchanged : counts_.skipped).add(line);
+      (*result == Imported::written     ? counts_.written
+       : *result == Imported::unchanged ? counts_.unchanged
+                                        : counts_.skipped)
+          .add(line);
       return;
     }
     api::Error error = result.error();
@@ -174,8 +179,10 @@ class Import {
   }
 
   void report_truncated(std::size_t last_line) {
-    const std::string message = fmt::format("after line {} the end of the export is missing: the file is truncated, or the export was "
-                    "interrupted ('kvcli export --resume FILE' continues it)", last_line);
+    const std::string message = fmt::format(
+        "after line {} the end of the export is missing: the file is truncated, or the export was "
+        "interrupted ('kvcli export --resume FILE' continues it)",
+        last_line);
     observer_.skipped(local_error(message).error());
   }
 

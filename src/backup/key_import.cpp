@@ -28,7 +28,8 @@ std::vector<std::size_t> missing_values(const ExportedKey& item, std::vector<api
   return missing;
 }
 
-api::WriteOptions options_for(const Environment& environment, const ExportedKey& item, std::size_t index, std::string context) {
+api::WriteOptions options_for(const Environment& environment, const ExportedKey& item, std::size_t index,
+                              std::string context) {
   api::WriteOptions options = environment.write_options(item.bucket, std::move(context));
   options.content_type = item.content_type(index);
   return options;
@@ -36,7 +37,8 @@ api::WriteOptions options_for(const Environment& environment, const ExportedKey&
 
 }  // namespace
 
-void import_key(const Environment& environment, Existing existing, ExportedKey item, std::function<void(api::Result<Imported>)> done) {
+void import_key(const Environment& environment, Existing existing, ExportedKey item,
+                std::function<void(api::Result<Imported>)> done) {
   const auto shared = std::make_shared<const ExportedKey>(std::move(item));
   auto on_read = [&environment, existing, shared, done = std::move(done)](api::Result<api::Holding> current) {
     if (!current) return done(current.error());
@@ -50,7 +52,8 @@ void import_key(const Environment& environment, Existing existing, ExportedKey i
       missing.resize(shared->values.size());
       std::iota(missing.begin(), missing.end(), 0);
     }
-    const auto put = [&environment, shared, missing, context = current->context](std::size_t i, const Completion& next) {
+    const auto put = [&environment, shared, missing, context = current->context](std::size_t i,
+                                                                                 const Completion& next) {
       const auto options = options_for(environment, *shared, missing[i], context);
       environment.client.put(shared->key, shared->values[missing[i]], options, completes(next));
     };
@@ -84,7 +87,8 @@ void LargeImport::start_value() {
   candidates_.clear();
   const std::string_view type = item_.content_type(item_.values.size() + index_);
   for (const api::AnyValue& value : current_.values)
-    if (value.is_large() && value.size == item_.large[index_] && type_matches(value, type)) candidates_.push_back(value);
+    if (value.is_large() && value.size == item_.large[index_] && type_matches(value, type))
+      candidates_.push_back(value);
   if (candidates_.empty()) start_upload({});
 }
 
@@ -110,7 +114,8 @@ void LargeImport::compare(std::string_view piece) {
 
 void LargeImport::start_upload(const api::AnyValue& same_prefix) {
   if (!may_write()) return;
-  upload_.emplace(environment_.client, item_.key, options_for(environment_, item_, item_.values.size() + index_, current_.context));
+  upload_.emplace(environment_.client, item_.key,
+                  options_for(environment_, item_, item_.values.size() + index_, current_.context));
   const auto copy = [this](std::string_view piece) { return upload_->write(piece); };
   if (offset_ > 0) check(environment_.client.read(same_prefix, copy, {0, offset_}));
 }

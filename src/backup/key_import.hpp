@@ -11,9 +11,11 @@ namespace starling::backup {
 enum class Imported : std::uint8_t { written, unchanged, skipped, incomplete };
 
 /// Reads a key without large values and writes those that it lacks. Calls `done` on the client's thread.
-void import_key(const Environment& environment, Existing existing, ExportedKey item, std::function<void(api::Result<Imported>)> done);
+void import_key(const Environment& environment, Existing existing, ExportedKey item,
+                std::function<void(api::Result<Imported>)> done);
 
-/// Imports a key with large values as their pieces arrive. While a value equals one that the key has, it is only compared.
+/// Imports a key with large values as their pieces arrive. While a value equals one that the key has, it is only
+/// compared.
 class LargeImport {
  public:
   LargeImport(const Environment& environment, Existing existing, ExportedKey item);

@@ -25,12 +25,14 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
   const std::string path = metadata_path(directory);
   std::ifstream file(path);
   if (!file)
-    return usage_error(fmt::format("there is no backup in {}: {}", directory.string(), file_error(path, "read").error().error.message));
+    return usage_error(fmt::format("there is no backup in {}: {}", directory.string(),
+                                   file_error(path, "read").error().error.message));
   try {
     const auto json = nlohmann::ordered_json::parse(file);
     const int format = json.at("starling_backup");
     if (format < 1 || format > backup_format)
-      return usage_error(fmt::format("{} has format {}, and this release reads up to {}: use a newer kvcli", path, format, backup_format));
+      return usage_error(fmt::format("{} has format {}, and this release reads up to {}: use a newer kvcli", path,
+                                     format, backup_format));
     Metadata metadata{.format = format,
                       .cluster = json.at("cluster"),
                       .epoch = json.at("epoch"),
@@ -47,9 +49,13 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
 }
 
 Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& metadata) {
-  nlohmann::ordered_json json{{"starling_backup", metadata.format}, {"cluster", metadata.cluster},
-      {"epoch", metadata.epoch}, {"replicas", metadata.replicas}, {"partitions", metadata.partitions},
-      {"members", metadata.members}, {"begun", metadata.begun}};
+  nlohmann::ordered_json json{{"starling_backup", metadata.format},
+                              {"cluster", metadata.cluster},
+                              {"epoch", metadata.epoch},
+                              {"replicas", metadata.replicas},
+                              {"partitions", metadata.partitions},
+                              {"members", metadata.members},
+                              {"begun", metadata.begun}};
   if (metadata.finished()) {
     json["ended"] = metadata.ended;
     json["keys"] = metadata.counts.keys;

@@ -19,7 +19,8 @@ std::size_t weight_of(const SavedKey& saved) {
 
 }  // namespace
 
-Outcome<std::uint64_t> restore_backup(const Environment& environment, const Metadata& metadata, const RestoreOptions& options) {
+Outcome<std::uint64_t> restore_backup(const Environment& environment, const Metadata& metadata,
+                                      const RestoreOptions& options) {
   Observer& observer = environment.observer;
   ClientCluster cluster(environment, metadata.partitions);
   const RecordSource source = [&](const Location& location) -> api::Result<Record> {
@@ -38,7 +39,8 @@ Outcome<std::uint64_t> restore_backup(const Environment& environment, const Meta
   for (std::uint32_t partition = 0; partition < metadata.partitions && continues(); ++partition) {
     reader.read(partition, [&](SavedKey saved) {
       keys += saved.state.live() ? 1 : 0;
-      writer.run(saved.key, weight_of(saved), [&](Completion done) { restore_key(cluster, source, std::move(saved), mode, std::move(done)); });
+      writer.run(saved.key, weight_of(saved),
+                 [&](Completion done) { restore_key(cluster, source, std::move(saved), mode, std::move(done)); });
       return continues();
     });
   }
@@ -46,7 +48,8 @@ Outcome<std::uint64_t> restore_backup(const Environment& environment, const Meta
   const auto& failed = report.failed.empty() ? report.in_doubt : report.failed;
   if (failed.empty() && !observer.cancelled()) {
     if (!reader.damaged()) return keys;
-    return local_error(fmt::format("{} keys restored, but not all: the backup is {}", keys, metadata.finished() ? "damaged" : "unfinished"));
+    return local_error(fmt::format("{} keys restored, but not all: the backup is {}", keys,
+                                   metadata.finished() ? "damaged" : "unfinished"));
   }
   observer.note("the restore is incomplete: it is safe to run the same command again");
   if (observer.cancelled()) return local_error("interrupted");

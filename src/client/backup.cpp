@@ -6,9 +6,11 @@ namespace starling::api {
 namespace {
 
 /// Returns a call that goes to the replicas of a StoredKey::key.
-std::unique_ptr<Call> call_on_stored_key(auto& impl, std::string_view method, std::string_view key, Repeat repeat, std::chrono::milliseconds timeout) {
+std::unique_ptr<Call> call_on_stored_key(auto& impl, std::string_view method, std::string_view key, Repeat repeat,
+                                         std::chrono::milliseconds timeout) {
   const std::size_t separator = std::min(key.find('\0'), key.size());
-  return impl.call_on_key(method, key.substr(0, separator), key.substr(std::min(separator + 1, key.size())), repeat, timeout);
+  return impl.call_on_key(method, key.substr(0, separator), key.substr(std::min(separator + 1, key.size())), repeat,
+                          timeout);
 }
 
 }  // namespace

@@ -52,10 +52,17 @@ void pack_error_map(Packer& packer, const Error& error, std::span<const NodeId> 
 }
 
 /// In place of its bytes.
-void pack_large(Packer& packer, const large::Manifest& manifest) {
-  Fields fields(packer, 2);
+void pack_large(Packer& packer, BytesView stored) {
+  const large::Manifest manifest = large::manifest_in(stored).value();
+  const BytesView type = large::type_in(stored);
+  Fields fields(packer, type.empty() ? 2 : 3);
   fields.natural("size", manifest.bytes);
   fields.bytes("read", large::encode(manifest));
+  if (!type.empty()) fields.bytes("content_type", type);
+}
+
+bool any_typed(const std::vector<Bytes>& values) {
+  return std::ranges::any_of(values, [](const Bytes& stored) { return !large::type_in(stored).empty(); });
 }
 
 void pack_plain(Packer& packer, const Bytes& stored) {
@@ -87,16 +94,21 @@ class ResultPacker {
       packer_.pack(found);
       return;
     }
-    Fields fields(packer_, reply.trace.empty() ? 3 : 5);
+    const bool typed = any_typed(reply.values);
+    Fields fields(packer_, (reply.trace.empty() ? 3 : 5) + (typed ? 1 : 0));
     fields.boolean("found", found);
     fields.array("values", reply.values.size());
     for (const Bytes& value : reply.values) {
-      if (const auto manifest = large::manifest_in(value))
-        pack_large(packer_, *manifest);
+      if (large::manifest_in(value))
+        pack_large(packer_, value);
       else
         pack_plain(packer_, value);
     }
     fields.bytes("context", reply.context);
+    if (typed) {
+      fields.array("content_types", reply.values.size());
+      for (const Bytes& value : reply.values) pack_bin(packer_, large::type_in(value));
+    }
     if (reply.trace.empty()) return;
     pack_origins(fields, packer_, reply.origins);
     pack_trace(fields, packer_, reply.trace);
@@ -158,11 +170,30 @@ class ResultPacker {
     }
   }
 
+  void operator()(const UploadList& list) {
+    packer_.pack_array(static_cast<std::uint32_t>(list.uploads.size()));
+    for (const auto& [end, state, age_ms] : list.uploads) {
+      Fields fields(packer_, 6);
+      fields.text("id", fmt::format("{:016x}{:016x}", end.upload.begun.unix_ms, end.upload.chance));
+      fields.bytes("bucket", end.key.bucket());
+      fields.bytes("key", end.key.key());
+      fields.text("state", state);
+      fields.natural("bytes", end.bytes);
+      fields.natural("age_ms", age_ms);
+    }
+  }
+
   void operator()(const Conflict&) { ensure(false, "a conflict has no result"); }
   void operator()(const port::Failure&) { ensure(false, "a failure has no result"); }
 
   void operator()(const port::BackupReply& reply) {
     Fields fields(packer_, 2);
+    if (call_.method->name == "backup.get" && !reply.items.empty()) {
+      fields.array("states", reply.items.front().states.size());
+      for (const Bytes& state : reply.items.front().states) pack_bin(packer_, state);
+      fields.bytes("context", reply.context);
+      return;
+    }
     fields.array("items", reply.items.size());
     for (const auto& item : reply.items) {
       packer_.pack_array(3);
@@ -177,11 +208,16 @@ class ResultPacker {
  private:
   void pack_scanned(const port::ScanReply::Item& item) {
     const bool all_buckets = call_.method->name == "kv.scan_all";
-    std::vector<large::Manifest> large;
+    std::vector<BytesView> large;
     for (const Bytes& value : item.values)
-      if (const auto manifest = large::manifest_in(value)) large.push_back(*manifest);
+      if (large::manifest_in(value)) large.push_back(value);
     const bool keys_only = call_.options.keys_only;
-    Fields fields(packer_, (all_buckets ? 1 : 0) + (keys_only ? 1 : 3) + (keys_only || large.empty() ? 0 : 1));
+    const bool typed = any_typed(item.values);
+    Fields fields(packer_, (all_buckets ? 1 : 0) +
+                               (keys_only ? 1
+                                : typed   ? 4
+                                          : 3) +
+                               (keys_only || large.empty() ? 0 : 1));
     const BytesView key = item.key;
     const std::size_t bucket_end = all_buckets ? key.find('\0') : 0;  // see port::every_bucket
     if (all_buckets) fields.bytes("bucket", key.substr(0, bucket_end));
@@ -191,9 +227,14 @@ class ResultPacker {
     for (const Bytes& value : item.values)
       if (!large::manifest_in(value)) pack_plain(packer_, value);
     fields.bytes("context", item.context);
+    if (typed) {
+      fields.array("content_types", item.values.size() - large.size());
+      for (const Bytes& value : item.values)
+        if (!large::manifest_in(value)) pack_bin(packer_, large::type_in(value));
+    }
     if (large.empty()) return;
     fields.array("large", large.size());
-    for (const large::Manifest& manifest : large) pack_large(packer_, manifest);
+    for (const BytesView value : large) pack_large(packer_, value);
   }
 
   Packer& packer_;

@@ -1,5 +1,6 @@
 #include "gateway/decode.hpp"
 
+#include <charconv>
 #include <cstdint>
 #include <optional>
 
@@ -66,6 +67,18 @@ op::Scan page_of(Arguments& arguments, BytesView bucket) {
       .limit = static_cast<std::uint32_t>(arguments.number("limit", 1, arguments.limits().items, scan_items_default))};
 }
 
+/// Decodes a key as backups have it: bucket, zero byte, key.
+ring::Key stored_key_of(Arguments& arguments) {
+  return value_or_fail(arguments, ring::Key::from_bytes(Bytes(arguments.bytes(arguments.positional(0), "the key"))));
+}
+
+Bytes content_type_of(Arguments& arguments) {
+  Bytes type = arguments.bytes_option("content_type").value_or(Bytes());
+  if (!large::is_valid_type(type))
+    arguments.fail(ErrorCode::invalid, "content_type must have at most 32 KiB and no control characters");
+  return type;
+}
+
 large::UploadToken upload_of(Arguments& arguments) {
   return value_or_fail(arguments, large::decode_upload_token(arguments.bytes(arguments.positional(0), "an upload")));
 }
@@ -84,7 +97,8 @@ Action decode_get(Arguments& arguments) { return op::Get{arguments.key(arguments
 Action decode_put(Arguments& arguments) {
   return op::Put{.key = arguments.key(arguments.positional(0)),
                  .value = arguments.value(arguments.positional(1)),
-                 .context = arguments.bytes_option("context")};
+                 .context = arguments.bytes_option("context"),
+                 .content_type = content_type_of(arguments)};
 }
 
 Action decode_delete(Arguments& arguments) {
@@ -131,7 +145,9 @@ Action decode_upload_write(Arguments& arguments) {
 Action decode_upload_find(Arguments& arguments) { return op::UploadFind{upload_of(arguments)}; }
 
 Action decode_upload_commit(Arguments& arguments) {
-  return op::UploadCommit{upload_of(arguments), {.key = {}, .context = arguments.bytes_option("context")}};
+  return op::UploadCommit{
+      upload_of(arguments),
+      {.key = {}, .context = arguments.bytes_option("context"), .content_type = content_type_of(arguments)}};
 }
 
 Action decode_upload_abort(Arguments& arguments) { return op::UploadAbort{upload_of(arguments)}; }
@@ -147,8 +163,7 @@ Action decode_backup_read(Arguments& arguments) {
 }
 
 Action decode_backup_write(Arguments& arguments) {
-  auto key =
-      value_or_fail(arguments, ring::Key::from_bytes(Bytes(arguments.bytes(arguments.positional(0), "the key"))));
+  ring::Key key = stored_key_of(arguments);
   const BytesView state = arguments.bytes(arguments.positional(1), "the state");
   const Options options = decode_options(arguments);
   const auto rewind = static_cast<std::uint32_t>(arguments.number("rewind", 1, integer_max >> 32, 0));
@@ -158,6 +173,37 @@ Action decode_backup_write(Arguments& arguments) {
   return op::Direct{port::RewindRequest{std::move(key), Bytes(state), rewind - 1, beside, options.w, options.timeout,
                                         options.request_id},
                     state.size()};
+}
+
+Action decode_backup_get(Arguments& arguments) {
+  return op::Direct{port::BackupGetRequest{stored_key_of(arguments), arguments.level("r"), arguments.timeout()}};
+}
+
+Action decode_backup_put(Arguments& arguments) {
+  constexpr std::size_t stored_bytes_max = value_bytes_max + 64 * 1024;  // with its envelope
+  const BytesView value = arguments.bytes(arguments.positional(1), "the value");
+  if (value.size() > stored_bytes_max)
+    arguments.fail(ErrorCode::invalid, fmt::format("a stored value has at most {} bytes", stored_bytes_max));
+  port::PutRequest put{.key = stored_key_of(arguments),
+                       .value = Bytes(value),
+                       .context = arguments.bytes_option("context"),
+                       .w = arguments.level("w"),
+                       .timeout = arguments.timeout(),
+                       .request_id = arguments.request_id()};
+  return op::Direct{std::move(put), value.size()};
+}
+
+Action decode_uploads_list(Arguments& arguments) { return op::UploadsList{arguments.flag("recent")}; }
+
+Action decode_uploads_abort(Arguments& arguments) {
+  const BytesView id = arguments.bytes(arguments.positional(0), "an id");
+  const auto parse = [](BytesView hex, std::uint64_t& number) {
+    return std::from_chars(hex.begin(), hex.end(), number, 16).ptr == hex.end();
+  };
+  large::UploadId upload;
+  if (id.size() != 32 || !parse(id.substr(0, 16), upload.begun.unix_ms) || !parse(id.substr(16), upload.chance))
+    arguments.fail(ErrorCode::invalid, "the id of an upload has 32 hex digits: see 'kvcli uploads list'");
+  return op::UploadsAbort{upload};
 }
 
 Action decode_init(Arguments& arguments) {

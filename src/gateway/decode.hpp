@@ -26,6 +26,10 @@ Action decode_upload_commit(Arguments& arguments);
 Action decode_upload_abort(Arguments& arguments);
 Action decode_backup_read(Arguments& arguments);
 Action decode_backup_write(Arguments& arguments);
+Action decode_backup_get(Arguments& arguments);
+Action decode_backup_put(Arguments& arguments);
+Action decode_uploads_list(Arguments& arguments);
+Action decode_uploads_abort(Arguments& arguments);
 Action decode_init(Arguments& arguments);
 Action decode_repair_now(Arguments& arguments);
 

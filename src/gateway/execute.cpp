@@ -10,6 +10,7 @@
 
 #include "base/ensure.hpp"
 #include "gateway/batch.hpp"
+#include "gateway/large/cleanup.hpp"
 #include "gateway/large/commit.hpp"
 #include "gateway/large/download.hpp"
 #include "gateway/large/find_end.hpp"
@@ -137,7 +138,9 @@ struct Start {
   void operator()(op::Batch& batch) const { run_batch(task, std::move(batch)); }
   void operator()(op::Scan& scan) const { scan_pages(task, std::move(scan)); }
   void operator()(op::UploadFind& find) const { large::find_progress(task, find.token, report_progress(task)); }
-  void operator()(op::UploadAbort& abort) const { large::abort_upload(task, abort.token.upload); }
+  void operator()(op::UploadAbort& abort) const { large::abort_upload(task, abort.token.upload, false); }
+  void operator()(op::UploadsAbort& abort) const { large::abort_upload(task, abort.upload, true); }
+  void operator()(op::UploadsList& list) const { large::list_uploads(task, list.recent); }
   void operator()(op::Sweep& sweep) const { large::sweep(task, sweep.now); }
   void operator()(op::Get&) const { ensure(false, "a get is a single request"); }
   void operator()(op::Direct&) const { ensure(false, "a direct operation is a single request"); }

@@ -11,6 +11,11 @@ endif
 openapi = configure_file(input: 'http/codecs/openapi.cpp.in', output: 'openapi.cpp',
   configuration: {'openapi': import('fs').read('../../docs/openapi.json')})
 
+# The stored formats of large values, which backups read too.
+large_format_lib = static_library('large_format',
+  'large/checksum.cpp', 'large/chunks.cpp', 'large/entry.cpp', 'large/envelope.cpp', 'large/index.cpp', 'large/upload_id.cpp',
+  include_directories: src_include, dependencies: [port, fmt])
+
 fs = import('fs')
 scripts = ''
 hashes = []
@@ -30,9 +35,9 @@ page_text = configure_file(input: 'http/codecs/page_text.cpp.in', output: 'page_
 gateway_core_lib = static_library('gateway_core',
   'arguments.cpp', 'batch.cpp', 'channel.cpp', 'decode.cpp', 'execute.cpp', 'methods.cpp', 'precondition.cpp',
   'read_change.cpp', 'requests.cpp', 'task.cpp',
-  'large/active_uploads.cpp', 'large/checksum.cpp', 'large/chunks.cpp', 'large/commit.cpp', 'large/download.cpp',
-  'large/entry.cpp', 'large/envelope.cpp', 'large/find_end.cpp', 'large/index.cpp', 'large/sweep.cpp',
-  'large/upload.cpp', 'large/upload_id.cpp', 'large/upload_token.cpp',
+  'large/active_uploads.cpp', 'large/cleanup.cpp', 'large/commit.cpp', 'large/download.cpp',
+  'large/find_end.cpp', 'large/sweep.cpp',
+  'large/upload.cpp', 'large/upload_token.cpp',
   include_directories: src_include, dependencies: [port, fmt])
 
 gateway_lib = static_library('gateway', openapi, page_text,
@@ -49,4 +54,4 @@ gateway_lib = static_library('gateway', openapi, page_text,
   include_directories: src_include,
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
   dependencies: [port, fmt, llhttp, nlohmann_json])
-gateway = declare_dependency(link_with: [gateway_lib, gateway_core_lib], include_directories: src_include, dependencies: [port, fmt, llhttp])
+gateway = declare_dependency(link_with: [gateway_lib, gateway_core_lib, large_format_lib], include_directories: src_include, dependencies: [port, fmt, llhttp])

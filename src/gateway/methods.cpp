@@ -33,7 +33,7 @@ std::vector<Method> data_methods() {
   return {
       {"kv.get", Permission::read, "key", "bucket" + reads + " large trace", decode_get,
        {{"GET HEAD", key, Format::value}, {"GET HEAD", "/get", Format::value, true}}, {}, "get"},
-      {"kv.put", Permission::write, "key value", "bucket context" + writes, decode_put,
+      {"kv.put", Permission::write, "key value", "bucket context content_type" + writes, decode_put,
        {{"PUT POST", key, Format::value}, {"GET PUT POST", "/put", Format::value, true}}, one_value, "put"},
       {"kv.delete", Permission::write, "key", "bucket context" + writes, decode_delete,
        {{"DELETE", key, Format::value}}, {}, "del"},
@@ -56,12 +56,14 @@ std::vector<Method> data_methods() {
        {{"PUT", upload, Format::upload}}, one_value},
       {"kv.upload_find", Permission::write, "upload", "w timeout_ms", decode_upload_find,
        {{"GET HEAD", upload, Format::upload}}},
-      {"kv.upload_commit", Permission::write, "upload", "context" + writes, decode_upload_commit,
+      {"kv.upload_commit", Permission::write, "upload", "context content_type" + writes, decode_upload_commit,
        {{"POST", upload, Format::value}}},
       {"kv.upload_abort", Permission::write, "upload", "w timeout_ms", decode_upload_abort,
        {{"DELETE", upload, Format::upload}}},
       {"backup.read", Permission::backup, "partition", "cursor limit" + reads, decode_backup_read, {}, many_values},
       {"backup.write", Permission::backup, "key state", "rewind beside w timeout_ms request_id", decode_backup_write},
+      {"backup.get", Permission::backup, "key", reads, decode_backup_get},
+      {"backup.put", Permission::backup, "key value", "context w timeout_ms request_id", decode_backup_put},
   };
 }
 
@@ -87,6 +89,8 @@ std::vector<Method> control_methods() {
       {"node.stats", monitor, "", "", decode_direct<port::StatsRequest>, {json_get("/v1/node/stats")}},
       {"repair.status", monitor, "", "", decode_direct<port::RepairStatusRequest>, {json_get("/v1/repair/status")}},
       {"repair.now", admin, "", "partition", decode_repair_now, {json_post("/v1/repair/now")}},
+      {"uploads.list", admin, "", "recent", decode_uploads_list},
+      {"uploads.abort", admin, "id", "", decode_uploads_abort},
       without_rpc({"node.ready", none, "", "", decode_direct<port::StatusRequest>,
                    {{"GET HEAD", "/readyz", Format::probe}}}),
       without_rpc({"node.metrics", monitor, "", "", decode_as<op::Metrics>,

@@ -107,6 +107,14 @@ struct UploadAbort {
   large::UploadToken token;
 };
 
+/// UploadList.
+struct UploadsList {
+  bool recent{};  ///< only those begun in the last two days
+};
+/// Done.
+struct UploadsAbort {
+  large::UploadId upload;
+};
 /// Done, with the number of uploads whose chunks were deleted.
 struct Sweep {
   WallTime now;
@@ -124,7 +132,8 @@ struct Direct {
 }  // namespace op
 
 using Action = std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin, op::UploadWrite,
-                            op::UploadFind, op::UploadCommit, op::UploadAbort, op::Sweep, op::Metrics, op::Direct>;
+                            op::UploadFind, op::UploadCommit, op::UploadAbort, op::UploadsList, op::UploadsAbort,
+                            op::Sweep, op::Metrics, op::Direct>;
 
 struct Method;
 
@@ -157,6 +166,14 @@ struct Progress {
   std::size_t ahead{};  ///< further pieces that it may send without waiting
 };
 
+struct UploadList {
+  struct Item {
+    large::UploadToken end;
+    std::string_view state;
+    std::uint64_t age_ms{};
+  };
+  std::vector<Item> uploads;
+};
 /// A precondition failed, and nothing was written.
 struct Conflict {
   Error error;
@@ -164,9 +181,9 @@ struct Conflict {
 };
 
 template <class... Replies>
-std::variant<Replies..., Done, Data, Progress, Conflict> with_own_results(const std::variant<Replies...>&);
+std::variant<Replies..., Done, Data, Progress, UploadList, Conflict> with_own_results(const std::variant<Replies...>&);
 
-/// A reply of the core, port::Failure included, or one of the four results above.
+/// A reply of the core, port::Failure included, or one of the results above.
 using Outcome = decltype(with_own_results(std::declval<port::ClientReply>()));
 
 }  // namespace starling::gateway

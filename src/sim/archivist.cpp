@@ -1,60 +1,110 @@
 #include "sim/archivist.hpp"
 
+#include "causal/parts.hpp"
+#include "sim/rings.hpp"
+
 namespace starling::sim {
 
 namespace {
 
-constexpr Duration rest_max = 300ms;
-constexpr std::size_t copies_max = 500;
+constexpr std::size_t backups_max = 32;
+constexpr int backup_attempts = 3;
+
+/// Returns whether the operation may write a manifest to a key of FileClients.
+bool writes_file(const gateway::Operation& operation) {
+  const auto* direct = std::get_if<gateway::op::Direct>(&operation.action);
+  if (direct == nullptr) return false;
+  if (const auto* put = std::get_if<port::PutRequest>(&direct->request))
+    return put->key.bucket() == FileClients::bucket;
+  const auto* join = std::get_if<port::RestoreRequest>(&direct->request);
+  return join != nullptr && join->key.bucket() == FileClients::bucket;
+}
 
 }  // namespace
 
+Archivist::Archivist(World& world, FileClients& files, std::uint64_t seed)
+    : world_(world),
+      files_(files),
+      random_(~seed * 3),
+      cluster_([this](const auto& operation, const auto& then) { submit(operation, then, backup_attempts); },
+               [this] { return files_.sweep_clock(); }) {}
+
 void Archivist::start(Instant until) {
-  if (works_) act(until);
+  until_ = until;
+  act();
 }
 
-void Archivist::act(Instant until) {
-  const Duration rest(1 + random_.below(static_cast<std::uint64_t>(rest_max.count())));
-  world_.agenda().after(rest, [this, until] {
-    if (world_.now() >= until) return;
-    if (copies_.empty() || random_.chance(1, 3))
-      copy({static_cast<std::uint16_t>(random_.below(partitions_))}, {});
-    else
-      restore(copies_[random_.below(copies_.size())]);
-    act(until);
+void Archivist::act() {
+  world_.agenda().after(1ms * (1 + random_.below(300)), [this] {
+    if (world_.now() >= until_) return;
+    if (backups_.empty() || random_.chance(1, 3)) {
+      start_backup();
+    } else {
+      const Saved saved = backups_[random_.below(backups_.size())];
+      restore(saved, saved->keys[random_.below(saved->keys.size())]);
+    }
+    act();
   });
 }
 
-Host* Archivist::draw_host() {
-  const HostIndex host = random_.below(world_.hosts());
-  return world_.in_service(host) && world_.host(host).up() ? &world_.host(host) : nullptr;
+void Archivist::start_backup() {
+  const auto ring = ring_of(world_);
+  if (!ring) return;
+  const Token token = random_.chance(1, 2) ? FileClients::any_key(random_).token : Token{random_.next()};
+  continue_backup(std::make_shared<backup::PartitionBackup>(cluster_, ring->partition_of(token).value),
+                  std::make_shared<MemoryBackup>());
 }
 
-void Archivist::copy(PartitionId partition, Bytes cursor) {
-  Host* host = draw_host();
-  if (host == nullptr) return;
-  port::BackupScanRequest page{partition, std::move(cursor)};
-  host->ask(std::move(page), [this, partition](const std::optional<port::ClientReply>& reply) {
-    const auto* copied = reply ? std::get_if<port::BackupReply>(&*reply) : nullptr;
-    if (copied == nullptr) return;
-    for (const auto& item : copied->items)
-      for (const Bytes& state : item.states) {
-        Copy one{*ring::Key::from_bytes(item.key), state};
-        if (copies_.size() < copies_max)
-          copies_.push_back(std::move(one));
-        else
-          copies_[random_.below(copies_max)] = std::move(one);
-      }
-    if (!copied->cursor.empty()) copy(partition, copied->cursor);
+void Archivist::continue_backup(const std::shared_ptr<backup::PartitionBackup>& source, const Saved& saved) {
+  if (source->done()) {
+    if (!saved->unreadable.empty()) files_.report_unreadable("a backup lacks chunks of a value");
+    if (saved->keys.empty()) return;
+    (backups_.size() < backups_max ? backups_.emplace_back() : backups_[random_.below(backups_max)]) = saved;
+    return;
+  }
+  source->next([this, source, saved](const api::Result<backup::PartitionBackup::Block>& block) {
+    if (block) saved->add(*block);
+    // Some pauses are long enough for a value to be replaced and swept.
+    const Duration pause = 1ms * random_.below(!block || random_.chance(1, 4) ? 5000 : 10);
+    if (world_.now() + pause < until_) world_.agenda().after(pause, [=, this] { continue_backup(source, saved); });
   });
 }
 
-void Archivist::restore(const Copy& copy) {
-  Host* host = draw_host();
-  if (host == nullptr) return;
-  port::RestoreRequest put{copy.key, copy.state};
-  host->ask(std::move(put), [this](const std::optional<port::ClientReply>& reply) {
-    restored_ += reply && std::holds_alternative<port::PutReply>(*reply) ? 1 : 0;
+void Archivist::restore(const Saved& saved, const backup::SavedKey& key) {
+  const bool file = key.key.starts_with(FileClients::bucket);
+  if (!file && random_.chance(1, 2)) {
+    // Earlier releases of kvcli join without reading the key first.
+    cluster_.join(key.key, causal::encode_in_parts(key.state).front(),
+                  [this](const auto& joined) { restored_ += joined.has_value(); });
+    return;
+  }
+  const auto mode = file && random_.chance(1, 2) ? backup::RestoreMode::replace : backup::RestoreMode::join;
+  const std::size_t large_values = key.large_values.size();
+  if (file) files_.hold_clock();
+  backup::restore_key(cluster_, saved->source, key, mode, [this, saved, file, large_values](const auto& result) {
+    if (file) files_.release_clock();
+    restored_ += result ? 1 : 0;
+    restored_large_ += result ? large_values : 0;
+  });
+}
+
+/// Sends an operation to a random host, and retries at others.
+void Archivist::submit(const gateway::Operation& operation, const std::function<void(gateway::Outcome)>& then,
+                       int attempts) {
+  std::vector<HostIndex> hosts;
+  for (HostIndex host = 0; host < world_.hosts(); ++host)
+    if (world_.in_service(host) && world_.host(host).up()) hosts.push_back(host);
+  const port::Failure lost{{ErrorCode::connection_lost, "interrupted"}};
+  if (hosts.empty() || world_.now() >= until_ || random_.chance(1, 200)) {
+    world_.agenda().after(1ms, [then, lost] { then(lost); });
+    return;
+  }
+  call(world_.host(hosts[random_.below(hosts.size())]), operation, [=, this](std::optional<Results> results) {
+    if (!results) results = Results{lost};
+    const bool failed = std::holds_alternative<port::Failure>(results->outcome);
+    if (failed && writes_file(operation)) files_.hold_clock();  // for good: the write may still arrive
+    if (failed && attempts > 1) return submit(operation, then, attempts - 1);
+    then(std::move(results->outcome));
   });
 }
 

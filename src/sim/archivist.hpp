@@ -1,40 +1,43 @@
 #pragma once
 
+#include <memory>
 #include <vector>
 
-#include "sim/world.hpp"
+#include "backup/core/partition_backup.hpp"
+#include "sim/backup_client.hpp"
+#include "sim/file_clients.hpp"
 
 namespace starling::sim {
 
-/// Copies partitions as a backup does, and gives older copies back while the cluster lives on. No client may notice:
-/// what was replaced or deleted since stays so.
+/// Runs the backup and restore logic of `kvcli` beside the clients. It saves partitions, and restores backups of any
+/// age, concurrently and with interruptions. Joins must be invisible to clients. The keys of FileClients are also
+/// replaced, and must stay readable.
 class Archivist {
  public:
-  Archivist(World& world, std::uint64_t seed, std::uint32_t partitions)
-      : world_(world), random_(~seed * 3), partitions_(partitions) {}
+  Archivist(World& world, FileClients& files, std::uint64_t seed);
 
-  /// Until then, in some seeds.
   void start(Instant until);
-  /// States that were given back.
+  /// Returns the number of keys restored, and of large values among them.
   std::size_t restored() const { return restored_; }
+  std::size_t restored_large() const { return restored_large_; }
 
  private:
-  struct Copy {
-    ring::Key key;
-    Bytes state;
-  };
+  using Saved = std::shared_ptr<MemoryBackup>;
 
-  void act(Instant until);
-  void copy(PartitionId partition, Bytes cursor);
-  void restore(const Copy& copy);
-  Host* draw_host();
+  void act();
+  void start_backup();
+  void continue_backup(const std::shared_ptr<backup::PartitionBackup>& source, const Saved& saved);
+  void restore(const Saved& saved, const backup::SavedKey& key);
+  void submit(const gateway::Operation& operation, const std::function<void(gateway::Outcome)>& then, int attempts);
 
   World& world_;
+  FileClients& files_;
   Random random_;
-  std::uint32_t partitions_;
-  bool works_ = random_.chance(1, 4);
-  std::vector<Copy> copies_;
+  Instant until_;
+  BackupClient cluster_;
+  std::vector<Saved> backups_;
   std::size_t restored_{};
+  std::size_t restored_large_{};
 };
 
 }  // namespace starling::sim

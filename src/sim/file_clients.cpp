@@ -22,6 +22,8 @@ ring::Key file_key(std::size_t number) { return *ring::Key::make(FileClients::bu
 
 }  // namespace
 
+ring::Key FileClients::any_key(Random& random) { return file_key(random.below(file_count)); }
+
 void FileClients::start(Instant until) {
   for (HostIndex host = 0; host < world_.hosts(); ++host) {
     world_.host(host).gateway()->chunk_bytes = tiny_chunk_bytes;
@@ -35,13 +37,13 @@ void FileClients::start(Instant until) {
 void FileClients::next_round() {
   world_.agenda().after(1ms * (1 + random_.below(1000)), [this] {
     if (world_.now() >= *until_) return;
-    if (!in_doubt_) sweep_clock_.unix_ms += sweep_jump_ms;
+    if (!in_doubt_ && clock_holds_ == 0) sweep_clock_.unix_ms += sweep_jump_ms;
     for (std::uint64_t actions = 1 + random_.below(3); actions > 0; --actions) act();
   });
 }
 
 void FileClients::act() {
-  const ring::Key key = file_key(random_.below(file_count));
+  const ring::Key key = any_key(random_);
   const std::uint64_t drawn = random_.below(10);
   if (drawn < 2) return submit("kv.put", ops::Put{.key = key, .replace = true}, {}, new_value(key, file_bytes_max));
   if (drawn < 4) return upload(key);

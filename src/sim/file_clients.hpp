@@ -39,6 +39,14 @@ class FileClients {
   std::vector<Violation> verify();
   const Counts& counts() const { return counts_; }
 
+  // For other writers and readers of these keys.
+  static ring::Key any_key(Random& random);
+  WallTime sweep_clock() const { return sweep_clock_; }
+  /// Keeps the sweep's clock from jumping until the matching release.
+  void hold_clock() { ++clock_holds_; }
+  void release_clock() { --clock_holds_; }
+  void report_unreadable(std::string why) { unreadable_ = std::move(why); }
+
  private:
   using Next = std::function<void(Results&)>;
 
@@ -59,6 +67,7 @@ class FileClients {
   WallTime sweep_clock_;
   std::set<std::pair<ring::Key, Bytes>> written_;
   std::size_t running_ = 0;
+  std::size_t clock_holds_ = 0;
   bool in_doubt_ = false;
   std::string last_failure_;
   std::string unreadable_;

@@ -5,9 +5,11 @@ subdir('vfs')
 # no room's own library, so that no program ever has both.
 planted_args = '-DSTARLING_PLANTED_BUGS'
 core_headers = [node.partial_dependency(includes: true), roaring, sodium, xxhash, common]
+sim_include = [src_include, public_include]
 core_objects = []
 foreach room : [
-    base_lib, ring_lib, wire_lib, port_lib, node_lib, gateway_core_lib, causal_sound, storage_sound, links_sound, membership_sound, topology_sound,
+    base_lib, ring_lib, wire_lib, port_lib, node_lib, gateway_core_lib, large_format_lib, backup_core_lib,
+    causal_sound, storage_sound, links_sound, membership_sound, topology_sound,
     coordinator_sound, replica_sound, handoff_sound, transfer_sound, repair_sound, recovery_sound]
   core_objects += room.extract_all_objects(recursive: false)
 endforeach
@@ -19,10 +21,10 @@ planted_core_lib = static_library('planted_core',
 
 sim_lib = static_library('sim',
   'agenda.cpp', 'archivist.cpp', 'apart.cpp', 'availability.cpp', 'checker.cpp', 'clients.cpp', 'clock.cpp', 'conditions.cpp', 'convergence.cpp', 'directory.cpp', 'disk.cpp',
-  'connection.cpp', 'damage_faults.cpp', 'file_clients.cpp',
+  'backup_client.cpp', 'connection.cpp', 'damage_faults.cpp', 'file_clients.cpp',
   'dump.cpp', 'end_rules.cpp', 'fault.cpp', 'fault_kinds.cpp', 'faults.cpp', 'history.cpp', 'host.cpp',
   'key_history.cpp', 'ledger.cpp', 'machine_faults.cpp', 'moves.cpp', 'mutants.cpp', 'network.cpp', 'network_faults.cpp', 'orders.cpp',
   'promises.cpp', 'read_rules.cpp', 'recovery.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'story.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'workload.cpp', 'world.cpp',
-  include_directories: src_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
-sim = declare_dependency(link_with: [sim_lib, planted_core_lib], include_directories: src_include,
+  include_directories: sim_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
+sim = declare_dependency(link_with: [sim_lib, planted_core_lib], include_directories: sim_include,
   compile_args: planted_args, dependencies: core_headers + [fmt, sim_vfs, sqlite])

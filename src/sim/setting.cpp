@@ -19,7 +19,8 @@ constexpr Duration went_on = 15s;
 
 }  // namespace
 
-Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted) : hosts(hosts_max) {
+Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, bool always_backups)
+    : hosts(hosts_max) {
   Random random(~seed);
   if (random.chance(1, 6)) slowness = 4;
   if (random.chance(1, 2)) node.gossip = membership::Profile::local();
@@ -34,8 +35,9 @@ Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted) 
   if (random.chance(1, 3)) node.speaks = wire::oldest_version;
   if (!ring_changes && random.chance(1, 4)) goes_on = went_on;
   if (Random(~seed * 5).chance(1, 3)) sending = storage::Sending::before_sync;
+  backups = always_backups || Random(~seed * 3).chance(1, 4);
   // Throttled transfers are made for a few small keys.
-  files = Random(~seed * 13).chance(1, 3) && node.transfer.rate == node::Config{}.transfer.rate;
+  files = (always_backups || Random(~seed * 13).chance(1, 3)) && node.transfer.rate == node::Config{}.transfer.rate;
 }
 
 void Setting::draw_changes(Random& random) {

@@ -17,7 +17,7 @@ enum class RingChanges : std::uint8_t { by_seed, never, always };
 /// that everything else happens meanwhile; replicas may heal slowly, so that it shows what a change has left behind;
 /// and clients may stay with nodes that know nothing of it.
 struct Setting {
-  Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted);
+  Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, bool always_backups = false);
 
   Workload draw_workload(Random& random) const;
 
@@ -25,6 +25,7 @@ struct Setting {
   int slowness = 1;   ///< so many times more time for as many operations: enough for nodes to be given up
   bool supervised{};  ///< who stops by itself is started again
   bool ring_changes{};
+  bool backups{};  ///< the Archivist works too
   bool files{};  ///< FileClients work too
   storage::Sending sending{};
   Duration goes_on{};  ///< for so long after the last fault clients do

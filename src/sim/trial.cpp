@@ -27,7 +27,9 @@ constexpr Duration watch_every = 50ms;
 constexpr std::size_t replicas = 3;
 constexpr std::size_t leavers_max = 2;
 
-Setting setting_of(const TrialConfig& config) { return {config.seed, config.hosts, config.ring_changes}; }
+Setting setting_of(const TrialConfig& config) {
+  return {config.seed, config.hosts, config.ring_changes, config.backups};
+}
 
 class Trial {
  public:
@@ -117,7 +119,7 @@ class Trial {
     result_.faults = draw();
     for (const auto& [number, fault] : result_.faults) schedule(fault);
     clients_.start(world_.now() + lasting() + setting_.goes_on);
-    archivist_.start(world_.now() + lasting() + setting_.goes_on);
+    if (setting_.backups) archivist_.start(world_.now() + lasting() + setting_.goes_on);
     if (setting_.files) files_.start(world_.now() + lasting());
     watch();
     if (setting_.supervised) supervise();
@@ -223,6 +225,7 @@ class Trial {
     result_.simulated = world_.now().since_start;
     result_.actors = ledger_.actors();
     result_.restored = archivist_.restored();
+    result_.restored_large = archivist_.restored_large();
     for (const Op& op : history_.ops) {
       result_.done += op.outcome == Outcome::done ? 1 : 0;
       result_.refused += op.outcome == Outcome::refused ? 1 : 0;
@@ -252,7 +255,7 @@ class Trial {
   Availability availability_{conditions_};
   Clients clients_;
   FileClients files_{world_, config_.seed};
-  Archivist archivist_{world_, config_.seed, setting_.node.partitions};
+  Archivist archivist_{world_, files_, config_.seed};
   Dump end_;
   TrialResult result_;
   bool recovering_{};

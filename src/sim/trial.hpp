@@ -24,6 +24,7 @@ struct TrialConfig {
   Duration recovery = 60s;
   Convergence convergence = Convergence::by_itself;
   RingChanges ring_changes = RingChanges::by_seed;
+  bool backups{};  ///< in every seed, not only in some
   /// Of the faults that are drawn, those that happen, by their number; without it all of them. What is drawn is the
   /// same either way.
   std::optional<std::set<std::size_t>> only;
@@ -40,6 +41,7 @@ struct TrialResult {
   std::size_t in_doubt{};
   std::size_t stood_in{};  ///< of those done: writes that stand-ins were needed for
   std::size_t restored{};  ///< states that a backup had kept
+  std::size_t restored_large{};  ///< large values among them
   std::size_t judged{};    ///< requests of which it was certain that they were possible
   std::size_t actors{};    ///< under how many names dots were issued
   Epoch epoch;             ///< of the last ring

@@ -46,7 +46,8 @@ bool looks_like_utf16(std::string_view text) {
 
 std::expected<DetectedEncoding, std::string> detect_encoding(std::string_view beginning) {
   if (beginning.starts_with(utf8_mark)) return DetectedEncoding{Encoding::bytes, utf8_mark.size()};
-  if (beginning.starts_with(utf16_little_mark)) return DetectedEncoding{Encoding::utf16_little, utf16_little_mark.size()};
+  if (beginning.starts_with(utf16_little_mark))
+    return DetectedEncoding{Encoding::utf16_little, utf16_little_mark.size()};
   if (beginning.starts_with(utf16_big_mark)) return DetectedEncoding{Encoding::utf16_big, utf16_big_mark.size()};
   if (looks_like_utf16(beginning))
     return std::unexpected("the text is UTF-16 without a byte-order mark: save it as UTF-8");

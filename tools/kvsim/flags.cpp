@@ -47,6 +47,7 @@ void add_what(CLI::App& app, Plan& plan) {
   app.add_option("--ring-changes", plan.ring_changes, "Whether nodes join and leave meanwhile: in some seeds they do")
       ->transform(CLI::CheckedTransformer(changes))
       ->option_text("by-seed|never|always");
+  app.add_flag("--backups", plan.backups, "Take and restore backups in every seed, not only in some");
   app.add_option_function<std::string>(
          "--mutant", [&plan](const std::string& name) { plan.mutant = mutant_of(name); },
          "Plant this bug in the nodes, to see it found")

@@ -22,6 +22,7 @@ struct Plan {
   std::optional<std::set<std::size_t>> only;            ///< of the drawn faults; without it all of them
   std::optional<std::chrono::milliseconds> stop_after;  ///< of simulated time: then the cluster is healed
   sim::RingChanges ring_changes = sim::RingChanges::by_seed;
+  bool backups{};
   bool minimize{};
   bool list_mutants{};
   bool json{};
@@ -31,6 +32,7 @@ struct Plan {
             .hosts = nodes,
             .engine = engine,
             .ring_changes = ring_changes,
+            .backups = backups,
             .only = only,
             .stop_after = stop_after};
   }

@@ -116,7 +116,7 @@ void print_totals(const Plan& plan, const Totals& totals, std::chrono::duration<
              totals.events);
   fmt::print("operations  {}: {} done ({} with stand-ins), {} refused, {} in doubt\n", totals.operations(), totals.done,
              totals.stood_in, totals.refused, totals.in_doubt);
-  fmt::print("restored    {} states that backups had kept\n", totals.restored);
+  fmt::print("restored    {} keys from backups, with {} large values\n", totals.restored, totals.restored_large);
   fmt::print("possible    {} requests for certain\n", totals.judged);
   fmt::print("faults      {}: {}\n", faults, words_of(totals.faults));
   if (const std::string names = never_drawn(totals); !names.empty()) fmt::print("never drawn {}\n", names);

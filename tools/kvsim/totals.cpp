@@ -12,6 +12,7 @@ void Totals::add(const sim::TrialResult& result, bool was_repeated) {
   in_doubt += result.in_doubt;
   stood_in += result.stood_in;
   restored += result.restored;
+  restored_large += result.restored_large;
   judged += result.judged;
   simulated += result.simulated;
   for (const auto& [kind, count] : result.faults_by_kind) faults[kind] += count;

@@ -19,6 +19,7 @@ struct Totals {
   std::uint64_t in_doubt{};
   std::uint64_t stood_in{};
   std::uint64_t restored{};
+  std::uint64_t restored_large{};
   std::uint64_t judged{};  ///< requests that were possible for certain
   Duration simulated{};
   std::map<sim::FaultKind, std::uint64_t> faults;

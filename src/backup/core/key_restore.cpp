@@ -31,14 +31,14 @@ class KeyRestore {
  private:
   void read(const Completion& done) {
     cluster_.get(saved_.key, on_success(done, [this, done](api::StoredState stored) {
-      auto current = decode_state(stored.states);
-      if (!current) return done(current.error());
-      context_ = std::move(stored.context);
-      referenced_ = manifests_of(*current);
-      differs_ = replaces_ && visible_values(*current) != values_;
-      joined_ = causal::join(std::move(joined_), *std::move(current));
-      done({});
-    }));
+                   auto current = decode_state(stored.states);
+                   if (!current) return done(current.error());
+                   context_ = std::move(stored.context);
+                   referenced_ = manifests_of(*current);
+                   differs_ = replaces_ && visible_values(*current) != values_;
+                   joined_ = causal::join(std::move(joined_), *std::move(current));
+                   done({});
+                 }));
   }
 
   /// Writes the chunks of the saved values that the key is going to have.
@@ -64,14 +64,18 @@ class KeyRestore {
   void join(const Completion& done) {
     if (joined_.siblings.empty()) return done({});
     parts_ = causal::encode_in_parts(std::exchange(joined_, {}));
-    const auto step = [this](std::size_t i, const Completion& next) { cluster_.join(saved_.key, parts_[i], completes(next)); };
+    const auto step = [this](std::size_t i, const Completion& next) {
+      cluster_.join(saved_.key, parts_[i], completes(next));
+    };
     run_steps(parts_.size(), 1, step, done);
   }
 
   /// Writes each value with the same context, so that they become siblings.
   void replace(const Completion& done) {
     if (!differs_) return done({});
-    const auto step = [this](std::size_t i, const Completion& next) { cluster_.put(saved_.key, values_[i], context_, completes(next)); };
+    const auto step = [this](std::size_t i, const Completion& next) {
+      cluster_.put(saved_.key, values_[i], context_, completes(next));
+    };
     run_steps(values_.size(), 1, step, done);
   }
 

@@ -15,15 +15,16 @@ constexpr std::uint64_t lease_ms = 24h / 1ms;
 template <class Next>
 void get_values(Cluster& cluster, BytesView key, const Completion& done, Next next) {
   cluster.get(key, on_success(done, [done, next](const api::StoredState& stored) {
-    const auto state = decode_state(stored.states);
-    if (!state) return done(state.error());
-    next(visible_values(*state), stored.context);
-  }));
+                const auto state = decode_state(stored.states);
+                if (!state) return done(state.error());
+                next(visible_values(*state), stored.context);
+              }));
 }
 
 }  // namespace
 
-LargeRestore::LargeRestore(Cluster& cluster, const RecordSource& source, ring::Key key, SavedKey::LargeValue value, bool referenced)
+LargeRestore::LargeRestore(Cluster& cluster, const RecordSource& source, ring::Key key, SavedKey::LargeValue value,
+                           bool referenced)
     : cluster_(cluster), source_(source), key_(std::move(key)), value_(std::move(value)), in_use_(referenced) {}
 
 void LargeRestore::prepare(const Completion& done) {
@@ -34,7 +35,8 @@ void LargeRestore::prepare(const Completion& done) {
 void LargeRestore::commit(const Completion& done) {
   using Self = LargeRestore;
   // The second check sees an abort that ran concurrently with end_lease().
-  run_in_order(this, {&Self::read_entry, &Self::check_lease, &Self::end_lease, &Self::read_entry, &Self::check_lease}, done);
+  run_in_order(this, {&Self::read_entry, &Self::check_lease, &Self::end_lease, &Self::read_entry, &Self::check_lease},
+               done);
 }
 
 void LargeRestore::read_entry(const Completion& done) {
@@ -47,7 +49,8 @@ void LargeRestore::read_entry(const Completion& done) {
 }
 
 void LargeRestore::write_entry(WallTime unused, const Completion& done) {
-  const large::Entry entry{.key = key_, .bytes = value_.manifest.bytes, .unused = unused};
+  const large::Entry entry{
+      .key = key_, .bytes = value_.manifest.bytes, .unused = unused, .restoring = unused != WallTime{}};
   cluster_.put(large::key_of_entry(value_.manifest.upload).bytes, encode(entry), entry_context_, completes(done));
 }
 
@@ -86,7 +89,8 @@ void LargeRestore::write_chunk(std::size_t number, const Completion& done) {
 
 void LargeRestore::check_lease(const Completion& done) {
   if (entry_ && (entry_->in_use() || entry_->leased(cluster_.now()))) return done({});
-  done(api::Error{api::ErrorCode::invalid, {}, "the upload of a large value was aborted or expired during its restore"});
+  done(
+      api::Error{api::ErrorCode::invalid, {}, "the upload of a large value was aborted or expired during its restore"});
 }
 
 void LargeRestore::end_lease(const Completion& done) {

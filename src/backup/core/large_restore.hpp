@@ -19,7 +19,8 @@ using RecordSource = std::function<api::Result<Record>(const Location&)>;
 class LargeRestore {
  public:
   /// `referenced`: the key has this value now.
-  LargeRestore(Cluster& cluster, const RecordSource& source, ring::Key key, SavedKey::LargeValue value, bool referenced);
+  LargeRestore(Cluster& cluster, const RecordSource& source, ring::Key key, SavedKey::LargeValue value,
+               bool referenced);
 
   /// Registers the upload and writes its chunks.
   void prepare(const Completion& done);

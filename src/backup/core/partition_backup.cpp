@@ -50,7 +50,8 @@ api::Result<PartitionBackup::Block> PartitionBackup::on_chunks(const api::Result
     return block;
   }
   for (std::size_t at = 0; at < bytes->size(); at += value.chunk_bytes)
-    block.push_back(chunk_record(value.upload, (progress.bytes + at) / value.chunk_bytes, bytes->substr(at, value.chunk_bytes)));
+    block.push_back(
+        chunk_record(value.upload, (progress.bytes + at) / value.chunk_bytes, bytes->substr(at, value.chunk_bytes)));
   progress.bytes += bytes->size();
   if (progress.bytes >= value.bytes) pending_.pop_back();
   return finish_page(std::move(block));

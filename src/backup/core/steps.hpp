@@ -33,7 +33,9 @@ void run_steps(std::size_t count, std::size_t width, std::function<void(std::siz
 /// Runs member functions of `owner` one after the other, until one fails.
 template <class Owner>
 void run_in_order(Owner* owner, std::vector<void (Owner::*)(const Completion&)> steps, Completion done) {
-  run_steps(steps.size(), 1, [owner, steps](std::size_t i, const Completion& next) { (owner->*steps[i])(next); }, std::move(done));
+  run_steps(
+      steps.size(), 1, [owner, steps](std::size_t i, const Completion& next) { (owner->*steps[i])(next); },
+      std::move(done));
 }
 
 }  // namespace starling::backup

@@ -26,17 +26,11 @@ void write_entry(Task& task, const UploadId& upload, const Entry& entry, std::op
 void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest&>& then) {
   const Manifest manifest{token.upload, token.bytes, task.gateway().chunk_bytes};
   read_open_entry(task, token.upload, [&task, manifest, then](Entry&& entry, Bytes&& context) {
-    if (std::exchange(entry.bytes, manifest.bytes) == manifest.bytes) return then(manifest);
-    write_entry(task, manifest.upload, entry, std::move(context), [manifest, then] { then(manifest); });
-  });
-}
-
-void abort_upload(Task& task, const UploadId& upload) {
-  task.get(Purpose::upload_record, key_of_entry(upload), {}, [&task, upload](port::GetReply&& read) {
-    auto entry = join_entries(read.values);
-    if (!entry || !entry->in_use() || entry->bytes != 0) return task.finish(Done{});
-    entry->unused = Entry::aborted;
-    write_entry(task, upload, *entry, std::move(read.context), [&task] { task.finish(Done{}); });
+    entry.bytes = manifest.bytes;
+    // An abort also writes the entry and then reads it, so at least one of the two sees the other.
+    write_entry(task, manifest.upload, entry, std::move(context), [&task, manifest, then] {
+      read_open_entry(task, manifest.upload, [manifest, then](auto&&, auto&&) { then(manifest); });
+    });
   });
 }
 

@@ -15,7 +15,5 @@ void write_entry(Task& task, const UploadId& upload, const Entry& entry, std::op
 /// Records the final size, and continues with the manifest. From then on the sweep deletes the chunks unless the key
 /// refers to them.
 void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest&>& then);
-/// Closes an upload that is not sealed, and finishes the task. The sweep deletes its chunks.
-void abort_upload(Task& task, const UploadId& upload);
 
 }  // namespace starling::gateway::large

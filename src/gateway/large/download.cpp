@@ -50,7 +50,9 @@ class Download final : public Task::State {
   void on_chunk(std::uint64_t number, std::vector<Bytes>& values) {
     const Manifest& manifest = left_.value;
     const std::uint64_t begin = number * manifest.chunk_bytes;
-    if (values.size() > 1 || values.front().size() != std::min(manifest.chunk_bytes, manifest.bytes - begin))
+    // Concurrent restores leave equal siblings.
+    const bool ambiguous = std::ranges::adjacent_find(values, std::not_equal_to()) != values.end();
+    if (ambiguous || values.front().size() != std::min(manifest.chunk_bytes, manifest.bytes - begin))
       return task_.fail(
           {ErrorCode::storage_failed,
            fmt::format("the bytes from {} on are not those that were stored: write the value again", begin)});

@@ -1,6 +1,7 @@
 #include "gateway/large/entry.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "wire/msgpack_packer.hpp"
@@ -12,10 +13,11 @@ Bytes encode(const Entry& entry) {
   Bytes out;
   wire::BytesSink sink(out);
   wire::Packer packer(sink);
-  packer.pack_array(3);
+  packer.pack_array(entry.restoring ? 4 : 3);
   wire::pack_bin(packer, entry.key.bytes);
   packer.pack(entry.bytes);
   packer.pack(entry.unused.unix_ms);
+  if (entry.restoring) packer.pack(true);
   return out;
 }
 
@@ -25,18 +27,20 @@ Result<Entry> decode_entry(BytesView bytes) {
   auto key = ring::Key::from_bytes(Bytes(reader.bytes()));
   const std::uint64_t size = reader.natural();
   const std::uint64_t unused = reader.natural();
+  const bool restoring = fields > 3 && reader.boolean();
   if (!reader.ok() || fields < 3 || !key) return fail(ErrorCode::malformed, "this is no entry of an upload");
-  return Entry{.key = *std::move(key), .bytes = size, .unused = {unused}};
+  return Entry{.key = *std::move(key), .bytes = size, .unused = {unused}, .restoring = restoring};
 }
 
 Result<Entry> join_entries(const std::vector<Bytes>& siblings) {
+  const auto rank = [](const Entry& one) { return std::tuple(one.unused == Entry::aborted, one.in_use(), one.unused); };
   Result<Entry> joined = fail(ErrorCode::not_found, "there is no entry");
   for (const Bytes& sibling : siblings) {
     auto entry = decode_entry(sibling);
     if (!entry) return entry;
-    if (joined && joined->in_use()) entry->unused = {};
-    if (joined) entry->bytes = std::max(entry->bytes, joined->bytes);
-    joined = std::move(entry);
+    const std::uint64_t bytes = std::max(entry->bytes, joined ? joined->bytes : 0);
+    if (!joined || rank(*entry) > rank(*joined)) joined = std::move(entry);
+    joined->bytes = bytes;
   }
   return joined;
 }

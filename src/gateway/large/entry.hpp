@@ -16,7 +16,9 @@ struct Entry {
   ring::Key key;          ///< of the value that it becomes, or became
   std::uint64_t bytes{};  ///< of the whole value; 0: the client has not ended the upload yet
   WallTime unused;        ///< when the sweep found the chunks unreferenced; 0: they may be in use
+  bool restoring{};       ///< a restore is writing the chunks, and `unused` is the end of its lease
 
+  bool leased(WallTime now) const { return restoring && unused > now; }
   bool in_use() const { return unused.unix_ms == 0; }
   friend bool operator==(const Entry&, const Entry&) = default;
 };
@@ -24,7 +26,8 @@ struct Entry {
 Bytes encode(const Entry& entry);
 /// Fails with `malformed` for bytes that encode() did not make.
 Result<Entry> decode_entry(BytesView bytes);
-/// Merges the siblings of a concurrent commit and sweep, in favour of keeping the chunks.
+/// Merges concurrent writes. An abort wins, because it deletes chunks at once; otherwise the one that keeps them
+/// longest.
 Result<Entry> join_entries(const std::vector<Bytes>& siblings);
 
 }  // namespace starling::gateway::large

@@ -1,5 +1,6 @@
 #include "gateway/large/envelope.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -83,6 +84,16 @@ Content unwrap(Bytes stored) {
 std::optional<Manifest> manifest_in(BytesView stored) {
   const auto opened = open(stored);
   return opened ? opened->manifest : std::nullopt;
+}
+
+BytesView type_in(BytesView stored) {
+  const auto opened = open(stored);
+  return opened ? opened->type : BytesView();
+}
+
+bool is_valid_type(BytesView type) {
+  const auto is_control = [](unsigned char byte) { return (byte < ' ' && byte != '\t') || byte == 0x7f; };
+  return type.size() <= 32 * 1024 && std::ranges::none_of(type, is_control);
 }
 
 bool is_wrapped(BytesView stored) { return open(stored).has_value(); }

@@ -1,11 +1,10 @@
 #include "gateway/large/sweep.hpp"
 
-#include <algorithm>
 #include <cstdint>
 
 #include "gateway/large/chunks.hpp"
+#include "gateway/large/cleanup.hpp"
 #include "gateway/large/commit.hpp"
-#include "gateway/large/find_end.hpp"
 #include "gateway/large/index.hpp"
 
 namespace starling::gateway::large {
@@ -13,13 +12,6 @@ namespace starling::gateway::large {
 namespace {
 
 constexpr port::QuorumLevel from_all{port::QuorumLevel::Kind::all, 0};
-
-bool refers_to(const port::GetReply& read, const UploadId& upload) {
-  return std::ranges::any_of(read.values, [&](const Bytes& value) {
-    const auto manifest = manifest_in(value);
-    return manifest && manifest->upload == upload;
-  });
-}
 
 /// After a failure, the current upload or index is left to the next sweep.
 class Sweep final : public Task::State {
@@ -59,7 +51,7 @@ class Sweep final : public Task::State {
     auto entry = join_entries(read.values);
     if (!entry || (entry->in_use() && entry->bytes == 0 && !expired)) return next_upload();
     entry_ = *std::move(entry);
-    entry_context_ = read.context;
+    entry_read_ = read;
     task_.get(Purpose::sweep, entry_.key, from_all, [this](port::GetReply&& value) { on_value(value); });
   }
 
@@ -67,22 +59,17 @@ class Sweep final : public Task::State {
     if (refers_to(read, upload_)) return entry_.in_use() ? next_upload() : mark({});
     if (entry_.in_use() || entry_.unused == Entry::aborted) return mark(now_);
     if (!older_than(entry_.unused, sweep_grace)) return next_upload();
-    find_end(task_, {upload_, entry_.key, 0}, [this](const UploadToken& end) {
-      delete_chunks(end.bytes / task_.gateway().chunk_bytes + chunks_ahead_max);
-    });
+    delete_chunks(task_, {upload_, entry_, entry_read_.values, from_all}, [this] { delete_entry(); });
   }
 
   void mark(WallTime unused) {
     entry_.unused = unused;
-    write_entry(task_, upload_, entry_, entry_context_, [this] { next_upload(); });
+    entry_.restoring = false;
+    write_entry(task_, upload_, entry_, entry_read_.context, [this] { next_upload(); });
   }
 
-  /// Deletes the last chunk first, so that the end can be found again after an interruption.
-  void delete_chunks(std::uint64_t count) {
-    if (count > 0)
-      return task_.put(Purpose::sweep, {.key = key_of_chunk(upload_, count - 1), .tombstone = true},
-                       [this, count](auto&&) { delete_chunks(count - 1); });
-    task_.put(Purpose::sweep, {.key = key_of_entry(upload_), .tombstone = true, .context = entry_context_},
+  void delete_entry() {
+    task_.put(Purpose::sweep, {.key = key_of_entry(upload_), .tombstone = true, .context = entry_read_.context},
               [this](auto&&) {
                 kept_.erase(upload_);
                 ++deleted_;
@@ -103,7 +90,7 @@ class Sweep final : public Task::State {
   Uploads kept_;
   UploadId upload_;
   Entry entry_;
-  Bytes entry_context_;
+  port::GetReply entry_read_;
   std::uint64_t deleted_ = 0;
 };
 

@@ -81,7 +81,8 @@ TEST_CASE("a line may be longer than what is read at once") {
 }
 
 TEST_CASE("a file that is not there, and a directory, are told") {
-  CHECK(text::LineReader::open("/nowhere/at/all").error() == "/nowhere/at/all cannot be read: No such file or directory");
+  CHECK(text::LineReader::open("/nowhere/at/all").error() ==
+        "/nowhere/at/all cannot be read: No such file or directory");
   CHECK(text::LineReader::open("/").error() == "/ is a directory");
 }
 

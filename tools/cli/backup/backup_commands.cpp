@@ -26,7 +26,8 @@ ExitCode run_verify(Session& /*session*/, const std::string& directory) {
   Console console;
   const auto found = backup::verify_backup(directory, console);
   if (!found) return console.finish(std::unexpected(found.error()));
-  console.note(fmt::format("{} of cluster {}, begun at {}: whole and sound", format_counts(found->counts), found->cluster, found->begun));
+  console.note(fmt::format("{} of cluster {}, begun at {}: whole and sound", format_counts(found->counts),
+                           found->cluster, found->begun));
   return ExitCode::ok;
 }
 
@@ -37,7 +38,8 @@ struct RestoreArguments {
 };
 
 /// Says what the restore will do, and asks for confirmation if it discards values.
-ExitCode announce_restore(const backup::Metadata& metadata, const std::string& cluster, const RestoreArguments& arguments) {
+ExitCode announce_restore(const backup::Metadata& metadata, const std::string& cluster,
+                          const RestoreArguments& arguments) {
   const bool same = metadata.cluster == cluster;
   say(fmt::format("the backup of {} with {} keys, of {} cluster, {}", metadata.begun, metadata.counts.keys,
                   same ? "this" : "another", metadata.cluster));
@@ -55,7 +57,8 @@ ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
   if (!metadata) return Console().finish(std::unexpected(metadata.error()));
   const auto info = session.client().and_then([](api::Client* client) { return client->info(); });
   if (!info) return report(info.error());
-  if (const ExitCode agreed = announce_restore(*metadata, info->cluster_id, arguments); agreed != ExitCode::ok) return agreed;
+  if (const ExitCode agreed = announce_restore(*metadata, info->cluster_id, arguments); agreed != ExitCode::ok)
+    return agreed;
   return run_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
     const auto keys = backup::restore_backup(environment, *metadata, arguments.options);
     if (!keys) return std::unexpected(keys.error());
@@ -69,8 +72,11 @@ ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
 void add_backup_commands(const Builder& build) {
   auto out = std::make_shared<backup::BackupOptions>();
   CLI::App* save = build.app.add_subcommand("backup", "Back up the running cluster")->fallthrough();
-  save->add_option("directory", out->directory, "A new directory, or that of an interrupted backup")->type_name("DIRECTORY");
-  save->add_option("--rate", out->rate, "Limit in bytes per second, like 20MB")->transform(CLI::AsSizeValue(true))->type_name("BYTES");
+  save->add_option("directory", out->directory, "A new directory, or that of an interrupted backup")
+      ->type_name("DIRECTORY");
+  save->add_option("--rate", out->rate, "Limit in bytes per second, like 20MB")
+      ->transform(CLI::AsSizeValue(true))
+      ->type_name("BYTES");
   save->add_option("--share", out->share, "Hard-link unchanged files of this older backup")->type_name("DIRECTORY");
   save->add_flag("--resume", out->resume, "Continue an interrupted backup even if it is over 12 hours old");
   save->callback([save, out, build] {
@@ -80,7 +86,8 @@ void add_backup_commands(const Builder& build) {
   });
 
   auto verified = std::make_shared<std::string>();
-  CLI::App* verify = build.command(*save, "verify", "Check that every value in a backup is readable", verified, run_verify);
+  CLI::App* verify =
+      build.command(*save, "verify", "Check that every value in a backup is readable", verified, run_verify);
   verify->add_option("directory", *verified, "The backup")->required()->type_name("DIRECTORY");
 
   auto in = std::make_shared<RestoreArguments>();

@@ -18,10 +18,13 @@ void summarise_import(const backup::ImportCounts& counts, backup::Observer& out)
   out.note(backup::count_keys(counts.written.count) + " written");
   if (counts.unchanged.count > 0) out.note(existed(counts.unchanged.count) + " with the same values");
   if (counts.skipped.count > 0)
-    out.note(fmt::format("{} with other values and not changed, the first in line {}. --existing replace overwrites them, --existing merge adds siblings",
-        existed(counts.skipped.count), counts.skipped.first));
+    out.note(
+        fmt::format("{} with other values and not changed, the first in line {}. --existing replace overwrites them, "
+                    "--existing merge adds siblings",
+                    existed(counts.skipped.count), counts.skipped.first));
   if (counts.incomplete.count > 0)
-    out.note(fmt::format("{} of these {} only some of the siblings, the first in line {}: --existing merge adds the others",
+    out.note(
+        fmt::format("{} of these {} only some of the siblings, the first in line {}: --existing merge adds the others",
                     counts.incomplete.count, counts.incomplete.count == 1 ? "has" : "have", counts.incomplete.first));
   if (counts.failed.count > 0) out.note(backup::count_keys(counts.failed.count) + " failed");
 }
@@ -35,8 +38,10 @@ ExitCode run_import(Session& session, const backup::ImportOptions& options) {
     const auto counts = backup::import_keys(environment, options);
     if (!counts) return std::unexpected(counts.error());
     if (session.settings.format == Format::json)
-      print_json({{"written", counts->written.count}, {"unchanged", counts->unchanged.count},
-                  {"skipped", counts->skipped.count}, {"failed", counts->failed.count}});
+      print_json({{"written", counts->written.count},
+                  {"unchanged", counts->unchanged.count},
+                  {"skipped", counts->skipped.count},
+                  {"failed", counts->failed.count}});
     else
       summarise_import(*counts, environment.observer);
     return {};
@@ -50,14 +55,16 @@ void add_export_commands(const Builder& build) {
   auto out = std::make_shared<backup::ExportOptions>();
   CLI::App* save = build.command(build.app, "export", "Save keys with their siblings as JSON lines", [=] {
     out->buckets = buckets_of(build, *buckets);
-    return run_job(build.session, [&](const backup::Environment& environment) { return export_keys(environment, *out); });
+    return run_job(build.session,
+                   [&](const backup::Environment& environment) { return export_keys(environment, *out); });
   });
   save->add_option("file", out->file, "A new file; '-', or none: standard output")->type_name("FILE");
   save->add_flag("--resume", out->resume, "Continue an interrupted export in this file");
   add_buckets(save, *buckets);
 
   using backup::Existing;
-  const std::map<std::string, Existing> policies{{"skip", Existing::skip}, {"replace", Existing::replace}, {"merge", Existing::merge}};
+  const std::map<std::string, Existing> policies{
+      {"skip", Existing::skip}, {"replace", Existing::replace}, {"merge", Existing::merge}};
   auto in = std::make_shared<backup::ImportOptions>();
   CLI::App* load = build.command(build.app, "import", "Write the keys of an export; safe to repeat", [=] {
     in->buckets = buckets_of(build, *buckets);

@@ -1,8 +1,8 @@
 #pragma once
 
 #include <cstdint>
-#include <filesystem>
 #include <expected>
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <string_view>

@@ -11,8 +11,8 @@
 #include <optional>
 #include <vector>
 
-#include "base/words.hpp"
 #include "backup/environment.hpp"
+#include "base/words.hpp"
 #include "cli/data/download_file.hpp"
 #include "cli/data/transfer_progress.hpp"
 #include "cli/data/upload_checkpoint.hpp"

@@ -74,8 +74,12 @@ void print_upload_summary(const std::vector<api::UploadInfo>& uploads) {
 Json json_uploads(const std::vector<api::UploadInfo>& uploads) {
   Json json = Json::array();
   for (const api::UploadInfo& upload : uploads)
-    json.push_back({{"id", upload.id}, {"state", upload.state}, {"bytes", upload.bytes}, {"age_ms", upload.age.count()},
-                    {"bucket", json_bytes(upload.bucket)}, {"key", json_bytes(upload.key)}});
+    json.push_back({{"id", upload.id},
+                    {"state", upload.state},
+                    {"bytes", upload.bytes},
+                    {"age_ms", upload.age.count()},
+                    {"bucket", json_bytes(upload.bucket)},
+                    {"key", json_bytes(upload.key)}});
   return json;
 }
 

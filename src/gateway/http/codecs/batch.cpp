@@ -118,7 +118,11 @@ class BatchCodec final : public Codec {
       return fail(ErrorCode::invalid,
                   fmt::format("the contexts of all values have more than {} bytes", method->limits.bytes));
     else
-      for (Bytes& value : item.values) batch.items.emplace_back(op::Put{*key, std::move(value), item.context});
+      for (std::size_t i = 0; i < item.values.size(); ++i)
+        batch.items.emplace_back(op::Put{.key = *key,
+                                         .value = std::move(item.values[i]),
+                                         .context = item.context,
+                                         .content_type = item.content_types[i]});
 
     Json name = Json::object();
     if (item.bucket) name["bucket"] = json_of_bytes(*item.bucket);

@@ -32,6 +32,10 @@ class ItemReader {
       if (!take(name, value)) return wrong(why_);
     if (!json_.contains("key")) return wrong("has no \"key\"");
     if (json_.contains("value") && json_.contains("values")) return wrong("has a \"value\" and \"values\"");
+    if (item_.content_types.empty()) item_.content_types.resize(item_.values.size());
+    if (item_.content_types.size() != item_.values.size() ||
+        !std::ranges::all_of(item_.content_types, large::is_valid_type))
+      return wrong("needs one content type per value, without control characters");
     return std::move(item_);
   }
 
@@ -40,7 +44,8 @@ class ItemReader {
     if (name == "key") return take_bytes(name, value, item_.key);
     if (name == "bucket") return take_bytes(name, value, item_.bucket.emplace());
     if (name == "value") return take_bytes(name, value, item_.values.emplace_back());
-    if (name == "values") return take_values(value);
+    if (name == "values") return take_list("value", value, item_.values);
+    if (name == "content_types") return take_list("content_type", value, item_.content_types);
     if (name == "context") return take_context(value);
     why_ = fmt::format("has a member {}, which no item has: these have bucket, key, value or values, and context",
                        gateway::quoted(name));
@@ -57,10 +62,10 @@ class ItemReader {
     return why_.empty();
   }
 
-  bool take_values(const Json& values) {
-    if (!values.is_array()) why_ = "has \"values\" that are no array";
+  bool take_list(std::string_view name, const Json& values, std::vector<Bytes>& into) {
+    if (!values.is_array()) why_ = fmt::format("has \"{}s\" that are no array", name);
     for (const Json& value : values)
-      if (!why_.empty() || !take_bytes("value", value, item_.values.emplace_back())) return false;
+      if (!why_.empty() || !take_bytes(name, value, into.emplace_back())) return false;
     return why_.empty();
   }
 

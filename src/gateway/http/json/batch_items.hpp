@@ -16,6 +16,7 @@ struct BatchItem {
   std::optional<Bytes> bucket;  ///< none: that of the whole batch
   Bytes key;
   std::vector<Bytes> values;     ///< several are siblings
+  std::vector<Bytes> content_types;  ///< one for each value
   std::optional<Bytes> context;  ///< what the writer has seen
 };
 

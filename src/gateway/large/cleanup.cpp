@@ -1,0 +1,124 @@
+#include "gateway/large/cleanup.hpp"
+
+#include <algorithm>
+
+#include "gateway/large/chunks.hpp"
+#include "gateway/large/commit.hpp"
+#include "gateway/large/find_end.hpp"
+#include "gateway/large/index.hpp"
+#include "gateway/large/sweep.hpp"
+
+namespace starling::gateway::large {
+
+namespace {
+
+void delete_below(Task& task, const ClosedUpload& upload, std::uint64_t count, const Then<>& then) {
+  if (count == 0) return then();
+  const ring::Key key = key_of_chunk(upload.id, count - 1);
+  const auto next = [&task, upload, count, then] { delete_below(task, upload, count - 1, then); };
+  task.get(Purpose::chunk, key, upload.r, [&task, upload, key, next](port::GetReply&& chunk) {
+    if (chunk.values.empty()) return next();
+    const port::PutRequest removal{.key = key, .tombstone = true, .context = std::move(chunk.context)};
+    task.get(
+        Purpose::upload_record, key_of_entry(upload.id), upload.r,
+        [&task, upload, removal, next](port::GetReply&& entry) {
+          const auto known = [&](const Bytes& sibling) { return std::ranges::count(upload.siblings, sibling) > 0; };
+          if (entry.values.empty() || !std::ranges::all_of(entry.values, known))
+            return task.fail({ErrorCode::unavailable, "the upload changed while its chunks were deleted: try again"});
+          task.put(Purpose::chunk, removal, [next](auto&&) { next(); });
+        });
+  });
+}
+
+/// Returns the entry, unless one of its siblings shows that a commit has begun.
+std::optional<Entry> uncommitted_entry(const Task& task, const std::vector<Bytes>& siblings) {
+  if (siblings.empty()) return std::nullopt;
+  for (const Bytes& sibling : siblings) {
+    const auto entry = decode_entry(sibling);
+    if (!entry) return std::nullopt;
+    if (entry->bytes != 0 && entry->unused != Entry::aborted && !entry->leased(task.gateway().wall_time()))
+      return std::nullopt;
+  }
+  return *join_entries(siblings);
+}
+
+class UploadListing final : public Task::State {
+ public:
+  UploadListing(Task& task, bool recent) : task_(task), recent_(recent), now_(task.gateway().wall_time()) {}
+
+  void advance() {
+    if (list_.uploads.size() == batch_items_max || (unvisited_.empty() && indexes_read_ == index_keys))
+      return task_.finish(std::move(list_));
+    if (!unvisited_.empty()) return visit(unvisited_.extract(unvisited_.begin()).value());
+    task_.get(Purpose::upload_record, key_of_index(indexes_read_++), {}, [this](port::GetReply&& read) {
+      unvisited_ = join_index(read.values);
+      if (recent_) std::erase_if(unvisited_, [this](const UploadId& id) { return age_ms(id) > recent_ms; });
+      advance();
+    });
+  }
+
+ private:
+  static constexpr std::uint64_t recent_ms = 2 * upload_lifetime / 1ms;
+
+  std::uint64_t age_ms(const UploadId& id) const { return now_.unix_ms - std::min(now_.unix_ms, id.begun.unix_ms); }
+
+  void visit(UploadId id) {
+    task_.get(Purpose::upload_record, key_of_entry(id), {}, [this, id](port::GetReply&& read) {
+      const auto entry = uncommitted_entry(task_, read.values);
+      if (!entry) return advance();
+      const std::string_view state = entry->in_use() ? "open" : entry->leased(now_) ? "restoring" : "aborted";
+      find_end(task_, {id, entry->key, 0}, [this, state](const UploadToken& end) {
+        if (end.bytes > 0 || state != "aborted") list_.uploads.push_back({end, state, age_ms(end.upload)});
+        advance();
+      });
+    });
+  }
+
+  Task& task_;
+  bool recent_;
+  WallTime now_;
+  std::uint32_t indexes_read_ = 0;
+  Uploads unvisited_;
+  UploadList list_;
+};
+
+}  // namespace
+
+bool refers_to(const port::GetReply& read, const UploadId& upload) {
+  return std::ranges::any_of(read.values, [&](const Bytes& value) {
+    const auto manifest = manifest_in(value);
+    return manifest && manifest->upload == upload;
+  });
+}
+
+void delete_chunks(Task& task, const ClosedUpload& upload, const Then<>& then) {
+  find_end(task, {upload.id, upload.entry.key, 0}, [&task, upload, then](const UploadToken& end) {
+    // An interrupted restore may leave gaps, but its entry has the size.
+    const std::uint64_t bytes = std::max(end.bytes, upload.entry.bytes);
+    delete_below(task, upload, bytes / task.gateway().chunk_bytes + chunks_ahead_max, then);
+  });
+}
+
+void abort_upload(Task& task, const UploadId& upload, bool must_exist) {
+  const auto leave = [&task, must_exist] {
+    if (!must_exist) return task.finish(Done{});
+    task.fail({ErrorCode::not_found, "no unfinished upload has this id: see 'kvcli uploads list'"});
+  };
+  task.get(Purpose::upload_record, key_of_entry(upload), {}, [&task, upload, leave](port::GetReply&& read) {
+    auto entry = uncommitted_entry(task, read.values);
+    if (!entry) return leave();
+    entry->unused = Entry::aborted;
+    const ClosedUpload closed{upload, *entry, {encode(*entry)}, {port::QuorumLevel::Kind::quorum, 0}};
+    // A restore also leases a value that the key still has, to repair it.
+    task.get(Purpose::upload_record, entry->key, closed.r,
+             [&task, closed, leave, context = read.context](port::GetReply&& value) {
+               if (refers_to(value, closed.id)) return leave();
+               write_entry(task, closed.id, closed.entry, context,
+                           [&task, closed] { delete_chunks(task, closed, [&task] { task.finish(Done{}); }); });
+             });
+  });
+}
+
+void list_uploads(Task& task, bool recent) { task.make<UploadListing>(recent).advance(); }
+
+}  // namespace starling::gateway::large

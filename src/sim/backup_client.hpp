@@ -1,0 +1,43 @@
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "backup/core/key_restore.hpp"
+#include "gateway/operation.hpp"
+
+namespace starling::sim {
+
+/// Sends the requests of backup and restore to a gateway's entry point, in place of the client library.
+class BackupClient final : public backup::Cluster {
+ public:
+  using Submit = std::function<void(gateway::Operation, std::function<void(gateway::Outcome)>)>;
+  BackupClient(Submit submit, std::function<WallTime()> clock) : submit_(std::move(submit)), clock_(std::move(clock)) {}
+
+  void scan(std::uint32_t partition, BytesView cursor, api::Callback<api::StoredPage> then) override;
+  void read(const gateway::large::Manifest& value, api::Range range, api::Callback<Bytes> then) override;
+  void get(BytesView key, api::Callback<api::StoredState> then) override;
+  void join(BytesView key, BytesView state, api::Callback<api::Written> then) override;
+  void put(BytesView key, BytesView value, BytesView context, api::Callback<api::Written> then) override;
+  WallTime now() const override { return clock_(); }
+
+ private:
+  template <class Reply, class T>
+  void request(std::string_view method, gateway::Action action, api::Callback<T> then);
+
+  Submit submit_;
+  std::function<WallTime()> clock_;
+};
+
+/// Keeps the records of backups in place of files.
+struct MemoryBackup {
+  std::vector<backup::Record> chunks;
+  backup::Catalog catalog;
+  std::vector<backup::SavedKey> keys;
+  std::vector<Bytes> unreadable;  ///< keys that `verify` would name
+  const backup::RecordSource source = [this](const backup::Location& at) { return chunks.at(at.offset); };
+
+  void add(const std::vector<backup::Record>& block);
+};
+
+}  // namespace starling::sim
