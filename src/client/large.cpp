@@ -98,8 +98,10 @@ Result<Written> Client::put_from(std::string_view key, const Source& source, con
       return got.error();
     }
     if (*got == 0) return upload.commit();
-    if (Result<void> written = upload.write({buffer.data(), std::min(*got, buffer.size())}); !written)
+    if (Result<void> written = upload.write({buffer.data(), std::min(*got, buffer.size())}); !written) {
+      if (written.error().code == ErrorCode::disk_full) upload.abort();
       return std::move(written).error();
+    }
   }
 }
 

@@ -179,8 +179,8 @@ Result<Written> Upload::commit() {
 
 Result<void> Upload::abort() {
   State& state = *state_;
-  if (Result<void> usable = state.check(); !usable) return usable;
-  if (Result<void> stored = state.await_all(); !stored) return stored;
+  if (state.impl.background.on_own_thread()) return would_wait_for_itself();
+  while (!state.in_flight.empty()) state.await_oldest();  // a failed upload needs the abort most
   if (state.reached.token.empty()) return {};
   Result<bool> ended = state.ask("kv.upload_abort", pack_upload, decode_nothing);
   if (!ended) return std::move(ended).error();

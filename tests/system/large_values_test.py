@@ -158,6 +158,19 @@ class LargeValues(harness.SystemTest):
         self.run_cli("get", "film", "-o", "copy")
         self.assertEqual(self.sum_of("copy"), film)
 
+    def test_an_abandoned_upload_is_named_by_status_and_can_be_aborted(self) -> None:
+        with self.three[0].connect() as client:
+            token = client.call("kv.upload_begin", "film")[b"upload"]
+            client.call("kv.upload_write", token, bytes(MEBIBYTE))
+        (upload,) = json.loads(self.run_cli("-f", "json", "uploads", "list").stdout)
+        self.assertEqual((upload["key"], upload["state"], upload["bytes"]), ("film", "open", MEBIBYTE))
+        advice = f"kvcli uploads abort {upload['id']}".encode()
+        self.wait_until(lambda: advice in self.start("status", stdout=subprocess.PIPE).communicate()[0])
+        self.assertIn(b"32 hex digits", self.run_cli("uploads", "abort", "film", code=ERROR).stderr)
+        self.run_cli("uploads", "abort", "0" * 32, code=NOT_FOUND)
+        self.run_cli("uploads", "abort", upload["id"])
+        self.assertIn(b"no unfinished uploads", self.run_cli("uploads", "list").stderr)
+
     def test_export_and_import_take_large_values_along(self):
         film = self.file("film", 20 * MEBIBYTE + 5)
         self.run_cli("put", "film", "--file", "film")

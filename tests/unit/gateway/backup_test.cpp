@@ -28,3 +28,9 @@ TEST_CASE("backup.write gives a key and its state back as they were read") {
   CHECK(client.newest<port::RewindRequest>().as_sibling);
   CHECK(client.answer_to(2, "backup.write", array(bin("no key"), bin("state"))).find("MALFORMED") != std::string::npos);
 }
+
+TEST_CASE("a content type cannot inject an HTTP header") {
+  TestClient client;
+  const auto options = map("content_type", "text/plain\r\nSet-Cookie: a=b");
+  CHECK(client.answer_to(1, "kv.put", array("k", "v", options)).find("control characters") != std::string::npos);
+}

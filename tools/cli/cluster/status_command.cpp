@@ -8,6 +8,7 @@
 #include "cli/cluster/change_words.hpp"
 #include "cli/cluster/member_words.hpp"
 #include "cli/commands.hpp"
+#include "cli/data/upload_commands.hpp"
 #include "cli/output.hpp"
 
 /// status: the cluster as one of its nodes sees it, on one screen.
@@ -78,7 +79,7 @@ api::Result<api::Status> status_with_usage(api::Client& client) {
   }
 }
 
-void print_json_status(const api::Status& status) {
+void print_json_status(const api::Status& status, const std::vector<api::UploadInfo>& uploads) {
   Json problems = Json::array();
   for (const api::Problem& problem : status.problems)
     problems.push_back({{"what", problem.what}, {"advice", problem.advice}});
@@ -92,6 +93,7 @@ void print_json_status(const api::Status& status) {
               {"members", json_members(status.members)},
               {"change", status.change ? json_change(*status.change) : Json(nullptr)},
               {"waiting", json_waiting(status.waiting)},
+              {"uploads", json_uploads(uploads)},
               {"problems", problems}});
 }
 
@@ -162,12 +164,14 @@ ExitCode status(Session& session, const StatusArguments& arguments) {
   api::Result<api::Status> status = status_with_usage(**client);
   if (!status) return report(status.error());
   std::ranges::sort(status->members, comes_before);
+  const auto uploads = uploads_for_status(**client, *status);
   if (session.settings.format == Format::json) {
-    print_json_status(*status);
+    print_json_status(*status, uploads);
   } else {
     const api::Result<api::RingInfo> ring = (*client)->ring();
     if (!ring) return report(ring.error());
     print_status(*status, *ring);
+    print_upload_summary(uploads);
   }
   return all_well(*status) ? ExitCode::ok : ExitCode::error;
 }

@@ -85,7 +85,7 @@ class FileUpload {
       if (got < 0) return stop(progress, [this] { return refuse_file(path_, "read"); });
       const auto written = upload_.write({buffer.data(), static_cast<std::size_t>(got)});
       if (saved_token_.empty() || upload_.stored() >= saved_offset_ + checkpoint_interval) save();
-      if (!written) return stop(progress, [&] { return report(written.error()); });
+      if (!written) return fail(progress, written.error());
       if (!upload_.token().empty()) progress.show(upload_.stored());
     }
     api::Result<api::Written> written = upload_.commit();
@@ -94,7 +94,7 @@ class FileUpload {
       progress.clear();
       return std::unexpected(report(written.error()));
     }
-    if (!written) return stop(progress, [&] { return report(written.error()); });
+    if (!written) return fail(progress, written.error());
     progress.clear();
     if (checkpoint_) checkpoint_->discard();
     return *std::move(written);
@@ -123,6 +123,15 @@ class FileUpload {
       say(fmt::format("{} of {} bytes are stored, and no value yet: repeat the command to resume", upload_.stored(),
                       size()));
     return std::unexpected(code);
+  }
+
+  /// Aborts an upload that has filled the disks, because it would block all other writes.
+  TransferResult<api::Written> fail(TransferProgress& progress, const api::Error& error) {
+    if (error.code != api::ErrorCode::disk_full || upload_.token().empty() || !upload_.abort())
+      return stop(progress, [&] { return report(error); });
+    progress.clear();
+    if (checkpoint_) checkpoint_->discard();
+    return std::unexpected(report("the upload does not fit and was aborted", error));
   }
 
   const std::string& path_;
