@@ -322,8 +322,8 @@ class Backup(harness.SystemTest):
         node.kill()
         self.assertNotEqual(nightly(), OK)
         older, newer = sorted(self.kept.glob("backup-*"))
-        self.assertIn("2 keys of", run(node, "backup", "verify", older))
-        self.assertIn("3 keys of", run(node, "backup", "verify", newer))
+        self.assertIn("2 keys, ", run(node, "backup", "verify", older))
+        self.assertIn("3 keys, ", run(node, "backup", "verify", newer))
 
     def test_directories_that_are_no_backups_are_refused_in_words(self):
         node = self.lone_node()

@@ -12,6 +12,8 @@ namespace starling::gateway::large {
 
 namespace {
 
+constexpr port::QuorumLevel majority{port::QuorumLevel::Kind::quorum, 0};
+
 void delete_below(Task& task, const ClosedUpload& upload, std::uint64_t count, const Then<>& then) {
   if (count == 0) return then();
   const ring::Key key = key_of_chunk(upload.id, count - 1);
@@ -27,6 +29,27 @@ void delete_below(Task& task, const ClosedUpload& upload, std::uint64_t count, c
             return task.fail({ErrorCode::unavailable, "the upload changed while its chunks were deleted: try again"});
           task.put(Purpose::chunk, removal, [next](auto&&) { next(); });
         });
+  });
+}
+
+/// Returns a bound on the chunk numbers of an upload that has reached so many bytes.
+std::uint64_t chunk_limit(const Task& task, std::uint64_t bytes) { return bytes / task.gateway().chunk_bytes + chunks_ahead_max; }
+
+/// Continues with the bytes that an upload has reached, at least 1. Aborts and interrupted restores leave gaps up to
+/// the size in the entry, so the search starts after it.
+void find_extent(Task& task, const UploadId& id, const Entry& entry, const Then<std::uint64_t>& then) {
+  const std::uint64_t start = entry.bytes == 0 ? 0 : chunk_limit(task, entry.bytes) * task.gateway().chunk_bytes;
+  const std::uint64_t known = std::max<std::uint64_t>(entry.bytes, 1);
+  find_end(task, {id, entry.key, start}, [start, known, then](const UploadToken& end) { then(end.bytes > start ? end.bytes : known); });
+}
+
+void close_and_delete(Task& task, const UploadId& id, const Entry& entry, const Bytes& context) {
+  find_extent(task, id, entry, [&task, id, key = entry.key, context](std::uint64_t bytes) {
+    const Entry aborted{key, bytes, Entry::aborted};
+    const ClosedUpload closed{id, aborted, {encode(aborted)}, majority};
+    write_entry(task, id, aborted, context, [&task, closed, bytes] {
+      delete_below(task, closed, chunk_limit(task, bytes), [&task] { task.finish(Done{}); });
+    });
   });
 }
 
@@ -92,11 +115,8 @@ bool refers_to(const port::GetReply& read, const UploadId& upload) {
 }
 
 void delete_chunks(Task& task, const ClosedUpload& upload, const Then<>& then) {
-  find_end(task, {upload.id, upload.entry.key, 0}, [&task, upload, then](const UploadToken& end) {
-    // An interrupted restore may leave gaps, but its entry has the size.
-    const std::uint64_t bytes = std::max(end.bytes, upload.entry.bytes);
-    delete_below(task, upload, bytes / task.gateway().chunk_bytes + chunks_ahead_max, then);
-  });
+  find_extent(task, upload.id, upload.entry,
+              [&task, upload, then](std::uint64_t bytes) { delete_below(task, upload, chunk_limit(task, bytes), then); });
 }
 
 void abort_upload(Task& task, const UploadId& upload, bool must_exist) {
@@ -107,15 +127,10 @@ void abort_upload(Task& task, const UploadId& upload, bool must_exist) {
   task.get(Purpose::upload_record, key_of_entry(upload), {}, [&task, upload, leave](port::GetReply&& read) {
     auto entry = uncommitted_entry(task, read.values);
     if (!entry) return leave();
-    entry->unused = Entry::aborted;
-    const ClosedUpload closed{upload, *entry, {encode(*entry)}, {port::QuorumLevel::Kind::quorum, 0}};
     // A restore also leases a value that the key still has, to repair it.
-    task.get(Purpose::upload_record, entry->key, closed.r,
-             [&task, closed, leave, context = read.context](port::GetReply&& value) {
-               if (refers_to(value, closed.id)) return leave();
-               write_entry(task, closed.id, closed.entry, context,
-                           [&task, closed] { delete_chunks(task, closed, [&task] { task.finish(Done{}); }); });
-             });
+    task.get(Purpose::upload_record, entry->key, majority, [&task, upload, entry, leave, read](port::GetReply&& value) {
+      refers_to(value, upload) ? leave() : close_and_delete(task, upload, *entry, read.context);
+    });
   });
 }
 

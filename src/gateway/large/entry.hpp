@@ -14,7 +14,7 @@ struct Entry {
   static constexpr WallTime aborted{1};
 
   ring::Key key;          ///< of the value that it becomes, or became
-  std::uint64_t bytes{};  ///< of the whole value; 0: the client has not ended the upload yet
+  std::uint64_t bytes{};  ///< of the whole value, or stored before an abort; 0: the upload is open
   WallTime unused;        ///< when the sweep found the chunks unreferenced; 0: they may be in use
   bool restoring{};       ///< a restore is writing the chunks, and `unused` is the end of its lease
 

@@ -80,8 +80,13 @@ class Upload final : public Task::State {
   }
 
   void on_stored(std::uint64_t number) {
-    in_flight_.erase(number);
-    advance();
+    const auto next = [this, number](auto&&...) {
+      in_flight_.erase(number);
+      advance();
+    };
+    // A long stream has to notice an abort.
+    constexpr std::uint64_t check_every = 256;
+    (number + 1) % check_every == 0 ? read_open_entry(task_, token_.upload, next) : next();
   }
 
   Task& task_;

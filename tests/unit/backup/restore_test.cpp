@@ -218,10 +218,24 @@ TEST_CASE_FIXTURE(Replaced, "abandoned uploads and restores are listed, and an a
   CHECK(list().empty());
 }
 
+TEST_CASE("an abort stops a running upload, and the sweep deletes the chunks that came after it") {
+  Store store;
+  Actor writer(store);
+  start(writer, "kv.put", op::Put{.key = film, .value = Bytes(4 * 600, 'x')});
+  writer.run(100);
+  const auto listed = std::get<gateway::UploadList>(call(store, "uploads.list", op::UploadsList{}));
+  call(store, "uploads.abort", op::UploadsAbort{listed.uploads.at(0).end.upload});
+  writer.run();
+  CHECK(values(store).empty());
+  CHECK(store.live(ring::KeyKind::chunk) < 256);
+  sweep(store, 2);
+  CHECK(store.live(ring::KeyKind::chunk) == 0);
+}
+
 TEST_CASE("an abort that races with a commit never breaks the value") {
   std::size_t committed = 0;
   for (std::size_t commit_steps = 0; commit_steps < 5; ++commit_steps) {
-    for (const std::size_t abort_steps : {0, 1, 2, 3, 100}) {
+    for (const std::size_t abort_steps : {0, 2, 9, 10, 11, 12, 100}) {
       for (std::size_t more = 0; more < 4; ++more) {
         Store store;
         const auto token = upload(store);
