@@ -26,10 +26,10 @@ std::unexpected<Failure> file_error(std::string_view path, std::string_view verb
 }
 
 api::ReadOptions Environment::read_options(std::string bucket) const {
-  // The read before a write must not need more replicas than the write.
-  using Kind = api::Level::Kind;
-  const bool follows_w = r.kind == Kind::standard && (w.kind == Kind::one || w.kind == Kind::number);
-  return {std::move(bucket), follows_w ? w : r, std::max(timeout, outage_timeout)};
+  return {.bucket = std::move(bucket),
+          .r = r,
+          .timeout = std::max(timeout, outage_timeout),
+          .fallback_r = r.kind == api::Level::Kind::standard ? w : api::Level()};
 }
 
 api::WriteOptions Environment::write_options(std::string bucket, std::string context) const {

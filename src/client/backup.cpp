@@ -35,6 +35,9 @@ void Backup::get(std::string_view key, const ReadOptions& options, Callback<Stor
   Client::Impl& impl = *client_.impl_;
   auto call = call_on_stored_key(impl, "backup.get", key, Repeat::always, options.timeout);
   call->params = pack_read(key, {.r = options.r}, Client::Impl::terms_of(*call), Large::refused, {});
+  if (options.fallback_r.kind == Level::Kind::one || options.fallback_r.kind == Level::Kind::number)
+    call->fallback_params =
+        pack_read(key, {.r = options.fallback_r}, Client::Impl::terms_of(*call), Large::refused, {});
   impl.submit(std::move(call), decode_stored_state, std::move(then));
 }
 

@@ -314,7 +314,7 @@ class Backup(harness.SystemTest):
 
         def nightly() -> int:
             return subprocess.run(["sh", "-c", script, "starling-backup", self.kept, "2"], env=environment,
-                                  timeout=harness.PATIENCE).returncode
+                                  capture_output=True, timeout=harness.PATIENCE).returncode
 
         for night in range(3):
             run(node, "put", f"key{night}", "value")

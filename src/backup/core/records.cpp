@@ -1,10 +1,10 @@
 #include "backup/core/records.hpp"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "causal/codec.hpp"
+#include "causal/retry.hpp"
 #include "gateway/large/chunks.hpp"
 
 namespace starling::backup {
@@ -29,10 +29,12 @@ api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts) {
 
 std::vector<Bytes> visible_values(const causal::Object& state) {
   std::vector<Bytes> values;
-  std::set<std::uint64_t> requests;
-  for (const causal::Sibling& sibling : state.siblings)
-    if (!sibling.tombstone && (sibling.request == 0 || requests.insert(sibling.request).second))
-      values.push_back(sibling.value);
+  for (const causal::Sibling& sibling : state.siblings) {
+    const auto repeats = [&](const causal::Sibling& earlier) {
+      return !earlier.tombstone && causal::are_duplicates(earlier, sibling);
+    };
+    if (!sibling.tombstone && std::none_of(state.siblings.data(), &sibling, repeats)) values.push_back(sibling.value);
+  }
   std::ranges::sort(values);
   return values;
 }

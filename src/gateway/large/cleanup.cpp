@@ -33,14 +33,17 @@ void delete_below(Task& task, const ClosedUpload& upload, std::uint64_t count, c
 }
 
 /// Returns a bound on the chunk numbers of an upload that has reached so many bytes.
-std::uint64_t chunk_limit(const Task& task, std::uint64_t bytes) { return bytes / task.gateway().chunk_bytes + chunks_ahead_max; }
+std::uint64_t chunk_limit(const Task& task, std::uint64_t bytes) {
+  return bytes / task.gateway().chunk_bytes + chunks_ahead_max;
+}
 
 /// Continues with the bytes that an upload has reached, at least 1. Aborts and interrupted restores leave gaps up to
 /// the size in the entry, so the search starts after it.
 void find_extent(Task& task, const UploadId& id, const Entry& entry, const Then<std::uint64_t>& then) {
   const std::uint64_t start = entry.bytes == 0 ? 0 : chunk_limit(task, entry.bytes) * task.gateway().chunk_bytes;
   const std::uint64_t known = std::max<std::uint64_t>(entry.bytes, 1);
-  find_end(task, {id, entry.key, start}, [start, known, then](const UploadToken& end) { then(end.bytes > start ? end.bytes : known); });
+  find_end(task, {id, entry.key, start},
+           [start, known, then](const UploadToken& end) { then(end.bytes > start ? end.bytes : known); });
 }
 
 void close_and_delete(Task& task, const UploadId& id, const Entry& entry, const Bytes& context) {
@@ -115,8 +118,9 @@ bool refers_to(const port::GetReply& read, const UploadId& upload) {
 }
 
 void delete_chunks(Task& task, const ClosedUpload& upload, const Then<>& then) {
-  find_extent(task, upload.id, upload.entry,
-              [&task, upload, then](std::uint64_t bytes) { delete_below(task, upload, chunk_limit(task, bytes), then); });
+  find_extent(task, upload.id, upload.entry, [&task, upload, then](std::uint64_t bytes) {
+    delete_below(task, upload, chunk_limit(task, bytes), then);
+  });
 }
 
 void abort_upload(Task& task, const UploadId& upload, bool must_exist) {

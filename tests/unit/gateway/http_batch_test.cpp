@@ -181,3 +181,9 @@ TEST_CASE("the lines of a batch share one limit on their parts") {
   for (int i = 0; i < 20'000; ++i) line += ",0";
   CHECK(has(bad_batch("/v1/batch/put", line + "]}\n" + line + "]}\n"), "line 2 has more than 32768 parts"));
 }
+
+TEST_CASE("the content types of an export are stored") {
+  HttpClient client;
+  client.send(request("POST /v1/batch/put", "", R"({"key":"k","values":["<p>"],"content_types":["text/html"]})"));
+  CHECK(large::type_in(client.newest<port::PutRequest>().value) == "text/html");
+}

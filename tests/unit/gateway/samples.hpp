@@ -95,6 +95,7 @@ struct SampleStore : TinyStore {
     if (name == "items") return array(array("a", "1"), array("b", "2"));
     if (name == "peers") return array("127.0.0.1:4702");
     if (name == "upload") return bin(encode(open));
+    if (name == "id") return bin(fmt::format("{:016x}{:016x}", open.upload.begun.unix_ms, open.upload.chance));
     if (name == "handle") return bin(encode(manifest));
     if (name == "offset" || name == "length" || name == "partition") return {"\x05"};
     return bin("film");
