@@ -144,7 +144,7 @@ TEST_CASE("a scan names large values apart from the others") {
   const Bytes typed = large::wrap({.value = "<p>"s, .type = "text/html"});
   CHECK(client.answer_with(port::ScanReply{.items = {{"k", {"small", stored, typed}, "c"}}, .cursor = {}})
             .starts_with(R"([1,1,null,{"items":[{"key":"k","values":["small","<p>"],"context":"c",)"
-                         R"("large":[{"size":10,"read":")"));
+                         R"("content_types":["","text/html"],"large":[{"size":10,"read":")"));
 }
 
 TEST_CASE("what looks like an envelope is written and read as the text that it is") {

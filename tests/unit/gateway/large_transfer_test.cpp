@@ -146,7 +146,7 @@ TEST_CASE("a commit stores a small upload in one piece, and a large one as a man
 }
 
 TEST_CASE("a commit is in doubt only if the write of the key is, and never repeats that write") {
-  for (int served = 0; served < 4; ++served) {
+  for (int served = 0; served < 5; ++served) {
     TinyStore store;
     const UploadToken whole = store.upload("film");
     int asked = 0;
@@ -154,8 +154,8 @@ TEST_CASE("a commit is in doubt only if the write of the key is, and never repea
       if (asked++ < served) return std::nullopt;
       return Error{ErrorCode::in_doubt, "1 of 3 has it"};
     };
-    CHECK(store.commit(whole).error().code == (served < 3 ? ErrorCode::unavailable : ErrorCode::in_doubt));
-    CHECK(asked == served + (served < 3 ? 5 : 1));
+    CHECK(store.commit(whole).error().code == (served < 4 ? ErrorCode::unavailable : ErrorCode::in_doubt));
+    CHECK(asked == served + (served < 4 ? 5 : 1));
     CHECK(store.read(store.key).values.empty());
   }
 }
