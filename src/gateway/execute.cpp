@@ -66,12 +66,13 @@ class Write final : public Task::State {
       put_.value = task_.take_body(task_.body_bytes());
       return store(nullptr);
     }
-    large::begin_upload(task_, put_.key, [this](const UploadToken& token) { commit(token); });
+    large::begin_upload(task_, put_.key, {}, [this](const UploadToken& token) { commit(token); });
   }
 
   /// Stores an upload that turned out small like any other value.
   void commit(const UploadToken& token) {
-    large::seal_upload(task_, token, [this](const large::Manifest& manifest) {
+    large::seal_upload(task_, token, [this](const large::Manifest& manifest, const Bytes& declared_type) {
+      if (put_.content_type.empty()) put_.content_type = declared_type;
       if (manifest.bytes > task_.gateway().inline_bytes_max) return store(&manifest);
       large::download(task_, {manifest, 0, manifest.bytes}, [this](Bytes&& value) {
         put_.value = std::move(value);
@@ -105,9 +106,10 @@ Then<const UploadToken&> report_progress(Task& task) {
   };
 }
 
-void write_at(Task& task, const UploadToken& token, std::uint64_t offset) {
-  large::find_progress(task, token, [&task, offset](const UploadToken& end) {
-    if (offset <= end.bytes) return large::resume_upload(task, {end.upload, end.key, offset}, report_progress(task));
+void write_at(Task& task, const UploadToken& token, std::uint64_t offset, const large::Declared& declared) {
+  large::find_progress(task, token, [&task, offset, declared](const UploadToken& end) {
+    if (offset <= end.bytes)
+      return large::resume_upload(task, {end.upload, end.key, offset}, declared, report_progress(task));
     auto message = fmt::format("the upload has {0} bytes, and these begin at {1}: resume at {0}", end.bytes, offset);
     task.finish(Conflict{{ErrorCode::invalid, std::move(message)}, end.bytes});
   });
@@ -158,13 +160,13 @@ struct Start {
 
   void operator()(op::UploadBegin& begin) const {
     task.set_body({});
-    large::begin_upload(task, begin.key, report_progress(task));
+    large::begin_upload(task, begin.key, begin.declared, report_progress(task));
   }
 
   void operator()(op::UploadWrite& piece) const {
     if (!streamed) task.set_body(std::move(piece.value));
-    if (piece.offset) return write_at(task, piece.token, *piece.offset);
-    large::resume_upload(task, piece.token, report_progress(task));
+    if (piece.offset) return write_at(task, piece.token, *piece.offset, piece.declared);
+    large::resume_upload(task, piece.token, piece.declared, report_progress(task));
   }
 
   void operator()(op::UploadCommit& commit) const {

@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "gateway/large/entry.hpp"
 #include "gateway/large/envelope.hpp"
 #include "gateway/large/upload_token.hpp"
 #include "gateway/precondition.hpp"
@@ -81,6 +82,7 @@ struct Read {
 /// Progress.
 struct UploadBegin {
   ring::Key key;
+  large::Declared declared{};
 };
 
 /// Progress or Conflict.
@@ -88,6 +90,7 @@ struct UploadWrite {
   large::UploadToken token;
   Bytes value{};
   std::optional<std::uint64_t> offset{};  ///< replaces the token's offset; checked against the stored chunks
+  large::Declared declared{};
 };
 
 /// Progress.

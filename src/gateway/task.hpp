@@ -49,6 +49,7 @@ class Task {
   /// Supplies the whole value of an operation that is not streamed.
   void set_body(Bytes body);
   Bytes take_body(std::size_t bytes_max);
+  BytesView peek_body(std::size_t bytes_max) const { return BytesView(body_).substr(body_taken_, bytes_max); }
   std::size_t body_bytes() const { return body_.size() - body_taken_; }
   bool body_ended() const { return body_ended_; }
 

@@ -16,6 +16,19 @@ namespace {
 /// A value up to this size is submitted in one piece.
 constexpr std::size_t unstreamed_bytes_max = 64 * 1024;
 
+/// Many libraries send an empty JSON object where they have no body. It may have this size, with white space.
+constexpr std::size_t empty_body_bytes_max = 16;
+
+bool is_empty_body(Bytes body) {
+  std::erase_if(body, [](char byte) { return BytesView(" \t\r\n").contains(byte); });
+  return body.empty() || body == "{}" || body == "null";
+}
+
+Response unwanted_body(const Request& request, const Endpoint& endpoint) {
+  return error_response({ErrorCode::invalid, fmt::format("{} {} takes no body: send the request without one",
+                                                         request.verb, endpoint.route->path)});
+}
+
 Response conflict_response(const Conflict& conflict) {
   if (!conflict.offset) return error_response(412, conflict.error);
   return error_response(409, conflict.error).with("Starling-Offset", std::to_string(*conflict.offset));
@@ -85,9 +98,8 @@ void Session::on_head() {
 void Session::on_body() {
   Request& request = parser_.request();
   const std::uint64_t size = std::max<std::uint64_t>(request.length, request.body.size());
-  if (now_.body == Codec::Body::none && size > 0)
-    return respond(error_response({ErrorCode::invalid, fmt::format("{} {} takes no body: send the request without one",
-                                                                   request.verb, now_.endpoint.route->path)}));
+  if (now_.body == Codec::Body::none && size > empty_body_bytes_max)
+    return respond(unwanted_body(request, now_.endpoint));
   if (now_.body == Codec::Body::document && size > value_bytes_max)
     return respond(error_response(
         413, {ErrorCode::invalid, fmt::format("the body has more than {} bytes: split the request", value_bytes_max)}));
@@ -104,6 +116,8 @@ void Session::on_whole() {
   now_.buffered = 0;
   if (now_.refusal) return respond(*std::move(now_.refusal));
   if (now_.streamed) return channel_.write({}, true);
+  if (now_.body == Codec::Body::none && !is_empty_body(std::exchange(parser_.request().body, {})))
+    return respond(unwanted_body(parser_.request(), now_.endpoint));
   Operation operation = std::move(now_.operation);
   if (now_.body != Codec::Body::none)
     if (auto decoded = now_.codec->decode_body(operation, std::exchange(parser_.request().body, {})); !decoded)

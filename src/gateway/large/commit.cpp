@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "gateway/large/chunks.hpp"
 
 namespace starling::gateway::large {
@@ -23,13 +25,27 @@ void write_entry(Task& task, const UploadId& upload, const Entry& entry, std::op
            [then](auto&&) { then(); });
 }
 
-void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest&>& then) {
+void update_entry(Task& task, const UploadId& upload, const Then<Entry&>& change, const Then<>& then) {
+  read_open_entry(task, upload, [&task, upload, change, then](Entry&& entry, Bytes&& context) {
+    const Entry before = entry;
+    change(entry);
+    entry == before ? then() : write_entry(task, upload, entry, std::move(context), then);
+  });
+}
+
+void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest&, const Bytes&>& then) {
   const Manifest manifest{token.upload, token.bytes, task.gateway().chunk_bytes};
   read_open_entry(task, token.upload, [&task, manifest, then](Entry&& entry, Bytes&& context) {
+    if (manifest.bytes < entry.declared.bytes) {
+      auto message = fmt::format("the upload has {0} of {1} bytes: resume at {0}, then commit", manifest.bytes,
+                                 entry.declared.bytes);
+      return task.finish(Conflict{{ErrorCode::invalid, std::move(message)}, manifest.bytes});
+    }
     entry.bytes = manifest.bytes;
     // An abort also writes the entry and then reads it, so at least one of the two sees the other.
     write_entry(task, manifest.upload, entry, std::move(context), [&task, manifest, then] {
-      read_open_entry(task, manifest.upload, [manifest, then](auto&&, auto&&) { then(manifest); });
+      read_open_entry(task, manifest.upload,
+                      [manifest, then](Entry&& sealed, auto&&) { then(manifest, sealed.declared.type); });
     });
   });
 }

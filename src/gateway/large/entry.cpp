@@ -9,15 +9,25 @@
 
 namespace starling::gateway::large {
 
+void Declared::merge(const Declared& later) {
+  bytes = std::max(bytes, later.bytes);
+  if (type.empty()) type = later.type;
+}
+
 Bytes encode(const Entry& entry) {
   Bytes out;
   wire::BytesSink sink(out);
   wire::Packer packer(sink);
-  packer.pack_array(entry.restoring ? 4 : 3);
+  const bool extended = entry.declared != Declared{} || entry.fingerprint != 0;
+  packer.pack_array(extended ? 7 : 3 + entry.restoring);
   wire::pack_bin(packer, entry.key.bytes);
   packer.pack(entry.bytes);
   packer.pack(entry.unused.unix_ms);
-  if (entry.restoring) packer.pack(true);
+  if (extended || entry.restoring) packer.pack(entry.restoring);
+  if (!extended) return out;
+  packer.pack(entry.declared.bytes);
+  wire::pack_bin(packer, entry.declared.type);
+  packer.pack(entry.fingerprint);
   return out;
 }
 
@@ -28,19 +38,24 @@ Result<Entry> decode_entry(BytesView bytes) {
   const std::uint64_t size = reader.natural();
   const std::uint64_t unused = reader.natural();
   const bool restoring = fields > 3 && reader.boolean();
+  Declared declared = fields > 5 ? Declared{reader.natural(), Bytes(reader.bytes())} : Declared{};
+  const std::uint64_t fingerprint = fields > 6 ? reader.natural() : 0;
   if (!reader.ok() || fields < 3 || !key) return fail(ErrorCode::malformed, "this is no entry of an upload");
-  return Entry{.key = *std::move(key), .bytes = size, .unused = {unused}, .restoring = restoring};
+  return Entry{*std::move(key), size, {unused}, restoring, std::move(declared), fingerprint};
 }
 
 Result<Entry> join_entries(const std::vector<Bytes>& siblings) {
   const auto rank = [](const Entry& one) { return std::tuple(one.unused == Entry::aborted, one.in_use(), one.unused); };
   Result<Entry> joined = fail(ErrorCode::not_found, "there is no entry");
+  Declared declared;
   for (const Bytes& sibling : siblings) {
     auto entry = decode_entry(sibling);
     if (!entry) return entry;
     const std::uint64_t bytes = std::max(entry->bytes, joined ? joined->bytes : 0);
+    declared.merge(entry->declared);
     if (!joined || rank(*entry) > rank(*joined)) joined = std::move(entry);
     joined->bytes = bytes;
+    joined->declared = declared;
   }
   return joined;
 }

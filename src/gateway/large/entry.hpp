@@ -8,6 +8,16 @@
 
 namespace starling::gateway::large {
 
+/// What a client has said about a value before its commit.
+struct Declared {
+  std::uint64_t bytes{};  ///< the least size that may be committed
+  Bytes type{};           ///< applies unless the commit names one
+
+  /// Keeps the larger size and the earlier type.
+  void merge(const Declared& later);
+  friend bool operator==(const Declared&, const Declared&) = default;
+};
+
 /// The record of an upload. It exists as long as the chunks do, so that the sweep can find them.
 struct Entry {
   /// As `unused`: the client has aborted the upload.
@@ -17,6 +27,8 @@ struct Entry {
   std::uint64_t bytes{};  ///< of the whole value, or stored before an abort; 0: the upload is open
   WallTime unused;        ///< when the sweep found the chunks unreferenced; 0: they may be in use
   bool restoring{};       ///< a restore is writing the chunks, and `unused` is the end of its lease
+  Declared declared{};
+  std::uint64_t fingerprint{};  ///< of request id and bytes, if one put with a request id sent them all
 
   bool leased(WallTime now) const { return restoring && unused > now; }
   bool in_use() const { return unused.unix_ms == 0; }

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -21,10 +24,21 @@ std::uint64_t request_id_of(const ring::Key& key, BytesView value) {
   return std::max<std::uint64_t>(1, hash64(fmt::format("{:x}/{:x}", hash64(key.bytes), hash64(value))));
 }
 
+/// Returns a value of the chunk that the write with this id did not store, or null.
+const Bytes* other_value(const ring::Key& key, const port::GetReply& read, std::uint64_t id) {
+  const auto other =
+      std::ranges::find_if(read.values, [&](const Bytes& value) { return request_id_of(key, value) != id; });
+  return other == read.values.end() ? nullptr : &*other;
+}
+
 class Upload final : public Task::State {
  public:
-  Upload(Task& task, UploadToken token, Then<const UploadToken&> then)
-      : task_(task), token_(std::move(token)), writer_(task.gateway().uploads, token_.upload), then_(std::move(then)) {}
+  Upload(Task& task, UploadToken token, Declared declared, Then<const UploadToken&> then)
+      : task_(task),
+        token_(std::move(token)),
+        declared_(std::move(declared)),
+        writer_(task.gateway().uploads, token_.upload),
+        then_(std::move(then)) {}
 
   /// Writes the index, then the entry, then chunks, so that the sweep finds whatever an interruption leaves.
   void begin() {
@@ -33,11 +47,16 @@ class Upload final : public Task::State {
       Uploads uploads = join_index(read.values);
       uploads.insert(token_.upload);
       task_.put(Purpose::upload_record, {.key = index, .value = encode(uploads), .context = read.context},
-                [this](auto&&) { write_entry(task_, token_.upload, {.key = token_.key}, {}, [this] { on_open(); }); });
+                [this](auto&&) {
+                  write_entry(task_, token_.upload, {.key = token_.key, .declared = std::exchange(declared_, {})}, {},
+                              [this] { on_open(); });
+                });
     });
   }
 
   void resume() {
+    resumed_ = true;
+    fingerprint_ = 0;
     if (writer_.skip_check()) return advance();
     read_open_entry(task_, token_.upload, [this](auto&&, auto&&) { on_open(); });
   }
@@ -49,33 +68,116 @@ class Upload final : public Task::State {
   }
 
   void advance() {
+    if (checking_) return;
+    if (refused_) return fail_when_idle();
     const std::size_t size = task_.gateway().chunk_bytes;
     const std::size_t window = task_.gateway().budget.tight() ? 1 : writer_.window();
     // The window starts at the oldest unacknowledged chunk: find_end() relies on that.
     while (in_flight_.empty() || token_.bytes / size - *in_flight_.begin() < window) {
       if (task_.body_bytes() < size && !task_.body_ended()) return task_.await_body(size, [this] { advance(); });
       if (task_.body_bytes() == 0) break;
-      write_chunk(token_.bytes / size, task_.take_body(size));
+      if (resumed_) return check_chunk(token_.bytes / size);
+      write_chunk(token_.bytes / size);
     }
-    if (in_flight_.empty()) then_(token_);
+    if (!in_flight_.empty()) return;
+    checking_ = true;
+    record_declared([this] { finish(); });
   }
 
-  void write_chunk(std::uint64_t number, Bytes value) {
-    in_flight_.insert(number);
-    token_.bytes += value.size();
-    port::PutRequest put{.key = key_of_chunk(token_.upload, number), .value = std::move(value), .w = task_.options().w};
-    put.request_id = request_id_of(put.key, put.value);
-    task_.put(Purpose::chunk, std::move(put), [this, number](port::PutReply&& written) {
-      written.siblings > 1 ? compare_siblings(number) : on_stored(number);
+  /// Waits for the chunks in flight, because each may have to be retracted.
+  void fail_when_idle() {
+    if (!in_flight_.empty()) return;
+    task_.fail({ErrorCode::invalid, fmt::format("other bytes were sent before at {}: begin a new upload",
+                                                *refused_ * task_.gateway().chunk_bytes)});
+  }
+
+  /// Writes the next chunk unless it has other bytes. Checks run in order, so nothing is written past a refused chunk.
+  void check_chunk(std::uint64_t number) {
+    checking_ = true;
+    task_.get(Purpose::chunk, key_of_chunk(token_.upload, number), {}, [this, number](port::GetReply&& read) {
+      const auto next = [this, number] {
+        checking_ = false;
+        if (!refused_) write_chunk(number);
+        advance();
+      };
+      const BytesView chunk = task_.peek_body(task_.gateway().chunk_bytes);
+      if (std::ranges::any_of(read.values, [&](const Bytes& stored) { return stored != chunk; })) refused_ = number;
+      read.values.empty() && !refused_ ? record_declared(next) : next();
     });
   }
 
-  /// Reads the chunk back. Retries of the same bytes may have left siblings too, but a read shows those as one.
-  void compare_siblings(std::uint64_t number) {
-    task_.get(Purpose::chunk, key_of_chunk(token_.upload, number), {}, [this, number](port::GetReply&& read) {
-      if (read.values.size() <= 1) return on_stored(number);
-      task_.fail({ErrorCode::invalid, fmt::format("other bytes were sent before at {}: begin a new upload",
-                                                  number * task_.gateway().chunk_bytes)});
+  /// Runs only once the piece has matched the stored chunks, so that a refused piece declares nothing.
+  void record_declared(const Then<>& then) {
+    if (declared_ == Declared{}) return then();
+    update_entry(
+        task_, token_.upload, [this](Entry& entry) { entry.declared.merge(std::exchange(declared_, {})); }, then);
+  }
+
+  void write_chunk(std::uint64_t number) {
+    port::PutRequest put{.key = key_of_chunk(token_.upload, number),
+                         .value = task_.take_body(task_.gateway().chunk_bytes),
+                         .w = task_.options().w};
+    in_flight_.insert(number);
+    token_.bytes += put.value.size();
+    if (fingerprint_ != 0) fingerprint_ = hash64(fmt::format("{:x}/{:x}", fingerprint_, hash64(put.value)));
+    const std::uint64_t id = put.request_id = request_id_of(put.key, put.value);
+    task_.put(Purpose::chunk, std::move(put), [this, number, id](port::PutReply&& written) {
+      written.siblings > 1 ? retract_if_raced(number, id) : on_stored(number);
+    });
+  }
+
+  /// Yields to a concurrent piece with other bytes, which may have been acknowledged and committed.
+  void retract_if_raced(std::uint64_t number, std::uint64_t id) {
+    const ring::Key key = key_of_chunk(token_.upload, number);
+    task_.get(Purpose::chunk, key, {}, [this, key, number, id](port::GetReply&& read) {
+      const Bytes* other = other_value(key, read, id);
+      if (other == nullptr) return on_stored(number);
+      refused_ = number;
+      task_.put(Purpose::chunk, {.key = key, .value = *other, .context = read.context},
+                [this, number, kept = request_id_of(key, *other)](auto&&) { close_unless_kept(number, kept); });
+    });
+  }
+
+  /// Forbids the commit if two pieces have yielded to each other.
+  void close_unless_kept(std::uint64_t number, std::uint64_t kept) {
+    const ring::Key key = key_of_chunk(token_.upload, number);
+    task_.get(Purpose::chunk, key, {}, [this, key, number, kept](port::GetReply&& read) {
+      if (other_value(key, read, kept) == nullptr) return on_stored(number);
+      const auto close = [](Entry& entry) {
+        if (entry.bytes == 0) entry.unused = Entry::aborted;
+      };
+      update_entry(task_, token_.upload, close, [this, number] { on_stored(number); });
+    });
+  }
+
+  /// Looks for an earlier attempt of the request: replicas recognise a retry only if it has the same manifest.
+  void finish() {
+    if (fingerprint_ == 0 || token_.bytes <= task_.gateway().inline_bytes_max) return then_(token_);
+    const auto record = [this](Entry& entry) {
+      entry.fingerprint = fingerprint_;
+      entry.bytes = token_.bytes;  // lets the sweep delete the chunks of a retry
+    };
+    update_entry(task_, token_.upload, record, [this] {
+      task_.send(Purpose::client, port::GetRequest{token_.key, {}, task_.options().timeout},
+                 [this](port::ClientReply&& reply) {
+                   std::vector<UploadId> candidates;
+                   if (const auto* read = std::get_if<port::GetReply>(&reply))
+                     for (const Bytes& value : read->values)
+                       if (const auto manifest = manifest_in(value); manifest && manifest->bytes == token_.bytes)
+                         candidates.push_back(manifest->upload);
+                   find_attempt(std::move(candidates));
+                 });
+    });
+  }
+
+  void find_attempt(std::vector<UploadId> candidates) {
+    if (candidates.empty()) return then_(token_);
+    const UploadId id = candidates.back();
+    candidates.pop_back();
+    task_.get(Purpose::upload_record, key_of_entry(id), {}, [this, id, candidates](port::GetReply&& read) {
+      const auto entry = join_entries(read.values);
+      if (!entry || !entry->in_use() || entry->fingerprint != fingerprint_) return find_attempt(candidates);
+      then_({id, token_.key, token_.bytes});
     });
   }
 
@@ -91,29 +193,34 @@ class Upload final : public Task::State {
 
   Task& task_;
   UploadToken token_;  ///< at the end of the chunks sent
+  Declared declared_;  ///< not recorded yet
   ActiveUploads::Writer writer_;
   Then<const UploadToken&> then_;
   std::set<std::uint64_t> in_flight_;
+  std::uint64_t fingerprint_ = task_.options().request_id;
+  std::optional<std::uint64_t> refused_;  ///< a chunk that has other bytes
+  bool resumed_ = false;                  ///< other requests may have written chunks
+  bool checking_ = false;                 ///< no further chunk may start
 };
 
 }  // namespace
 
-void begin_upload(Task& task, const ring::Key& key, Then<const UploadToken&> then) {
+void begin_upload(Task& task, const ring::Key& key, const Declared& declared, Then<const UploadToken&> then) {
   const Gateway& gateway = task.gateway();
   if (const std::string older = gateway.older_member(envelopes_since); !older.empty())
     return task.fail(
         {ErrorCode::unsupported,
          fmt::format("node {} runs a release that does not support values of more than 8 MiB: upgrade it first",
                      older)});
-  task.make<Upload>(UploadToken{{gateway.wall_time(), gateway.random()}, key, 0}, std::move(then)).begin();
+  task.make<Upload>(UploadToken{{gateway.wall_time(), gateway.random()}, key, 0}, declared, std::move(then)).begin();
 }
 
-void resume_upload(Task& task, const UploadToken& token, Then<const UploadToken&> then) {
+void resume_upload(Task& task, const UploadToken& token, const Declared& declared, Then<const UploadToken&> then) {
   if (token.bytes % task.gateway().chunk_bytes != 0)
     return task.fail({ErrorCode::invalid,
                       fmt::format("this upload ended with its {} bytes: only after a multiple of {} can more follow",
                                   token.bytes, task.gateway().piece_bytes())});
-  task.make<Upload>(token, std::move(then)).resume();
+  task.make<Upload>(token, declared, std::move(then)).resume();
 }
 
 }  // namespace starling::gateway::large

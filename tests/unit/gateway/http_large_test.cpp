@@ -48,6 +48,11 @@ struct Server {
   std::string put(std::string_view path, std::string_view body, std::string_view fields = {}) {
     return ask(request("PUT " + std::string(path), fields, body));
   }
+  /// Returns the path of a new upload of the key k.
+  std::string begin(std::string_view fields = {}, std::string_view body = {}) {
+    const std::string url = field_of(ask(request("POST /v1/uploads?key=k", fields, body)), "Location");
+    return url.substr(url.find("/v1/"));
+  }
   std::string get(std::string_view path, std::string_view fields = {}) {
     return ask(request("GET " + std::string(path), fields));
   }
@@ -248,4 +253,59 @@ TEST_CASE("an upload that was given up takes no more") {
   CHECK(status_of(server.put(path, "text")) == 404);
   CHECK(status_of(server.ask(request("POST " + path))) == 404);
   CHECK(status_of(server.put("/v1/uploads/AAAA", "text")) == 400);
+}
+
+TEST_CASE("an upload is not committed before its declared size has arrived") {
+  Server server;
+  const std::string path = server.begin();
+  CHECK(status_of(server.put(path, "ab", "Content-Range: bytes 0-1/1048578\r\n")) == 400);
+  CHECK(status_of(server.put(path, film.substr(0, 1048576), "Content-Range: bytes 0-1048575/1048578\r\n")) == 200);
+  const std::string early = server.ask(request("POST " + path));
+  CHECK(status_of(early) == 409);
+  CHECK(field_of(early, "Starling-Offset") == "1048576");
+  CHECK(status_of(server.put(path, Bytes(2'000'000, 'z'))) == 400);
+  CHECK(status_of(server.put(path, "ab", "Content-Range: bytes 1048576-1048577/1048578\r\n")) == 200);
+  CHECK(status_of(server.ask(request("POST " + path))) == 200);
+  CHECK(body_of(server.get("/v1/kv/k")) == film.substr(0, 1048576) + "ab");
+
+  const std::string interrupted = server.begin();
+  server.ask(request("PUT " + interrupted, "", film).substr(0, 1'000'000));
+  CHECK(status_of(server.ask(request("POST " + interrupted))) == 409);
+}
+
+TEST_CASE("any request of an upload may name the content type") {
+  for (const int typed : {0, 1, 2}) {
+    const auto fields = [&](int step) { return step == typed ? "Content-Type: video/mp4\r\n" : ""; };
+    Server server;
+    const std::string path = server.begin(fields(0));
+    server.put(path, "film", fields(1));
+    server.ask(request("POST " + path, fields(2)));
+    CHECK(field_of(server.get("/v1/kv/k"), "Content-Type") == "video/mp4");
+  }
+}
+
+TEST_CASE("an empty JSON object counts as no body") {
+  Server server;
+  const std::string path = server.begin("Content-Type: application/json\r\n", "{}");
+  CHECK(status_of(server.ask(request("POST " + path, "", R"({"w":1})"))) == 400);
+  CHECK(status_of(server.ask(request("POST " + path, "", "{ }\n"))) == 200);
+  CHECK(field_of(server.get("/v1/kv/k"), "Content-Type") == "text/plain; charset=utf-8");
+  CHECK(status_of(server.ask(request("DELETE /v1/kv/k", "", "{}"))) == 200);
+}
+
+TEST_CASE("a large put writes the same manifest again only for the same request id and bytes") {
+  Server server;
+  Bytes last;
+  server.node.trouble = [&](const port::ClientRequest& asked) -> std::optional<Error> {
+    if (const auto* put = std::get_if<port::PutRequest>(&asked)) last = put->value;
+    return std::nullopt;
+  };
+  const auto manifest_of = [&](const std::string& id, const Bytes& value) {
+    CHECK(status_of(server.put("/v1/kv/k?request_id=" + id, value)) == 200);
+    return last;
+  };
+  const Bytes first = manifest_of("57", film);
+  CHECK(manifest_of("57", film) == first);
+  CHECK(manifest_of("57", "other" + film.substr(5)) != first);
+  CHECK(manifest_of("58", film) != first);
 }

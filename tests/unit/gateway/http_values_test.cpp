@@ -185,8 +185,32 @@ TEST_CASE("a value is wrapped only for a client that prefers JSON, and never wit
   CHECK(status_of(client.answer_with(port::GetReply{{"a", "b"}, "c"})) == 409);
 }
 
-TEST_CASE("a weak ETag satisfies If-None-Match but not If-Match") {
+TEST_CASE("an ETag that a proxy has weakened still matches") {
   const std::string weak = "W/" + field_of(read_answer({{"a"}, "c"}), "ETag") + "\r\n";
   CHECK(status_of(read_answer({{"a"}, "c"}, "If-None-Match: \"x\", " + weak)) == 304);
-  CHECK(status_of(read_answer({{"a"}, "c"}, "If-Match: " + weak)) == 412);
+  CHECK(status_of(read_answer({{"a"}, "c"}, "If-Match: " + weak)) == 200);
+  CHECK(status_of(read_answer({{"b"}, "c"}, "If-Match: " + weak)) == 412);
+}
+
+TEST_CASE("a page of a list keeps its bucket and content types as the body of a batch") {
+  const Bytes typed = gateway::large::wrap({Bytes("[]"), "application/json"});
+  HttpClient lister;
+  lister.send(request("GET /v1/kv?bucket=z"));
+  const std::string page(body_of(lister.answer_with(port::ScanReply{{{"k", {typed}, "c"}}, ""})));
+  const auto write_of = [&](std::string_view line) {
+    HttpClient client;
+    client.send(request(line, "", page));
+    return client.newest<port::PutRequest>();
+  };
+  CHECK(write_of("POST /v1/batch/delete").key.bucket() == "z");
+  CHECK(write_of("POST /v1/batch/delete?bucket=y").key.bucket() == "y");
+  CHECK(write_of("POST /v1/batch/put").value == typed);
+}
+
+TEST_CASE("Content-Encoding means nothing without a body") {
+  CHECK(status_of(read_answer({{"a"}, "c"}, "Content-Encoding: gzip\r\n")) == 200);
+}
+
+TEST_CASE("a parameter of /fetch is refused with the address that takes it") {
+  CHECK(has(HttpClient().send(request("POST /fetch?bucket=z", "", "[]")), "/v1/batch/get"));
 }

@@ -52,8 +52,11 @@ TEST_CASE("uploads together have 8 chunks in flight, or one each, however fast t
     std::size_t in_flight = 0;
     for (ChannelClient& client : clients) {
       CHECK(client.channel.wants_body());
-      while (client.channel.wants_body()) client.channel.write(Bytes(tiny, 'x'), false);
-      in_flight += client.poll().size();
+      while (client.channel.wants_body()) {
+        client.channel.write(Bytes(tiny, 'x'), false);
+        for (const Asked& check : client.poll()) client.channel.reply(check.id, port::GetReply{});
+        in_flight += client.poll().size();
+      }
     }
     CHECK(in_flight == std::max<std::size_t>(count, 8));
   }
@@ -104,6 +107,55 @@ TEST_CASE("other bytes at the same offset are refused, the same bytes are not") 
   for (int twice = 0; twice < 2; ++twice) CHECK(store.append(token, noise(2 * tiny)));
   CHECK(store.append(token, noise(tiny)).error() ==
         Error{ErrorCode::invalid, "other bytes were sent before at 0: begin a new upload"});
+}
+
+TEST_CASE("a refused piece changes nothing, before or after the commit") {
+  TinyStore store;
+  const Bytes value = noise(40 * tiny);
+  const UploadToken part = store.upload(value.substr(0, tiny));
+  const auto send_other_bytes = [&] {
+    const auto writes = store.writes;
+    for (const std::size_t size : {std::size_t{2}, 8 * tiny})
+      CHECK(!store.append({part.upload, store.key, 0}, Bytes(size, 'z')));
+    CHECK(store.writes == writes);
+  };
+  send_other_bytes();
+  const UploadToken whole = store.append(part, value.substr(tiny)).value().token;
+  CHECK(store.commit(whole));
+  send_other_bytes();
+  CHECK(store.download(whole).value().bytes == value);
+}
+
+TEST_CASE("of two racing pieces the acknowledged one stays, in any order of their requests") {
+  for (unsigned order = 0; order < 256; ++order) {
+    TinyStore store;
+    const UploadToken token = store.upload("");
+    ChannelClient a(store.gateway, store);
+    ChannelClient b(store.gateway, store);
+    a.channel.submit({&method_named("kv.upload_write"), {}, op::UploadWrite{token, "a"}});
+    b.channel.submit({&method_named("kv.upload_write"), {}, op::UploadWrite{token, "b"}});
+    for (unsigned step = 0; step < 8; ++step) {
+      ChannelClient& client = (order >> step & 1) != 0 ? a : b;
+      for (const Asked& one : client.poll()) client.channel.reply(one.id, store.answer(one.request));
+    }
+    a.serve();
+    b.serve();
+    const bool a_won = std::holds_alternative<Progress>(a.outcome.value());
+    CHECK(a_won != std::holds_alternative<Progress>(b.outcome.value()));
+    CHECK(store.download({token.upload, store.key, 1}).value().bytes == (a_won ? "a" : "b"));
+  }
+}
+
+TEST_CASE("an upload whose racing pieces leave a chunk ambiguous cannot be committed") {
+  TinyStore store;
+  const UploadToken token = store.upload("");
+  store.trouble = [&](const port::ClientRequest& asked) -> std::optional<Error> {
+    if (const auto* put = std::get_if<port::PutRequest>(&asked); put != nullptr && put->value.size() == 1)
+      store.keys[put->key.bytes].push_back({put->value == "a" ? "b" : "a", ++store.writes});
+    return std::nullopt;
+  };
+  CHECK(store.append(token, "a").error().code == ErrorCode::invalid);
+  CHECK(store.commit({token.upload, store.key, 1}).error().code == ErrorCode::not_found);
 }
 
 TEST_CASE("a chunk is reported gone only after all replicas were asked") {

@@ -103,13 +103,15 @@ TEST_CASE("no route that changes something ignores a parameter, a header or a bo
     if (sample.method->permission != Permission::write && sample.method->permission != Permission::admin) continue;
     std::vector<Bytes> changed{inserted(sample.bytes, " HTTP/", "dry_run=true")};
     for (const std::string header :
-         {"Content-Encoding: gzip", "Content-Range: bytes 1-2/3", "If-Match: \"other\"",
-          "If-Match:", "If-None-Match: * ", "If-None-Match: \"a\"\r\nIF-NONE-MATCH: *", "If-None-Match: unquoted",
-          "Range: bytes=0-1", "Expect: more", "Starling-Context: ?",
-          "If-Unmodified-Since: Sat, 29 Oct 1994 19:43:31 GMT", "Sec-Fetch-Site: none",
+         {"Content-Range: bytes 1-2/3", "If-Match: \"other\"", "If-Match:", "If-None-Match: * ",
+          "If-None-Match: \"a\"\r\nIF-NONE-MATCH: *", "If-None-Match: unquoted", "Range: bytes=0-1", "Expect: more",
+          "Starling-Context: ?", "If-Unmodified-Since: Sat, 29 Oct 1994 19:43:31 GMT", "Sec-Fetch-Site: none",
           "Sec-Fetch-Site: same-origin\r\nSec-Purpose: prefetch", "Origin: http://other.example"})
       changed.push_back(inserted(sample.bytes, "Content-Length", header + "\r\n"));
-    if (sample.bytes.ends_with("\r\n\r\n")) changed.push_back(inserted(sample.bytes, "\r\n\r\n", "1") + "x");
+    if (sample.bytes.ends_with("\r\n\r\n"))
+      changed.push_back(inserted(sample.bytes, "\r\n\r\n", "1") + "x");
+    else
+      changed.push_back(inserted(sample.bytes, "Content-Length", "Content-Encoding: gzip\r\n"));
     for (const Bytes& bytes : changed) {
       CAPTURE(bytes);
       CHECK(store.exchange(sample.via, bytes).starts_with("HTTP/1.1 4"));

@@ -62,6 +62,8 @@ class BatchCodec final : public Codec {
     auto batch = read_batch_items(body);
     if (!batch) return std::unexpected(batch.error());
     lines_ = wants_lines(request_, batch->are_lines);
+    const auto& query = endpoint_.target.query;
+    bucket_ = query.contains("bucket") ? query.at("bucket") : batch->bucket.value_or("");
     for (BatchItem& item : batch->items)
       if (const auto added = add_item(std::get<op::Batch>(operation.action), item); !added)
         return fail(ErrorCode::invalid, fmt::format("{}: {}", item.place, added.error().message));
@@ -102,9 +104,8 @@ class BatchCodec final : public Codec {
   };
 
   Result<> add_item(op::Batch& batch, BatchItem& item) {
-    const auto& [method, route, target] = endpoint_;
-    const auto key = ring::Key::make(
-        item.bucket.value_or(target.query.contains("bucket") ? target.query.at("bucket") : ""), item.key);
+    const Method* method = endpoint_.method;
+    const auto key = ring::Key::make(item.bucket.value_or(bucket_), item.key);
     if (!key) return std::unexpected(key.error());
     if (method->name == "kv.mget")
       batch.items.emplace_back(op::Get{*key});
@@ -132,6 +133,7 @@ class BatchCodec final : public Codec {
     return {};
   }
 
+  Bytes bucket_;  ///< of items that name none
   bool lines_ = false;
   std::size_t context_bytes_ = 0;
   std::vector<Item> items_;

@@ -10,14 +10,17 @@
 #include "gateway/http/routing/handles.hpp"
 #include "gateway/http/routing/origin.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "gateway/large/chunks.hpp"
 
 namespace starling::gateway::http {
 
 namespace {
 
-/// Returns the offset of the body: 100 for "Content-Range: bytes 100-199/200", as `curl -C 100 -T FILE` sends it.
-Result<std::uint64_t> offset_of_body(const Request& request) {
-  if (!request.has("content-range")) return 0;
+/// Reads offset and total size from "Content-Range: bytes 100-199/200", as `curl -C 100 -T FILE` sends it.
+Result<> read_range(const Request& request, op::UploadWrite& piece) {
+  piece.offset = 0;
+  piece.declared.bytes = request.length;
+  if (!request.has("content-range")) return {};
   std::string_view range = request.field("content-range");
   if (lower(range).starts_with("bytes ")) take_until(range, ' ');
   const auto first = read_natural(take_until(range, '-'));
@@ -27,7 +30,14 @@ Result<std::uint64_t> offset_of_body(const Request& request) {
   if (request.has("content-length") && *last - *first + 1 != request.length)
     return fail(ErrorCode::invalid,
                 fmt::format("Content-Range names {} bytes, but the body has {}", *last - *first + 1, request.length));
-  return *first;
+  piece.offset = *first;
+  piece.declared.bytes = read_natural(range).value_or(*last + 1);
+  if (*last + 1 < piece.declared.bytes && (*last + 1) % large::chunk_bytes != 0)
+    return fail(
+        ErrorCode::invalid,
+        fmt::format("no piece could follow one that ends after {} bytes: make each but the last a multiple of 1 MiB",
+                    *last + 1));
+  return {};
 }
 
 class UploadCodec final : public Codec {
@@ -35,11 +45,14 @@ class UploadCodec final : public Codec {
   using Codec::Codec;
 
   Result<Body> decode_head(Operation& operation) override {
+    // With a body, the JSON type describes that body: an empty object.
+    if (auto* begin = std::get_if<op::UploadBegin>(&operation.action))
+      if (!request_.has_body || !read_content_type(request_).starts_with("application/json"))
+        begin->declared.type = read_content_type(request_);
     auto* piece = std::get_if<op::UploadWrite>(&operation.action);
     if (piece == nullptr) return Body::none;
-    const auto offset = offset_of_body(request_);
-    if (!offset) return std::unexpected(offset.error());
-    piece->offset = *offset;
+    if (const auto read = read_range(request_, *piece); !read) return std::unexpected(read.error());
+    piece->declared.type = read_content_type(request_);
     return Body::value;
   }
 

@@ -51,9 +51,7 @@ class WriteCodec final : public Codec {
     }
     put.replace = endpoint_.route->smaller_store;
     if (put.replace || put.tombstone) return Body::none;
-    // curl -d and others send this type by default, whatever the body is.
-    if (!request_.field("content-type").starts_with("application/x-www-form-urlencoded"))
-      put.content_type = request_.field("content-type");
+    put.content_type = read_content_type(request_);
     return commit != nullptr ? Body::none : Body::value;
   }
 
@@ -83,7 +81,13 @@ class ListingCodec final : public Codec {
       if (!call.options.keys_only) add_read(one, item.values, item.context);
       items.push_back(std::move(one));
     }
-    return json_response(200, {{"items", std::move(items)}, {"after", to_base64(page.cursor)}});
+    Json json = Json::object();
+    if (const auto& query = endpoint_.target.query; query.contains("bucket"))
+      json["bucket"] = json_of_bytes(query.at("bucket"));
+    json["items"] = Json::array();
+    json["after"] = to_base64(page.cursor);
+    json["items"] = std::move(items);  // last: adding a member copies the others
+    return json_response(200, json);
   }
 };
 

@@ -95,8 +95,8 @@ std::unexpected<Error> too_many(std::string_view what) {
   return fail(ErrorCode::invalid, fmt::format("a batch has at most {} {}", batch_items_max, what));
 }
 
-Result<BatchItems> read_document(const Json& array) {
-  BatchItems batch;
+Result<BatchItems> read_document(const Json& array, std::optional<Bytes> bucket = {}) {
+  BatchItems batch{.items = {}, .bucket = std::move(bucket)};
   if (!array.is_array()) return fail(ErrorCode::invalid, "the \"items\" are no array");
   if (array.size() > batch_items_max) return too_many("items");
   for (const Json& json : array) {
@@ -135,7 +135,10 @@ Result<BatchItems> read_batch_items(BytesView body) {
   const auto whole = JsonReader().read(body, "the body");
   if (whole && whole->is_array()) return read_document(*whole);
   if (whole && whole->is_object() && whole->contains("items")) {
-    if (whole->size() == 1 + whole->count("after")) return read_document((*whole)["items"]);
+    const auto bucket =
+        whole->contains("after") && whole->contains("bucket") ? bytes_of_json((*whole)["bucket"]) : std::nullopt;
+    if (whole->size() == 1 + whole->count("after") + bucket.has_value())
+      return read_document((*whole)["items"], bucket);
     return fail(ErrorCode::invalid, "the body has members other than \"items\": options go in the address");
   }
   if (body.substr(begin).starts_with('[')) return std::unexpected(whole.error());

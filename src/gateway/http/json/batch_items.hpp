@@ -15,14 +15,15 @@ struct BatchItem {
   std::string place;            ///< "line 7": for messages
   std::optional<Bytes> bucket;  ///< none: that of the whole batch
   Bytes key;
-  std::vector<Bytes> values;     ///< several are siblings
+  std::vector<Bytes> values;         ///< several are siblings
   std::vector<Bytes> content_types;  ///< one for each value
-  std::optional<Bytes> context;  ///< what the writer has seen
+  std::optional<Bytes> context;      ///< what the writer has seen
 };
 
 struct BatchItems {
   bool are_lines{};  ///< rather than one JSON document
   std::vector<BatchItem> items;
+  std::optional<Bytes> bucket{};  ///< of a page of a list
 };
 
 /// Decodes all items, or fails with the position of the first invalid one.

@@ -99,6 +99,8 @@ void pack_json(wire::Packer& packer, const Json& json) {
 void add_read(Json& object, const std::vector<Bytes>& stored, BytesView context) {
   object["values"] = Json::array();
   object["context"] = to_base64(context);  // first: adding a member copies the others
+  if (std::ranges::any_of(stored, [](const Bytes& value) { return !large::type_in(value).empty(); }))
+    for (const Bytes& value : stored) object["content_types"].push_back(json_of_bytes(large::type_in(value)));
   for (const Bytes& value : stored) object["values"].push_back(json_of_stored(value));
 }
 

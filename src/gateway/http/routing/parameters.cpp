@@ -112,8 +112,11 @@ Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView te
   const auto spelling = std::ranges::find(spellings, name, &Spelling::name);
   if (spelling == spellings.end() || !in_query(*spelling, *endpoint.method, *endpoint.route)) {
     const auto known = query_parameters(*endpoint.method, *endpoint.route);
-    const std::string advice = known.empty() ? "this address takes no parameters; those of a POST go in its JSON body"
-                                             : fmt::format("use {}", fmt::join(known, ", "));
+    std::string advice =
+        known.empty() ? "this address takes no parameters" : fmt::format("use {}", fmt::join(known, ", "));
+    if (endpoint.route->format == Format::json) advice += "; those of a POST go in its JSON body";
+    if (endpoint.route->format == Format::pairs)
+      advice += "; for buckets and options use /v1/batch/get, /v1/batch/put or /v1/kv";
     return fail(ErrorCode::invalid, fmt::format("there is no parameter {} here: {}", gateway::quoted(name), advice));
   }
   wire::pack_str(packer, spelling->option);

@@ -59,7 +59,7 @@ std::optional<Response> check_headers(const Request& request, const Endpoint& en
     return !request.field(name).empty() && lower(request.field(name)) != usual;
   };
   if (differs("expect", "100-continue")) return refuse(417, "the only Expect that is supported is 100-continue");
-  if (differs("content-encoding", "identity"))
+  if (request.has_body && differs("content-encoding", "identity"))
     return refuse(415,
                   "Content-Encoding is not supported: send the body unencoded, or omit the header to store it as it is")
         .with("Accept-Encoding", "identity");

@@ -49,16 +49,23 @@ double weight_of(const Accepted& accepted, std::string_view type) {
   return 0;
 }
 
+std::string_view read_content_type(const Request& request) {
+  const std::string_view type = request.field("content-type");
+  // curl -d and others send this type by default, whatever the body is.
+  return type.starts_with("application/x-www-form-urlencoded") ? std::string_view() : type;
+}
+
 Precondition read_precondition(const Request& request) {
-  const auto tags_of = [&](std::string_view name, bool weak) {
+  // A compressing proxy marks our tags as weak, but they still identify the stored values.
+  const auto tags_of = [&](std::string_view name) {
     std::vector<std::string> tags;
     for (std::string_view rest = request.field(name); !rest.empty();)
       if (const auto tag = trimmed(take_until(rest, ',')); !tag.empty())
-        tags.emplace_back(tag.substr(weak && tag.starts_with("W/") ? 2 : 0));
+        tags.emplace_back(tag.substr(tag.starts_with("W/") ? 2 : 0));
     return tags;
   };
-  Precondition precondition{.none_match = tags_of("if-none-match", true)};
-  if (request.has("if-match")) precondition.match = tags_of("if-match", false);
+  Precondition precondition{.none_match = tags_of("if-none-match")};
+  if (request.has("if-match")) precondition.match = tags_of("if-match");
   return precondition;
 }
 

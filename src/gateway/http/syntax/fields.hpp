@@ -26,5 +26,7 @@ double weight_of(const Accepted& accepted, std::string_view type);
 
 /// Parses If-Match, which compares strongly, and If-None-Match, which compares weakly (RFC 9110 §13.1).
 Precondition read_precondition(const Request& request);
+/// Returns the type to store with a value; empty for none.
+std::string_view read_content_type(const Request& request);
 
 }  // namespace starling::gateway::http
