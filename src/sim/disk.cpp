@@ -20,7 +20,7 @@ constexpr Duration idle_after = 1s;
 Result<storage::BootRecord> Disk::boot() {
   auto record = open();
   if (!record && record.error().code == ErrorCode::storage_failed && directory_->salvage()) record = open();
-  if (record && std::exchange(check_at_start_, false)) may_be_damaged_ = false;
+  if (record) check_at_start_ = false;
   return record;
 }
 

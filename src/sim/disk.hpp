@@ -74,8 +74,9 @@ class Disk {
   void turn_bit(std::uint64_t choice) { directory_->turn_bit(choice); }
   vfs::FileSystem* files() { return directory_->files(); }
   void damage(const std::string& file, std::uint64_t offset, vfs::Damage damage);
-  /// Returns whether the files may have damage that no full check has found yet.
+  /// Returns whether the files may have damage that no scrub has found yet.
   bool may_be_damaged() const { return may_be_damaged_; }
+  void on_scrubbed() { may_be_damaged_ = false; }
   /// Makes the next start read all files, as it does after a storage failure.
   void check_at_start() { check_at_start_ = true; }
   /// Nothing is read or written for so long from now on, whatever was said before; 0: it goes on.

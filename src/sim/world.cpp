@@ -105,7 +105,8 @@ void World::scrub(HostIndex index) {
   damaged.kill();
   damaged.disk().check_at_start();
   damaged.start();
-  if (damaged.disk().ailment() != Ailment::none || (damaged.up() && damaged.id() == before)) return;
+  if (damaged.up() && damaged.id() == before) return damaged.disk().on_scrubbed();
+  if (damaged.disk().ailment() != Ailment::none) return;
   damaged.kill();
   damaged.disk().wipe();
   note({.host = index, .until = now(), .shows = now(), .silent = true});

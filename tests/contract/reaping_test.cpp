@@ -147,7 +147,11 @@ FOR_EACH_DISK("a merge that drops the last sibling leaves no row where nothing i
 
   build(store);
   const Bytes nothing = causal::encode(other.get("k"));
-  ask<Done>(store, MergePage{here, {}, causal::Seen{}});
+  // A verified replica waits until it has caught up; one that has adopted writes without their rows gives way.
+  CHECK_FALSE(ask<MergeAnswer>(store, Merge{here, named("k"), nothing}).changed);
+  causal::Seen adopted;
+  adopted.add({ActorId{77}, 1});
+  ask<Done>(store, MergePage{here, {}, adopted});
   CHECK(ask<MergeAnswer>(store, Merge{here, named("k"), nothing}).changed);
   CHECK(store.values("k").empty());
   CHECK(store.get("k").context.covers(deletion.dot));

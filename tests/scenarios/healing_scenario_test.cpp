@@ -67,6 +67,7 @@ TEST_CASE("a read at all repairs a replica that lost what it had, and leaves the
   Scene scene(34, 3, many_keys, EngineKind::log, node);
   const DirectoryCopy empty = scene.world.host(2).disk().copy();
   for (std::size_t key = 0; key < key_count; ++key) scene.put(0, key, Op::Strength::all);
+  scene.forget_acknowledgements(0);
   scene.world.host(2).kill();
   scene.world.host(2).disk().restore(empty);
   scene.world.host(2).start();

@@ -165,7 +165,7 @@ TEST_CASE("beside small requests an upload keeps its pace, and is whole although
 
 TEST_CASE("a value is there whole or not at all when the node that commits it is killed") {
   int there = 0;
-  for (std::size_t moment = 0; moment < 3; ++moment) {
+  for (std::size_t moment = 0; moment < 4; ++moment) {
     Scene scene(32 + moment, 3);
     Viewer viewer{scene.world};
     const Bytes bytes = film(moment);
@@ -182,7 +182,7 @@ TEST_CASE("a value is there whole or not at all when the node that commits it is
       ++there;
       CHECK(viewer.read(read.values[0]) == bytes);
     }
-    CHECK((committed.has_value() || moment < 3));
+    CHECK((committed.has_value() || moment < 4));
     // The client repeats it elsewhere: one value, whole.
     REQUIRE(viewer.commit(token));
     const auto read = viewer.get();

@@ -51,6 +51,7 @@ TEST_CASE("a replica that has missed writes of which no hint is left gets them t
   Scene scene(51, 3, many_keys, EngineKind::log, quick());
   const DirectoryCopy empty = scene.world.host(2).disk().copy();
   put_all(scene, 0, Op::Strength::all);
+  scene.forget_acknowledgements(0);
   lose(scene, 2, empty);
   scene.world.host(2).start();
   REQUIRE(scene.all_well(20s));

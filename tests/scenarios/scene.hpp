@@ -45,6 +45,13 @@ struct Scene {
     return world.run_until([&] { return world.all_ready() && world.all_see_all(); }, within);
   }
 
+  /// Restarts a node, which forgets what others have acknowledged to it and so cannot expose their rollback.
+  void forget_acknowledgements(HostIndex host) {
+    world.host(host).kill();
+    world.host(host).start();
+    REQUIRE(all_well(20s));
+  }
+
   /// All nodes are started anew with this setting.
   void send_before_sync() {
     for (HostIndex host = 0; host < world.hosts(); ++host) {

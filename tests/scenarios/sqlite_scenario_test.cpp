@@ -71,7 +71,7 @@ TEST_CASE("a node whose disk fails stops in words, comes back when it works, and
       ill.start();
       REQUIRE(scene.all_well(30s));
       CHECK(scene.get(1, 0).values.contains(before));
-      scene.check_replicas(1);
+      scene.check_replicas(20);
     }
   }
 }

@@ -162,7 +162,7 @@ TEST_CASE("a partition above 16 bits is malformed") {
 
 TEST_CASE("a list that claims four thousand million items takes no memory") {
   Bytes bytes;
-  encode(ActorCheckReply{.request = {}, .error = {}, .ahead = {}}, bytes);
+  encode(ActorCheck{.request = {}, .claims = {}}, bytes);
   REQUIRE(bytes.back() == '\x90');
   bytes.pop_back();
   CHECK(!decode_message(bytes + Bytes("\xdd\xff\xff\xff\xff", 5)).has_value());
