@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "causal/context_token.hpp"
+#include "causal/retry.hpp"
 
 namespace starling::coordinator {
 
@@ -13,7 +14,14 @@ Progress InformedWrite::decide(Read::Outcome outcome, Step& step) {
     return Progress::finished;
   }
   const causal::Object& current = **outcome;
-  causal::VersionVector replaced = current.context;
+  // A retried delete that finds its own tombstone replicates it again, and leaves the values written since.
+  const auto is_first_attempt = [this](const causal::Sibling& stored) {
+    return stored.tombstone && stored.request != 0 &&
+           causal::client_id_hash(stored) == causal::client_id_hash({.request = write_.client_request});
+  };
+  const bool is_retry = !saved_ && write_.client_request != 0 && current.live() &&
+                        std::ranges::any_of(current.siblings, is_first_attempt);
+  causal::VersionVector replaced = is_retry ? causal::VersionVector() : current.context;
   // Covering the saved dots keeps a later join of the same state from adding each value a second time.
   if (saved_)
     for (const causal::Dot dot : saved_->dots) replaced.advance(dot);

@@ -47,6 +47,15 @@ TEST_CASE_FIXTURE(ConstantIdClient, "retries: the attempt at a frozen node does 
   check_everywhere(expected);
 }
 
+TEST_CASE_FIXTURE(ConstantIdClient, "retries: a repeated delete without a context leaves a value written since") {
+  const port::PutRequest deleting{.key = session_key, .tombstone = true, .request_id = 2};
+  write(0, writing("old"));
+  write(0, deleting);
+  write(0, writing("new"));
+  write(1, deleting);
+  check_everywhere({"new"});
+}
+
 TEST_CASE_FIXTURE(ConstantIdClient, "retries: a reused id loses no write") {
   for (const char* value : {"on", "off", "on", "on"}) {
     write(0, writing(value, read().context));
