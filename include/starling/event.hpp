@@ -12,9 +12,9 @@ struct Event {
     connected,       ///< to `node`
     disconnected,    ///< from `node`, or it could not be reached; `what` says why
     repeated,        ///< a call failed at `node` and is retried; `what` is the reason
-    ring_changed,    ///< `what` is the exception's message
+    ring_changed,    ///< `what` names the new epoch
     ended,           ///< a call ended, after `attempts` and `took`; `what` is its error, empty on success
-    callback_threw,  ///< `what`
+    callback_threw,  ///< `what` is the exception's message
   };
   Kind kind{};
   std::string_view node{};    ///< host:port

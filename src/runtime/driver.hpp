@@ -9,6 +9,7 @@
 #include "node/node.hpp"
 #include "runtime/disk/disk_thread.hpp"
 #include "runtime/housekeeping.hpp"
+#include "runtime/memory_limit.hpp"
 #include "runtime/metrics/usage_monitor.hpp"
 #include "runtime/net/clients.hpp"
 #include "runtime/net/datagrams.hpp"
@@ -82,7 +83,8 @@ class Driver final : public EventSink {
   Random random_;
   gateway::Gateway gateway_{.wall_time = wall_time,
                             .random = [this] { return random_.next(); },
-                            .older_member = [this](wire::Version version) { return node_.older_member(version); }};
+                            .older_member = [this](wire::Version version) { return node_.older_member(version); },
+                            .budget = {.limit = std::min(gateway::Budget{}.limit, memory_max() / 8 * 3)}};
   UsageMonitor usage_;
   Histogram lateness_{bounds_of_times()};  ///< of ticks
   Instant next_tick_;

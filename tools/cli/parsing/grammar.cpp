@@ -162,6 +162,7 @@ constexpr const char* footer = R"(
 Values go to standard output, messages to standard error. Exit codes:
   0 ok            1 error         2 usage         3 not found
   4 siblings      5 no quorum     6 timed out     7 denied
+A write that ends with 5 or 6 may be in doubt; its message says so.
 
 Examples:
   kvcli put greeting hello
