@@ -258,7 +258,11 @@ Link* Links::dial(const Address& to, wire::Version newest) {
 
 void Links::dial(Peer& peer, wire::Version newest) {
   peer.awaited = false;
-  peer.dialled = dial(peer.address, newest);
+  // If another node has taken over the address, each dial would replace the working link to that node.
+  const bool is_taken = peer.address == ours_.peer || std::ranges::any_of(peers_, [&](const Peer& other) {
+                          return &other != &peer && other.link != nullptr && other.link->theirs().peer == peer.address;
+                        });
+  peer.dialled = is_taken ? nullptr : dial(peer.address, newest);
   if (peer.dialled == nullptr) dial_failed(peer, false);
 }
 

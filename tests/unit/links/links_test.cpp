@@ -230,6 +230,15 @@ TEST_CASE_FIXTURE(Node, "a node and the address where it listens are dialled onc
   CHECK(count<port::PeerConnected>() == 1);
 }
 
+TEST_CASE_FIXTURE(Node, "a node is not dialled at an address where another node is connected") {
+  send_hello(connect(theirs), 6);
+  links.introduce(NodeId{7}, theirs);
+  links.send(NodeId{7}, wire::StreamPing{1});
+  pass(500ms);
+  CHECK(made.size() == 1);
+  CHECK(links.up() == 1);
+}
+
 TEST_CASE_FIXTURE(Node, "a network that loses packets is a problem, though the node is connected") {
   send_hello(connect(theirs), 6);
   made[0].packets = {.sent = 100, .again = 1};
