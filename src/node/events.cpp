@@ -93,6 +93,8 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
 }
 
 void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>&& answer) const {
+  const bool met_damaged_row = !answer && answer.error().code == ErrorCode::unavailable;
+  if (met_damaged_row) cluster.repair.survey_now(cluster.view(now), out);
   if (const auto* merged = answer ? std::get_if<storage::MergeAnswer>(&*answer) : nullptr) {
     if (ticket.room != port::Room::replica) cluster.replica.show_to_others(*answer, cluster.ring(), out);
     if (merged->row_restored) out.notice(port::NoticeKind::row_restored);

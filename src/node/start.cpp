@@ -79,7 +79,9 @@ void return_to_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
   boot.generation = rooms.membership.self().generation;
   if (verdict != Verdict::unheard) rooms.membership.trust_ourselves();
   // The actors of an incomplete directory were already put in doubt when it was opened.
-  if (in_doubt && boot.whole)
+  // Without other replicas nothing would expose a lost end of the log, whose dots a backup or a client may hold.
+  const bool unconfirmable = boot.unclean_stop && cluster.ring().preference_list({0}).size() == 1;
+  if ((in_doubt && boot.whole) || unconfirmable)
     out.store(rooms.tickets.next(), storage::DoubtActors{cluster.ring().partitions_of(boot.node)});
   if (boot.elsewhere) out.store(rooms.tickets.next(), storage::SaveRecord{storage::moved_record, {}});
   find_place(rooms, cluster, now, out);

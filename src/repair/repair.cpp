@@ -105,9 +105,14 @@ void Repair::repair_now(const std::vector<PartitionId>& partitions, const View& 
   go_on(now);
 }
 
+void Repair::survey_now(const View& view, port::Outbox& out) {
+  if (!surveying_) surveying_ = step(view, out).store(storage::Survey{view.ring.partitions_of(self_)});
+}
+
 void Repair::on_order(const std::vector<PartitionId>& partitions, const View& view, port::Outbox& out) {
   for (const NodeId peer : view.ring.neighbours_of(self_))
     if (is_concerned(peer, partitions, view.ring)) looks_.twice(peer);
+  survey_now(view, out);
   repair_now(partitions, view, out);
 }
 

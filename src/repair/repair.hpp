@@ -79,6 +79,8 @@ class Repair {
   /// The same for an operator, and once more a little later. The kvcli of release 0.1.0 overlooks a comparison that
   /// follows its order sooner than the nodes answer its questions, and would wait for the next one.
   void on_order(const std::vector<PartitionId>& partitions, const View& view, port::Outbox& out);
+  /// Checks now, and not within the interval, for damaged rows and for tombstones to reap.
+  void survey_now(const View& view, port::Outbox& out);
   /// Partitions in which damaged rows were met. Told once.
   std::vector<PartitionId> take_damaged();
   /// These have lost something: with whom we had caught up does not count any more, and what is under way is given up.

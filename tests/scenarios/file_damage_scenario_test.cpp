@@ -143,3 +143,32 @@ TEST_CASE("a salvaged single node serves what it has, and says that keys may be 
   REQUIRE(status.problems.size() == 1);
   CHECK(status.problems.front().what.contains("may be missing"));
 }
+
+TEST_CASE("a single node notices a truncated log after a pause, and reuses no dot after a crash") {
+  for (const bool pauses : {true, false}) {
+    Scene scene(404, 1, {.keys = 1});
+    Host& host = scene.world.host(0);
+    scene.put(0, 0);
+    scene.world.run_for(5s);
+    scene.put(0, 0);
+    if (pauses) scene.world.run_for(2s);
+    host.kill();
+    vfs::FileSystem& files = *host.disk().files();
+    const std::string segment = "segment-0000000001";
+    host.disk().damage(segment, files.file(files.names().at(segment)).written_at(), vfs::Damage::truncated);
+    host.start();
+    REQUIRE(scene.all_well(20s));
+    if (pauses) CHECK(host.noticed(port::NoticeKind::recovering) == 1);
+    scene.put(0, 0);
+    CHECK(scene.ledger.violations().empty());
+  }
+}
+
+TEST_CASE("a read that meets a damaged row starts its recovery at once") {
+  Scene scene(405, 1, {.keys = 1}, EngineKind::memory);
+  scene.put(0, 0);
+  scene.world.host(0).disk().turn_bit(0);
+  CHECK(scene.get(0, 0).outcome == Outcome::refused);
+  scene.world.run_for(1s);
+  CHECK(scene.get(0, 0).outcome == Outcome::done);
+}

@@ -67,7 +67,7 @@ struct LogEngine::State {
   LogEngineOptions options;
   Bytes entry;  ///< read last
   std::uint64_t commits{};
-  std::uint32_t manifest_segment{};  ///< the newest segment when the manifest was written; 0 after a record changed
+  log::Position manifest_end{};  ///< in the manifest; reset when a record changes
 
   /// Returns whether a saved index would leave at least half of the free space.
   bool has_space_for_index() const { return space.free_bytes() / 2 >= store->count_slots() * saved_slot_bytes; }
@@ -108,7 +108,7 @@ LogEngine::LogEngine(std::unique_ptr<State> state) : state_(std::move(state)) {}
 LogEngine::~LogEngine() {
   rollback();
   log::Store& store = *state_->store;
-  (void)update_manifest();
+  (void)update_manifest(Pace::idle);
   if (state_->space.is_full()) return;
   const auto save_all = [&] {
     for (bool more = true; more; more = store.saves_index())
@@ -257,7 +257,7 @@ Result<std::vector<Engine::Record>> LogEngine::load_records() {
 
 Result<> LogEngine::save_record(const std::string& name, BytesView bytes) {
   const ring::Key key{.bytes = name, .token = Token{hash64(name)}};
-  state_->manifest_segment = 0;
+  state_->manifest_end = {};
   if (!bytes.empty()) return state_->put(records, key, bytes);
   const auto erased = state_->store->erase(records, key);
   return erased ? Result<>{} : std::unexpected(erased.error());
@@ -275,7 +275,7 @@ Result<> LogEngine::maintain(Pace pace) {
   auto kept = state_->space.is_full() ? store.give_up_saving() : Result<>{};
   if (kept) kept = state_->space.maintain(pace);
   if (kept) kept = pace == Pace::idle ? store.sync() : store.log().prepare_memory();
-  if (kept) kept = update_manifest();
+  if (kept) kept = update_manifest(has_chores() ? Pace::busy : pace);
   if (!kept) return kept;
   if (state_->space.is_full()) return store.saves_index() ? Result<>{} : store.remove_stale_index();
   if (store.saves_index()) {
@@ -288,10 +288,13 @@ Result<> LogEngine::maintain(Pace pace) {
   return store.unsaved_bytes() > worth_it ? store.save_index(slots_at_once) : Result<>{};
 }
 
-/// Rewrites the manifest after a record has changed or a segment was added. On a full disk it waits.
-Result<> LogEngine::update_manifest() {
-  const std::uint32_t newest = state_->store->log().newest();
-  if (state_->space.is_full() || std::exchange(state_->manifest_segment, newest) == newest) return {};
+/// Rewrites the manifest after a record has changed, a segment was added, or writes have paused. On a full disk it
+/// waits.
+Result<> LogEngine::update_manifest(Pace pace) {
+  const log::Position end = state_->store->log().next().begin();
+  const bool is_due = pace == Pace::idle ? end != state_->manifest_end : end.segment != state_->manifest_end.segment;
+  if (!is_due || state_->space.is_full()) return {};
+  state_->manifest_end = end;
   auto current = load_records();
   if (!current) return std::unexpected(std::move(current.error()));
   std::erase_if(*current, [](const Record& record) { return record.first == clean_stop_record; });

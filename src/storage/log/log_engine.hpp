@@ -63,7 +63,7 @@ class LogEngine final : public Engine {
  private:
   struct State;
   explicit LogEngine(std::unique_ptr<State> state);
-  Result<> update_manifest();
+  Result<> update_manifest(Pace pace);
 
   std::unique_ptr<State> state_;
 };
