@@ -17,10 +17,7 @@ Bytes record(const storage::BootRecord& boot, const char* name) {
 }
 
 std::string unreadable(const char* what, const std::string& why) {
-  return fmt::format(
-      "the {} in the data directory cannot be read ({}): restore the directory from a copy, or empty it "
-      "and let this node come back as a new member",
-      what, why);
+  return fmt::format("the {} in the data directory cannot be read ({}). {}", what, why, start_over_advice);
 }
 
 }  // namespace

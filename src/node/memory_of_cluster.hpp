@@ -14,6 +14,11 @@ namespace starling::node {
 /// There once this node was removed by force.
 inline constexpr const char* fence_record_name = "fenced";
 
+/// The remedy for a data directory that cannot be used.
+inline constexpr const char* start_over_advice =
+    "To give this directory up, run 'kvcli cluster remove NAME' for this node at another member, move the directory "
+    "aside, and start the node: it joins as a new member. Without other members, use 'kvcli restore' after that start";
+
 /// What a data directory remembers of the cluster. Both are there or neither is.
 struct MemoryOfCluster {
   std::optional<topology::ClusterRecord> cluster;

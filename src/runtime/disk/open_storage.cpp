@@ -12,6 +12,7 @@
 #include "base/hash.hpp"
 #include "node/fork.hpp"
 #include "node/lone_cluster.hpp"
+#include "node/memory_of_cluster.hpp"
 #include "runtime/disk/directory_access.hpp"
 #include "runtime/disk/storage_location.hpp"
 #include "storage/boot.hpp"
@@ -114,16 +115,26 @@ Result<storage::Salvage> salvage_log_of(const Settings& settings, const storage:
 }
 
 /// Returns the message for damage that could not be salvaged, with the remedy.
-Error salvage_failure(const Error& damage, const Error& failure, const Settings& settings) {
+Error salvage_failure(const Error& damage, const Error& failure) {
   if (failure.code == ErrorCode::disk_full)
     return {failure.code, fmt::format("{}, and the disk lacks the free space to salvage it ({}). Free some space or "
                                       "enlarge the disk, then start the node again",
                                       damage.message, failure.message)};
   const std::string cause = failure.message == damage.message ? "" : ": " + failure.message;
   return {damage.code,
-          fmt::format("{}. Salvage failed{}. If the disk is sound and other replicas have the data, move {} aside, start "
-                      "the node, and run 'kvcli cluster replace OLD NEW' with the ids from 'kvcli cluster members'",
-                      damage.message, cause, settings.node.data_dir.native())};
+          fmt::format("{}. Salvage failed{}. Check the disk. {}", damage.message, cause, node::start_over_advice)};
+}
+
+/// Refuses a directory whose SQLite file has vanished, which would otherwise start as a new, empty node.
+Result<> check_database_present(const std::filesystem::path& directory) {
+  const std::filesystem::path file = directory / storage::SqliteOptions{}.file;
+  std::error_code missing;
+  const bool has_data = std::filesystem::file_size(file, missing) != 0 && !missing;
+  if (has_data || std::filesystem::exists(directory / log_directory, missing) ||
+      !std::filesystem::exists(file.native() + "-reserve", missing))
+    return {};
+  return fail(ErrorCode::storage_failed,
+              fmt::format("{} is missing or empty. Put it back if you can. {}", file.native(), node::start_over_advice));
 }
 
 /// Opens the engine with `open`. If that meets damage, salvages and opens it again. `remains`: the damaged files.
@@ -135,7 +146,7 @@ Result<OpenStorage> open_or_salvage(const Settings& settings, Random& random, co
     const Error damage = opened.error();
     const auto saved = salvage();
     if (!saved && saved.error().code == ErrorCode::invalid) return opened;
-    if (!saved) return std::unexpected(salvage_failure(damage, saved.error(), settings));
+    if (!saved) return std::unexpected(salvage_failure(damage, saved.error()));
     opened = begin_life(open(), settings, random);
     if (opened)
       opened->boot.damage.push_back(
@@ -153,6 +164,7 @@ Result<OpenStorage> open_storage(const Settings& settings, Random& random) {
     return begin_life(std::make_unique<storage::MemoryEngine>(), settings, random);
   if (auto allowed = check_rights(settings.node.data_dir); !allowed) return std::unexpected(std::move(allowed.error()));
   if (auto single = check_single_engine(settings.node.data_dir); !single) return std::unexpected(single.error());
+  if (auto present = check_database_present(settings.node.data_dir); !present) return std::unexpected(present.error());
   if (engine_of(settings) == EngineKind::log) {
     const storage::LogEngineOptions options = log_options(settings, random.next());
     return open_or_salvage(

@@ -235,7 +235,7 @@ Error Database::error(int code) const {
                                               file)};
     case SQLITE_CORRUPT:
       return {ErrorCode::storage_failed,
-              fmt::format("{} is damaged: move the data directory away and let the node join as a new one", file)};
+              fmt::format("{} is damaged", file)};
     case SQLITE_FULL:
       return {ErrorCode::disk_full,
               fmt::format("{} cannot grow: writes are refused until there is space on the disk", file)};

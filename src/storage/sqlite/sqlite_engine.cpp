@@ -173,8 +173,7 @@ Result<> SqliteEngine::check() {
   if (!verdict) return std::unexpected(std::move(verdict.error()));
   if (*verdict == "ok") return {};
   return fail(ErrorCode::storage_failed,
-              fmt::format("{} is damaged ({}): move the data directory away and let the node join as a new one",
-                          state_->database.path().native(), *verdict));
+              fmt::format("{} is damaged ({})", state_->database.path().native(), *verdict));
 }
 
 EngineStats SqliteEngine::stats() const {

@@ -165,3 +165,17 @@ TEST_CASE("a doubt that was without cause is gone with the next start") {
   REQUIRE(open_storage(settings, random));
   CHECK(files() == before);
 }
+
+TEST_CASE("a directory whose SQLite file was removed or emptied does not start as a new node") {
+  test::TempDirectory place;
+  Settings settings;
+  settings.node.data_dir = place.path();
+  settings.storage.engine = EngineKind::sqlite;
+  Random random{1};
+  REQUIRE(open_storage(settings, random));
+  SUBCASE("removed") { std::filesystem::remove(place.path() / "starling.db"); }
+  SUBCASE("emptied") { std::filesystem::resize_file(place.path() / "starling.db", 0); }
+  const auto opened = open_storage(settings, random);
+  REQUIRE_FALSE(opened);
+  CHECK(opened.error().message.contains("missing or empty"));
+}
