@@ -62,9 +62,9 @@ class BootIdCheck {
   NodeId self_;
   Address peer_;
   std::uint64_t question_;
-  Generation booted_;               ///< this boot's generation
+  Generation booted_;                      ///< this boot's generation
   std::optional<wire::BootId> announced_;  ///< the last id that this directory announced
-  Generation unknown_until_;        ///< generations up to this may be ours, from a release without boot ids
+  Generation unknown_until_;               ///< generations up to this may be ours, from a release without boot ids
   bool elsewhere_;
   port::Tickets& tickets_;
   port::Ticket timer_;
