@@ -26,10 +26,11 @@ void damage_directory(World& world, HostIndex index, vfs::Damage damage, Random 
   const auto& [name, size] = hits_live_rows ? sizes.back() : sizes[random.below(sizes.size())];
   const std::uint64_t latest = std::min(size, files->file(files->names().at(name)).written_at());
   const std::uint64_t offset = hits_live_rows ? latest - std::min(latest, random.below(1024)) : random.below(size);
+  // SQLite, or a log with two files gone, can lose the node's identity. The checker has to know that at once.
+  const bool may_lose_identity = is_sqlite || (host.disk().may_be_damaged() && !host.up());
   host.disk().damage(name, offset, damage);
   world.note({.host = index, .until = world.now(), .shows = world.now()});
-  // SQLite can lose the node's identity, which the checker has to know at once.
-  if (is_sqlite || (hits_live_rows && random.chance(1, 2))) world.scrub(index);
+  if (may_lose_identity || (hits_live_rows && random.chance(1, 2))) world.scrub(index);
 }
 
 Fault damage_fault(const Draw& draw, vfs::Damage damage, std::string_view what) {
