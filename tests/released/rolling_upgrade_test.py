@@ -128,8 +128,7 @@ class RollingUpgrade(two_releases.TwoReleases):
         for node in self.members:
             self.scan(node)
         self.half_way = self.kvcli(TODAY, self.members[0], "status")
-        versions = {self.kvcli(release, self.members[0], "--version") for release in (RELEASED, TODAY)}
-        self.assertEqual("An upgrade is half done" in self.half_way, len(versions) == 2, self.half_way)
+        self.assertIn("An upgrade is half done", self.half_way)
 
     def upgrade_and_go_back(self, size):
         self.begun = time.monotonic()

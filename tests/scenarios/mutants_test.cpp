@@ -22,12 +22,13 @@ constexpr std::uint64_t seeds = 500;
 /// moves where bugs show. For a bug that is not here it begins at 1.
 constexpr auto found_by = std::to_array<std::pair<Bug, std::uint64_t>>({
     {Bug::actor_reused, 16},           {Bug::digest_over_values, 108},      {Bug::tombstone_dropped, 387},
-    {Bug::batch_not_undone, 26},       {Bug::digest_outdated, 138},         {Bug::tombstone_counted, 5},
+    {Bug::batch_not_undone, 26},       {Bug::digest_outdated, 138},         {Bug::tombstone_counted, 7},
     {Bug::reaped_without_proof, 9},    {Bug::full_disk_not_started, 6},     {Bug::acknowledged_early, 91},
     {Bug::seen_joined_before_rows, 6}, {Bug::not_found_without_context, 9}, {Bug::read_by_one_fewer, 4},
-    {Bug::write_by_one_fewer, 18},     {Bug::mismatch_ignored, 4},          {Bug::forwarded_twice, 56},
+    {Bug::write_by_one_fewer, 18},     {Bug::mismatch_ignored, 4},          {Bug::forwarded_twice, 61},
     {Bug::doubt_called_refusal, 6},    {Bug::suspicion_not_refuted, 4},     {Bug::copy_not_noticed, 47},
     {Bug::dead_forgotten, 38},         {Bug::silent_link_kept, 172},        {Bug::generation_not_saved, 17},
+    {Bug::uncovered_row_current, 174},
 });
 
 std::uint64_t first_seed(Bug bug) {

@@ -52,6 +52,7 @@ std::vector<Violation> restart_between_writes() {
   HistoryScene scene(214, 3);
   const HostIndex writes_over = scene.owners[0], misses_it = scene.owners[1], restarts = scene.owners[2];
   scene.put(misses_it, 0, Op::Strength::all);
+  scene.forget_acknowledgements(misses_it);
   scene.part({misses_it});
   scene.get(writes_over, 0);
   scene.done(scene.clients.put(0, writes_over, 0, Op::Strength::majority, false));
