@@ -107,6 +107,7 @@ class BatchCodec final : public Codec {
     const Method* method = endpoint_.method;
     const auto key = ring::Key::make(item.bucket.value_or(bucket_), item.key);
     if (!key) return std::unexpected(key.error());
+    context_bytes_ += item.values.size() * item.context.value_or("").size();
     if (method->name == "kv.mget")
       batch.items.emplace_back(op::Get{*key});
     else if (method->name == "kv.mdelete")
@@ -115,7 +116,7 @@ class BatchCodec final : public Codec {
       return fail(ErrorCode::invalid, "there is no value");
     else if (batch.items.size() + item.values.size() > method->limits.items)
       return fail(ErrorCode::invalid, fmt::format("a batch has at most {} values", method->limits.items));
-    else if ((context_bytes_ += item.values.size() * item.context.value_or("").size()) > method->limits.bytes)
+    else if (context_bytes_ > method->limits.bytes)
       return fail(ErrorCode::invalid,
                   fmt::format("the contexts of all values have more than {} bytes", method->limits.bytes));
     else

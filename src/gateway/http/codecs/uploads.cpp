@@ -30,7 +30,7 @@ Result<> read_range(const Request& request, op::UploadWrite& piece) {
   if (request.has("content-length") && *last - *first + 1 != request.length)
     return fail(ErrorCode::invalid,
                 fmt::format("Content-Range names {} bytes, but the body has {}", *last - *first + 1, request.length));
-  piece.offset = *first;
+  piece.offset = first;
   piece.declared.bytes = read_natural(range).value_or(*last + 1);
   if (*last + 1 < piece.declared.bytes && (*last + 1) % large::chunk_bytes != 0)
     return fail(
