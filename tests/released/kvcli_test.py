@@ -33,7 +33,9 @@ class Kvcli(two_releases.TwoReleases):
         original.write_bytes(os.urandom(9 << 20))
         self.say("put", "large", "--file", original)
         self.say("backup", backup)
-        empty = self.lone_node("empty", release=nodes)
+        if nodes is RELEASED:  # they cannot protect restored chunks from the sweep, so the restore is refused
+            self.kvcli(TODAY, self.lone_node("older", release=RELEASED), "restore", backup, code=1)
+        empty = self.lone_node("empty", release=TODAY)
         self.kvcli(TODAY, empty, "restore", backup)
         self.kvcli(RELEASED, empty, "get", "large", "-o", copy)
         self.assertTrue(copy.read_bytes() == original.read_bytes())
