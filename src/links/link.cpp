@@ -190,7 +190,7 @@ void Link::on_hello_frame(BytesView body) {
   up_ = true;
   up_since_ = driver_.now();
   // In version 1, membership answers pings, and only once the node has a cluster.
-  if (version_ > 1) keepalive_.on_answer();
+  if (version_ > 1 || theirs().cluster) keepalive_.on_answer();
   owner_.on_up(*this);
 }
 

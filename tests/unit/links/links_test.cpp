@@ -239,6 +239,18 @@ TEST_CASE_FIXTURE(Node, "a node is not dialled at an address where another node 
   CHECK(links.up() == 1);
 }
 
+TEST_CASE_FIXTURE(Node, "a version 1 member whose link is silent from the start is given up") {
+  links.join(ClusterId{9});
+  Bytes frame;
+  const std::size_t at = wire::begin_frame(frame);
+  frame += wire::encode(wire::Hello{.newest = 1, .cluster = {9}, .node = {6}, .generation = {1}, .peer = theirs});
+  wire::finish_frame(frame, at);
+  connect(theirs).link->on_bytes(frame);
+  REQUIRE(links.up() == 1);
+  pass(5s);
+  CHECK(links.up() == 0);
+}
+
 TEST_CASE_FIXTURE(Node, "a network that loses packets is a problem, though the node is connected") {
   send_hello(connect(theirs), 6);
   made[0].packets = {.sent = 100, .again = 1};
