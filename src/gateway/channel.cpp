@@ -168,9 +168,10 @@ void Channel::release(std::size_t bytes) {
   gateway_.budget.used -= bytes;
 }
 
+/// Counts gathered results twice, because they are copied into one response when their batch ends.
 void Channel::account() {
   const auto [input, gathered, unread] = receiver_.buffers();
-  gateway_.budget.used -= std::exchange(buffered_, input + gathered + unread);
+  gateway_.budget.used -= std::exchange(buffered_, input + 2 * gathered + unread);
   gateway_.budget.used += buffered_;
 }
 
@@ -184,11 +185,13 @@ Result<> Channel::admit(std::size_t bytes) const {
 }
 
 Result<> Channel::admit_output(std::size_t bytes) const {
-  if (buffered_ <= limits_.output_bytes_max) return admit(bytes);
+  const auto [input, gathered, unread] = receiver_.buffers();
+  const std::size_t buffered = input + gathered + unread;
+  if (buffered <= limits_.output_bytes_max) return admit(bytes);
   return fail(ErrorCode::overloaded,
               fmt::format("{} bytes of answers on this connection are unread, or wait for the rest of their batch, and "
                           "{} are the limit: read them, or ask for fewer keys",
-                          buffered_, limits_.output_bytes_max));
+                          buffered, limits_.output_bytes_max));
 }
 
 /// Replaces values that do not fit with an error. The reply to a write has no payload, so it is always delivered.

@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import http.client
+import os
 import pathlib
 import re
 import unittest
@@ -23,6 +24,7 @@ class BoundedMemory(harness.SystemTest):
 
     def test_batches_and_many_readers_of_the_largest_value(self) -> None:
         self.address = f"127.0.0.1:{next(harness.PORTS)}"
+        os.environ["MALLOC_CONF"] = "dirty_decay_ms:0"  # as docs/sizing.md advises under such a limit
         node = self.lone_node(listen__http=self.address, storage__cache="64MiB")
         process = pathlib.Path(f"/proc/{node.process.pid}")
         if re.search(rb"__[at]san_init", (process / "exe").read_bytes()):
