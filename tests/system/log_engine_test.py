@@ -21,7 +21,7 @@ class LogEngine(harness.SystemTest):
         self.kill_and_stop(nodes)
 
     def test_a_killed_node_that_sends_before_its_syncs_keeps_its_contexts_short(self):
-        node = self.lone_node(storage__engine="log", storage__send_before_sync="true")
+        node, _ = self.cluster(2, storage__engine="log", storage__send_before_sync="true")  # a peer confirms its actors
         lengths = set()
         for _ in range(3):
             with node.connect() as client:
