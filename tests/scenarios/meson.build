@@ -11,3 +11,6 @@ test('mutants', executable('mutants', 'mutants_test.cpp', histories, dependencie
 
 test('damaged files', executable('damaged_files', 'file_damage_scenario_test.cpp', dependencies: [sim, test_main]),
   suite: 'scenarios', timeout: 600)
+
+# The saved index points into a missing segment for the number of the oldest one.
+test('a missing segment is no crash', kvsim, args: ['--seed', '41268'], suite: 'scenarios', timeout: 300)

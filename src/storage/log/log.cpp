@@ -224,6 +224,9 @@ Result<> Log::read(const Place& place, Bytes& to) {
     to = known;
     return {};
   }
+  // Compactor::resume() reads an entry before it has checked that all segments are there.
+  if (!segments_.contains(place.segment))
+    return fail(ErrorCode::storage_failed, fmt::format("{} is missing", name_of(segment_prefix, place.segment)));
   const Place piece = place.size < large_bytes ? cache_.on_missed(place.segment, end_of(place.segment)) : Place{};
   if (piece)
     if (auto loaded = load_into_cache(piece); !loaded) return loaded;
