@@ -170,7 +170,9 @@ std::optional<HostIndex> Conditions::host_of(NodeId node) const {
   std::optional<HostIndex> found;
   for (HostIndex host = 0; host < world_.hosts(); ++host) {
     if (world_.host(host).id() != node) continue;
-    if (found && world_.in_service(*found) && world_.in_service(host)) return std::nullopt;
+    // A retired host that has run beside its clone disturbs the links just as one in service does.
+    const auto competes = [this](HostIndex one) { return world_.in_service(one) || world_.host(one).up(); };
+    if (found && competes(*found) && competes(host)) return std::nullopt;
     if (!found || world_.in_service(host)) found = host;
   }
   return found;
