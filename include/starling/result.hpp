@@ -46,6 +46,7 @@ enum class ErrorCode {
   disk_full,          ///< the node refuses writes until there is room; reads go on
   storage_failed,     ///< the node's disk failed it
   connection_lost,    ///< no node could be reached, or the client was closed
+  unauthenticated,    ///< the login is missing or not valid, or the node is not trusted
 };
 
 /// The protocol's word for a code: "NOT_FOUND".

@@ -27,6 +27,7 @@ enum class ErrorCode {
   disk_full = 14,          ///< writes are refused until there is room; reads go on
   storage_failed = 15,     ///< an I/O error or corruption; the engine is poisoned
   connection_lost = 16,    ///< the other side is gone
+  unauthenticated = 17,    ///< no valid login; for clients only, never sent between nodes
 };
 
 /// The protocol's word for a code: "NOT_FOUND".

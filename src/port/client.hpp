@@ -15,6 +15,7 @@
 #include "causal/dot.hpp"
 #include "port/backup.hpp"
 #include "port/metric.hpp"
+#include "port/policy.hpp"
 #include "port/repair.hpp"
 #include "port/topology.hpp"
 #include "ring/key.hpp"
@@ -65,7 +66,8 @@ struct InitRequest {
 
 using ClientRequest = std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest,
                                    InfoRequest, StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest,
-                                   ChangeRequest, BackupScanRequest, BackupGetRequest, RestoreRequest, RewindRequest>;
+                                   ChangeRequest, BackupScanRequest, BackupGetRequest, RestoreRequest, RewindRequest,
+                                   PolicyRequest, UsersRequest>;
 
 /// One thing that was done for a request, for those who wonder why it is slow.
 struct TraceStep {
@@ -165,6 +167,6 @@ struct Failure {
 
 using ClientReply =
     std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply, StatsReply, InitReply,
-                 RepairStatusReply, RepairNowReply, ChangeReply, BackupReply, Failure>;
+                 RepairStatusReply, RepairNowReply, ChangeReply, BackupReply, PolicyReply, UsersReply, Failure>;
 
 }  // namespace starling::port

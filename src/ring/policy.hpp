@@ -1,0 +1,67 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/error.hpp"
+#include "base/hash.hpp"
+
+namespace starling::ring {
+
+inline constexpr std::size_t users_max = 1000;
+inline constexpr std::size_t user_name_bytes_max = 64;
+
+/// The permissions of a user. Write includes read, and admin includes everything.
+struct Grants {
+  std::set<Bytes> read{};  ///< buckets
+  std::set<Bytes> write{};
+  bool read_all{};  ///< every bucket, also future ones
+  bool write_all{};
+  bool monitor{};
+  bool backup{};
+  bool admin{};
+  friend bool operator==(const Grants&, const Grants&) = default;
+};
+
+struct User {
+  std::string name;
+  TokenHash token{};
+  std::optional<TokenHash> previous_token{};  ///< still valid, while the user's clients switch to `token`
+  Grants grants{};
+  friend bool operator==(const User&, const User&) = default;
+};
+
+/// Cluster-wide settings. They are part of the ring, so the members agree on them and every node stores them.
+struct Policy {
+  /// Set by `cluster upgrade finish`, and never unset. Until then the policy is empty, and older releases can decode
+  /// the ring.
+  bool upgrade_finished{};
+  /// Signs contexts, upload tokens and read handles. Drawn from the system's generator with the first user.
+  std::optional<Secret> secret{};
+  std::vector<User> users{};  ///< sorted by name
+
+  /// Returns null if there is no such user.
+  const User* find(std::string_view name) const;
+  friend bool operator==(const Policy&, const Policy&) = default;
+};
+
+/// One change of a policy. Repeating a change that has taken effect succeeds and changes nothing.
+struct PolicyChange {
+  enum class Kind : std::uint8_t { finish_upgrade, add, grant, revoke, rotate, remove };
+  Kind kind{};
+  /// add: all fields. grant, revoke: `name` and `grants`. rotate: `name` and `token`. remove: `name`.
+  User user{};
+  bool keep_old{};  ///< rotate: the present token becomes `previous_token`
+};
+
+/// Returns the changed policy. Fails with `not_found` for an unknown user, and with `invalid` for a bad name, a name or
+/// token that another user has, or a policy beyond its limits.
+Result<Policy> apply(Policy policy, const PolicyChange& change);
+
+}  // namespace starling::ring
