@@ -30,6 +30,7 @@ Speaker recognise(BytesView first_bytes) {
   if (std::ranges::find(http_beginnings, first) != http_beginnings.end()) return Speaker::http;
   if (first.starts_with(BytesView("\x94\x00", 2)) || first.starts_with("\x93\x02")) return Speaker::client;
   if (first.starts_with("\x94\x01")) return Speaker::client_port;
+  if (first.starts_with("\x16\x03") || first.starts_with("\x15\x03")) return Speaker::tls;
   const auto length = detail::load_big_endian<std::uint32_t>(first.data());
   if (length > 0 && length <= hello_frame_max) return Speaker::peer;
   return Speaker::unknown;
@@ -45,6 +46,9 @@ BytesView words_at_peer_port(Speaker speaker) {
              "listen.client";
     case Speaker::client_port:
       return "the other end is the port for clients of a Starling node; peers meet at the address of its listen.peer";
+    case Speaker::tls:
+      return "the other end speaks TLS and this node has no cluster key; set security.cluster_key to a copy of the "
+             "cluster's key file";
     case Speaker::peer:
     case Speaker::unknown: break;
   }
@@ -58,6 +62,9 @@ BytesView words_at_client_port(Speaker speaker) {
              "served at the address of listen.http";
     case Speaker::peer:
       return "this is the port for clients of a Starling node; peers meet at the address of listen.peer";
+    case Speaker::tls:
+      return "this Starling node has no cluster key and does not speak TLS; connect without a login, or set its "
+             "security.cluster_key";
     case Speaker::client:
     case Speaker::client_port:
     case Speaker::unknown: break;

@@ -14,17 +14,21 @@ enum class Speaker : std::uint8_t {
   client,       ///< a request or notification of MessagePack-RPC
   client_port,  ///< a response of MessagePack-RPC: a node's client port is at the other end
   peer,         ///< a frame of the peer protocol, small enough for a hello
+  tls,          ///< a handshake or alert record of TLS
 };
 inline constexpr std::size_t recognisable_bytes = 4;
 Speaker recognise(BytesView first_bytes);
 
 /// What is wrong with such a one at the peer port, or at the client port; empty where nothing is
-/// or nobody knows.
+/// or nobody knows. TLS reaches these functions only on a node without a cluster key.
 BytesView words_at_peer_port(Speaker speaker);
 BytesView words_at_client_port(Speaker speaker);
 
 /// The last bytes to write before such a connection is closed: an HTTP response for HTTP, else a
 /// MessagePack-RPC error, which a peer knows too.
 Bytes refusal(Speaker speaker, BytesView words);
+
+/// A fatal TLS alert (protocol_version). A secured node answers a plain peer with it, which recognise() reports as TLS.
+inline constexpr BytesView tls_required_alert{"\x15\x03\x03\x00\x02\x02\x46", 7};
 
 }  // namespace starling::wire

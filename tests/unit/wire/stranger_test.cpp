@@ -19,6 +19,8 @@ TEST_CASE("four bytes tell who speaks") {
   frame += encode(Hello{.cluster = {}, .node = NodeId{1}, .generation = {}, .peer = {}});
   finish_frame(frame, at);
   CHECK(recognise(frame) == Speaker::peer);
+  CHECK(recognise("\x16\x03\x01\x02") == Speaker::tls);
+  CHECK(recognise(tls_required_alert) == Speaker::tls);
   CHECK(recognise("SSH-2.0") == Speaker::unknown);
   CHECK(recognise("GET") == Speaker::unknown);
   CHECK(recognise("") == Speaker::unknown);
