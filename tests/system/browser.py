@@ -2,6 +2,7 @@
 
 import base64
 import fcntl
+import hashlib
 import itertools
 import json
 import os
@@ -15,7 +16,9 @@ CHROMIUM = shutil.which("chromium")
 class Browser:
     """One page. What it says on its console and which addresses it asks for is kept."""
 
-    def __init__(self, width=1200, height=900, dark=False):
+    def __init__(self, width=1200, height=900, dark=False, trusted_key=b""):
+        """`trusted_key`: a server's public key in DER, accepted without a certificate authority."""
+        self.pin = base64.b64encode(hashlib.sha256(trusted_key).digest()).decode()
         self.ids = itertools.count(1)
         self.console, self.asked = [], []
         self.profile = tempfile.mkdtemp(prefix="starling-browser.")
@@ -33,7 +36,7 @@ class Browser:
         process = subprocess.Popen(
             [CHROMIUM, "--headless=new", "--remote-debugging-pipe", "--no-first-run", "--disable-gpu",
              "--hide-scrollbars", "--disable-background-networking", "--disable-component-update",
-             "--disable-dev-shm-usage",
+             "--disable-dev-shm-usage", f"--ignore-certificate-errors-spki-list={self.pin}",
              f"--user-data-dir={self.profile}", *(["--no-sandbox"] if os.getuid() == 0 else [])],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, pass_fds=(3, 4),
             preexec_fn=lambda: [os.dup2(end, number) for number, end in enumerate(theirs, 3)])

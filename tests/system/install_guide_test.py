@@ -1,6 +1,6 @@
 """Runs the commands of docs/install.md as written, on three hosts that each have their own network, /etc and /var/lib.
 
-Shell functions replace sudo, apt and systemctl. package_test.py covers the real package under systemd."""
+Shell functions replace sudo, apt, scp and systemctl. package_test.py covers the real package under systemd."""
 
 import json
 import os
@@ -16,13 +16,16 @@ HOSTS = {"db-1": "192.0.2.1", "db-2": "192.0.2.2", "db-3": "192.0.2.3"}
 # Each block that starts with "# on HOST", as (HOST, commands).
 STEPS = re.findall(r"(?s)```sh\n# on (.*?)\n(.*?)```", (SOURCE / "docs/install.md").read_text())
 ALONE = "the node that stayed alone"
+KVCLI = "kvcli --cluster-key cluster.key"
 ISOLATED = ["unshare", *(["--map-root-user"] if os.geteuid() else []), "--net", "--pid", "--kill-child", "--mount-proc"]
 BOOT = """hostname $0; ip link set lo up; mount --bind $1/lib /var/lib; mount --bind $1/etc /etc
 echo up; exec sleep infinity"""
 COMMANDS = """
 sudo() { "$@"; }
 kvcli() { "$KVCLI" --timeout 60s "$@"; }
+scp() { cp -p "$1" "../${2%:}/"; }
 apt() {
+  echo "starling:x:$(id -g):" >/etc/group
   "$KVNODE" --node.data_dir /var/lib/starling --print-config >/etc/starling/kvnode.toml
   systemctl start kvnode
 }
@@ -56,7 +59,7 @@ class InstallGuide(harness.SystemTest):
         (home / "etc/starling").mkdir(parents=True)
         (home / "lib").mkdir()
         (home / "log").touch()
-        (home / "etc/nsswitch.conf").write_text("hosts: files\n")
+        (home / "etc/nsswitch.conf").write_text("hosts: files\ngroup: files\n")
         names = {**HOSTS, "localhost": "127.0.0.1", host: "127.0.1.1"}
         (home / "etc/hosts").write_text("".join(f"{address} {name}\n" for name, address in names.items()))
         holder = self.enterContext(subprocess.Popen(
@@ -86,34 +89,35 @@ class InstallGuide(harness.SystemTest):
         return "".join(self.run_on(host, commands) for host in (HOSTS if where == "each host" else [where]))
 
     def members(self) -> list[str]:
-        status = json.loads(self.run_on("db-1", "kvcli -f json status || true"))
+        status = json.loads(self.run_on("db-1", f"{KVCLI} -f json status || true"))
         return [member["peer"] for member in status["members"] if member["in_ring"]]
 
     def test_the_guide_forms_one_cluster(self) -> None:
         *steps, leave = (step for step in STEPS if step[0] != ALONE)
         output = "".join(self.follow(*step) for step in steps)
-        self.assertIn("\nhello\n", output)
+        self.assertIn("\nmilk\n", output)
         self.assertIn("# TYPE starling_", output)
         self.assertNotIn("WAITS TO JOIN", output)
         peers = [f"{address}:4702" for address in HOSTS.values()]
         self.assertEqual(self.members(), peers)
-        self.run_on("db-1", "kvcli cluster leave db-1:4702 --dry-run")  # a name that resolves to 127.0.1.1 here
+        self.run_on("db-1", f"{KVCLI} cluster leave db-1:4702 --dry-run")  # a name that resolves to 127.0.1.1 here
         self.follow(*leave)
         self.assertEqual(self.members(), peers[:2])
 
     def test_a_node_that_was_written_to_is_reported_and_joins_with_its_data(self) -> None:
-        install, configure = STEPS[:2]
+        install, share_key, configure = STEPS[:3]
         self.follow(*install)
         for host in HOSTS:
             self.run_on(host, f"kvcli put {host} early")
+        self.follow(*share_key)
         self.follow(*configure)
         self.assertIn("loopback only", self.run_on("db-1", "cat log"))
-        self.wait_until(lambda: "separate cluster" in self.run_on("db-1", "kvcli status || true"))
+        self.wait_until(lambda: "separate cluster" in self.run_on("db-1", f"{KVCLI} status || true"))
         for host in ("db-2", "db-3"):
-            self.assertIn("kvcli export", self.run_on(host, "! kvcli status"))
+            self.assertIn("kvcli export", self.run_on(host, f"! {KVCLI} status"))
             self.run_on(host, dict(STEPS)[ALONE])
-        self.wait_until(lambda: "All is well" in self.run_on("db-1", "kvcli status --wait || true"))
-        self.assertEqual(sorted(self.run_on("db-1", "kvcli list").split()), list(HOSTS))
+        self.wait_until(lambda: "All is well" in self.run_on("db-1", f"{KVCLI} status --wait || true"))
+        self.assertEqual(sorted(self.run_on("db-1", f"{KVCLI} list").split()), list(HOSTS))
 
 
 if __name__ == "__main__":

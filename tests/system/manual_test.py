@@ -57,9 +57,20 @@ class Manual(harness.SystemTest):
         for command in self.commands("docs/membership.md"):
             self.shell(node, command, exit_codes=(0, 1, 3, 7))
 
+    @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
+    def test_security_commands_succeed(self) -> None:
+        http = f"127.0.0.1:{next(harness.PORTS)}"
+        node = self.node("alone", listen__http=http, security__cluster_key=self.root / "cluster.key")
+        create_key, *others = self.blocks("docs/security.md", "sh")
+        self.shell(node, create_key)
+        node.start("ready:")
+        output = self.shell(node, "set -e\n" + "".join(others).replace("localhost:4703", http))
+        self.assertIn("milk", "".join(output))
+
     def test_configuration_examples_are_valid(self) -> None:
         file = self.root / "example.toml"
-        for block in self.blocks("docs/networking.md", "toml") + self.blocks("docs/zones.md", "toml"):
+        pages = ("docs/networking.md", "docs/security.md", "docs/zones.md")
+        for block in (block for page in pages for block in self.blocks(page, "toml")):
             file.write_text(block)
             done = subprocess.run([harness.KVNODE, "--config", file, "--print-config"], capture_output=True, text=True)
             self.assertEqual(done.returncode, 0, block + done.stderr)

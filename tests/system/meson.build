@@ -46,7 +46,8 @@ test('system cli', python,
   priority: 1,
   timeout: patience)
 
-foreach name : ['backup', 'completion', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page', 'terminal']
+foreach name : ['backup', 'completion', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page', 'security',
+                 'terminal']
   browser = name == 'page'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
