@@ -71,6 +71,7 @@ enum class Bug : std::uint8_t {
   promise_forgotten,
   seal_skipped,
   newcomer_not_awaited,
+  stale_policy_trusted,
 
   // links
   silent_link_kept,

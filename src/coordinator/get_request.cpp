@@ -32,7 +32,7 @@ Progress GetRequest::answer(Read::Outcome&& outcome, Step& step) {
     return Progress::finished;
   }
   causal::Object shown = causal::first_part(std::move(**outcome), shown_bytes_max);
-  Bytes context = causal::seal_context(step.secret, read_.key().token, shown.context);
+  Bytes context = causal::seal_context(step.signing_secret(), read_.key().token, shown.context);
   if (planted(Bug::not_found_without_context) && !shown.live()) context.clear();
   if (reply_ == Reply::state) {
     step.out.answer(client_,

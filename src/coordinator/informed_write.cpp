@@ -26,7 +26,7 @@ Progress InformedWrite::decide(Read::Outcome outcome, Step& step) {
   if (saved_)
     for (const causal::Dot dot : saved_->dots) replaced.advance(dot);
   Bytes context =
-      saved_ && saved_->as_sibling ? Bytes() : causal::seal_context(step.secret, read_.key().token, replaced);
+      saved_ && saved_->as_sibling ? Bytes() : causal::seal_context(step.signing_secret(), read_.key().token, replaced);
   if (!changes(current)) {
     answer(client_, {.siblings = 0, .context = std::move(context)}, step.out);
     return Progress::finished;

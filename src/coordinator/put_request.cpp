@@ -57,7 +57,7 @@ Result<> PutRequest::choose_replicas(const Step& step) {
 }
 
 Progress PutRequest::begin(Step& step) {
-  auto seen = causal::open_context(step.secret, write_.key.token, write_.context);
+  auto seen = open_context(step.founders_secret, step.view.ring.policy(), write_.key.token, write_.context);
   if (!seen) {
     refuse(requester_, std::move(seen.error()), step.out);
     return Progress::finished;
@@ -74,8 +74,7 @@ Progress PutRequest::begin(Step& step) {
                           .hlc = write_.hlc,
                           .request = write_.client_request,
                           .value = std::move(write_.value)};
-  if (!write_.context.empty() && all_bind_requests(set_->replicas, step))
-    causal::bind_request(sibling, write_.context);
+  if (!write_.context.empty() && all_bind_requests(set_->replicas, step)) causal::bind_request(sibling, write_.context);
   hinted_ = unreachable(step);
   step.out.store(step.ticket(), storage::Put{.partition = write_.partition,
                                              .key = write_.key,
@@ -274,7 +273,7 @@ void PutRequest::answer_when_decided(Step& step) {
     const bool all_read = siblings_ == (write_.tombstone ? 0 : 1) || planted(Bug::context_over_unread);
     answer(requester_,
            {.siblings = siblings_,
-            .context = all_read ? causal::seal_context(step.secret, write_.key.token, context_) : Bytes{},
+            .context = all_read ? causal::seal_context(step.signing_secret(), write_.key.token, context_) : Bytes{},
             .acked = holders(),
             .stand_ins = stand_ins_ ? stand_ins_->keepers() : std::vector<NodeId>{}},
            step.out);

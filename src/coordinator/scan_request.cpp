@@ -158,7 +158,7 @@ Progress ScanRequest::advance(storage::ScanAnswer joined, Step& step) {
 
 void ScanRequest::show(storage::ScannedRow row, Step& step) {
   row.object = causal::first_part(std::move(row.object), shown_bytes_max);
-  Bytes context = causal::seal_context(step.secret, row.key.token, row.object.context);
+  Bytes context = causal::seal_context(step.signing_secret(), row.key.token, row.object.context);
   items_.push_back(
       {all_buckets_ ? row.key.bytes : Bytes(row.key.key()), values_of(std::move(row.object)), std::move(context)});
   count(items_.back().key.size() + items_.back().context.size(), items_.back().values);

@@ -7,6 +7,7 @@
 #include "base/hash.hpp"
 #include "base/ids.hpp"
 #include "coordinator/config.hpp"
+#include "coordinator/context_secrets.hpp"
 #include "coordinator/latency_estimate.hpp"
 #include "port/outbox.hpp"
 
@@ -30,7 +31,7 @@ struct LastAck {
 struct Step {
   const Config& config;
   NodeId self;
-  const Secret& secret;
+  const Secret& founders_secret;
   LatencyEstimate& read_latency;
   std::map<NodeId, LastAck>& last_acks;
   const View& view;
@@ -39,6 +40,7 @@ struct Step {
   Instant deadline;
   Instant wake;  ///< when on_late() is wanted; at the deadline on_deadline() comes by itself
 
+  const Secret& signing_secret() const { return coordinator::signing_secret(founders_secret, view.ring.policy()); }
   Duration ttl() const { return deadline - view.now; }
   wire::RequestId request() const { return {number}; }
   port::Ticket ticket() const { return {port::Room::coordinator, number}; }

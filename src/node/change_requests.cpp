@@ -48,6 +48,8 @@ Result<std::optional<topology::Intent>> intent_of(const Cluster& cluster, const 
       continue;
     }
     const auto joiner = node ? std::ranges::find(joiners, *node, &wire::JoinAsk::node) : joiners.end();
+    if (joiner != joiners.end() && joiner->speaks < wire::policy_version)
+      intent.older = joiner->name.empty() ? to_string(joiner->node) : joiner->name;
     if (joiner != joiners.end())
       intent.come.push_back(member_of(*joiner));
     else if (node && cluster.ring().find(*node))

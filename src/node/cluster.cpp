@@ -27,6 +27,7 @@ Cluster::Cluster(Rooms& rooms, ring::Ring ring)
       boot(rooms.boot),
       record(*rooms.memory.cluster),
       tickets(rooms.tickets),
+      secrets(rooms.secrets),
       membership(rooms.membership),
       votes(rooms.votes),
       recovering(rooms.recovering),
@@ -80,6 +81,7 @@ void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
   transfer.on_peer_lost(node);
   repair.on_peer_lost(node);
   conductor.on_peer_lost(node);
+  epochs.on_peer_lost(node);
   coordinator.on_peer_lost(node, view(now), out);
 }
 
@@ -102,6 +104,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   sightings.poll(ring(), membership, now);
   quorum_watch.poll(
       ring(), membership, [this](NodeId node) { return full_name_of(membership, node); }, out);
+  secret_rollover.poll(view(now), epochs, votes, out);
   slow_disks.tick(view(now), tickets, out);
   if (book_saved_ != membership.book_version()) {
     book_saved_ = membership.book_version();

@@ -10,19 +10,23 @@
 #include "node/change_requests.hpp"
 #include "node/config.hpp"
 #include "node/last_seen.hpp"
+#include "node/policy_requests.hpp"
 #include "node/quorum_watch.hpp"
 #include "node/reaches.hpp"
 #include "node/ring_changes.hpp"
 #include "node/slow_disks.hpp"
+#include "port/secrets.hpp"
 #include "recovery/actor_check.hpp"
 #include "recovery/recovering.hpp"
 #include "repair/repair.hpp"
 #include "replica/replica.hpp"
 #include "topology/cluster_record.hpp"
 #include "topology/conductor.hpp"
+#include "topology/epoch_watch.hpp"
 #include "topology/joiners.hpp"
 #include "topology/new_lineage.hpp"
 #include "topology/ring_book.hpp"
+#include "topology/secret_rollover.hpp"
 #include "transfer/transfer.hpp"
 #include "wire/boot_id.hpp"
 
@@ -68,6 +72,7 @@ struct Cluster {
   storage::BootRecord& boot;
   const topology::ClusterRecord& record;
   port::Tickets& tickets;
+  const port::SecretSource& secrets;
   membership::Membership& membership;
   topology::Register& votes;
   recovery::Recovering& recovering;
@@ -78,6 +83,9 @@ struct Cluster {
   topology::NewLineage new_lineage;
   RingChanges changes;
   ChangeRequests change_requests;
+  topology::EpochWatch epochs{boot.node};
+  topology::SecretRollover secret_rollover{boot.node, config.secret_grace};
+  PolicyRequests policy_requests;
   LastSeen sightings;
   QuorumWatch quorum_watch;
   Reaches reaches;

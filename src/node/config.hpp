@@ -40,6 +40,7 @@ struct Config {
   std::uint64_t large_rate = 16ULL << 20;
   Duration actor_patience = 3s;  ///< after a start, for the other replicas to confirm our actors
   Duration handoff_period = 5s;  ///< between two looks at who is owed hints
+  Duration secret_grace = 1h;    ///< how long contexts with a replaced secret stay valid
   membership::Profile gossip;
   transfer::Config transfer;
   repair::Config repair;

@@ -32,6 +32,7 @@ Result<ring::Ring> forked_ring(const ring::Ring& ring, std::string_view name) {
   for (ring::Member& member : parts.members) member.id = node::forked(member.id, name);
   rename(parts.present, name);
   rename(parts.next, name);
+  if (parts.policy.secret) parts.policy.secret = mac_of(*parts.policy.secret, name);
   return ring::Ring::make(std::move(parts));
 }
 

@@ -13,6 +13,17 @@
 
 namespace starling::node {
 
+namespace {
+
+Bytes encode_for_clients(const ring::Ring& ring) {
+  ring::RingParts parts = ring.parts();
+  parts.policy = {};
+  const auto stripped = ring::Ring::make(std::move(parts));
+  return stripped ? encode(*stripped) : Bytes{};
+}
+
+}  // namespace
+
 /// Tells a client who comes too early or too late so.
 bool InquiryDispatch::refused() const {
   if (rooms.life == Rooms::Life::ready) return false;
@@ -69,7 +80,7 @@ void InquiryDispatch::operator()(port::MembersRequest&&) { out.answer(client, po
 
 void InquiryDispatch::operator()(port::RingRequest&&) {
   const ring::Ring* ring = rooms.ring();
-  out.answer(client, port::RingReply{.ring = ring ? encode(*ring) : Bytes{}, .members = members()});
+  out.answer(client, port::RingReply{.ring = ring ? encode_for_clients(*ring) : Bytes{}, .members = members()});
 }
 
 void InquiryDispatch::operator()(port::StatusRequest&&) {
@@ -82,6 +93,7 @@ void InquiryDispatch::operator()(port::StatusRequest&&) {
   }
   auto status = make_status({rooms.ring(), std::move(known), rooms.membership, rooms.waiting(), rooms.disk.full(),
                              rooms.membership.breaks().repeated(now)});
+  if (const auto usage = rooms.disk.usage(); usage && usage->security) status.security = *usage->security;
   if (rooms.cluster) {
     add_change(*rooms.cluster, now, status);
     if (auto problem = rooms.stranger.handover_problem(*rooms.cluster)) status.problems.push_back(*std::move(problem));
@@ -130,6 +142,15 @@ void InquiryDispatch::operator()(port::RepairNowRequest&& request) {
 void InquiryDispatch::operator()(port::ChangeRequest&& request) {
   rooms.troubles.exclude(client);
   if (!refused()) rooms.cluster->change_requests.on_client(*rooms.cluster, client, std::move(request), now, out);
+}
+
+void InquiryDispatch::operator()(port::PolicyRequest&& request) {
+  rooms.troubles.exclude(client);
+  if (!refused()) rooms.cluster->policy_requests.on_client(*rooms.cluster, client, std::move(request), now, out);
+}
+
+void InquiryDispatch::operator()(port::UsersRequest&&) {
+  if (!in_no_cluster()) out.answer(client, port::UsersReply{rooms.cluster->ring().policy().users});
 }
 
 void InquiryDispatch::operator()(port::InfoRequest&&) {

@@ -28,6 +28,8 @@ struct InquiryDispatch {
   void operator()(port::RepairStatusRequest&& request);
   void operator()(port::RepairNowRequest&& request);
   void operator()(port::ChangeRequest&& request);
+  void operator()(port::PolicyRequest&& request);
+  void operator()(port::UsersRequest&& request);
 
  private:
   bool refused() const;

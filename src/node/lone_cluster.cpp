@@ -9,7 +9,7 @@ namespace starling::node {
 namespace {
 
 bool is_alone(const Records& records, const ring::Ring& ring) {
-  return records.contains(lone_record_name) && ring.epoch() == Epoch{1} && ring.members().size() == 1;
+  return records.contains(lone_record_name) && ring.version({0}) == Epoch{1} && ring.members().size() == 1;
 }
 
 }  // namespace

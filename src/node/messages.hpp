@@ -81,6 +81,10 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::ActorCheckReply&& message) { cluster.actor_check.on_reply(from, message, cluster.ring(), out); }
   void operator()(wire::RingFetch&& message) { cluster.book.on_message(from, message, out); }
   void operator()(wire::RingIs&& message) { hear_of(message.ring); }
+  void operator()(wire::EpochReport&& message) {
+    cluster.book.on_epoch_seen(from, message.epoch, now, out);
+    cluster.epochs.on_message(from, message, cluster.ring(), out);
+  }
 
   void operator()(wire::HandoffOffer&& message) {
     hand_off(message);

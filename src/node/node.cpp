@@ -7,8 +7,8 @@
 
 namespace starling::node {
 
-Node::Node(Config config, storage::BootRecord boot, Random random)
-    : rooms_(std::make_unique<Rooms>(std::move(config), std::move(boot), random)) {}
+Node::Node(Config config, storage::BootRecord boot, Random random, port::SecretSource secrets)
+    : rooms_(std::make_unique<Rooms>(std::move(config), std::move(boot), random, std::move(secrets))) {}
 
 Node::~Node() = default;
 
@@ -21,6 +21,17 @@ void Node::start(Instant now, port::Outbox& out) {
 void Node::set_usage(const wire::Usage& usage) {
   rooms_->disk.set_usage(usage);
   if (rooms_->cluster) rooms_->cluster->reaches.set_usage(rooms_->disk.usage());
+}
+
+const ring::Policy& Node::policy() const {
+  static const ring::Policy none;
+  const ring::Ring* ring = rooms_->stored_ring();
+  return ring != nullptr ? ring->policy() : none;
+}
+
+Epoch Node::epoch() const {
+  const ring::Ring* ring = rooms_->stored_ring();
+  return ring != nullptr ? ring->epoch() : Epoch{};
 }
 
 std::string Node::name_of(NodeId node) const {

@@ -7,6 +7,8 @@
 #include "node/config.hpp"
 #include "port/event.hpp"
 #include "port/outbox.hpp"
+#include "port/secrets.hpp"
+#include "ring/policy.hpp"
 #include "storage/boot_record.hpp"
 
 namespace starling::node {
@@ -25,7 +27,7 @@ struct ConfigChanged {
 /// class runs under libuv in production and under the simulator.
 class Node {
  public:
-  Node(Config config, storage::BootRecord boot, Random random);
+  Node(Config config, storage::BootRecord boot, Random random, port::SecretSource secrets);
   ~Node();
 
   /// Once, before the first step: arms the first timers.
@@ -34,6 +36,12 @@ class Node {
   void step(const ConfigChanged& event, Instant now, port::Outbox& out);
   /// Records the latest measurement of this node's resources.
   void set_usage(const wire::Usage& usage);
+
+  /// Returns the policy of the stored ring, also before start(); an empty one if the node is in no cluster. The
+  /// reference is valid until the next step.
+  const ring::Policy& policy() const;
+  /// Returns that ring's epoch, or zero. The policy changes only when it does, so a driver compares it after steps.
+  Epoch epoch() const;
 
   /// What people call another node; empty where that is not known.
   std::string name_of(NodeId node) const;

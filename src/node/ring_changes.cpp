@@ -5,6 +5,7 @@
 
 #include "node/cluster.hpp"
 #include "node/memory_of_cluster.hpp"
+#include "ring/change.hpp"
 
 namespace starling::node {
 
@@ -19,6 +20,32 @@ template <class Call>
 void conduct(Cluster& cluster, Instant now, Call call) {
   const port::View view = cluster.view(now);
   call(topology::Situation{view, report_change(cluster, view), eager_joiners(cluster, now)});
+}
+
+/// Tells the modules that move or serve partitions. A new policy alone must not restart their work.
+void adopt_placement(Cluster& cluster, const ring::Ring& before, Instant now, port::Outbox& out) {
+  const ring::Ring& ring = cluster.ring();
+  cluster.actor_check.on_ring(out);
+  cluster.recovering.on_ring(ring, cluster.boot.node, cluster.tickets, out);
+  cluster.transfer.on_ring(cluster.view(now), out);
+  cluster.repair.on_ring(cluster.view(now), out);
+  cluster.handoff.on_ring(cluster.view(now), out);
+  if (const auto& lacking = cluster.recovering.partitions(); !lacking.empty())  // others are asked now
+    cluster.repair.repair_now({lacking.begin(), lacking.end()}, cluster.view(now), out);
+  if (is_new_lineage(before, ring)) {
+    cluster.recovering.add_all_of(ring, cluster.boot.node, cluster.tickets, out);
+    cluster.repair.start_over(ring.partitions_of(cluster.boot.node), cluster.view(now), out);
+  }
+  cluster.coordinator.on_ring(cluster.view(now), out);
+}
+
+/// Sends the present ring to its members and to those of the ring before.
+void announce(const Cluster& cluster, const ring::Ring& before, port::Outbox& out) {
+  std::set<NodeId> others = member_ids(before);
+  others.merge(member_ids(cluster.ring()));
+  others.erase(cluster.boot.node);
+  const wire::RingIs message{encode(cluster.ring())};
+  for (const NodeId other : others) out.send(other, message);
 }
 
 }  // namespace
@@ -46,7 +73,7 @@ wire::ChangeReport report_change(const Cluster& cluster, const port::View& view)
 std::vector<ring::Member> eager_joiners(const Cluster& cluster, Instant now) {
   std::vector<ring::Member> joiners;
   for (const auto& ask : cluster.joiners.waiting(cluster.ring(), now))
-    if (ask.at_once) joiners.push_back(member_of(ask));
+    if (ask.at_once && topology::may_join(ask, cluster.ring())) joiners.push_back(member_of(ask));
   return joiners;
 }
 
@@ -70,7 +97,7 @@ void RingChanges::take(Cluster& cluster, ring::Ring ring, Instant now, port::Out
     cluster.recovering.add_all_of(ring, cluster.boot.node, cluster.tickets, out);
     if (!cluster.stranger() && !ring.find(cluster.boot.node)) be_fenced(cluster, out);
   }
-  cluster.transfer.make_room(ring, cluster.view(now), out);
+  if (!ring::same_placement(cluster.ring(), ring)) cluster.transfer.make_room(ring, cluster.view(now), out);
   next_ = std::move(ring);
 }
 
@@ -92,26 +119,13 @@ void RingChanges::adopt(Cluster& cluster, const ring::Ring& before, Instant now,
   const ring::Ring& ring = cluster.ring();
   cluster.membership.on_ring(ring.epoch(), member_ids(ring));
   cluster.votes.on_ring(ring);
-  cluster.actor_check.on_ring(out);
-  cluster.recovering.on_ring(ring, cluster.boot.node, cluster.tickets, out);
-  cluster.transfer.on_ring(cluster.view(now), out);
-  cluster.repair.on_ring(cluster.view(now), out);
-  cluster.handoff.on_ring(cluster.view(now), out);
-  if (const auto& lacking = cluster.recovering.partitions(); !lacking.empty())  // others are asked now
-    cluster.repair.repair_now({lacking.begin(), lacking.end()}, cluster.view(now), out);
-  if (is_new_lineage(before, ring)) {
-    cluster.recovering.add_all_of(ring, cluster.boot.node, cluster.tickets, out);
-    cluster.repair.start_over(ring.partitions_of(cluster.boot.node), cluster.view(now), out);
-  }
+  if (!ring::same_placement(before, ring)) adopt_placement(cluster, before, now, out);
   cluster.new_lineage.on_ring(before, ring);
-  cluster.coordinator.on_ring(cluster.view(now), out);
   cluster.joiners.on_ring(ring, cluster.record, contacts_of_members(cluster), out);
   conduct(cluster, now, [&](const auto& situation) { cluster.conductor.on_ring(situation, out); });
-  if (decided_here_ != ring.epoch()) return;
-  std::set<NodeId> others = member_ids(before);
-  others.merge(member_ids(ring));
-  others.erase(cluster.boot.node);
-  for (const NodeId other : others) out.send(other, wire::RingIs{encode(ring)});
+  if (decided_here_ == ring.epoch()) announce(cluster, before, out);
+  cluster.epochs.on_ring(ring, out);
+  cluster.policy_requests.on_ring(cluster, now, out);
 }
 
 void RingChanges::on_join_ask(Cluster& cluster, NodeId from, const wire::JoinAsk& ask, Instant now, port::Outbox& out) {
@@ -135,6 +149,7 @@ void RingChanges::on_timer(Cluster& cluster, port::Ticket ticket, Instant now, p
     case votes: return cluster.votes.on_timer(ticket, now, out);
     case new_lineage: return cluster.new_lineage.on_timer(ticket, now, out);
     case requests: return cluster.change_requests.on_timer(cluster, ticket, now, out);
+    case policy: return cluster.policy_requests.on_timer(cluster, ticket, now, out);
     case conductor:
       return conduct(cluster, now, [&](const auto& situation) { cluster.conductor.on_timer(ticket, situation, out); });
   }
@@ -164,6 +179,7 @@ void RingChanges::after_step(Cluster& cluster, Instant now, port::Outbox& out) {
       std::exchange(arriving_, arriving) != arriving || (std::exchange(leftovers_, kept) != kept && kept == 0);
   if (further) conduct(cluster, now, [&](const auto& situation) { cluster.conductor.look(situation, out); });
   cluster.change_requests.after_step(cluster, now, out);
+  cluster.policy_requests.after_step(cluster, now, out);
 
   if (cluster.conductor.awaited().contains(cluster.boot.node) && cluster.ring().settled())
     cluster.transfer.forgo_grace();

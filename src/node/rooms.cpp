@@ -1,6 +1,7 @@
 #include "node/rooms.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <span>
 #include <utility>
 
@@ -10,14 +11,17 @@ namespace {
 
 constexpr Duration stop_patience = 5s;
 
-topology::FoundingConfig founding_config(const Config& config, const storage::BootRecord& boot) {
+topology::FoundingConfig founding_config(const Config& config, const storage::BootRecord& boot,
+                                         const port::SecretSource& secrets) {
   return {.node = boot.node,
           .name = config.name,
           .zone = config.zone,
           .weight = config.weight,
           .peer = config.peer,
           .replicas = config.replicas,
-          .partitions = config.partitions};
+          .partitions = config.partitions,
+          .speaks = config.speaks,
+          .secrets = std::ref(secrets)};
 }
 
 wire::MemberUpdate self_update(const Config& config, const storage::BootRecord& boot) {
@@ -43,12 +47,13 @@ bool leaves_hint(const storage::Command& command) {
 
 }  // namespace
 
-Rooms::Rooms(Config configured, storage::BootRecord booted, Random chance)
+Rooms::Rooms(Config configured, storage::BootRecord booted, Random chance, port::SecretSource source)
     : config(std::move(configured)),
       boot(std::move(booted)),
       random(chance),
+      secrets(std::move(source)),
       memory(recall(boot)),
-      founding(founding_config(config, boot), memory.cluster, random.fork()),
+      founding(founding_config(config, boot, secrets), memory.cluster, random.fork()),
       votes(boot.node, random.fork()),
       membership(config.gossip, self_update(config, boot), random.fork()),
       boot_id_check(boot, config.peer, tickets),

@@ -26,7 +26,7 @@ namespace starling::node {
 struct Rooms {
   enum class Life : std::uint8_t { waiting, confirming, ready, stopping, halted };
 
-  Rooms(Config configured, storage::BootRecord booted, Random chance);
+  Rooms(Config configured, storage::BootRecord booted, Random chance, port::SecretSource source);
 
   /// What follows from the step that has just been made: a cluster was founded, the actors are
   /// confirmed, a member was lost, the last work before a stop is done.
@@ -42,11 +42,14 @@ struct Rooms {
   std::string waiting() const;
 
   const ring::Ring* ring() const { return cluster ? &cluster->ring() : nullptr; }
+  /// Also returns the directory's ring while the node is still confirming its identity.
+  const ring::Ring* stored_ring() const { return cluster || !memory.ring ? ring() : &*memory.ring; }
 
   Config config;
   Instant started;
   storage::BootRecord boot;
   Random random;
+  port::SecretSource secrets;
   MemoryOfCluster memory;
   Life life{Life::waiting};
   port::Tickets tickets{port::Room::node};

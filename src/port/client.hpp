@@ -64,10 +64,10 @@ struct InitRequest {
   std::vector<Address> peers;
 };
 
-using ClientRequest = std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest,
-                                   InfoRequest, StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest,
-                                   ChangeRequest, BackupScanRequest, BackupGetRequest, RestoreRequest, RewindRequest,
-                                   PolicyRequest, UsersRequest>;
+using ClientRequest =
+    std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest, InfoRequest,
+                 StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest, BackupScanRequest,
+                 BackupGetRequest, RestoreRequest, RewindRequest, PolicyRequest, UsersRequest>;
 
 /// One thing that was done for a request, for those who wonder why it is slow.
 struct TraceStep {
@@ -112,7 +112,7 @@ struct MembersReply {
   std::vector<MemberInfo> members;
 };
 struct RingReply {
-  Bytes ring;  ///< ring::encode; empty: no ring yet
+  Bytes ring;  ///< ring::encode, without the policy; empty: no ring yet
   std::vector<MemberInfo> members;
 };
 /// Something that keeps the cluster from being all well, and what to do about it.
@@ -138,6 +138,9 @@ struct StatusReply {
   std::vector<WaitingJoiner> waiting;
   std::vector<Problem> problems;
   std::vector<Reach> others{};  ///< of each other member that was asked before this request and has answered
+  bool upgrade_finished{};
+  /// This node's, as the driver last set it in wire::Usage::security. Other members' is in MemberInfo::usage.
+  wire::Security security{};
 };
 struct InfoReply {
   NodeId node;

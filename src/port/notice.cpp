@@ -24,6 +24,7 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::ring_adopted: return "ring_adopted";
     case NoticeKind::lineage_refused: return "lineage_refused";
     case NoticeKind::not_founded: return "not_founded";
+    case NoticeKind::join_refused: return "join_refused";
     case NoticeKind::read_hedged: return "read_hedged";
     case NoticeKind::read_mismatched: return "read_mismatched";
     case NoticeKind::read_repaired: return "read_repaired";

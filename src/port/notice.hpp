@@ -32,6 +32,7 @@ enum class NoticeKind : std::uint8_t {
   ring_adopted,
   lineage_refused,
   not_founded,
+  join_refused,
   // requests
   read_hedged,
   read_mismatched,

@@ -1,6 +1,7 @@
 #include "ring/change.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -66,6 +67,12 @@ void activate_joining(std::vector<Member>& members) {
     if (member.standing == Standing::joining) member.standing = Standing::active;
 }
 
+/// The upgrade stays finished, and a secret stays the same and only advances.
+bool may_replace(const Policy& policy, const Policy& next) {
+  return next.upgrade_finished && (!policy.secret || next.secret == policy.secret) &&
+         next.secret_stage >= policy.secret_stage;
+}
+
 }  // namespace
 
 Result<Ring> begin_change(const Ring& settled, std::vector<Member> members, const Assignment& next) {
@@ -112,8 +119,23 @@ Ring abort_change(const Ring& changing) {
   return made(std::move(parts));
 }
 
+Ring with_policy(const Ring& ring, Policy policy) {
+  RingParts parts = ring.parts();
+  ++parts.epoch.value;
+  parts.policy = std::move(policy);
+  return made(std::move(parts));
+}
+
+bool same_placement(const Ring& a, const Ring& b) {
+  const auto placement = [](const RingParts& p) {
+    return std::tie(p.cluster, p.replicas, p.stage, p.members, p.present, p.next, p.versions, p.lineages);
+  };
+  return placement(a.parts()) == placement(b.parts());
+}
+
 bool may_follow(const Ring& ring, const Ring& next) {
   if (next.cluster() != ring.cluster() || next.epoch().value != ring.epoch().value + 1) return false;
+  if (may_replace(ring.policy(), next.policy()) && same_placement(ring, next)) return true;
   switch (ring.stage()) {
     case Stage::settled: {
       RingParts parts = next.parts();

@@ -26,6 +26,11 @@ Ring settle(const Ring& changing);
 /// From read_old: back to where it began. Those who were joining are no members then, and nobody is leaving.
 Ring abort_change(const Ring& changing);
 
+/// Returns the next ring, with this policy and nothing else changed. It may follow in any stage.
+Ring with_policy(const Ring& ring, Policy policy);
+/// Returns whether two rings differ at most in their epochs and policies.
+bool same_placement(const Ring& a, const Ring& b);
+
 /// Whether `next` may follow `ring`, as one of the above.
 bool may_follow(const Ring& ring, const Ring& next);
 

@@ -9,7 +9,9 @@ namespace starling::ring {
 
 namespace {
 
-constexpr std::uint8_t format_version = 2;
+/// Format 3 appends the policy. It is used only for a policy that is not empty, because older releases refuse it.
+constexpr std::uint8_t format_without_policy = 2;
+constexpr std::uint8_t format_with_policy = 3;
 constexpr std::size_t member_bytes_min = 8 + 1 + 1 + 1;
 constexpr std::uint64_t lineages_max = 1024;
 
@@ -77,8 +79,9 @@ std::vector<LineageId> read_lineages(ByteReader& in, Epoch epoch) {
 
 Bytes encode(const Ring& ring) {
   const RingParts parts = ring.parts();
-  ByteWriter out(64 + parts.members.size() * 32 + parts.present.size() * (2 * ring.replicas() + 1) * 2);
-  out.byte(format_version);
+  const Bytes policy = parts.policy == Policy{} ? Bytes() : encode(parts.policy);
+  ByteWriter out(64 + parts.members.size() * 32 + parts.present.size() * (2 * ring.replicas() + 1) * 2 + policy.size());
+  out.byte(policy.empty() ? format_without_policy : format_with_policy);
   out.fixed64(parts.cluster.value);
   out.varint(parts.epoch.value);
   out.varint(parts.replicas);
@@ -95,12 +98,16 @@ Bytes encode(const Ring& ring) {
   write_assignment(out, ring, parts.present);
   if (!ring.settled()) write_assignment(out, ring, parts.next);
   for (const LineageId lineage : parts.lineages) out.fixed64(lineage.value);
+  if (!policy.empty()) out.sized_bytes(policy);
   return std::move(out).take();
 }
 
 Result<Ring> decode_ring(BytesView bytes) {
   ByteReader in(bytes);
-  in.require(in.byte() == format_version);
+  const std::uint8_t format = in.byte();
+  if (format > format_with_policy)
+    return fail(ErrorCode::malformed, "malformed ring, or one in the format of a newer release");
+  in.require(format >= format_without_policy);
   RingParts parts{.cluster = {in.fixed64()}, .epoch = {in.varint()}};
   const std::uint64_t replicas = in.varint();
   const std::uint8_t stage = in.byte();
@@ -114,6 +121,10 @@ Result<Ring> decode_ring(BytesView bytes) {
   parts.present = read_assignment(in, parts.members, partitions);
   if (parts.stage != Stage::settled) parts.next = read_assignment(in, parts.members, partitions);
   parts.lineages = read_lineages(in, parts.epoch);
+  if (format == format_with_policy) {
+    parts.policy = decode_policy(in.sized_bytes()).value_or(Policy{});
+    in.require(parts.policy != Policy{});
+  }
   if (!in.finished()) return fail(ErrorCode::malformed, "malformed ring");
   auto ring = Ring::make(std::move(parts));
   if (!ring) return fail(ErrorCode::malformed, "malformed ring: " + ring.error().message);

@@ -16,6 +16,10 @@ namespace starling::ring {
 
 inline constexpr std::size_t users_max = 1000;
 inline constexpr std::size_t user_name_bytes_max = 64;
+/// The limit of an encoded policy. Every ring carries it, in messages and on disk.
+inline constexpr std::size_t policy_bytes_max = std::size_t{512} * 1024;
+/// The name under which holders of the cluster key log in. No user may have it.
+inline constexpr std::string_view reserved_user_name = "cluster-key";
 
 /// The permissions of a user. Write includes read, and admin includes everything.
 struct Grants {
@@ -37,6 +41,13 @@ struct User {
   friend bool operator==(const User&, const User&) = default;
 };
 
+/// How far the policy's secret has replaced the founders' secret for contexts.
+enum class SecretStage : std::uint8_t {
+  announced,  ///< nodes accept both secrets and sign with the old one
+  signing,    ///< nodes accept both and sign with the new one
+  exclusive,  ///< the old secret is refused
+};
+
 /// Cluster-wide settings. They are part of the ring, so the members agree on them and every node stores them.
 struct Policy {
   /// Set by `cluster upgrade finish`, and never unset. Until then the policy is empty, and older releases can decode
@@ -45,6 +56,7 @@ struct Policy {
   /// Signs contexts, upload tokens and read handles. Drawn from the system's generator with the first user.
   std::optional<Secret> secret{};
   std::vector<User> users{};  ///< sorted by name
+  SecretStage secret_stage{};
 
   /// Returns null if there is no such user.
   const User* find(std::string_view name) const;
@@ -63,5 +75,13 @@ struct PolicyChange {
 /// Returns the changed policy. Fails with `not_found` for an unknown user, and with `invalid` for a bad name, a name or
 /// token that another user has, or a policy beyond its limits.
 Result<Policy> apply(Policy policy, const PolicyChange& change);
+/// Fails with `invalid` if no policy could take the change: for a bad user name or bucket name.
+Result<> check_change(const PolicyChange& change);
+/// Fails with `invalid` if the policy breaks an invariant or a limit.
+Result<> check_policy(const Policy& policy);
+
+/// Returns canonical bytes. decode_policy() accepts only these, and leaves check_policy() to its caller.
+Bytes encode(const Policy& policy);
+Result<Policy> decode_policy(BytesView bytes);
 
 }  // namespace starling::ring

@@ -69,6 +69,7 @@ Result<> check_numbers(const RingParts& parts) {
 
 Result<Ring> Ring::make(RingParts parts) {
   if (auto fine = check_numbers(parts); !fine) return std::unexpected(fine.error());
+  if (auto fine = check_policy(parts.policy); !fine) return std::unexpected(fine.error());
   auto members = checked_members(std::move(parts.members));
   if (!members) return std::unexpected(members.error());
 
@@ -80,6 +81,7 @@ Result<Ring> Ring::make(RingParts parts) {
   ring.stage_ = parts.stage;
   ring.members_ = *std::move(members);
   ring.lineages_ = std::move(parts.lineages);
+  ring.policy_ = std::move(parts.policy);
   ring.versions_ = std::move(parts.versions);
   ring.versions_.resize(ring.partitions_, parts.epoch);
   auto present = ring.checked_lists(parts.present);
@@ -156,7 +158,8 @@ RingParts Ring::parts() const {
                   .present = {},
                   .next = {},
                   .versions = versions_,
-                  .lineages = lineages_};
+                  .lineages = lineages_,
+                  .policy = policy_};
   for (std::uint32_t p = 0; p < partitions_; ++p) {
     const auto [present, next] = write_lists({static_cast<std::uint16_t>(p)});
     parts.present.emplace_back(present.begin(), present.end());

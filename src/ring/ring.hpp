@@ -10,6 +10,7 @@
 #include "base/error.hpp"
 #include "base/ids.hpp"
 #include "ring/member.hpp"
+#include "ring/policy.hpp"
 
 namespace starling::ring {
 
@@ -36,6 +37,7 @@ struct RingParts {
   Assignment next;              ///< none where the ring is settled
   std::vector<Epoch> versions;  ///< for each partition; none: all are of this epoch
   std::vector<LineageId> lineages;
+  Policy policy{};
 };
 
 /// Who owns what: Q equal partitions of the hash space, a preference list for each. Immutable;
@@ -63,6 +65,8 @@ class Ring {
   bool settled() const { return stage_ == Stage::settled; }
   /// That were begun by force on the way to this ring, oldest first (ring/lineage.hpp).
   std::span<const LineageId> lineages() const { return lineages_; }
+  /// Holds a secret and token hashes: never show it to clients or in logs.
+  const Policy& policy() const { return policy_; }
   std::span<const Member> members() const { return members_; }
   const Member* find(NodeId id) const;
   /// Who decides on the next ring: everybody but those who are still joining.
@@ -132,6 +136,7 @@ class Ring {
   std::vector<PartitionId> moving_;
   std::vector<Epoch> versions_;
   std::vector<LineageId> lineages_;
+  Policy policy_;
 };
 
 /// Canonical bytes, for the disk and for peers. decode_ring() checks what Ring::make() checks, and

@@ -73,7 +73,8 @@ void Host::start() {
             .peer = config_.peer};
   halted_.reset();
   if (on_started) on_started(*boot);
-  node_ = std::make_unique<node::Node>(config_, std::move(*boot), random_.fork());
+  const std::uint64_t secrets_seed = boot->nonce;
+  node_ = std::make_unique<node::Node>(config_, std::move(*boot), random_.fork(), port::seeded_secrets(secrets_seed));
   port::Outbox out;
   node_->start(clock_.now(), out);
   carry_out(out);

@@ -9,7 +9,7 @@ namespace starling::topology {
 /// Issues tickets for the components that share Room::change. The top byte routes each event to its owner.
 class ChangeTickets {
  public:
-  enum class Owner : std::uint8_t { votes, conductor, new_lineage, requests };
+  enum class Owner : std::uint8_t { votes, conductor, new_lineage, requests, policy };
 
   explicit ChangeTickets(Owner owner) : last_(std::uint64_t{static_cast<std::uint8_t>(owner)} << owner_shift) {}
   port::Ticket next() { return {port::Room::change, ++last_}; }

@@ -58,10 +58,13 @@ std::unexpected<Error> too_late(bool proposed) {
 
 void Conductor::on_ring(const Situation& now, port::Outbox& out) {
   const ring::Ring& ring = now.view.ring;
-  since_ = now.view.now;
-  ready_since_.reset();
-  awaited_.clear();
-  held_up_until_ = {};
+  if (!ring_ || !ring::same_placement(*ring_, ring)) {
+    placed_at_ = ring.epoch();
+    since_ = now.view.now;
+    ready_since_.reset();
+    awaited_.clear();
+    held_up_until_ = {};
+  }
   settle_orders(now);
   ring_ = ring;
   balancing_ = {.away = {}, .begun = ring.settled() ? rebalance(ring, {}) : std::nullopt, .waits_for = {}};
@@ -253,7 +256,7 @@ bool Conductor::sealed(const Situation& now) {
     std::size_t told = 0;
     bool all_told = true;
     for (const NodeId node : old) {
-      const bool knows = at_least(node, ring.epoch(), now);
+      const bool knows = at_least(node, placed_at_, now);
       told += knows ? 1 : 0;
       all_told = all_told && (knows || !now.view.peers.reachable(node));
       if (!knows) awaited_.insert(node);
@@ -280,7 +283,8 @@ bool Conductor::our_turn(const Situation& now) {
 
 const wire::ChangeReport* Conductor::report_of(NodeId node, Epoch epoch) const {
   const auto told = reports_.find(node);
-  return told != reports_.end() && told->second.epoch == epoch ? &told->second : nullptr;
+  if (told == reports_.end() || told->second.epoch < placed_at_ || told->second.epoch > epoch) return nullptr;
+  return &told->second;
 }
 
 void Conductor::settle_orders(const Situation& now) {

@@ -63,7 +63,7 @@ class Conductor {
   void abort(port::ClientToken client, Instant deadline, const Situation& now, port::Outbox& out);
   std::vector<ChangeOutcome> take_outcomes() { return std::exchange(outcomes_, {}); }
 
-  /// What others have told of the change that is under way.
+  /// Returns the node's report on the present stage, unless it is from a ring after `epoch`.
   const wire::ChangeReport* report_of(NodeId node, Epoch epoch) const;
   /// Whom the change, or one that is to begin, waits for. What an operator has ordered and was not begun in time counts
   /// a little longer: it is ordered again.
@@ -109,6 +109,7 @@ class Conductor {
   Register& votes_;
   ChangeTickets tickets_{ChangeTickets::Owner::conductor};
   std::optional<ring::Ring> ring_;  ///< the one before the present one, while on_ring() looks at it; then that
+  Epoch placed_at_;                 ///< of the first ring seen here that differs from this one only in its policy
   Instant since_;
   bool unbalanced_{};
   Balancing balancing_;                  ///< as planned last, for this ring

@@ -10,12 +10,6 @@ namespace starling::topology {
 
 namespace {
 
-Secret random_secret(Random& random) {
-  Secret secret;
-  for (auto& byte : secret) byte = static_cast<std::uint8_t>(random.below(256));
-  return secret;
-}
-
 std::string title(const wire::FoundingProbeReply& who, const Address& at) {
   return fmt::format("node '{}' ({})", who.name, to_string(at));
 }
@@ -25,7 +19,7 @@ std::string title(const wire::FoundingProbeReply& who, const Address& at) {
 Founder::Founder(const FoundingConfig& config, std::optional<port::ClientToken> client, Random& random,
                  port::Tickets& tickets)
     : config_(config), tickets_(tickets), client_(client) {
-  cluster_ = {.cluster = {random.nonzero()}, .secret = random_secret(random), .founder = config.node};
+  cluster_ = {.cluster = {random.nonzero()}, .secret = config.secrets(), .founder = config.node};
   proposal_.request = {random.nonzero()};
 }
 
@@ -99,7 +93,14 @@ Result<ring::Ring> Founder::plan_ring() const {
   std::ranges::sort(members, {}, &ring::Member::id);
   auto assignment = ring::plan(members, config_.partitions, config_.replicas);
   if (!assignment) return std::unexpected(std::move(assignment.error()));
-  return ring::Ring::make(cluster_.cluster, Epoch{1}, config_.replicas, std::move(members), std::move(*assignment));
+  wire::Version oldest = config_.speaks;
+  for (const Peer& peer : peers_) oldest = std::min(oldest, peer.probed->speaks);
+  return ring::Ring::make({.cluster = cluster_.cluster,
+                           .epoch = Epoch{1},
+                           .replicas = config_.replicas,
+                           .members = std::move(members),
+                           .present = std::move(*assignment),
+                           .policy = {.upgrade_finished = oldest >= wire::policy_version}});
 }
 
 void Founder::on_vote(NodeId from, const wire::FoundingVote& vote, port::Outbox& out) {

@@ -67,7 +67,8 @@ wire::FoundingProbeReply Founding::introduction(wire::RequestId request) const {
           .zone = config_.zone,
           .weight = config_.weight,
           .cluster = cluster_ ? cluster_->cluster : ClusterId{},
-          .peer = config_.peer};
+          .peer = config_.peer,
+          .speaks = config_.speaks};
 }
 
 void Founding::on_message(NodeId from, const wire::FoundingProbe& probe, Instant, port::Outbox& out) {

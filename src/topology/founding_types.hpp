@@ -6,6 +6,7 @@
 #include "base/address.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "port/secrets.hpp"
 #include "ring/ring.hpp"
 #include "topology/cluster_record.hpp"
 
@@ -20,6 +21,8 @@ struct FoundingConfig {
   Address peer;
   std::uint32_t replicas{3};
   std::uint32_t partitions{256};
+  wire::Version speaks{wire::newest_version};
+  port::SecretSource secrets;
 
   Duration resend_period = 500ms;
   Duration patience = 4s;           ///< for all the answers of one phase

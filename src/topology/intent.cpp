@@ -45,6 +45,13 @@ Result<std::vector<ring::Member>> members_after(const ring::Ring& ring, const In
 
 }  // namespace
 
+std::string too_old_to_join(std::string_view name) {
+  return fmt::format(
+      "node '{}' cannot join: it runs a release before 0.4.0, and this cluster's upgrade is finished. Upgrade that "
+      "node",
+      name);
+}
+
 std::set<NodeId> away(const port::View& view) {
   std::set<NodeId> away;
   for (const ring::Member& member : view.ring.members())
@@ -53,6 +60,8 @@ std::set<NodeId> away(const port::View& view) {
 }
 
 Result<ring::Ring> begin(const ring::Ring& settled, const Intent& intent, const std::set<NodeId>& away) {
+  if (!intent.older.empty() && settled.policy().upgrade_finished)
+    return fail(ErrorCode::invalid, too_old_to_join(intent.older));
   auto members = members_after(settled, intent);
   if (!members) return std::unexpected(std::move(members.error()));
   auto next = intent.swap ? ring::replace_member(settled, intent.go.front(), intent.come.front().id)

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "base/error.hpp"
@@ -14,15 +15,20 @@ namespace starling::topology {
 struct Intent {
   std::vector<ring::Member> come;
   std::vector<NodeId> go;
-  bool swap{};  ///< the one that comes takes exactly the places of the one that goes
+  bool swap{};          ///< the one that comes takes exactly the places of the one that goes
+  std::string older{};  ///< the name of one that comes and cannot decode a policy; empty if there is none
 
   bool empty() const { return come.empty() && go.empty(); }
 };
 
+/// Returns why a node of an older release cannot join, and the remedy.
+std::string too_old_to_join(std::string_view name);
+
 /// Members that a change is not to count on: they cannot be reached, or do not answer.
 std::set<NodeId> away(const port::View& view);
 /// The ring that begins it, planned without those that are `away` as far as that goes (ring::next_assignment()).
-/// `invalid` for one that comes and is a member already, or goes and is none.
+/// `invalid` for one that comes and is a member already, or goes and is none, and for an older node
+/// after the upgrade is finished.
 Result<ring::Ring> begin(const ring::Ring& settled, const Intent& intent, const std::set<NodeId>& away);
 /// Nobody comes or goes, and the present assignment is not what it could be: the next step towards
 /// that, if there is one.

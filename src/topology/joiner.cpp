@@ -70,7 +70,8 @@ void Joiner::ask_everybody(Instant now, port::Outbox& out) {
                           .zone = config_.zone,
                           .weight = config_.weight,
                           .peer = config_.peer,
-                          .at_once = at_once_};
+                          .at_once = at_once_,
+                          .speaks = config_.speaks};
   for (const Address& seed : seeds_)
     if (seed != config_.peer) out.send(seed, ask);
   for (const Address& member : next_members())

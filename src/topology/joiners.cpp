@@ -1,5 +1,7 @@
 #include "topology/joiners.hpp"
 
+#include "topology/intent.hpp"
+
 namespace starling::topology {
 
 namespace {
@@ -19,7 +21,10 @@ void Joiners::on_message(NodeId from, const wire::JoinAsk& ask, const ring::Ring
     asked_.erase(from);
     return out.send(from, welcome(ring, cluster, contacts));
   }
-  if (asked_.size() < ring::members_max || asked_.contains(from)) asked_[from] = {ask, now};
+  if (asked_.size() < ring::members_max || asked_.contains(from)) {
+    if (asked_.insert_or_assign(from, Asked{ask, now}).second && !may_join(ask, ring))
+      out.notice(port::NoticeKind::join_refused, port::Severity::warning, from, too_old_to_join(ask.name));
+  }
   out.send(from, wire::JoinWelcome{.ring = {}, .secret = {}, .founder = {}, .contacts = contacts});
 }
 

@@ -9,6 +9,11 @@
 
 namespace starling::topology {
 
+/// Returns whether the node that asks could decode this ring.
+inline bool may_join(const wire::JoinAsk& ask, const ring::Ring& ring) {
+  return ask.speaks >= wire::policy_version || !ring.policy().upgrade_finished;
+}
+
 /// Who asks a member to be taken in. Remembered for as long as it goes on asking, and welcomed as soon as the ring
 /// has it; what brings it into the ring is a change like any other. Nothing here is durable: a
 /// joiner asks again. Until then it is told of other members, so that it depends on nobody.

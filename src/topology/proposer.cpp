@@ -45,6 +45,7 @@ void Proposer::start_ballot(Instant now, port::Outbox& out) {
 
 void Proposer::enter(Stage stage, Instant now, port::Outbox& out) {
   stage_ = stage;
+  if (stage == Stage::accepting && ring_ballot_.round == 0) ++offers_;
   if (stage != Stage::preparing) heard_.clear();  // our own promise counts
   ask(now, out);
 }

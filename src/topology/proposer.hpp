@@ -35,6 +35,8 @@ class Proposer {
   void recollect(const ring::Ring& present, Instant now, port::Outbox& out);
   void abandon() { stage_ = Stage::idle; }
   bool proposing() const { return stage_ != Stage::idle; }
+  /// Counts how often voters were asked to accept a ring that this node proposed.
+  std::uint64_t offers() const { return offers_; }
 
   void on_promise(NodeId from, const wire::PaxosPromise& promise, Instant now, port::Outbox& out);
   void on_accepted(NodeId from, const wire::PaxosAccepted& accepted, Instant now, port::Outbox& out);
@@ -75,6 +77,7 @@ class Proposer {
   wire::Ballot ring_ballot_;      ///< ... what a voter has accepted under this ballot
   std::set<NodeId> heard_;        ///< voters that have said yes in this stage
   Duration pause_{outbid_pause};  ///< at most so long after the next refusal
+  std::uint64_t offers_{};
   port::Ticket timer_;
   std::optional<ring::Ring> decided_;
 };

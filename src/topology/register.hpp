@@ -35,6 +35,8 @@ class Register {
   /// Another node may have accepted the ring all the same, and it may yet be decided.
   void abandon() { proposer_.abandon(); }
   bool proposing() const { return proposer_.proposing(); }
+  /// Counts how often voters were asked to accept a ring of ours. Until then it cannot be decided.
+  std::uint64_t offers() const { return proposer_.offers(); }
   /// This directory has forgotten some of what it has done, perhaps votes too. From now on, also after a crash, it
   /// votes only when enough of the other voters have told what it may have said.
   void doubt_votes(port::Outbox& out);

@@ -99,12 +99,14 @@ constexpr MessageKind kind(Type<RingFetch>) { return {10, "ring_fetch"}; }
 auto fields(Of<RingFetch> auto&) { return std::tie(); }
 constexpr MessageKind kind(Type<RingIs>) { return {11, "ring_is"}; }
 auto fields(Of<RingIs> auto& m) { return std::tie(m.ring); }
+constexpr MessageKind kind(Type<EpochReport>) { return {46, "epoch_report", 4}; }
+auto fields(Of<EpochReport> auto& m) { return std::tie(m.epoch, m.reply_wanted); }
 
 constexpr MessageKind kind(Type<FoundingProbe>) { return {12, "founding_probe"}; }
 auto fields(Of<FoundingProbe> auto& m) { return std::tie(m.request); }
 constexpr MessageKind kind(Type<FoundingProbeReply>) { return {13, "founding_reply"}; }
 auto fields(Of<FoundingProbeReply> auto& m) {
-  return std::tie(m.request, m.node, m.name, m.zone, m.weight, m.cluster, m.peer);
+  return list(m.request, m.node, m.name, m.zone, m.weight, m.cluster, m.peer, since(4, m.speaks));
 }
 auto fields(Of<FoundingPropose::Contact> auto& m) { return std::tie(m.node, m.peer); }
 constexpr MessageKind kind(Type<FoundingPropose>) { return {14, "founding_propose"}; }
@@ -126,7 +128,9 @@ auto fields(Of<PaxosAccept> auto& m) { return std::tie(m.epoch, m.ballot, m.ring
 constexpr MessageKind kind(Type<PaxosAccepted>) { return {35, "paxos_accepted"}; }
 auto fields(Of<PaxosAccepted> auto& m) { return std::tie(m.epoch, m.ballot, m.promised); }
 constexpr MessageKind kind(Type<JoinAsk>) { return {36, "join_ask"}; }
-auto fields(Of<JoinAsk> auto& m) { return std::tie(m.node, m.name, m.zone, m.weight, m.peer, m.at_once); }
+auto fields(Of<JoinAsk> auto& m) {
+  return list(m.node, m.name, m.zone, m.weight, m.peer, m.at_once, since(4, m.speaks));
+}
 constexpr MessageKind kind(Type<JoinInvite>) { return {37, "join_invite"}; }
 auto fields(Of<JoinInvite> auto& m) { return std::tie(m.contacts); }
 constexpr MessageKind kind(Type<JoinWelcome>) { return {38, "join_welcome"}; }
@@ -166,9 +170,10 @@ auto fields(Of<StreamAck> auto& m) { return std::tie(m.sequence); }
 constexpr MessageKind kind(Type<PushPull>) { return {20, "push_pull"}; }
 auto fields(Of<PushPull> auto& m) { return std::tie(m.reply_wanted, m.epoch, m.members); }
 
+auto fields(Of<Security> auto& m) { return std::tie(m.mode, m.key_fingerprints, m.plain_clients, m.plain_peers); }
 auto fields(Of<Usage> auto& m) {
-  return std::tie(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
-                  m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes);
+  return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
+              m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security));
 }
 constexpr MessageKind kind(Type<Reach>) { return {44, "reach", 2}; }
 auto fields(Of<Reach> auto& m) { return list(m.missed, m.reply_wanted, since(3, m.usage), since(3, m.lost_rows)); }
@@ -239,6 +244,10 @@ constexpr FoundingOutcome last_of() {
 template <>
 constexpr QuorumLevel::Kind last_of() {
   return QuorumLevel::Kind::number;
+}
+template <>
+constexpr Security::Mode last_of() {
+  return Security::Mode::secured;
 }
 template <>
 constexpr ErrorCode last_of() {

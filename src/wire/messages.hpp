@@ -41,7 +41,7 @@ struct ReadReply {
   RequestId request;
   std::optional<Error> error;
   std::uint64_t digest{};
-  Bytes object;  ///< filled and encoded when asked in full, else empty
+  Bytes object;     ///< filled and encoded when asked in full, else empty
   bool verified{};  ///< as in storage::GetAnswer
   friend bool operator==(const ReadReply&, const ReadReply&) = default;
 };
@@ -54,7 +54,7 @@ struct MergeRequest {
   Bytes key;
   Bytes object;
   Duration ttl{};
-  bool background{};  ///< no client waits for it
+  bool background{};     ///< no client waits for it
   bool authoritative{};  ///< as in storage::Merge
   friend bool operator==(const MergeRequest&, const MergeRequest&) = default;
 };
@@ -145,7 +145,7 @@ struct ActorCheck {
 struct ActorCheckReply {
   RequestId request;
   std::optional<Error> error;
-  std::vector<PartitionId> ahead;  ///< where the replier has seen more than the claim
+  std::vector<PartitionId> ahead;                   ///< where the replier has seen more than the claim
   std::optional<ActorCheck::Claim> acknowledged{};  ///< the last write that the asker has acknowledged to the replier
   friend bool operator==(const ActorCheckReply&, const ActorCheckReply&) = default;
 };
@@ -271,7 +271,7 @@ struct Message
                    HandoffGrant, RepairMarks, RepairViews, PullRequest, PullReply, SumsRequest, SumsReply,
                    DigestsRequest, DigestsReply, StandInRequest, PaxosPrepare, PaxosPromise, PaxosAccept, PaxosAccepted,
                    JoinAsk, JoinInvite, JoinWelcome, ChangeReport, LeftoverOffer, LeftoverReply, LineageAsk,
-                   LineageReply, Reach, CommitLatency> {
+                   LineageReply, Reach, CommitLatency, EpochReport> {
   using variant::variant;
   Message();
   Message(const Message&);

@@ -11,6 +11,8 @@
 #include "base/hash.hpp"
 #include "base/ids.hpp"
 #include "wire/request.hpp"
+#include "wire/version.hpp"
+
 /// The messages about rings, how they are founded, decided and changed: part of wire::Message.
 namespace starling::wire {
 
@@ -21,6 +23,12 @@ struct RingFetch {
 struct RingIs {
   Bytes ring;  ///< ring::encode
   friend bool operator==(const RingIs&, const RingIs&) = default;
+};
+/// Tells the epoch of the sender's durable ring. A reply is sent once the receiver's ring is at least as new.
+struct EpochReport {
+  Epoch epoch;
+  bool reply_wanted{};
+  friend bool operator==(const EpochReport&, const EpochReport&) = default;
 };
 
 // --- Founding a cluster: two-phase commit among the founding members (topology/founding.hpp) ---
@@ -38,6 +46,7 @@ struct FoundingProbeReply {
   std::uint32_t weight{1};
   ClusterId cluster;  ///< zero: free
   Address peer;
+  Version speaks{oldest_version};
   friend bool operator==(const FoundingProbeReply&, const FoundingProbeReply&) = default;
 };
 struct FoundingPropose {
@@ -119,6 +128,7 @@ struct JoinAsk {
   std::uint32_t weight{1};
   Address peer;
   bool at_once{};  ///< without waiting for an operator's word
+  Version speaks{oldest_version};
   friend bool operator==(const JoinAsk&, const JoinAsk&) = default;
 };
 /// "Ask to join": to an address that an operator has named. With members who may be asked.

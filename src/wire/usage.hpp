@@ -2,8 +2,20 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <vector>
 
 namespace starling::wire {
+
+/// How a node protects its ports.
+struct Security {
+  enum class Mode : std::uint8_t { open = 0, mixed = 1, secured = 2 };  // as they travel
+  Mode mode{};
+  std::vector<std::string> key_fingerprints{};  ///< in the order of the key file
+  std::uint64_t plain_clients{};                ///< open connections without TLS
+  std::uint64_t plain_peers{};
+  friend bool operator==(const Security&, const Security&) = default;
+};
 
 /// The resources that one node uses, as it reports them in the status.
 struct Usage {
@@ -17,6 +29,7 @@ struct Usage {
   std::uint64_t uptime_seconds{};
   bool disk_full{};  ///< the node refuses writes
   bool out_of_inodes{};
+  std::optional<Security> security{};  ///< absent if the node runs an older release
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 

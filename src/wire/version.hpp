@@ -12,9 +12,12 @@ namespace starling::wire {
 /// nodes tell each other whom they do not reach.
 /// 3: nodes compare their commit latencies; request ids are bound to their writes (causal/retry.hpp).
 /// Nodes report their resource usage.
+/// 4: rings carry a policy once the upgrade is finished (ring/policy.hpp); nodes report their security mode.
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
-inline constexpr Version newest_version = 3;
+inline constexpr Version newest_version = 4;
+/// Nodes that speak this version can decode a ring with a policy.
+inline constexpr Version policy_version = 4;
 
 /// The version used for messages stored on disk. Every supported release reads it, which allows downgrades.
 inline constexpr Version kept_version = 1;

@@ -60,7 +60,7 @@ void check_memory(const storage::BootRecord& boot) {
 void start_node(const storage::BootRecord& boot) {
   node::Config config;
   config.init = node::InitMode::never;
-  node::Node node(config, boot, Random(1));
+  node::Node node(config, boot, Random(1), port::seeded_secrets(1));
   port::Outbox out;
   node.start(Instant{}, out);
   for (const auto& effect : out.effects())

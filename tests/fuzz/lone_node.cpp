@@ -84,7 +84,7 @@ struct LoneNode::CarryOut {
 
 LoneNode::LoneNode(bool has_ring)
     : shard_(storage::Shard::open(engine_, Random(2), {.digests = digests}).value()),
-      node_(config(), boot_record(has_ring), Random(1)) {
+      node_(config(), boot_record(has_ring), Random(1), port::seeded_secrets(1)) {
   node_.start(now_, out_);
   carry_out();
   if (has_ring) pass(2s);  // the others do not say what they know of it

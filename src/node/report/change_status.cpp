@@ -113,7 +113,12 @@ std::string why_not_begun(const Cluster& cluster) {
 void add_change(const Cluster& cluster, Instant now, port::StatusReply& status) {
   const ring::Ring& ring = cluster.ring();
   if (!ring.settled()) status.change = change_of(cluster, ring, now);
-  for (const auto& ask : cluster.joiners.waiting(ring, now)) status.waiting.push_back({ask.node, ask.name, ask.peer});
+  for (const auto& ask : cluster.joiners.waiting(ring, now)) {
+    if (topology::may_join(ask, ring))
+      status.waiting.push_back({ask.node, ask.name, ask.peer});
+    else
+      status.problems.push_back({topology::too_old_to_join(ask.name), "install this node's release there, or stop it"});
+  }
   add_stall(cluster, now, status);
   add_estranged(cluster, status);
 }

@@ -94,12 +94,24 @@ std::optional<port::Problem> minority_problem(const ring::Ring& ring, const std:
 /// A cluster that was founded with few members is meant so.
 std::optional<port::Problem> few_replicas_problem(const ring::Ring& ring) {
   const std::size_t replicas = ring.preference_list({0}).size();
-  if (ring.epoch() == Epoch{1} || replicas >= ring.replicas()) return std::nullopt;
+  if (ring.version({0}) == Epoch{1} || replicas >= ring.replicas()) return std::nullopt;
   return port::Problem{
       fmt::format(
           "each key is on {} instead of {} nodes, because there are no more members: {}", replicas, ring.replicas(),
           replicas == 1 ? "losing this node loses all data" : "quorum reads and writes tolerate fewer failed nodes"),
       "start more nodes whose 'cluster.seeds' name a member: they join automatically"};
+}
+
+/// A member that was downgraded while it was down has missed the ring that would have stopped it.
+std::optional<port::Problem> downgrade_problem(const port::MemberInfo& member, const ring::Ring& ring) {
+  const wire::MemberUpdate& update = member.update;
+  if (!ring.policy().upgrade_finished || !member.in_ring || update.state != wire::MemberState::alive ||
+      update.release.empty() || update.speaks >= wire::policy_version)
+    return std::nullopt;
+  return port::Problem{
+      fmt::format("{} runs release {}, which cannot read this cluster's ring since the upgrade was finished",
+                  title(update), update.release),
+      "upgrade that node"};
 }
 
 void add_partition_problems(port::StatusReply& status) {
@@ -150,6 +162,7 @@ port::StatusReply make_status(StatusSource source) {
   if (source.ring) {
     status.cluster = source.ring->cluster();
     status.epoch = source.ring->epoch();
+    status.upgrade_finished = source.ring->policy().upgrade_finished;
     status.replicas = source.ring->replicas();
     status.partitions = source.ring->partitions();
     count_partitions(*source.ring, source.peers, status);
@@ -159,6 +172,8 @@ port::StatusReply make_status(StatusSource source) {
       if (auto problem = problem_of(member, source.peers)) status.problems.push_back(std::move(*problem));
     for (const auto& member : source.members)
       if (auto problem = unsteady_problem(member, source)) status.problems.push_back(std::move(*problem));
+    for (const auto& member : source.members)
+      if (auto problem = downgrade_problem(member, *source.ring)) status.problems.push_back(std::move(*problem));
     add_partition_problems(status);
     if (auto few = few_replicas_problem(*source.ring)) status.problems.push_back(std::move(*few));
   }

@@ -38,7 +38,7 @@ storage::BootRecord elsewhere(bool whole, std::uint64_t cluster_size) {
 struct Driven {
   explicit Driven(InitMode init) : Driven(config(init)) {}
   explicit Driven(Config config, storage::BootRecord boot = fresh)
-      : node(std::move(config), std::move(boot), Random(1)) {
+      : node(std::move(config), std::move(boot), Random(1), port::seeded_secrets(1)) {
     node.start(now, out);
   }
 

@@ -84,6 +84,7 @@ class Town : public Calendar {
     std::optional<ClusterRecord> cluster;
     if (h.records.contains(ring_record_name)) cluster = *decode_cluster_record(h.records.at(cluster_record_name));
     FoundingConfig config{.node = h.id, .name = "n" + std::to_string(house + 1), .zone = {}, .peer = h.address};
+    config.secrets = port::seeded_secrets(house + 1);
     config.partitions = 8;
     h.founding = std::make_unique<Founding>(config, cluster, random_.fork());
     if (cluster) return;

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <vector>
+
+#include "port/client.hpp"
+#include "port/outbox.hpp"
+#include "topology/change_tickets.hpp"
+
+namespace starling::node {
+
+struct Cluster;
+
+/// Turns clients' policy changes into rings, one at a time.
+///
+/// - A change that alters nothing, or that the policy refuses, is decided as a ring too: this node's policy may be
+///   stale, and only the register can tell.
+/// - A change takes effect at most once. It is proposed again only if another ring is known to have won its epoch, or
+///   if no voter was asked to accept it. Otherwise a repeated `add` could bring back a user who was removed meanwhile.
+class PolicyRequests {
+ public:
+  void on_client(Cluster& cluster, port::ClientToken client, port::PolicyRequest request, Instant now,
+                 port::Outbox& out);
+  /// Concludes the proposal that this node made for an epoch up to the new ring's.
+  void on_ring(Cluster& cluster, Instant now, port::Outbox& out);
+  void on_timer(Cluster& cluster, port::Ticket ticket, Instant now, port::Outbox& out);
+  void after_step(Cluster& cluster, Instant now, port::Outbox& out);
+
+ private:
+  struct Order {
+    port::ClientToken client;
+    ring::PolicyChange change;
+    Instant deadline;
+  };
+  /// The ring proposed for the first order.
+  struct Proposal {
+    ring::Ring ring;
+    Result<bool> changes;           ///< the order's outcome if that ring is decided
+    std::uint64_t offers_before{};  ///< Register::offers() when it was proposed
+  };
+  /// A decided change whose reply waits for the members' confirmations.
+  struct Decided {
+    port::ClientToken client;
+    port::PolicyReply reply;
+    Instant deadline;
+  };
+
+  void propose(Cluster& cluster, Instant now, port::Outbox& out);
+  bool offered(const Cluster& cluster) const;
+  /// Ends the first order.
+  void conclude(Cluster& cluster, Result<bool> changed, Instant now, port::Outbox& out);
+  void expire_orders(Cluster& cluster, Instant now, port::Outbox& out);
+
+  std::deque<Order> orders_;
+  std::optional<Proposal> proposal_;
+  std::vector<Decided> decided_;
+  topology::ChangeTickets tickets_{topology::ChangeTickets::Owner::policy};
+  std::optional<port::Ticket> timer_;
+};
+
+}  // namespace starling::node

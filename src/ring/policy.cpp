@@ -1,0 +1,137 @@
+#include "ring/policy.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "ring/key.hpp"
+
+namespace starling::ring {
+
+namespace {
+
+using ChangeKind = PolicyChange::Kind;
+
+bool is_user_name(std::string_view name) {
+  const auto is_alphanumeric = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+  };
+  const auto is_allowed = [&](char c) { return is_alphanumeric(c) || std::string_view("._-@").contains(c); };
+  return !name.empty() && name.size() <= user_name_bytes_max && is_alphanumeric(name.front()) &&
+         std::ranges::all_of(name, is_allowed);
+}
+
+bool is_grantable(BytesView bucket) {
+  return !bucket.empty() && bucket.size() <= bucket_bytes_max && !bucket.contains('\0') && bucket != reserved_bucket;
+}
+
+/// The messages omit the bad name, which may be a token pasted in the wrong place.
+Result<> check_user(const User& user) {
+  if (!is_user_name(user.name))
+    return fail(ErrorCode::invalid, fmt::format("a user name has 1 to {} letters, digits, '.', '_', '-' or '@', and "
+                                                "begins with a letter or digit",
+                                                user_name_bytes_max));
+  if (user.name == reserved_user_name)
+    return fail(ErrorCode::invalid,
+                fmt::format("the name '{}' is reserved for holders of the cluster key; choose another", user.name));
+  if (!std::ranges::all_of(user.grants.read, is_grantable) || !std::ranges::all_of(user.grants.write, is_grantable))
+    return fail(ErrorCode::invalid, fmt::format("a bucket name has 1 to {} bytes, has no zero byte, and is not the "
+                                                "reserved bucket's",
+                                                bucket_bytes_max));
+  return {};
+}
+
+/// Adds the permissions in `named` to `grants`, or removes them.
+void set_grants(Grants& grants, const Grants& named, bool granted) {
+  for (const auto buckets : {&Grants::read, &Grants::write})
+    for (const Bytes& bucket : named.*buckets) {
+      if (granted)
+        (grants.*buckets).insert(bucket);
+      else
+        (grants.*buckets).erase(bucket);
+    }
+  for (const auto flag : {&Grants::read_all, &Grants::write_all, &Grants::monitor, &Grants::backup, &Grants::admin})
+    if (named.*flag) grants.*flag = granted;
+}
+
+void rotate_token(User& user, const TokenHash& token, bool keep_old) {
+  if (user.token != token) user.previous_token = std::exchange(user.token, token);
+  if (!keep_old) user.previous_token.reset();
+}
+
+Result<> change_users(std::vector<User>& users, const PolicyChange& change) {
+  const User& named = change.user;
+  const auto user = std::ranges::lower_bound(users, named.name, {}, &User::name);
+  if (user == users.end() || user->name != named.name) {
+    if (change.kind == ChangeKind::add)
+      users.insert(user, named);
+    else if (change.kind != ChangeKind::remove)
+      return fail(ErrorCode::not_found, fmt::format("there is no user '{}'; 'kvcli user list' shows them", named.name));
+    return {};
+  }
+  switch (change.kind) {
+    case ChangeKind::finish_upgrade: break;
+    case ChangeKind::add:
+      if (*user == named) break;
+      return fail(ErrorCode::invalid, fmt::format("user '{}' exists already; change it with 'kvcli user grant' or "
+                                                  "'kvcli user rotate', or remove it first",
+                                                  named.name));
+    case ChangeKind::grant: set_grants(user->grants, named.grants, true); break;
+    case ChangeKind::revoke: set_grants(user->grants, named.grants, false); break;
+    case ChangeKind::rotate: rotate_token(*user, named.token, change.keep_old); break;
+    case ChangeKind::remove: users.erase(user); break;
+  }
+  return {};
+}
+
+}  // namespace
+
+const User* Policy::find(std::string_view name) const {
+  const auto user = std::ranges::lower_bound(users, name, {}, &User::name);
+  return user != users.end() && user->name == name ? &*user : nullptr;
+}
+
+Result<> check_change(const PolicyChange& change) {
+  return change.kind == ChangeKind::finish_upgrade ? Result<>() : check_user(change.user);
+}
+
+Result<> check_policy(const Policy& policy) {
+  if (policy == Policy{}) return {};
+  if (!policy.upgrade_finished) return fail(ErrorCode::invalid, "a policy is empty until the upgrade is finished");
+  if (!policy.secret && policy.secret_stage != SecretStage::announced)
+    return fail(ErrorCode::invalid, "a policy without a secret cannot sign with it");
+  if (policy.users.size() > users_max)
+    return fail(ErrorCode::invalid, fmt::format("a cluster has at most {} users; remove some first", users_max));
+  if (std::ranges::adjacent_find(policy.users, std::ranges::greater_equal{}, &User::name) != policy.users.end())
+    return fail(ErrorCode::invalid, "a policy's users must be distinct and sorted by name");
+  std::set<TokenHash> tokens;
+  for (const User& user : policy.users) {
+    if (auto valid = check_user(user); !valid) return valid;
+    if (!tokens.insert(user.token).second || (user.previous_token && !tokens.insert(*user.previous_token).second))
+      return fail(ErrorCode::invalid, "that token is in use already; generate a new one");
+  }
+  if (encode(policy).size() > policy_bytes_max)
+    return fail(ErrorCode::invalid, fmt::format("users and their permissions may take at most {} KiB; remove some, or "
+                                                "replace long lists of buckets by --read-all or --write-all",
+                                                policy_bytes_max / 1024));
+  return {};
+}
+
+Result<Policy> apply(Policy policy, const PolicyChange& change) {
+  if (change.kind == ChangeKind::finish_upgrade) {
+    policy.upgrade_finished = true;
+    return policy;
+  }
+  if (!policy.upgrade_finished)
+    return fail(ErrorCode::invalid,
+                "this cluster cannot have users yet, because older releases cannot read them. Upgrade all nodes, then "
+                "run 'kvcli cluster upgrade finish'");
+  auto valid = check_change(change);
+  if (valid) valid = change_users(policy.users, change);
+  if (valid) valid = check_policy(policy);
+  if (!valid) return std::unexpected(std::move(valid.error()));
+  return policy;
+}
+
+}  // namespace starling::ring

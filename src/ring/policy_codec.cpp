@@ -1,0 +1,114 @@
+#include <array>
+#include <span>
+#include <utility>
+
+#include "base/byte_stream.hpp"
+#include "ring/policy.hpp"
+
+// upgrade_finished, has secret, secret (zeros if none, so that adding it cannot exceed the limit), stage, users.
+// A user: name, token, flags, previous token if flagged, read buckets, write buckets.
+namespace starling::ring {
+
+namespace {
+
+/// In the order of their bits.
+constexpr std::array grant_flags{&Grants::read_all, &Grants::write_all, &Grants::monitor, &Grants::backup,
+                                 &Grants::admin};
+constexpr unsigned previous_token_flag = 1U << grant_flags.size();
+constexpr std::size_t user_bytes_min = 1 + sizeof(TokenHash) + 1 + 1 + 1;
+
+void write_array(ByteWriter& out, std::span<const std::uint8_t> bytes) {
+  for (const std::uint8_t byte : bytes) out.byte(byte);
+}
+
+template <class Array>
+Array read_array(ByteReader& in) {
+  Array array{};
+  for (std::uint8_t& byte : array) byte = in.byte();
+  return array;
+}
+
+bool read_bool(ByteReader& in) {
+  const std::uint8_t byte = in.byte();
+  in.require(byte <= 1);
+  return byte == 1;
+}
+
+void write_buckets(ByteWriter& out, const std::set<Bytes>& buckets) {
+  out.varint(buckets.size());
+  for (const Bytes& bucket : buckets) out.sized_bytes(bucket);
+}
+
+std::set<Bytes> read_buckets(ByteReader& in) {
+  std::set<Bytes> buckets;
+  for (std::size_t left = in.count(1); left > 0 && !in.failed(); --left) {
+    const BytesView bucket = in.sized_bytes();
+    in.require(buckets.empty() || *buckets.rbegin() < bucket);
+    buckets.emplace_hint(buckets.end(), bucket);
+  }
+  return buckets;
+}
+
+void write_user(ByteWriter& out, const User& user) {
+  out.sized_bytes(user.name);
+  write_array(out, user.token);
+  unsigned flags = user.previous_token ? previous_token_flag : 0;
+  for (std::size_t bit = 0; bit < grant_flags.size(); ++bit) flags |= user.grants.*grant_flags[bit] ? 1U << bit : 0;
+  out.byte(static_cast<std::uint8_t>(flags));
+  if (user.previous_token) write_array(out, *user.previous_token);
+  write_buckets(out, user.grants.read);
+  write_buckets(out, user.grants.write);
+}
+
+User read_user(ByteReader& in) {
+  User user{.name = std::string(in.sized_bytes()), .token = read_array<TokenHash>(in)};
+  const unsigned flags = in.byte();
+  in.require(flags < 2 * previous_token_flag);
+  for (std::size_t bit = 0; bit < grant_flags.size(); ++bit) user.grants.*grant_flags[bit] = (flags >> bit & 1U) != 0;
+  if ((flags & previous_token_flag) != 0) user.previous_token = read_array<TokenHash>(in);
+  user.grants.read = read_buckets(in);
+  user.grants.write = read_buckets(in);
+  return user;
+}
+
+/// Returns at least the encoded size.
+std::size_t policy_size_bound(const Policy& policy) {
+  std::size_t size = 3 + sizeof(Secret) + varint_bytes_max;
+  for (const User& user : policy.users) {
+    size += user.name.size() + 2 * sizeof(TokenHash) + 1 + 3 * varint_bytes_max;
+    for (const auto* buckets : {&user.grants.read, &user.grants.write})
+      for (const Bytes& bucket : *buckets) size += varint_bytes_max + bucket.size();
+  }
+  return size;
+}
+
+}  // namespace
+
+Bytes encode(const Policy& policy) {
+  ByteWriter out(policy_size_bound(policy));
+  out.byte(policy.upgrade_finished ? 1 : 0);
+  out.byte(policy.secret ? 1 : 0);
+  write_array(out, policy.secret.value_or(Secret{}));
+  out.byte(static_cast<std::uint8_t>(policy.secret_stage));
+  out.varint(policy.users.size());
+  for (const User& user : policy.users) write_user(out, user);
+  return std::move(out).take();
+}
+
+Result<Policy> decode_policy(BytesView bytes) {
+  ByteReader in(bytes);
+  in.require(bytes.size() <= policy_bytes_max);
+  Policy policy{.upgrade_finished = read_bool(in)};
+  const bool has_secret = read_bool(in);
+  const auto secret = read_array<Secret>(in);
+  if (has_secret) policy.secret = secret;
+  const std::uint8_t stage = in.byte();
+  in.require((has_secret || secret == Secret{}) && stage <= static_cast<std::uint8_t>(SecretStage::exclusive));
+  policy.secret_stage = static_cast<SecretStage>(stage);
+  for (std::size_t left = in.count(user_bytes_min); left > 0 && !in.failed(); --left)
+    policy.users.push_back(read_user(in));
+  if (!in.finished()) return fail(ErrorCode::malformed, "malformed policy");
+  return policy;
+}
+
+}  // namespace starling::ring
