@@ -59,6 +59,13 @@ Visibility shows(FaultKind kind) {
 
 std::pair<HostIndex, HostIndex> in_order(HostIndex a, HostIndex b) { return std::minmax(a, b); }
 
+/// Returns the epoch in which a partition last moved. A change of users excuses no failed request.
+Epoch newest_version(const ring::Ring& ring) {
+  Epoch newest;
+  for (std::uint16_t p = 0; p < ring.partitions(); ++p) newest = std::max(newest, ring.version({p}));
+  return newest;
+}
+
 }  // namespace
 
 Conditions::Seen& Conditions::machine(HostIndex host) {
@@ -91,7 +98,7 @@ void Conditions::poll() {
     const bool works = ailment == Ailment::none || ailment == Ailment::full;
     machine(host).disk_works.see(works && !world_.host(host).frozen(), now);
     const ring::Ring* ring = rings_.ring_of(host);
-    machine(host).epoch.see(ring ? ring->epoch() : Epoch{}, now);
+    machine(host).epoch.see(ring ? newest_version(*ring) : Epoch{}, now);
     for (HostIndex other = 0; other < host; ++other) {
       const Way there = way(other, host);
       ways_[{other, host}].see(there == way(host, other) ? there : Way::degraded, now);
@@ -158,7 +165,7 @@ bool Conditions::are(HostIndex a, HostIndex b, Way condition, Instant since) con
 
 const ring::Ring* Conditions::ring_of(HostIndex host, Instant since) const {
   const ring::Ring* ring = rings_.ring_of(host);
-  return ring && machines_.at(host).epoch.has_been(ring->epoch(), since) ? ring : nullptr;
+  return ring && machines_.at(host).epoch.has_been(newest_version(*ring), since) ? ring : nullptr;
 }
 
 bool Conditions::reads(HostIndex host, PartitionId partition, Instant since) const {

@@ -38,7 +38,15 @@ class Host final : public Endpoint {
   /// Listens elsewhere from the next start on.
   void move_to(Address peer) { config_.peer = peer; }
   /// Runs another release from the next start on, which speaks the peer protocol up to this version.
-  void install(wire::Version newest) { config_.speaks = newest; }
+  void install(wire::Version newest) {
+    if (!release_pinned_) config_.speaks = newest;
+  }
+  /// Installs the newest release for good, as an operator does who finishes the upgrade.
+  void pin_newest_release() {
+    install(wire::newest_version);
+    release_pinned_ = true;
+  }
+  bool release_pinned() const { return release_pinned_; }
   /// The names of the seeds in its configuration stand for these addresses from now on.
   void resolve_seeds(const std::vector<Address>& seeds);
 
@@ -55,6 +63,8 @@ class Host final : public Endpoint {
   bool has_run() const { return id() != NodeId{}; }
   /// Why the process stopped by itself, if the last one did.
   const std::optional<port::Halt>& halted() const { return halted_; }
+  /// Returns null while the process is down.
+  const ring::Policy* policy() const { return node_ ? &node_->policy() : nullptr; }
   NodeId id() const { return hello_.node; }
   HostIndex index() const { return index_; }
   Address peer() const { return config_.peer; }
@@ -93,6 +103,7 @@ class Host final : public Endpoint {
   wire::Hello hello_;
   bool ready_{};
   bool frozen_{};
+  bool release_pinned_{};
   std::deque<port::Event> kept_;
   std::optional<port::Halt> halted_;
   std::map<port::ClientToken, Answered> asked_;

@@ -24,7 +24,7 @@ sim_lib = static_library('sim',
   'backup_client.cpp', 'connection.cpp', 'damage_faults.cpp', 'file_clients.cpp',
   'dump.cpp', 'end_rules.cpp', 'fault.cpp', 'fault_kinds.cpp', 'faults.cpp', 'history.cpp', 'host.cpp',
   'key_history.cpp', 'ledger.cpp', 'machine_faults.cpp', 'moves.cpp', 'mutants.cpp', 'network.cpp', 'network_faults.cpp', 'orders.cpp',
-  'promises.cpp', 'read_rules.cpp', 'recovery.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'story.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'workload.cpp', 'world.cpp',
+  'promises.cpp', 'read_rules.cpp', 'recovery.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'story.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'user_admins.cpp', 'workload.cpp', 'world.cpp',
   include_directories: sim_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
 sim = declare_dependency(link_with: [sim_lib, planted_core_lib], include_directories: sim_include,
   compile_args: planted_args, dependencies: core_headers + [fmt, sim_vfs, sqlite])

@@ -63,6 +63,7 @@ constexpr std::array all = std::to_array<Mutant>({
     {Bug::seal_skipped, "seal_skipped", "a change ends while the old lists may still be read", needs_history},
     {Bug::newcomer_not_awaited, "newcomer_not_awaited", "newcomers are read before they hold what they own",
      needs_history},
+    {Bug::stale_policy_trusted, "stale_policy_trusted", "a change of users is judged by a policy that may be stale"},
     {Bug::silent_link_kept, "silent_link_kept", "a connection that says nothing any more is not given up"},
 });
 

@@ -17,6 +17,7 @@
 #include "sim/recovery.hpp"
 #include "sim/rings.hpp"
 #include "sim/story.hpp"
+#include "sim/user_admins.hpp"
 
 namespace starling::sim {
 
@@ -121,6 +122,7 @@ class Trial {
     clients_.start(world_.now() + lasting() + setting_.goes_on);
     if (setting_.backups) archivist_.start(world_.now() + lasting() + setting_.goes_on);
     if (setting_.files) files_.start(world_.now() + lasting());
+    admins_.start(world_.now() + lasting());
     watch();
     if (setting_.supervised) supervise();
     world_.run_for(lasting());
@@ -194,6 +196,7 @@ class Trial {
     result_.violations = recovery.violations();
     result_.violations.insert(result_.violations.end(), end_.violations.begin(), end_.violations.end());
     if (result_.violations.empty()) result_.violations = files_.verify();
+    if (result_.violations.empty()) result_.violations = admins_.verify(config_.recovery);
   }
 
   /// Clients do, and those that had stopped are started again, as a service manager would.
@@ -256,6 +259,7 @@ class Trial {
   Clients clients_;
   FileClients files_{world_, config_.seed};
   Archivist archivist_{world_, files_, config_.seed};
+  UserAdmins admins_{world_, config_.seed};
   Dump end_;
   TrialResult result_;
   bool recovering_{};

@@ -48,6 +48,16 @@ ring::Ring changing_ring() {
   return ring::Ring::make(std::move(parts)).value();
 }
 
+ring::Ring ring_with_policy() {
+  ring::RingParts parts = changing_ring().parts();
+  const ring::Grants grants{.read = {"a", "b"}, .write = {"c"}, .read_all = true, .backup = true};
+  parts.policy = {.upgrade_finished = true,
+                  .secret = Secret{1},
+                  .users = {{.name = "ann", .token = {2}, .previous_token = TokenHash{3}, .grants = grants}},
+                  .secret_stage = ring::SecretStage::signing};
+  return ring::Ring::make(std::move(parts)).value();
+}
+
 std::vector<wire::MemberUpdate> book() {
   wire::MemberUpdate member{.node = NodeId{2}, .generation = Generation{3}, .nonce = 4, .incarnation = 5, .name = "n2"};
   member.peer = parse_address("10.0.0.2:4702").value();
@@ -78,6 +88,7 @@ golden::Lines all_records() {
       {"lost_ranges", storage::encode_ranges({range})},
       {"seal", sealed},
       {"ring", ring::encode(changing_ring())},
+      {"ring_with_policy", ring::encode(ring_with_policy())},
       {"cluster", topology::encode(cluster)},
       {"peers", node::encode_book(book())},
   };
@@ -102,6 +113,7 @@ TEST_CASE("released records are read") {
   CHECK(storage::decode_kept(PartitionId{1}, bytes("partition_going")).value().going);
   CHECK(storage::decode_trees(bytes("trees")).size() == 1);
   CHECK(ring::decode_ring(bytes("ring")).value().stage() == ring::Stage::read_old);
+  CHECK(ring::decode_ring(bytes("ring_with_policy")).value() == ring_with_policy());
   CHECK(topology::decode_cluster_record(bytes("cluster")).value().founder == NodeId{2});
   CHECK(node::decode_book(bytes("peers")) == book());
 }

@@ -9,6 +9,9 @@ histories = files('histories/availability_histories.cpp', 'histories/healing_his
   'histories/unsynced_histories.cpp')
 test('mutants', executable('mutants', 'mutants_test.cpp', histories, dependencies: [sim, fmt, optimised_test_main]), suite: ['scenarios', 'deep'], priority: 1, timeout: 1800)
 
+test('users', executable('users_scenarios', 'users_scenario_test.cpp', dependencies: [sim, fmt, test_main]),
+  suite: 'scenarios', timeout: 600)
+
 test('damaged files', executable('damaged_files', 'file_damage_scenario_test.cpp', dependencies: [sim, test_main]),
   suite: 'scenarios', timeout: 600)
 

@@ -1,0 +1,132 @@
+#include "ring/policy.hpp"
+
+#include <doctest/doctest.h>
+
+#include <array>
+#include <string>
+
+#include "members.hpp"
+#include "ring/change.hpp"
+#include "ring/lineage.hpp"
+#include "ring/next_assignment.hpp"
+#include "ring/plan.hpp"
+
+using namespace starling;
+using namespace starling::ring;
+
+namespace {
+
+using PolicyKind = PolicyChange::Kind;
+
+User user_named(const std::string& name, Grants grants = {}) {
+  return {.name = name, .token = hash_token(name), .grants = std::move(grants)};
+}
+
+Policy two_users() {
+  return {.upgrade_finished = true,
+          .secret = Secret{7},
+          .users = {user_named("ann", {.read = {"a", "b"}, .monitor = true}), user_named("bob", {.write = {"c"}})}};
+}
+
+Ring three_members(Policy policy) {
+  RingParts parts{.cluster = {1}, .epoch = {1}, .replicas = 2, .members = members_in_zones(3, 1)};
+  parts.present = plan(parts.members, 8, 2).value();
+  parts.policy = std::move(policy);
+  return Ring::make(std::move(parts)).value();
+}
+
+ErrorCode refusal_of(const Policy& policy, const PolicyChange& change) {
+  const auto changed = ring::apply(policy, change);
+  REQUIRE_FALSE(changed);
+  return changed.error().code;
+}
+
+}  // namespace
+
+TEST_CASE("users wait for the end of the upgrade") {
+  const auto refused = ring::apply({}, {PolicyKind::add, user_named("ann")});
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.contains("kvcli cluster upgrade finish"));
+  const Policy finished = ring::apply({}, {PolicyKind::finish_upgrade}).value();
+  CHECK(ring::apply(finished, {PolicyKind::add, user_named("ann")})->find("ann") != nullptr);
+}
+
+TEST_CASE("each change of a policy takes effect, and repeating it changes nothing") {
+  const User rotated{.name = "ann", .token = hash_token("new")};
+  for (const PolicyChange& change : std::vector<PolicyChange>{{PolicyKind::add, user_named("amy")},
+                                                              {PolicyKind::grant, user_named("ann", {.admin = true})},
+                                                              {PolicyKind::revoke, user_named("ann", {.read = {"a"}})},
+                                                              {PolicyKind::rotate, rotated, true},
+                                                              {PolicyKind::rotate, rotated, false},
+                                                              {PolicyKind::remove, user_named("bob")}}) {
+    const Policy once = ring::apply(two_users(), change).value();
+    CHECK(once != two_users());
+    CHECK(ring::apply(once, change).value() == once);
+  }
+}
+
+TEST_CASE("grant and revoke touch only the named permissions") {
+  Policy policy = ring::apply(two_users(), {PolicyKind::grant, user_named("ann", {.write = {"w"}})}).value();
+  policy = ring::apply(policy, {PolicyKind::revoke, user_named("ann", {.read = {"a"}, .backup = true})}).value();
+  CHECK(policy.find("ann")->grants == Grants{.read = {"b"}, .write = {"w"}, .monitor = true});
+}
+
+TEST_CASE("a rotation keeps the old token only on request") {
+  const User rotated{.name = "ann", .token = hash_token("new")};
+  const Policy both = ring::apply(two_users(), {PolicyKind::rotate, rotated, true}).value();
+  CHECK(both.find("ann")->previous_token == hash_token("ann"));
+  CHECK_FALSE(ring::apply(both, {PolicyKind::rotate, rotated, false})->find("ann")->previous_token);
+}
+
+TEST_CASE("bad names, taken names and tokens, and unknown users are refused") {
+  for (const std::string& name : std::vector<std::string>{"", "-x", "a b", "a\n", "cluster-key", std::string(65, 'a')})
+    CHECK(refusal_of(two_users(), {PolicyKind::add, user_named(name)}) == ErrorCode::invalid);
+  for (const Bytes& bucket : {Bytes(), Bytes(1, '\0'), Bytes(256, 'b')})
+    CHECK(refusal_of(two_users(), {PolicyKind::grant, user_named("ann", {.read = {bucket}})}) == ErrorCode::invalid);
+  CHECK(refusal_of(two_users(), {PolicyKind::add, user_named("ann")}) == ErrorCode::invalid);
+  CHECK(refusal_of(two_users(), {PolicyKind::add, {.name = "eve", .token = hash_token("bob")}}) == ErrorCode::invalid);
+  CHECK(refusal_of(two_users(), {PolicyKind::grant, user_named("eve")}) == ErrorCode::not_found);
+}
+
+TEST_CASE("a policy is bounded in users and in bytes") {
+  Policy full{.upgrade_finished = true};
+  for (std::size_t i = 0; i < users_max; ++i) full.users.push_back(user_named("u" + std::to_string(10'000 + i)));
+  CHECK(check_policy(full));
+  CHECK(refusal_of(full, {PolicyKind::add, user_named("more")}) == ErrorCode::invalid);
+  Grants many;
+  for (std::size_t i = 0; i < policy_bytes_max / 200; ++i) many.read.insert(Bytes(200, 'b') + std::to_string(i));
+  CHECK(refusal_of(two_users(), {PolicyKind::grant, user_named("ann", many)}) == ErrorCode::invalid);
+}
+
+TEST_CASE("only a ring with a policy has the new format, and its bytes are canonical") {
+  CHECK(encode(three_members({})).front() == 2);
+  const Bytes bytes = encode(three_members(two_users()));
+  CHECK(bytes.front() == 3);
+  CHECK(decode_ring(bytes).value() == three_members(two_users()));
+  for (std::size_t at = 0; at < bytes.size(); ++at) {
+    CHECK_FALSE(decode_ring(bytes.substr(0, at)));
+    for (const int bit : {0x01, 0x40, 0x80}) {
+      Bytes flipped = bytes;
+      flipped[at] = static_cast<char>(flipped[at] ^ bit);
+      if (const auto ring = decode_ring(flipped)) CHECK(encode(*ring) == flipped);
+    }
+  }
+}
+
+TEST_CASE("every derived ring keeps the policy, and a new policy follows in every stage") {
+  const Ring settled = three_members(two_users());
+  std::vector<Member> members(settled.members().begin(), settled.members().end());
+  members.front().standing = Standing::leaving;
+  const Ring begun = begin_change(settled, members, next_assignment(settled, members, {}).value()).value();
+  const Ring forced = begin_lineage(begun, std::array{members.front().id}, LineageId{5}).value();
+  CHECK_FALSE(same_placement(settled, abort_change(begun)));
+  const Policy fewer = ring::apply(two_users(), {PolicyKind::remove, user_named("bob")}).value();
+  for (const Ring& ring : {begun, read_from_new(begun), settle(read_from_new(begun)), abort_change(begun), forced}) {
+    CHECK(ring.policy() == two_users());
+    const Ring next = with_policy(ring, fewer);
+    CHECK(may_follow(ring, next));
+    CHECK(next.parts().versions == ring.parts().versions);
+    CHECK_FALSE(may_follow(ring, with_policy(ring, {})));
+    CHECK_FALSE(may_follow(ring, with_policy(ring, {.upgrade_finished = true, .secret = Secret{8}})));
+  }
+}
