@@ -73,6 +73,12 @@ ring::Ring changing_ring() {
   return ring::begin_change(settled, members, ring::replace_member(settled, NodeId{1}, NodeId{9}).value()).value();
 }
 
+ring::Ring ring_with_users() {
+  const ring::User ann{.name = "ann", .token = {1}, .previous_token = TokenHash{2}, .grants = {.read = {"a", "b"}}};
+  const ring::User bob{.name = "bob", .token = {3}, .grants = {.write = {"c"}, .admin = true}};
+  return ring::with_policy(changing_ring(), {.upgrade_finished = true, .secret = Secret{4}, .users = {ann, bob}});
+}
+
 ring::Ring forced_ring() {
   return ring::begin_lineage(changing_ring(), std::array{NodeId{1}, NodeId{2}}, LineageId{77}).value();
 }
@@ -124,6 +130,7 @@ Inputs ring_seeds() {
           encode(some_ring(5, 64)),
           encode(changing_ring()),
           encode(ring::read_from_new(changing_ring())),
+          encode(ring_with_users()),
           encode(forced_ring())};
 }
 
