@@ -23,7 +23,7 @@ bool is_user_name(std::string_view name) {
 }
 
 bool is_grantable(BytesView bucket) {
-  return !bucket.empty() && bucket.size() <= bucket_bytes_max && !bucket.contains('\0') && bucket != reserved_bucket;
+  return bucket.size() <= bucket_bytes_max && !bucket.contains('\0') && bucket != reserved_bucket;
 }
 
 /// The messages omit the bad name, which may be a token pasted in the wrong place.
@@ -36,7 +36,7 @@ Result<> check_user(const User& user) {
     return fail(ErrorCode::invalid,
                 fmt::format("the name '{}' is reserved for holders of the cluster key; choose another", user.name));
   if (!std::ranges::all_of(user.grants.read, is_grantable) || !std::ranges::all_of(user.grants.write, is_grantable))
-    return fail(ErrorCode::invalid, fmt::format("a bucket name has 1 to {} bytes, has no zero byte, and is not the "
+    return fail(ErrorCode::invalid, fmt::format("a bucket name has at most {} bytes, has no zero byte, and is not the "
                                                 "reserved bucket's",
                                                 bucket_bytes_max));
   return {};

@@ -81,7 +81,8 @@ TEST_CASE("a rotation keeps the old token only on request") {
 TEST_CASE("bad names, taken names and tokens, and unknown users are refused") {
   for (const std::string& name : std::vector<std::string>{"", "-x", "a b", "a\n", "cluster-key", std::string(65, 'a')})
     CHECK(refusal_of(two_users(), {PolicyKind::add, user_named(name)}) == ErrorCode::invalid);
-  for (const Bytes& bucket : {Bytes(), Bytes(1, '\0'), Bytes(256, 'b')})
+  CHECK(ring::apply(two_users(), {PolicyKind::grant, user_named("ann", {.read = {""}})}));  // the default bucket
+  for (const Bytes& bucket : {Bytes(1, '\0'), Bytes(256, 'b')})
     CHECK(refusal_of(two_users(), {PolicyKind::grant, user_named("ann", {.read = {bucket}})}) == ErrorCode::invalid);
   CHECK(refusal_of(two_users(), {PolicyKind::add, user_named("ann")}) == ErrorCode::invalid);
   CHECK(refusal_of(two_users(), {PolicyKind::add, {.name = "eve", .token = hash_token("bob")}}) == ErrorCode::invalid);
