@@ -80,6 +80,13 @@ struct ChangeStatus {
   std::vector<Newcomer> newcomers{};
 };
 
+/// The result of a change of users, or of Client::finish_upgrade().
+struct PolicyReport {
+  std::uint64_t epoch{};               ///< of a ring that has the change
+  bool changed{};                      ///< false if the cluster had it already
+  std::vector<std::string> unaware{};  ///< names of the members that have not confirmed it; they learn it on contact
+};
+
 /// A node that would like to join, and waits for an operator or for the change before it.
 struct WaitingJoiner {
   std::string id{};

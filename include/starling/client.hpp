@@ -50,6 +50,14 @@ struct ClientOptions {
   /// Hears of connections, repetitions, rings and the end of each call, for logs and metrics. In the client's own
   /// thread, with the rules for callbacks.
   std::function<void(const of_client::Event&)> on_event{};
+  /// The path of a login file, which a secured cluster requires. With a login the client speaks only TLS. The file is
+  /// read again for each new connection. Set at most one of `login`, `login_text` and `cluster_key`; with none, the
+  /// environment variable STARLING_LOGIN names the file.
+  std::string login{};
+  /// The contents of a login file, for programs that keep it in a secret store.
+  std::string login_text{};
+  /// The path of the cluster's key file, which logs in as an administrator.
+  std::string cluster_key{};
 };
 
 /// A connection to a cluster. One is enough for a whole program: every member may be called from
@@ -206,11 +214,15 @@ class Client {
   /// Begins a change of who owns what, and returns once it has begun; status() tells how far it has
   /// come. It is asked for once: where that ends in doubt, status() tells if it has begun.
   Result<ChangeReport> change(const Change& change);
+  /// Enables the features that older releases cannot read, such as users. This is one-way: afterwards older programs
+  /// refuse the data directories. Every member must run the new release. Safe to repeat.
+  Result<PolicyReport> finish_upgrade();
 
  private:
   friend class Backup;
   friend of_client::BulkWriter;
   friend class Upload;
+  friend class Users;
   struct Impl;
   explicit Client(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;

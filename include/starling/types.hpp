@@ -173,6 +173,14 @@ struct UploadListOptions {
   std::chrono::milliseconds timeout{};  ///< zero: the client's default
 };
 
+/// How a node protects its ports.
+struct Security {
+  std::string mode{};                           ///< "open", "mixed" (TLS and plain) or "secured"
+  std::vector<std::string> key_fingerprints{};  ///< of its cluster keys
+  std::uint64_t plain_clients{};                ///< open connections without TLS
+  std::uint64_t plain_peers{};
+};
+
 /// A node as the asked node believes it to be.
 struct Member {
   std::string id{};  ///< sixteen hex digits
@@ -191,6 +199,7 @@ struct Member {
   bool slow_disk{};        ///< it commits much more slowly than the others, so requests avoid it
   /// Only in a Status. Each status request polls the other members, so theirs appear from the second request on.
   std::optional<Usage> usage{};
+  std::optional<Security> security{};  ///< arrives with `usage`; absent before release 0.4.0
 };
 
 /// Who owns what. `assignment[p]` lists the replicas of partition p, the preferred coordinator
@@ -229,6 +238,8 @@ struct Status {
   std::optional<ChangeStatus> change{};  ///< none: the ring is settled
   std::vector<WaitingJoiner> waiting{};
   std::vector<Problem> problems{};
+  bool upgrade_finished{};             ///< see Client::finish_upgrade()
+  std::optional<Security> security{};  ///< of the node that answered; absent before release 0.4.0
 };
 
 struct NodeInfo {

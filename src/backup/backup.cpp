@@ -9,6 +9,7 @@
 #include "backup/client_cluster.hpp"
 #include "backup/core/partition_backup.hpp"
 #include "backup/partition_file.hpp"
+#include "backup/saved_users.hpp"
 
 namespace starling::backup {
 namespace {
@@ -90,6 +91,17 @@ Outcome<> save_partition(Cluster& cluster, const Observer& observer, const Backu
   return finished;
 }
 
+Outcome<> back_up_users(const Environment& environment, const std::string& directory, Metadata& metadata) {
+  const auto users = api::Users(environment.client).list(outage_timeout);
+  // Open and older nodes do not support users. A node that is being secured gives its data to anybody, but not its
+  // users.
+  if (!users && users.error().code == api::ErrorCode::unauthenticated)
+    environment.observer.note("the users are NOT in this backup: that needs a login with the role backup");
+  else if (!users && users.error().code != api::ErrorCode::unsupported)
+    return cluster_error(users.error());
+  return save_users(directory, users.value_or(std::vector<api::User>()), metadata);
+}
+
 }  // namespace
 
 Outcome<Metadata> take_backup(const Environment& environment, const BackupOptions& options) {
@@ -116,6 +128,10 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
     }
     reader.read(partition);
   }
+  if (auto saved = back_up_users(environment, directory, *metadata); !saved) {
+    observer.note(resume_advice(directory));
+    return std::unexpected(saved.error());
+  }
   metadata->ended = format_utc(std::time(nullptr));
   metadata->counts = reader.counts();
   if (auto saved = save_metadata(directory, *metadata); !saved) return std::unexpected(saved.error());
@@ -134,7 +150,9 @@ Outcome<Metadata> verify_backup(const std::string& directory, Observer& observer
     if (observer.cancelled()) return local_error("interrupted");
     reader.read(partition);
   }
-  if (reader.damaged())
+  const auto users = load_users(directory, *metadata);
+  if (!users) observer.skipped(users.error());
+  if (reader.damaged() || !users)
     return local_error(fmt::format("the backup in {} is damaged: a restore skips what is named above", directory));
   if (reader.counts() != metadata->counts)
     return local_error(

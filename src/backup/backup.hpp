@@ -21,9 +21,15 @@ struct RestoreOptions {
   Buckets buckets;
   std::string prefix;
   bool replace{};  ///< undoes later writes and deletes
+  /// Whether to add the saved users that the cluster lacks. Unset: only in a full restore into another cluster that has
+  /// no users, so that a removed user never returns by accident.
+  std::optional<bool> users;
 };
 /// Restores the selected keys and returns their number. Of a damaged backup it restores what is readable, then fails.
 Outcome<std::uint64_t> restore_backup(const Environment& environment, const Metadata& metadata,
                                       const RestoreOptions& options);
+/// Adds saved users to the cluster with this id, and reports what became of each. Never changes an existing user.
+Outcome<> restore_users(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,
+                        const std::string& cluster);
 
 }  // namespace starling::backup

@@ -78,7 +78,9 @@ Outcome<File> open_export(const std::string& path, const ExportState& state) {
 Outcome<> check_lists_all_buckets(api::Client& client) {
   const auto page = client.scan({.limit = 1, .keys_only = true, .all_buckets = true});
   if (page) return {};
-  if (page.error().code != api::ErrorCode::unsupported) return cluster_error(page.error());
+  api::Error error = page.error();
+  if (error.code == api::ErrorCode::denied) error.message += "; to export single buckets, name them with --bucket";
+  if (error.code != api::ErrorCode::unsupported) return cluster_error(std::move(error));
   return local_error(
       "a node of release 0.1.0 cannot list all buckets: name them with --bucket ('' is the default bucket), or upgrade "
       "the nodes");
@@ -217,9 +219,9 @@ class Export {
 }  // namespace
 
 Outcome<> export_keys(const Environment& environment, const ExportOptions& options) {
-  const auto info = environment.client.info();
-  if (!info) return cluster_error(info.error());
-  const auto state = starting_state(options, info->cluster_id);
+  const auto ring = environment.client.ring();
+  if (!ring) return cluster_error(ring.error());
+  const auto state = starting_state(options, ring->cluster_id);
   if (!state) return std::unexpected(state.error());
   if (state->trailer) {
     environment.observer.note(fmt::format("{} is already complete: {} keys", options.file, state->trailer->keys));

@@ -40,7 +40,9 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
                       .partitions = json.at("partitions"),
                       .members = json.at("members"),
                       .begun = json.at("begun"),
-                      .ended = json.value("ended", "")};
+                      .ended = json.value("ended", ""),
+                      .users = json.value("users", std::size_t{0}),
+                      .users_checksum = json.value("users_checksum", "")};
     if (metadata.finished()) metadata.counts = {json.at("keys"), json.at("deleted"), json.at("bytes")};
     return metadata;
   } catch (const std::exception&) {
@@ -61,6 +63,10 @@ Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& 
     json["keys"] = metadata.counts.keys;
     json["deleted"] = metadata.counts.deleted;
     json["bytes"] = metadata.counts.bytes;
+  }
+  if (metadata.users > 0) {
+    json["users"] = metadata.users;
+    json["users_checksum"] = metadata.users_checksum;
   }
   auto file = File::open(metadata_path(directory) + ".part", "we");
   if (!file) return std::unexpected(file.error());

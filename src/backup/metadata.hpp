@@ -28,6 +28,8 @@ struct Metadata {
   std::string begun;    ///< every write acknowledged before is in the backup
   std::string ended{};  ///< empty until the backup is finished
   Counts counts{};
+  std::size_t users{};           ///< in users.json, which is absent if there are none
+  std::string users_checksum{};  ///< of that file
 
   bool finished() const { return !ended.empty(); }
 };

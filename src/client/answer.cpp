@@ -20,6 +20,17 @@ api::Usage usage_of(wire::Reader& map) {
   return usage;
 }
 
+api::Security security_of(wire::Reader& map) {
+  api::Security security;
+  read_fields(map, [&](BytesView name, wire::Reader& value) {
+    if (name == "mode") security.mode = value.bytes();
+    if (name == "key_fingerprints") security.key_fingerprints = byte_strings(value);
+    if (name == "plain_clients") security.plain_clients = value.natural();
+    if (name == "plain_peers") security.plain_peers = value.natural();
+  });
+  return security;
+}
+
 api::Member member_of(wire::Reader& map) {
   api::Member member;
   read_fields(map, [&](BytesView name, wire::Reader& value) {
@@ -38,6 +49,7 @@ api::Member member_of(wire::Reader& map) {
     if (name == "standing") member.standing = value.bytes();
     if (name == "release") member.release = value.bytes();
     if (name == "usage") member.usage = usage_of(value);
+    if (name == "security") member.security = security_of(value);
   });
   return member;
 }
@@ -269,6 +281,8 @@ api::Result<api::Status> decode_status(wire::Reader result) {
     if (name == "partitions_below_quorum") status.partitions_below_quorum = small(value);
     if (name == "partitions_degraded") status.partitions_degraded = small(value);
     if (name == "members") status.members = members_of(value);
+    if (name == "upgrade_finished") status.upgrade_finished = value.boolean();
+    if (name == "security") status.security = security_of(value);
     if (name == "change") status.change = change_status_of(value);
     if (name == "waiting")
       read_items(value, [&](wire::Reader& joiner) { status.waiting.push_back(waiting_joiner_of(joiner)); });

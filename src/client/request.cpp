@@ -24,6 +24,11 @@ class OptionsMap {
   void add_bytes(std::string_view name, std::string_view value) {
     if (!value.empty()) wire::pack_bin(entry(name), value);
   }
+  void add_list(std::string_view name, const std::set<std::string>& values) {
+    if (values.empty()) return;
+    entry(name).pack_array(static_cast<std::uint32_t>(values.size()));
+    for (const std::string& value : values) wire::pack_bin(packer_, value);
+  }
   void add_level(std::string_view name, const api::Level& level) {
     switch (level.kind) {
       case api::Level::Kind::standard: break;
@@ -85,6 +90,14 @@ void add_write(OptionsMap& map, const api::WriteOptions& options, const RequestT
   if (options.sloppy) map.add_flag("sloppy");
   if (options.trace) map.add_flag("trace");
   map.add_terms(terms);
+}
+
+void add_grants(OptionsMap& map, const api::Grants& grants) {
+  map.add_list("read", grants.read);
+  map.add_list("write", grants.write);
+  if (grants.read_all) map.add_flag("read_all");
+  if (grants.write_all) map.add_flag("write_all");
+  map.add_list("roles", grants.roles);
 }
 
 }  // namespace
@@ -261,6 +274,34 @@ Bytes pack_change(const api::Change& change, const RequestTerms& terms) {
   for (const std::string& node : change.nodes) wire::pack_str(packer, node);
   map.finish(packer, params);
   return params;
+}
+
+Bytes pack_user_add(const api::User& user, const RequestTerms& terms) {
+  OptionsMap map;
+  add_grants(map, user.grants);
+  map.add_bytes("previous_token_hash", user.previous_token_hash);
+  map.add_terms(terms);
+  return pack_params(map, std::string_view(user.name), std::string_view(user.token_hash));
+}
+
+Bytes pack_user_grants(std::string_view name, const api::Grants& grants, const RequestTerms& terms) {
+  OptionsMap map;
+  add_grants(map, grants);
+  map.add_terms(terms);
+  return pack_params(map, name);
+}
+
+Bytes pack_user_rotate(std::string_view name, std::string_view token_hash, bool keep_old, const RequestTerms& terms) {
+  OptionsMap map;
+  if (keep_old) map.add_flag("keep_old");
+  map.add_terms(terms);
+  return pack_params(map, name, token_hash);
+}
+
+Bytes pack_terms(const RequestTerms& terms) {
+  OptionsMap map;
+  map.add_terms(terms);
+  return pack_params(map);
 }
 
 Bytes pack_nothing() { return pack_params(OptionsMap{}); }

@@ -9,6 +9,7 @@
 #include "base/bytes.hpp"
 #include "starling/backup.hpp"
 #include "starling/types.hpp"
+#include "starling/users.hpp"
 
 /// The parameters of the protocol's methods, packed once and sent as often as it takes. Each is one
 /// array; its last item is the map of options, in which what was not said is left out.
@@ -54,6 +55,11 @@ Bytes pack_repair_now(std::optional<std::uint32_t> partition);
 /// The method for a kind of change, and its parameters.
 std::string_view change_method(api::Change::Kind kind);
 Bytes pack_change(const api::Change& change, const RequestTerms& terms);
+Bytes pack_user_add(const api::User& user, const RequestTerms& terms);
+Bytes pack_user_grants(std::string_view name, const api::Grants& grants, const RequestTerms& terms);
+Bytes pack_user_rotate(std::string_view name, std::string_view token_hash, bool keep_old, const RequestTerms& terms);
+/// For the methods that take only a timeout.
+Bytes pack_terms(const RequestTerms& terms);
 /// For the methods that take nothing.
 Bytes pack_nothing();
 

@@ -47,7 +47,8 @@ test('system cli', python,
   timeout: patience)
 
 foreach name : ['backup', 'completion', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page', 'security',
-                 'terminal']
+                 'terminal',
+                 'users']
   browser = name == 'page'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),

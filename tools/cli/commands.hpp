@@ -86,6 +86,8 @@ ExitCode cluster_init(Session& session, const std::vector<std::string>& peers);
 /// cluster plan, join, leave, remove, replace, abort.
 ExitCode change_ring(Session& session, const ChangeArguments& arguments);
 /// Shows how far the change has come that is under way, if there is one, until the ring is settled.
-ExitCode wait_until_settled(api::Client& client);
+ExitCode wait_until_settled(Session& session, api::Client& client);
+/// cluster upgrade finish. Asks for confirmation unless `yes`.
+ExitCode finish_upgrade(Session& session, bool yes);
 
 }  // namespace starling::cli

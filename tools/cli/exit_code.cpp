@@ -33,6 +33,9 @@ std::string_view advice(const api::Error& error) {
       return "List them with 'kvcli siblings KEY', then merge them with 'kvcli resolve KEY'.";
     case Code::bad_context: return "Take the context from a fresh read of the same key: kvcli --format json get KEY";
     case Code::overloaded: return "Nothing was changed. Try again in a moment.";
+    case Code::unauthenticated:
+      return "kvcli logs in with --login FILE, $STARLING_LOGIN or --cluster-key FILE. An administrator issues login\n"
+             "files with 'kvcli user add' and 'kvcli user rotate'.";
     default: return "";
   }
 }
@@ -45,6 +48,7 @@ ExitCode exit_code_of(const api::Error& error) {
     case Code::unavailable:
     case Code::in_doubt: return ExitCode::unavailable;
     case Code::timed_out: return ExitCode::timed_out;
+    case Code::unauthenticated:
     case Code::denied: return ExitCode::denied;
     case Code::too_many_siblings: return ExitCode::siblings;
     default: return ExitCode::error;

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "backup/environment.hpp"
+#include "security/login.hpp"
 #include "starling/client.hpp"
 
 namespace starling::cli {
@@ -22,6 +24,8 @@ struct Settings {
   std::chrono::milliseconds timeout{5000};
   std::string bucket;
   api::Level r, w;
+  std::string login;  ///< paths; at most one of the two is set
+  std::string cluster_key;
 };
 
 /// The settings and the one client that all commands of this process share, opened by the first
@@ -31,6 +35,10 @@ class Session {
   Settings settings;
 
   api::Result<api::Client*> client();
+  /// Returns the options for another client, with this session's credentials.
+  api::ClientOptions client_options(std::vector<std::string> nodes) const;
+  /// Reads the credentials that --cluster-key, --login or STARLING_LOGIN names. Fails if none does.
+  backup::Outcome<security::Login> login() const;
 
   api::ReadOptions read_options() const { return {settings.bucket, settings.r, settings.timeout}; }
   /// Returns the options of a read that precedes a write. Unless -r is given, it needs no more replicas than -w.

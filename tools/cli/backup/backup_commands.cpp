@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "backup/backup.hpp"
+#include "backup/saved_users.hpp"
 #include "base/words.hpp"
 #include "cli/agreement.hpp"
 #include "cli/backup/console.hpp"
@@ -9,15 +10,16 @@
 namespace starling::cli {
 namespace {
 
-std::string format_counts(const backup::Counts& counts) {
-  return fmt::format("{} keys, {}", counts.keys, bytes_in_words(counts.bytes));
+std::string format_counts(const backup::Metadata& metadata) {
+  return fmt::format("{} keys, {}{}", metadata.counts.keys, bytes_in_words(metadata.counts.bytes),
+                     metadata.users > 0 ? " and " + backup::count_users(metadata.users) : "");
 }
 
 ExitCode run_backup(Session& session, const backup::BackupOptions& options) {
   return run_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
     const auto taken = backup::take_backup(environment, options);
     if (!taken) return std::unexpected(taken.error());
-    environment.observer.note(fmt::format("{} in {}", format_counts(taken->counts), options.directory));
+    environment.observer.note(fmt::format("{} in {}", format_counts(*taken), options.directory));
     return {};
   });
 }
@@ -26,8 +28,8 @@ ExitCode run_verify(Session& /*session*/, const std::string& directory) {
   Console console;
   const auto found = backup::verify_backup(directory, console);
   if (!found) return console.finish(std::unexpected(found.error()));
-  console.note(fmt::format("{} of cluster {}, begun at {}: whole and sound", format_counts(found->counts),
-                           found->cluster, found->begun));
+  console.note(fmt::format("{} of cluster {}, begun at {}: whole and sound", format_counts(*found), found->cluster,
+                           found->begun));
   return ExitCode::ok;
 }
 
@@ -55,15 +57,19 @@ ExitCode announce_restore(const backup::Metadata& metadata, const std::string& c
 ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
   const auto metadata = backup::load_metadata(arguments.options.directory);
   if (!metadata) return Console().finish(std::unexpected(metadata.error()));
-  const auto info = session.client().and_then([](api::Client* client) { return client->info(); });
-  if (!info) return report(info.error());
-  if (const ExitCode agreed = announce_restore(*metadata, info->cluster_id, arguments); agreed != ExitCode::ok)
+  const auto ring = session.client().and_then([](api::Client* client) { return client->ring(); });
+  if (!ring) return report(ring.error());
+  if (const ExitCode agreed = announce_restore(*metadata, ring->cluster_id, arguments); agreed != ExitCode::ok)
     return agreed;
   return run_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
     const auto keys = backup::restore_backup(environment, *metadata, arguments.options);
-    if (!keys) return std::unexpected(keys.error());
-    environment.observer.note(fmt::format("{} keys restored", *keys));
-    return {};
+    backup::Observer& observer = environment.observer;
+    if (!keys && (observer.cancelled() || keys.error().kind == backup::Failure::Kind::cluster)) {
+      if (metadata->users > 0) observer.note(backup::count_users(metadata->users) + " not restored: they come last");
+      return std::unexpected(keys.error());
+    }
+    keys ? observer.note(fmt::format("{} keys restored", *keys)) : observer.skipped(keys.error());
+    return backup::restore_users(environment, *metadata, arguments.options, ring->cluster_id);
   });
 }
 
@@ -98,6 +104,13 @@ void add_backup_commands(const Builder& build) {
   restore->add_option("directory", in->options.directory, "The backup")->required()->type_name("DIRECTORY");
   restore->add_option("--prefix", in->options.prefix, "Only keys with this prefix");
   restore->add_flag("--replace", in->options.replace, "Undo later writes and deletes of the saved keys");
+  CLI::Option* users = restore->add_flag_callback(
+      "--users", [in] { in->options.users = true; },
+      "Add the saved users that the cluster lacks, even removed ones [only to another cluster without users]");
+  restore
+      ->add_flag_callback(
+          "--no-users", [in] { in->options.users = false; }, "Add no users")
+      ->excludes(users);
   restore->add_flag("--yes", in->yes, "Do not ask for confirmation");
   add_buckets(restore, in->buckets);
 }

@@ -36,15 +36,13 @@ ExitCode Console::finish(const backup::Outcome<>& outcome) {
 }
 
 ExitCode run_job(Session& session, const std::function<backup::Outcome<>(const backup::Environment&)>& job) {
-  const auto info = session.client().and_then([](api::Client* probe) { return probe->info(); });
-  if (!info) return report(info.error());
+  const auto ring = session.client().and_then([](api::Client* probe) { return probe->ring(); });
+  if (!ring) return report(ring.error());
   const Settings& settings = session.settings;
-  api::ClientOptions options;
-  options.nodes = settings.nodes;
-  options.timeout = settings.timeout;
+  api::ClientOptions options = session.client_options(settings.nodes);
+  options.fail_fast = false;
   options.attempt_timeout = std::chrono::seconds(5);  // bulk requests queue behind each other
-  options.cluster = info->cluster_id;
-  options.name = "kvcli";
+  options.cluster = ring->cluster_id;
   auto client = api::Client::open(std::move(options));
   if (!client) return report(client.error());
   Console console;

@@ -138,12 +138,12 @@ void tell_begun(const Session& session, const Change& change, const api::ChangeR
   tell_warnings(begun);
 }
 
-ExitCode wait_for_end(api::Client& client, const Change& change) {
+ExitCode wait_for_end(const Session& session, api::Client& client, const Change& change) {
   std::fflush(stdout);
   std::vector<std::string> leaving;
   for (std::size_t i = 0; i < change.nodes.size(); ++i)
     if (!comes(change, i)) leaving.push_back(change.nodes[i]);
-  const auto end = Watch(client, std::move(leaving)).run();
+  const auto end = Watch(session, client, std::move(leaving)).run();
   if (!end) return report(end.error());
   if (!*end) return tell_interrupted();
   say(fmt::format("The ring is settled: ring {}.", (*end)->epoch));
@@ -170,13 +170,13 @@ ExitCode change_ring(Session& session, const ChangeArguments& named) {
     return ExitCode::ok;
   }
   tell_begun(session, arguments.change, *report);
-  if (arguments.wait) return wait_for_end(**client, arguments.change);
+  if (arguments.wait) return wait_for_end(session, **client, arguments.change);
   if (report->moving > 0) say("It continues in the background: watch it with 'kvcli cluster status --wait'.");
   return ExitCode::ok;
 }
 
-ExitCode wait_until_settled(api::Client& client) {
-  const auto end = Watch(client).run();
+ExitCode wait_until_settled(Session& session, api::Client& client) {
+  const auto end = Watch(session, client).run();
   if (!end) return report(end.error());
   return *end ? ExitCode::ok : tell_interrupted();
 }

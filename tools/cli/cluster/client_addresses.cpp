@@ -11,12 +11,9 @@ namespace starling::cli {
 namespace {
 
 /// Returns the peer address of the node that serves clients at `address`, if there is one.
-std::optional<std::string> peer_address_behind(const std::string& address) {
-  api::ClientOptions options;
-  options.nodes = {address};
+std::optional<std::string> peer_address_behind(const Session& session, const std::string& address) {
+  api::ClientOptions options = session.client_options({address});
   options.timeout = std::chrono::seconds(1);
-  options.fail_fast = true;
-  options.name = "kvcli";
   auto client = api::Client::open(std::move(options));
   if (!client) return {};
   auto node = client->info();
@@ -26,10 +23,10 @@ std::optional<std::string> peer_address_behind(const std::string& address) {
 
 }  // namespace
 
-std::optional<std::string> client_address_advice(std::vector<std::string> peers) {
+std::optional<std::string> client_address_advice(const Session& session, std::vector<std::string> peers) {
   std::vector<std::string> for_clients;
   for (std::string& address : peers) {
-    auto peer = peer_address_behind(address);
+    auto peer = peer_address_behind(session, address);
     if (!peer) continue;
     for_clients.push_back(std::move(address));
     address = *std::move(peer);

@@ -4,10 +4,12 @@
 #include <string>
 #include <vector>
 
+#include "cli/session.hpp"
+
 namespace starling::cli {
 
 /// Probes `peers` for client addresses given by mistake. If there are any, returns a message with the corrected
 /// `cluster init` command.
-std::optional<std::string> client_address_advice(std::vector<std::string> peers);
+std::optional<std::string> client_address_advice(const Session& session, std::vector<std::string> peers);
 
 }  // namespace starling::cli

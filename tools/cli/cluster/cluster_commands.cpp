@@ -120,7 +120,7 @@ ExitCode cluster_init(Session& session, const std::vector<std::string>& peers) {
   if (!numeric) return report(numeric.error());
   const api::Result<api::NodeInfo> asked = (*client)->info();
   if (asked && std::ranges::count(*numeric, asked->client_address) != 0) {
-    if (const auto words = client_address_advice(*numeric)) {
+    if (const auto words = client_address_advice(session, *numeric)) {
       say("kvcli: " + *words);
       return ExitCode::usage;
     }
@@ -128,7 +128,7 @@ ExitCode cluster_init(Session& session, const std::vector<std::string>& peers) {
   api::Result<api::Founded> founded = (*client)->init(*numeric);
   if (!founded) {
     const ExitCode code = report(founded.error());
-    if (const auto words = client_address_advice(*numeric)) say(*words);
+    if (const auto words = client_address_advice(session, *numeric)) say(*words);
     return code;
   }
   if (session.settings.format == Format::json)

@@ -98,6 +98,16 @@ void add_changes(const Builder& build, CLI::App& cluster) {
   add_change(build, cluster, "abort", "Undo the current change while it is in stage 1", change_of(Kind::abort));
 }
 
+void add_upgrade(const Builder& build, CLI::App& cluster) {
+  CLI::App* upgrade = cluster.add_subcommand("upgrade", "Finish a rolling upgrade")->fallthrough();
+  require_command(*upgrade);
+  auto yes = std::make_shared<bool>();
+  build
+      .command(*upgrade, "finish", "Enable the features that older releases cannot read. One-way",
+               [build, yes] { return finish_upgrade(build.session, *yes); })
+      ->add_flag("--yes", *yes, "Do not ask for confirmation");
+}
+
 }  // namespace
 
 void add_cluster_commands(const Builder& build) {
@@ -119,6 +129,7 @@ void add_cluster_commands(const Builder& build) {
       ->required();
   add_status(build, *cluster, "The same as 'status'");
   add_changes(build, *cluster);
+  add_upgrade(build, *cluster);
 }
 
 }  // namespace starling::cli

@@ -37,6 +37,7 @@ Json json_member(const api::Member& member) {
             {"release", member.release}};
   if (!member.standing.empty()) json["standing"] = member.standing;
   if (member.usage) json["usage"] = json_usage(*member.usage);
+  if (member.security) json["security"] = json_security(member.security);
   return json;
 }
 
@@ -68,6 +69,14 @@ std::string names_of(const std::vector<api::Member>& members, const std::vector<
 bool comes_before(const api::Member& one, const api::Member& other) {
   const int order = strverscmp(one.name.c_str(), other.name.c_str());
   return order == 0 ? one.id < other.id : order < 0;
+}
+
+Json json_security(const std::optional<api::Security>& security) {
+  if (!security) return nullptr;
+  return {{"mode", security->mode},
+          {"key_fingerprints", security->key_fingerprints},
+          {"plain_clients", security->plain_clients},
+          {"plain_peers", security->plain_peers}};
 }
 
 Json json_members(const std::vector<api::Member>& members) {

@@ -19,6 +19,8 @@ std::string names_of(const std::vector<api::Member>& members, const std::vector<
 /// By name, node2 before node10.
 bool comes_before(const api::Member& one, const api::Member& other);
 
+/// Returns null for a node that has not reported its settings.
+Json json_security(const std::optional<api::Security>& security);
 Json json_members(const std::vector<api::Member>& members);
 
 /// In how many partitions' lists each member of a ring is, by its place among the ring's members: in

@@ -140,8 +140,7 @@ class Everybody {
     if (!members) return std::unexpected(members.error());
     for (const api::Member& member : *members) {
       if (!member.in_ring || member.state != "alive") continue;
-      api::Result<api::Client> opened = api::Client::open(
-          {.nodes = {member.client_address}, .timeout = session.settings.timeout, .fail_fast = true, .name = "kvcli"});
+      api::Result<api::Client> opened = api::Client::open(session.client_options({member.client_address}));
       if (!opened) return std::unexpected(std::move(opened).error());
       clients_.push_back(*std::move(opened));
     }

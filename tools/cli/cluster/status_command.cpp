@@ -10,6 +10,7 @@
 #include "cli/commands.hpp"
 #include "cli/data/upload_commands.hpp"
 #include "cli/output.hpp"
+#include "cli/security/security_status.hpp"
 
 /// status: the cluster as one of its nodes sees it, on one screen.
 namespace starling::cli {
@@ -83,6 +84,7 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
   Json problems = Json::array();
   for (const api::Problem& problem : status.problems)
     problems.push_back({{"what", problem.what}, {"advice", problem.advice}});
+  const std::string warning = plain_warning(status);
   print_json({{"ready", status.ready},
               {"cluster_id", status.cluster_id},
               {"epoch", status.epoch},
@@ -94,6 +96,9 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
               {"change", status.change ? json_change(*status.change) : Json(nullptr)},
               {"waiting", json_waiting(status.waiting)},
               {"uploads", json_uploads(uploads)},
+              {"upgrade_finished", status.upgrade_finished},
+              {"security", json_security(status.security)},
+              {"warnings", warning.empty() ? Json::array() : Json::array({warning})},
               {"problems", problems}});
 }
 
@@ -146,6 +151,8 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   print_members(status.members, Places(ring));
   print_usage(status.members);
   print_upgrade(status.members);
+  for (const std::string& paragraph : security_summary(status))
+    print_bytes("\n" + escape_for(stdout, paragraph, "\n") + "\n");
   print_change(status);
   for (const api::Problem& problem : status.problems) {
     print_line("");
@@ -160,7 +167,7 @@ ExitCode status(Session& session, const StatusArguments& arguments) {
   api::Result<api::Client*> client = session.client();
   if (!client) return report(client.error());
   if (arguments.wait)
-    if (const ExitCode waited = wait_until_settled(**client); waited != ExitCode::ok) return waited;
+    if (const ExitCode waited = wait_until_settled(session, **client); waited != ExitCode::ok) return waited;
   api::Result<api::Status> status = status_with_usage(**client);
   if (!status) return report(status.error());
   std::ranges::sort(status->members, comes_before);

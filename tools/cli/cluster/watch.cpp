@@ -16,6 +16,8 @@ using namespace std::chrono_literals;
 
 constexpr auto ask_every = 1s;
 constexpr auto next_change_within = 30s;  ///< of a series: the ring is settled in between
+/// A monitor may not ask whether another change follows, and waits this long for one.
+constexpr auto settled_without_plan = 3s;
 constexpr auto rate_over = 10s;
 constexpr auto rate_over_at_least = 500ms;
 constexpr auto stalled_after = 10s;
@@ -77,8 +79,9 @@ api::Result<api::Status> Watch::ask() {
   if (others_.empty()) return status;
   // They are tried one after the other, the next one next time.
   std::ranges::rotate(others_, others_.begin() + 1);
-  api::Result<api::Client> opened =
-      api::Client::open({.nodes = {others_.back()}, .timeout = 5s, .fail_fast = true, .name = "kvcli"});
+  api::ClientOptions options = session_.client_options({others_.back()});
+  options.timeout = 5s;
+  api::Result<api::Client> opened = api::Client::open(std::move(options));
   if (!opened) return std::unexpected(std::move(opened).error());
   another_ = *std::move(opened);
   api::Result<api::Status> second = another_->status();
@@ -105,6 +108,8 @@ bool Watch::is_over(const api::Status& status) {
   if (std::ranges::any_of(status.members, [&](const api::Member& member) { return has_yet_to_end(member, status); }))
     return false;
   const auto what_is_left = asked().change({.kind = api::Change::Kind::rebalance, .dry_run = true});
+  if (!what_is_left && what_is_left.error().code == api::ErrorCode::denied)
+    return Clock::now() - *settled_since_ > settled_without_plan;
   return what_is_left && what_is_left->moving == 0;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/progress.hpp"
+#include "cli/session.hpp"
 #include "interrupt.hpp"
 #include "starling/client.hpp"
 
@@ -17,8 +18,8 @@ namespace starling::cli {
 class Watch {
  public:
   /// `leaving`: nodes that end by themselves when they have handed over everything, which is waited for too.
-  explicit Watch(api::Client& client, std::vector<std::string> leaving = {})
-      : first_(client), leaving_(std::move(leaving)) {}
+  Watch(const Session& session, api::Client& client, std::vector<std::string> leaving = {})
+      : session_(session), first_(client), leaving_(std::move(leaving)) {}
 
   /// The status in which the ring is settled; none: Ctrl-C came before.
   api::Result<std::optional<api::Status>> run();
@@ -35,6 +36,7 @@ class Watch {
   void tell_what_stalls(const api::Status& status);
   std::uint64_t rate(std::uint64_t bytes);
 
+  const Session& session_;
   api::Client& first_;
   std::optional<api::Client> another_;  ///< asked in place of the first
   std::vector<std::string> leaving_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/cluster/member_words.hpp"
+#include "cli/security/grant_words.hpp"
 
 namespace starling::cli {
 namespace {
@@ -48,6 +49,15 @@ std::vector<Candidate> client_addresses(Session& session) {
   std::vector<Candidate> found;
   for (const api::Member& member : status_of(session).members)
     if (member.in_ring && !member.client_address.empty()) found.push_back({member.client_address, member.name});
+  return found;
+}
+
+std::vector<Candidate> user_names(Session& session) {
+  api::Client* client = client_of(session);
+  if (client == nullptr) return {};
+  std::vector<Candidate> found;
+  for (const api::User& user : api::Users(*client).list().value_or(std::vector<api::User>()))
+    found.push_back({user.name, grant_flags(user.grants)});
   return found;
 }
 

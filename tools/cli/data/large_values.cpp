@@ -56,9 +56,9 @@ struct Input {
 
 /// Returns the identity of an upload: cluster, key and file version. Only an identical one resumes.
 std::string name_of_upload(const Input& input, api::Client& client, std::string_view bucket, std::string_view key) {
-  const api::Result<api::NodeInfo> info = client.info();
+  const api::Result<api::RingInfo> ring = client.ring();
   const struct stat& status = input.status;
-  return fmt::format("{}\n{}:{}{}\n{} {} {} {}.{}", info ? info->cluster_id : "", bucket.size(), bucket, key,
+  return fmt::format("{}\n{}:{}{}\n{} {} {} {}.{}", ring ? ring->cluster_id : "", bucket.size(), bucket, key,
                      status.st_dev, status.st_ino, status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec);
 }
 

@@ -10,7 +10,7 @@
 namespace starling::cli {
 
 void say_trace(api::Client& client, const std::vector<api::TraceStep>& trace) {
-  const auto members = client.members().value_or(std::vector<api::Member>());
+  const auto members = client.ring().value_or(api::RingInfo()).members;  // every user may read the ring
   std::size_t width = 0;
   for (const api::TraceStep& step : trace) width = std::max(width, name_of(members, step.node).size());
   for (const api::TraceStep& step : trace)

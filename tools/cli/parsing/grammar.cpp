@@ -146,6 +146,7 @@ void add_settings(CLI::App& app, Settings& settings) {
       ->type_name("BUCKET");
   tools::add_level(app, "-r", settings.r, "How many replicas must answer a read");
   tools::add_level(app, "-w", settings.w, "How many replicas must have a write");
+  tools::add_login(app, settings.login, settings.cluster_key);
 }
 
 void add_commands(const Builder& build) {
@@ -156,12 +157,13 @@ void add_commands(const Builder& build) {
   add_backup_commands(build);
   add_cluster_commands(build);
   add_repair_commands(build);
+  add_security_commands(build);
 }
 
 constexpr const char* footer = R"(
 Values go to standard output, messages to standard error. Exit codes:
   0 ok            1 error         2 usage         3 not found
-  4 siblings      5 no quorum     6 timed out     7 denied
+  4 siblings      5 no quorum     6 timed out     7 denied, or login refused
 A write that ends with 5 or 6 may be in doubt; its message says so.
 
 Examples:
@@ -175,7 +177,10 @@ Examples:
   kvcli -n 10.0.0.1:4701,10.0.0.2:4701 -w all put config on
   kvcli cluster init 10.0.0.1:4702 10.0.0.2:4702 10.0.0.3:4702
   kvcli cluster join node4 --dry-run
-  kvcli cluster join node4 --wait)";
+  kvcli cluster join node4 --wait
+  kvcli security init cluster.key
+  kvcli --cluster-key cluster.key user add shop --read catalog --write carts -o shop.login
+  kvcli --login shop.login -b carts put ann milk)";
 
 }  // namespace
 

@@ -38,6 +38,8 @@ void require_command(CLI::App& app);
 
 /// status, ring, and the commands of `cluster`.
 void add_cluster_commands(const Builder& build);
+/// The commands of `security` and `user`.
+void add_security_commands(const Builder& build);
 /// export and import.
 void add_export_commands(const Builder& build);
 /// backup and restore.

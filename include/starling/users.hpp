@@ -1,0 +1,65 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "starling/client.hpp"
+
+/// The users of a cluster and their permissions. `kvcli user` uses it.
+///
+///     Users users(client);
+///     const std::string token = Users::new_token();  // store it first: no node can tell it later
+///     auto added = users.add({.name = "shop", .grants = {.write = {"carts"}}, .token_hash = Users::hash_of(token)});
+namespace starling::api {
+
+/// Write includes read, and the role admin includes everything.
+struct Grants {
+  std::set<std::string> read{};  ///< buckets; "" is the default bucket
+  std::set<std::string> write{};
+  bool read_all{};  ///< every bucket, also future ones
+  bool write_all{};
+  std::set<std::string> roles{};  ///< "monitor", "backup", "admin"
+  friend bool operator==(const Grants&, const Grants&) = default;
+};
+
+struct User {
+  std::string name{};
+  Grants grants{};
+  std::string token_hash{};           ///< see Users::hash_of()
+  std::string previous_token_hash{};  ///< of an older token that is still valid; empty: none
+  friend bool operator==(const User&, const User&) = default;
+};
+
+/// Thread-safe. The client must outlive it. Changes need the role admin and a majority of the members, and can end in
+/// doubt. Each is sent once, and is safe to repeat. An unknown user is `not_found`.
+class Users {
+ public:
+  explicit Users(Client& client) : client_(client) {}
+
+  /// Returns a token from the system's random generator.
+  static std::string new_token();
+  /// Returns the hash that nodes store in place of a token, in hexadecimal.
+  static std::string hash_of(std::string_view token);
+
+  /// Returns the users known to one node, sorted by name. Needs the role admin or backup.
+  Result<std::vector<User>> list(std::chrono::milliseconds timeout = {});
+
+  /// Fails with `invalid` if a different user has the name or the token.
+  Result<PolicyReport> add(const User& user);
+  Result<PolicyReport> grant(std::string_view name, const Grants& grants);
+  /// Removes exactly these grants. A wider one that covers them stays.
+  Result<PolicyReport> revoke(std::string_view name, const Grants& grants);
+  /// Replaces the user's token. With `keep_old`, the present token stays valid until the next rotation.
+  Result<PolicyReport> rotate(std::string_view name, std::string_view token_hash, bool keep_old = false);
+  /// Removes the user and closes that user's connections.
+  Result<PolicyReport> remove(std::string_view name);
+
+ private:
+  Client& client_;
+};
+
+}  // namespace starling::api

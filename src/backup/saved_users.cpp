@@ -1,0 +1,88 @@
+#include "backup/saved_users.hpp"
+
+#include <fmt/format.h>
+
+#include <fstream>
+#include <iterator>
+
+#include <nlohmann/json.hpp>
+
+#include "backup/private_file.hpp"
+#include "base/base64.hpp"
+#include "base/hash.hpp"
+#include "base/utf8.hpp"
+
+namespace starling::backup {
+namespace {
+
+std::string users_path(const std::filesystem::path& directory) { return directory / "users.json"; }
+
+std::string users_checksum(std::string_view text) { return fmt::format("{:016x}", hash64(text)); }
+
+nlohmann::ordered_json encode_buckets(const std::set<std::string>& buckets) {
+  auto json = nlohmann::ordered_json::array();
+  for (const std::string& bucket : buckets)
+    json.push_back(is_utf8(bucket) ? nlohmann::ordered_json(bucket)
+                                   : nlohmann::ordered_json{{"base64", to_base64(bucket)}});
+  return json;
+}
+
+/// Throws if the JSON has another form.
+std::set<std::string> decode_buckets(const nlohmann::ordered_json& json) {
+  std::set<std::string> buckets;
+  for (const auto& bucket : json)
+    buckets.insert(bucket.is_object() ? from_base64(bucket.at("base64").get<std::string>()).value()
+                                      : bucket.get<std::string>());
+  return buckets;
+}
+
+}  // namespace
+
+Outcome<> save_users(const std::filesystem::path& directory, const std::vector<api::User>& users, Metadata& metadata) {
+  std::error_code ignored;
+  std::filesystem::remove(users_path(directory), ignored);  // of an interrupted run
+  metadata.users = users.size();
+  if (users.empty()) return {};
+  auto json = nlohmann::ordered_json::array();
+  for (const api::User& user : users)
+    json.push_back({{"name", user.name},
+                    {"read", encode_buckets(user.grants.read)},
+                    {"write", encode_buckets(user.grants.write)},
+                    {"read_all", user.grants.read_all},
+                    {"write_all", user.grants.write_all},
+                    {"roles", user.grants.roles},
+                    {"token_hash", user.token_hash},
+                    {"previous_token_hash", user.previous_token_hash}});
+  const std::string text = json.dump(2) + '\n';
+  metadata.users_checksum = users_checksum(text);
+  return create_private_file(users_path(directory), text);
+}
+
+Outcome<std::vector<api::User>> load_users(const std::filesystem::path& directory, const Metadata& metadata) {
+  std::vector<api::User> users;
+  if (metadata.users == 0) return users;
+  const std::string path = users_path(directory);
+  std::ifstream file(path, std::ios::binary);
+  if (!file) return file_error(path, "read");
+  const auto damaged = local_error(path + " is damaged, or belongs to another backup");
+  try {
+    const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+    if (users_checksum(text) != metadata.users_checksum) return damaged;
+    for (const auto& user : nlohmann::ordered_json::parse(text))
+      users.push_back({.name = user.at("name"),
+                       .grants = {.read = decode_buckets(user.at("read")),
+                                  .write = decode_buckets(user.at("write")),
+                                  .read_all = user.at("read_all"),
+                                  .write_all = user.at("write_all"),
+                                  .roles = user.at("roles")},
+                       .token_hash = user.at("token_hash"),
+                       .previous_token_hash = user.at("previous_token_hash")});
+  } catch (const std::exception&) {
+    return damaged;
+  }
+  return users;
+}
+
+std::string count_users(std::size_t count) { return fmt::format("{} {}", count, count == 1 ? "user" : "users"); }
+
+}  // namespace starling::backup

@@ -1,0 +1,28 @@
+#include "cli/agreement.hpp"
+#include "cli/commands.hpp"
+#include "cli/security/policy_report.hpp"
+
+namespace starling::cli {
+
+ExitCode finish_upgrade(Session& session, bool yes) {
+  const auto client = session.client();
+  if (!client) return report(client.error());
+  const auto status = (*client)->status();
+  if (!status) return report(status.error());
+  if (!status->upgrade_finished) {
+    say("Finishing the upgrade enables the features that older releases cannot read, such as users.\n"
+        "It is one-way: afterwards older programs refuse the data directories and cannot join the cluster.");
+    if (const ExitCode agreed = yes ? ExitCode::ok : ask_to_go_on(); agreed != ExitCode::ok) return agreed;
+  }
+  const auto finished = (*client)->finish_upgrade();
+  if (!finished && finished.error().code == api::ErrorCode::unsupported && !status->security) {
+    say("kvcli: the node runs an older release: upgrade every member first");
+    return ExitCode::error;
+  }
+  if (!finished) return report_policy_error(finished.error(), "kvcli status");
+  print_policy_report(session, *finished,
+                      finished->changed ? "The upgrade is finished." : "The upgrade was finished already.");
+  return ExitCode::ok;
+}
+
+}  // namespace starling::cli

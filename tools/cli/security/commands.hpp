@@ -1,0 +1,34 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/exit_code.hpp"
+#include "cli/session.hpp"
+#include "starling/users.hpp"
+
+/// The commands under `security` and `user`.
+namespace starling::cli {
+
+ExitCode security_init(Session& session, const std::string& path);
+ExitCode security_ca(Session& session);
+ExitCode update_logins(Session& session, const std::vector<std::string>& paths);
+
+struct UserArguments {
+  std::string name;
+  api::Grants grants;
+  std::string file;  ///< for the login; "-": standard output
+  bool keep_old{};
+};
+
+ExitCode list_users(Session& session);
+ExitCode grant_to_user(Session& session, const UserArguments& arguments);
+ExitCode revoke_from_user(Session& session, const UserArguments& arguments);
+ExitCode remove_user(Session& session, const UserArguments& arguments);
+ExitCode add_user(Session& session, const UserArguments& arguments);
+ExitCode rotate_token(Session& session, const UserArguments& arguments);
+
+/// Returns the user as the session's node knows it, or `not_found`.
+api::Result<api::User> find_user(api::Client& client, const std::string& name);
+
+}  // namespace starling::cli

@@ -1,0 +1,76 @@
+#include "cli/parsing/grammar_builder.hpp"
+#include "cli/security/commands.hpp"
+#include "common_flags.hpp"
+
+/// How the commands under `security` and `user` are written.
+namespace starling::cli {
+namespace {
+
+/// Adds a repeatable flag whose values are taken literally.
+CLI::Option* add_set(CLI::App* command, const std::string& flag, std::set<std::string>& into, const std::string& help) {
+  return command->add_option(flag, CLI::callback_t(), help)
+      ->expected(1)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+      ->each([&into](const std::string& value) { into.insert(value); });
+}
+
+void add_grant_flags(CLI::App* command, api::Grants& grants) {
+  add_set(command, "--read", grants.read, "Read this bucket; repeatable, '' is the default bucket")
+      ->type_name("BUCKET");
+  add_set(command, "--write", grants.write, "Read and write this bucket; repeatable")->type_name("BUCKET");
+  command->add_flag("--read-all", grants.read_all, "Read every bucket, also future ones");
+  command->add_flag("--write-all", grants.write_all, "Read and write every bucket, also future ones");
+  add_set(command, "--role", grants.roles, "See status and metrics, back up and restore, or do everything; repeatable")
+      ->delimiter(',')
+      ->check(tools::one_of({"monitor", "backup", "admin"}))
+      ->option_text("monitor|backup|admin");
+}
+
+void add_login_output(CLI::App* command, std::string& file, const std::string& help) {
+  const CLI::Validator named([](const std::string& path) { return path.empty() ? "the file name is empty" : ""; }, "");
+  command->add_option("-o,--output", file, help + "; '-' prints it")->required()->check(named)->option_text("FILE");
+}
+
+void add_user_commands(const Builder& build) {
+  CLI::App* user = build.app.add_subcommand("user", "Manage users and their permissions")->fallthrough();
+  require_command(*user);
+  auto arguments = std::make_shared<UserArguments>();
+  const auto on_user = [&](const std::string& name, const std::string& help, auto run) {
+    CLI::App* command = build.command<UserArguments>(*user, name, help, arguments, run);
+    // Completion offers the existing users for USER.
+    command->add_option(name == "add" ? "name" : "user", arguments->name, "The user's name")->required();
+    return command;
+  };
+  CLI::App* add = on_user("add", "Add a user and write its login file", add_user);
+  add_grant_flags(add, arguments->grants);
+  add_login_output(add, arguments->file, "A new file for the login");
+  build.command(*user, "list", "List the users and their permissions", [build] { return list_users(build.session); });
+  for (CLI::App* command : {on_user("grant", "Give a user more permissions", grant_to_user),
+                            on_user("revoke", "Take permissions from a user", revoke_from_user)})
+    add_grant_flags(command, arguments->grants);
+  CLI::App* rotate = on_user("rotate", "Replace a user's token", rotate_token);
+  add_login_output(rotate, arguments->file, "A new file for the login, or the user's present one");
+  rotate->add_flag("--keep-old", arguments->keep_old, "Keep the present token valid until the next rotation");
+  on_user("remove", "Remove a user and close its connections", remove_user);
+}
+
+}  // namespace
+
+void add_security_commands(const Builder& build) {
+  CLI::App* security =
+      build.app.add_subcommand("security", "Create a cluster key, and keep login files current")->fallthrough();
+  require_command(*security);
+  auto key = std::make_shared<std::string>();
+  build.command<std::string>(*security, "init", "Write a new cluster key", key, security_init)
+      ->add_option("file", *key, "A new file; '-' prints the key")
+      ->required();
+  build.command(*security, "ca", "Print the certificates that curl or Prometheus must trust",
+                [build] { return security_ca(build.session); });
+  auto logins = std::make_shared<std::vector<std::string>>();
+  build.command(*security, "update-login", "Make login files trust the keys of --cluster-key", logins, update_logins)
+      ->add_option("file", *logins, "Login files")
+      ->required();
+  add_user_commands(build);
+}
+
+}  // namespace starling::cli
