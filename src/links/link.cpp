@@ -1,5 +1,9 @@
 #include "links/link.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
 #include <utility>
 
 #include "wire/codec.hpp"
@@ -13,6 +17,12 @@ constexpr Duration hello_timeout = 5s;
 constexpr Duration dial_timeout = 1500ms;
 /// Distinguishes keepalive pings from membership probes. Protocol version 1 answers them too.
 constexpr std::uint64_t keepalive_sequence = ~std::uint64_t{0};
+/// Marks the last frame of each direction. Older releases answer it like any ping.
+constexpr std::uint64_t retire_sequence = keepalive_sequence - 1;
+constexpr Duration retire_timeout = 3s;
+/// On a plain link, a ping's padding begins with the fingerprints of the sender's cluster keys.
+constexpr std::string_view announced_key_characters = "0123456789abcdef ";
+constexpr std::size_t announced_keys_bytes_max = 256;
 /// The standard Ethernet MTU.
 constexpr std::size_t full_packet_bytes = 1500;
 constexpr Duration full_packet_period = 1s;
@@ -82,6 +92,24 @@ void Link::close() {
   socket_->close_when_sent();
 }
 
+void Link::retire() {
+  awaits_drain_ = true;
+  retire_by_ = driver_.now() + retire_timeout;
+  send(wire::StreamPing{.sequence = retire_sequence});
+}
+
+bool Link::could_use_tls() const {
+  return !their_keys_.empty() && std::ranges::any_of(socket_->unused_keys(), [this](const std::string& key) {
+    return their_keys_.find(key) != std::string::npos;
+  });
+}
+
+std::optional<std::string> Link::key_mismatch() const {
+  const auto our_keys = socket_->unused_keys();
+  if (their_keys_.empty() || our_keys.empty() || could_use_tls()) return std::nullopt;
+  return fmt::format("it has the cluster key {} and this node has {}", their_keys_, fmt::join(our_keys, " "));
+}
+
 Packets Link::take_packets() {
   const Packets all = socket_->packets();
   const Packets before = std::exchange(counted_, all);
@@ -91,6 +119,7 @@ Packets Link::take_packets() {
 
 std::optional<std::string_view> Link::overdue(Instant now) {
   const Duration waited = now - waiting_since_;
+  if (retire_by_) return now > *retire_by_ ? std::optional("timed out while being replaced") : std::nullopt;
   if (closing_) return waited > close_timeout ? std::optional("timed out while closing") : std::nullopt;
   if (!up_)
     return waited > (dialled_ ? dial_timeout : hello_timeout) ? std::optional("no hello in time") : std::nullopt;
@@ -108,7 +137,8 @@ bool Link::is_silent(Instant now) {
 void Link::send_ping(Instant now) {
   wire::StreamPing question{.sequence = keepalive_sequence};
   if (now >= next_full_packet_) {
-    question.padding.assign(full_packet_bytes, '.');
+    question.padding = fmt::format("{}", fmt::join(socket_->unused_keys(), " "));
+    question.padding.resize(full_packet_bytes, '.');
     next_full_packet_ = now + full_packet_period;
   }
   send(question);
@@ -151,24 +181,36 @@ void Link::on_frame(BytesView body, Instant now) {
   waiting_since_ = now;
   auto message = wire::decode_message(body, version_);
   if (!message) return refuse(message.error());
-  if (!is_for_link(*message)) owner_.on_message(*this, std::move(*message));
+  if (const auto* ping = std::get_if<wire::StreamPing>(&*message); ping != nullptr && on_ping(*ping)) return;
+  if (const auto* ack = std::get_if<wire::StreamAck>(&*message); ack != nullptr && on_ack(*ack)) return;
+  owner_.on_message(*this, std::move(*message));
 }
 
-bool Link::is_for_link(const wire::Message& message) {
-  const auto* ping = std::get_if<wire::StreamPing>(&message);
-  const auto* ack = std::get_if<wire::StreamAck>(&message);
-  if (ping != nullptr && ping->sequence == keepalive_sequence) {
-    send(wire::StreamAck{keepalive_sequence});
-    return true;
+bool Link::on_ping(const wire::StreamPing& ping) {
+  if (ping.sequence != keepalive_sequence && ping.sequence != retire_sequence) return false;
+  send(wire::StreamAck{ping.sequence});
+  if (ping.sequence == retire_sequence && !retiring()) {
+    retire_by_ = driver_.now() + retire_timeout;
+    owner_.on_retiring(*this);
   }
-  if (ack == nullptr || ack->sequence != keepalive_sequence) return false;
-  keepalive_.on_answer();
+  if (!ping.padding.empty())
+    their_keys_ = ping.padding.substr(
+        0, std::min(ping.padding.find_first_not_of(announced_key_characters), announced_keys_bytes_max));
   return true;
+}
+
+bool Link::on_ack(const wire::StreamAck& ack) {
+  if (ack.sequence == keepalive_sequence) keepalive_.on_answer();
+  if (ack.sequence == retire_sequence && awaits_drain_) owner_.on_drained(*this);
+  return ack.sequence == keepalive_sequence || ack.sequence == retire_sequence;
 }
 
 void Link::on_hello_frame(BytesView body) {
   auto hello = wire::decode_hello(body);
   if (!hello) return refuse(hello.error());
+  if (const auto proven = socket_->proven_id(); proven && *proven != hello->node)
+    return refuse({ErrorCode::unauthenticated, fmt::format("its certificate is for node {} but its hello names node {}",
+                                                           to_string(*proven), to_string(hello->node))});
   theirs_ = *hello;
   if (dialled_ && theirs_.newest == 1 && *dialled_ > 1) {
     refused_ = true;
@@ -198,7 +240,9 @@ void Link::refuse(const Error& error) {
   refused_ = true;
   const BytesView explanation = wire::words_at_peer_port(speaker_);
   if (!up_ && !dialled_ && !explanation.empty()) socket_->output() += wire::refusal(speaker_, explanation);
-  owner_.on_refused(*this, error);
+  // Only a node without a cluster key sees TLS records here.
+  const bool lacks_key = !up_ && speaker_ == wire::Speaker::tls;
+  owner_.on_refused(*this, lacks_key ? Error{ErrorCode::unauthenticated, error.message} : error);
   close();
 }
 

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "links/driver.hpp"
@@ -27,7 +28,11 @@ class LinkOwner {
   virtual void on_message(Link& link, wire::Message&& message) = 0;
   /// Reports that the peer needs a version 1 hello and must be redialled.
   virtual void on_older(Link& link) = 0;
-  /// Reports an incompatible peer: wrong cluster, version or protocol.
+  /// Reports that the peer has called retire(). Nothing may be sent on the link afterwards.
+  virtual void on_retiring(Link& link) = 0;
+  /// Reports that the peer has answered retire(), so every message in both directions has arrived.
+  virtual void on_drained(Link& link) = 0;
+  /// Reports an incompatible peer: wrong cluster, key, version or protocol.
   virtual void on_refused(Link& link, const Error& error) = 0;
   virtual void on_lost(Link& link, std::string_view why) = 0;
 };
@@ -51,11 +56,15 @@ class Link final {
                                   wire::Version version = wire::newest_version);
   /// Closes the sending side. An established link keeps receiving.
   void close();
+  /// Asks the peer to stop using this established link. Nothing may be sent on it afterwards.
+  void retire();
 
   /// Handle the socket's events.
   void on_connected();
   void on_bytes(BytesView bytes);
   void on_broken(std::string_view why) { owner_.on_lost(*this, why); }
+  /// Reports the error to the owner and closes. The socket calls it when TLS fails.
+  void refuse(const Error& error);
 
   /// Returns whether the handshake is complete.
   bool up() const { return up_; }
@@ -64,6 +73,16 @@ class Link final {
   bool dialled() const { return dialled_.has_value(); }
   /// Returns whether this is an unanswered dial that offers `newest`.
   bool is_dialling(wire::Version newest) const { return dialled_ == newest && !up_ && !refused_; }
+  /// Returns whether either end has called retire().
+  bool retiring() const { return retire_by_.has_value(); }
+  /// Returns whether only the peer has called retire(), so that it will close the link and dial again.
+  bool retired_by_peer() const { return retiring() && !awaits_drain_; }
+  bool is_allowed() const { return socket_->is_allowed(); }
+  bool is_authenticated() const { return socket_->proven_id().has_value(); }
+  /// Returns whether the link is plain although both ends have the same cluster key.
+  bool could_use_tls() const;
+  /// Names both ends' keys if the link stays plain because they differ.
+  std::optional<std::string> key_mismatch() const;
   const wire::Hello& theirs() const { return theirs_; }
   /// Returns the dialled or connecting address.
   const Address& remote() const { return remote_; }
@@ -80,11 +99,11 @@ class Link final {
   void write_again(BytesView frames);
   void send_ping(Instant now);
   bool is_silent(Instant now);
-  /// Returns true for keepalive pings and their answers.
-  bool is_for_link(const wire::Message& message);
+  /// Handle the link's own pings and answers, and return false for those of membership.
+  bool on_ping(const wire::StreamPing& ping);
+  bool on_ack(const wire::StreamAck& ack);
   void on_frame(BytesView body, Instant now);
   void on_hello_frame(BytesView body);
-  void refuse(const Error& error);
 
   const Driver& driver_;
   LinkOwner& owner_;
@@ -99,6 +118,9 @@ class Link final {
   bool refused_ = false;
   bool up_ = false;
   bool closing_ = false;
+  bool awaits_drain_ = false;  ///< this end has called retire()
+  std::optional<Instant> retire_by_;
+  std::string their_keys_;  ///< fingerprints that the peer announced on a plain link
   Instant up_since_;
   const Instant begun_;
   Instant next_full_packet_;

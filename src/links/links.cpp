@@ -20,7 +20,11 @@ constexpr Duration unwanted_pause_max = 400ms;
 constexpr Duration refusal_log_period = 1min;
 constexpr std::size_t refusal_logs_max = 1000;
 constexpr std::size_t waiting_bytes_max = 64 * 1024 * 1024;
-constexpr std::size_t unknown_per_address_max = 64;
+/// Limits on accepted connections that have not sent a hello.
+constexpr std::size_t pending_per_host_max = 64;
+constexpr std::size_t pending_max = 256;
+/// Longer than the pause between attempts to reach a seed.
+constexpr Duration rejection_shown_for = 1min;
 constexpr std::size_t links_max = 8192;
 
 }  // namespace
@@ -62,7 +66,7 @@ std::size_t Links::send(NodeId to, const wire::Message& message) {
     if (!bytes) on_lost(*peer.link, "its send buffer is full");
     return bytes.value_or(0);
   }
-  const bool is_coming = peer.dialled != nullptr || peer.awaited;
+  const bool is_coming = peer.dialled != nullptr || peer.retiring != nullptr || peer.awaited;
   const bool may_wait = is_coming || (peer.address && driver_.now() >= peer.next_dial);
   if (!may_wait || peer.waiting.size() > waiting_bytes_max) {
     fail_undelivered(to, message);
@@ -75,8 +79,10 @@ std::size_t Links::send(NodeId to, const wire::Message& message) {
 }
 
 std::size_t Links::send(const Address& to, const wire::Message& message) {
-  for (const Peer& peer : peers_)
-    if (peer.link != nullptr && peer.link->theirs().peer == to) return send(peer.node, message);
+  for (const Peer& peer : peers_) {
+    const Link* link = peer.link != nullptr ? peer.link : peer.retiring;
+    if (link != nullptr && link->theirs().peer == to) return send(peer.node, message);
+  }
   UnknownPeer& unknown_peer = unknown_peers_[to];
   if (unknown_peer.waiting.size() > waiting_bytes_max) return 0;
   const std::size_t bytes = Link::append_frame(message, unknown_peer.waiting);
@@ -87,12 +93,33 @@ std::size_t Links::send(const Address& to, const wire::Message& message) {
 
 void Links::accept(std::unique_ptr<Socket> socket, const Address& remote) {
   destroy_lost();
-  const auto unknown =
-      std::ranges::count_if(links_, [&](const auto& link) { return !link->up() && link->remote().ip == remote.ip; });
-  if (static_cast<std::size_t>(unknown) >= unknown_per_address_max || links_.size() >= links_max)
-    return driver_.log(port::Severity::warning,
-                       fmt::format("peer connection from {} refused: too many", to_string(remote)));
-  add(std::move(socket), remote, std::nullopt);
+  Link* link = add(std::move(socket), remote, std::nullopt);
+  limit_pending();
+  if (links_.size() - lost_.size() > links_max) drop_surplus(*link);
+  destroy_lost();
+}
+
+/// Drops an old connection rather than the new one, so that idle connections cannot keep a real peer out.
+void Links::limit_pending() {
+  std::map<decltype(Address::ip), std::vector<Link*>> by_host;
+  std::size_t pending = 0;
+  for (const auto& link : links_) {
+    if (link->up() || link->dialled()) continue;
+    by_host[link->remote().ip].push_back(link.get());
+    ++pending;
+  }
+  const auto& busiest = std::ranges::max_element(by_host, [](const auto& a, const auto& b) {
+                          if (a.second.size() != b.second.size()) return a.second.size() < b.second.size();
+                          return a.second.front()->begun() > b.second.front()->begun();
+                        })->second;
+  if (busiest.size() > pending_per_host_max || pending > pending_max) drop_surplus(*busiest.front());
+}
+
+void Links::drop_surplus(Link& link) {
+  ++refused_;
+  driver_.log(port::Severity::warning,
+              fmt::format("peer connection from {} refused: too many", to_string(link.remote())));
+  on_lost(link, "too many connections");
 }
 
 Link* Links::add(std::unique_ptr<Socket> socket, const Address& remote, std::optional<wire::Version> dialled) {
@@ -103,15 +130,50 @@ Link* Links::add(std::unique_ptr<Socket> socket, const Address& remote, std::opt
 
 void Links::tick() {
   const Instant now = driver_.now();
-  for (std::size_t i = 0; i < links_.size(); ++i)
-    if (const auto why = links_[i]->overdue(now)) on_lost(*links_[i], *why);
+  for (std::size_t i = 0; i < links_.size(); ++i) {
+    if (const auto why = links_[i]->overdue(now))
+      on_lost(*links_[i], *why);
+    else
+      retire_if_outdated(*links_[i]);
+  }
+  std::erase_if(rejections_, [now](const auto& entry) { return now > entry.second.until; });
   for (Peer& peer : peers_) {
     if (peer.link != nullptr) peer.loss.add(now, peer.link->take_packets());
-    const bool idle = peer.link == nullptr && peer.dialled == nullptr;
+    const bool idle = peer.link == nullptr && peer.dialled == nullptr && peer.retiring == nullptr;
     const bool missed = peer.reported_disconnected || !peer.waiting.empty();
     if (idle && missed && peer.address && now >= peer.next_dial) dial(peer, ours_.newest);
   }
   destroy_lost();
+}
+
+void Links::retire_if_outdated(Link& link) {
+  if (link.retiring() || (link.is_allowed() && !link.could_use_tls())) return;
+  const auto peer = std::ranges::find(peers_, &link, &Peer::link);
+  if (peer != peers_.end()) {
+    on_retiring(link);
+    link.retire();
+  } else if (!link.is_allowed() && (link.up() || !link.dialled())) {
+    // A dial may finish first and be retired then, because its failure would drop the queued messages.
+    on_lost(link, "it is no longer allowed");
+  }
+}
+
+void Links::on_retiring(Link& link) {
+  Peer& peer = peer_of(link.theirs().node);
+  if (peer.link == &link) peer.retiring = std::exchange(peer.link, nullptr);
+}
+
+void Links::on_drained(Link& link) {
+  link.close();
+  Peer& peer = peer_of(link.theirs().node);
+  if (peer.retiring != &link) return;
+  peer.retiring = nullptr;
+  dial(peer, ours_.newest);
+}
+
+std::size_t Links::plain() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(links_, [](const auto& link) { return link->up() && !link->is_authenticated(); }));
 }
 
 std::size_t Links::up() const {
@@ -121,8 +183,14 @@ std::size_t Links::up() const {
 std::vector<port::Problem> Links::problems() const {
   std::vector<port::Problem> found;
   const Instant now = driver_.now();
+  for (const auto& [address, rejection] : rejections_)
+    found.push_back({fmt::format("cannot connect to the node at {}: {}", to_string(address), rejection.why),
+                     "give both nodes the same file in security.cluster_key"});
   for (const Peer& peer : peers_) {
     if (peer.link == nullptr) continue;
+    if (const auto mismatch = peer.link->key_mismatch())
+      found.push_back({fmt::format("the connection to {} stays plain: {}", to_string(peer.address), *mismatch),
+                       "give both nodes the same file in security.cluster_key"});
     if (peer.loss.is_black_hole(now))
       found.push_back(
           {fmt::format("part of what is sent to {} never arrives, though the connection is there: requests fail by it",
@@ -169,6 +237,8 @@ void Links::on_up(Link& link) {
   Bytes waiting = claim_waiting(link);
   Peer& peer = peer_of(link.theirs().node);
   if (peer.dialled != nullptr) on_lost(*std::exchange(peer.dialled, nullptr), "the other end dialled too");
+  rejections_.erase(link.dialled() ? link.remote() : link.theirs().peer);
+  if (peer.retiring != nullptr) peer.link = std::exchange(peer.retiring, nullptr);
   if (Link* old = std::exchange(peer.link, &link)) {
     const bool restarted = old->theirs().generation != link.theirs().generation;
     old->close();
@@ -218,6 +288,9 @@ void Links::on_older(Link& link) {
 void Links::on_refused(Link& link, const Error& error) {
   const auto kind = error.code == ErrorCode::wrong_cluster ? port::NoticeKind::wrong_cluster_seen
                                                            : port::NoticeKind::message_malformed;
+  ++refused_;
+  if (link.dialled() && error.code == ErrorCode::unauthenticated)
+    rejections_[link.remote()] = {error.message, driver_.now() + rejection_shown_for};
   // A refused node keeps retrying, so log it only once a minute.
   if (refusal_logs_.size() >= refusal_logs_max) refusal_logs_.clear();
   Instant& next = refusal_logs_[{link.theirs().node, link.remote().ip}];
@@ -236,8 +309,12 @@ void Links::on_lost(Link& link, std::string_view why) {
       driver_.log(port::Severity::debug, fmt::format("no connection to node {} at {}: {}", to_string(peer.node),
                                                      to_string(link.remote()), why));
       dial_failed(peer, link.unwanted());
-    } else if (peer.link == &link) {
-      peer.link = nullptr;
+    } else if (peer.retiring == &link && link.retired_by_peer()) {
+      peer.retiring = nullptr;
+      peer.awaited = true;
+      peer.next_dial = driver_.now() + unwanted_pause_max;
+    } else if (peer.link == &link || peer.retiring == &link) {
+      peer.link = peer.retiring = nullptr;
       peer.next_dial = driver_.now() + backoff_min;
       driver_.log(port::Severity::info, fmt::format("connection to node {} at {} lost: {}", to_string(peer.node),
                                                     to_string(link.theirs().peer), why));

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -22,6 +23,10 @@ namespace starling::links {
 /// sends nothing to unreachable peers.
 ///
 /// After simultaneous dials, both ends keep the connection from the smaller id and drain the other.
+///
+/// A link that is no longer allowed, or is plain although both ends have the key, is retired: both ends queue their
+/// messages, the link drains, and the end that began dials again. No message is lost or reordered, so the node is not
+/// told of a disconnection.
 class Links final : private LinkOwner {
  public:
   Links(Driver& driver, const wire::Hello& ours) : driver_(driver), ours_(ours) {}
@@ -32,23 +37,28 @@ class Links final : private LinkOwner {
   /// Returns the bytes sent or queued, or 0 if the message was dropped.
   std::size_t send(NodeId to, const wire::Message& message);
   std::size_t send(const Address& to, const wire::Message& message);
-  /// Adopts an incoming connection.
+  /// Adopts an incoming connection. If too many have not sent their hello, drops the oldest of the busiest host.
   void accept(std::unique_ptr<Socket> socket, const Address& remote);
   /// Runs timeouts and redials. Call several times a second.
   void tick();
 
   std::size_t up() const;
-  /// Returns network problems on established links.
+  /// Returns the number of established links without TLS.
+  std::size_t plain() const;
+  /// Returns how many connections either end has refused.
+  std::uint64_t refused() const { return refused_; }
+  /// Returns network problems on established links, and recent dials that failed to authenticate.
   std::vector<port::Problem> problems() const;
 
  private:
   struct Peer {
     NodeId node;
     Address address;
-    Link* link = nullptr;     ///< established
-    Link* dialled = nullptr;  ///< connecting
-    Bytes waiting;            ///< frames for the dialled link
-    Duration pause{};         ///< before the next dial
+    Link* link = nullptr;      ///< established
+    Link* retiring = nullptr;  ///< draining, while `link` is null
+    Link* dialled = nullptr;   ///< connecting
+    Bytes waiting;             ///< frames for the dialled link
+    Duration pause{};          ///< before the next dial
     Instant next_dial;
     bool awaited = false;  ///< it rejected our dial; its own is expected
     bool reported_disconnected = false;
@@ -59,15 +69,25 @@ class Links final : private LinkOwner {
     Link* dialled = nullptr;
     Bytes waiting;
   };
+  /// The last failure to authenticate with an address.
+  struct Rejection {
+    std::string why;
+    Instant until;
+  };
 
   bool wants(Link& link) override;
   void on_up(Link& link) override;
   void on_message(Link& link, wire::Message&& message) override;
   void on_older(Link& link) override;
+  void on_retiring(Link& link) override;
+  void on_drained(Link& link) override;
   void on_refused(Link& link, const Error& error) override;
   void on_lost(Link& link, std::string_view why) override;
 
   Peer& peer_of(NodeId node);
+  void limit_pending();
+  void drop_surplus(Link& link);
+  void retire_if_outdated(Link& link);
   Link* add(std::unique_ptr<Socket> socket, const Address& remote, std::optional<wire::Version> dialled);
   Link* dial(const Address& to, wire::Version newest);
   void dial(Peer& peer, wire::Version newest);
@@ -88,6 +108,8 @@ class Links final : private LinkOwner {
   std::map<Address, UnknownPeer> unknown_peers_;
   std::vector<std::unique_ptr<Link>> links_;
   std::map<std::pair<NodeId, std::array<std::uint8_t, 16>>, Instant> refusal_logs_;  ///< earliest next log line
+  std::map<Address, Rejection> rejections_;
+  std::uint64_t refused_ = 0;
   std::vector<Link*> lost_;  ///< destroyed outside their callbacks
 };
 

@@ -1,8 +1,12 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "base/bytes.hpp"
+#include "base/ids.hpp"
 #include "links/packet_loss.hpp"
 
 namespace starling::links {
@@ -27,6 +31,13 @@ class Socket {
   virtual Packets packets() const { return {}; }
   /// Flushes, closes the sending side, and reads until the peer closes.
   virtual void close_when_sent() = 0;
+
+  /// Returns the node id in the other end's certificate, or nullopt on a plain connection.
+  virtual std::optional<NodeId> proven_id() const { return std::nullopt; }
+  /// Returns false if the connection is plain and the node has become secured, or if its key has been withdrawn.
+  virtual bool is_allowed() const { return true; }
+  /// Returns the fingerprints of this node's cluster keys if the connection is plain.
+  virtual std::vector<std::string> unused_keys() const { return {}; }
 };
 
 }  // namespace starling::links

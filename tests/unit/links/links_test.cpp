@@ -12,6 +12,8 @@ namespace {
 const Address ours = *parse_address("10.0.0.5:1");
 const Address theirs = *parse_address("10.0.0.6:1");
 const Address elsewhere = *parse_address("10.0.0.7:1");
+constexpr std::uint64_t keepalive_ping = ~std::uint64_t{0};
+constexpr std::uint64_t retire_ping = keepalive_ping - 1;
 
 /// Records the activity on a fake socket.
 struct Made {
@@ -21,6 +23,9 @@ struct Made {
   Packets packets;
   bool closing = false;
   bool gone = false;
+  std::optional<NodeId> proven_id{};
+  bool allowed = true;
+  std::vector<std::string> unused_keys{};
 };
 
 class FakeSocket final : public Socket {
@@ -34,6 +39,9 @@ class FakeSocket final : public Socket {
   std::size_t unacknowledged() const override { return 0; }
   Packets packets() const override { return made_.packets; }
   void close_when_sent() override { made_.closing = true; }
+  std::optional<NodeId> proven_id() const override { return made_.proven_id; }
+  bool is_allowed() const override { return made_.allowed; }
+  std::vector<std::string> unused_keys() const override { return made_.unused_keys; }
 
  private:
   Made& made_;
@@ -64,6 +72,16 @@ struct Node : Driver {
     frame += wire::encode(wire::Hello{.node = NodeId{node}, .generation = generation, .peer = peer});
     wire::finish_frame(frame, at);
     socket.link->on_bytes(frame);
+  }
+  static void receive(const Made& socket, const wire::Message& message) {
+    Bytes frame;
+    Link::append_frame(message, frame);
+    socket.link->on_bytes(frame);
+  }
+  static bool has_sent(const Made& socket, const wire::Message& message) {
+    Bytes frame;
+    Link::append_frame(message, frame);
+    return socket.output.find(frame) != Bytes::npos;
   }
   void pass(Duration duration) {
     for (const Instant end = time + duration; time < end; links.tick()) time = time + 250ms;
@@ -292,4 +310,123 @@ TEST_CASE_FIXTURE(Node, "a link that falls silent before it has answered anythin
   send_hello(made[0], 6);
   pass(2s);
   CHECK(links.up() == 0);
+}
+
+TEST_CASE_FIXTURE(Node, "a hello that names another node than the certificate gets no answer") {
+  Made& socket = connect(theirs);
+  socket.proven_id = NodeId{7};
+  send_hello(socket, 6);
+  CHECK(socket.closing);
+  CHECK(socket.output.empty());
+  CHECK(told.empty());
+}
+
+TEST_CASE_FIXTURE(Node, "a link that is no longer allowed drains and is dialled again, without a disconnection") {
+  send_hello(connect(theirs), 6);
+  made[0].allowed = false;
+  pass(250ms);
+  CHECK(has_sent(made[0], wire::StreamPing{retire_ping}));
+  CHECK(links.send(NodeId{6}, wire::StreamPing{1}) > 0);
+  CHECK(links.send(theirs, wire::StreamPing{2}) > 0);
+  pass(1s);
+  receive(made[0], wire::StreamPing{3});
+  CHECK(count<port::MessageArrived>() == 1);
+  CHECK_FALSE(has_sent(made[0], wire::StreamPing{1}));
+  REQUIRE(made.size() == 1);
+
+  SUBCASE("alone") {}
+  SUBCASE("while the peer does the same") { receive(made[0], wire::StreamPing{retire_ping}); }
+  receive(made[0], wire::StreamAck{retire_ping});
+  CHECK(made[0].closing);
+  made[0].link->on_broken("the other side closed the connection");
+  REQUIRE(made.size() == 2);
+  made[1].link->on_connected();
+  send_hello(made[1], 6);
+  CHECK(has_sent(made[1], wire::StreamPing{1}));
+  CHECK(has_sent(made[1], wire::StreamPing{2}));
+  CHECK(count<port::PeerDisconnected>() == 0);
+}
+
+TEST_CASE_FIXTURE(Node, "messages wait for the next link when the peer retires one") {
+  send_hello(connect(theirs), 6);
+  receive(made[0], wire::StreamPing{retire_ping});
+  CHECK(has_sent(made[0], wire::StreamAck{retire_ping}));
+  links.send(NodeId{6}, wire::StreamPing{1});
+  SUBCASE("which comes before the old one closes") { connect(theirs); }
+  SUBCASE("which comes afterwards") {
+    made[0].link->on_broken("the other side closed the connection");
+    links.send(NodeId{6}, wire::StreamPing{2});
+    pass(250ms);
+    connect(theirs);
+  }
+  SUBCASE("which this node dials if the peer does not") {
+    made[0].link->on_broken("the other side closed the connection");
+    pass(500ms);
+    made.back().link->on_connected();
+  }
+  REQUIRE(made.size() == 2);
+  send_hello(made[1], 6);
+  CHECK_FALSE(has_sent(made[0], wire::StreamPing{1}));
+  CHECK(has_sent(made[1], wire::StreamPing{1}));
+  CHECK(count<port::PeerDisconnected>() == 0);
+}
+
+TEST_CASE_FIXTURE(Node, "a peer cannot keep a forbidden link by talking on") {
+  send_hello(connect(theirs), 6);
+  made[0].allowed = false;
+  for (int quarter = 0; quarter < 15 && !made[0].gone; ++quarter) {
+    receive(made[0], wire::StreamPing{1});
+    pass(250ms);
+  }
+  CHECK(made[0].gone);
+  CHECK(count<port::PeerDisconnected>() == 1);
+}
+
+TEST_CASE_FIXTURE(Node, "a plain link is retired only when both ends have a key in common") {
+  send_hello(connect(theirs), 6);
+  made[0].unused_keys = {"aa11", "bb22"};
+  receive(made[0], wire::StreamPing{keepalive_ping, "....."});
+  pass(250ms);
+  CHECK(made[0].output.find("aa11 bb22...") != Bytes::npos);
+  CHECK(links.plain() == 1);
+  CHECK(links.problems().empty());
+
+  receive(made[0], wire::StreamPing{keepalive_ping, "cc33....."});
+  pass(250ms);
+  CHECK_FALSE(has_sent(made[0], wire::StreamPing{retire_ping}));
+  REQUIRE(links.problems().size() == 1);
+  CHECK(links.problems()[0].what.find("key cc33 and this node has aa11 bb22") != std::string::npos);
+
+  receive(made[0], wire::StreamPing{keepalive_ping, "cc33 bb22....."});
+  pass(250ms);
+  CHECK(has_sent(made[0], wire::StreamPing{retire_ping}));
+}
+
+TEST_CASE_FIXTURE(Node, "a dial that fails to authenticate is a problem until one succeeds") {
+  links.send(theirs, wire::StreamPing{1});
+  made[0].link->on_connected();
+  made[0].link->on_bytes(wire::tls_required_alert);
+  made[0].link->on_broken("the other side closed the connection");
+  REQUIRE(links.problems().size() == 1);
+  CHECK(links.problems()[0].what.find("this node has no cluster key") != std::string::npos);
+  send_hello(connect(theirs), 6);
+  CHECK(links.problems().empty());
+}
+
+TEST_CASE_FIXTURE(Node, "connections without a hello are bounded and do not keep a peer out") {
+  const auto open = [&] { return std::ranges::count(made, false, &Made::gone); };
+  Made& early = connect(elsewhere);
+  for (int i = 0; i < 100; ++i) connect(theirs);
+  CHECK(open() == 65);
+  send_hello(connect(theirs), 6);
+  CHECK(links.up() == 1);
+
+  for (int i = 0; i < 400; ++i) {
+    Address from = theirs;
+    from.ip[14] = static_cast<std::uint8_t>(1 + i % 20);
+    connect(from);
+  }
+  CHECK(open() == 257);
+  CHECK_FALSE(early.gone);
+  CHECK(links.up() == 1);
 }
