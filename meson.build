@@ -1,5 +1,5 @@
 project('starling', 'cpp',
-  version: '0.3.0',
+  version: '0.4.0',
   license: 'MIT',
   meson_version: '>=1.0.0',
   default_options: [
@@ -45,6 +45,8 @@ endif
 # Every library comes from the system where it has one, else from a wrap in subprojects/.
 # They count as system headers, so their warnings are not ours.
 libuv = dependency('libuv', include_type: 'system')
+# No wrap: OpenSSL has a build system of its own, and should get the system's security updates.
+openssl = dependency('openssl', version: '>=3.0.0', include_type: 'system')
 xxhash = dependency('libxxhash', include_type: 'system')
 # -pthread defines a macro that no header of today reads, but which keeps GCC from using the precompiled header. Clang
 # wants the flag itself to be the same everywhere, and instantiates the header's templates once if it is told to.

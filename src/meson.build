@@ -2,6 +2,7 @@ src_include = include_directories('.')
 
 # The client library takes what it needs of the other rooms.
 if not programs
+  subdir('security')
   subdir('client')
   subdir_done()
 endif
@@ -20,6 +21,7 @@ common = declare_dependency(sources: common_headers, compile_args: '-includesrc/
 
 # In the order of the arrows: a room sees only those above it here. tests/lint keeps it so.
 subdir('base')
+subdir('security')
 subdir('causal')
 subdir('ring')
 subdir('storage')

@@ -62,9 +62,9 @@ class TlsContext {
 
 /// One end of a TLS connection, without a socket. Every call appends to the caller's buffers.
 ///
-/// Errors have the code `unauthenticated` if either end refused the other's certificate, `unsupported` if the other side
-/// does not speak TLS 1.3, and `malformed` otherwise. Their messages name the cause, speak of "the other side" and hold no
-/// secret. After an error, send the ciphertext (an alert) and close; further calls return the same error.
+/// Errors have the code `unauthenticated` if either end refused the other's certificate, `unsupported` if the other
+/// side does not speak TLS 1.3, and `malformed` otherwise. Their messages name the cause, speak of "the other side" and
+/// hold no secret. After an error, send the ciphertext (an alert) and close; further calls return the same error.
 class TlsSession {
  public:
   /// Returns the accepting end. It allocates little until a whole ClientHello record has arrived.
@@ -77,11 +77,13 @@ class TlsSession {
   TlsSession& operator=(TlsSession&&) noexcept;
   ~TlsSession();
 
-  /// Consumes all of `received`. Appends decrypted bytes to `plaintext`, and handshake replies or alerts to `ciphertext`.
-  /// Bytes appended to `plaintext` before an error are authentic.
+  /// Consumes all of `received`. Appends decrypted bytes to `plaintext`, and handshake replies or alerts to
+  /// `ciphertext`. Bytes appended to `plaintext` before an error are authentic.
   Result<> receive(BytesView received, Bytes& plaintext, Bytes& ciphertext);
   /// Encrypts all of `plaintext` and appends it to `ciphertext`: 22 more bytes per 16 KiB or part. Needs established().
   Result<> send(BytesView plaintext, Bytes& ciphertext);
+  /// Appends a KeyUpdate and sends under a new key from then on. send() does this by itself every 64 GiB.
+  void update_key(Bytes& ciphertext);
   /// Appends close_notify if the session is established. Nothing may be sent afterwards; receive() still works.
   void close(Bytes& ciphertext);
 
@@ -95,12 +97,12 @@ class TlsSession {
   /// The fingerprint of the cluster key that the session rests on: the one behind the other side's certificate or, on a
   /// client port, behind this node's. Empty before established() and with an operator's certificate.
   const std::string& fingerprint() const;
-  /// Returns whether `keys` still hold every cluster key that this session has used, in either direction.
+  /// Returns whether `keys` still hold every cluster key that this session has used, in either direction. Before
+  /// established(), that is every key of its context.
   bool trusted_by(const ClusterKeys& keys) const;
 
-  struct State;
-
  private:
+  struct State;
   explicit TlsSession(std::unique_ptr<State> state);
 
   std::unique_ptr<State> state_;
