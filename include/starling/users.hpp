@@ -11,9 +11,8 @@
 
 /// The users of a cluster and their permissions. `kvcli user` uses it.
 ///
-///     Users users(client);
-///     const std::string token = Users::new_token();  // store it first: no node can tell it later
-///     auto added = users.add({.name = "shop", .grants = {.write = {"carts"}}, .token_hash = Users::hash_of(token)});
+/// Tokens never travel with these calls. Store a new token first, then send its hash: unkeyed BLAKE2b-256 of its text,
+/// in hexadecimal, as libsodium's crypto_generichash() or `b2sum -l 256` computes it.
 namespace starling::api {
 
 /// Write includes read, and the role admin includes everything.
@@ -29,7 +28,7 @@ struct Grants {
 struct User {
   std::string name{};
   Grants grants{};
-  std::string token_hash{};           ///< see Users::hash_of()
+  std::string token_hash{};           ///< 64 hex digits
   std::string previous_token_hash{};  ///< of an older token that is still valid; empty: none
   friend bool operator==(const User&, const User&) = default;
 };
@@ -42,8 +41,6 @@ class Users {
 
   /// Returns a token from the system's random generator.
   static std::string new_token();
-  /// Returns the hash that nodes store in place of a token, in hexadecimal.
-  static std::string hash_of(std::string_view token);
 
   /// Returns the users known to one node, sorted by name. Needs the role admin or backup.
   Result<std::vector<User>> list(std::chrono::milliseconds timeout = {});

@@ -1,6 +1,5 @@
 #include "starling/users.hpp"
 
-#include "base/hash.hpp"
 #include "client/fields.hpp"
 #include "client/implementation.hpp"
 #include "security/random.hpp"
@@ -66,13 +65,6 @@ Result<PolicyReport> change_policy(auto& impl, std::string_view method, auto pac
 Result<PolicyReport> Client::finish_upgrade() { return change_policy(*impl_, "cluster.finish_upgrade", pack_terms); }
 
 std::string Users::new_token() { return security::generate_token(); }
-
-std::string Users::hash_of(std::string_view token) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string hex;
-  for (const std::uint8_t byte : hash_token(token)) hex += {digits[byte >> 4], digits[byte & 15]};
-  return hex;
-}
 
 Result<std::vector<User>> Users::list(std::chrono::milliseconds timeout) {
   auto call = client_.impl_->new_call("user.list", Repeat::always, timeout);

@@ -1,10 +1,12 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <filesystem>
 #include <functional>
 
 #include "backup/private_file.hpp"
+#include "base/hash.hpp"
 #include "cli/security/commands.hpp"
 #include "cli/security/grant_words.hpp"
 #include "cli/security/policy_report.hpp"
@@ -12,6 +14,8 @@
 /// user add and user rotate. A new token is on disk before its hash is sent, so no failure can lose it.
 namespace starling::cli {
 namespace {
+
+std::string token_hash_of(std::string_view token) { return fmt::format("{:02x}", fmt::join(hash_token(token), "")); }
 
 /// A new login and its destination.
 struct NewLogin {
@@ -30,7 +34,7 @@ backup::Outcome<NewLogin> new_login(const Session& session, const UserArguments&
 /// Makes `next` replace its existing file, if that is a valid login of the user.
 backup::Outcome<> stage_replacement(NewLogin& next, const api::User& user) {
   const auto present = security::read_login(next.file);
-  const std::string hash = present ? api::Users::hash_of(present->token) : "";
+  const std::string hash = present ? token_hash_of(present->token) : "";
   const std::string target = backup::follow_links(next.file);
   const std::string staged = target + ".new";
   if (std::error_code ignored; std::filesystem::exists(staged, ignored))
@@ -72,7 +76,7 @@ ExitCode issue_token(const Session& session, const NewLogin& next, std::string_v
   if (next.file != "-")
     if (const auto created = backup::create_private_file(next.file, security::format_login(next.login)); !created)
       return report_file_error(created.error());
-  const auto sent = send(api::Users::hash_of(next.login.token));
+  const auto sent = send(token_hash_of(next.login.token));
   if (!sent) return report_token_error(next, sent.error());
   backup::Outcome<> delivered;
   if (next.file == "-") delivered = print_login(next.login);
