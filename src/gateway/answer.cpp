@@ -10,6 +10,7 @@
 #include "base/error_table.hpp"
 #include "gateway/describe.hpp"
 #include "gateway/large/envelope.hpp"
+#include "gateway/users.hpp"
 
 namespace starling::gateway {
 
@@ -52,12 +53,12 @@ void pack_error_map(Packer& packer, const Error& error, std::span<const NodeId> 
 }
 
 /// In place of its bytes.
-void pack_large(Packer& packer, BytesView stored) {
+void pack_large(Packer& packer, BytesView stored, const large::Signer& signer) {
   const large::Manifest manifest = large::manifest_in(stored).value();
   const BytesView type = large::type_in(stored);
   Fields fields(packer, type.empty() ? 2 : 3);
   fields.natural("size", manifest.bytes);
-  fields.bytes("read", large::encode(manifest));
+  fields.bytes("read", signer.handle(manifest));
   if (!type.empty()) fields.bytes("content_type", type);
 }
 
@@ -100,7 +101,7 @@ class ResultPacker {
     fields.array("values", reply.values.size());
     for (const Bytes& value : reply.values) {
       if (large::manifest_in(value))
-        pack_large(packer_, value);
+        pack_large(packer_, value, call_.signer());
       else
         pack_plain(packer_, value);
     }
@@ -137,7 +138,7 @@ class ResultPacker {
   void operator()(const port::RingReply& reply) { pack_ring(packer_, reply); }
   void operator()(const port::StatusReply& reply) { pack_status(packer_, reply); }
   void operator()(const port::InfoReply& reply) {
-    call_.method->name == "hello" ? pack_hello(packer_, reply) : pack_info(packer_, reply);
+    call_.method->name == "hello" ? pack_hello(packer_, reply, call_.subject) : pack_info(packer_, reply);
   }
   void operator()(const port::StatsReply& reply) { pack_stats(packer_, reply); }
   void operator()(const port::InitReply& reply) {
@@ -153,6 +154,8 @@ class ResultPacker {
   }
 
   void operator()(const port::ChangeReply& reply) { pack_change(packer_, reply); }
+  void operator()(const port::PolicyReply& reply) { pack_policy_reply(packer_, reply); }
+  void operator()(const port::UsersReply& reply) { pack_users(packer_, reply); }
 
   void operator()(const Done&) { call_.method->name == "ping" ? packer_.pack("pong") : packer_.pack_nil(); }
   void operator()(const Data& data) { pack_bin(packer_, data.bytes); }
@@ -160,13 +163,13 @@ class ResultPacker {
   void operator()(const Progress& progress) {
     large::UploadToken token = progress.token;
     Fields fields(packer_, 4);
-    fields.bytes("upload", encode(token));
+    fields.bytes("upload", encode(signed_with(call_.secret, token)));
     fields.natural("offset", token.bytes);
     fields.natural("piece", progress.piece);
     fields.array("ahead", progress.ahead);
     for (std::size_t i = 0; i < progress.ahead; ++i) {
       token.bytes += progress.piece;
-      pack_bin(packer_, encode(token));
+      pack_bin(packer_, encode(signed_with(call_.secret, token)));
     }
   }
 
@@ -234,7 +237,7 @@ class ResultPacker {
     }
     if (large.empty()) return;
     fields.array("large", large.size());
-    for (const BytesView value : large) pack_large(packer_, value);
+    for (const BytesView value : large) pack_large(packer_, value, call_.signer(item.key));
   }
 
   Packer& packer_;

@@ -41,7 +41,8 @@ class BatchRun final : public Task::State {
     if (!allowed) return void(task_.emit(index, port::Failure{allowed.error()}));
 
     ++running_;
-    if (get != nullptr) return send(index, get_request(std::move(*get), task_.options()));
+    if (get != nullptr)
+      return send(index, get_request(task_.signs() ? op::Get(*get) : std::move(*get), task_.options()));
     auto& put = std::get<op::Put>(items_[index]);
     if (!reads_first(put)) return write(index);
     read_for_write(task_, put, [this, index, &put](port::ClientReply&& reply) {
@@ -69,7 +70,8 @@ class BatchRun final : public Task::State {
       timeouts_ += failure->error.code == ErrorCode::timed_out || failure->error.code == ErrorCode::in_doubt;
     --running_;
     window_ = std::min(window_ + 8, window_max);
-    task_.emit(index, std::move(reply));
+    const auto* get = task_.signs() ? std::get_if<op::Get>(&items_[index]) : nullptr;
+    task_.emit(index, std::move(reply), get != nullptr ? BytesView(get->key.bytes) : BytesView());
     advance();
   }
 

@@ -5,9 +5,12 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/ensure.hpp"
+#include "gateway/conceal.hpp"
 #include "gateway/execute.hpp"
+#include "gateway/users.hpp"
 #include "port/every_bucket.hpp"
 
 namespace starling::gateway {
@@ -16,6 +19,7 @@ namespace {
 
 /// More concurrent downloads would not make a connection faster.
 constexpr std::size_t downloads_max = 2;
+constexpr std::size_t audit_subject_bytes_max = 512;
 
 std::size_t payload_of(const std::vector<Bytes>& values) {
   std::size_t size = 0;
@@ -44,19 +48,43 @@ std::size_t payload_of(const Action& action) {
   return size;
 }
 
-/// Returns the bucket that an action is limited to, if any.
-constexpr auto bucket_of = [](const auto& action) -> std::optional<BytesView> {
-  if constexpr (requires { action.key; }) return action.key.bucket();
-  if constexpr (requires { action.token; }) return action.token.key.bucket();
-  if constexpr (requires { action.bucket; })
-    if (action.bucket != port::every_bucket) return action.bucket;
-  return std::nullopt;
-};
+bool names_reserved_bucket(const Action& action) {
+  const auto reserved = [](const auto& one) { return std::visit(named_bucket, one) == ring::reserved_bucket; };
+  const auto* batch = std::get_if<op::Batch>(&action);
+  return batch == nullptr ? reserved(action) : std::ranges::any_of(batch->items, reserved);
+}
+
+/// Returns the key that an action reads, or the start that the items of its scan omit.
+Bytes key_read_by(const Action& action) {
+  if (const auto* get = std::get_if<op::Get>(&action)) return get->key.bytes;
+  if (const auto* read = std::get_if<op::Read>(&action)) return read->signature.key;
+  const auto* scan = std::get_if<op::Scan>(&action);
+  return scan == nullptr || scan->bucket == port::every_bucket ? Bytes() : scan->bucket + '\0';
+}
+
+bool is_audited(const Method& method) { return method.permission == Permission::admin || method.manages_users; }
+
+std::string audit_subject(const Action& action) {
+  if (const auto* abort = std::get_if<op::UploadsAbort>(&action))
+    return to_hex(abort->upload.begun.unix_ms) + to_hex(abort->upload.chance);
+  const auto* direct = std::get_if<op::Direct>(&action);
+  if (direct == nullptr) return {};
+  if (const auto* policy = std::get_if<port::PolicyRequest>(&direct->request)) return summary_of(policy->change.user);
+  std::vector<std::string> words;
+  if (const auto* init = std::get_if<port::InitRequest>(&direct->request))
+    for (const Address& peer : init->peers) words.push_back(to_string(peer));
+  if (const auto* change = std::get_if<port::ChangeRequest>(&direct->request)) {
+    if (change->dry_run) words.emplace_back("dry_run");
+    if (change->force) words.emplace_back("force");
+    for (const port::NodeName& node : change->nodes) words.push_back(node.words);
+  }
+  return fmt::format("{}", fmt::join(words, " "));
+}
 
 }  // namespace
 
 Channel::Channel(Gateway& gateway, Caller caller, Receiver& receiver, const ChannelLimits& limits)
-    : gateway_(gateway), caller_(caller), receiver_(receiver), limits_(limits) {}
+    : gateway_(gateway), guard_(gateway.access, caller), receiver_(receiver), limits_(limits) {}
 
 Channel::~Channel() {
   gateway_.budget.used -= held_ + buffered_;
@@ -64,37 +92,59 @@ Channel::~Channel() {
 }
 
 void Channel::submit(Operation&& operation, std::uint64_t tag) {
-  const Call call{operation.method, operation.options, tag};
+  Call call{operation.method, operation.options, tag};
   const std::size_t bytes = payload_of(operation.action);
   if (auto allowed = authorize(operation); !allowed) return receiver_.on_result(call, port::Failure{allowed.error()});
+  complete(call, operation.action);
+  if (is_audited(*call.method)) guard_.audit(AuditEvent::Kind::requested, call.method->name, call.subject);
   const auto* get = std::get_if<op::Get>(&operation.action);
   if (auto admitted = admit(get != nullptr ? gateway_.budget.known_size(get->key.token) : bytes); !admitted)
-    return receiver_.on_result(call, port::Failure{admitted.error()});
+    return deliver(call, port::Failure{admitted.error()});
 
   if (auto request = single_request(gateway_, operation)) {
     if (bytes > 0) gateway_.budget.observe(bytes);
     const bool reads =
         bytes == 0 && (call.method->permission == Permission::read || call.method->permission == Permission::backup);
-    return send(*std::move(request), {call, bytes, reads, nullptr});
+    return send(*std::move(request), {std::move(call), bytes, reads, nullptr});
   }
   Task& task = tasks_.emplace_back(*this, call, bytes);
   if (operation.streamed) streaming_ = &task;
   execute(task, std::move(operation));
 }
 
-Result<> Channel::authorize(const Operation& operation) const {
-  const auto* batch = std::get_if<op::Batch>(&operation.action);
-  if (batch == nullptr || batch->items.empty())
-    return authorize(*operation.method, std::visit(bucket_of, operation.action));
-  for (const auto& item : batch->items)
-    if (auto allowed = authorize(*operation.method, std::visit(bucket_of, item)); !allowed) return allowed;
-  return {};
+Result<> Channel::authorize(Operation& operation) {
+  if (const auto* hello = std::get_if<op::Hello>(&operation.action); hello != nullptr && hello->login)
+    guard_.present(hello->login);
+  if (auto allowed = guard_.check(operation); !allowed) return allowed;
+  if (names_reserved_bucket(operation.action))
+    return fail(ErrorCode::invalid, "the cluster keeps that bucket for itself: choose another name");
+  auto* scan = std::get_if<op::Scan>(&operation.action);
+  return scan == nullptr ? Result<>() : reveal_cursor(gateway_, scan->cursor);
 }
 
-Result<> Channel::authorize(const Method& method, std::optional<BytesView> bucket) const {
-  if (bucket == ring::reserved_bucket)
-    return fail(ErrorCode::invalid, "the cluster keeps that bucket for itself: choose another name");
-  return gateway_.authorize ? gateway_.authorize(caller_, method, bucket) : Result<>();
+/// Sets the secret and the subject of a call that needs them. An ordinary get or put over MessagePack does not.
+void Channel::complete(Call& call, const Action& action) const {
+  if (is_audited(*call.method)) {
+    call.subject = audit_subject(action).substr(0, audit_subject_bytes_max);
+  } else if (std::holds_alternative<op::Hello>(action)) {
+    call.subject = guard_.user();
+  } else if (gateway_.access.secret() && !std::holds_alternative<op::Put>(action)) {
+    const bool gets = std::holds_alternative<op::Get>(action) || std::holds_alternative<op::Batch>(action);
+    if (gets && guard_.via() == Caller::Via::msgpack && !call.options.large) return;
+    call.secret = gateway_.access.secret();
+    call.subject = key_read_by(action);
+  }
+}
+
+void Channel::deliver(const Call& call, Outcome&& outcome) {
+  if (is_audited(*call.method)) {
+    if (const auto* failure = std::get_if<port::Failure>(&outcome))
+      guard_.audit(AuditEvent::Kind::failed, call.method->name, call.subject, failure->error.code);
+    else
+      guard_.audit(AuditEvent::Kind::succeeded, call.method->name, call.subject);
+  }
+  conceal(gateway_, guard_, *call.method, outcome);
+  receiver_.on_result(call, std::move(outcome));
 }
 
 void Channel::write(BytesView bytes, bool last) {
@@ -146,7 +196,7 @@ void Channel::reply(std::uint64_t id, port::ClientReply&& reply) {
     task.on_reply(std::move(pending.step), std::move(reply));
     reap();
   } else {
-    receiver_.on_result(pending.call, outcome_of(std::move(reply)));
+    deliver(pending.call, outcome_of(std::move(reply)));
   }
   account();
 }

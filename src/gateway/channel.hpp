@@ -8,6 +8,7 @@
 
 #include "base/slot_table.hpp"
 #include "gateway/gateway.hpp"
+#include "gateway/guard.hpp"
 #include "gateway/task.hpp"
 
 namespace starling::gateway {
@@ -76,6 +77,11 @@ class Channel {
   /// Fails with OVERLOADED if the budget does not allow so many more bytes.
   Result<> admit(std::size_t bytes) const;
 
+  /// Fails if a change of Gateway::access has ended the caller's login, or its permission for a running transfer.
+  Result<> recheck() { return guard_.recheck(!tasks_.empty()); }
+
+  Guard& guard() { return guard_; }
+  const Guard& guard() const { return guard_; }
   Gateway& gateway() const { return gateway_; }
   const ChannelLimits& limits() const { return limits_; }
 
@@ -90,8 +96,9 @@ class Channel {
     Token key{};                       ///< of a get
   };
 
-  Result<> authorize(const Operation& operation) const;
-  Result<> authorize(const Method& method, std::optional<BytesView> bucket) const;
+  Result<> authorize(Operation& operation);
+  void complete(Call& call, const Action& action) const;
+  void deliver(const Call& call, Outcome&& outcome);
   void send(port::ClientRequest&& request, Pending&& pending);
   void hold(std::size_t bytes);
   void release(std::size_t bytes);
@@ -102,7 +109,7 @@ class Channel {
   void reap();
 
   Gateway& gateway_;
-  Caller caller_;
+  Guard guard_;
   Receiver& receiver_;
   ChannelLimits limits_;
   std::vector<Asked> requests_;

@@ -7,9 +7,18 @@
 
 namespace starling::gateway {
 
+void Conversation::recheck() {
+  if (closing_) return;
+  if (const auto allowed = channel_.recheck(); !allowed) expel(allowed.error());
+}
+
 void Conversation::feed(BytesView bytes, std::vector<Asked>& asked) {
   if (!closing_) parse(bytes);
   channel_.poll(asked);
+  if (awaits_login() && !closing_ && buffers().input > before_login_bytes_max) {
+    const auto verdict = channel_.guard().check_login({});
+    if (!verdict) return refuse(verdict.error());
+  }
   if (bytes.empty() || buffers().input <= channel_.gateway().budget.guaranteed) return;
   if (const auto admitted = channel_.admit(0); !admitted) refuse(admitted.error());
 }

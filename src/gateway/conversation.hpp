@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "gateway/channel.hpp"
@@ -17,6 +18,15 @@ namespace starling::gateway {
 class Conversation : protected Receiver {
  public:
   using Asked = gateway::Asked;
+
+  /// Describes the client. Call it before the first feed(). If a secured node is fed a connection without TLS, it
+  /// answers the first request with an error that names the cause, and closes.
+  void set_remote(Remote remote) { channel_.guard().set_remote(std::move(remote)); }
+  /// Returns whether the node demands a login, and this connection has not had one yet.
+  bool awaits_login() const { return channel_.guard().awaits_login(); }
+  /// Applies a change of Gateway::access. If the connection's token is no longer valid, or it lacks TLS or a login that
+  /// the node now demands, sends one last UNAUTHENTICATED error and closes. A transfer that lost its grant ends too.
+  void recheck();
 
   void feed(BytesView bytes, std::vector<Asked>& asked);
   /// Handles the end of the client's input. Returns whether it is still owed output.
@@ -41,6 +51,8 @@ class Conversation : protected Receiver {
  protected:
   /// Larger buffers are freed when empty: most connections are idle most of the time.
   static constexpr std::size_t kept_bytes = 8 * 1024;
+  /// Bounds the input, and the unread output, of a connection that awaits its login.
+  static constexpr std::size_t before_login_bytes_max = 8 * 1024;
 
   Conversation(Gateway& gateway, Caller caller, const ChannelLimits& limits = {})
       : channel_(gateway, caller, *this, limits) {}
@@ -48,11 +60,15 @@ class Conversation : protected Receiver {
   virtual void parse(BytesView bytes) = 0;
   /// Returns whether a result is still to come after the end of the input.
   virtual bool on_end() { return false; }
+  /// Ends a connection that has lost its access.
+  virtual void expel(const Error& error) { refuse(error); }
   /// Returns whether parse() can take more.
   virtual bool can_advance() const = 0;
   virtual bool has_backlog() const = 0;
 
-  bool output_full() const { return unread_bytes() >= channel_.limits().output_pause_bytes; }
+  bool output_full() const {
+    return unread_bytes() >= (awaits_login() ? before_login_bytes_max : channel_.limits().output_pause_bytes);
+  }
 
   Channel channel_;
   Bytes output_;

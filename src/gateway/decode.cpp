@@ -92,6 +92,11 @@ Result<Operation> decode(const Method& method, BytesView params) {
   return operation;
 }
 
+Action decode_hello(Arguments& arguments) {
+  const auto token = arguments.bytes_option("token");
+  return token ? op::Hello{hash_token(*token)} : op::Hello{};
+}
+
 Action decode_get(Arguments& arguments) { return op::Get{arguments.key(arguments.positional(0))}; }
 
 Action decode_put(Arguments& arguments) {
@@ -133,7 +138,8 @@ Action decode_read(Arguments& arguments) {
   const BytesView handle = arguments.bytes(arguments.positional(0), "a handle");
   const std::uint64_t offset = arguments.natural(arguments.positional(1), "an offset", integer_max);
   const std::uint64_t length = arguments.natural(arguments.positional(2), "a length", arguments.limits().bytes);
-  return op::Read{value_or_fail(arguments, large::decode_manifest(handle)), offset, length};
+  auto [value, signature] = value_or_fail(arguments, large::decode_handle(handle));
+  return op::Read{value, offset, length, false, std::move(signature)};
 }
 
 Action decode_upload_begin(Arguments& arguments) { return op::UploadBegin{arguments.key(arguments.positional(0))}; }

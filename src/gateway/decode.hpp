@@ -2,6 +2,7 @@
 
 #include "gateway/methods.hpp"
 #include "gateway/read_change.hpp"
+#include "gateway/users.hpp"
 
 namespace starling::gateway {
 
@@ -11,6 +12,7 @@ Result<Operation> decode(const Method& method, BytesView params);
 
 // The decoders that the method table names. After an error in the arguments their result is discarded.
 
+Action decode_hello(Arguments& arguments);
 Action decode_get(Arguments& arguments);
 Action decode_put(Arguments& arguments);
 Action decode_delete(Arguments& arguments);
@@ -46,6 +48,11 @@ Action decode_direct(Arguments&) {
 template <port::ChangeRequest::Kind kind>
 Action decode_change(Arguments& arguments) {
   return op::Direct{read_change_of_nodes(arguments, kind)};
+}
+
+template <ring::PolicyChange::Kind kind>
+Action decode_policy_change(Arguments& arguments) {
+  return op::Direct{read_policy_change(arguments, kind)};
 }
 
 template <port::ChangeRequest (*read)(Arguments&)>

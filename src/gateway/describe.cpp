@@ -30,6 +30,17 @@ std::string_view word_for(ring::Standing standing) {
   return "";
 }
 
+void pack_security(Packer& packer, const wire::Security& security) {
+  constexpr std::array<std::string_view, 3> modes{"open", "mixed", "secured"};
+  wire::pack_str(packer, "security");
+  Fields fields(packer, 4);
+  fields.text("mode", modes.at(static_cast<std::size_t>(security.mode)));
+  fields.array("key_fingerprints", security.key_fingerprints.size());
+  for (const std::string& fingerprint : security.key_fingerprints) wire::pack_str(packer, fingerprint);
+  fields.natural("plain_clients", security.plain_clients);
+  fields.natural("plain_peers", security.plain_peers);
+}
+
 void pack_usage(Packer& packer, const wire::Usage& usage) {
   wire::pack_str(packer, "usage");
   Fields fields(packer, 7 + (usage.disk_free_bytes ? 1 : 0));
@@ -56,8 +67,8 @@ std::string_view name_of(wire::MemberState state) {
   return "";
 }
 
-void pack_hello(Packer& packer, const port::InfoReply& info) {
-  Fields fields(packer, 6);
+void pack_hello(Packer& packer, const port::InfoReply& info, std::string_view user) {
+  Fields fields(packer, user.empty() ? 6 : 7);
   fields.text("server", "starling");
   fields.text("version", STARLING_VERSION);
   fields.natural("protocol", protocol_version);
@@ -65,6 +76,7 @@ void pack_hello(Packer& packer, const port::InfoReply& info) {
   fields.id("node", info.node.value);
   fields.array("features", features.size());
   for (const std::string_view feature : features) wire::pack_str(packer, feature);
+  if (!user.empty()) fields.text("user", user);
 }
 
 void pack_info(Packer& packer, const port::InfoReply& info) {
@@ -81,7 +93,8 @@ void pack_info(Packer& packer, const port::InfoReply& info) {
 
 void pack_member(Packer& packer, const port::MemberInfo& member, std::optional<ring::Standing> standing) {
   const wire::MemberUpdate& update = member.update;
-  Fields fields(packer, 12 + (standing ? 1 : 0) + (member.slow_disk ? 1 : 0) + (member.usage ? 1 : 0));
+  const bool has_security = member.usage && member.usage->security;
+  Fields fields(packer, 12 + standing.has_value() + member.slow_disk + member.usage.has_value() + has_security);
   fields.id("id", update.node.value);
   fields.text("name", update.name);
   fields.text("zone", update.zone);
@@ -97,6 +110,7 @@ void pack_member(Packer& packer, const port::MemberInfo& member, std::optional<r
   if (standing) fields.text("standing", word_for(*standing));
   if (member.slow_disk) fields.boolean("slow_disk", true);
   if (member.usage) pack_usage(packer, *member.usage);
+  if (has_security) pack_security(packer, *member.usage->security);
 }
 
 void pack_members(Packer& packer, const std::vector<port::MemberInfo>& members) {
@@ -105,7 +119,7 @@ void pack_members(Packer& packer, const std::vector<port::MemberInfo>& members) 
 }
 
 void pack_status(Packer& packer, const port::StatusReply& status) {
-  Fields fields(packer, 12);
+  Fields fields(packer, 14);
   fields.boolean("ready", status.ready);
   fields.id("cluster_id", status.cluster.value);
   fields.natural("epoch", status.epoch.value);
@@ -140,6 +154,8 @@ void pack_status(Packer& packer, const port::StatusReply& status) {
     entry.array("missed", other.missed.size());
     for (const NodeId node : other.missed) wire::pack_str(packer, to_string(node));
   }
+  fields.boolean("upgrade_finished", status.upgrade_finished);
+  pack_security(packer, status.security);
 }
 
 void pack_stats(Packer& packer, const port::StatsReply& stats) {

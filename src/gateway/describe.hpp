@@ -54,7 +54,7 @@ inline std::uint64_t milliseconds(Duration duration) {
 }
 
 /// The maps in which a node tells about itself and its cluster.
-void pack_hello(wire::Packer& packer, const port::InfoReply& info);
+void pack_hello(wire::Packer& packer, const port::InfoReply& info, std::string_view user);
 void pack_info(wire::Packer& packer, const port::InfoReply& info);
 /// `standing`: where the ring is told, which knows it.
 void pack_member(wire::Packer& packer, const port::MemberInfo& member, std::optional<ring::Standing> standing = {});

@@ -145,6 +145,7 @@ struct Start {
   void operator()(op::UploadsList& list) const { large::list_uploads(task, list.recent); }
   void operator()(op::Sweep& sweep) const { large::sweep(task, sweep.now); }
   void operator()(op::Get&) const { ensure(false, "a get is a single request"); }
+  void operator()(op::Hello&) const { ensure(false, "a hello is a single request"); }
   void operator()(op::Direct&) const { ensure(false, "a direct operation is a single request"); }
 
   void operator()(op::Put& put) const {
@@ -191,6 +192,7 @@ std::optional<port::ClientRequest> single_request(const Gateway& gateway, Operat
   if (auto* scan = std::get_if<op::Scan>(&operation.action); scan != nullptr && !scan->all_pages)
     return scan_request(*scan, operation.options);
   if (auto* direct = std::get_if<op::Direct>(&operation.action)) return std::move(direct->request);
+  if (std::holds_alternative<op::Hello>(operation.action)) return port::InfoRequest{};
   return std::nullopt;
 }
 

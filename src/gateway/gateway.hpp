@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "gateway/access.hpp"
 #include "gateway/large/active_uploads.hpp"
 #include "gateway/methods.hpp"
 #include "ring/reserved_bucket.hpp"
@@ -55,12 +56,10 @@ struct Budget {
 /// The state that all channels of a node share, and the services of its driver. Outlives the channels.
 struct Gateway {
   std::function<WallTime()> wall_time = [] { return WallTime{}; };
+  /// Draws upload ids, which must be unguessable: a node uses the system's generator.
   std::function<std::uint64_t()> random = [n = std::uint64_t{}]() mutable { return ++n; };
   /// Returns the name of a member that does not speak this peer protocol version; empty if all do.
   std::function<std::string(wire::Version)> older_member = [](wire::Version) { return std::string(); };
-  /// Decides whether a caller may use a method. Called for each bucket that the operation names, or once without a
-  /// bucket if it is not limited to any. Unset: everything is allowed.
-  std::function<Result<>(const Caller&, const Method&, std::optional<BytesView> bucket)> authorize{};
 
   /// Both sizes are the same on all nodes of a cluster. Only simulations and tests reduce them.
   std::size_t chunk_bytes = ring::chunk_bytes;
@@ -68,6 +67,7 @@ struct Gateway {
 
   Budget budget{};
   large::ActiveUploads uploads{};
+  Access access{};
 
   /// Returns the unit in which clients send a large value.
   std::size_t piece_bytes() const { return 4 * chunk_bytes; }

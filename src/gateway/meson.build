@@ -33,10 +33,10 @@ page_text = configure_file(input: 'http/codecs/page_text.cpp.in', output: 'page_
 
 # The entry point and all behind it. The simulator links these objects with its own core.
 gateway_core_lib = static_library('gateway_core',
-  'arguments.cpp', 'batch.cpp', 'channel.cpp', 'decode.cpp', 'execute.cpp', 'methods.cpp', 'precondition.cpp',
-  'read_change.cpp', 'requests.cpp', 'task.cpp',
+  'access.cpp', 'arguments.cpp', 'batch.cpp', 'channel.cpp', 'conceal.cpp', 'decode.cpp', 'execute.cpp', 'guard.cpp',
+  'methods.cpp', 'precondition.cpp', 'read_change.cpp', 'requests.cpp', 'task.cpp', 'users.cpp',
   'large/active_uploads.cpp', 'large/cleanup.cpp', 'large/commit.cpp', 'large/download.cpp',
-  'large/find_end.cpp', 'large/sweep.cpp',
+  'large/find_end.cpp', 'large/signature.cpp', 'large/sweep.cpp',
   'large/upload.cpp', 'large/upload_token.cpp',
   include_directories: src_include, dependencies: [port, fmt])
 
@@ -47,7 +47,8 @@ gateway_lib = static_library('gateway', openapi, page_text,
   'http/codecs/metrics.cpp', 'http/codecs/page.cpp', 'http/codecs/pairs.cpp', 'http/codecs/representation.cpp',
   'http/codecs/uploads.cpp', 'http/codecs/values.cpp',
   'http/json/batch_items.cpp', 'http/json/errors.cpp', 'http/json/json.cpp', 'http/json/read_json.cpp',
-  'http/routing/handles.cpp', 'http/routing/origin.cpp', 'http/routing/parameters.cpp', 'http/routing/router.cpp',
+  'http/routing/authorization.cpp', 'http/routing/handles.cpp',
+  'http/routing/origin.cpp', 'http/routing/parameters.cpp', 'http/routing/router.cpp',
   'http/syntax/fields.cpp', 'http/syntax/framing.cpp', 'http/syntax/message.cpp', 'http/syntax/parser.cpp',
   'http/syntax/target.cpp',
   link_with: gateway_core_lib,

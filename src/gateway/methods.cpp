@@ -10,6 +10,7 @@ namespace starling::gateway {
 namespace {
 
 using Change = port::ChangeRequest::Kind;
+using PolicyEdit = ring::PolicyChange::Kind;
 
 constexpr Method::Limits one_value{.bytes = value_bytes_max};
 constexpr Method::Limits many_values{.bytes = value_bytes_max, .items = batch_items_max};
@@ -19,6 +20,11 @@ Route json_post(std::string_view path) { return {"POST", path, Format::json}; }
 
 Method without_rpc(Method method) {
   method.rpc = false;
+  return method;
+}
+
+Method user_method(Method method) {
+  method.manages_users = true;
   return method;
 }
 
@@ -70,11 +76,12 @@ std::vector<Method> data_methods() {
 std::vector<Method> control_methods() {
   using enum Permission;
   const std::string changes = " dry_run timeout_ms";
+  const std::string grants = " read write read_all write_all roles timeout_ms";
   return {
-      {"ping", none, "", "", decode_as<op::Ping>, {{"GET HEAD", "/healthz", Format::probe}}},
-      {"hello", none, "", "errors client", decode_direct<port::InfoRequest>},
+      {"ping", login, "", "", decode_as<op::Ping>},
+      {"hello", login, "", "errors client token", decode_hello},
       {"cluster.members", monitor, "", "", decode_direct<port::MembersRequest>, {json_get("/v1/cluster/members")}},
-      {"cluster.ring", monitor, "", "", decode_direct<port::RingRequest>, {json_get("/v1/cluster/ring")}},
+      {"cluster.ring", login, "", "", decode_direct<port::RingRequest>, {json_get("/v1/cluster/ring")}},
       {"cluster.status", monitor, "", "", decode_direct<port::StatusRequest>, {json_get("/v1/cluster/status")}},
       {"cluster.init", admin, "peers", "", decode_init, {json_post("/v1/cluster/init")}},
       {"cluster.join", admin, "nodes", changes, decode_change<Change::join>, {json_post("/v1/cluster/join")}},
@@ -85,12 +92,26 @@ std::vector<Method> control_methods() {
       {"cluster.abort", admin, "", "timeout_ms", decode_with<read_abort>, {json_post("/v1/cluster/abort")}},
       {"cluster.plan", admin, "", "join leave remove replace force" + changes, decode_with<read_plan>,
        {json_post("/v1/cluster/plan")}},
-      {"node.info", monitor, "", "", decode_direct<port::InfoRequest>, {json_get("/v1/node/info")}},
+      {"cluster.finish_upgrade", admin, "", "timeout_ms", decode_policy_change<PolicyEdit::finish_upgrade>,
+       {json_post("/v1/cluster/finish_upgrade")}},
+      user_method({"user.list", backup, "", "", decode_direct<port::UsersRequest>, {json_get("/v1/user/list")}}),
+      user_method({"user.add", admin, "name token_hash", "previous_token_hash" + grants,
+                   decode_policy_change<PolicyEdit::add>, {json_post("/v1/user/add")}}),
+      user_method({"user.grant", admin, "name", grants, decode_policy_change<PolicyEdit::grant>,
+                   {json_post("/v1/user/grant")}}),
+      user_method({"user.revoke", admin, "name", grants, decode_policy_change<PolicyEdit::revoke>,
+                   {json_post("/v1/user/revoke")}}),
+      user_method({"user.rotate", admin, "name token_hash", "keep_old timeout_ms",
+                   decode_policy_change<PolicyEdit::rotate>, {json_post("/v1/user/rotate")}}),
+      user_method({"user.remove", admin, "name", "timeout_ms", decode_policy_change<PolicyEdit::remove>,
+                   {json_post("/v1/user/remove")}}),
+      {"node.info", login, "", "", decode_direct<port::InfoRequest>, {json_get("/v1/node/info")}},
       {"node.stats", monitor, "", "", decode_direct<port::StatsRequest>, {json_get("/v1/node/stats")}},
       {"repair.status", monitor, "", "", decode_direct<port::RepairStatusRequest>, {json_get("/v1/repair/status")}},
       {"repair.now", admin, "", "partition", decode_repair_now, {json_post("/v1/repair/now")}},
-      {"uploads.list", admin, "", "recent", decode_uploads_list},
+      {"uploads.list", monitor, "", "recent", decode_uploads_list},
       {"uploads.abort", admin, "id", "", decode_uploads_abort},
+      without_rpc({"node.health", none, "", "", decode_as<op::Ping>, {{"GET HEAD", "/healthz", Format::probe}}}),
       without_rpc({"node.ready", none, "", "", decode_direct<port::StatusRequest>,
                    {{"GET HEAD", "/readyz", Format::probe}}}),
       without_rpc({"node.metrics", monitor, "", "", decode_as<op::Metrics>,

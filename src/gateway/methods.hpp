@@ -13,7 +13,8 @@ namespace starling::gateway {
 
 class Arguments;
 
-enum class Permission : std::uint8_t { none, read, write, monitor, backup, admin };
+/// What a caller needs. `none` needs no login, and `login` no grant.
+enum class Permission : std::uint8_t { none, login, read, write, monitor, backup, admin };
 
 /// A list of names, written with spaces between them.
 struct Names : std::vector<std::string> {
@@ -61,6 +62,7 @@ struct Method {
   Limits limits{};
   std::string_view text_verb{};  ///< its command on the text port
   bool rpc = true;               ///< callable by name over MessagePack-RPC
+  bool manages_users{};          ///< needs a login over TLS, whatever the security mode
 };
 
 std::span<const Method> methods();

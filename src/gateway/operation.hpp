@@ -7,9 +7,11 @@
 
 #include "gateway/large/entry.hpp"
 #include "gateway/large/envelope.hpp"
+#include "gateway/large/signature.hpp"
 #include "gateway/large/upload_token.hpp"
 #include "gateway/precondition.hpp"
 #include "port/client.hpp"
+#include "port/every_bucket.hpp"
 
 namespace starling::gateway {
 
@@ -40,6 +42,11 @@ namespace op {
 
 /// Done.
 struct Ping {};
+
+/// InfoReply. With a token, logs the caller in.
+struct Hello {
+  std::optional<TokenHash> login{};
+};
 
 /// GetReply, with values as they are stored (large/envelope.hpp).
 struct Get {
@@ -77,6 +84,7 @@ struct Read {
   std::uint64_t offset{};
   std::uint64_t length{};
   bool streamed{};
+  large::Signature signature{};
 };
 
 /// Progress.
@@ -136,7 +144,16 @@ struct Direct {
 
 using Action = std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin, op::UploadWrite,
                             op::UploadFind, op::UploadCommit, op::UploadAbort, op::UploadsList, op::UploadsAbort,
-                            op::Sweep, op::Metrics, op::Direct>;
+                            op::Sweep, op::Metrics, op::Direct, op::Hello>;
+
+/// Returns the one bucket that an action names, if any.
+inline constexpr auto named_bucket = [](const auto& action) -> std::optional<BytesView> {
+  if constexpr (requires { action.key; }) return action.key.bucket();
+  if constexpr (requires { action.token; }) return action.token.key.bucket();
+  if constexpr (requires { action.bucket; })
+    if (action.bucket != port::every_bucket) return action.bucket;
+  return std::nullopt;
+};
 
 struct Method;
 
@@ -152,7 +169,14 @@ struct Operation {
 struct Call {
   const Method* method{};
   Options options{};
-  std::uint64_t tag{};  ///< chosen by the protocol
+  std::uint64_t tag{};             ///< chosen by the protocol
+  std::optional<Secret> secret{};  ///< set if the result may have handles or upload tokens to sign
+  /// With a secret: the key read, or the start of every scanned key. Of hello: the user. Of an administrative action:
+  /// its audit subject.
+  Bytes subject{};
+
+  /// Returns the signer for the values that were read, or for those of one scanned key.
+  large::Signer signer(BytesView scanned = {}) const { return {secret, subject, scanned}; }
 };
 
 struct Done {

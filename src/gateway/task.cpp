@@ -155,7 +155,8 @@ Result<> Task::admit_output(std::size_t bytes) const { return channel_.admit_out
 
 // --- Results ---
 
-bool Task::emit(std::size_t index, port::ClientReply&& reply) {
+bool Task::emit(std::size_t index, port::ClientReply&& reply, BytesView key) {
+  if (!key.empty()) call_.subject = key;
   Outcome outcome = channel_.outcome_of(std::move(reply));
   const bool failed = std::holds_alternative<port::Failure>(outcome);
   channel_.receiver_.on_part(call_, index, std::move(outcome));
@@ -171,7 +172,7 @@ void Task::finish(Outcome&& outcome) {
   std::erase(channel_.blocked_, this);
   if (channel_.streaming_ == this) channel_.streaming_ = nullptr;
   channel_.release(std::exchange(held_, 0));
-  channel_.receiver_.on_result(call_, std::move(outcome));
+  channel_.deliver(call_, std::move(outcome));
 }
 
 void Task::finish_with(port::ClientReply&& reply) { finish(channel_.outcome_of(std::move(reply))); }

@@ -32,6 +32,7 @@ class Task {
 
   Gateway& gateway() const;
   const Options& options() const { return call_.options; }
+  bool signs() const { return call_.secret.has_value(); }
 
   template <class T, class... Arguments>
   T& make(Arguments&&... arguments) {
@@ -63,7 +64,8 @@ class Task {
   Result<> admit_output(std::size_t bytes = 0) const;
 
   /// Delivers a part. Returns false if it was a failure, or became one for lack of memory.
-  bool emit(std::size_t index, port::ClientReply&& reply);
+  /// A get of a batch names its `key` if the task signs().
+  bool emit(std::size_t index, port::ClientReply&& reply, BytesView key = {});
   void emit(Data data);
   void finish(Outcome&& outcome);
   void finish_with(port::ClientReply&& reply);

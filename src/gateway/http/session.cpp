@@ -6,7 +6,9 @@
 
 #include <fmt/format.h>
 
+#include "base/release.hpp"
 #include "gateway/http/json/errors.hpp"
+#include "gateway/http/routing/authorization.hpp"
 #include "gateway/http/routing/parameters.hpp"
 
 namespace starling::gateway::http {
@@ -44,6 +46,7 @@ void Session::parse(BytesView bytes) {
   if (!waiting.empty()) bytes = waiting += bytes;
   const bool ended = std::exchange(ended_, false);  // the input has not ended while `bytes` remain
   while (may_parse()) {
+    parser_.limit_head(awaits_login() ? before_login_bytes_max : head_bytes_max);
     const auto progress = parser_.advance(bytes);
     if (!parser_.request().body.empty()) on_body();
     if (closing_ || progress == Parser::Progress::incomplete) break;
@@ -70,9 +73,27 @@ void Session::close_if_ended() {
   if (ended_ && !now_.whole && input_.empty()) closing_ = true;
 }
 
+/// Takes the request's token. Returns a refusal if a login is missing; that hides every other fault but a foreign
+/// origin, for which no browser should ask for the token.
+std::optional<Response> Session::log_in(const std::expected<Endpoint, Response>& endpoint) {
+  Guard& guard = channel_.guard();
+  const bool open = channel_.gateway().access.mode() == SecurityMode::open;
+  guard.present(open ? std::nullopt : read_token(parser_.request()));
+  const bool exempt = endpoint ? endpoint->method->permission == Permission::none
+                               : endpoint.error().status == 403 || endpoint.error().status == 421;
+  if (exempt && !guard.lacks_tls()) return std::nullopt;
+  const auto verdict = guard.check_login(endpoint ? endpoint->method->name : std::string_view());
+  if (verdict) return std::nullopt;
+  if (!guard.lacks_tls()) return error_response(verdict.error());
+  parser_.request().keep_alive = false;
+  return error_response(400, verdict.error());
+}
+
 /// Routes and decodes the head. Returns a refusal if that fails.
 std::optional<Response> Session::open() {
+  parser_.request().tls = channel_.guard().tls();
   auto endpoint = route_request(parser_.request(), settings_);
+  if (auto refusal = log_in(endpoint)) return refusal;
   if (!endpoint) return std::move(endpoint.error());
   now_.endpoint = *std::move(endpoint);
   auto operation = decode_target(parser_.request(), now_.endpoint);
@@ -128,10 +149,10 @@ void Session::on_whole() {
 
 // --- The response ---
 
-void Session::on_part(const Call&, std::size_t index, Outcome&& outcome) {
+void Session::on_part(const Call& call, std::size_t index, Outcome&& outcome) {
   if (closing_) return;
   if (now_.downloading) return send(std::get<Data>(std::move(outcome)).bytes);
-  now_.codec->add_part(index, std::move(outcome));
+  now_.codec->add_part(call, index, std::move(outcome));
 }
 
 void Session::on_result(const Call& call, Outcome&& outcome) {
@@ -142,7 +163,10 @@ void Session::on_result(const Call& call, Outcome&& outcome) {
   if (failure != nullptr) return respond(now_.codec->encode_failure(*failure));
   if (const auto* conflict = std::get_if<Conflict>(&outcome)) return respond(conflict_response(*conflict));
   now_.operation.options = call.options;
-  respond(now_.codec->encode(call, std::move(outcome)));
+  Response response = now_.codec->encode(call, std::move(outcome));
+  for (Piece& piece : response.body)
+    if (auto* read = std::get_if<op::Read>(&piece)) read->signature = call.signer().sign(read->value);
+  respond(std::move(response));
 }
 
 /// Starts a response. If one is partly sent, closing the connection is the only way left to report an error.
@@ -151,6 +175,7 @@ void Session::respond(Response response) {
   now_.codec.reset();
   now_.keep_alive = now_.whole && parser_.request().keep_alive;
   now_.head.clear();
+  if (response.status == 401) add_challenges(response, channel_.guard().tls());
   append_head(now_.head, response, now_.keep_alive, channel_.gateway().wall_time());
   if (parser_.request().verb != "HEAD") now_.rest = std::move(response.body);
   now_.buffered = 0;
@@ -190,7 +215,15 @@ void Session::refuse(const Error& error) {
   if (closing_) return;
   now_.whole = now_.downloading = false;
   parser_.request().verb.clear();
+  release(input_);
   respond(error.code == ErrorCode::timed_out ? error_response(408, error) : error_response(error));
+}
+
+/// Answers only a request that is still arriving. An error would misreport a write in flight, and on an idle connection
+/// it would answer no request.
+void Session::expel(const Error& error) {
+  if (!now_.whole && parser_.mid_message()) return refuse(error);
+  closing_ = true;
 }
 
 Receiver::Buffers Session::buffers() const {

@@ -38,6 +38,7 @@ class Session final : public Conversation {
 
   void parse(BytesView bytes) override;
   bool on_end() override;
+  void expel(const Error& error) override;
   bool can_advance() const override { return may_parse() || may_send(); }
   bool has_backlog() const override { return !input_.empty() || now_.responding || parser_.mid_message(); }
   void on_result(const Call& call, Outcome&& outcome) override;
@@ -48,6 +49,7 @@ class Session final : public Conversation {
     return !closing_ && !now_.whole && !output_full() && (!now_.streamed || channel_.wants_body());
   }
   bool may_send() const { return !closing_ && now_.responding && !now_.downloading && !output_full(); }
+  std::optional<Response> log_in(const std::expected<Endpoint, Response>& endpoint);
   std::optional<Response> open();
   void on_head();
   void on_body();

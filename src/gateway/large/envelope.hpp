@@ -44,7 +44,7 @@ BytesView type_in(BytesView stored);
 /// Returns whether a content type can be sent as an HTTP header.
 bool is_valid_type(BytesView type);
 
-/// Returns the handle by which clients read the value.
+/// Returns the unsigned handle of the value.
 Bytes encode(const Manifest& manifest);
 /// Fails with `invalid` for bytes that encode() did not make.
 Result<Manifest> decode_manifest(BytesView handle);

@@ -1,5 +1,6 @@
 #include "gateway/large/upload_token.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "gateway/large/checksum.hpp"
@@ -16,10 +17,11 @@ Bytes encode(const UploadToken& token) {
   Bytes out;
   wire::BytesSink sink(out);
   wire::Packer packer(sink);
-  packer.pack_array(3);
+  packer.pack_array(token.mac ? 4 : 3);
   wire::pack_bin(packer, encode(token.upload));
   wire::pack_bin(packer, token.key.bytes);
   packer.pack(token.bytes);
+  if (token.mac) wire::pack_bin(packer, Bytes(token.mac->begin(), token.mac->end()));
   return with_checksum(std::move(out));
 }
 
@@ -32,7 +34,10 @@ Result<UploadToken> decode_upload_token(BytesView bytes) {
   const std::uint64_t written = reader.natural();
   if (!reader.ok() || fields < 3 || upload.size() != UploadId::bytes || !key)
     return fail(ErrorCode::invalid, std::string(no_token));
-  return UploadToken{.upload = decode_upload_id(upload), .key = *std::move(key), .bytes = written};
+  UploadToken token{.upload = decode_upload_id(upload), .key = *std::move(key), .bytes = written};
+  if (const BytesView mac = reader.bytes(); mac.size() == sizeof(Mac))
+    std::ranges::copy(mac, token.mac.emplace().begin());
+  return token;
 }
 
 }  // namespace starling::gateway::large

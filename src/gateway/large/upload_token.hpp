@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
+#include "base/hash.hpp"
 #include "gateway/large/upload_id.hpp"
 #include "ring/key.hpp"
 
@@ -12,6 +14,7 @@ struct UploadToken {
   UploadId upload;
   ring::Key key;  ///< of the value that it becomes
   std::uint64_t bytes{};
+  std::optional<Mac> mac{};  ///< see signature.hpp
 };
 
 /// Encodes the token with a checksum.

@@ -123,6 +123,10 @@ void Session::handle(BytesView message) {
 
 void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
   const Method* method = find_method(name);
+  Guard& guard = channel_.guard();
+  if (name != "hello" || guard.lacks_tls())
+    if (const auto verdict = guard.check_login(method != nullptr ? method->name : std::string_view()); !verdict)
+      return guard.lacks_tls() ? close_with(msgid, verdict.error()) : respond(msgid, verdict.error());
   if (method == nullptr || !method->rpc)
     return respond(msgid, {ErrorCode::unsupported, fmt::format("there is no method {}", gateway::quoted(name))});
   auto operation = decode(*method, params);
@@ -182,7 +186,7 @@ void Session::close_with(std::uint64_t msgid, const Error& error) {
 }
 
 void Session::refuse(const Error& error) {
-  if (!closing_) close_with(0, error);
+  if (!closing_) close_with(awaits_login() ? msgid_of(input_) : 0, error);
 }
 
 }  // namespace starling::gateway

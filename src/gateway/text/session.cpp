@@ -9,6 +9,10 @@
 
 namespace starling::gateway {
 
+TextSession::TextSession(Gateway& gateway, std::string user) : Conversation(gateway, {Caller::Via::text}) {
+  channel_.guard().assume_user(std::move(user));
+}
+
 void TextSession::parse(BytesView bytes) {
   if (stage_ == Stage::value) return channel_.write(bytes, false);
   if (stage_ != Stage::command) return;
@@ -51,20 +55,21 @@ void TextSession::on_part(const Call&, std::size_t, Outcome&& outcome) {
   if (!closing_) output_ += std::get<Data>(outcome).bytes;
 }
 
-void TextSession::on_result(const Call&, Outcome&& outcome) {
+void TextSession::on_result(const Call& call, Outcome&& outcome) {
   if (const auto* failure = std::get_if<port::Failure>(&outcome)) return send_error(failure->error);
-  if (auto* read = std::get_if<port::GetReply>(&outcome)) return send_value(read->values);
+  if (auto* read = std::get_if<port::GetReply>(&outcome)) return send_value(read->values, call.signer());
   close_with(std::holds_alternative<Data>(outcome) ? "" : "OK\n");
 }
 
-void TextSession::send_value(std::vector<Bytes>& values) {
+void TextSession::send_value(std::vector<Bytes>& values, const large::Signer& signer) {
   if (values.empty()) return send_error({ErrorCode::not_found, "there is no such key"});
   if (values.size() > 1)
     return send_error({ErrorCode::too_many_siblings, fmt::format("the key has {} values", values.size())},
                       ", written at the same time: HTTP shows them all, and a PUT replaces them");
   const large::Content content = large::unwrap(std::move(values.front()));
   if (content.manifest() == nullptr) return close_with(std::get<Bytes>(content.value));
-  channel_.submit({&method_named("kv.read"), {}, op::Read{*content.manifest(), 0, content.size(), true}});
+  const large::Manifest& value = *content.manifest();
+  channel_.submit({&method_named("kv.read"), {}, op::Read{value, 0, value.bytes, true, signer.sign(value)}});
 }
 
 void TextSession::refuse(const Error& error) {

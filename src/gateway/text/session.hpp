@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -12,7 +13,8 @@ namespace starling::gateway {
 /// followed by a value of any size, which ends with the input. The connection closes after the response.
 class TextSession final : public Conversation {
  public:
-  explicit TextSession(Gateway& gateway) : Conversation(gateway, {Caller::Via::text}) {}
+  /// The protocol has no login. Unless the node is open, requests have the permissions of `user`, if it exists.
+  explicit TextSession(Gateway& gateway, std::string user = {});
 
   void refuse(const Error& error) override;
 
@@ -21,6 +23,10 @@ class TextSession final : public Conversation {
 
   void parse(BytesView bytes) override;
   bool on_end() override;
+  /// Lets a submitted request finish: an error would claim that nothing was written.
+  void expel(const Error& error) override {
+    if (stage_ != Stage::response) refuse(error);
+  }
   bool can_advance() const override {
     return stage_ == Stage::command || (stage_ == Stage::value && channel_.wants_body());
   }
@@ -30,7 +36,7 @@ class TextSession final : public Conversation {
   Buffers buffers() const override { return {input_.size(), 0, unread_bytes()}; }
 
   void read_command(bool ended);
-  void send_value(std::vector<Bytes>& values);
+  void send_value(std::vector<Bytes>& values, const large::Signer& signer);
   void send_error(const Error& error, std::string_view advice = {});
   void close_with(BytesView text);
 

@@ -70,7 +70,7 @@ class BatchCodec final : public Codec {
     return {};
   }
 
-  void add_part(std::size_t index, Outcome&& outcome) override {
+  void add_part(const Call& call, std::size_t index, Outcome&& outcome) override {
     Item& item = items_[owners_[index]];
     if (item.partial) outcome = combine(*std::move(item.partial), std::move(outcome));
     if (--item.missing > 0) return void(item.partial = std::move(outcome));
@@ -78,7 +78,7 @@ class BatchCodec final : public Codec {
     if (const auto* failure = std::get_if<port::Failure>(&outcome)) {
       json["error"] = json_of_error(failure->error, failure->acked);
     } else if (const auto* read = std::get_if<port::GetReply>(&outcome)) {
-      add_read(json, read->values, read->context);
+      add_read(json, read->values, read->context, call.signer());
       add_trace(json, *read);
     } else {
       add_written(json, std::get<port::PutReply>(outcome));

@@ -24,7 +24,7 @@ class Codec {
   virtual Result<Body> decode_head(Operation&) { return Body::none; }
   virtual Result<> decode_body(Operation&, Bytes) { return {}; }
 
-  virtual void add_part(std::size_t, Outcome&&) {}
+  virtual void add_part(const Call&, std::size_t, Outcome&&) {}
   /// Encodes a result that is neither a failure nor a conflict.
   virtual Response encode(const Call& call, Outcome&& outcome) = 0;
   virtual Response encode_failure(const port::Failure& failure);

@@ -80,7 +80,7 @@ class DocumentCodec final : public Codec {
   }
 
   Response encode_failure(const port::Failure& failure) override {
-    return failure.error.code == ErrorCode::denied ? Codec::encode_failure(failure) : text(503, failure.error.message);
+    return endpoint_.route->format == Format::probe ? text(503, failure.error.message) : Codec::encode_failure(failure);
   }
 
  private:

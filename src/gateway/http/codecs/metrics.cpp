@@ -61,7 +61,7 @@ class MetricsCodec final : public Codec {
  public:
   using Codec::Codec;
 
-  void add_part(std::size_t, Outcome&& reply) override {
+  void add_part(const Call&, std::size_t, Outcome&& reply) override {
     if (auto* stats = std::get_if<port::StatsReply>(&reply))
       std::ranges::move(stats->metrics, std::back_inserter(metrics_));
     if (const auto* status = std::get_if<port::StatusReply>(&reply)) append_metrics(metrics_, *status);

@@ -92,7 +92,7 @@ class SetCodec final : public PairsCodec {
  public:
   using PairsCodec::PairsCodec;
 
-  void add_part(std::size_t index, Outcome&& outcome) override {
+  void add_part(const Call&, std::size_t index, Outcome&& outcome) override {
     if (std::holds_alternative<port::Failure>(outcome)) failed_.insert(index);
   }
 
@@ -126,11 +126,12 @@ class FetchCodec final : public PairsCodec {
  public:
   using PairsCodec::PairsCodec;
 
-  void add_part(std::size_t index, Outcome&& outcome) override {
+  void add_part(const Call& call, std::size_t index, Outcome&& outcome) override {
     if (auto* failure = std::get_if<port::Failure>(&outcome)) return void(failure_ = std::move(*failure));
     if (const auto* page = std::get_if<port::ScanReply>(&outcome)) {
       texts_.emplace_back();
-      for (const auto& item : page->items) add_values(texts_.back(), to_encoded(item.key), item.values);
+      for (const auto& item : page->items)
+        add_values(texts_.back(), to_encoded(item.key), item.values, call.signer(item.key));
       return;
     }
     const auto& values = std::get<port::GetReply>(outcome).values;
@@ -138,7 +139,7 @@ class FetchCodec final : public PairsCodec {
     if (endpoint_.route->path == "/query")
       return add_pair(texts_[index], {{"key", keys_[index]}, {"value", !values.empty()}});
     if (values.empty()) add_pair(texts_[index], {{"key", keys_[index]}, {"value", nullptr}});
-    add_values(texts_[index], keys_[index], values);
+    add_values(texts_[index], keys_[index], values, call.signer());
   }
 
   /// Fails if any key could not be read: it must not look absent.
@@ -168,11 +169,11 @@ class FetchCodec final : public PairsCodec {
   }
 
   /// Shows a large value as null, which these clients understand, with its address beside it.
-  void add_values(Bytes& text, const Json& key, const std::vector<Bytes>& values) {
+  void add_values(Bytes& text, const Json& key, const std::vector<Bytes>& values, const large::Signer& signer) {
     for (const Bytes& stored : values) {
       if (large::manifest_in(stored)) {
         complete_ = false;
-        add_pair(text, {{"key", key}, {"value", nullptr}, {"large", json_of_stored(stored)}});
+        add_pair(text, {{"key", key}, {"value", nullptr}, {"large", json_of_stored(stored, signer)}});
       } else {
         add_pair(text, {{"key", key}, {"value", to_encoded(std::get<Bytes>(large::unwrap(stored).value))}});
       }

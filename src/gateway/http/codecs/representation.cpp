@@ -90,7 +90,8 @@ std::optional<Response> check_precondition(const Request& request, std::string_v
   return std::nullopt;
 }
 
-Response negotiate(const Request& request, port::GetReply& reply, const std::string& etag, bool raw) {
+Response negotiate(const Request& request, port::GetReply& reply, const std::string& etag, bool raw,
+                   const large::Signer& signer) {
   const std::size_t count = reply.values.size();
   if (count == 0) return error_response({ErrorCode::not_found, "there is no such key"});
   if (count > 1 && raw)
@@ -110,7 +111,7 @@ Response negotiate(const Request& request, port::GetReply& reply, const std::str
   if (count > 1 && weight_of(accepted, "multipart/mixed") > json_weight)
     return multipart(std::move(reply.values), etag);
   Json json = Json::object();
-  add_read(json, reply.values, reply.context);
+  add_read(json, reply.values, reply.context, signer);
   return json_response(count > 1 ? 300 : 200, json);
 }
 
@@ -124,9 +125,9 @@ Response with_value_headers(Response response, const std::string& etag) {
 
 }  // namespace
 
-Response represent(const Request& request, port::GetReply reply, bool raw) {
+Response represent(const Request& request, port::GetReply reply, bool raw, const large::Signer& signer) {
   const std::string etag = etag_of(reply.values);
-  Response response = negotiate(request, reply, etag, raw).with("Vary", "Accept");
+  Response response = negotiate(request, reply, etag, raw, signer).with("Vary", "Accept");
   if (!reply.context.empty()) response.fields.push_back({"Starling-Context", to_base64(reply.context)});
   return with_value_headers(std::move(response), etag);
 }

@@ -6,7 +6,7 @@ namespace starling::gateway::http {
 
 /// Returns the response to a read, as its Accept, Range and conditional headers select it: one value, all siblings
 /// under 300, or 404. With `raw` a success is always the bytes of one value, and siblings are a 409.
-Response represent(const Request& request, port::GetReply reply, bool raw);
+Response represent(const Request& request, port::GetReply reply, bool raw, const large::Signer& signer);
 /// Returns the response to a read of one large value by its handle.
 Response represent(const Request& request, const large::Manifest& value);
 

@@ -22,11 +22,12 @@ class ReadCodec final : public Codec {
     return Body::none;
   }
 
-  Response encode(const Call&, Outcome&& outcome) override {
+  Response encode(const Call& call, Outcome&& outcome) override {
     auto* read = std::get_if<port::GetReply>(&outcome);
     if (read == nullptr) return represent(request_, manifest_);
     const auto& query = endpoint_.target.query;
-    return represent(request_, std::move(*read), query.contains("raw") && read_flag(query.at("raw")) == true);
+    return represent(request_, std::move(*read), query.contains("raw") && read_flag(query.at("raw")) == true,
+                     call.signer());
   }
 
  private:
@@ -78,7 +79,7 @@ class ListingCodec final : public Codec {
     Json items = Json::array();
     for (const auto& item : page.items) {
       Json one{{"key", json_of_bytes(item.key)}};
-      if (!call.options.keys_only) add_read(one, item.values, item.context);
+      if (!call.options.keys_only) add_read(one, item.values, item.context, call.signer(item.key));
       items.push_back(std::move(one));
     }
     Json json = Json::object();

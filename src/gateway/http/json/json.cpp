@@ -55,12 +55,12 @@ Json json_of_bytes(BytesView bytes) {
   return {{"base64", to_base64(bytes)}};
 }
 
-Json json_of_stored(BytesView stored) {
+Json json_of_stored(BytesView stored, const large::Signer& signer) {
   if (!large::is_wrapped(stored)) return json_of_bytes(stored);
   const large::Content content = large::unwrap(Bytes(stored));
   const large::Manifest* manifest = content.manifest();
   if (manifest == nullptr) return json_of_bytes(std::get<Bytes>(content.value));
-  Json json{{"size", manifest->bytes}, {"path", path_of(*manifest)}};
+  Json json{{"size", manifest->bytes}, {"path", path_of(*manifest, signer)}};
   if (!content.type.empty()) json["type"] = json_of_bytes(content.type);
   return json;
 }
@@ -96,12 +96,12 @@ void pack_json(wire::Packer& packer, const Json& json) {
   }
 }
 
-void add_read(Json& object, const std::vector<Bytes>& stored, BytesView context) {
+void add_read(Json& object, const std::vector<Bytes>& stored, BytesView context, const large::Signer& signer) {
   object["values"] = Json::array();
   object["context"] = to_base64(context);  // first: adding a member copies the others
   if (std::ranges::any_of(stored, [](const Bytes& value) { return !large::type_in(value).empty(); }))
     for (const Bytes& value : stored) object["content_types"].push_back(json_of_bytes(large::type_in(value)));
-  for (const Bytes& value : stored) object["values"].push_back(json_of_stored(value));
+  for (const Bytes& value : stored) object["values"].push_back(json_of_stored(value, signer));
 }
 
 void add_written(Json& object, const port::PutReply& reply) {

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/bytes.hpp"
+#include "gateway/large/signature.hpp"
 #include "port/client.hpp"
 #include "wire/msgpack_packer.hpp"
 
@@ -18,14 +19,14 @@ Json json_of_bytes(BytesView bytes);
 /// Returns nothing for JSON of any other form.
 std::optional<Bytes> bytes_of_json(const Json& json);
 /// Returns the bytes of a stored value, or the size and path of a large one.
-Json json_of_stored(BytesView stored);
+Json json_of_stored(BytesView stored, const large::Signer& signer);
 /// Converts one whole MessagePack value that this node has packed.
 Json json_of_msgpack(BytesView packed);
 
 void pack_json(wire::Packer& packer, const Json& json);
 
 /// Adds the members that describe the result of a read, or of a write.
-void add_read(Json& object, const std::vector<Bytes>& stored, BytesView context);
+void add_read(Json& object, const std::vector<Bytes>& stored, BytesView context, const large::Signer& signer);
 void add_written(Json& object, const port::PutReply& reply);
 
 /// Serialises JSON. Replaces invalid UTF-8, which only a message that quotes a client can have.

@@ -74,7 +74,7 @@ function foundElements({ values, context, origins, trace }, partition, replicas,
 
 /// A batch of one takes every key as it is, "..", too, which is none in an address.
 async function lookUp(bucket, key) {
-  const response = await fetch("/v1/batch/get?trace=1", {
+  const response = await fetch(ownUrl("/v1/batch/get?trace=1"), {
     method: "POST", headers: { Accept: "application/json" }, body: JSON.stringify([{ key, bucket }]),
   });
   const answer = await response.json();

@@ -6,8 +6,12 @@ const REPAIR_EVERY_MS = 6000;  // its answer is the longest
 const measures = new Measures();
 const known = { nodes: [], repairAt: -Infinity };
 
+/// fetch() refuses a relative path if the page's own address has a user and a password.
+const ownUrl = path => new URL(path, location.origin);
+
 async function ask(path) {
-  const response = await fetch(path, { cache: "no-store", signal: AbortSignal.timeout(10_000) });
+  const response = await fetch(ownUrl(path), { cache: "no-store", signal: AbortSignal.timeout(10_000) });
+  known.refused = response.status === 401 || response.status === 403;
   if (!response.ok) throw new Error(`${path} answers ${response.status}`);
   return response;
 }
@@ -57,7 +61,9 @@ function showAll() {
 
 function showSilence() {
   const since = known.answered ? `What is below is from ${known.answered.toLocaleTimeString()}.` : "";
-  showVerdict({ tone: "bad", headline: "This node does not answer. Is it running?", lead: since }, []);
+  const headline = known.refused ? "This node refuses the login. Reload, and use a token with the role monitor." :
+    "This node does not answer. Is it running?";
+  showVerdict({ tone: "bad", headline, lead: since }, []);
 }
 
 async function goOn() {

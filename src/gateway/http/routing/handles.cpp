@@ -19,7 +19,9 @@ std::string to_base64url(BytesView bytes) {
 
 }  // namespace
 
-std::string path_of(const large::Manifest& value) { return "/v1/large/" + to_base64url(encode(value)); }
+std::string path_of(const large::Manifest& value, const large::Signer& signer) {
+  return "/v1/large/" + to_base64url(signer.handle(value));
+}
 
 std::string path_of(const large::UploadToken& upload) { return "/v1/uploads/" + to_base64url(encode(upload)); }
 

@@ -2,13 +2,12 @@
 
 #include <string>
 
-#include "gateway/large/envelope.hpp"
-#include "gateway/large/upload_token.hpp"
+#include "gateway/large/signature.hpp"
 
 namespace starling::gateway::http {
 
 /// Returns the path at which a large value is read, or an upload is continued.
-std::string path_of(const large::Manifest& value);
+std::string path_of(const large::Manifest& value, const large::Signer& signer = {});
 std::string path_of(const large::UploadToken& upload);
 /// Decodes the last segment of such a path. Returns no bytes if it is invalid.
 Bytes handle_in_path(std::string text);

@@ -39,6 +39,8 @@ bool is_cross_origin(const Request& request, std::string_view authority, const S
   if (!site.empty() && site != "same-origin" && site != "none") return true;
   const std::string origin = lower(request.field("origin"));
   if (!origin.starts_with("http://") && !origin.starts_with("https://")) return !origin.empty();
+  // One port may serve both schemes, and a page that came without TLS may have been altered.
+  if (request.tls && origin.starts_with("http://") && site != "same-origin") return true;
   const std::string page = origin.substr(origin.find("//") + 2);
   // A proxy may have rewritten Host, but the browser has compared the real origins.
   return site == "same-origin" ? !is_allowed(host_of(page), settings) : page != lower(authority);
@@ -60,7 +62,10 @@ std::optional<Response> check_origin(const Request& request, const Endpoint& end
       endpoint.target.authority.empty() ? request.field("host") : endpoint.target.authority;
   // Load balancers probe under names of their own.
   const bool probe = endpoint.route != nullptr && endpoint.route->format == Format::probe;
-  if (const std::string host = host_of(authority); !probe && !is_allowed(host, settings))
+  const std::string host = host_of(authority);
+  // Every node's certificate lists this name.
+  const bool certified = request.tls && host == "starling.cluster";
+  if (!probe && !certified && !is_allowed(host, settings))
     return error_response(
         421,
         {ErrorCode::denied,
@@ -82,7 +87,9 @@ std::string base_url(const Request& request) {
   });
   // By default nginx adds no header, but speaks HTTP/1.0. Its $host drops the port.
   const std::string_view host = request.field("host");
-  return forwarded || request.http_1_0 || !host.contains(':') ? std::string() : fmt::format("http://{}", host);
+  return forwarded || request.http_1_0 || !host.contains(':')
+             ? std::string()
+             : fmt::format("{}://{}", request.tls ? "https" : "http", host);
 }
 
 }  // namespace starling::gateway::http

@@ -13,7 +13,7 @@ namespace starling::gateway::http {
 std::optional<Response> check_origin(const Request& request, const Endpoint& endpoint, bool safe,
                                      const Settings& settings);
 
-/// Returns "http://HOST:PORT" as the client knows it. Empty behind a proxy, which may have changed any part of that.
+/// Returns "SCHEME://HOST:PORT" as the client knows it. Empty behind a proxy, which may have changed any part of that.
 std::string base_url(const Request& request);
 
 }  // namespace starling::gateway::http

@@ -30,6 +30,12 @@ std::unexpected<Refusal> malformed_request(std::string_view why) {
   return std::unexpected(Refusal{400, fmt::format("this is no HTTP request: {}", why)});
 }
 
+std::unexpected<Refusal> head_too_large(std::size_t limit) {
+  const std::string_view remedy = limit < head_bytes_max ? " before a login: send a shorter request first" : "";
+  return std::unexpected(Refusal{
+      431, fmt::format("the address and the headers of a request have at most {} bytes together{}", limit, remedy)});
+}
+
 }  // namespace
 
 std::expected<BytesView, Refusal> Framing::next(BytesView& bytes) {
@@ -43,15 +49,15 @@ std::expected<BytesView, Refusal> Framing::next(BytesView& bytes) {
   // A client of another protocol may never send a line end.
   if (!mid_message() && !is_token(taken.substr(0, 1)) && taken[0] != '\r' && taken[0] != '\n')
     return malformed_request("it does not begin with a method");
-  if (taken.size() > allowance_)
-    return std::unexpected(Refusal{
-        431, fmt::format("the address and the headers of a request have at most {} bytes together", head_bytes_max)});
-  allowance_ -= taken.size();
+  used_ += taken.size();
+  if (used_ > limit_) return head_too_large(limit_);
   partial_ += taken;
   if (!taken.ends_with('\n')) return BytesView();
   line_.swap(partial_);
   partial_.clear();
   if (const std::string_view fault = check_line(); !fault.empty()) return malformed_request(fault);
+  // Percent-encoding can triple a line.
+  if (limit_ < head_bytes_max && line_.size() > limit_) return head_too_large(limit_);
   return line_;
 }
 
@@ -97,7 +103,7 @@ void Framing::begin_body(std::uint64_t length, bool chunked) {
 
 void Framing::expect(Line line) {
   expected_ = line;
-  allowance_ = head_bytes_max;
+  used_ = 0;
 }
 
 }  // namespace starling::gateway::http

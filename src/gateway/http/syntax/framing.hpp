@@ -19,6 +19,8 @@ class Framing {
   /// is valid until the next call.
   std::expected<BytesView, Refusal> next(BytesView& bytes);
 
+  /// Sets the bound that head_bytes_max describes.
+  void limit_head(std::size_t bytes) { limit_ = bytes; }
   void begin_body(std::uint64_t length, bool chunked);
   void end_message() { expect(Line::request); }
   bool mid_message() const { return expected_ != Line::request || !partial_.empty(); }
@@ -31,7 +33,8 @@ class Framing {
   std::string_view check_line();
 
   Line expected_ = Line::request;
-  std::size_t allowance_ = head_bytes_max;
+  std::size_t limit_ = head_bytes_max;
+  std::size_t used_ = 0;
   std::uint64_t data_left_ = 0;
   Bytes partial_;
   Bytes line_;

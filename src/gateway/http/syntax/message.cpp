@@ -19,6 +19,7 @@ std::string_view reason_of(std::uint16_t status) {
     case 300: return "Multiple Choices";
     case 304: return "Not Modified";
     case 400: return "Bad Request";
+    case 401: return "Unauthorized";
     case 403: return "Forbidden";
     case 404: return "Not Found";
     case 405: return "Method Not Allowed";

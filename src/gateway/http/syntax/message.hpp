@@ -22,6 +22,7 @@ struct Request {
   std::string verb;    ///< "GET"
   std::string target;  ///< "/v1/kv/a%2Fb?r=1"
   std::vector<Field> fields;
+  bool tls{};
   bool http_1_0{};
   bool keep_alive{};
   bool has_body{};

@@ -30,6 +30,7 @@ class Parser {
 
   /// Returns the request of the last `head`.
   Request& request() { return request_; }
+  void limit_head(std::size_t bytes) { framing_.limit_head(bytes); }
   bool mid_message() const { return framing_.mid_message(); }
 
  private:

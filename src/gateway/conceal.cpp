@@ -1,0 +1,42 @@
+#include "gateway/conceal.hpp"
+
+#include <utility>
+
+#include "base/secret_box.hpp"
+
+namespace starling::gateway {
+
+namespace {
+
+/// The core's cursors begin with their version, a small number.
+constexpr char encrypted_cursor_mark = '\xec';
+
+}  // namespace
+
+void conceal(const Gateway& gateway, Guard& guard, const Method& method, Outcome& outcome) {
+  if (gateway.access.mode() == SecurityMode::open) return;
+  if (auto* page = std::get_if<port::ScanReply>(&outcome)) {
+    if (page->cursor.empty() || guard.may_read(std::nullopt)) return;
+    if (const auto& secret = gateway.access.secret())
+      page->cursor = encrypted_cursor_mark + encrypt_with(*secret, page->cursor, gateway.random);
+    else
+      outcome = port::Failure{{ErrorCode::not_ready, "this node does not have the cluster's secret yet: try again"}};
+  } else if (auto* list = std::get_if<UploadList>(&outcome)) {
+    for (UploadList::Item& item : list->uploads)
+      if (ring::Key& key = item.end.key; !guard.may_read(key.bucket())) key.bytes.resize(key.bucket().size() + 1);
+  } else if (method.permission == Permission::none && gateway.access.mode() == SecurityMode::secured) {
+    if (auto* status = std::get_if<port::StatusReply>(&outcome)) status->problems.clear();
+    if (auto* failure = std::get_if<port::Failure>(&outcome)) failure->error.message = "not ready";
+  }
+}
+
+Result<> reveal_cursor(const Gateway& gateway, Bytes& cursor) {
+  if (!cursor.starts_with(encrypted_cursor_mark)) return {};
+  const auto& secret = gateway.access.secret();
+  auto plain = secret ? decrypt_with(*secret, BytesView(cursor).substr(1)) : std::nullopt;
+  if (!plain) return fail(ErrorCode::invalid, "the cursor is not one that a scan has returned");
+  cursor = *std::move(plain);
+  return {};
+}
+
+}  // namespace starling::gateway

@@ -1,0 +1,179 @@
+#include "gateway/guard.hpp"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "gateway/arguments.hpp"
+
+namespace starling::gateway {
+
+namespace {
+
+/// Returns whether an account has a permission for a bucket, or without one for every bucket.
+bool allows(const Account& account, Permission permission, std::optional<BytesView> bucket) {
+  if (account.admin) return true;
+  const auto writes = [&] { return account.write_all || (bucket && account.write.contains(*bucket)); };
+  switch (permission) {
+    case Permission::none:
+    case Permission::login: return true;
+    case Permission::read:
+      return account.read_all || account.backup || (bucket && account.read.contains(*bucket)) || writes();
+    case Permission::write: return writes();
+    case Permission::monitor: return account.monitor;
+    case Permission::backup: return account.backup;
+    case Permission::admin: break;
+  }
+  return false;
+}
+
+/// Returns the bucket that an action is proven to be limited to, if any.
+template <class Op>
+std::optional<BytesView> proven_bucket(const Op& action, const std::optional<Secret>& secret) {
+  if constexpr (requires { action.signature; }) {
+    if (!large::is_genuine(secret, action.value, action.signature)) return std::nullopt;
+    return BytesView(action.signature.key).substr(0, action.signature.key.find('\0'));
+  }
+  if constexpr (requires { action.token; })
+    if (!large::is_genuine(secret, action.token)) return std::nullopt;
+  return named_bucket(action);
+}
+
+std::string denial(const Account& account, const Method& method, std::optional<BytesView> bucket) {
+  const auto lacks = [&](std::string_view fault, std::string_view flag) {
+    return fmt::format("user {0} {1}: an administrator can run kvcli user grant {0} {2}", account.name, fault, flag);
+  };
+  if (method.permission != Permission::read && method.permission != Permission::write) {
+    const std::string_view role = method.permission == Permission::monitor  ? "monitor"
+                                  : method.permission == Permission::backup ? "backup"
+                                                                            : "admin";
+    return lacks(fmt::format("lacks the role {}, which {} needs", role, method.name), fmt::format("--role {}", role));
+  }
+  const std::string_view verb = method.permission == Permission::read ? "read" : "write";
+  if (bucket) {
+    const std::string name = gateway::quoted(*bucket);
+    return lacks(fmt::format("may not {} {}", verb, bucket->empty() ? "the default bucket" : "bucket " + name),
+                 fmt::format("--{} {}", verb, name));
+  }
+  if (method.parameters.contains("upload"))
+    return "this upload's token is not signed by the cluster, so it needs write_all: begin a new upload";
+  if (method.parameters.contains("handle"))
+    return "this handle is not signed by the cluster, so it needs read_all: read the key again";
+  return lacks(fmt::format("may not {} every bucket", verb), fmt::format("--{}-all", verb));
+}
+
+}  // namespace
+
+void Guard::assume_user(std::string name) {
+  assumed_user_ = std::move(name);
+  look_up();
+}
+
+void Guard::present(std::optional<TokenHash> token) {
+  if (access_.mode() == SecurityMode::open) token.reset();
+  anonymous_ = false;
+  if (std::exchange(token_, token) == token) return;
+  user_.clear();
+  look_up();
+}
+
+void Guard::look_up() {
+  generation_ = access_.generation();
+  account_ = token_ ? access_.with_token(*token_) : access_.named(assumed_user_);
+  if (access_.mode() == SecurityMode::open) account_ = nullptr;
+  if (account_ != nullptr) user_ = account_->name;
+}
+
+const Account* Guard::account() {
+  if (generation_ != access_.generation()) look_up();
+  return account_;
+}
+
+Result<> Guard::login_verdict() {
+  const auto refuse = [](std::string message) { return fail(ErrorCode::unauthenticated, std::move(message)); };
+  if (lacks_tls())
+    return refuse("this node is secured and accepts only TLS: connect with a login file (--login), or with https://");
+  if (account() != nullptr || access_.mode() == SecurityMode::open || (!token_ && !secured())) return {};
+  if (!user_.empty())
+    return refuse(
+        fmt::format("the login of {} is no longer valid: the user was removed, or the token replaced", user_));
+  if (token_)
+    return refuse("the token is not valid here: it is wrong, replaced or removed, or this node has no ring yet");
+  if (via_ == Caller::Via::text)
+    return refuse(fmt::format("the text port's user {} does not exist: create it with kvcli user add",
+                              gateway::quoted(assumed_user_)));
+  return refuse(via_ == Caller::Via::http
+                    ? "this node needs a login: send a login file's token as Authorization: Bearer, or as the password"
+                    : "this node needs a login: send a login file's token in hello");
+}
+
+Result<> Guard::check_login(std::string_view method) {
+  if (auto verdict = login_verdict(); !verdict) {
+    audit(token_ ? AuditEvent::Kind::login_failed : AuditEvent::Kind::denied, method, {}, verdict.error().code);
+    return verdict;
+  }
+  anonymous_ = account_ == nullptr;
+  if (!anonymous_ && !std::exchange(logged_in_, true) && token_ && !remote_.tls)
+    audit(AuditEvent::Kind::token_exposed, {});
+  return {};
+}
+
+Result<> Guard::check(const Operation& operation) {
+  const Method& method = *operation.method;
+  transfer_.reset();
+  if (method.permission == Permission::none && !lacks_tls()) return {};
+  if (auto verdict = check_login(method.name); !verdict) return verdict;
+  // Otherwise anybody could add an administrator who outlives the securing.
+  if (method.manages_users && (account_ == nullptr || !remote_.tls)) {
+    const Error error =
+        access_.mode() == SecurityMode::open
+            ? Error{ErrorCode::unsupported,
+                    "this node has no cluster key, and so no users: set security.cluster_key first"}
+            : Error{ErrorCode::unauthenticated,
+                    fmt::format("{} needs a login over TLS: use --cluster-key or --login", method.name)};
+    audit(AuditEvent::Kind::denied, method.name, {}, error.code);
+    return std::unexpected(error);
+  }
+  return account_ == nullptr ? Result<>() : check_grants(operation);
+}
+
+Result<> Guard::check_grants(const Operation& operation) {
+  const Method& method = *operation.method;
+  const auto bucket_of = [this](const auto& action) { return proven_bucket(action, access_.secret()); };
+  if (const auto* batch = std::get_if<op::Batch>(&operation.action)) {
+    for (const auto& item : batch->items)
+      if (auto allowed = check_bucket(method, std::visit(bucket_of, item)); !allowed) return allowed;
+    return {};
+  }
+  const std::optional<BytesView> bucket = std::visit(bucket_of, operation.action);
+  const auto* read = std::get_if<op::Read>(&operation.action);
+  if (operation.streamed || (read != nullptr && read->streamed))
+    transfer_ = Transfer{&method, bucket ? std::optional(Bytes(*bucket)) : std::nullopt};
+  return check_bucket(method, bucket);
+}
+
+Result<> Guard::check_bucket(const Method& method, std::optional<BytesView> bucket) {
+  if (allows(*account_, method.permission, bucket)) return {};
+  audit(AuditEvent::Kind::denied, method.name, bucket.value_or(BytesView()), ErrorCode::denied);
+  return fail(ErrorCode::denied, denial(*account_, method, bucket));
+}
+
+Result<> Guard::recheck(bool running) {
+  if (auto verdict = login_verdict(); !verdict && (anonymous_ || !user_.empty())) {
+    audit(AuditEvent::Kind::logged_out, {}, {}, verdict.error().code);
+    return verdict;
+  }
+  if (!running || !transfer_ || account() == nullptr) return {};
+  return check_bucket(*transfer_->method, transfer_->bucket);
+}
+
+bool Guard::may_read(std::optional<BytesView> bucket) {
+  return login_verdict() && (account_ == nullptr || allows(*account_, Permission::read, bucket));
+}
+
+void Guard::audit(AuditEvent::Kind kind, std::string_view method, std::string_view subject,
+                  std::optional<ErrorCode> error) const {
+  if (via_ != Caller::Via::internal) access_.audit({kind, user_, remote_.address, method, subject, error});
+}
+
+}  // namespace starling::gateway
