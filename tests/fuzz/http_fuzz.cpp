@@ -1,3 +1,4 @@
+#include "before_login.hpp"
 #include "gateway/http/session.hpp"
 #include "talk.hpp"
 
@@ -8,6 +9,8 @@ void try_input(BytesView input) {
   Pieces pieces(input);
   const std::size_t piece_bytes = std::size_t{1} + pieces.byte();
   const BytesView stream = pieces.rest();
+  for (const std::size_t size : {piece_bytes, stream.size()})
+    talk_before_login<gateway::http::Session>(stream, size, true);
   gateway::Gateway shared;
   gateway::http::Session in_pieces(shared);
   gateway::http::Session at_once(shared);

@@ -45,7 +45,11 @@ Bytes mutated(const gateway::SampleStore& store, const gateway::Sample& sample, 
 
 /// Sends mutations of the requests that the method table generates to a node that serves them, or fails midway.
 void try_input(BytesView input) {
-  static const gateway::SampleStore prepared;
+  static const gateway::SampleStore prepared = [] {
+    gateway::SampleStore store;
+    store.secure(gateway::SecurityMode::mixed);
+    return store;
+  }();
   static const std::vector<gateway::Sample> samples = prepared.samples();
   gateway::SampleStore store(prepared);
   for (Pieces pieces(input); !pieces.empty();) {
@@ -55,7 +59,11 @@ void try_input(BytesView input) {
       return Error{static_cast<ErrorCode>(plan / 8 % 16), "planned"};
     };
     const std::size_t piece_bytes = 256 - pieces.byte();
-    store.exchange(sample.via, mutated(store, sample, pieces), piece_bytes);
+    Bytes bytes = mutated(store, sample, pieces);
+    // A writer's upload tokens and handles are verified; a caller without a token skips that.
+    if (sample.method->manages_users || piece_bytes % 2 == 1)
+      bytes = with_token(sample.via, bytes, sample.method->manages_users ? "stl_admin" : "stl_writer");
+    store.exchange(sample.via, bytes, piece_bytes);
     ensure(store.gateway.budget.used == 0 && store.gateway.budget.reads == 0, "a closed connection holds budget");
   }
 }

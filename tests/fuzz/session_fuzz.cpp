@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "before_login.hpp"
 #include "fuzz.hpp"
 #include "wire/msgpack_reader.hpp"
 
@@ -73,6 +74,7 @@ void try_input(BytesView input) {
   Pieces pieces(input);
   const std::size_t piece_bytes = std::size_t{1} + pieces.byte();
   const BytesView stream = pieces.rest();
+  for (const std::size_t size : {piece_bytes, stream.size()}) talk_before_login<Session>(stream, size, false);
   const Talk cut = talk(stream, piece_bytes);
   const Talk whole = talk(stream, stream.size() + 1);
   ensure(cut.asked == whole.asked && cut.closed == whole.closed, "what a client said depends on how it was cut");

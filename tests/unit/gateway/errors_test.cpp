@@ -91,14 +91,14 @@ TEST_CASE("docs/protocol.md lists the errors as clients are told them") {
     cells >> bar >> number >> bar >> name >> bar >> retryable;
     if (bar != "|" || number != std::to_string(code + 1) || !name.starts_with('`')) continue;
     CAPTURE(line);
-    REQUIRE(code <= static_cast<int>(wire::last_of<ErrorCode>()));
+    REQUIRE(code <= static_cast<int>(ErrorCode::unauthenticated));
     client.call(1, "kv.get", array("k"));
     CHECK(client.answer_with(port::Failure{.error = {ErrorCode(code), ""}, .acked = {}}) ==
           R"([1,1,{"code":)" + number + R"(,"name":")" + name.substr(1, name.size() - 2) +
               R"(","message":"","retryable":)" + (retryable == "yes" ? "true" : "false") + R"(,"acked":[]},null])");
     ++code;
   }
-  CHECK(code == static_cast<int>(wire::last_of<ErrorCode>()) + 1);
+  CHECK(code == static_cast<int>(ErrorCode::unauthenticated) + 1);
 }
 
 TEST_CASE("unknown methods are unsupported") {

@@ -36,6 +36,25 @@ struct SampleStore : TinyStore {
     open = upload("");
   }
 
+  /// Adds a user for each kind of grant, whose token is "stl_" and its name. The cluster key's token is "stl_key".
+  void secure(SecurityMode mode = SecurityMode::secured) {
+    const std::vector<std::pair<std::string, ring::Grants>> users{
+        {"admin", {.admin = true}},      {"backup", {.backup = true}},
+        {"monitor", {.monitor = true}},  {"nothing", {}},
+        {"other", {.write = {"other"}}}, {"read_all", {.read_all = true}},
+        {"reader", {.read = {""}}},      {"write_all", {.write_all = true}},
+        {"writer", {.write = {""}}}};
+    policy = {.upgrade_finished = true, .secret = Secret{7}};
+    for (const auto& [name, grants] : users) policy.users.push_back({name, hash_token("stl_" + name), {}, grants});
+    gateway.access.set_policy(policy);
+    gateway.access.set_key_tokens({hash_token("stl_key")});
+    gateway.access.set_mode(mode);
+    open = signed_with(policy.secret, open);
+    remote.tls = true;
+  }
+
+  large::Signer signer() const { return {policy.secret, key.bytes}; }
+
   /// Returns a request for every method over every protocol, route and verb.
   std::vector<Sample> samples() const {
     std::vector<Sample> all;
@@ -57,9 +76,11 @@ struct SampleStore : TinyStore {
   }
 
   std::unique_ptr<Conversation> connect(Caller::Via via) {
-    if (via == Caller::Via::http) return std::make_unique<http::Session>(gateway);
-    if (via == Caller::Via::text) return std::make_unique<TextSession>(gateway);
-    return std::make_unique<Session>(gateway);
+    if (via == Caller::Via::text) return std::make_unique<TextSession>(gateway, text_user);
+    std::unique_ptr<Conversation> session = std::make_unique<Session>(gateway);
+    if (via == Caller::Via::http) session = std::make_unique<http::Session>(gateway);
+    session->set_remote(remote);
+    return session;
   }
 
   /// Sends bytes on a new connection, closes the client's side, and returns all output.
@@ -87,6 +108,9 @@ struct SampleStore : TinyStore {
 
   large::Manifest manifest;
   large::UploadToken open;
+  ring::Policy policy;
+  Remote remote{.address = "192.0.2.1:5000"};
+  std::string text_user;
 
  private:
   Packed parameter(const Method& method, std::string_view name) const {
@@ -96,7 +120,8 @@ struct SampleStore : TinyStore {
     if (name == "peers") return array("127.0.0.1:4702");
     if (name == "upload") return bin(encode(open));
     if (name == "id") return bin(fmt::format("{:016x}{:016x}", open.upload.begun.unix_ms, open.upload.chance));
-    if (name == "handle") return bin(encode(manifest));
+    if (name == "handle") return bin(signer().handle(manifest));
+    if (name == "token_hash") return bin(Bytes(64, 'a'));
     if (name == "offset" || name == "length" || name == "partition") return {"\x05"};
     return bin("film");
   }
@@ -104,7 +129,7 @@ struct SampleStore : TinyStore {
   Bytes http_request(const Method& method, const Route& route, const std::string& verb) const {
     std::string target(route.path);
     if (target.ends_with("{key}")) target = "/v1/kv/film";
-    if (target.ends_with("{value}")) target = http::path_of(manifest);
+    if (target.ends_with("{value}")) target = http::path_of(manifest, signer());
     if (target.ends_with("{upload}")) target = http::path_of(open);
     target += '?';
     for (const std::string_view name : http::query_parameters(method, route))
@@ -128,6 +153,12 @@ struct SampleStore : TinyStore {
 inline Bytes inserted(Bytes bytes, std::string_view mark, std::string_view text) {
   bytes.insert(std::min(bytes.find(mark), bytes.size()), text);
   return bytes;
+}
+
+/// Returns a request that logs in first: with a hello whose msgid is 0, or with a header.
+inline Bytes with_token(Caller::Via via, const Bytes& bytes, std::string_view token) {
+  if (via == Caller::Via::msgpack) return request(0, "hello", array(map("token", token))) + bytes;
+  return inserted(bytes, "\r\n", via == Caller::Via::http ? fmt::format("\r\nAuthorization: Bearer {}", token) : "");
 }
 
 }  // namespace starling::gateway

@@ -63,6 +63,8 @@ struct StoreNode {
   static port::ChangeReply canned(const port::ChangeRequest&) { return {}; }
   static port::BackupReply canned(const port::BackupScanRequest&) { return {}; }
   static port::BackupReply canned(const port::BackupGetRequest&) { return {}; }
+  static port::PolicyReply canned(const port::PolicyRequest&) { return {}; }
+  static port::UsersReply canned(const port::UsersRequest&) { return {}; }
   static port::PutReply canned(const port::ClientRequest&) { return {}; }
 
   port::PutReply write(port::PutRequest put) {
