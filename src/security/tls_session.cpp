@@ -9,6 +9,13 @@
 #include "security/tls_settings.hpp"
 
 namespace starling::security {
+
+/// The caller's buffers during one call. OpenSSL reads and appends to them directly.
+struct CallBuffers {
+  BytesView input;
+  Bytes* output{};
+};
+
 namespace {
 
 constexpr std::size_t record_header_bytes = SSL3_RT_HEADER_LENGTH;
@@ -16,12 +23,6 @@ constexpr std::size_t message_header_bytes = 4;
 constexpr std::size_t record_bytes_max = SSL3_RT_MAX_PLAIN_LENGTH;
 /// Well below AES-GCM's limit of 2^24.5 full records per key (RFC 8446, 5.5), which OpenSSL does not enforce.
 constexpr std::uint64_t bytes_per_key = std::uint64_t{1} << 36;
-
-/// The caller's buffers during one call. OpenSSL reads and appends to them directly.
-struct CallBuffers {
-  BytesView input;
-  Bytes* output{};
-};
 
 int read_input(BIO* bio, char* into, std::size_t size, std::size_t* count) {
   BytesView& input = static_cast<CallBuffers*>(BIO_get_data(bio))->input;

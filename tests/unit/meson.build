@@ -1,4 +1,5 @@
 subdir('base')
+subdir('security')
 subdir('causal')
 subdir('ring')
 subdir('wire')

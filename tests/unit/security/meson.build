@@ -1,0 +1,4 @@
+test('unit security',
+  executable('unit_security', 'cluster_key_test.cpp', 'gossip_cipher_test.cpp', 'login_test.cpp', 'tls_test.cpp',
+    dependencies: [security, test_main]),
+  suite: 'unit', timeout: 120)
