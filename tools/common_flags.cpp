@@ -62,6 +62,14 @@ CLI::Option* add_duration(CLI::App& app, const std::string& names, std::chrono::
                     "not a time with its unit, like 500ms, 5s or 2m"));
 }
 
+void add_login(CLI::App& app, std::string& login, std::string& cluster_key) {
+  CLI::Option* file = app.add_option("--login", login, "Log in to a secured cluster with this file; or STARLING_LOGIN")
+                          ->option_text("FILE");
+  app.add_option("--cluster-key", cluster_key, "Log in as an administrator with the cluster's key file")
+      ->option_text("FILE")
+      ->excludes(file);
+}
+
 CLI::Validator one_of(const std::vector<std::string>& words) {
   return check([words](const std::string& word) { return std::ranges::find(words, word) != words.end(); },
                "none of " + CLI::detail::join(words, ", "));

@@ -19,6 +19,10 @@ CLI::Option* add_level(CLI::App& app, const std::string& names, api::Level& into
 CLI::Option* add_duration(CLI::App& app, const std::string& names, std::chrono::milliseconds& into,
                           const std::string& help);
 
+/// Adds --login and --cluster-key, which exclude each other, for the ClientOptions fields of those names. Neither reads
+/// STARLING_LOGIN: Client::open() does.
+void add_login(CLI::App& app, std::string& login, std::string& cluster_key);
+
 /// Checks whose messages say what would be right.
 CLI::Validator one_of(const std::vector<std::string>& words);
 CLI::Validator whole_number(std::uint64_t least);

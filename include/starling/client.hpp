@@ -84,8 +84,8 @@ class Client {
   using LaterTag = of_client::LaterTag;
   static constexpr LaterTag later{};  ///< has a call return one
 
-  /// Checks the options (`invalid` for a node that is no host:port, or none at all) and starts the
-  /// client's thread. Does not wait for a connection.
+  /// Checks the options (`invalid` for no nodes, a node that is no host:port, or an unusable login file) and starts
+  /// the client's thread. Does not wait for a connection.
   static Result<Client> open(ClientOptions options);
   ~Client();
   Client(Client&&) noexcept;

@@ -34,7 +34,7 @@ void leave_signals_to_others() {
 
 /// Lives until its thread has ended, which may be after the Background.
 struct Background::Running {
-  Running(api::ClientOptions options_given, std::vector<HostPort> configured);
+  Running(api::ClientOptions options_given, Credentials credentials, std::vector<HostPort> configured);
 
   /// In a child of the process that made it.
   bool is_a_parents() const { return born != forks(); }
@@ -63,9 +63,11 @@ struct Background::Running {
   std::thread thread;
 };
 
-Background::Running::Running(api::ClientOptions options_given, std::vector<HostPort> configured)
+Background::Running::Running(api::ClientOptions options_given, Credentials credentials,
+                             std::vector<HostPort> configured)
     : options(std::move(options_given)),
-      dispatcher(std::make_unique<Dispatcher>(loop, options, std::move(configured), Random(random_seed()))),
+      dispatcher(std::make_unique<Dispatcher>(loop, options, std::move(credentials), std::move(configured),
+                                              Random(random_seed()))),
       ticker(loop, [this] { on_tick(); }),
       waker(loop, [this] { on_wake(); }),
       thread([this] {
@@ -122,8 +124,8 @@ void Background::Running::on_tick() {
   ticker.every(dispatcher->tick_period());
 }
 
-Background::Background(api::ClientOptions options, std::vector<HostPort> configured)
-    : running_(new Running(std::move(options), std::move(configured))) {}
+Background::Background(api::ClientOptions options, Credentials credentials, std::vector<HostPort> configured)
+    : running_(new Running(std::move(options), std::move(credentials), std::move(configured))) {}
 
 Background::~Background() {
   if (running_->is_a_parents()) {

@@ -4,6 +4,7 @@
 
 #include "base/host_port.hpp"
 #include "client/call.hpp"
+#include "client/credentials.hpp"
 #include "starling/client.hpp"
 
 namespace starling::client {
@@ -13,7 +14,7 @@ namespace starling::client {
 class Background {
  public:
   /// Throws std::system_error where the process has no thread or no file descriptor left.
-  Background(api::ClientOptions options, std::vector<HostPort> configured);
+  Background(api::ClientOptions options, Credentials credentials, std::vector<HostPort> configured);
   /// Ends every call, then the thread. In a callback the thread ends by itself after that. A forked child leaves all to
   /// its parent, which has the thread.
   ~Background();

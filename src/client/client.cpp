@@ -50,8 +50,11 @@ Result<Client> Client::open(ClientOptions options) {
     if (!address) return std::unexpected(to_api(address.error()));
     addresses.push_back(*std::move(address));
   }
+  auto credentials = Credentials::load(options, addresses);
+  if (!credentials) return std::unexpected(to_api(credentials.error()));
   try {
-    return Client(std::unique_ptr<Impl>(new Impl{Background(std::move(options), std::move(addresses))}));
+    return Client(
+        std::unique_ptr<Impl>(new Impl{Background(std::move(options), *std::move(credentials), std::move(addresses))}));
   } catch (const std::system_error& error) {
     return refuse(ErrorCode::overloaded,
                   "this process has no room for a client, which needs a thread and a few file "

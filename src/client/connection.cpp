@@ -35,9 +35,10 @@ Connection::Connection(Loop& loop, Listener& listener)
 
 Connection::~Connection() { close(); }
 
-void Connection::open(const std::string& host, std::uint16_t port) {
+void Connection::open(const std::string& host, std::uint16_t port, std::optional<Tls> tls) {
   ensure(!socket_ && !looking_up_, "a connection is opened once at a time");
   port_ = port;
+  tls_ = std::move(tls);
   if (sockaddr_storage numeric; to_sockaddr(host, port, numeric)) return on_resolved({host, {host}, {}});
   looking_up_ = true;
   loop_.resolver().resolve(*this, host);
@@ -81,18 +82,45 @@ void Connection::on_not_connected(int status) {
 }
 
 void Connection::start_reading() {
-  open_ = true;
   auto give_buffer = [](uv_handle_t* handle, std::size_t, uv_buf_t* buffer) {
     std::span<char> shared = static_cast<Connection*>(handle->data)->loop_.read_buffer();
     *buffer = uv_buf_init(shared.data(), static_cast<unsigned>(shared.size()));
   };
-  auto on_read = [](uv_stream_t* stream, ssize_t count, const uv_buf_t* buffer) {
-    auto* self = static_cast<Connection*>(stream->data);
-    if (count < 0) return self->on_broken(count == UV_EOF ? "the node closed the connection" : uv_strerror(int(count)));
-    self->on_bytes({buffer->base, static_cast<std::size_t>(count)});
-  };
-  uv_read_start(stream(), give_buffer, on_read);
+  uv_read_start(stream(), give_buffer, [](uv_stream_t* stream, ssize_t count, const uv_buf_t* buffer) {
+    static_cast<Connection*>(stream->data)->on_read(count, buffer->base);
+  });
+  if (!tls_) return on_ready();
+  session_ = security::TlsSession::connect(tls_->context, encrypted_, tls_->hosts);
+  write(encrypted_);
+}
+
+void Connection::on_ready() {
+  open_ = true;
   listener_.on_open(*this);
+}
+
+void Connection::on_read(ssize_t count, const char* bytes) {
+  if (count < 0) {
+    const std::string why = count == UV_EOF ? "the node closed the connection" : uv_strerror(static_cast<int>(count));
+    return on_broken(open_ ? why : why + " during the TLS handshake");
+  }
+  const BytesView received(bytes, static_cast<std::size_t>(count));
+  received_ += received.size();
+  if (session_) return decrypt(received);
+  on_bytes(received);
+}
+
+void Connection::decrypt(BytesView ciphertext) {
+  decrypted_.clear();
+  const Result<> result = session_->receive(ciphertext, decrypted_, encrypted_);
+  if (!encrypted_.empty()) write(encrypted_);
+  if (socket_ && !open_ && session_->established()) on_ready();
+  if (socket_) on_bytes(decrypted_);
+  if (!socket_) return;
+  if (result) return session_->ended() ? on_broken("the node closed the connection") : void();
+  if (result.error().code == ErrorCode::malformed) return on_broken(result.error().message);
+  close();
+  listener_.on_refused(*this, result.error().message);
 }
 
 std::size_t Connection::bytes_to_go() const {
@@ -111,24 +139,30 @@ void Connection::send(std::uint32_t msgid, std::string_view method, BytesView pa
 void Connection::flush() {
   dirty_ = false;
   if (!open_ || out_.empty()) return;
-  uv_buf_t buffer = uv_buf_init(out_.data(), static_cast<unsigned>(out_.size()));
+  if (!session_) return write(out_);
+  if (const Result<> sent = session_->send(out_, encrypted_); !sent) return on_broken(sent.error().message);
+  out_.clear();
+  write(encrypted_);
+}
+
+void Connection::write(Bytes& bytes) {
+  uv_buf_t buffer = uv_buf_init(bytes.data(), static_cast<unsigned>(bytes.size()));
   int written = uv_try_write(stream(), &buffer, 1);
   if (written < 0 && written != UV_EAGAIN) return on_broken(uv_strerror(written));
   std::size_t sent = written < 0 ? 0 : static_cast<std::size_t>(written);
-  if (sent < out_.size()) {
-    auto* rest = new PendingWrite{.bytes = out_.substr(sent)};
+  if (sent < bytes.size()) {
+    auto* rest = new PendingWrite{.bytes = bytes.substr(sent)};
     rest->request.data = rest;
     uv_buf_t rest_buffer = uv_buf_init(rest->bytes.data(), static_cast<unsigned>(rest->bytes.size()));
     // A failed write shows as a failed read too; that is where it is told.
     uv_write(&rest->request, stream(), &rest_buffer, 1,
              [](uv_write_t* request, int) { delete static_cast<PendingWrite*>(request->data); });
   }
-  written_ += out_.size();
-  out_.clear();
+  written_ += bytes.size();
+  bytes.clear();
 }
 
 void Connection::on_bytes(BytesView bytes) {
-  received_ += bytes.size();
   if (partial_.empty()) {
     std::size_t used = consume(bytes);
     if (socket_) partial_.assign(bytes.substr(used));
@@ -185,7 +219,9 @@ void Connection::close() {
   }
   if (std::exchange(dirty_, false)) loop_.forget(*this);
   socket_.reset();
+  session_.reset();
   open_ = false;
+  encrypted_.clear();
   out_.clear();
   partial_.clear();
   scan_.restart();

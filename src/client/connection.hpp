@@ -3,6 +3,7 @@
 #include <uv.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "base/bytes.hpp"
 #include "client/loop.hpp"
 #include "client/resolver.hpp"
+#include "security/tls.hpp"
 #include "wire/msgpack_reader.hpp"
 #include "wire/msgpack_scan.hpp"
 
@@ -33,18 +35,26 @@ class Connection final : private Flushable, private Resolver::Receiver {
     virtual void on_answer(Connection& connection, const Answer& answer) = 0;
     /// Broken, or never opened. Not told after close().
     virtual void on_broken(Connection& connection, const std::string& why) = 0;
+    /// Told instead of on_broken() if trying again will not help: the node has a wrong certificate, or no TLS.
+    virtual void on_refused(Connection& connection, const std::string& why) { on_broken(connection, why); }
+  };
+  struct Tls {
+    security::TlsContext context;
+    std::vector<std::string> hosts;  ///< see TlsSession::connect()
   };
 
   Connection(Loop& loop, Listener& listener);
   ~Connection() override;
 
   /// Begins to connect; a name is looked up first, and each of its addresses tried. on_open or on_broken follows, the
-  /// latter perhaps before this returns.
-  void open(const std::string& host, std::uint16_t port);
+  /// latter perhaps before this returns. With `tls`, on_open follows the handshake.
+  void open(const std::string& host, std::uint16_t port, std::optional<Tls> tls = {});
   /// `params` is one packed array.
   void send(std::uint32_t msgid, std::string_view method, BytesView params);
   void close();
   bool is_open() const { return open_; }
+  /// The cluster key that the node has proved; empty if none.
+  std::string_view fingerprint() const { return session_ ? session_->fingerprint() : std::string_view(); }
   /// It waits for a name server.
   bool is_looking_up() const { return looking_up_; }
 
@@ -61,7 +71,12 @@ class Connection final : private Flushable, private Resolver::Receiver {
   void connect();
   void on_not_connected(int status);
   void flush() override;
+  /// Hands `bytes` to the socket and empties them.
+  void write(Bytes& bytes);
   void start_reading();
+  void on_ready();
+  void on_read(ssize_t count, const char* bytes);
+  void decrypt(BytesView ciphertext);
   uv_stream_t* stream() const { return reinterpret_cast<uv_stream_t*>(socket_.get()); }
   void on_bytes(BytesView bytes);
   /// How many of `bytes` were whole messages. Breaks the connection over what is no answer.
@@ -81,6 +96,9 @@ class Connection final : private Flushable, private Resolver::Receiver {
   wire::MsgpackScan scan_;
   Bytes partial_;  ///< the beginning of an answer that has not come whole
   Bytes out_;
+  std::optional<Tls> tls_;
+  std::optional<security::TlsSession> session_;
+  Bytes decrypted_, encrypted_;           ///< scratch
   std::uint64_t received_{}, written_{};  ///< written: handed to libuv, which has some of it yet, or the system
   bool open_{};
   bool dirty_{};

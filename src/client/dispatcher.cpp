@@ -34,15 +34,21 @@ bool hints_at_change(api::ErrorCode code) {
 
 }  // namespace
 
-Dispatcher::Dispatcher(Loop& loop, const api::ClientOptions& options, std::vector<HostPort> configured, Random random)
-    : loop_(loop), options_(options), random_(random), cluster_(options.cluster), began_(Loop::now()) {
+Dispatcher::Dispatcher(Loop& loop, const api::ClientOptions& options, Credentials credentials,
+                       std::vector<HostPort> configured, Random random)
+    : loop_(loop),
+      options_(options),
+      credentials_(std::move(credentials)),
+      random_(random),
+      cluster_(options.cluster),
+      began_(Loop::now()) {
   for (HostPort& address : configured) add_endpoint(std::move(address), true);
 }
 
 Endpoint* Dispatcher::add_endpoint(HostPort address, bool configured) {
   Endpoint::Listener& listener = *this;
-  endpoints_.push_back(std::make_unique<Endpoint>(loop_, listener, std::move(address), configured, options_.name,
-                                                  Duration(options_.attempt_timeout)));
+  endpoints_.push_back(std::make_unique<Endpoint>(loop_, listener, credentials_, std::move(address), configured,
+                                                  options_.name, Duration(options_.attempt_timeout)));
   endpoints_.back()->set_dormant(true);
   return endpoints_.back().get();
 }
@@ -80,8 +86,16 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
   dial_replica(call);
   call.asked = choose(call);
   if (!call.asked) {
-    if (options_.fail_fast && !call.has_begun && nobody_can_be_reached())
-      finish_failed(msgid, call, {api::ErrorCode::connection_lost, {}, who_failed_and_why(), {}});
+    if (is_locked_out(call)) return finish_failed(msgid, call, no_node_error(true));
+    // An earlier refusal does not count: the login file or the cluster's users may have changed since.
+    bool refused_earlier = false;
+    for (const auto& endpoint : endpoints_) {
+      if (!endpoint->refused() || endpoint->failed_at() >= call.began) continue;
+      refused_earlier = true;
+      endpoint->retry_soon();
+    }
+    if (options_.fail_fast && !call.has_begun && !refused_earlier && nobody_can_be_reached())
+      finish_failed(msgid, call, no_node_error());
     return;
   }
   call.attempt_began = Loop::now();
@@ -144,7 +158,13 @@ void Dispatcher::on_answer(Endpoint& endpoint, const Connection::Answer& answer)
   if (call.repeat == Repeat::by_request_id && endpoint.last_progress() - call.attempt_began >= slow_write)
     next_refresh_ = std::min(next_refresh_, Loop::now() + ring_refresh_pause);
   if (!answer.failed) return finish(answer.msgid, answer.content);
-  on_attempt_failed(answer.msgid, *found->second, decode_error(answer.content));
+  api::Error error = decode_error(answer.content);
+  if (error.code != api::ErrorCode::unauthenticated)
+    return on_attempt_failed(answer.msgid, *found->second, std::move(error));
+  // The login has been revoked, and nothing was done. The call waits for another node or a new login.
+  found->second->asked = nullptr;
+  found->second->last_error = error;
+  endpoint.log_in_again(error.message);
 }
 
 void Dispatcher::on_attempt_failed(std::uint32_t msgid, Call& call, api::Error error) {
@@ -262,9 +282,7 @@ void Dispatcher::on_unusable(Endpoint& endpoint, const std::string& why) {
   });
   if (!options_.fail_fast || !nobody_can_be_reached()) return;
   for_calls([](const Call& call) { return !call.asked && !call.has_begun; },
-            [&](std::uint32_t msgid, Call& call) {
-              finish_failed(msgid, call, {api::ErrorCode::connection_lost, {}, who_failed_and_why(), {}});
-            });
+            [&](std::uint32_t msgid, Call& call) { attempt(msgid, call); });
 }
 
 void Dispatcher::tick() {
@@ -289,10 +307,7 @@ void Dispatcher::tick_call(std::uint32_t msgid, Call& call, Instant now) {
     return finish_failed(msgid, call, {api::ErrorCode::timed_out, {}, "its caller has stopped it", {}});
   }
   if (!call.asked && now < call.deadline) return attempt(msgid, call);
-  if (!call.asked) {
-    api::Error nobody{api::ErrorCode::connection_lost, {}, who_failed_and_why(), {}};
-    return finish_failed(msgid, call, call.last_error ? *std::move(call.last_error) : std::move(nobody));
-  }
+  if (!call.asked) return finish_failed(msgid, call, call.last_error ? *std::move(call.last_error) : no_node_error());
   // Others are asked first for a while. The calls of others there have their own time.
   if (call.asked->last_progress() < call.attempt_began) call.asked->doubt();
   auto outcome = call.repeat == Repeat::always ? api::Outcome::refused : api::Outcome::in_doubt;
@@ -373,14 +388,24 @@ bool Dispatcher::nobody_can_be_reached() const {
   return std::ranges::all_of(endpoints_, [](const auto& endpoint) { return endpoint->failed(); });
 }
 
-std::string Dispatcher::who_failed_and_why() const {
-  std::string words = "no node can be reached:";
+bool Dispatcher::is_locked_out(const Call& call) const {
+  bool refused = false;
+  for (const auto& endpoint : endpoints_) {
+    if (call.audience == Audience::configured && !endpoint->configured()) continue;
+    if (!endpoint->failed() || (endpoint->refused() && endpoint->failed_at() < call.began)) return false;
+    refused = refused || endpoint->refused();
+  }
+  return refused;
+}
+
+api::Error Dispatcher::no_node_error(bool locked_out) const {
+  std::string words = locked_out ? "cannot log in:" : "no node can be reached:";
   for (const auto& endpoint : endpoints_) {
     if (endpoint->dormant()) continue;
     words += ' ' + to_string(endpoint->address()) + " (" +
              (endpoint->why().empty() ? "no answer yet" : endpoint->why()) + ")";
   }
-  return words;
+  return {locked_out ? api::ErrorCode::unauthenticated : api::ErrorCode::connection_lost, {}, std::move(words), {}};
 }
 
 }  // namespace starling::client

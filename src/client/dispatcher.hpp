@@ -21,7 +21,8 @@ namespace starling::client {
 /// of its own.
 class Dispatcher final : private Endpoint::Listener {
  public:
-  Dispatcher(Loop& loop, const api::ClientOptions& options, std::vector<HostPort> configured, Random random);
+  Dispatcher(Loop& loop, const api::ClientOptions& options, Credentials credentials, std::vector<HostPort> configured,
+             Random random);
 
   /// For any thread.
   std::unique_ptr<Call> new_call() { return call_pool_.take(); }
@@ -65,7 +66,10 @@ class Dispatcher final : private Endpoint::Listener {
   void forget_old_addresses();
   bool reaches_all_members() const;
   bool nobody_can_be_reached() const;
-  std::string who_failed_and_why() const;
+  /// Returns whether every node that the call may ask has failed, some by refusing the login since the call began.
+  bool is_locked_out(const Call& call) const;
+  /// Returns why no node could be asked, with each node's cause.
+  api::Error no_node_error(bool locked_out = false) const;
 
   void tick_call(std::uint32_t msgid, Call& call, Instant now);
   void on_attempt_failed(std::uint32_t msgid, Call& call, api::Error error);
@@ -82,6 +86,7 @@ class Dispatcher final : private Endpoint::Listener {
 
   Loop& loop_;
   const api::ClientOptions& options_;
+  Credentials credentials_;
   Random random_;
   std::vector<std::unique_ptr<Endpoint>> endpoints_;
   std::string cluster_;  ///< its id; empty: not known yet

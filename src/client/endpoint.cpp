@@ -16,9 +16,10 @@ constexpr std::size_t much_to_go = 64 * 1024;
 
 }  // namespace
 
-Endpoint::Endpoint(Loop& loop, Listener& listener, HostPort address, bool configured, std::string client_name,
-                   Duration patience)
+Endpoint::Endpoint(Loop& loop, Listener& listener, Credentials& credentials, HostPort address, bool configured,
+                   std::string client_name, Duration patience)
     : listener_(listener),
+      credentials_(credentials),
       address_(std::move(address)),
       configured_(configured),
       client_name_(std::move(client_name)),
@@ -33,8 +34,22 @@ void Endpoint::tick(Instant now) {
   trying_ = true;
   began_ = now;
   give_up_at_ = now + connect_timeout;
-  connection_.open(address_.host, address_.port);
+  connect();
 }
+
+void Endpoint::connect() {
+  const std::optional<Credentials::Loaded>& loaded = credentials_.refresh();
+  if (!loaded) return connection_.open(address_.host, address_.port);
+  login_ = loaded->login;
+  connection_.open(address_.host, address_.port,
+                   Connection::Tls{loaded->tls, credentials_.acceptable_hosts(address_, configured_)});
+}
+
+void Endpoint::greet() {
+  connection_.send(hello_msgid, "hello", pack_hello(client_name_, login_.token_for(connection_.fingerprint())));
+}
+
+void Endpoint::retry_soon() { next_try_ = std::min(next_try_, failed_at_ + 2 * first_pause); }
 
 /// The look-up goes on, and the connection has its time when it has come.
 void Endpoint::tell_of_look_up(Instant now) {
@@ -80,7 +95,11 @@ void Endpoint::on_answer(Connection&, const Connection::Answer& answer) {
 
 void Endpoint::on_hello_answer(const Connection::Answer& answer) {
   wire::Reader content = answer.content;
-  if (answer.failed) return give_up(decode_error(content).message);
+  if (answer.failed) {
+    const api::Error error = decode_error(content);
+    const bool refused = error.code == api::ErrorCode::unauthenticated;
+    return refused && usable_ ? log_in_again(error.message) : break_off(connection_, error.message, refused);
+  }
   read_fields(content, [&](BytesView name, wire::Reader& value) {
     if (name == "node") node_id_ = value.bytes();
     if (name == "cluster_id") cluster_id_ = value.bytes();
@@ -96,11 +115,20 @@ void Endpoint::on_hello_answer(const Connection::Answer& answer) {
   listener_.on_usable(*this);
 }
 
-void Endpoint::on_broken(Connection& connection, const std::string& why) {
+void Endpoint::log_in_again(const std::string& why) {
+  connection_.close();
+  usable_ = false;
+  next_try_ = Loop::now() + first_pause;
+  listener_.on_unusable(*this, why);
+}
+
+void Endpoint::break_off(Connection& connection, const std::string& why, bool refused) {
   connection.close();
   trying_ = usable_ = false;
+  refused_ = refused;
   why_ = why;
-  next_try_ = Loop::now() + std::min<Duration>(first_pause * (1 << std::min(failures_, 6U)), longest_pause);
+  failed_at_ = Loop::now();
+  next_try_ = failed_at_ + std::min<Duration>(first_pause * (1 << std::min(failures_, 6U)), longest_pause);
   ++failures_;
   listener_.on_unusable(*this, why);
 }

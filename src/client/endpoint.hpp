@@ -6,6 +6,7 @@
 #include "base/host_port.hpp"
 #include "base/time.hpp"
 #include "client/connection.hpp"
+#include "client/credentials.hpp"
 #include "client/loop.hpp"
 #include "client/request.hpp"
 
@@ -28,8 +29,8 @@ class Endpoint final : private Connection::Listener {
   };
 
   /// `patience`: how long a node may owe answers without a sign of life.
-  Endpoint(Loop& loop, Listener& listener, HostPort address, bool configured, std::string client_name,
-           Duration patience);
+  Endpoint(Loop& loop, Listener& listener, Credentials& credentials, HostPort address, bool configured,
+           std::string client_name, Duration patience);
 
   const HostPort& address() const { return address_; }
   /// One of those that the caller named, not learnt from the ring.
@@ -38,6 +39,11 @@ class Endpoint final : private Connection::Listener {
   /// Whether it could not be reached when last tried; and why not.
   bool failed() const { return !usable_ && !why_.empty(); }
   const std::string& why() const { return why_; }
+  /// Whether that was a refusal of the login or of the node's certificate; and when it was.
+  bool refused() const { return failed() && refused_; }
+  Instant failed_at() const { return failed_at_; }
+  /// Shortens the pause before the next attempt to connect.
+  void retry_soon();
   /// The node's id as its hello told it; empty before.
   const std::string& node_id() const { return node_id_; }
   /// The id of its cluster, likewise; empty too where it was in none.
@@ -56,28 +62,38 @@ class Endpoint final : private Connection::Listener {
   void tick(Instant now);
   void send(std::uint32_t msgid, std::string_view method, BytesView params);
   void give_up(const std::string& why) { on_broken(connection_, why); }
+  /// Gives up a connection whose login the node no longer accepts. The next one may have a newer login, so this is not
+  /// yet a failure.
+  void log_in_again(const std::string& why);
 
  private:
   static constexpr std::uint32_t hello_msgid = 0;  ///< requests begin at 1
 
   void on_open(Connection& connection) override;
   void on_answer(Connection& connection, const Connection::Answer& answer) override;
-  void on_broken(Connection& connection, const std::string& why) override;
+  void on_broken(Connection& connection, const std::string& why) override { break_off(connection, why, false); }
+  void on_refused(Connection& connection, const std::string& why) override { break_off(connection, why, true); }
+  void break_off(Connection& connection, const std::string& why, bool refused);
   void on_hello_answer(const Connection::Answer& answer);
   void tell_of_look_up(Instant now);
-  void greet() { connection_.send(hello_msgid, "hello", pack_hello(client_name_)); }
+  void connect();
+  void greet();
   void watch(Instant now);
 
   Listener& listener_;
+  Credentials& credentials_;
   HostPort address_;
   bool configured_;
   std::string client_name_;
   Duration patience_;
   Connection connection_;
+  security::Login login_;  ///< of this connection; empty without TLS
   bool dormant_{};
   bool trying_{};
   bool usable_{};
+  bool refused_{};
   std::string why_;
+  Instant failed_at_;
   std::string node_id_, cluster_id_;
   std::uint32_t failures_{};
   Instant next_try_;

@@ -12,7 +12,7 @@ namespace {
 using Code = api::ErrorCode;
 
 /// The codes of the public API. Nodes have others for each other.
-constexpr std::array<std::pair<Code, ErrorCode>, 15> codes{{
+constexpr std::array<std::pair<Code, ErrorCode>, 16> codes{{
     {Code::invalid, ErrorCode::invalid},
     {Code::malformed, ErrorCode::malformed},
     {Code::unsupported, ErrorCode::unsupported},
@@ -28,6 +28,7 @@ constexpr std::array<std::pair<Code, ErrorCode>, 15> codes{{
     {Code::disk_full, ErrorCode::disk_full},
     {Code::storage_failed, ErrorCode::storage_failed},
     {Code::connection_lost, ErrorCode::connection_lost},
+    {Code::unauthenticated, ErrorCode::unauthenticated},
 }};
 
 /// A code that this build does not know is something it does not support.

@@ -1,16 +1,16 @@
 client_sources = files(
   'answer.cpp', 'background.cpp', 'backup.cpp', 'batch.cpp', 'bulk.cpp', 'change_answer.cpp', 'client.cpp', 'cluster_view.cpp',
-  'connection.cpp', 'dispatcher.cpp',
+  'connection.cpp', 'credentials.cpp', 'dispatcher.cpp',
   'endpoint.cpp', 'error.cpp', 'forks.cpp', 'large.cpp', 'loop.cpp', 'repair_answer.cpp', 'request.cpp', 'resolver.cpp', 'retry.cpp',
-  'call_pool.cpp', 'update.cpp', 'upload.cpp', 'uploads.cpp', 'window.cpp')
+  'call_pool.cpp', 'update.cpp', 'upload.cpp', 'uploads.cpp', 'users.cpp', 'window.cpp')
 if programs
   # With the look-up of names, so that a program needs no library of that room.
   client_lib = static_library('client', client_sources,
     objects: names_lib.extract_all_objects(recursive: false),
     include_directories: [src_include, public_include],
-    dependencies: [wire, names, libuv, threads])
+    dependencies: [wire, names, security, libuv, threads])
   client = declare_dependency(link_with: client_lib, include_directories: [src_include, public_include],
-    dependencies: [wire, names, libuv, threads])
+    dependencies: [wire, names, security, libuv, threads])
 endif
 
 # What programs link with that are built elsewhere: this room, and all that it needs of others. CMakeLists.txt has the
@@ -20,13 +20,14 @@ if not get_option('fuzzers')
   exported = meson.current_source_dir() / 'exported.map'
   release = meson.project_version().split('.')
   library = library('starling',
+    security_client_sources, '../base/base64.cpp',
     '../base/ensure.cpp', '../base/error.cpp', '../base/hash.cpp', '../base/host_port.cpp', '../base/ids.cpp',
     '../base/random.cpp', '../names/look_ups.cpp', '../wire/msgpack_reader.cpp', '../wire/msgpack_scan.cpp',
     programs ? [] : client_sources,
     objects: programs ? client_lib.extract_all_objects(recursive: false) : [],
     override_options: ['unity=on', 'unity_size=100'],  # a third of the compiler's time
     cpp_args: meson.is_subproject() ? '-w' : [],  # whatever the warnings of the project around it are
-    include_directories: [src_include, public_include], dependencies: [libuv, msgpack, xxhash, threads],
+    include_directories: [src_include, public_include], dependencies: [libuv, msgpack, openssl, xxhash, threads],
     link_args: '-Wl,--version-script=' + exported, link_depends: exported,
     version: meson.project_version(), soversion: release[0] + '.' + release[1], install: true)
   kind = get_option('default_library')
@@ -35,7 +36,7 @@ if not get_option('fuzzers')
   install_subdir('../../include/starling', install_dir: get_option('includedir'))
 
   # What the static library leaves to the program. A libuv that is built here is a part of it.
-  needed = libuv.type_name() == 'pkgconfig' ? ['-luv', '-pthread', '-ldl', '-lrt'] : []
+  needed = ['-lssl', '-lcrypto'] + (libuv.type_name() == 'pkgconfig' ? ['-luv', '-pthread', '-ldl', '-lrt'] : [])
   import('pkgconfig').generate(name: 'starling', description: 'The client library of the Starling key-value store',
     libraries: ['-L${libdir}', '-lstarling', kind == 'static' ? needed : []],
     libraries_private: kind == 'static' ? [] : needed)

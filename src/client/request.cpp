@@ -110,10 +110,11 @@ void append_request(Bytes& out, std::uint32_t msgid, std::string_view method, By
   out.append(params);
 }
 
-Bytes pack_hello(std::string_view client_name) {
+Bytes pack_hello(std::string_view client_name, std::string_view token) {
   OptionsMap map;
   map.add_bytes("errors", "map");
   map.add_bytes("client", client_name);
+  map.add_bytes("token", token);
   return pack_params(map);
 }
 

@@ -30,7 +30,7 @@ enum class Large : std::uint8_t {
 /// The whole message: `params` is one packed array.
 void append_request(Bytes& out, std::uint32_t msgid, std::string_view method, BytesView params);
 
-Bytes pack_hello(std::string_view client_name);
+Bytes pack_hello(std::string_view client_name, std::string_view token = {});
 /// The result is made in `memory`, which is empty and may have room.
 Bytes pack_read(std::string_view key, const api::ReadOptions& options, const RequestTerms& terms,
                 Large large = Large::refused, Bytes memory = {});

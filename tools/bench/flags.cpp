@@ -41,6 +41,7 @@ void add_what(CLI::App& app, Plan& plan) {
       ->delimiter(',')
       ->envname("STARLING_NODE")
       ->option_text("HOST:PORT,... [127.0.0.1:4701]");
+  tools::add_login(app, plan.login, plan.cluster_key);
   app.add_option("--workload", plan.workload_name, "The workload; see below")
       ->check(CLI::IsMember(workloads))
       ->option_text("load|put|get|a|b|c|d|f|clear");

@@ -7,11 +7,12 @@
 
 namespace starling::bench {
 
-Lanes::Lanes(client::Loop& loop, client::Endpoint::Listener& listener, const std::vector<client::HostPort>& nodes,
-             std::uint32_t connections, std::uint32_t pipeline, api::RingInfo ring)
-    : pipeline_(pipeline), all_(pipeline) {
+Lanes::Lanes(client::Loop& loop, client::Endpoint::Listener& listener, client::Credentials credentials,
+             const std::vector<client::HostPort>& nodes, std::uint32_t connections, std::uint32_t pipeline,
+             api::RingInfo ring)
+    : credentials_(std::move(credentials)), pipeline_(pipeline), all_(pipeline) {
   for (std::uint32_t i = 0; i < connections; ++i) {
-    all_.add(lanes_.emplace_back(loop, listener, nodes[i % nodes.size()]));
+    all_.add(lanes_.emplace_back(loop, listener, credentials_, nodes[i % nodes.size()]));
   }
   view_.learn(std::move(ring));
 }

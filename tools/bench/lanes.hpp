@@ -17,8 +17,9 @@ constexpr std::uint32_t ring_msgid = 1U << 16;
 
 /// One connection and how much is under way on it.
 struct Lane {
-  Lane(client::Loop& loop, client::Endpoint::Listener& listener, const client::HostPort& node)
-      : endpoint(loop, listener, node, true, "kvbench", silence_max) {}
+  Lane(client::Loop& loop, client::Endpoint::Listener& listener, client::Credentials& credentials,
+       const client::HostPort& node)
+      : endpoint(loop, listener, credentials, node, true, "kvbench", silence_max) {}
   bool usable() const { return endpoint.usable(); }
 
   client::Endpoint endpoint;
@@ -29,8 +30,9 @@ struct Lane {
 /// request goes to the first replica of its key. It goes to the next one while all pipelines to the first are full.
 class Lanes {
  public:
-  Lanes(client::Loop& loop, client::Endpoint::Listener& listener, const std::vector<client::HostPort>& nodes,
-        std::uint32_t connections, std::uint32_t pipeline, api::RingInfo ring);
+  Lanes(client::Loop& loop, client::Endpoint::Listener& listener, client::Credentials credentials,
+        const std::vector<client::HostPort>& nodes, std::uint32_t connections, std::uint32_t pipeline,
+        api::RingInfo ring);
 
   /// Opens what is not open.
   void tick(Instant now);
@@ -48,6 +50,7 @@ class Lanes {
   std::string why_not() const;
 
  private:
+  client::Credentials credentials_;
   std::deque<Lane> lanes_;
   std::uint32_t pipeline_;
   LaneChoice<Lane> all_;

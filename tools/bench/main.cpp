@@ -37,9 +37,16 @@ Result<tools::FloorReport> floor_in_scratch(tools::FloorPlan plan) {
   return figures;
 }
 
+api::ClientOptions client_options(const Plan& plan) {
+  return {
+      .nodes = plan.nodes, .fail_fast = true, .name = "kvbench", .login = plan.login, .cluster_key = plan.cluster_key};
+}
+
 Result<Tally> run(const Plan& plan, api::Client& client, api::RingInfo ring) {
   std::vector<client::HostPort> nodes;
   for (const std::string& node : plan.nodes) nodes.push_back(client::parse_host_port(node).value());
+  Result<client::Credentials> credentials = client::Credentials::load(client_options(plan), nodes);
+  if (!credentials) return std::unexpected(credentials.error());
   Ledger ledger(plan.keys, plan.value_bytes);
   if (needs_contexts(plan.workload)) {
     api::Result<std::uint64_t> found = learn_contexts(client, plan, ledger);
@@ -48,15 +55,14 @@ Result<Tally> run(const Plan& plan, api::Client& client, api::RingInfo ring) {
       fmt::print(stderr, "kvbench: {} of {} keys are there; run --workload load first for all\n", *found, plan.keys);
   }
   try {
-    return Run(plan, std::move(nodes), std::move(ring), ledger).go();
+    return Run(plan, *std::move(credentials), std::move(nodes), std::move(ring), ledger).go();
   } catch (const std::system_error& error) {
     return fail(ErrorCode::overloaded, fmt::format("this process lacks resources for the run: {}", error.what()));
   }
 }
 
 int run_and_report(const Asked& asked) {
-  api::Result<api::Client> client =
-      api::Client::open({.nodes = asked.plan.nodes, .fail_fast = true, .name = "kvbench"});
+  api::Result<api::Client> client = api::Client::open(client_options(asked.plan));
   if (!client) return complain(client.error().message);
   api::Result<api::RingInfo> ring = client->ring();
   if (!ring) return complain(ring.error().message);

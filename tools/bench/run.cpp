@@ -23,14 +23,15 @@ constexpr Duration grace = 1s;
 
 }  // namespace
 
-Run::Run(const Plan& plan, std::vector<client::HostPort> nodes, api::RingInfo ring, Ledger& ledger)
+Run::Run(const Plan& plan, client::Credentials credentials, std::vector<client::HostPort> nodes, api::RingInfo ring,
+         Ledger& ledger)
     : plan_(plan),
       ledger_(ledger),
       mix_(plan),
       next_(mix_.draw()),
       after_next_(mix_.draw()),
       request_ids_(ledger.next_version()),
-      lanes_(loop_, *this, nodes, plan.connections, plan.pipeline, std::move(ring)),
+      lanes_(loop_, *this, std::move(credentials), nodes, plan.connections, plan.pipeline, std::move(ring)),
       operations_(plan.in_flight_max()),
       stretches_(plan.stretch, plan.json),
       ticker_(loop_, [this] { on_tick(); }) {

@@ -21,7 +21,8 @@ namespace starling::bench {
 /// one loop and one thread, with a fixed number of slots for what is under way.
 class Run final : private client::Endpoint::Listener {
  public:
-  Run(const Plan& plan, std::vector<client::HostPort> nodes, api::RingInfo ring, Ledger& ledger);
+  Run(const Plan& plan, client::Credentials credentials, std::vector<client::HostPort> nodes, api::RingInfo ring,
+      Ledger& ledger);
 
   /// Connects, runs until its end or Ctrl-C, waits for the last answers. An error in words if it could not begin.
   Result<Tally> go();

@@ -6,8 +6,10 @@
 #include <unistd.h>
 
 #include "base/ensure.hpp"
+#include "client/fields.hpp"
 #include "support/free_port.hpp"
 #include "wire/msgpack_scan.hpp"
+#include "wire/stranger.hpp"
 
 namespace starling::client {
 
@@ -45,26 +47,50 @@ void FakeNode::accept_all() {
   }
 }
 
+void FakeNode::secure(const security::TlsContext& context, std::string token) {
+  std::lock_guard lock(mutex_);
+  tls_ = context;
+  token_ = std::move(token);
+}
+
 void FakeNode::serve(int socket) {
-  Bytes input;
+  Bytes input, out;
+  std::string token;
+  std::optional<security::TlsSession> session;
+  const auto flush = [&] {
+    const Bytes bytes = std::exchange(out, {});
+    return ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(bytes.size());
+  };
   char buffer[65536];
-  for (ssize_t count; (count = recv(socket, buffer, sizeof buffer, 0)) > 0;) {
-    input.append(buffer, static_cast<std::size_t>(count));
+  bool open = true;
+  for (ssize_t count; open && (count = recv(socket, buffer, sizeof buffer, 0)) > 0;) {
+    const BytesView received(buffer, static_cast<std::size_t>(count));
+    if (!session && input.empty() && security::starts_tls(received.front())) {
+      std::lock_guard lock(mutex_);
+      if (tls_) session = security::TlsSession::accept(*tls_);
+      if (!tls_) out = wire::refusal(wire::Speaker::tls, "no TLS here");
+      open = tls_.has_value();
+    }
+    if (session)
+      open = session->receive(received, input, out).has_value();
+    else
+      input.append(received);
+    if (!out.empty()) flush();
     if (rest_.load().count() > 0) std::this_thread::sleep_for(rest_.load());
-    for (;;) {
+    while (open) {
       wire::MsgpackScan scan({.bytes_max = 1 << 24});
       auto end = scan.advance(input);
       if (!end || !*end) break;
-      if (!answer(socket, BytesView(input).substr(0, **end))) {
-        shutdown(socket, SHUT_RDWR);
-        return;
-      }
+      open = answer(BytesView(input).substr(0, **end), token, out);
+      if (session) open = open && session->send(std::exchange(out, {}), out);
+      open = open && (out.empty() || flush());
       input.erase(0, **end);
     }
   }
+  if (!open) shutdown(socket, SHUT_RDWR);
 }
 
-bool FakeNode::answer(int socket, BytesView request) {
+bool FakeNode::answer(BytesView request, std::string& token, Bytes& out) {
   wire::Reader reader(request);
   reader.array();
   reader.natural();
@@ -74,6 +100,17 @@ bool FakeNode::answer(int socket, BytesView request) {
   if (silent_) return true;
   if (method == "hello") {
     ++greetings_;
+    reader.array();
+    read_fields(reader, [&](BytesView name, wire::Reader& value) {
+      if (name == "token") token = value.bytes();
+    });
+  }
+  std::unique_lock lock(mutex_);
+  const bool admitted = token == token_;
+  lock.unlock();
+  if (!admitted) {
+    reply = error("UNAUTHENTICATED", "unknown token");
+  } else if (method == "hello") {
     reply = result([&](wire::Packer& packer) {
       packer.pack_map(2);
       wire::pack_str(packer, "node");
@@ -89,11 +126,10 @@ bool FakeNode::answer(int socket, BytesView request) {
   }
   if (!reply) return true;
   if (reply->hang_up) return false;
-  Bytes out;
   wire::BytesSink sink(out);
   wire::Packer(sink).pack_array(4).pack(1).pack(msgid);
   out.append(reply->error_and_result);
-  return ::send(socket, out.data(), out.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(out.size());
+  return true;
 }
 
 FakeNode::Reply FakeNode::result(const std::function<void(wire::Packer&)>& pack) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "security/tls.hpp"
 #include "wire/msgpack_packer.hpp"
 #include "wire/msgpack_reader.hpp"
 
@@ -37,6 +38,8 @@ class FakeNode {
   void fall_silent() { silent_ = true; }
   /// Takes 64 KiB at a time, and rests so long before the next.
   void read_slowly(std::chrono::milliseconds rest) { rest_ = rest; }
+  /// From now on new connections need TLS, and greetings and requests need `token`.
+  void secure(const security::TlsContext& context, std::string token);
   int requests() const { return requests_; }
   int greetings() const { return greetings_; }
 
@@ -47,7 +50,8 @@ class FakeNode {
  private:
   void accept_all();
   void serve(int socket);
-  bool answer(int socket, BytesView request);
+  /// Appends the answer to `out`. Returns false to hang up.
+  bool answer(BytesView request, std::string& token, Bytes& out);
 
   std::string id_;
   std::string cluster_;
@@ -59,7 +63,9 @@ class FakeNode {
   int listener_{-1};
   std::uint16_t port_{};
   std::mutex mutex_;
-  std::vector<int> sockets_;  ///< under the mutex
+  std::optional<security::TlsContext> tls_;  ///< under the mutex
+  std::string token_;                        ///< under the mutex
+  std::vector<int> sockets_;                 ///< under the mutex
   std::vector<std::thread> threads_;
   std::thread acceptor_;
 };
