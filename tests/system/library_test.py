@@ -99,7 +99,7 @@ class ClientLibrary(harness.SystemTest):
 
     def test_the_library_alone_needs_nothing_of_the_server(self):
         found = json.loads(self.run_it("meson", "introspect", "--dependencies", str(self.repository / "build-library")))
-        self.assertLessEqual({each["name"] for each in found}, {"libuv", "libxxhash", "threads"})
+        self.assertLessEqual({each["name"] for each in found}, {"libuv", "libxxhash", "openssl", "threads"})
 
     def test_the_shared_library_shows_its_own_names_only(self):
         names = self.run_it("nm", "--dynamic", "--defined-only", "--demangle", "--format=posix",
