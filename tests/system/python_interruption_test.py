@@ -78,10 +78,13 @@ class Cases:
 
     def setUp(self) -> None:
         super().setUp()
-        self.address = "{}:{}".format(*self.lone_node().client)
+        self.address = "{}:{}".format(*self.start_node().client)
         self.client = self.enterContext(self.connect())
         self.wait(self.client.mput(ITEMS))
         self.enterContext(mock.patch("starling._sessions._WATCHDOG", 0.02))
+
+    def start_node(self) -> harness.Node:
+        return self.lone_node()
 
     @contextlib.contextmanager
     def connect(self) -> Iterator[Any]:

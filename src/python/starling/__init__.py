@@ -9,11 +9,12 @@
 
 from ._async_client import AsyncBucket, AsyncClient
 from ._client import Bucket, Client
-from ._errors import BatchFailed, Error, InDoubt, Refused
+from ._errors import BatchFailed, Error, InDoubt, Refused, Unauthenticated
 from ._files import AsyncFile, File
 from ._large import Reached
+from ._login import Login
 from ._values import Large, Reading, Siblings, Value, Written
 
-__version__ = "0.3.0"
+__version__ = "0.4.0"
 __all__ = ["AsyncBucket", "AsyncClient", "AsyncFile", "BatchFailed", "Bucket", "Client", "Error", "File", "InDoubt",
-           "Large", "Reached", "Reading", "Refused", "Siblings", "Value", "Written"]
+           "Large", "Login", "Reached", "Reading", "Refused", "Siblings", "Unauthenticated", "Value", "Written"]

@@ -9,6 +9,7 @@ from typing import (Any, AsyncIterable, Dict, Generic, Iterable, Mapping, Option
 from ._arguments import to_bytes
 from ._files import AsyncFile
 from ._large import TRANSFER_TIMEOUT, Progress, Upload, open_value
+from ._login import LoginOption, login_source
 from ._operations import (ATTEMPT_TIMEOUT, TIMEOUT, Change, K, Merge, Operations, Scan, SeenAll, Steps, Text, key_of,
                           pair_of)
 from ._protocol import Level, Options
@@ -158,12 +159,13 @@ class AsyncClient(AsyncBucket):
     """A client of a cluster, and its default bucket. Tasks, event loops and forks may share it."""
 
     def __init__(self, *nodes: Addresses, timeout: float = TIMEOUT, attempt_timeout: float = ATTEMPT_TIMEOUT,
-                 name: str = "starling-python") -> None:
+                 name: str = "starling-python", login: LoginOption = None) -> None:
         """Takes HOST:PORT addresses, singly or as a list; the default is 127.0.0.1:4701. Connects on first use.
 
-        `attempt_timeout` is how long a call waits for one node before it tries another.
+        `attempt_timeout` is how long a call waits for one node before it tries another. `login` is the path of a login
+        file or a Login; the default is the path in STARLING_LOGIN, and False means none.
         """
-        super().__init__(Sessions(Cluster(nodes, name), LoopSession),
+        super().__init__(Sessions(Cluster(nodes, name, login_source(login)), LoopSession),
                          Operations(Options(), attempt_timeout).with_options(timeout=timeout))
 
     async def call(self, method: str, *params: Any, timeout: Optional[float] = None) -> Any:

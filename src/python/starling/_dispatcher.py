@@ -10,7 +10,7 @@ from typing import Dict, List, NamedTuple, Optional, Union
 
 from . import _protocol as protocol
 from ._call import Call
-from ._errors import ERROR_KINDS, Error, InDoubt, Refused, decode_error
+from ._errors import ERROR_KINDS, Error, InDoubt, Refused, Unauthenticated, decode_error
 from ._node import Node, State
 from ._protocol import Response, Retry
 from ._router import Cluster, Router
@@ -18,6 +18,7 @@ from ._router import Cluster, Router
 TICK = 0.02  # the longest interval between calls of tick() while a caller waits
 _CONNECT_TIMEOUT = 2.0
 _HEAD_START = 0.1  # of a connection attempt, before the next node is dialed too
+_LOCKED_OUT_BACKOFF = 0.25  # the longest pause between dials while the login works nowhere
 _RING_REFRESH, _RING_REFRESH_SOON = 30.0, 1.0
 _RING_MAY_HAVE_CHANGED = ("CONNECTION_LOST", "UNAVAILABLE", "NOT_READY", "TIMED_OUT")
 _TIMED_WRITE_BYTES_MAX = 64 * 1024  # the latency of a larger write says little about the node
@@ -76,27 +77,34 @@ class Dispatcher:
         node.problem = "its name is still being looked up"
         node.connect_deadline = now + _CONNECT_TIMEOUT
 
-    def connected(self, node: Node, now: float) -> None:
+    def connected(self, node: Node, now: float, token: str = "") -> None:
+        """Sends hello. With a token, the driver must have verified the node's certificate."""
         node.connect_deadline = now + _CONNECT_TIMEOUT
-        self._effects.append(Send(node, protocol.hello(self._cluster.client_name).message(protocol.HELLO)))
+        self._effects.append(Send(node, protocol.hello(self._cluster.client_name, token).message(protocol.HELLO)))
 
     def received(self, node: Node, data: bytes, now: float) -> None:
         try:
             responses = node.responses.feed(data)
-        except protocol.ProtocolError as error:
-            return self._disconnect(node, str(error), now)
+        except protocol.ProtocolError as fault:
+            return self._disconnect(node, str(fault), now)
         node.last_received = now
         if not responses:
             node.last_progress = now
+        rejection = None
         for response in responses:
-            if response.msgid == protocol.HELLO:
-                self._on_hello(node, response, now)
-            else:
-                self._on_response(node, response, now)
+            error = None if response.error is None else decode_error(response.error)
+            if isinstance(error, Unauthenticated):
+                rejection = rejection or error
+            if response.msgid != protocol.HELLO:
+                self._on_response(node, response, error, now)
+            elif not rejection:
+                self._on_hello(node, response.result, error, now)
+        if rejection and node.state is not State.CLOSED:
+            self._disconnect(node, rejection.message, now, rejected=True)
 
-    def disconnected(self, node: Node, problem: str, now: float) -> None:
+    def disconnected(self, node: Node, problem: str, now: float, rejected: bool = False) -> None:
         """Fails the attempts in flight on a connection that broke or could not be opened."""
-        node.close(problem, now)
+        node.close(problem, now, rejected)
         self._cluster.unresponsive.add(node.address)
         self._router.connections_changed()
         self._refresh_ring_soon(now)
@@ -129,8 +137,8 @@ class Dispatcher:
         """Drops, expires or sends a call that has no attempt in flight."""
         if call.cancelled:
             del self._calls[msgid]
-        elif now >= call.deadline:
-            self._calls.pop(msgid).finish(now, error=self._error_at_deadline(call))
+        elif now >= call.deadline or self._is_rejected_everywhere(call):
+            self._calls.pop(msgid).finish(now, error=self._final_error(call))
         elif now >= call.retry_at and (node := self._choose(call, now)):
             call.node, call.attempt_started = node, now
             if call.request.retry is Retry.BY_REQUEST_ID and len(call.request.params) <= _TIMED_WRITE_BYTES_MAX:
@@ -152,12 +160,12 @@ class Dispatcher:
                 better_is_connecting = now < node.head_start_until
         return None
 
-    def _on_response(self, node: Node, response: Response, now: float) -> None:
+    def _on_response(self, node: Node, response: Response, error: Optional[Error], now: float) -> None:
         call = self._calls.get(response.msgid)
         if call is None or call.node is not node:
             return  # the attempt has timed out
-        if response.error is not None:
-            return self._attempt_failed(response.msgid, call, decode_error(response.error), now)
+        if error:
+            return self._attempt_failed(response.msgid, call, error, now)
         node.write_latency.end(response.msgid, now)
         self._calls.pop(response.msgid).finish(now, response.result)
 
@@ -181,42 +189,60 @@ class Dispatcher:
         if not _is_worth_retrying(error) or call.request.retry is Retry.NEVER or call.retry_at >= call.deadline:
             self._calls.pop(msgid).finish(now, error=error)
 
-    def _error_at_deadline(self, call: Call) -> Error:
+    def _is_rejected_everywhere(self, call: Call) -> bool:
+        """Returns whether every node has failed a dial since the call began, some because of the login.
+
+        One rejection proves nothing: that node may not have heard of a new user yet.
+        """
+        return self._is_locked_out() and all(node.dial_failed_at > call.started
+                                             for node in self._router.candidates(call.request, []))
+
+    def _final_error(self, call: Call) -> Error:
+        problems = ", ".join(f"{node} ({node.problem or 'no answer yet'})" for node in self._router.nodes.values())
+        if self._is_locked_out():
+            login = self._cluster.login
+            note = f"; {login.problem}" if login and login.problem else ""
+            return Unauthenticated("UNAUTHENTICATED", f"cannot log in to any node: {problems}{note}")
         if call.error and (call.error.name != "CONNECTION_LOST" or self._is_connected()):
             return call.error
-        problems = (f"{node} ({node.problem or 'no answer yet'})" for node in self._router.nodes.values())
-        return Refused("CONNECTION_LOST", "no node can be reached: " + ", ".join(problems))
+        return Refused("CONNECTION_LOST", f"no node can be reached: {problems}")
 
     # Connections.
 
     def _is_connected(self) -> bool:
         return any(node.usable for node in self._router.nodes.values())
 
+    def _is_locked_out(self) -> bool:
+        return not self._is_connected() and any(node.rejected for node in self._router.nodes.values())
+
     def _dial_if_due(self, node: Node, now: float) -> None:
-        if node.state is State.CLOSED and now >= node.reconnect_at:
-            node.state, node.connect_deadline = State.CONNECTING, now + _CONNECT_TIMEOUT
+        if node.state is not State.CLOSED:
+            return
+        if now >= node.reconnect_at or now >= node.closed_at + _LOCKED_OUT_BACKOFF and self._is_locked_out():
+            node.state, node.dialed_at, node.connect_deadline = State.CONNECTING, now, now + _CONNECT_TIMEOUT
             if node.address not in self._cluster.unresponsive:
                 node.head_start_until = now + _HEAD_START
             self._cluster.unresponsive.add(node.address)
             self._effects.append(Open(node))
 
-    def _on_hello(self, node: Node, response: Response, now: float) -> None:
-        if response.error is not None:
-            return self._disconnect(node, decode_error(response.error).message, now)
-        if not isinstance(response.result, dict) or "node" not in response.result:
+    def _on_hello(self, node: Node, result: object, error: Optional[Error], now: float) -> None:
+        if error:
+            return self._disconnect(node, error.message, now)
+        if not isinstance(result, dict) or "node" not in result:
             return self._disconnect(node, "its response to hello is not that of a Starling node", now)
-        cluster_id = response.result.get("cluster_id", "")
+        cluster_id = result.get("cluster_id", "")
         if not node.is_seed and cluster_id and self._cluster.ring.cluster_id not in ("", cluster_id):
             return self._disconnect(node, "it now belongs to another cluster", now)
-        node.state, node.id, node.problem, node.failures = State.USABLE, str(response.result["node"]), "", 0
+        node.state, node.id, node.problem, node.failures = State.USABLE, str(result["node"]), "", 0
+        node.rejected = False
         self._cluster.unresponsive.discard(node.address)
         self._router.connections_changed()
         self._refresh_ring_if_due(now)
         self._advance_waiting(now)
 
-    def _disconnect(self, node: Node, problem: str, now: float) -> None:
+    def _disconnect(self, node: Node, problem: str, now: float, rejected: bool = False) -> None:
         self._effects.append(Close(node))
-        self.disconnected(node, problem, now)
+        self.disconnected(node, problem, now, rejected)
 
     # The ring.
 
@@ -250,5 +276,7 @@ def _backoff(error: Error, attempts: int) -> float:
 
 
 def _is_worth_retrying(error: Error) -> bool:
+    if isinstance(error, Unauthenticated):
+        return True  # on a new connection, for which the login file is read again
     kind = ERROR_KINDS.get(error.name)
     return kind is not None and (kind.retryable or kind.elsewhere or kind.may_have_happened)

@@ -34,6 +34,7 @@ ERROR_KINDS = {
     "DISK_FULL": ErrorKind(15, elsewhere=True, advice="free some disk space; reads and deletes still work"),
     "STORAGE_FAILED": ErrorKind(16, elsewhere=True, may_have_happened=True, advice="ask another node"),
     "CONNECTION_LOST": ErrorKind(17, retryable=True, may_have_happened=True, advice="check that a node runs there"),
+    "UNAUTHENTICATED": ErrorKind(18, advice="check the login file, which login= or STARLING_LOGIN names"),
 }
 _UNKNOWN = ErrorKind(0)
 
@@ -65,6 +66,10 @@ class Refused(Error):
     def _advice(self) -> str:
         advice = ERROR_KINDS.get(self.name, _UNKNOWN).advice
         return f"Nothing happened; {advice}." if advice else "Nothing happened."
+
+
+class Unauthenticated(Refused):
+    """No node accepts the login, or the login trusts no node."""
 
 
 class InDoubt(Error):
@@ -108,7 +113,15 @@ def decode_error(error: object) -> Error:
 
 def new_error(name: str, message: str, acked: Tuple[str, ...] = (), code: int = 0,
               retryable: Optional[bool] = None) -> Error:
-    return (InDoubt if name == "IN_DOUBT" else Refused)(name, message, acked, code, retryable)
+    kind = {"IN_DOUBT": InDoubt, "UNAUTHENTICATED": Unauthenticated}.get(name, Refused)
+    return kind(name, message, acked, code, retryable)
+
+
+def describe(error: OSError) -> str:
+    """Returns the text of a system call's error. Re-raises any other, such as a signal handler's TimeoutError."""
+    if error.errno is None:
+        raise error
+    return str(error.strerror)
 
 
 def malformed() -> Refused:

@@ -50,7 +50,11 @@ class Node:
         self.state = State.CLOSED
         self.id = ""  # from its response to hello
         self.problem = ""  # why it is not connected
+        self.rejected = False  # the problem is the login, or the node's certificate
         self.failures = 0
+        self.dialed_at = 0.0
+        self.closed_at = 0.0
+        self.dial_failed_at = 0.0
         self.reconnect_at = 0.0
         self.connect_deadline = 0.0
         self.head_start_until = 0.0  # no alternative to this node is dialed earlier
@@ -67,9 +71,11 @@ class Node:
         host, port = self.address
         return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
-    def close(self, problem: str, now: float) -> None:
-        self.state = State.CLOSED
-        self.problem = problem
+    def close(self, problem: str, now: float, rejected: bool = False) -> None:
+        if self.state is State.CONNECTING:
+            self.dial_failed_at = self.dialed_at if rejected else now  # the login may have changed since the dial
+        self.state, self.closed_at = State.CLOSED, now
+        self.problem, self.rejected = problem, rejected
         self.head_start_until = 0.0
         self.reconnect_at = now + min(_BACKOFF_MIN * 2 ** min(self.failures, 6), _BACKOFF_MAX)
         self.failures += 1

@@ -82,8 +82,8 @@ def _params(*items: object, **options: object) -> bytes:
     return pack([*items, {name: value for name, value in options.items() if value is not None and value != b""}])
 
 
-def hello(client: str) -> Request:
-    return Request("hello", _params(errors=b"map", client=client.encode()))
+def hello(client: str, token: str = "") -> Request:
+    return Request("hello", _params(errors=b"map", client=client.encode(), token=token.encode()))
 
 
 def read(method: str, key: bytes, options: Options, node_ms: int, large: bool = False) -> Request:
@@ -125,7 +125,7 @@ def ring() -> Request:
 
 _READ_ONLY = {"ping", "hello", "cluster.members", "cluster.ring", "cluster.status", "cluster.plan", "node.info",
               "node.stats", "repair.status", "kv.get", "kv.exists", "kv.mget", "kv.scan", "kv.scan_all", "kv.read",
-              "kv.upload_find"}
+              "kv.upload_find", "user.list"}
 
 
 def raw(method: str, params: Tuple[Any, ...]) -> Request:

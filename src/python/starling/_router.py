@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Dict, Iterable, List, Optional, Set, Union
 
 from ._arguments import TEXT, to_bytes
+from ._login import LoginSource
 from ._node import Address, Node, State, parse_address
 from ._placement import Member, Ring
 from ._protocol import Request
@@ -18,12 +19,13 @@ _SLOW_FACTOR, _SLOW_MARGIN = 3, 0.05
 class Cluster:
     """The configuration and the routing hints that all sessions of a client share. Every change is atomic."""
 
-    def __init__(self, nodes: Iterable[Addresses], client_name: str) -> None:
+    def __init__(self, nodes: Iterable[Addresses], client_name: str, login: Optional[LoginSource] = None) -> None:
         groups = [node if isinstance(node, Iterable) and not isinstance(node, TEXT) else [node] for node in nodes]
         self.seeds = [parse_address(text) for group in groups or [["127.0.0.1:4701"]] for text in group]
         if not self.seeds:
             raise ValueError("the list of nodes is empty: give at least one HOST:PORT")
         self.client_name = to_bytes(client_name, "name").decode()
+        self.login = login
         self.ring = Ring()
         self.refresh_at = 0.0
         self.unresponsive: Set[Address] = set()  # dialed, and no response to hello since

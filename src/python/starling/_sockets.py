@@ -12,34 +12,36 @@ from typing import Any, Deque, Dict, List, Optional
 
 from ._call import Call
 from ._dispatcher import TICK, Close, Dispatcher, Open
-from ._node import Node
+from ._errors import describe
+from ._login import Credentials
+from ._node import Node, State
 from ._router import Cluster
+from ._tls import Tls, TlsError, Untrusted, WrongName
 
 _READ_BYTES = 1 << 18
 
 
-def _describe(error: OSError) -> str:
-    """Returns the text of a system call's error. Re-raises any other, such as a signal handler's TimeoutError."""
-    if error.errno is None:
-        raise error
-    return str(error.strerror)
-
-
 class _Connection:
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: Node, credentials: Optional[Credentials], names: List[str]) -> None:
         self.node = node
+        self.credentials = credentials  # None for a plain connection
+        self.names = names  # that the node's certificate may have; one handshake verifies only the first
+        self.tls: Optional[Tls] = None
         self.socket: Optional[socket.socket] = None  # None while the name is being resolved
         self.addresses: Optional[List[Any]] = None  # results of getaddrinfo() that are still to be tried
         self.problem = ""
-        self.established = False
-        self.output = bytearray()
+        self.established = False  # as far as TCP goes
+        self.output = bytearray()  # for the socket
         self.blocked = False  # the socket's send buffer is full
+
+    def queue(self, data: bytes) -> None:
+        (self.tls.plaintext if self.tls else self.output).extend(data)
 
     def resolve(self) -> None:
         try:
             self.addresses = socket.getaddrinfo(*self.node.address, type=socket.SOCK_STREAM)
         except (OSError, UnicodeError) as error:
-            self.problem = f"its name cannot be looked up: {_describe(error) if isinstance(error, OSError) else error}"
+            self.problem = f"its name cannot be looked up: {describe(error) if isinstance(error, OSError) else error}"
             self.addresses = []
 
 
@@ -51,6 +53,7 @@ class Sockets:
         self.retired = False  # nothing more is sent
         self.polls = 0
         self.selector = selectors.DefaultSelector()
+        self._cluster = cluster
         self._dispatcher = Dispatcher(cluster)
         self._connections: Dict[Node, _Connection] = {}
         self._updating = False
@@ -114,14 +117,24 @@ class Sockets:
                 elif isinstance(effect, Close):
                     self._close_socket(self._connections.pop(effect.node))
                 else:
-                    self._connections[effect.node].output += effect.data
+                    self._connections[effect.node].queue(effect.data)
         for connection in self._connections.values():
+            if connection.tls:
+                connection.output += connection.tls.encrypt()
             if connection.output and not self.retired:
                 self._write(connection, now)
 
     def _open(self, node: Node, now: float) -> None:
-        connection = self._connections[node] = _Connection(node)
-        host = node.address[0]
+        if not self._cluster.login:
+            return self._dial(_Connection(node, None, []), now)
+        credentials = self._cluster.login.current()
+        # An operator's certificate may name only the configured hosts, not the addresses that members advertise.
+        addresses = [node.address] if node.is_seed else [node.address, *self._cluster.seeds]
+        self._dial(_Connection(node, credentials, credentials.trust.names([host for host, _ in addresses])), now)
+
+    def _dial(self, connection: _Connection, now: float) -> None:
+        self._connections[connection.node] = connection
+        host = connection.node.address[0]
         if not host.replace(".", "").isdigit() and ":" not in host:
             try:
                 _thread.start_new_thread(connection.resolve, ())  # Thread.start() takes locks
@@ -145,17 +158,22 @@ class Sockets:
             except BlockingIOError:
                 return
             except OSError as error:
-                connection.problem = _describe(error)
+                connection.problem = describe(error)
         self._fail(connection, connection.problem, now)
 
     def _finish_connect(self, connection: _Connection, now: float) -> None:
         assert connection.socket
-        if error := connection.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
-            connection.problem = os.strerror(error)
+        if code := connection.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
+            connection.problem = os.strerror(code)
             return self._connect(connection, now)
         connection.established = True
         self.selector.modify(connection.socket, selectors.EVENT_READ, connection)
-        self._dispatcher.connected(connection.node, now)
+        if not connection.credentials:
+            return self._dispatcher.connected(connection.node, now)
+        try:
+            connection.tls = Tls(connection.credentials.trust, connection.names[0])
+        except TlsError as error:
+            self._tls_failed(connection, error, now)
 
     def _read(self, connection: _Connection, now: float) -> None:
         assert connection.socket
@@ -164,10 +182,33 @@ class Sockets:
         except BlockingIOError:
             return
         except OSError as error:
-            return self._fail(connection, _describe(error), now)
+            return self._fail(connection, describe(error), now)
         if not data:
-            return self._fail(connection, "the node closed the connection", now)
+            phase = " during the TLS handshake" if connection.tls and not connection.tls.established else ""
+            return self._fail(connection, f"the node closed the connection{phase}", now)
+        if connection.tls:
+            return self._decrypt(connection, data, now)
         self._dispatcher.received(connection.node, data, now)
+
+    def _decrypt(self, connection: _Connection, data: bytes, now: float) -> None:
+        assert connection.tls and connection.credentials
+        tls, was_established = connection.tls, connection.tls.established
+        try:
+            plaintext = tls.decrypt(data)
+        except TlsError as error:
+            return self._tls_failed(connection, error, now)
+        if tls.established and not was_established:
+            self._dispatcher.connected(connection.node, now, connection.credentials.login.token)
+        if tls.established:
+            self._dispatcher.received(connection.node, plaintext, now)  # part of a record is progress too
+        if tls.ended and connection.node.state is not State.CLOSED:
+            self._fail(connection, "the node closed the connection", now)
+
+    def _tls_failed(self, connection: _Connection, error: TlsError, now: float) -> None:
+        if isinstance(error, WrongName) and len(connection.names) > 1:
+            self._close_socket(connection)
+            return self._dial(_Connection(connection.node, connection.credentials, connection.names[1:]), now)
+        self._fail(connection, str(error), now, rejected=isinstance(error, Untrusted))
 
     def _write(self, connection: _Connection, now: float) -> None:
         assert connection.socket
@@ -178,7 +219,7 @@ class Sockets:
         except BlockingIOError:
             pass
         except OSError as error:
-            connection.problem = _describe(error)
+            connection.problem = describe(error)
             connection.output.clear()  # the next read fails too, and reports it
         if connection.blocked != bool(connection.output):
             connection.blocked = not connection.blocked
@@ -192,6 +233,6 @@ class Sockets:
             connection.socket.close()
             connection.socket = None
 
-    def _fail(self, connection: _Connection, problem: str, now: float) -> None:
+    def _fail(self, connection: _Connection, problem: str, now: float, rejected: bool = False) -> None:
         self._close_socket(self._connections.pop(connection.node))
-        self._dispatcher.disconnected(connection.node, problem, now)
+        self._dispatcher.disconnected(connection.node, problem, now, rejected)

@@ -29,6 +29,7 @@ class FakeCluster:
         self.clusters = {}  # cluster ids of foreign nodes, by address
         self.dead = set()
         self.frozen = set()
+        self.rejecting = set()  # these refuse the login
         self.now = 1000.0
         self.requests = []  # (address, method, params)
         self.open = set()
@@ -78,7 +79,9 @@ class FakeCluster:
 
     def answer(self, node, msgid, method, params):
         address = str(node)
-        if method == "hello":
+        if address in self.rejecting:
+            reply = error("UNAUTHENTICATED", "unknown token")
+        elif method == "hello":
             reply = {"node": f"id of {address}", "cluster_id": self.clusters.get(address, self.cluster)}
         elif method == "cluster.ring":
             reply = self.ring()

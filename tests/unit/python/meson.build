@@ -11,3 +11,12 @@ test('unit python arguments', find_program('/usr/bin/python3', 'python3'),
   args: files('arguments_test.py'),
   env: {'PYTHONDONTWRITEBYTECODE': '1'},
   suite: 'unit')
+test('unit python logins', find_program('/usr/bin/python3', 'python3'),
+  args: files('login_test.py'),
+  env: {'PYTHONDONTWRITEBYTECODE': '1'},
+  suite: 'unit')
+test('unit python tls', find_program('/usr/bin/python3', 'python3'),
+  args: files('tls_test.py'),
+  env: {'PYTHONDONTWRITEBYTECODE': '1'},
+  timeout: 300,
+  suite: 'unit')

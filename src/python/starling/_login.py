@@ -1,0 +1,123 @@
+"""Logins, and the files that hold them."""
+
+from __future__ import annotations
+
+import dataclasses
+import os
+import re
+import stat
+import sys
+from typing import Literal, Optional, Union
+
+from ._arguments import wrong_type
+from ._errors import describe
+from ._tls import Trust
+
+_FILE_BYTES_MAX = 1 << 20
+
+
+class InvalidLogin(ValueError):
+    """Its message quotes nothing from the login."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Login:
+    """The contents of a login file, for programs that keep it in a secret store."""
+
+    user: str  #: for people; nodes identify the user by the token
+    token: str = dataclasses.field(repr=False)
+    ca: str = dataclasses.field(default="", repr=False)  #: PEM certificates to trust; empty for the system's
+
+    def __post_init__(self) -> None:
+        for name, value in vars(self).items():
+            if not isinstance(value, str):
+                raise wrong_type(name, "a str", value)
+        if not self.token:
+            raise InvalidLogin("the login has no token; `kvcli user add` writes a login file")
+
+    @staticmethod
+    def parse(text: Union[str, bytes]) -> Login:
+        """Parses the text of a login file. Raises ValueError."""
+        if sys.version_info >= (3, 11):
+            import tomllib
+        else:
+            import tomli as tomllib  # here, so that a copy of the package without it still serves open clusters
+        if not isinstance(text, (str, bytes)):
+            raise wrong_type("text", "str or bytes", text)
+        fields, place = None, ""
+        try:
+            fields = tomllib.loads((text if isinstance(text, str) else text.decode(errors="replace")).lstrip("\ufeff"))
+        except tomllib.TOMLDecodeError as error:
+            place = "".join(re.findall(r" \(at line \d+, column \d+\)$", str(error)))
+        if fields is None:  # raised here because the parser's exception holds the text
+            raise InvalidLogin(f"the login is not TOML{place}; `kvcli user add` writes a login file")
+        values = [fields.get(name, "") for name in ("user", "token", "ca")]
+        if not all(isinstance(value, str) for value in values):
+            raise InvalidLogin("the login's user, token and ca must be strings in quotes")
+        return Login(*values)
+
+
+#: A path, a Login, None for the path in STARLING_LOGIN if that is set, or False for no login.
+LoginOption = Union[str, "os.PathLike[str]", Login, None, Literal[False]]
+
+
+class Credentials:
+    """A login, ready for connecting. Immutable, so that a connection's token and certificates belong together."""
+
+    def __init__(self, login: Login, text: bytes = b"") -> None:
+        self.login = login
+        self.text = text  # of its file
+        self.trust = Trust(login.ca)
+        if self.trust.is_empty:
+            raise InvalidLogin("the login's ca holds no valid PEM certificate; `kvcli security update-login` sets it")
+
+
+class LoginSource:
+    """Supplies the credentials for each new connection. Every change is atomic."""
+
+    def __init__(self, login: Union[str, Login]) -> None:
+        self.problem = ""  # why the file's current contents are not in use
+        self._path = None if isinstance(login, Login) else os.path.abspath(login)
+        if isinstance(login, Login):
+            self._credentials = Credentials(login)
+            return
+        text = _read(login)
+        try:
+            self._credentials = Credentials(Login.parse(text), text)
+        except InvalidLogin as error:
+            raise InvalidLogin(f"{login}: {error}") from None
+
+    def current(self) -> Credentials:
+        """Returns the file's credentials, or the last valid ones while it is missing or broken."""
+        try:
+            if self._path and stat.S_ISREG(os.stat(self._path).st_mode):  # a pipe can be read only once
+                if (text := _read(self._path)) != self._credentials.text:
+                    self._credentials = Credentials(Login.parse(text), text)
+            self.problem = ""
+        except (OSError, InvalidLogin) as error:
+            cause = describe(error) if isinstance(error, OSError) else error
+            self.problem = f"{self._path} is unusable, so its earlier contents apply ({cause})"
+        return self._credentials
+
+
+def _read(path: str) -> bytes:
+    with open(path, "rb", buffering=4096) as file:
+        return file.read(_FILE_BYTES_MAX)
+
+
+def login_source(option: LoginOption) -> Optional[LoginSource]:
+    """Resolves a client's `login` argument. Raises OSError or ValueError if the login is unusable."""
+    name = "login"
+    if option is None:
+        name, option = "STARLING_LOGIN", os.environ.get("STARLING_LOGIN") or False
+    if option is False:
+        return None
+    if isinstance(option, Login):
+        return LoginSource(option)
+    if not isinstance(option, (str, os.PathLike)):
+        raise wrong_type(name, "a path or a starling.Login", option)
+    path = os.fsdecode(option)
+    if "\n" in path or re.search(r"stl_[\w-]{43}", path):  # an OSError would quote it
+        raise InvalidLogin(f"{name} must be the path of a login file, not a token or the file's text; "
+                           "starling.Login.parse() takes the text")
+    return LoginSource(path)
