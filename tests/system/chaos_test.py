@@ -23,6 +23,12 @@ class Chaos(unittest.TestCase):
         done = self.run_recipe("kills", "--time", "6")
         self.assertRegex(done.stdout, r"kills: 0 lost of [1-9]\d+ keys")
 
+    def test_a_secured_storm_loses_nothing(self):
+        done = self.run_recipe("storm", "--secured", "--seed", "1", "--time", "10")
+        self.assertIn("0 stale reads", done.stdout)
+        self.assertRegex(done.stdout, r"writers, which do: [1-9]\d* done, \d+ tried again, 0 lost")
+        self.assertNotRegex(done.stdout, "UNAUTHENTICATED|DENIED")
+
     def test_large_values_come_back_as_they_were(self):
         done = self.run_recipe("upload", "--size", "9")
         self.assertIn("9 MiB, medians of 5", done.stdout)

@@ -2,9 +2,13 @@
 
 import contextlib
 import itertools
+import random
 import time
 
 from chaos.nodes import PATIENCE, Node, RpcError, looks
+from chaos.security import ClusterKey
+
+BUCKETS = ("", "missed")  # that the recipes write to
 
 
 def are_settled(members):
@@ -25,23 +29,59 @@ def are_settled(members):
 
 
 class Cluster:
-    def __init__(self, directory, keys, size=3, **settings):
+    def __init__(self, directory, keys, size=3, secured=False, buckets=BUCKETS, **settings):
+        """If `secured`, the load runs as a user who may write `buckets` and do nothing else."""
         self.directory = directory
-        self.settings = settings  # of every node
+        self.key = ClusterKey(directory) if secured else None
+        self.admin = self.user = None
+        self.settings = settings | ({"security__cluster_key": self.key.path} if secured else {})  # of every node
         self.moves_least = 0  # partitions, of all changes that were ordered, as far as dry runs could say
         self.patience = PATIENCE + keys / 1000  # seconds, for what takes the longer the more there is
         self.numbers = itertools.count(1)
         self.members = [self.node(cluster__init="false") for _ in range(size)]
         self.founders = list(self.members)  # they stay, for clients who know no others
         self.nodes = list(self.members)
+        try:
+            self.found()
+            if secured:
+                self.add_users(buckets)
+        except BaseException:
+            self.close()
+            raise
+
+    def found(self):
         for node in self.members:
             node.start()
-        self.call("cluster.init", [node.peer for node in self.members])
+        peers = [node.peer for node in self.members]
+        if self.key:
+            self.key.kvcli(self.addresses(), "cluster", "init", *peers)
+        else:
+            self.call("cluster.init", peers)
         for node in self.members:
             node.wait_for("ready:")
 
+    def add_users(self, buckets):
+        grants = [word for bucket in buckets for word in ("--write", bucket)]
+        self.user = self.key.add_user(self.addresses(), "load", *grants)
+        self.admin = self.key.add_user(self.addresses(), "admin", "--role", "admin")
+        for node in self.members:
+            node.login = self.admin
+
+    def user_flags(self):
+        """Returns the flags with which kvcli and kvbench act as the restricted user."""
+        return self.user.flags if self.user else []
+
+    def admin_flags(self):
+        return self.admin.flags if self.admin else []
+
+    def connect_as_user(self, timeout):
+        """Connects to a random member."""
+        return random.choice(self.members).connect(timeout, self.user)
+
     def node(self, **settings):
-        return Node(self.directory, f"node{next(self.numbers)}", **self.settings, **settings)
+        node = Node(self.directory, f"node{next(self.numbers)}", **self.settings, **settings)
+        node.login = self.admin
+        return node
 
     def close(self):
         for node in self.nodes:

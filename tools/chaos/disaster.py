@@ -1,25 +1,22 @@
 """Backs up a serving cluster, destroys it, and restores to fewer nodes."""
 
 import pathlib
-import subprocess
 import time
 
 from chaos.cluster import Cluster
 from chaos.load import Bench
-from chaos.programs import program
+from chaos.security import run_kvcli
 
 BESIDE = "backups are taken"
 
 Keys = dict[tuple[bytes, bytes], list[bytes]]
 
 
-def kvcli(cluster: Cluster, *words: object) -> float:
+def kvcli(cluster: Cluster, *words: object, as_user: bool = False) -> float:
     """Runs kvcli and returns the elapsed seconds."""
     begun = time.monotonic()
-    command = [program("kvcli"), "--node", cluster.addresses(), "--timeout", "60s", *map(str, words)]
-    done = subprocess.run(command, capture_output=True, text=True)
-    if done.returncode != 0:
-        raise AssertionError(f"{' '.join(command)}: {done.stderr}")
+    login = cluster.user_flags() if as_user else cluster.admin_flags()
+    run_kvcli("--node", cluster.addresses(), "--timeout", "60s", *login, *words)
     return time.monotonic() - begun
 
 
@@ -55,7 +52,7 @@ def lose_and_restore(cluster: Cluster) -> None:
 
     directory = pathlib.Path(cluster.directory) / "again"
     directory.mkdir()
-    again = Cluster(directory, len(before))
+    again = Cluster(directory, len(before), secured=cluster.key is not None)
     try:
         restored = kvcli(again, "restore", kept)
         after = everything(again)

@@ -29,11 +29,11 @@ def random_file(cluster: Cluster, mebibytes: int) -> pathlib.Path:
 
 
 def upload(cluster: Cluster, key: str, file: pathlib.Path) -> float:
-    return kvcli(cluster, "put", key, "--file", file)
+    return kvcli(cluster, "put", key, "--file", file, as_user=True)
 
 
-def download(cluster: Cluster, key: str) -> float:
-    return kvcli(cluster, "get", key, "-o", os.devnull)
+def download(cluster: Cluster, key: str, file: pathlib.Path = pathlib.Path(os.devnull)) -> float:
+    return kvcli(cluster, "get", key, "-o", file, as_user=True)
 
 
 def copy_three_times(file: pathlib.Path, name: str) -> float:
@@ -51,7 +51,7 @@ def alone(cluster: Cluster, mebibytes: int) -> None:
     rounds = []
     for number in range(ROUNDS):
         key = f"alone {number}"
-        rounds.append((copy_three_times(file, key), upload(cluster, key, file), kvcli(cluster, "get", key, "-o", back)))
+        rounds.append((copy_three_times(file, key), upload(cluster, key, file), download(cluster, key, back)))
         if not filecmp.cmp(file, back, shallow=False):
             raise AssertionError("a large value came back with other bytes")
         back.unlink()

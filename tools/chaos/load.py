@@ -5,7 +5,6 @@ import contextlib
 import itertools
 import json
 import os
-import random
 import signal
 import subprocess
 import sys
@@ -33,7 +32,8 @@ class Times(collections.Counter):
 
 
 def bench(cluster, keys, *words, **options):
-    command = [KVBENCH, "--nodes", cluster.addresses(), "--keys", str(keys), "--json", *map(str, words)]
+    command = [KVBENCH, "--nodes", cluster.addresses(), *cluster.user_flags(), "--keys", str(keys), "--json",
+               *map(str, words)]
     return subprocess.Popen(command, stdout=subprocess.PIPE, text=True, **options)
 
 
@@ -120,7 +120,7 @@ class Writers:
         while not self.stopping.wait(self.rest):
             number += 1
             try:
-                with random.choice(self.cluster.members).connect(timeout=10) as client:
+                with self.cluster.connect_as_user(timeout=10) as client:
                     while not self.stopping.wait(self.rest):
                         if context is None:
                             context = client.get(key)[b"context"]
@@ -158,7 +158,7 @@ class Witness:
     def write(self) -> None:
         numbers = itertools.count()
         while not self.stopping.wait(0.05):
-            with contextlib.suppress(OSError, RpcError), random.choice(self.cluster.members).connect(10) as client:
+            with contextlib.suppress(OSError, RpcError), self.cluster.connect_as_user(timeout=10) as client:
                 while not self.stopping.wait(0.02):
                     keys = [f"once {next(numbers)}" for _ in range(self.AT_ONCE)]
                     answers = client.call("kv.mput", [[key, key] for key in keys], {})

@@ -33,11 +33,18 @@ class RpcError(Exception):
 class Client:
     """One connection, one request at a time."""
 
-    def __init__(self, address, timeout=PATIENCE):
+    def __init__(self, address, timeout=PATIENCE, login=None):
         self.socket = socket.create_connection(address, timeout=timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.unpacker = msgpack.Unpacker(raw=True, strict_map_key=False, max_buffer_size=1 << 30)
         self.ids = itertools.count(1)
+        if login:
+            try:
+                self.socket = login.secure(self.socket)
+                self.call("hello", {"token": login.token})
+            except (OSError, RpcError):
+                self.close()
+                raise
 
     def call(self, method, *params):
         msgid = next(self.ids)
@@ -110,6 +117,7 @@ class Node:
         self.log = self.directory / "log"
         self.process = None
         self.log_start = 0
+        self.login = None  # the default for connect()
 
     def database(self):
         """What the node keeps, as a file of SQLite; a copy of it, unless that is the node's own engine. It is stopped."""
@@ -162,8 +170,8 @@ class Node:
                 return words in self.log_text()
         raise AssertionError(f"{self.name} did not say '{words}' in {PATIENCE} s: {self.log_text()}")
 
-    def connect(self, timeout=PATIENCE):
-        return Client(self.client, timeout)
+    def connect(self, timeout=PATIENCE, login=None):
+        return Client(self.client, timeout, login or self.login)
 
     def stop(self):
         """As a service manager would. Returns the exit code."""

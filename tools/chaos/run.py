@@ -1,6 +1,7 @@
 """Runs one recipe and prints its report."""
 
 import argparse
+import os
 import pathlib
 import shutil
 import sys
@@ -104,11 +105,12 @@ def run_alone(arguments: argparse.Namespace, cluster: Cluster) -> int:
 
 def run(arguments: argparse.Namespace) -> int:
     """Runs the recipe and returns the exit status."""
+    os.environ.pop("STARLING_LOGIN", None)  # it belongs to another cluster
     directory = pathlib.Path(tempfile.mkdtemp(prefix="starling-chaos-", dir=arguments.dir))
     settings = recipes.SETTINGS.get(arguments.recipe, {}) | dict(arguments.node)
     cluster = None
     try:
-        cluster = Cluster(directory, arguments.keys, **settings)
+        cluster = Cluster(directory, arguments.keys, secured=arguments.secured, **settings)
         load_keys(cluster, arguments.keys, arguments.bytes)
         recipe = run_alone if arguments.recipe in ("transfer", "deletes", "upload", "costs") else run_under_load
         return recipe(arguments, cluster)

@@ -39,6 +39,9 @@ def starts(arguments: argparse.Namespace) -> dict[str, Start]:
     chosen: dict[str, Start] = {}
     if "log" in arguments.stores:
         chosen["log"] = lambda directory: Starling("Starling, log", directory, keys, storage__engine="log")
+    if "tls" in arguments.stores:
+        chosen["tls"] = lambda directory: Starling("Starling, TLS", directory, keys, secured=True,
+                                                   storage__engine="log")
     if "before-sync" in arguments.stores:
         chosen["before-sync"] = lambda directory: Starling("Starling, before sync", directory, keys,
                                                            storage__engine="log", storage__send_before_sync="true")
@@ -182,6 +185,7 @@ def interrupted(*_: object) -> None:
 def run(arguments: argparse.Namespace) -> int:
     """Runs the comparison and returns the exit status."""
     signal.signal(signal.SIGTERM, interrupted)
+    os.environ.pop("STARLING_LOGIN", None)  # it belongs to another cluster
     directory = pathlib.Path(tempfile.mkdtemp(prefix="starling-compare-", dir=arguments.dir))
     try:
         comparison = Comparison(arguments, directory)
