@@ -43,13 +43,16 @@ class TwoReleases(harness.SystemTest):
         self.nodes.append(node)
         return node
 
-    def kvcli(self, release, node, *words, code=0):
-        """What it prints."""
-        done = subprocess.run([release["kvcli"], "-n", f"{node.client[0]}:{node.client[1]}", "-t", "60s", *words],
+    def run_kvcli(self, release, node, *words, code=0, timeout="60s"):
+        done = subprocess.run([release["kvcli"], "-n", f"{node.client[0]}:{node.client[1]}", "-t", timeout, *words],
                               capture_output=True, text=True, timeout=harness.PATIENCE)
         if code is not None:
             self.assertEqual(done.returncode, code, f"{words}: {done.stdout}{done.stderr}")
-        return done.stdout
+        return done
+
+    def kvcli(self, release, node, *words, code=0):
+        """What it prints."""
+        return self.run_kvcli(release, node, *words, code=code).stdout
 
 
 def main():
