@@ -53,8 +53,19 @@ void UserAdmins::schedule(std::size_t account) {
   if (world_.now() + pause < until_) world_.agenda().after(pause, [this, account] { change(account); });
 }
 
+/// Prefers a node that has not heard of the user: its policy may be stale.
+Host& UserAdmins::choose_host(const std::string& user) {
+  const std::size_t first = random_.below(world_.hosts());
+  if (random_.chance(1, 4)) return world_.host(first);
+  for (std::size_t i = 0; i < world_.hosts(); ++i) {
+    Host& host = world_.host((first + i) % world_.hosts());
+    if (host.ready() && host.policy()->find(user) == nullptr) return host;
+  }
+  return world_.host(first);
+}
+
 void UserAdmins::change(std::size_t account) {
-  Host& host = world_.host(random_.below(world_.hosts()));
+  Host& host = choose_host(accounts_[account].name);
   if (!host.ready() || !(finished_ || all_run_newest())) return schedule(account);
   const Account& known = accounts_[account];
   ring::PolicyChange change{.kind = PolicyKind::add, .user = {.name = known.name, .token = hash_token(known.name)}};

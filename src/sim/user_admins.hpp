@@ -35,6 +35,7 @@ class UserAdmins {
 
   void pin_releases();
   bool all_run_newest();
+  Host& choose_host(const std::string& user);
   void schedule(std::size_t account);
   void change(std::size_t account);
   void record(std::size_t account, const ring::PolicyChange& change, const std::optional<port::ClientReply>& reply);

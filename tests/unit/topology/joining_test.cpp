@@ -90,8 +90,9 @@ TEST_CASE("who is no member yet is not told the secret") {
   const auto cluster = *decode_cluster_record(town[0].records.at(cluster_record_name));
   Joiners joiners;
   port::Outbox out;
-  joiners.on_message({2}, wire::JoinAsk{.node = {2}, .name = {}, .zone = {}, .peer = {}}, town.ring_of(0), cluster, {},
-                     {}, out);
+  joiners.on_message({2},
+                     wire::JoinAsk{.node = {2}, .name = {}, .zone = {}, .peer = {}, .speaks = wire::newest_version},
+                     town.ring_of(0), cluster, {}, {}, out);
   const auto& answer = std::get<wire::JoinWelcome>(std::get<port::SendMessage>(out.effects().at(0)).message);
   CHECK(answer.ring.empty());
   CHECK(answer.secret == Secret{});
@@ -103,8 +104,9 @@ TEST_CASE("who has asked is welcomed with the first ring that has it, without as
   Joiners joiners;
   port::Outbox out;
   for (const std::uint64_t node : {2, 3})
-    joiners.on_message({node}, wire::JoinAsk{.node = {node}, .name = {}, .zone = {}, .peer = {}}, town.ring_of(0),
-                       cluster, {}, {}, out);
+    joiners.on_message(
+        {node}, wire::JoinAsk{.node = {node}, .name = {}, .zone = {}, .peer = {}, .speaks = wire::newest_version},
+        town.ring_of(0), cluster, {}, {}, out);
   out.clear();
   joiners.on_ring(town.ring_of(0), cluster, {}, out);
   CHECK(out.effects().empty());
