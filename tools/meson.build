@@ -79,7 +79,7 @@ install_data('cli/completion/kvcli.fish', install_dir: share / 'fish/vendor_comp
 kvchaos = find_program('kvchaos')
 install_data('kvchaos', install_dir: share / 'starling', install_mode: 'rwxr-xr-x')
 install_data('chaos/capacity.py', 'chaos/cluster.py', 'chaos/disaster.py', 'chaos/large.py', 'chaos/load.py', 'chaos/nodes.py', 'chaos/ports.py', 'chaos/programs.py', 'chaos/recipes.py',
-  'chaos/run.py', 'chaos/speedometer.py', 'chaos/traffic.py', install_dir: share / 'starling/chaos')
+  'chaos/run.py', 'chaos/security.py', 'chaos/speedometer.py', 'chaos/traffic.py', install_dir: share / 'starling/chaos')
 to_prefix = ''
 foreach _ : get_option('bindir').split('/')
   to_prefix = to_prefix / '..'

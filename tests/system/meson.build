@@ -18,11 +18,11 @@ foreach name : ['moving', 'one_node', 'addresses', 'operator', 'reload', 'three_
     timeout: patience)
 endforeach
 
-foreach name : ['python', 'python_interruption', 'gunicorn']
+foreach name : ['python', 'python_interruption', 'python_security', 'gunicorn']
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
-    env: {'KVNODE': kvnode.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
-    depends: kvnode,
+    env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+    depends: [kvnode, kvcli],
     suite: 'system',
     timeout: patience)
 endforeach
