@@ -20,6 +20,9 @@ namespace starling::security {
 /// after a restart. A packet with a wrong ticket is answered by a challenge: a packet with the right ticket and no
 /// datagram. The sender then repeats the datagram, so first contact costs a round trip and loses nothing.
 ///
+/// Addresses are not authenticated. Whoever can relay challenges can therefore divert a datagram to another holder of
+/// the key, but only in the two seconds for which its sender repeats it, and never twice to one run of a node.
+///
 /// A node with several keys sends one copy under each, because it cannot know when a peer drops one.
 class GossipCipher {
  public:

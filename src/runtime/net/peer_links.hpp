@@ -3,8 +3,10 @@
 #include <memory>
 
 #include "links/links.hpp"
+#include "runtime/auth/credentials.hpp"
 #include "runtime/event_sink.hpp"
 #include "runtime/log.hpp"
+#include "runtime/log_limit.hpp"
 #include "runtime/metrics/peer_latencies.hpp"
 #include "runtime/metrics/peer_traffic.hpp"
 #include "runtime/net/listener.hpp"
@@ -16,7 +18,8 @@ namespace starling::runtime {
 /// is dialled or given up, is decided in links/links.hpp.
 class PeerLinks final : private links::Driver {
  public:
-  PeerLinks(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, const wire::Hello& ours);
+  PeerLinks(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, const wire::Hello& ours,
+            const Credentials& credentials);
 
   Result<> listen(const Address& at);
   void introduce(NodeId node, const Address& address) { links_.introduce(node, address); }
@@ -28,9 +31,12 @@ class PeerLinks final : private links::Driver {
   }
   void send(const Address& to, const wire::Message& message) { count(message, links_.send(to, message)); }
   /// Time-outs and dials that are due. To be called a few times per second.
-  void tick() { links_.tick(); }
+  void tick();
 
   std::size_t links_up() const { return links_.up(); }
+  /// Returns the number of connections to other nodes without TLS.
+  std::size_t plain_connections() const { return links_.plain(); }
+  std::uint64_t refused() const { return links_.refused(); }
   std::vector<port::Problem> problems() const { return links_.problems(); }
   const PeerTraffic& traffic() const { return traffic_; }
   const PeerLatencies& answer_times() const { return answer_times_; }
@@ -40,7 +46,7 @@ class PeerLinks final : private links::Driver {
   std::unique_ptr<links::Socket> dial(const Address& to) override;
   void deliver(NodeId from, wire::Message&& message) override;
   void tell(port::Event&& event) override { sink_.handle(std::move(event)); }
-  void notice(const port::Notice& notice) override { log_.notice(notice); }
+  void notice(const port::Notice& notice) override;
   void log(port::Severity severity, std::string_view sentence) override;
 
   void take_in(uv_stream_t* listener);
@@ -52,6 +58,8 @@ class PeerLinks final : private links::Driver {
   StreamQueue& queue_;
   EventSink& sink_;
   Log& log_;
+  const Credentials& credentials_;
+  LogLimit warnings_;  ///< anybody who reaches the port can cause them
   std::unique_ptr<Listener> listener_;
   PeerTraffic traffic_;
   PeerLatencies answer_times_;

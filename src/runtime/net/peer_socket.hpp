@@ -1,38 +1,55 @@
 #pragma once
 
+#include <optional>
+
 #include "links/link.hpp"
+#include "runtime/auth/credentials.hpp"
 #include "runtime/net/stream.hpp"
 
 namespace starling::runtime {
 
-/// The TCP connection under a link to another node.
+/// The TCP connection under a link to another node, with mutual TLS if this node has a cluster key. The link hears of
+/// it only after the handshake. In mixed mode, a dial to a node that does not speak TLS is repeated without it.
 class PeerSocket final : public links::Socket, private StreamOwner {
  public:
-  PeerSocket(Loop& loop, StreamQueue& queue) : stream_(loop, queue, *this) {}
+  PeerSocket(Loop& loop, StreamQueue& queue, const Credentials& credentials);
 
-  Result<> accept(uv_stream_t* listener) { return stream_.accept(listener); }
-  Result<> dial(const Address& to) { return stream_.connect(to); }
-  Address remote() const { return stream_.remote(); }
+  Result<> accept(uv_stream_t* listener) { return stream_->accept(listener); }
+  Result<> dial(const Address& to);
+  Address remote() const { return stream_->remote(); }
 
   void serve(links::Link& link) override { link_ = &link; }
-  Bytes& output() override { return stream_.output(); }
-  void touch() override { stream_.touch(); }
-  std::size_t unsent() const override { return stream_.unsent(); }
-  std::size_t unacknowledged() const override { return stream_.unacknowledged(); }
-  links::Packets packets() const override { return stream_.packets(); }
-  void close_when_sent() override { stream_.close_when_sent(); }
+  Bytes& output() override { return stream_->output(); }
+  void touch() override { stream_->touch(); }
+  std::size_t unsent() const override { return stream_->unsent(); }
+  std::size_t unacknowledged() const override { return stream_->unacknowledged(); }
+  links::Packets packets() const override { return stream_->packets(); }
+  void close_when_sent() override { stream_->close_when_sent(); }
+  std::optional<NodeId> proven_id() const override;
+  bool is_allowed() const override;
+  std::vector<std::string> unused_keys() const override;
 
  private:
+  std::optional<security::TlsContext> tls_context() override { return credentials_.for_peers(); }
+  bool is_peer() const override { return true; }
   void on_connected() override { link_->on_connected(); }
-  void on_bytes(BytesView bytes) override { link_->on_bytes(bytes); }
+  void on_bytes(BytesView bytes) override;
   /// One loop iteration may produce hundreds of messages for a peer.
   std::size_t kept_output_bytes() const override { return 128 * 1024; }
   /// About one Ethernet packet.
   std::size_t gathered_bytes() const override { return 1400; }
-  void on_broken(std::string_view why) override { link_->on_broken(why); }
+  void on_broken(std::string_view why) override;
 
+  void open_stream();
+  void refuse_plain(BytesView first_bytes);
+  bool dialled_node_lacks_tls() const;
+
+  Loop& loop_;
+  StreamQueue& queue_;
+  const Credentials& credentials_;
   links::Link* link_ = nullptr;
-  Stream stream_;
+  bool plain_ = false;  ///< admitted without TLS
+  std::optional<Stream> stream_;
 };
 
 }  // namespace starling::runtime

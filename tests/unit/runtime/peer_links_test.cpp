@@ -23,7 +23,8 @@ struct End final : EventSink {
         writes(loop),
         log(port::Severity::error, LogFormat::text, ""),
         links(loop, writes, *this, log,
-              {.newest = newest, .cluster = cluster, .node = node, .generation = generation, .peer = address}) {
+              {.newest = newest, .cluster = cluster, .node = node, .generation = generation, .peer = address},
+              credentials) {
     REQUIRE(links.listen(address));
   }
 
@@ -41,6 +42,7 @@ struct End final : EventSink {
   NodeId node;
   StreamQueue writes;
   Log log;
+  Credentials credentials;
   PeerLinks links;
   std::vector<std::uint64_t> heard;
   std::vector<NodeId> connected;

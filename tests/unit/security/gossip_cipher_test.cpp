@@ -133,7 +133,12 @@ TEST_CASE_FIXTURE(GossipNet, "gossip: recorded packets deliver nothing") {
   tell(1, 2, "two");
   tell(1, 3, "three");
   const auto before = heard;
-  SUBCASE("at once, to every node") { CHECK(deliver(Flight(recorded[2]), 2) == Verdict::replayed); }
+  SUBCASE("within a run") {
+    CHECK(deliver(Flight(recorded[2]), 2) == Verdict::replayed);
+    for (const Flight& flight : std::vector(recorded))
+      for (const int node : {1, 2, 3}) CHECK(deliver(flight, node) != Verdict::accepted);
+    now = now + 3s;  // until then the sender would answer these challenges: see the class comment
+  }
   SUBCASE("after the sender restarts") { restart(1); }
   SUBCASE("after the receiver restarts") {
     now = now + 3s;
