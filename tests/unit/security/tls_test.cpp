@@ -1,8 +1,10 @@
 #include "security/tls.hpp"
 
+#include <malloc.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -254,6 +256,28 @@ TEST_CASE("a large handshake is refused by its header") {
   check_fails(TlsSession::accept(port).receive(Bytes("\x16\3\1\x40\0", 5), plaintext, out), "8192");
   check_fails(TlsSession::accept(port).receive(Bytes("\x16\3\1\0\4\1\2\0\0", 9), plaintext, out), "8192");
   CHECK_FALSE(TlsSession::accept(port).receive(Bytes("\x16\3\1\0\1\1", 6), plaintext, out));
+}
+
+TEST_CASE("a session that has not logged in holds little memory") {
+  constexpr std::size_t count = 50;
+  const TlsContext port = client_port({old_key()}), client = trusting(old_key().ca_pem());
+  const auto bytes_each = [&](auto make) {
+    make();  // OpenSSL fills its caches
+    std::vector<TlsSession> sessions;
+    const std::size_t before = mallinfo2().uordblks;
+    while (sessions.size() < count) sessions.push_back(make());
+    return (std::max(before, mallinfo2().uordblks) - before) / count;
+  };
+  const auto after_hello = [&] {
+    Bytes hello, plaintext, reply;
+    (void)TlsSession::connect(client, hello);
+    TlsSession session = TlsSession::accept(port);
+    REQUIRE(session.receive(hello, plaintext, reply));
+    return session;
+  };
+  CHECK(bytes_each([&] { return TlsSession::accept(port); }) < 1024);
+  CHECK(bytes_each(after_hello) < 52 * 1024);
+  CHECK(bytes_each([&] { return *std::move(Pair(client, port).acceptor.session); }) < 24 * 1024);
 }
 
 TEST_CASE("a ClientHello may span records") {
