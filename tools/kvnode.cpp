@@ -10,6 +10,7 @@
 #include "runtime/config/config.hpp"
 #include "runtime/config/settings_help.hpp"
 #include "runtime/disk/convert_storage.hpp"
+#include "runtime/process.hpp"
 #include "runtime/serve.hpp"
 
 /// kvnode: one node of a Starling cluster.
@@ -19,6 +20,7 @@ namespace {
 int convert(const starling::runtime::Settings& settings, starling::runtime::EngineKind to) {
   constexpr std::uint64_t rows_per_line = 1'000'000;
   std::uint64_t told = 0;
+  starling::runtime::make_files_private();
   const auto converted = starling::runtime::convert_storage(settings, to, [&](std::uint64_t rows) {
     if (rows / rows_per_line == told) return;
     told = rows / rows_per_line;

@@ -30,20 +30,20 @@ constexpr auto tick_period = 250ms;
 constexpr std::uint64_t goodbye_ms = 10'000;
 }  // namespace
 
-Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, const wire::Hello& hello, Random random,
-               std::filesystem::path data_dir)
+Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, NodeSecurity& security,
+               const wire::Hello& hello, Random random, std::filesystem::path data_dir)
     : loop_(loop),
       log_(log),
       node_(node),
-      random_(random.fork()),
+      security_(security),
       usage_(
           std::move(data_dir), [&lane] { return lane.counts(); },
           [&log](const std::string& warning) { log.warning(warning); }, loop.now()),
       streams_(loop),
       timers_(loop, *this),
-      datagrams_(loop, *this),
-      links_(loop, streams_, *this, log, hello),
-      clients_(loop, streams_, *this, log, random.next() >> 1, client_limits()),
+      datagrams_(loop, *this, log, security.credentials()),
+      links_(loop, streams_, *this, log, hello, security.credentials()),
+      clients_(loop, streams_, *this, log, security.credentials(), random.next() >> 1, client_limits()),
       housekeeping_(gateway_, *this, log, random.fork(), loop.now()),
       ticking_([&loop](uv_timer_t* timer) { return uv_timer_init(loop.get(), timer); }),
       patience_([&loop](uv_timer_t* timer) { return uv_timer_init(loop.get(), timer); }),
@@ -52,6 +52,12 @@ Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, const wi
       }) {
   ticking_->data = this;
   patience_->data = this;
+  gateway_.access.audit = [this](const gateway::AuditEvent& event) { security_.audit(event); };
+  security_.apply_to(gateway_.access);
+  security_.credentials().subscribe([this] {
+    if (security_.apply_to(gateway_.access)) clients_.recheck();
+  });
+  update_policy();
 }
 
 Result<> Driver::listen(const Address& peers, const Address& clients) {
@@ -66,8 +72,16 @@ Result<> Driver::listen_http(const Address& at, std::vector<std::string> own_nam
                          [this, settings] { return std::make_unique<gateway::http::Session>(gateway_, settings); });
 }
 
-Result<> Driver::listen_text(const Address& at) {
-  return clients_.listen(at, "plain text", [this] { return std::make_unique<gateway::TextSession>(gateway_); });
+Result<> Driver::update_text_port(const Address& at) {
+  if (!at || stopping_ || clients_.listens(at) == security_.serves_text()) return {};
+  if (clients_.listens(at)) {
+    clients_.stop_listening(at);
+    return {};
+  }
+  const auto greet = [this] { return std::make_unique<gateway::TextSession>(gateway_, security_.text_user()); };
+  auto listening = clients_.listen(at, "plain text", greet, false);
+  if (listening) log_.info(fmt::format("serves plain sockets on {}", to_string(at)));
+  return listening;
 }
 
 void Driver::start() {
@@ -80,6 +94,7 @@ void Driver::start() {
 }
 
 void Driver::stop() {
+  stopping_ = true;
   clients_.stop_listening();
   handle(port::StopAsked{});
   uv_timer_start(
@@ -101,7 +116,7 @@ void Driver::on_stored(port::Ticket ticket, Result<storage::Answer>&& answer) {
 }
 
 void Driver::on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall) {
-  if (std::holds_alternative<port::StatusRequest>(request)) node_.set_usage(usage_.update(loop_.now()));
+  if (std::holds_alternative<port::StatusRequest>(request)) update_usage(loop_.now());
   events_.emplace_back(std::in_place_type<port::ClientAsked>, token, std::move(request), wall);
 }
 
@@ -124,6 +139,7 @@ void Driver::step_all() {
   const Instant now = loop_.now();
   for (port::Event& event : stepping_) node_.step(std::move(event), now, outbox_);
   stepping_.clear();
+  if (node_.epoch() != policy_epoch_) update_policy();
   for (port::Effect& effect : outbox_.effects()) std::visit([this](auto& one) { carry_out(one); }, effect);
   outbox_.clear();
 }
@@ -132,10 +148,25 @@ void Driver::tick() {
   const Instant now = loop_.now();
   lateness_.add(std::chrono::duration<double>(std::max(now - next_tick_, Duration::zero())).count());
   next_tick_ = now + tick_period;
+  security_.tick();
+  datagrams_.tick();
   links_.tick();
   clients_.tick();
   housekeeping_.tick(now);
-  node_.set_usage(usage_.update(now));
+  update_usage(now);
+}
+
+void Driver::update_policy() {
+  policy_epoch_ = node_.epoch();
+  if (gateway_.access.set_policy(node_.policy())) clients_.recheck();
+}
+
+void Driver::update_usage(Instant now) {
+  wire::Usage usage = usage_.update(now);
+  usage.security = security_.status();
+  usage.security->plain_clients = clients_.plain_connections();
+  usage.security->plain_peers = links_.plain_connections();
+  node_.set_usage(usage);
 }
 
 /// A node that waits for an answer to one that is dropped is told that none came in time.
@@ -152,6 +183,7 @@ void Driver::carry_out(port::AnswerClient& effect) {
   if (auto* status = std::get_if<port::StatusReply>(&effect.reply)) {
     if (auto shortage = clients_.shortage()) status->problems.push_back(*std::move(shortage));
     std::ranges::move(links_.problems(), std::back_inserter(status->problems));
+    std::ranges::move(security_.problems(), std::back_inserter(status->problems));
   }
   clients_.answer(effect.token, std::move(effect.reply));
 }
@@ -174,6 +206,7 @@ void Driver::add_counters(port::StatsReply& reply) const {
   reply.counters.emplace_back("client_requests_in_flight", clients_.in_flight());
   reply.counters.emplace_back("clients_cut_off", clients_.cut_off());
   reply.counters.emplace_back("clients_dismissed", clients_.dismissed());
+  reply.counters.emplace_back("clients_evicted", clients_.evicted());
   reply.counters.emplace_back("peer_links", links_.links_up());
   reply.counters.emplace_back("datagrams_unsent", datagrams_.dropped());
   for (auto& counted : links_.traffic().counters()) reply.counters.push_back(std::move(counted));
@@ -191,6 +224,22 @@ std::vector<port::Metric> Driver::metrics() const {
                                 static_cast<double>(clients_.in_flight())));
   metrics.push_back(port::gauge("starling_peer_connections", "Connections to other nodes that are up.",
                                 static_cast<double>(links_.links_up())));
+  security_.append_to(metrics);
+  const auto sample = [](std::string_view label, const char* value, std::uint64_t count) {
+    return port::Metric::Sample{{{label, value}}, static_cast<double>(count)};
+  };
+  metrics.push_back(
+      {"starling_plain_connections",
+       "Open connections without TLS.",
+       port::Metric::Type::gauge,
+       {sample("port", "client", clients_.plain_connections()), sample("port", "peer", links_.plain_connections())}});
+  metrics.push_back(
+      {"starling_refusals_total",
+       "Connections and datagrams refused before a login.",
+       port::Metric::Type::counter,
+       {sample("kind", "client_tls", clients_.tls_failures()), sample("kind", "client_evicted", clients_.evicted()),
+        sample("kind", "peer", links_.refused()), sample("kind", "datagram", datagrams_.refused()),
+        sample("kind", "datagram_replayed", datagrams_.replayed())}});
   links_.traffic().append_to(metrics);
   links_.answer_times().append_to(metrics, [this](NodeId node) { return node_.name_of(node); });
   port::Metric late{"starling_loop_lateness_seconds",

@@ -7,6 +7,7 @@
 
 #include "gateway/gateway.hpp"
 #include "node/node.hpp"
+#include "runtime/auth/node_security.hpp"
 #include "runtime/disk/disk_thread.hpp"
 #include "runtime/housekeeping.hpp"
 #include "runtime/memory_limit.hpp"
@@ -14,6 +15,7 @@
 #include "runtime/net/clients.hpp"
 #include "runtime/net/datagrams.hpp"
 #include "runtime/net/peer_links.hpp"
+#include "runtime/process.hpp"
 #include "runtime/timers.hpp"
 #include "runtime/wall_time.hpp"
 
@@ -28,13 +30,14 @@ namespace starling::runtime {
 class Driver final : public EventSink {
  public:
   /// `data_dir`: whose disk is measured.
-  Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, const wire::Hello& hello, Random random,
-         std::filesystem::path data_dir);
+  Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, NodeSecurity& security, const wire::Hello& hello,
+         Random random, std::filesystem::path data_dir);
 
   Result<> listen(const Address& peers, const Address& clients);
   /// `own_names`: host names that stand for this node.
   Result<> listen_http(const Address& at, std::vector<std::string> own_names, bool smaller_stores);
-  Result<> listen_text(const Address& at);
+  /// Opens or closes the text port, as the security settings now demand.
+  Result<> update_text_port(const Address& at);
   void start();
   /// Called once, when the node can serve.
   void on_ready(std::function<void()> ready) { ready_ = std::move(ready); }
@@ -56,6 +59,8 @@ class Driver final : public EventSink {
   void end_turn();
   void step_all();
   void tick();
+  void update_policy();
+  void update_usage(Instant now);
 
   void carry_out(port::SendMessage& effect);
   void carry_out(port::SendToAddress& effect) { links_.send(effect.to, effect.message); }
@@ -74,15 +79,17 @@ class Driver final : public EventSink {
   Loop& loop_;
   Log& log_;
   node::Node& node_;
+  NodeSecurity& security_;
+  Epoch policy_epoch_;  ///< of the ring whose policy the gateway has
   std::vector<port::Event> events_;
   std::vector<port::Event> stepping_;
   port::Outbox outbox_;
   std::optional<port::Halt> halted_;
   std::function<void()> ready_;
   bool in_cluster_ = false;
-  Random random_;
+  bool stopping_ = false;
   gateway::Gateway gateway_{.wall_time = wall_time,
-                            .random = [this] { return random_.next(); },
+                            .random = system_random,
                             .older_member = [this](wire::Version version) { return node_.older_member(version); },
                             .budget = {.limit = std::min(gateway::Budget{}.limit, memory_max() / 8 * 3)}};
   UsageMonitor usage_;

@@ -62,6 +62,14 @@ std::vector<std::pair<std::string, std::uint64_t>> Log::counts() const {
   return named;
 }
 
+void Log::audit(std::string_view json) {
+  if (format_ == LogFormat::text) return logger_->info("audit: {}", json);
+  const auto now =
+      std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
+  logger_->info(R"({{"unix_ms":{},"level":"info","node":"{}","kind":"audit","message":"audit","audit":{}}})",
+                now.count(), node_, json);
+}
+
 void Log::write(port::Severity severity, std::string_view kind, std::string_view sentence, NodeId about) {
   if (severity >= level_) write_line(severity, kind, sentence, about);
 }

@@ -33,6 +33,8 @@ class Log {
   void notice(const port::Notice& notice);
   /// Written whatever the level is: what programs and people wait for.
   void announce(std::string_view sentence) { write_line(port::Severity::info, {}, sentence); }
+  /// Writes a JSON object whatever the level: after "audit: " in text, as the member `audit` in JSON.
+  void audit(std::string_view json);
 
   /// What is written from here on, and how.
   void write_as(port::Severity level, LogFormat format);

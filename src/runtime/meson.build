@@ -15,13 +15,14 @@ socket_calls_lib = static_library('socket_calls', 'net/socket_calls.cpp', includ
 runtime_lib = static_library('runtime',
   'metrics/peer_latencies.cpp', 'net/listen_error.cpp', 'disk/directory_access.cpp', 'hang_up.cpp', 'log_file.cpp', 'config/reload.cpp',
   'net/client_connection.cpp', 'net/clients.cpp', 'net/datagrams.cpp', 'net/descriptors.cpp', 'disk/disk_batch.cpp', 'disk/disk_thread.cpp', 'driver.cpp', 'event_sink.cpp',
-  'metrics/usage_monitor.cpp', 'metrics/histogram.cpp', 'net/host_names.cpp', 'housekeeping.cpp', 'net/listener.cpp', 'log.cpp', 'loop.cpp', 'metrics/machine_metrics.cpp', 'memory_limit.cpp', 'disk/open_storage.cpp', 'net/peer_links.cpp', 'metrics/peer_traffic.cpp',
+  'metrics/usage_monitor.cpp', 'metrics/histogram.cpp', 'net/host_names.cpp', 'housekeeping.cpp', 'net/listener.cpp', 'log.cpp', 'loop.cpp', 'metrics/machine_metrics.cpp', 'memory_limit.cpp', 'disk/open_storage.cpp', 'net/peer_links.cpp', 'net/peer_socket.cpp', 'metrics/peer_traffic.cpp',
   'process.cpp', 'metrics/request_metrics.cpp', 'net/resolver.cpp', 'sentences.cpp', 'serve.cpp', 'disk/shard_lane.cpp', 'net/sockaddr.cpp', 'start_job.cpp', 'net/stream.cpp', 'net/stream_queue.cpp',
-  'timers.cpp',
+  'timers.cpp', 'net/stream_tls.cpp', 'net/handshake_pacer.cpp',
+  'auth/audit_log.cpp', 'auth/credentials.cpp', 'auth/node_security.cpp', 'auth/secured_mark.cpp', 'auth/watched_file.cpp',
   'net/wait_for_addresses.cpp', 'disk/storage_location.cpp', 'disk/convert_storage.cpp',
   include_directories: src_include,
   link_with: [packets_lib, socket_calls_lib],
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
-  dependencies: [runtime_settings, links, node, gateway, names, storage, storage_conversion, libuv, spdlog, fmt, nlohmann_json, threads])
+  dependencies: [runtime_settings, links, node, gateway, security, names, storage, storage_conversion, libuv, spdlog, fmt, nlohmann_json, threads])
 runtime = declare_dependency(link_with: runtime_lib, include_directories: src_include,
-  dependencies: [runtime_settings, links, node, gateway, names, storage, libuv, spdlog, threads])
+  dependencies: [runtime_settings, links, node, gateway, security, names, storage, libuv, spdlog, threads])

@@ -4,6 +4,7 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -62,7 +63,10 @@ void exit_out_of_memory() {
 
 }  // namespace
 
+void make_files_private() { umask(0077); }
+
 void prepare_process() {
+  make_files_private();
   keep_freed_memory();
   std::set_new_handler(exit_out_of_memory);
   std::signal(SIGPIPE, SIG_IGN);
@@ -72,11 +76,13 @@ void prepare_process() {
   setrlimit(RLIMIT_NOFILE, &files);
 }
 
-Random seeded_random() {
+std::uint64_t system_random() {
   std::uint64_t seed = 0;
   ensure(getrandom(&seed, sizeof seed, 0) == sizeof seed, "the kernel gave no random bytes");
-  return Random(seed);
+  return seed;
 }
+
+Random seeded_random() { return Random(system_random()); }
 
 bool has_service_manager() {
   const char* path = std::getenv("NOTIFY_SOCKET");

@@ -12,10 +12,15 @@
 /// What a long-running program owes the operating system.
 namespace starling::runtime {
 
+/// Makes new files and directories accessible to the process's user only.
+void make_files_private();
+
 /// A write to a closed connection is an error code, not the end of the process; and as many files
 /// (connections) may be open as the system allows.
 void prepare_process();
 
+/// Returns a number from the kernel's generator, which earlier ones do not reveal.
+std::uint64_t system_random();
 /// Chance from the kernel.
 Random seeded_random();
 

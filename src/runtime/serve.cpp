@@ -6,6 +6,7 @@
 #include <array>
 #include <csignal>
 
+#include "runtime/auth/secured_mark.hpp"
 #include "runtime/config/units.hpp"
 #include "runtime/disk/open_storage.hpp"
 #include "runtime/disk/storage_location.hpp"
@@ -15,6 +16,7 @@
 #include "runtime/net/wait_for_addresses.hpp"
 #include "runtime/process.hpp"
 #include "runtime/start_job.hpp"
+#include "security/random.hpp"
 #include "storage/boot.hpp"
 #include "storage/disk_space.hpp"
 #include "storage/shard.hpp"
@@ -22,6 +24,12 @@
 namespace starling::runtime {
 
 namespace {
+
+Secret system_secret() {
+  Secret secret{};
+  security::fill_random(secret);
+  return secret;
+}
 
 std::string this_host() {
   std::array<char, 64> host{};
@@ -116,13 +124,6 @@ Result<> listen_http(const Settings& settings, const Endpoints& endpoints, Drive
   return {};
 }
 
-Result<> listen_text(const Endpoints& endpoints, Driver& driver, Log& log) {
-  if (!endpoints.text) return {};
-  if (auto listening = driver.listen_text(endpoints.text); !listening) return listening;
-  log.info(fmt::format("serves plain sockets on {}", to_string(endpoints.text)));
-  return {};
-}
-
 /// While the node lives, the log calls others by their names.
 class NamesInLog {
  public:
@@ -151,15 +152,18 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   const auto seeds = effective_seeds(settings, endpoints.peer);
   const node::Config config = node_config(settings, endpoints, numeric_seeds(seeds));
   Loop loop;
-  node::Node node(config, boot, random.fork());
+  node::Node node(config, boot, random.fork(), system_secret);
   const NamesInLog names(log, node);
-  Driver driver(loop, log, node, lane, {.node = boot.node, .generation = boot.generation, .peer = config.peer},
-                random.fork(), settings.node.data_dir);
+  NodeSecurity security(loop, log);
+  if (auto started = security.start(settings, endpoints, boot.node, this_host()); !started) return started;
+  Driver driver(loop, log, node, lane, security,
+                {.node = boot.node, .generation = boot.generation, .peer = config.peer}, random.fork(),
+                settings.node.data_dir);
   if (auto listening = driver.listen(endpoints.peer.listens, endpoints.client.listens); !listening)
     return std::unexpected(std::move(listening.error()));
   if (auto listening = listen_http(settings, endpoints, driver, log); !listening)
     return std::unexpected(std::move(listening.error()));
-  if (auto listening = listen_text(endpoints, driver, log); !listening)
+  if (auto listening = driver.update_text_port(endpoints.text); !listening)
     return std::unexpected(std::move(listening.error()));
   Resolver resolver(loop, driver, log, seeds);
   StopSignals signals(loop, [&] {
@@ -167,13 +171,17 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
     notify_service_manager("STOPPING=1");
     driver.stop();
   });
-  Reload reload(settings, given.again, given.log_file, log, [&](const Settings& changed) {
+  Reload reload(settings, given.again, given.log_file, log, [&](const Settings& changed) -> Result<> {
+    if (auto updated = security.update(changed); !updated) return updated;
+    if (auto listening = driver.update_text_port(endpoints.text); !listening) log.error(listening.error().message);
     driver.take_over(node_config(changed, endpoints, {}));
     resolver.change_to(effective_seeds(changed, endpoints.peer));
+    return {};
   });
   HangUp hang_up(loop, [&] {
-    if (!given.log_file.terminal_is_gone()) return reload.run();
-    std::raise(SIGTERM);
+    if (given.log_file.terminal_is_gone()) return void(std::raise(SIGTERM));
+    security.reopen_audit_log();
+    reload.run();
   });
   driver.on_ready([&] {
     const std::string serves =
@@ -200,6 +208,9 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
   const LogFile log_file;
   prepare_process();
   install_sighup_handler();
+  if (auto allowed = check_secured_mark(settings); !allowed) return allowed;
+  // Before the storage is opened: a start that fails later counts as an unclean stop.
+  if (auto usable = Credentials::load(settings, NodeId{1}, {}); !usable) return std::unexpected(usable.error());
   StartJob start;
   Log waiting_log(settings.log.level, settings.log.format, settings.node.name);
   const auto found = wait_for_endpoints(settings, waiting_log);

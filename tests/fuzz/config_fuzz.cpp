@@ -36,9 +36,10 @@ void check_accepted(const Settings& settings) {
     ensure(client.listens && peer.listens, "an address that nobody can listen at");
     ensure(client.announced && peer.announced, "an address that nobody can reach");
     ensure(!is_wildcard(client.announced) && !is_wildcard(peer.announced), "no address of one node");
-    ensure(settings.listen.insecure || (is_loopback(client.listens) && is_loopback(peer.listens) &&
-                                        (!http || is_loopback(http)) && (!text || is_loopback(text))),
-           "a listener beyond loopback without listen.insecure");
+    ensure(settings.listen.insecure || !settings.security.cluster_key.empty() ||
+               (is_loopback(client.listens) && is_loopback(peer.listens) && (!http || is_loopback(http)) &&
+                (!text || is_loopback(text))),
+           "a listener beyond loopback without a key or listen.insecure");
   } else {
     ensure(!endpoints.error().message.empty(), "an error without words");
   }

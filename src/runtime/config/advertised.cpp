@@ -55,10 +55,11 @@ bool is_local(std::span<const Address> own, const Address& address) {
 }
 
 Result<> check_exposure(const Settings& settings, const ConfiguredAddress& configured, const Address& at) {
-  if (is_loopback(at) || settings.listen.insecure) return {};
+  if (is_loopback(at) || settings.listen.insecure || !settings.security.cluster_key.empty()) return {};
   return fail(
       ErrorCode::invalid,
-      fmt::format("{}: {} is not a loopback address, and traffic is not encrypted or authenticated. Use 127.0.0.1, or "
+      fmt::format("{}: {} is not a loopback address, and traffic is not encrypted or authenticated. Create a key "
+                  "with `kvcli security init cluster.key` and name it in security.cluster_key. Or use 127.0.0.1, or "
                   "set listen.insecure = true if everybody who can reach {} may read and change all data",
                   configured.key, configured.text, configured.text));
 }

@@ -99,6 +99,17 @@ Result<> check_directory(const std::string& path) {
                   path, at_home ? fmt::format(", \"{}{}\"", home, path.substr(1)) : "", path));
 }
 
+Result<> check_security(const Settings& settings) {
+  const auto& security = settings.security;
+  if (security.certificate.empty() != security.private_key.empty())
+    return fail(ErrorCode::invalid, "security.certificate and security.private_key must be set together");
+  if (security.cluster_key.empty() && !security.certificate.empty())
+    return fail(ErrorCode::invalid,
+                "security.certificate needs security.cluster_key: without a key the node serves no TLS. Create one "
+                "with `kvcli security init cluster.key`");
+  return {};
+}
+
 /// A seed may be a name that no name server knows yet.
 Result<> check_seed(const std::string& seed) {
   if (parse_address(seed)) return {};
@@ -138,6 +149,7 @@ Result<> read_toml(Settings& settings, std::string_view text, std::string_view f
 
 Result<> check(const Settings& settings) {
   if (auto directory = check_directory(settings.node.data_dir.string()); !directory) return directory;
+  if (auto security = check_security(settings); !security) return security;
   if (auto endpoints = check_endpoints(settings); !endpoints) return endpoints;
   if (const auto profile = settings.gossip_profile(); profile.probe_timeout > profile.probe_period)
     return fail(

@@ -13,14 +13,16 @@ void Reload::run() {
     else
       log_.error(reopened->error().message);
   }
+  const auto refuse = [this](const Error& error) {
+    log_.error("the configuration cannot be reloaded, and nothing is changed: " + error.message);
+  };
   const auto wanted = read_();
-  if (!wanted)
-    return log_.error("the configuration cannot be reloaded, and nothing is changed: " + wanted.error().message);
+  if (!wanted) return refuse(wanted.error());
   auto update = update_settings(current_, *wanted);
   if (update.messages.empty()) return log_.announce("the configuration has been read again: nothing has changed");
+  if (const auto applied = apply_(update.settings); !applied) return refuse(applied.error());
   current_ = std::move(update.settings);
   log_.write_as(current_.log.level, current_.log.format);
-  apply_(current_);
   for (const std::string& message : update.messages) log_.announce(message);
 }
 

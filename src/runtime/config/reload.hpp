@@ -14,8 +14,10 @@ using ReadSettings = std::function<Result<Settings>()>;
 /// Handles SIGHUP: reopens the log file, applies the reloadable settings and logs the outcome for each changed key.
 class Reload {
  public:
-  /// Stores `apply`, which receives the settings in effect after each reload that finds a change.
-  Reload(Settings current, ReadSettings read, const LogFile& file, Log& log, std::function<void(const Settings&)> apply)
+  /// Receives the settings of each reload that finds a change. If it fails, the previous ones stay in effect.
+  using Apply = std::function<Result<>(const Settings&)>;
+
+  Reload(Settings current, ReadSettings read, const LogFile& file, Log& log, Apply apply)
       : current_(std::move(current)), read_(std::move(read)), file_(file), log_(log), apply_(std::move(apply)) {}
 
   void run();
@@ -25,7 +27,7 @@ class Reload {
   ReadSettings read_;
   const LogFile& file_;
   Log& log_;
-  std::function<void(const Settings&)> apply_;
+  Apply apply_;
 };
 
 }  // namespace starling::runtime

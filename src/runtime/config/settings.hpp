@@ -29,8 +29,15 @@ struct Settings {
     std::string peer = "127.0.0.1:4702";
     std::string http = "127.0.0.1:4703";  ///< empty: nowhere
     std::string text;                     ///< likewise
-    bool insecure = false;                ///< other addresses than loopback, although nothing is encrypted yet
+    bool insecure = false;                ///< allows plain connections beyond loopback, or despite a cluster key
   } listen;
+  struct {
+    std::filesystem::path cluster_key;  ///< empty: the node is open
+    std::filesystem::path certificate;
+    std::filesystem::path private_key;
+    std::string text_user;
+    std::filesystem::path audit_log;  ///< empty: the node's log
+  } security;
   struct {
     bool smaller_stores = true;
     std::vector<std::string> allowed_hosts;

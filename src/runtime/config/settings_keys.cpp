@@ -76,11 +76,12 @@ std::vector<Key> address_keys() {
           "listen.text", address, [](auto& s) -> auto& { return s.listen.text; },
           "The listener for the plain text protocol (GET, PUT and DEL, as with nc). Disabled if unset.",
           "127.0.0.1:4704"),
-      key(
+      while_running(key(
           "listen.insecure", ChoiceForm<bool, KeyKind::flag>{{"true", true}, {"false", false}},
           [](auto& s) -> auto& { return s.listen.insecure; },
-          "Allows listeners beyond loopback. There is no encryption or authentication: anyone who can reach them can "
-          "read and change all data."),
+          "Allows connections without TLS or a login: anyone who can reach a listener can read and change all data. "
+          "Needed for listeners beyond loopback without security.cluster_key, and while a running cluster is being "
+          "secured.")),
       key(
           "announce.client", address, [](auto& s) -> auto& { return s.announce.client; },
           "The address that clients connect to, in a container or behind NAT. If unset, the host of announce.peer with "
@@ -92,6 +93,36 @@ std::vector<Key> address_keys() {
           "has only one.",
           "db-1.example:4702"),
   };
+}
+
+std::vector<Key> security_keys() {
+  const TextForm file{.word = "FILE"};
+  return all_while_running({
+      key(
+          "security.cluster_key", file, [](auto& s) -> auto& { return s.security.cluster_key; },
+          "The key file from `kvcli security init`, the same on all nodes. With it, all traffic is encrypted and "
+          "clients must log in. The file is reread every two seconds.",
+          "/etc/starling/cluster.key"),
+      key(
+          "security.certificate", file, [](auto& s) -> auto& { return s.security.certificate; },
+          "Your own certificate chain for the client ports, in PEM. It is reread like the key. If unset, the node "
+          "issues a certificate from the cluster key.",
+          "/etc/starling/fullchain.pem"),
+      key(
+          "security.private_key", file, [](auto& s) -> auto& { return s.security.private_key; },
+          "The private key of security.certificate, in PEM without a passphrase.", "/etc/starling/privkey.pem"),
+      key(
+          "security.text_user", TextForm{.word = "NAME", .bytes_max = 64},
+          [](auto& s) -> auto& { return s.security.text_user; },
+          "The user whose permissions apply on listen.text, which has no login. A secured node serves that port only "
+          "on loopback, and only if this is set.",
+          "scripts"),
+      key(
+          "security.audit_log", file, [](auto& s) -> auto& { return s.security.audit_log; },
+          "The file for failed logins, denials and administrative actions, as JSON lines. SIGHUP reopens it. If unset, "
+          "they go to the node's log.",
+          "audit.log"),
+  });
 }
 
 std::vector<Key> http_keys() {
@@ -264,8 +295,8 @@ std::vector<Key> log_keys() {
 
 std::vector<Key> all_keys() {
   std::vector<Key> all;
-  for (auto section : {node_keys, address_keys, http_keys, cluster_keys, request_keys, storage_keys, handoff_keys,
-                       healing_keys, gossip_keys, log_keys})
+  for (auto section : {node_keys, address_keys, security_keys, http_keys, cluster_keys, request_keys, storage_keys,
+                       handoff_keys, healing_keys, gossip_keys, log_keys})
     std::ranges::move(section(), std::back_inserter(all));
   return all;
 }

@@ -60,4 +60,23 @@ Result<> check_rights(const fs::path& directory) {
   return {};
 }
 
+void tighten_permissions(const fs::path& directory) {
+  std::error_code error;
+  const auto tighten = [](const fs::path& path) {
+    std::error_code ignored;
+    if ((fs::status(path, ignored).permissions() & (fs::perms::group_all | fs::perms::others_all)) != fs::perms::none)
+      fs::permissions(path, fs::perms::group_all | fs::perms::others_all, fs::perm_options::remove, ignored);
+  };
+  bool only_ours = true;
+  for (fs::recursive_directory_iterator entry(directory, error), end; !error && entry != end; entry.increment(error)) {
+    if (entry.depth() > 0 || entry->path().filename().native().starts_with("starling.")) {
+      tighten(entry->path());
+    } else {
+      only_ours = false;
+      entry.disable_recursion_pending();
+    }
+  }
+  if (only_ours && !error) tighten(directory);
+}
+
 }  // namespace starling::runtime

@@ -10,4 +10,8 @@ namespace starling::runtime {
 /// user of the process.
 Result<> check_rights(const std::filesystem::path& directory);
 
+/// Removes the permissions of group and others from the node's files, which older releases created readable by all.
+/// Does the same for the directory, unless it holds anything else. Best effort.
+void tighten_permissions(const std::filesystem::path& directory);
+
 }  // namespace starling::runtime

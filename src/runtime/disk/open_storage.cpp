@@ -133,8 +133,8 @@ Result<> check_database_present(const std::filesystem::path& directory) {
   if (has_data || std::filesystem::exists(directory / log_directory, missing) ||
       !std::filesystem::exists(file.native() + "-reserve", missing))
     return {};
-  return fail(ErrorCode::storage_failed,
-              fmt::format("{} is missing or empty. Put it back if you can. {}", file.native(), node::start_over_advice));
+  return fail(ErrorCode::storage_failed, fmt::format("{} is missing or empty. Put it back if you can. {}",
+                                                     file.native(), node::start_over_advice));
 }
 
 /// Opens the engine with `open`. If that meets damage, salvages and opens it again. `remains`: the damaged files.
@@ -163,6 +163,7 @@ Result<OpenStorage> open_storage(const Settings& settings, Random& random) {
   if (settings.storage.engine == EngineKind::memory)
     return begin_life(std::make_unique<storage::MemoryEngine>(), settings, random);
   if (auto allowed = check_rights(settings.node.data_dir); !allowed) return std::unexpected(std::move(allowed.error()));
+  tighten_permissions(settings.node.data_dir);
   if (auto single = check_single_engine(settings.node.data_dir); !single) return std::unexpected(single.error());
   if (auto present = check_database_present(settings.node.data_dir); !present) return std::unexpected(present.error());
   if (engine_of(settings) == EngineKind::log) {

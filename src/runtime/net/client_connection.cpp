@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "wire/stranger.hpp"
+
 namespace starling::runtime {
 
 namespace {
@@ -10,17 +12,67 @@ constexpr auto message_within = 30s;
 constexpr std::size_t growth_bytes = 64 * 1024;
 constexpr auto reading_within = 30s;
 constexpr auto goodbye_within = 2s;
+constexpr auto login_within = 10s;
+constexpr auto recheck_within = 2s;
 }  // namespace
 
 ClientConnection::ClientConnection(Loop& loop, StreamQueue& queue, ClientConnectionOwner& owner,
-                                   std::unique_ptr<gateway::Conversation> conversation)
+                                   std::unique_ptr<gateway::Conversation> conversation, bool may_use_tls)
     : loop_(loop),
       owner_(owner),
       conversation_(std::move(conversation)),
-      waiting_since_(loop.now()),
+      may_use_tls_(may_use_tls),
+      accepted_(loop.now()),
+      waiting_since_(accepted_),
       stream_(loop, queue, *this) {}
 
-Result<> ClientConnection::accept(uv_stream_t* listener) { return stream_.accept(listener); }
+Result<> ClientConnection::accept(uv_stream_t* listener) {
+  if (auto accepted = stream_.accept(listener); !accepted) return accepted;
+  conversation_->set_remote({.address = to_string(remote()), .tls = false});
+  return {};
+}
+
+std::optional<security::TlsContext> ClientConnection::tls_context() {
+  return may_use_tls_ ? owner_.tls_context() : std::nullopt;
+}
+
+void ClientConnection::on_secured() {
+  heard_ = true;
+  conversation_->set_remote({.address = to_string(remote()), .tls = true});
+  if (refusal_) refuse(*refusal_);
+}
+
+/// Answers TLS in plain text: a TLS client fails on that at once, and can name the cause.
+void ClientConnection::on_first_bytes(BytesView bytes) {
+  heard_ = true;
+  if (refusal_) return refuse(*refusal_);
+  if (!security::starts_tls(bytes.front())) return;
+  const BytesView why = may_use_tls_ ? wire::words_at_client_port(wire::Speaker::tls) : "the text port has no TLS";
+  owner_.on_tls_refused(*this, why);
+  refuse({ErrorCode::unsupported, std::string(why)});
+}
+
+void ClientConnection::on_broken(std::string_view why) {
+  if (stream_.tls_error() != nullptr) owner_.on_tls_refused(*this, why);
+  owner_.on_gone(*this, why);
+}
+
+void ClientConnection::turn_away(Error error) {
+  if (!tls_context()) return refuse(error);
+  refusal_ = std::move(error);
+}
+
+void ClientConnection::recheck(bool needs_tls) {
+  draining_ = needs_tls && is_plain();
+  if (!recheck_by_) recheck_by_ = loop_.now() + recheck_within;
+  after_change();
+}
+
+void ClientConnection::recheck_now() {
+  recheck_by_.reset();
+  draining_ = false;
+  conversation_->recheck();
+}
 
 void ClientConnection::reply(std::uint64_t id, port::ClientReply&& reply) {
   conversation_->reply(id, std::move(reply));
@@ -37,6 +89,13 @@ std::optional<std::string_view> ClientConnection::overdue(Instant now) {
   if (stream_.closing() && unread_bytes() > 0) waiting_since_ = now;  // the goodbye follows the last answer
   if (stream_.closing())
     return now - waiting_since_ > goodbye_within ? std::optional("no answer to our goodbye") : std::nullopt;
+  if (refusal_ && now - accepted_ > goodbye_within) return "it was turned away and did not speak";
+  if (recheck_by_ && now >= *recheck_by_) {
+    recheck_now();
+    after_change();
+  } else if (!recheck_by_ && now - accepted_ > login_within && awaits_login()) {
+    refuse({ErrorCode::timed_out, "no login within 10 s; the connection closes"});
+  }
   // While nothing is read of it, it is not the client that is late.
   if (!conversation_->wants_input()) waiting_since_ = now;
   if (conversation_->mid_message() && now - waiting_since_ > message_within)
@@ -45,6 +104,7 @@ std::optional<std::string_view> ClientConnection::overdue(Instant now) {
 }
 
 void ClientConnection::on_bytes(BytesView bytes) {
+  if (!heard_ && !bytes.empty()) on_first_bytes(bytes);
   if (conversation_->closing()) return;
   feeding_ = true;
   grown_by_ += bytes.size();
@@ -88,12 +148,13 @@ void ClientConnection::go_on() {
 }
 
 void ClientConnection::after_change() {
+  if (recheck_by_ && conversation_->in_flight() == 0) recheck_now();
   if (conversation_->has_output()) stream_.touch();
   if (stream_.closing()) return;
   if (conversation_->closing()) {
     waiting_since_ = loop_.now();
     stream_.close_when_sent();
-  } else if (!conversation_->wants_input()) {
+  } else if (draining_ || !conversation_->wants_input()) {
     stream_.pause();
   } else {
     stream_.resume();

@@ -17,6 +17,10 @@ class ClientConnectionOwner {
   virtual ~ClientConnectionOwner() = default;
   virtual void on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest&& request) = 0;
   virtual void on_gone(ClientConnection& connection, std::string_view why) = 0;
+  /// Returns the context for a client that begins TLS; none on an open node.
+  virtual std::optional<security::TlsContext> tls_context() const = 0;
+  /// Reports a client whose TLS failed or is not offered.
+  virtual void on_tls_refused(ClientConnection& connection, std::string_view why) = 0;
 };
 
 /// One client: a stream and the conversation that understands it. The conversation holds what it has to say
@@ -24,13 +28,24 @@ class ClientConnectionOwner {
 /// a connection has no buffers at all.
 class ClientConnection final : private StreamOwner {
  public:
+  /// `may_use_tls`: the port's protocol can run over TLS.
   ClientConnection(Loop& loop, StreamQueue& queue, ClientConnectionOwner& owner,
-                   std::unique_ptr<gateway::Conversation> conversation);
+                   std::unique_ptr<gateway::Conversation> conversation, bool may_use_tls);
 
   Result<> accept(uv_stream_t* listener);
   void reply(std::uint64_t id, port::ClientReply&& reply);
   /// One last error, then the connection closes.
   void refuse(const Error& error);
+  /// Refuses a new connection. If the client may speak TLS, waits until it has, so that it can read the error.
+  void turn_away(Error error);
+  /// Applies a change of the gateway's access, after giving the requests in flight a moment to finish. `needs_tls`: the
+  /// node is secured.
+  void recheck(bool needs_tls);
+  bool is_turned_away() const { return refusal_.has_value(); }
+  bool awaits_login() const { return conversation_->awaits_login(); }
+  bool holds_tls_session() const { return stream_.holds_tls_session(); }
+  /// Returns whether the client has spoken without TLS on a port that could use it.
+  bool is_plain() const { return may_use_tls_ && heard_ && !stream_.uses_tls(); }
   bool closing() const { return stream_.closing(); }
   /// For one that is destroyed before the turn ends.
   void write_now() { stream_.write_now(); }
@@ -48,7 +63,11 @@ class ClientConnection final : private StreamOwner {
   bool on_end() override;
   void before_write(Bytes& output) override;
   void on_taken(std::size_t bytes) override;
-  void on_broken(std::string_view why) override { owner_.on_gone(*this, why); }
+  void on_broken(std::string_view why) override;
+  std::optional<security::TlsContext> tls_context() override;
+  void on_secured() override;
+  void on_first_bytes(BytesView bytes);
+  void recheck_now();
   void ask(std::vector<gateway::Conversation::Asked>& asked);
   void go_on();
   void after_change();
@@ -57,9 +76,15 @@ class ClientConnection final : private StreamOwner {
   ClientConnectionOwner& owner_;
   std::uint64_t number_ = 0;
   std::unique_ptr<gateway::Conversation> conversation_;
+  const bool may_use_tls_;
+  bool heard_ = false;     ///< a byte has arrived, or the TLS handshake is complete
+  bool draining_ = false;  ///< nothing is read until the recheck
   bool feeding_ = false;
-  Instant waiting_since_;     ///< for the rest of a message, or for the end of a goodbye
-  std::size_t grown_by_ = 0;  ///< bytes that came since a message was last found to grow
+  const Instant accepted_;
+  std::optional<Instant> recheck_by_;
+  std::optional<Error> refusal_;  ///< to be sent when the client has been heard
+  Instant waiting_since_;         ///< for the rest of a message, or for the end of a goodbye
+  std::size_t grown_by_ = 0;      ///< bytes that came since a message was last found to grow
   Stream stream_;
 };
 

@@ -14,16 +14,25 @@ constexpr Duration shortage_told_for = 1min;
 
 }  // namespace
 
-Clients::Clients(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, std::uint64_t random, ClientLimits limits)
-    : loop_(loop), queue_(queue), sink_(sink), log_(log), limits_(limits), connections_(random), asked_(random) {}
+Clients::Clients(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, const Credentials& credentials,
+                 std::uint64_t random, ClientLimits limits)
+    : loop_(loop),
+      queue_(queue),
+      sink_(sink),
+      log_(log),
+      credentials_(credentials),
+      limits_(limits),
+      connections_(random),
+      asked_(random) {}
 
 Clients::~Clients() = default;
 
-Result<> Clients::listen(const Address& at, std::string_view purpose, Greet greet) {
-  auto listener = Listener::open(loop_, at, purpose,
-                                 [this, greet = std::move(greet)](uv_stream_t* stream) { take_in(stream, greet); });
+Result<> Clients::listen(const Address& at, std::string_view purpose, Greet greet, bool may_use_tls) {
+  auto listener = Listener::open(
+      loop_, at, purpose,
+      [this, greet = std::move(greet), may_use_tls](uv_stream_t* stream) { take_in(stream, greet, may_use_tls); });
   if (!listener) return std::unexpected(listener.error());
-  listeners_.push_back(*std::move(listener));
+  listeners_[at] = *std::move(listener);
   return {};
 }
 
@@ -35,9 +44,19 @@ void Clients::answer(port::ClientToken token, port::ClientReply&& reply) {
   asked_.erase(token.value);
 }
 
+void Clients::recheck() {
+  for (std::uint32_t slot = 0; slot < connections_.slots(); ++slot)
+    if (const auto number = connections_.in_slot(slot))
+      (*connections_.find(*number))->recheck(credentials_.mode() == SecurityMode::secured);
+}
+
 void Clients::tick() {
   bury();
+  limit_anonymous_sessions();
   const Instant now = loop_.now();
+  if (const std::uint64_t count = refusals_.take_suppressed(now))
+    log_.info(fmt::format("{} more clients were refused or cut off without a login", count));
+  plain_count_ = 0;
   std::size_t unread = 0;
   ClientConnection* laziest = nullptr;
   for (std::uint32_t slot = 0; slot < connections_.slots(); ++slot) {
@@ -48,6 +67,7 @@ void Clients::tick() {
       cut_off(connection, *why);
       continue;
     }
+    if (connection.is_plain() && !connection.closing()) ++plain_count_;
     unread += connection.unread_bytes();
     if (laziest == nullptr || connection.unread_bytes() > laziest->unread_bytes()) laziest = &connection;
   }
@@ -55,11 +75,12 @@ void Clients::tick() {
 }
 
 void Clients::cut_off(ClientConnection& connection, std::string_view why) {
-  if (connection.closing()) {
+  if (connection.closing() || connection.is_turned_away()) {
     ++dismissed_count_;
   } else {
     ++cut_off_count_;
-    log_.info(fmt::format("client {} cut off: {}", to_string(connection.remote()), why));
+    if (!connection.awaits_login() || refusals_.admit(loop_.lately()))
+      log_.info(fmt::format("client {} cut off: {}", to_string(connection.remote()), why));
   }
   connections_.erase(connection.number());
 }
@@ -81,21 +102,57 @@ void Clients::on_gone(ClientConnection& connection, std::string_view) {
   gone_.push_back(connection.number());
 }
 
-void Clients::take_in(uv_stream_t* listener, const Greet& greet) {
+void Clients::on_tls_refused(ClientConnection& connection, std::string_view why) {
+  ++tls_failures_;
+  if (refusals_.admit(loop_.lately()))
+    log_.info(fmt::format("TLS with client {} failed: {}", to_string(connection.remote()), why));
+}
+
+ClientConnection* Clients::find_anonymous(std::uint64_t number) {
+  auto* connection = connections_.find(number);
+  return connection != nullptr && (*connection)->awaits_login() ? connection->get() : nullptr;
+}
+
+/// Frees a descriptor at the expense of the oldest connection without a login, so that those lock nobody out.
+void Clients::make_room() {
+  for (; connections_.size() >= limits_.connections_max && !anonymous_.empty(); anonymous_.pop_front())
+    if (ClientConnection* oldest = find_anonymous(anonymous_.front())) evict(*oldest);
+}
+
+void Clients::limit_anonymous_sessions() {
+  std::erase_if(anonymous_, [this](std::uint64_t number) { return find_anonymous(number) == nullptr; });
+  std::size_t sessions = 0;
+  for (auto number = anonymous_.rbegin(); number != anonymous_.rend(); ++number) {
+    ClientConnection& connection = *find_anonymous(*number);
+    if (connection.holds_tls_session() && ++sessions > limits_.anonymous_sessions_max) evict(connection);
+  }
+}
+
+void Clients::evict(ClientConnection& connection) {
+  ++evicted_count_;
+  if (refusals_.admit(loop_.lately()))
+    log_.info(
+        fmt::format("client {} cut off: too many connections have not logged in", to_string(connection.remote())));
+  connections_.erase(connection.number());
+}
+
+void Clients::take_in(uv_stream_t* listener, const Greet& greet, bool may_use_tls) {
   bury();
-  auto connection = std::make_unique<ClientConnection>(loop_, queue_, *this, greet());
+  make_room();
+  auto connection = std::make_unique<ClientConnection>(loop_, queue_, *this, greet(), may_use_tls);
   ClientConnection& taken = *connection;
   if (!taken.accept(listener)) return;
   const std::size_t others = connections_.size();
   if (others < limits_.connections_max + farewells_max) taken.set_number(connections_.insert(std::move(connection)));
-  if (others >= limits_.connections_max) turn_away(taken);
+  if (others >= limits_.connections_max) return turn_away(taken);
+  if (taken.awaits_login()) anonymous_.push_back(taken.number());
 }
 
 /// One that is not among the connections is closed with the end of take_in().
 void Clients::turn_away(ClientConnection& connection) {
   turned_away_at_ = loop_.now();
-  connection.refuse({ErrorCode::overloaded, fmt::format("this node serves at most {} connections; use another node",
-                                                        limits_.connections_max)});
+  connection.turn_away({ErrorCode::overloaded, fmt::format("this node serves at most {} connections; use another node",
+                                                           limits_.connections_max)});
   if (connections_.find(connection.number()) != nullptr) return;
   ++dismissed_count_;
   connection.write_now();

@@ -1,13 +1,17 @@
 #pragma once
 
+#include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
 #include "base/slot_table.hpp"
+#include "runtime/auth/credentials.hpp"
 #include "runtime/event_sink.hpp"
 #include "runtime/log.hpp"
+#include "runtime/log_limit.hpp"
 #include "runtime/metrics/request_metrics.hpp"
 #include "runtime/net/client_connection.hpp"
 #include "runtime/net/listener.hpp"
@@ -20,6 +24,8 @@ struct ClientLimits {
   std::size_t in_flight_max = 100'000;
   /// Answers that all clients together have not read. Beyond, who has the most is cut off.
   std::size_t unread_bytes_max = 512 * 1024 * 1024;
+  /// TLS sessions that have not logged in. Beyond, the oldest are closed.
+  std::size_t anonymous_sessions_max = 2048;
 };
 
 /// The ports for clients, one for each protocol. Takes connections, names each request with a token of its own, and
@@ -27,19 +33,29 @@ struct ClientLimits {
 /// too, so clients have a part of them (runtime/net/descriptors.hpp), and one that comes beyond holds none.
 class Clients final : public ClientConnectionOwner {
  public:
-  Clients(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, std::uint64_t random, ClientLimits limits = {});
+  Clients(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, const Credentials& credentials,
+          std::uint64_t random, ClientLimits limits = {});
   ~Clients() override;
 
   /// Begins the conversation of one connection.
   using Greet = std::function<std::unique_ptr<gateway::Conversation>()>;
   /// `purpose`: for the words where that cannot be done.
-  Result<> listen(const Address& at, std::string_view purpose, Greet greet);
+  Result<> listen(const Address& at, std::string_view purpose, Greet greet, bool may_use_tls = true);
+  bool listens(const Address& at) const { return listeners_.contains(at); }
+  void stop_listening(const Address& at) { listeners_.erase(at); }
+  /// Applies a change of the gateway's access to every connection.
+  void recheck();
   void answer(port::ClientToken token, port::ClientReply&& reply);
   /// Cuts off the clients that are overdue. To be called a few times per second.
   void tick();
   void stop_listening() { listeners_.clear(); }
 
   std::size_t connections() const { return connections_.size(); }
+  /// Returns the number of connections without TLS as of the last tick, except those of the text port.
+  std::size_t plain_connections() const { return plain_count_; }
+  std::uint64_t tls_failures() const { return tls_failures_; }
+  /// Returns how many connections without a login were closed to make room.
+  std::uint64_t evicted() const { return evicted_count_; }
   std::size_t in_flight() const { return asked_.size(); }
   std::uint64_t cut_off() const { return cut_off_count_; }
   /// Connections that ended with a last word of ours: turned away, or no clients of ours, as health checks in HTTP.
@@ -58,7 +74,14 @@ class Clients final : public ClientConnectionOwner {
 
   void on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest&& request) override;
   void on_gone(ClientConnection& connection, std::string_view why) override;
-  void take_in(uv_stream_t* listener, const Greet& greet);
+  std::optional<security::TlsContext> tls_context() const override { return credentials_.for_clients(); }
+  void on_tls_refused(ClientConnection& connection, std::string_view why) override;
+  void take_in(uv_stream_t* listener, const Greet& greet, bool may_use_tls);
+  /// Returns the connection if it exists and has not logged in.
+  ClientConnection* find_anonymous(std::uint64_t number);
+  void make_room();
+  void limit_anonymous_sessions();
+  void evict(ClientConnection& connection);
   void turn_away(ClientConnection& connection);
   void cut_off(ClientConnection& connection, std::string_view why);
   void bury();
@@ -67,12 +90,18 @@ class Clients final : public ClientConnectionOwner {
   StreamQueue& queue_;
   EventSink& sink_;
   Log& log_;
+  const Credentials& credentials_;
   ClientLimits limits_;
-  std::vector<std::unique_ptr<Listener>> listeners_;
+  LogLimit refusals_;
+  std::map<Address, std::unique_ptr<Listener>> listeners_;
   SlotTable<std::unique_ptr<ClientConnection>> connections_;
   SlotTable<Asked> asked_;
-  std::vector<std::uint64_t> gone_;  ///< to be destroyed when none of their calls is under way
+  std::vector<std::uint64_t> gone_;      ///< to be destroyed when none of their calls is under way
+  std::deque<std::uint64_t> anonymous_;  ///< oldest first; some may be gone or have logged in since the last tick
   RequestMetrics requests_;
+  std::size_t plain_count_ = 0;
+  std::uint64_t tls_failures_ = 0;
+  std::uint64_t evicted_count_ = 0;
   std::uint64_t cut_off_count_ = 0;
   std::uint64_t dismissed_count_ = 0;
   std::optional<Instant> turned_away_at_;  ///< the last one

@@ -35,16 +35,22 @@ Stream::Stream(Loop& loop, StreamQueue& queue, StreamOwner& owner)
   tcp_->data = this;
 }
 
-Stream::~Stream() { queue_.remove(this); }
+Stream::~Stream() {
+  queue_.remove(this);
+  if (tls_ && tls_->waits_for_turn()) queue_.handshakes().remove(this);
+  if (destroyed_ != nullptr) *destroyed_ = true;
+}
 
 Result<> Stream::accept(uv_stream_t* listener) {
   if (const int error = uv_accept(listener, tcp_.as_stream()); error != 0)
     return fail(ErrorCode::connection_lost, describe(error));
+  before_first_byte_ = true;
   configure();
   return start_reading();
 }
 
-Result<> Stream::connect(const Address& to) {
+Result<> Stream::connect(const Address& to, std::optional<security::TlsContext> tls) {
+  if (tls) tls_ = std::make_unique<StreamTls>(*std::move(tls), StreamTls::Role::connecting);
   auto request = std::make_unique<uv_connect_t>();
   const int error = uv_tcp_connect(request.get(), tcp_.get(), SockAddr(to).get(), [](uv_connect_t* done, int status) {
     std::unique_ptr<uv_connect_t> owned(done);
@@ -53,6 +59,7 @@ Result<> Stream::connect(const Address& to) {
     if (status != 0) return self->broke(describe(status));
     self->configure();
     if (auto reading = self->start_reading(); !reading) return self->broke(reading.error().message);
+    if (self->tls_) return self->await_handshake({});
     self->owner_.on_connected();
   });
   if (error != 0) return fail(ErrorCode::connection_lost, describe(error));
@@ -89,9 +96,61 @@ void Stream::on_readable() {
 }
 
 void Stream::on_read(const char* bytes, std::ptrdiff_t result) {
-  if (result > 0) return owner_.on_bytes(BytesView(bytes, static_cast<std::size_t>(result)));
   if (result == 0) return on_end();
-  if (result != UV_EAGAIN) broke(describe(static_cast<int>(result)));
+  if (result == UV_EAGAIN) return;
+  if (result < 0) return broke(describe(static_cast<int>(result)));
+  const BytesView received(bytes, static_cast<std::size_t>(result));
+  if (before_first_byte_) begin_tls(received);
+  if (!tls_) return owner_.on_bytes(received);
+  tls() != nullptr ? decrypt(received) : await_handshake(received);
+}
+
+void Stream::begin_tls(BytesView first_bytes) {
+  before_first_byte_ = false;
+  if (closing_ || !security::starts_tls(first_bytes.front())) return;
+  if (auto context = owner_.tls_context())
+    tls_ = std::make_unique<StreamTls>(*std::move(context), StreamTls::Role::accepting);
+}
+
+/// Reads nothing more until the pacer calls continue_handshake().
+void Stream::await_handshake(BytesView bytes) {
+  const bool begun = tls_->begun();
+  if (!tls_->hold(bytes)) return fail_tls();
+  uv_read_stop(tcp_.as_stream());
+  queue_.handshakes().add(this, owner_.is_peer(), begun);
+}
+
+void Stream::continue_handshake() {
+  const Bytes held = tls_->take_held();
+  if (!open_) return;
+  if (auto reading = paused_ ? Result<>() : start_reading(); !reading) return broke(reading.error().message);
+  touch();
+  decrypt(held);
+}
+
+void Stream::decrypt(BytesView bytes) {
+  const bool was_established = tls() != nullptr;
+  Bytes& plaintext = queue_.plaintext();
+  plaintext.clear();
+  tls_->receive(bytes, plaintext);
+  if (!tls_->ciphertext().empty()) touch();
+
+  bool destroyed = false;
+  destroyed_ = &destroyed;
+  if (!was_established && tls() != nullptr) tls_->is_accepting() ? owner_.on_secured() : owner_.on_connected();
+  if (!destroyed && open_ && !plaintext.empty()) owner_.on_bytes(plaintext);
+  if (destroyed) return;
+  destroyed_ = nullptr;
+  if (tls_error() != nullptr) return fail_tls();
+  if (open_ && tls() != nullptr && tls()->ended()) on_end();
+}
+
+/// Sends the alert if the kernel takes it at once, so that the other side can name the cause too.
+void Stream::fail_tls() {
+  Bytes& alert = tls_->ciphertext();
+  const uv_buf_t buffer = uv_buf_init(alert.data(), static_cast<unsigned>(alert.size()));
+  if (!alert.empty()) uv_try_write(tcp_.as_stream(), &buffer, 1);
+  broke(tls_error()->message);
 }
 
 void Stream::on_end() {
@@ -109,6 +168,7 @@ void Stream::pause() {
 void Stream::resume() {
   if (!paused_ || !open_ || ended_) return;
   paused_ = false;
+  if (tls_ && tls_->waits_for_turn()) return;
   if (auto reading = start_reading(); !reading) broke(reading.error().message);
 }
 
@@ -125,7 +185,8 @@ bool Stream::wants(SocketCall::Kind kind) {
 }
 
 SocketCall Stream::call(SocketCall::Kind kind, std::span<char> room) {
-  const std::span<char> bytes = kind == SocketCall::Kind::write ? std::span(output_) : room;
+  if (tls_ && tls() == nullptr) room = room.first(std::min(room.size(), StreamTls::handshake_piece_bytes));
+  const std::span<char> bytes = kind == SocketCall::Kind::write ? std::span(wire()) : room;
   return {.kind = kind, .socket = socket_, .data = bytes.data(), .size = bytes.size()};
 }
 
@@ -146,7 +207,8 @@ bool Stream::has_output() {
   dirty_ = false;
   if (!open_ || waiting_bytes() > 0) return false;  // on_waited() comes back to it
   owner_.before_write(output_);
-  if (!output_.empty()) return true;
+  if (tls_ && tls_->encrypt(output_, closing_) && output_.capacity() > owner_.kept_output_bytes()) release(output_);
+  if (!wire().empty()) return true;
   if (closing_) say_goodbye();
   return false;
 }
@@ -154,12 +216,16 @@ bool Stream::has_output() {
 void Stream::on_written(std::ptrdiff_t result) {
   if (result < 0 && result != UV_EAGAIN) return broke(describe(static_cast<int>(result)));
   const auto taken = static_cast<std::size_t>(std::max<std::ptrdiff_t>(result, 0));
-  if (taken < output_.size()) return wait_for_socket(taken);
-  output_.clear();
-  if (output_.capacity() > owner_.kept_output_bytes()) release(output_);
-  owner_.on_taken(taken);
-  if (closing_ && !dirty_) say_goodbye();  // the owner may just have made its last output
+  Bytes& written = wire();
+  if (taken < written.size()) return wait_for_socket(taken);
+  written.clear();
+  if (written.capacity() > owner_.kept_output_bytes()) release(written);
+  owner_.on_taken(plaintext_taken(taken));
+  if (!closing_ || dirty_) return;  // the owner may just have made its last output
+  tls_ ? touch() : say_goodbye();   // TLS may have yet to write its close_notify
 }
+
+std::size_t Stream::plaintext_taken(std::size_t bytes) { return tls_ ? tls_->take_sent(waiting_bytes()) : bytes; }
 
 void Stream::say_goodbye() {
   if (said_goodbye_) return;
@@ -176,8 +242,8 @@ void Stream::say_goodbye() {
 
 void Stream::wait_for_socket(std::size_t taken) {
   auto waiting = std::make_unique<Waiting>();
-  output_.erase(0, taken);
-  waiting->bytes.swap(output_);
+  wire().erase(0, taken);
+  waiting->bytes.swap(wire());
   waiting->request.data = waiting.get();
   const uv_buf_t buffer = uv_buf_init(waiting->bytes.data(), static_cast<unsigned>(waiting->bytes.size()));
   const int error = uv_write(&waiting->request, tcp_.as_stream(), &buffer, 1, [](uv_write_t* request, int status) {
@@ -189,12 +255,13 @@ void Stream::wait_for_socket(std::size_t taken) {
   (void)waiting.release();  // the callback owns it
   last_waiting_bytes_ = waiting_bytes();
   last_progress_ = loop_.now();
-  if (taken > 0) owner_.on_taken(taken);
+  if (taken > 0) owner_.on_taken(plaintext_taken(taken));
 }
 
 std::size_t Stream::unacknowledged() const {
   int in_kernel = 0;
   if (ioctl(socket_, SIOCOUTQ, &in_kernel) != 0) in_kernel = 0;
+  if (tls_) return output_.size() + tls_->unacknowledged(waiting_bytes() + static_cast<std::size_t>(in_kernel));
   return unsent() + static_cast<std::size_t>(in_kernel);
 }
 
@@ -213,7 +280,7 @@ Duration Stream::stalled(Instant now) {
 void Stream::on_waited(int status, std::size_t bytes) {
   if (status != 0) return broke(describe(status));
   loop_.look_at_clock();  // the owner may go on with bytes that it had held back
-  owner_.on_taken(bytes);
+  owner_.on_taken(plaintext_taken(bytes));
   touch();
 }
 

@@ -2,6 +2,8 @@
 
 #include <uv.h>
 
+#include <memory>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -13,6 +15,7 @@
 #include "runtime/handle.hpp"
 #include "runtime/loop.hpp"
 #include "runtime/net/stream_queue.hpp"
+#include "runtime/net/stream_tls.hpp"
 
 namespace starling::runtime {
 
@@ -22,7 +25,15 @@ class Stream;
 class StreamOwner {
  public:
   virtual ~StreamOwner() = default;
+  /// Reports that a dial has succeeded, including its TLS handshake if it has one.
   virtual void on_connected() {}
+  /// Returns the context for an accepted connection whose first byte begins TLS. Without one, the bytes reach
+  /// on_bytes() as those of any plain connection. An owner that demands TLS refuses bytes while Stream::tls() is null.
+  virtual std::optional<security::TlsContext> tls_context() { return {}; }
+  /// Reports that the TLS handshake of an accepted connection is complete. It precedes the first on_bytes().
+  virtual void on_secured() {}
+  /// Returns whether this is the peer port, whose handshakes do not wait for those of clients.
+  virtual bool is_peer() const { return false; }
   /// Valid during the call only: the buffer is shared by every stream of the loop. Loop::lately() is when they came.
   virtual void on_bytes(BytesView bytes) = 0;
   /// The stream is about to write: the last moment to put something into its output.
@@ -42,13 +53,23 @@ class StreamOwner {
 /// One TCP connection. Bytes to send are gathered by appending to `output()` and marking it with
 /// `touch()`; they go to the kernel at the end of the turn, without waiting for the socket to be
 /// reported writable. Only what the kernel does not take waits in libuv.
+///
+/// With TLS, owners see only plaintext, and all sizes count plaintext. Output waits for the end of the handshake.
 class Stream {
  public:
   Stream(Loop& loop, StreamQueue& queue, StreamOwner& owner);
   ~Stream();
 
   Result<> accept(uv_stream_t* listener);
-  Result<> connect(const Address& to);
+  Result<> connect(const Address& to, std::optional<security::TlsContext> tls = {});
+  /// Returns the established TLS session, with the proven node id and key; null if plain or during the handshake.
+  const security::TlsSession* tls() const { return tls_ ? tls_->established() : nullptr; }
+  /// Returns whether the connection has begun TLS, whatever became of it.
+  bool uses_tls() const { return tls_ != nullptr; }
+  /// Returns whether the connection holds the memory of a TLS session.
+  bool holds_tls_session() const { return tls_ && tls_->begun(); }
+  /// Returns the TLS failure that on_broken() has reported; null for any other cause.
+  const Error* tls_error() const { return tls_ ? tls_->error() : nullptr; }
   /// Stop and go on taking bytes: a peer that floods waits in its own kernel.
   void pause();
   void resume();
@@ -58,7 +79,7 @@ class Stream {
   /// Not at the end of the turn: for a stream that will be gone by then.
   void write_now() { queue_.write(this); }
   /// Bytes that the other side has not taken.
-  std::size_t unsent() const { return output_.size() + waiting_bytes(); }
+  std::size_t unsent() const { return output_.size() + (tls_ ? tls_->unsent(waiting_bytes()) : waiting_bytes()); }
   /// Those, and what the kernel has sent without hearing that it arrived.
   std::size_t unacknowledged() const;
   links::Packets packets() const;
@@ -74,6 +95,7 @@ class Stream {
 
  private:
   friend class StreamQueue;
+  friend class HandshakePacer;
   struct Waiting;
 
   /// Whether the queue is to make a call of this kind; then which, with room for what is read; and what became of it.
@@ -87,6 +109,14 @@ class Stream {
   void on_readable();
   bool has_output();
   void on_read(const char* bytes, std::ptrdiff_t result);
+  void begin_tls(BytesView first_bytes);
+  void await_handshake(BytesView bytes);
+  void continue_handshake();
+  void decrypt(BytesView bytes);
+  void fail_tls();
+  /// Returns the buffer that is written to the socket.
+  Bytes& wire() { return tls_ ? tls_->ciphertext() : output_; }
+  std::size_t plaintext_taken(std::size_t bytes);
   void on_written(std::ptrdiff_t result);
   void wait_for_socket(std::size_t taken);
   void on_waited(int status, std::size_t bytes);
@@ -100,12 +130,15 @@ class Stream {
   StreamOwner& owner_;
   Handle<uv_tcp_t> tcp_;
   Bytes output_;
+  std::unique_ptr<StreamTls> tls_;
+  bool* destroyed_ = nullptr;  ///< set by the destructor, for a caller that makes several calls of the owner
   std::size_t last_waiting_bytes_ = 0;
   Instant last_progress_;
   int socket_ = -1;
   bool readable_ = false;  ///< the queue knows that it is to be read
   bool dirty_ = false;     ///< the queue knows that it is to be written
   bool open_ = false;
+  bool before_first_byte_ = false;  ///< of an accepted connection
   bool paused_ = false;
   bool closing_ = false;
   bool said_goodbye_ = false;

@@ -19,6 +19,7 @@ StreamQueue::StreamQueue(Loop& loop, SocketCalls::Way way, Duration gathering_ma
       calls_(way),
       buffer_(std::make_unique_for_overwrite<char[]>(buffer_size)),
       after_poll_([&loop](uv_check_t* check) { return uv_check_init(loop.get(), check); }),
+      handshakes_(loop),
       no_waiting_([&loop](uv_idle_t* idle) { return uv_idle_init(loop.get(), idle); }) {
   after_poll_->data = this;
   uv_check_start(after_poll_.get(), [](uv_check_t* check) { static_cast<StreamQueue*>(check->data)->on_polled(); });

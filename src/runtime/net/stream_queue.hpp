@@ -8,6 +8,7 @@
 
 #include "runtime/handle.hpp"
 #include "runtime/loop.hpp"
+#include "runtime/net/handshake_pacer.hpp"
 #include "runtime/net/socket_calls.hpp"
 
 namespace starling::runtime {
@@ -32,6 +33,9 @@ class StreamQueue {
   /// Writes immediately.
   void write(Stream* stream);
   bool has_to_write() const { return !writable_.empty(); }
+  HandshakePacer& handshakes() { return handshakes_; }
+  /// Returns the buffer into which every stream decrypts.
+  Bytes& plaintext() { return plaintext_; }
 
   /// Bytes read per stream and iteration.
   static constexpr std::size_t piece_max = 256 * 1024;
@@ -49,6 +53,8 @@ class StreamQueue {
   /// Shared, so idle streams hold no buffer. Untouched pages take no memory.
   std::unique_ptr<char[]> buffer_;
   Handle<uv_check_t> after_poll_;
+  HandshakePacer handshakes_;
+  Bytes plaintext_;
 
   std::vector<Stream*> gathering_;     ///< streams with deferred output
   std::optional<Instant> busy_since_;  ///< start of the first iteration with deferred output

@@ -20,7 +20,7 @@ namespace {
 /// A client port and a node that answers every get with "v".
 struct Port final : EventSink {
   explicit Port(ClientLimits limits = {})
-      : log(port::Severity::error, LogFormat::text, ""), clients(loop, writes, *this, log, 1, limits) {
+      : log(port::Severity::error, LogFormat::text, ""), clients(loop, writes, *this, log, credentials, 1, limits) {
     REQUIRE(clients.listen(address, "clients", [this] { return std::make_unique<gateway::Session>(shared); }));
     REQUIRE(clients.listen(http, "HTTP", [this] { return std::make_unique<gateway::http::Session>(shared); }));
   }
@@ -45,6 +45,7 @@ struct Port final : EventSink {
   StreamQueue writes{loop};
   Log log;
   gateway::Gateway shared;
+  Credentials credentials;
   Clients clients;
   std::vector<port::ClientToken> asked;
   bool answering = true;

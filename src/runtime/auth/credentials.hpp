@@ -1,0 +1,69 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "gateway/access.hpp"
+#include "runtime/auth/watched_file.hpp"
+#include "runtime/config/settings.hpp"
+#include "security/tls.hpp"
+
+namespace starling::runtime {
+
+using gateway::SecurityMode;
+
+/// Returns the mode that the settings ask for.
+SecurityMode mode_of(const Settings& settings);
+
+/// A node's security mode, keys and TLS contexts, kept current with the settings and the files that they name.
+class Credentials {
+ public:
+  /// Returns the credentials of an open node.
+  Credentials() = default;
+  /// Reads the files that `settings` name. `hosts`: the names and addresses at which clients reach the node.
+  static Result<Credentials> load(const Settings& settings, NodeId self, std::vector<std::string> hosts);
+
+  SecurityMode mode() const { return mode_; }
+  /// Returns the cluster keys in force; none if the node is open.
+  const security::ClusterKeys& keys() const { return keys_; }
+  /// Both are unset if the node is open.
+  const std::optional<security::TlsContext>& for_peers() const { return for_peers_; }
+  const std::optional<security::TlsContext>& for_clients() const { return for_clients_; }
+
+  /// Calls `changed` after each change of the mode or the keys, from a timer or signal of the loop. Subscribers must
+  /// outlive the last update() and refresh().
+  void subscribe(std::function<void()> changed) { subscribers_.push_back(std::move(changed)); }
+  /// Applies changed settings. Fails, and changes nothing, if a newly named file is unusable or `commit` fails.
+  Result<> update(const Settings& settings, const std::function<Result<>()>& commit = {});
+  /// Reads the files again. An unusable one leaves the last good one in force. Returns a message per change applied.
+  std::vector<std::string> refresh();
+
+  /// Returns the unusable files, and an operator's certificate that expires within 30 days.
+  std::vector<port::Problem> problems(std::chrono::sys_seconds now) const;
+  /// Returns the secret files that every user can read.
+  std::vector<port::Problem> warnings() const;
+  const std::optional<security::OperatorCertificate>& certificate() const { return certificate_; }
+  /// Returns the number of the key and the certificate whose files are unusable.
+  int unusable_files() const { return int{key_error_.has_value()} + int{certificate_error_.has_value()}; }
+
+ private:
+  Result<> load_keys();
+  Result<> load_certificate();
+  Result<> name_files(const Settings& settings);
+  void notify() const;
+
+  NodeId self_;
+  std::vector<std::string> hosts_;
+  SecurityMode mode_ = SecurityMode::open;
+  WatchedFile key_file_, certificate_file_, private_key_file_;
+  std::optional<Error> key_error_, certificate_error_;
+  security::ClusterKeys keys_;
+  std::optional<security::OperatorCertificate> certificate_;
+  std::optional<security::TlsContext> for_peers_, for_clients_;
+  std::vector<std::function<void()>> subscribers_;
+};
+
+}  // namespace starling::runtime
