@@ -106,3 +106,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} runs out of descriptors"
           description: "Close connections that are not used, or raise LimitNOFILE= in its systemd unit."
+
+      - alert: StarlingCertificateExpires
+        expr: starling_certificate_remaining_seconds < 30 * 24 * 3600
+        for: 1m
+        annotations:
+          summary: "the certificate of {{ $labels.instance }} expires within 30 days"
+          description: "Replace the file in security.certificate with a renewed one. The node needs no restart."
+
+      - alert: StarlingCredentialsUnusable
+        expr: starling_unusable_credentials > 0
+        for: 5m
+        annotations:
+          summary: "a key or certificate file of {{ $labels.instance }} is broken or missing"
+          description: "Repair it before the node restarts. 'kvcli status' there names the file."
+
+      - alert: StarlingLoginsFail
+        expr: rate(starling_failed_logins_total[5m]) > 1
+        for: 10m
+        annotations:
+          summary: "{{ $labels.instance }} refuses more than one login per second"
+          description: "Its audit log names the addresses. A client may still have a replaced token."
