@@ -79,7 +79,9 @@ void pack_user(wire::Packer& packer, const ring::User& user) {
 
 port::PolicyRequest read_policy_change(Arguments& arguments, ring::PolicyChange::Kind kind) {
   using Kind = ring::PolicyChange::Kind;
-  ring::PolicyChange change{.kind = kind, .keep_old = arguments.flag("keep_old")};
+  ring::PolicyChange change;
+  change.kind = kind;
+  change.keep_old = arguments.flag("keep_old");
   if (kind != Kind::finish_upgrade) change.user.name = arguments.bytes(arguments.positional(0), "a user's name");
   if (kind == Kind::add || kind == Kind::rotate)
     change.user.token = read_token_hash(arguments, arguments.positional(1), "token_hash");
