@@ -46,9 +46,8 @@ test('system cli', python,
   priority: 1,
   timeout: patience)
 
-foreach name : ['backup', 'completion', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page', 'security',
-                 'terminal',
-                 'users']
+foreach name : ['backup', 'completion', 'credentials', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page',
+                 'peer_security', 'security', 'terminal', 'users']
   browser = name == 'page'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
