@@ -17,6 +17,7 @@ struct Sibling {
   std::uint64_t hlc{};      ///< hybrid logical clock of the write, ms << 16 | logical; for humans and last-write-wins
   std::uint64_t request{};  ///< the client's request id, 0 for none: a retry finds its own write by it
   Bytes value;              ///< empty for a tombstone
+  std::uint64_t expires{};  ///< the deadline in ms since 1970; 0: never
 
   friend bool operator==(const Sibling&, const Sibling&) = default;
 };

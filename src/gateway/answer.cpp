@@ -156,6 +156,8 @@ class ResultPacker {
   void operator()(const port::ChangeReply& reply) { pack_change(packer_, reply); }
   void operator()(const port::PolicyReply& reply) { pack_policy_reply(packer_, reply); }
   void operator()(const port::UsersReply& reply) { pack_users(packer_, reply); }
+  void operator()(const port::AtomicReply&) { ensure(false, "no method has this result"); }
+  void operator()(const port::BucketsReply&) { ensure(false, "no method has this result"); }
 
   void operator()(const Done&) { call_.method->name == "ping" ? packer_.pack("pong") : packer_.pack_nil(); }
   void operator()(const Data& data) { pack_bin(packer_, data.bytes); }

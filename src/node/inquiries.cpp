@@ -55,8 +55,16 @@ void InquiryDispatch::operator()(port::PutRequest&& request) {
     rooms.cluster->coordinator.on_client(client, std::move(request), wall, rooms.cluster->serving(now), out);
 }
 
+void InquiryDispatch::operator()(port::TouchRequest&&) {
+  out.answer(client, port::Failure{.error = {ErrorCode::unsupported, "this node has no expiry"}, .acked = {}});
+}
+
 void InquiryDispatch::operator()(port::ScanRequest&& request) {
   if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
+}
+
+void InquiryDispatch::operator()(port::AtomicRequest&&) {
+  out.answer(client, port::Failure{.error = {ErrorCode::unsupported, "this node has no atomic keys"}, .acked = {}});
 }
 
 void InquiryDispatch::operator()(port::BackupScanRequest&& request) {
@@ -151,6 +159,10 @@ void InquiryDispatch::operator()(port::PolicyRequest&& request) {
 
 void InquiryDispatch::operator()(port::UsersRequest&&) {
   if (!in_no_cluster()) out.answer(client, port::UsersReply{rooms.cluster->ring().policy().users});
+}
+
+void InquiryDispatch::operator()(port::BucketsRequest&&) {
+  if (!in_no_cluster()) out.answer(client, port::BucketsReply{rooms.cluster->ring().policy().buckets});
 }
 
 void InquiryDispatch::operator()(port::InfoRequest&&) {

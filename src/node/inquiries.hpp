@@ -14,6 +14,8 @@ struct InquiryDispatch {
 
   void operator()(port::GetRequest&& request);
   void operator()(port::PutRequest&& request);
+  void operator()(port::TouchRequest&& request);
+  void operator()(port::AtomicRequest&& request);
   void operator()(port::ScanRequest&& request);
   void operator()(port::BackupScanRequest&& request);
   void operator()(port::BackupGetRequest&& request);
@@ -30,6 +32,7 @@ struct InquiryDispatch {
   void operator()(port::ChangeRequest&& request);
   void operator()(port::PolicyRequest&& request);
   void operator()(port::UsersRequest&& request);
+  void operator()(port::BucketsRequest&& request);
 
  private:
   bool refused() const;

@@ -13,6 +13,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "causal/dot.hpp"
+#include "port/atomic.hpp"
 #include "port/backup.hpp"
 #include "port/metric.hpp"
 #include "port/policy.hpp"
@@ -31,7 +32,8 @@ struct GetRequest {
   ring::Key key;
   QuorumLevel r;
   std::optional<Duration> timeout;
-  bool trace{};  ///< the reply is to say what was done for it
+  bool trace{};   ///< the reply is to say what was done for it
+  bool hidden{};  ///< also returns values that have expired or lost to a later overwrite, as long as they are stored
 };
 /// A put, or with `tombstone` a delete. A delete without a context reads one first.
 struct PutRequest {
@@ -44,6 +46,16 @@ struct PutRequest {
   std::uint64_t request_id{};  ///< 0: none. A repeated one finds its own earlier write
   bool sloppy{};               ///< other nodes may stand in for replicas that cannot be reached
   bool trace{};
+  std::optional<std::uint64_t> ttl_ms{};  ///< 0: never expires. Unset: the bucket's default
+  std::optional<bool> replace{};  ///< overwrites all values, and the last write wins. Unset: the bucket's default
+};
+/// Gives the values of a key a new deadline. Answered by a PutReply, with no siblings if the key is absent.
+struct TouchRequest {
+  ring::Key key;
+  std::uint64_t ttl_ms{};  ///< 0: never expires
+  QuorumLevel w{};
+  std::optional<Duration> timeout{};
+  std::uint64_t request_id{};
 };
 /// A page over all partitions, in token order.
 struct ScanRequest {
@@ -53,6 +65,7 @@ struct ScanRequest {
   std::uint32_t limit{};
   QuorumLevel r;
   std::optional<Duration> timeout;
+  bool atomic{};  ///< lists atomic keys instead of plain ones; a listing is not linearizable
 };
 struct MembersRequest {};
 struct RingRequest {};
@@ -64,10 +77,10 @@ struct InitRequest {
   std::vector<Address> peers;
 };
 
-using ClientRequest =
-    std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest, InfoRequest,
-                 StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest, BackupScanRequest,
-                 BackupGetRequest, RestoreRequest, RewindRequest, PolicyRequest, UsersRequest>;
+using ClientRequest = std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest,
+                                   InfoRequest, StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest,
+                                   ChangeRequest, BackupScanRequest, BackupGetRequest, RestoreRequest, RewindRequest,
+                                   PolicyRequest, UsersRequest, TouchRequest, AtomicRequest, BucketsRequest>;
 
 /// One thing that was done for a request, for those who wonder why it is slow.
 struct TraceStep {
@@ -85,6 +98,7 @@ struct GetReply {
   Bytes context;                  ///< never empty
   std::vector<Origin> origins{};  ///< of these values, if a trace was asked for
   std::vector<TraceStep> trace{};
+  std::vector<std::uint64_t> ttls_ms{};  ///< the time left of each value, 0 for never; empty if none expires
 };
 struct PutReply {
   std::uint32_t siblings{};
@@ -97,6 +111,8 @@ struct ScanReply {
     Bytes key;
     std::vector<Bytes> values;
     Bytes context;
+    std::vector<std::uint64_t> ttls_ms{};  ///< as in GetReply
+    std::uint64_t version{};               ///< of an atomic key, which has one value and no context
   };
   std::vector<Item> items;
   Bytes cursor;  ///< empty: that was the last page
@@ -168,8 +184,8 @@ struct Failure {
   std::vector<TraceStep> trace{};
 };
 
-using ClientReply =
-    std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply, StatsReply, InitReply,
-                 RepairStatusReply, RepairNowReply, ChangeReply, BackupReply, PolicyReply, UsersReply, Failure>;
+using ClientReply = std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply,
+                                 StatsReply, InitReply, RepairStatusReply, RepairNowReply, ChangeReply, BackupReply,
+                                 PolicyReply, UsersReply, AtomicReply, BucketsReply, Failure>;
 
 }  // namespace starling::port

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 
+#include "base/cluster_time.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "ring/ring.hpp"
@@ -40,6 +41,7 @@ struct View {
   const std::map<NodeId, std::uint64_t>* owed{};  ///< how many writes this node keeps for others that missed them
   PeerRead peer_read{};
   const std::map<NodeId, Duration>* slow_disks{};  ///< commit latencies of the nodes with a slow disk
+  ClusterTime time{};
 
   /// What it does in large pieces keeps nobody waiting.
   bool quiet() const { return now >= served_at + 1s; }

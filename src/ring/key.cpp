@@ -27,10 +27,17 @@ Key placed(Bytes bytes) {
   return {.bytes = std::move(bytes), .token = token};
 }
 
+/// Returns bucket, 0, key, without the prefix of an atomic key.
+BytesView client_names(BytesView bytes, KeyKind kind) {
+  return bytes.substr(kind == KeyKind::atomic ? reserved_bucket.size() + 1 + atomic_prefix.size() : 0);
+}
+
 }  // namespace
 
 Result<Key> Key::make(BytesView bucket, BytesView key) {
   if (auto checked = check(bucket, key); !checked) return std::unexpected(std::move(checked.error()));
+  if (bucket == reserved_bucket && key.starts_with(atomic_prefix))
+    return fail(ErrorCode::invalid, "the cluster keeps that bucket for itself: choose another name");
   Bytes bytes;
   bytes.reserve(bucket.size() + 1 + key.size());
   bytes.append(bucket).push_back(separator);
@@ -38,17 +45,28 @@ Result<Key> Key::make(BytesView bucket, BytesView key) {
   return placed(std::move(bytes));
 }
 
+Result<Key> Key::make_atomic(BytesView bucket, BytesView key) {
+  if (auto checked = check(bucket, key); !checked) return std::unexpected(std::move(checked.error()));
+  return placed(fmt::format("{1}{0}{2}{3}{0}{4}", separator, reserved_bucket, atomic_prefix, bucket, key));
+}
+
 Result<Key> Key::from_bytes(Bytes bytes) {
-  const std::size_t end = bytes.find(separator);
+  const BytesView view = client_names(bytes, classify(bytes));
+  const std::size_t end = view.find(separator);
   if (end == Bytes::npos) return fail(ErrorCode::malformed, "a key without a bucket");
-  const BytesView view = bytes;
   if (auto checked = check(view.substr(0, end), view.substr(end + 1)); !checked)
     return fail(ErrorCode::malformed, std::move(checked.error().message));
   return placed(std::move(bytes));
 }
 
-BytesView Key::bucket() const { return BytesView(bytes).substr(0, bytes.find(separator)); }
+BytesView Key::bucket() const {
+  const BytesView names = client_names(bytes, kind);
+  return names.substr(0, names.find(separator));
+}
 
-BytesView Key::key() const { return BytesView(bytes).substr(bytes.find(separator) + 1); }
+BytesView Key::key() const {
+  const BytesView names = client_names(bytes, kind);
+  return names.substr(names.find(separator) + 1);
+}
 
 }  // namespace starling::ring

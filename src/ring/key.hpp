@@ -21,9 +21,12 @@ struct Key {
 
   /// `invalid` with the bound in words for an empty or oversized key or bucket, or a 0 in the bucket.
   static Result<Key> make(BytesView bucket, BytesView key);
+  /// Returns the key of that name in the bucket's atomic key space. Fails like make().
+  static Result<Key> make_atomic(BytesView bucket, BytesView key);
   /// From the joined form, as stored or received: `malformed` where make() would have refused.
   static Result<Key> from_bytes(Bytes bytes);
 
+  /// Both return the names that the client gave, also for an atomic key.
   BytesView bucket() const;
   BytesView key() const;
 

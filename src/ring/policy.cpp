@@ -71,7 +71,8 @@ Result<> change_users(std::vector<User>& users, const PolicyChange& change) {
     return {};
   }
   switch (change.kind) {
-    case ChangeKind::finish_upgrade: break;
+    case ChangeKind::finish_upgrade:
+    case ChangeKind::set_bucket: break;
     case ChangeKind::add:
       if (*user == named) break;
       return fail(ErrorCode::invalid, fmt::format("user '{}' exists already; change it with 'kvcli user grant' or "

@@ -2,6 +2,8 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -11,6 +13,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/hash.hpp"
+#include "ring/bucket_defaults.hpp"
 
 namespace starling::ring {
 
@@ -57,6 +60,7 @@ struct Policy {
   std::optional<Secret> secret{};
   std::vector<User> users{};  ///< sorted by name
   SecretStage secret_stage{};
+  std::map<Bytes, BucketDefaults, std::less<>> buckets{};  ///< only those with some default set
 
   /// Returns null if there is no such user.
   const User* find(std::string_view name) const;
@@ -65,11 +69,12 @@ struct Policy {
 
 /// One change of a policy. Repeating a change that has taken effect succeeds and changes nothing.
 struct PolicyChange {
-  enum class Kind : std::uint8_t { finish_upgrade, add, grant, revoke, rotate, remove };
+  enum class Kind : std::uint8_t { finish_upgrade, add, grant, revoke, rotate, remove, set_bucket };
   Kind kind{};
   /// add: all fields. grant, revoke: `name` and `grants`. rotate: `name` and `token`. remove: `name`.
   User user{};
-  bool keep_old{};  ///< rotate: the present token becomes `previous_token`
+  bool keep_old{};        ///< rotate: the present token becomes `previous_token`
+  BucketChange bucket{};  ///< set_bucket
 };
 
 /// Returns the changed policy. Fails with `not_found` for an unknown user, and with `invalid` for a bad name, a name or

@@ -7,13 +7,15 @@
 
 namespace starling::ring {
 
-/// Holds the chunks of large values and the records of their uploads. Clients cannot name it, and scans over all
-/// buckets skip it.
+/// Holds atomic keys, the chunks of large values and the records of their uploads. Clients cannot name it, and scans
+/// over all buckets skip it.
 inline constexpr BytesView reserved_bucket{
     "\xff"
     "starling"};
 inline constexpr BytesView chunk_prefix = "c";
 inline constexpr BytesView entry_prefix = "u";
+/// Precedes the bucket, a zero byte and the name of an atomic key.
+inline constexpr BytesView atomic_prefix = "a";
 
 /// The size of every chunk of a value but the last.
 inline constexpr std::size_t chunk_bytes = 256 * 1024;
@@ -22,6 +24,7 @@ enum class KeyKind : std::uint8_t {
   client,
   chunk,
   upload_entry,
+  atomic,
   internal,  ///< any other key of the reserved bucket
 };
 
@@ -31,6 +34,7 @@ constexpr KeyKind classify(BytesView key) {
   if (key.size() <= end || key[end] != '\0' || !key.starts_with(reserved_bucket)) return KeyKind::client;
   key.remove_prefix(end + 1);
   if (key.starts_with(chunk_prefix)) return KeyKind::chunk;
+  if (key.starts_with(atomic_prefix)) return KeyKind::atomic;
   return key.starts_with(entry_prefix) ? KeyKind::upload_entry : KeyKind::internal;
 }
 

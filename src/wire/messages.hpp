@@ -11,8 +11,8 @@
 #include "base/error.hpp"
 #include "base/hash.hpp"
 #include "base/ids.hpp"
+#include "base/quorum_level.hpp"
 #include "base/time.hpp"
-#include "wire/quorum_level.hpp"
 #include "wire/repair_messages.hpp"
 #include "wire/request.hpp"
 #include "wire/topology_messages.hpp"
@@ -24,6 +24,8 @@
 /// sent: work that is older is dropped before it costs anything. wire/fields.hpp lists the fields
 /// once more, in the order in which they travel.
 namespace starling::wire {
+
+using starling::QuorumLevel;
 
 // --- Replica requests -------------------------------------------------------------------------
 

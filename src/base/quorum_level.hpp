@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-namespace starling::wire {
+namespace starling {
 
 /// R or W as a client wrote it. It is resolved against the preference list of the moment: while a
 /// partition moves it has two of them.
@@ -13,4 +13,4 @@ struct QuorumLevel {
   friend bool operator==(const QuorumLevel&, const QuorumLevel&) = default;
 };
 
-}  // namespace starling::wire
+}  // namespace starling

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.hpp"
+#include "base/quorum_level.hpp"
+
+namespace starling::ring {
+
+/// The longest time to live: 100 years.
+inline constexpr std::uint64_t ttl_ms_max = std::uint64_t{36'525} * 24 * 60 * 60 * 1000;
+
+/// The options of requests to a bucket that name none.
+struct BucketDefaults {
+  bool replace{};          ///< the last write wins; otherwise concurrent writes become siblings
+  std::uint64_t ttl_ms{};  ///< 0: values never expire
+  QuorumLevel r{};
+  QuorumLevel w{};
+  friend bool operator==(const BucketDefaults&, const BucketDefaults&) = default;
+};
+
+/// Sets some defaults of a bucket, and leaves the others.
+struct BucketChange {
+  Bytes bucket{};
+  std::optional<bool> replace{};
+  std::optional<std::uint64_t> ttl_ms{};
+  std::optional<QuorumLevel> r{};
+  std::optional<QuorumLevel> w{};
+};
+
+}  // namespace starling::ring

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.hpp"
+
+/// Operations on atomic keys, as clients request them and nodes forward them.
+namespace starling::wire {
+
+inline constexpr std::size_t atomic_value_bytes_max = std::size_t{1024} * 1024;
+
+struct AtomicOperation {
+  enum class Kind : std::uint8_t { get = 0, put = 1, remove = 2, add = 3 };  // as they travel
+
+  Kind kind{};
+  Bytes value{};  ///< put
+  /// add. A counter is stored as the decimal text of a signed 64-bit integer, and an absent one counts as 0. Any other
+  /// value, or an overflow, leaves the operation unapplied.
+  std::int64_t addend{};
+  /// put, remove: applies only to this version. An absent key has version 0.
+  std::optional<std::uint64_t> if_version{};
+  /// put, and an add that creates the key. 0: never expires. Unset: the bucket's default.
+  std::optional<std::uint64_t> ttl_ms{};
+  bool keep_ttl{};              ///< put: an existing key keeps its deadline
+  std::uint64_t version_min{};  ///< put: the new version is at least this, so that a restore keeps fencing tokens valid
+  std::uint64_t request_id{};   ///< 0: none
+
+  friend bool operator==(const AtomicOperation&, const AtomicOperation&) = default;
+};
+
+/// The outcome of an operation, and the key's state directly after it.
+struct AtomicResult {
+  bool applied{};           ///< the key changed; false for a get, and for a remove of an absent key
+  std::uint64_t version{};  ///< 0 if the key is absent; always below 2^53
+  Bytes value{};            ///< omitted after an applied put
+  std::uint64_t ttl_ms{};   ///< the time left; 0: never expires
+
+  bool found() const { return version != 0; }
+  friend bool operator==(const AtomicResult&, const AtomicResult&) = default;
+};
+
+}  // namespace starling::wire
