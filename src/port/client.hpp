@@ -48,6 +48,7 @@ struct PutRequest {
   bool trace{};
   std::optional<std::uint64_t> ttl_ms{};  ///< 0: never expires. Unset: the bucket's default
   std::optional<bool> replace{};  ///< overwrites all values, and the last write wins. Unset: the bucket's default
+  std::uint64_t expires{};        ///< if not 0, the deadline itself, in place of `ttl_ms`
 };
 /// Gives the values of a key a new deadline. Answered by a PutReply, with no siblings if the key is absent.
 struct TouchRequest {
@@ -113,6 +114,8 @@ struct ScanReply {
     Bytes context;
     std::vector<std::uint64_t> ttls_ms{};  ///< as in GetReply
     std::uint64_t version{};               ///< of an atomic key, which has one value and no context
+    /// Parallel to `ttls_ms`: the deadlines themselves, for exports and backups.
+    std::vector<std::uint64_t> deadlines{};
   };
   std::vector<Item> items;
   Bytes cursor;  ///< empty: that was the last page
@@ -166,6 +169,7 @@ struct InfoReply {
   Address peer;
   Address client;
   bool ready{};
+  WallTime time{};  ///< ClusterTime::earliest
 };
 struct StatsReply {
   std::vector<std::pair<std::string, std::uint64_t>> counters;

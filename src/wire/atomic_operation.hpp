@@ -26,6 +26,7 @@ struct AtomicOperation {
   bool keep_ttl{};              ///< put: an existing key keeps its deadline
   std::uint64_t version_min{};  ///< put: the new version is at least this, so that a restore keeps fencing tokens valid
   std::uint64_t request_id{};   ///< 0: none
+  std::uint64_t expires{};      ///< put: if not 0, the deadline itself, in place of `ttl_ms`
 
   friend bool operator==(const AtomicOperation&, const AtomicOperation&) = default;
 };
