@@ -4,9 +4,9 @@
 #include <set>
 #include <vector>
 
+#include "sim/check/history.hpp"
+#include "sim/check/violation.hpp"
 #include "sim/conditions.hpp"
-#include "sim/history.hpp"
-#include "sim/violation.hpp"
 
 namespace starling::sim {
 

@@ -5,8 +5,8 @@
 #include <set>
 #include <vector>
 
+#include "sim/check/history.hpp"
 #include "sim/connection.hpp"
-#include "sim/history.hpp"
 #include "sim/workload.hpp"
 #include "sim/world.hpp"
 

@@ -9,8 +9,9 @@
 #include <vector>
 
 #include "ring/ring.hpp"
+#include "sim/check/convergence.hpp"
+#include "sim/check/history.hpp"
 #include "sim/file_clients.hpp"
-#include "sim/history.hpp"
 #include "sim/rings.hpp"
 #include "storage/merkle_tree.hpp"
 
@@ -125,6 +126,13 @@ class Dumping {
 Dump dump(World& world, std::size_t keys) {
   const auto ring = ring_of(world);
   return ring ? Dumping(world, *ring).run(keys) : Dump{};
+}
+
+bool converged(const Dump& dump) {
+  if (dump.recovering || dump.files_differ) return false;
+  Verdict verdict;
+  check_convergence(dump.holdings, dump.owings, verdict);
+  return verdict.take().empty();
 }
 
 std::vector<NodeId> replicas_of(World& world, std::size_t key) {

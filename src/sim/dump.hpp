@@ -3,25 +3,11 @@
 #include <cstdint>
 #include <vector>
 
-#include "causal/object.hpp"
-#include "sim/violation.hpp"
+#include "sim/check/holding.hpp"
+#include "sim/check/violation.hpp"
 #include "sim/world.hpp"
 
 namespace starling::sim {
-
-/// What one replica holds of one key.
-struct Holding {
-  HostIndex host{};
-  std::size_t key{};
-  causal::Object object;
-};
-
-/// Hints that one machine keeps for another that is in service.
-struct Owing {
-  HostIndex host{};
-  HostIndex to{};
-  std::uint64_t hints{};
-};
 
 /// What all replicas in service hold, read from their disks, not asked of their nodes: of each of
 /// the keys, and of any other that they have. Everybody must be ready.
@@ -35,6 +21,9 @@ struct Dump {
   std::vector<Violation> violations;
 };
 Dump dump(World& world, std::size_t keys);
+
+/// Whether the rule of convergence is kept.
+bool converged(const Dump& dump);
 
 /// The replicas of a key; empty where no ring is known.
 std::vector<NodeId> replicas_of(World& world, std::size_t key);

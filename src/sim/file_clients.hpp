@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "sim/check/violation.hpp"
 #include "sim/connection.hpp"
-#include "sim/violation.hpp"
 #include "sim/world.hpp"
 
 namespace starling::sim {

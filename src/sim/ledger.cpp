@@ -6,7 +6,7 @@
 
 #include "causal/codec.hpp"
 #include "ring/ring.hpp"
-#include "sim/history.hpp"
+#include "sim/check/history.hpp"
 #include "topology/cluster_record.hpp"
 
 namespace starling::sim {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "causal/dot.hpp"
+#include "sim/check/loss.hpp"
+#include "sim/check/violation.hpp"
 #include "sim/disk.hpp"
-#include "sim/loss.hpp"
-#include "sim/violation.hpp"
 #include "storage/commands.hpp"
 
 namespace starling::sim {

@@ -1,3 +1,4 @@
+subdir('check')
 subdir('vfs')
 
 # The core as the simulator runs it: everybody's objects, but the files that can hold a planted bug
@@ -20,11 +21,11 @@ planted_core_lib = static_library('planted_core',
   include_directories: src_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
 
 sim_lib = static_library('sim',
-  'agenda.cpp', 'archivist.cpp', 'apart.cpp', 'availability.cpp', 'checker.cpp', 'clients.cpp', 'clock.cpp', 'conditions.cpp', 'convergence.cpp', 'directory.cpp', 'disk.cpp',
+  'agenda.cpp', 'archivist.cpp', 'apart.cpp', 'availability.cpp', 'clients.cpp', 'clock.cpp', 'conditions.cpp', 'directory.cpp', 'disk.cpp',
   'backup_client.cpp', 'connection.cpp', 'damage_faults.cpp', 'file_clients.cpp',
-  'dump.cpp', 'end_rules.cpp', 'fault.cpp', 'fault_kinds.cpp', 'faults.cpp', 'history.cpp', 'host.cpp',
-  'key_history.cpp', 'ledger.cpp', 'machine_faults.cpp', 'moves.cpp', 'mutants.cpp', 'network.cpp', 'network_faults.cpp', 'orders.cpp',
-  'promises.cpp', 'read_rules.cpp', 'recovery.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'story.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'user_admins.cpp', 'workload.cpp', 'world.cpp',
+  'dump.cpp', 'fault.cpp', 'fault_kinds.cpp', 'faults.cpp', 'host.cpp',
+  'ledger.cpp', 'machine_faults.cpp', 'moves.cpp', 'mutants.cpp', 'network.cpp', 'network_faults.cpp', 'orders.cpp',
+  'recovery.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'user_admins.cpp', 'workload.cpp', 'world.cpp',
   include_directories: sim_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
-sim = declare_dependency(link_with: [sim_lib, planted_core_lib], include_directories: sim_include,
+sim = declare_dependency(link_with: [sim_lib, sim_check_lib, planted_core_lib], include_directories: sim_include,
   compile_args: planted_args, dependencies: core_headers + [fmt, sim_vfs, sqlite])

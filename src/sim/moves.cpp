@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "ring/key.hpp"
-#include "sim/history.hpp"
+#include "sim/check/history.hpp"
 #include "topology/cluster_record.hpp"
 
 namespace starling::sim {

@@ -6,19 +6,11 @@
 #include <vector>
 
 #include "ring/ring.hpp"
-#include "sim/loss.hpp"
+#include "sim/check/promises.hpp"
 #include "storage/boot_record.hpp"
 #include "storage/commands.hpp"
 
 namespace starling::sim {
-
-/// The replicas of a key became others: `since` then a node may go by the newer list, and `until` then a node that
-/// was a replica by an older one may not know.
-struct Move {
-  std::size_t key{};
-  Instant since;
-  Instant until;
-};
 
 /// Sees by which ring each machine goes, so that the checker knows when the replicas of each key changed.
 class MoveWatch {

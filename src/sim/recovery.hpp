@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/check/convergence.hpp"
 #include "sim/clients.hpp"
-#include "sim/convergence.hpp"
 #include "sim/dump.hpp"
 #include "sim/world.hpp"
 

@@ -19,7 +19,7 @@ constexpr Duration went_on = 15s;
 
 }  // namespace
 
-Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, bool always_backups)
+Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, bool always_backups, bool data_model)
     : hosts(hosts_max) {
   Random random(~seed);
   if (random.chance(1, 6)) slowness = 4;
@@ -32,10 +32,12 @@ Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, 
   node.repair.interval = 10s;
   node.repair.settle = 1s;
   if (ring_changes) draw_changes(random);
-  if (random.chance(1, 3)) node.speaks = wire::oldest_version;
+  if (random.chance(1, 3) && !data_model) node.speaks = wire::oldest_version;
   if (!ring_changes && random.chance(1, 4)) goes_on = went_on;
   if (Random(~seed * 5).chance(1, 3)) sending = storage::Sending::before_sync;
   backups = always_backups || Random(~seed * 3).chance(1, 4);
+  atomic = data_model || Random(~seed * 19).chance(1, 3);
+  expiry = data_model || (Random(~seed * 23).chance(1, 2) && node.speaks == wire::newest_version);
   // Throttled transfers are made for a few small keys.
   files = (always_backups || Random(~seed * 13).chance(1, 3)) && node.transfer.rate == node::Config{}.transfer.rate;
 }

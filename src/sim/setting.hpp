@@ -17,7 +17,8 @@ enum class RingChanges : std::uint8_t { by_seed, never, always };
 /// that everything else happens meanwhile; replicas may heal slowly, so that it shows what a change has left behind;
 /// and clients may stay with nodes that know nothing of it.
 struct Setting {
-  Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, bool always_backups = false);
+  Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, bool always_backups = false,
+          bool data_model = false);
 
   Workload draw_workload(Random& random) const;
 
@@ -27,6 +28,8 @@ struct Setting {
   bool ring_changes{};
   bool backups{};  ///< the Archivist works too
   bool files{};  ///< FileClients work too
+  bool atomic{};  ///< clients use atomic keys too
+  bool expiry{};  ///< clients use TTLs and overwrite too
   storage::Sending sending{};
   Duration goes_on{};  ///< for so long after the last fault clients do
   node::Config node;

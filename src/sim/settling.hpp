@@ -5,7 +5,7 @@
 #include <string>
 
 #include "ring/ring.hpp"
-#include "sim/violation.hpp"
+#include "sim/check/violation.hpp"
 #include "sim/world.hpp"
 
 namespace starling::sim {

@@ -8,6 +8,7 @@
 #include "base/ensure.hpp"
 #include "sim/archivist.hpp"
 #include "sim/availability.hpp"
+#include "sim/check/story.hpp"
 #include "sim/clients.hpp"
 #include "sim/conditions.hpp"
 #include "sim/faults.hpp"
@@ -16,7 +17,6 @@
 #include "sim/moves.hpp"
 #include "sim/recovery.hpp"
 #include "sim/rings.hpp"
-#include "sim/story.hpp"
 #include "sim/user_admins.hpp"
 
 namespace starling::sim {
@@ -29,7 +29,7 @@ constexpr std::size_t replicas = 3;
 constexpr std::size_t leavers_max = 2;
 
 Setting setting_of(const TrialConfig& config) {
-  return {config.seed, config.hosts, config.ring_changes, config.backups};
+  return {config.seed, config.hosts, config.ring_changes, config.backups, config.data_model};
 }
 
 class Trial {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/checker.hpp"
-#include "sim/convergence.hpp"
+#include "sim/check/checker.hpp"
+#include "sim/check/convergence.hpp"
 #include "sim/fault.hpp"
 #include "sim/setting.hpp"
 #include "sim/world.hpp"
@@ -25,6 +25,7 @@ struct TrialConfig {
   Convergence convergence = Convergence::by_itself;
   RingChanges ring_changes = RingChanges::by_seed;
   bool backups{};  ///< in every seed, not only in some
+  bool data_model{};  ///< likewise atomic keys, expiry and overwrite
   /// Of the faults that are drawn, those that happen, by their number; without it all of them. What is drawn is the
   /// same either way.
   std::optional<std::set<std::size_t>> only;

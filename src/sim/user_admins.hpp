@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/violation.hpp"
+#include "sim/check/violation.hpp"
 #include "sim/world.hpp"
 
 namespace starling::sim {

@@ -6,8 +6,8 @@
 #include <set>
 #include <vector>
 
+#include "sim/check/loss.hpp"
 #include "sim/host.hpp"
-#include "sim/loss.hpp"
 
 namespace starling::sim {
 

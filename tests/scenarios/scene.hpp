@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "sim/checker.hpp"
+#include "sim/check/checker.hpp"
 #include "sim/clients.hpp"
 #include "sim/dump.hpp"
 #include "sim/ledger.hpp"

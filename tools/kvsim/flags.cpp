@@ -48,6 +48,7 @@ void add_what(CLI::App& app, Plan& plan) {
       ->transform(CLI::CheckedTransformer(changes))
       ->option_text("by-seed|never|always");
   app.add_flag("--backups", plan.backups, "Take and restore backups in every seed, not only in some");
+  app.add_flag("--data-model", plan.data_model, "Use atomic keys, expiry and overwrite in every seed");
   app.add_option_function<std::string>(
          "--mutant", [&plan](const std::string& name) { plan.mutant = mutant_of(name); },
          "Plant this bug in the nodes, to see it found")

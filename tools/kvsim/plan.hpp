@@ -23,6 +23,7 @@ struct Plan {
   std::optional<std::chrono::milliseconds> stop_after;  ///< of simulated time: then the cluster is healed
   sim::RingChanges ring_changes = sim::RingChanges::by_seed;
   bool backups{};
+  bool data_model{};
   bool minimize{};
   bool list_mutants{};
   bool json{};
@@ -33,6 +34,7 @@ struct Plan {
             .engine = engine,
             .ring_changes = ring_changes,
             .backups = backups,
+            .data_model = data_model,
             .only = only,
             .stop_after = stop_after};
   }

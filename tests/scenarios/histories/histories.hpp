@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/planted.hpp"
-#include "sim/violation.hpp"
+#include "sim/check/violation.hpp"
 
 namespace starling::sim {
 

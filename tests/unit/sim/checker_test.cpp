@@ -1,4 +1,4 @@
-#include "sim/checker.hpp"
+#include "sim/check/checker.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "sim/checker.hpp"
+#include "sim/check/checker.hpp"
 
 using namespace starling;
 using namespace starling::sim;

@@ -1,4 +1,4 @@
-#include "sim/read_rules.hpp"
+#include "sim/check/read_rules.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "sim/key_history.hpp"
-#include "sim/promises.hpp"
-#include "sim/violation.hpp"
+#include "sim/check/key_history.hpp"
+#include "sim/check/promises.hpp"
+#include "sim/check/violation.hpp"
 
 namespace starling::sim {
 

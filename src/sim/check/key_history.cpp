@@ -1,4 +1,4 @@
-#include "sim/key_history.hpp"
+#include "sim/check/key_history.hpp"
 
 #include <algorithm>
 

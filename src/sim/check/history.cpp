@@ -1,4 +1,4 @@
-#include "sim/history.hpp"
+#include "sim/check/history.hpp"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "sim/convergence.hpp"
+#include "sim/check/convergence.hpp"
 
 #include <fmt/format.h>
 
@@ -27,13 +27,6 @@ void check_convergence(const std::vector<Holding>& holdings, const std::vector<O
   }
   for (const Owing& owing : owings)
     verdict.report("convergence", 0, fmt::format("n{} keeps {} hints for n{}", owing.host, owing.hints, owing.to));
-}
-
-bool converged(const Dump& dump) {
-  if (dump.recovering || dump.files_differ) return false;
-  Verdict verdict;
-  check_convergence(dump.holdings, dump.owings, verdict);
-  return verdict.take().empty();
 }
 
 }  // namespace starling::sim

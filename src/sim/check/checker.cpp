@@ -1,14 +1,14 @@
-#include "sim/checker.hpp"
+#include "sim/check/checker.hpp"
 
 #include <fmt/format.h>
 
 #include <map>
 
-#include "sim/convergence.hpp"
-#include "sim/end_rules.hpp"
-#include "sim/key_history.hpp"
-#include "sim/promises.hpp"
-#include "sim/read_rules.hpp"
+#include "sim/check/convergence.hpp"
+#include "sim/check/end_rules.hpp"
+#include "sim/check/key_history.hpp"
+#include "sim/check/promises.hpp"
+#include "sim/check/read_rules.hpp"
 
 namespace starling::sim {
 

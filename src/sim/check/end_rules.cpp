@@ -1,4 +1,4 @@
-#include "sim/end_rules.hpp"
+#include "sim/check/end_rules.hpp"
 
 #include <fmt/format.h>
 

@@ -2,11 +2,11 @@
 
 #include <vector>
 
-#include "sim/dump.hpp"
-#include "sim/history.hpp"
-#include "sim/loss.hpp"
-#include "sim/moves.hpp"
-#include "sim/violation.hpp"
+#include "sim/check/history.hpp"
+#include "sim/check/holding.hpp"
+#include "sim/check/loss.hpp"
+#include "sim/check/promises.hpp"
+#include "sim/check/violation.hpp"
 
 namespace starling::sim {
 

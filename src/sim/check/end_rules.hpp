@@ -2,10 +2,10 @@
 
 #include <vector>
 
-#include "sim/dump.hpp"
-#include "sim/key_history.hpp"
-#include "sim/promises.hpp"
-#include "sim/violation.hpp"
+#include "sim/check/holding.hpp"
+#include "sim/check/key_history.hpp"
+#include "sim/check/promises.hpp"
+#include "sim/check/violation.hpp"
 
 namespace starling::sim {
 

@@ -9,7 +9,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/time.hpp"
-#include "sim/adds.hpp"
+#include "sim/check/adds.hpp"
 #include "sim/links.hpp"
 
 namespace starling::sim {

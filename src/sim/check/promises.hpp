@@ -2,11 +2,18 @@
 
 #include <vector>
 
-#include "sim/history.hpp"
-#include "sim/loss.hpp"
-#include "sim/moves.hpp"
+#include "sim/check/history.hpp"
+#include "sim/check/loss.hpp"
 
 namespace starling::sim {
+
+/// The replicas of a key became others: `since` then a node may go by the newer list, and `until` then a node that
+/// was a replica by an older one may not know.
+struct Move {
+  std::size_t key{};
+  Instant since;
+  Instant until;
+};
 
 /// What a store of N replicas owes its clients, given what its machines have lost. A write is on as
 /// many replicas as acknowledged it, less those that have lost it since; it must be found as long as

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/check/history.hpp"
 #include "sim/fault.hpp"
-#include "sim/history.hpp"
 
 namespace starling::sim {
 

@@ -1,4 +1,4 @@
-#include "sim/promises.hpp"
+#include "sim/check/promises.hpp"
 
 #include <algorithm>
 #include <set>

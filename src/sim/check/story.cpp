@@ -1,4 +1,4 @@
-#include "sim/story.hpp"
+#include "sim/check/story.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

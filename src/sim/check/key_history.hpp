@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/history.hpp"
+#include "sim/check/history.hpp"
 
 namespace starling::sim {
 
