@@ -148,6 +148,7 @@ void Coordinator::on_client(port::ClientToken client, port::ScanRequest request,
   if (!key) return refuse(client, key.error(), out);
   auto start = decode_cursor(request.cursor, view.ring);
   if (!start) return refuse(client, start.error(), out);
+  if (request.cursor.empty()) start->partition = view.ring.partition_of(request.first);
   if (start->partition.value >= view.ring.partitions()) return refuse(client, no_such_partition(view.ring), out);
   ScanRequest scan(client, std::move(request), std::move(*start), state_->requests.step_at(*deadline, view, out));
   state_->requests.start(std::move(scan), 0, *deadline, view, out);

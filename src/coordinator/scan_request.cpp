@@ -21,6 +21,7 @@ ScanRequest::ScanRequest(port::ClientToken client, port::ScanRequest request, Sc
       rows_left_(step.config.scan_rows_max),
       bytes_left_(step.config.scan_bytes_max),
       half_time_(step.view.now + step.ttl() / 2),
+      first_(request.cursor.empty() ? request.first : Token{}),
       start_(std::move(start)),
       at_(start_) {
   if (!all_buckets_) prefix_ = std::move(request.bucket) + '\0' + request.prefix;
@@ -69,7 +70,7 @@ void ScanRequest::ask(std::uint32_t place, Step& step) {
   const auto& ring = step.view.ring;
   if (node == step.self) {
     step.out.store(step.ticket(), storage::Scan{.partition = at_.partition,
-                                                .first = ring.first_token(at_.partition),
+                                                .first = std::max(first_, ring.first_token(at_.partition)),
                                                 .last = ring.last_token(at_.partition),
                                                 .after = at_.after,
                                                 .prefix = prefix_,
@@ -84,7 +85,8 @@ void ScanRequest::ask(std::uint32_t place, Step& step) {
                                         .prefix = prefix_,
                                         .rows_max = rows_left_,
                                         .bytes_max = bytes_left_,
-                                        .ttl = step.ttl()});
+                                        .ttl = step.ttl(),
+                                        .first = first_});
 }
 
 Progress ScanRequest::on_storage(Result<storage::Answer> answer, Step& step) {

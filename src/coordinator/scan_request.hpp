@@ -50,6 +50,7 @@ class ScanRequest {
   std::uint32_t rows_left_{};
   std::uint32_t bytes_left_{};
   Instant half_time_;
+  Token first_;
   ScanCursor start_;
   ScanCursor at_;
   bool at_end_{};

@@ -67,6 +67,7 @@ struct ScanRequest {
   QuorumLevel r;
   std::optional<Duration> timeout;
   bool atomic{};  ///< lists atomic keys instead of plain ones; a listing is not linearizable
+  Token first{};  ///< without a cursor, starts at this token; only after the upgrade is finished
 };
 struct MembersRequest {};
 struct RingRequest {};

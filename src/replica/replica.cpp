@@ -121,9 +121,10 @@ SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const rin
   const auto bytes = request.after.size() + request.prefix.size();
   if (auto admitted = admit(request.epoch, request.partition, bytes, ring, out); !admitted)
     return refuse(from, request, std::move(admitted.error()), ring, out);
+  const Token last = ring.last_token(request.partition);
   storage::Scan scan{.partition = request.partition,
-                     .first = ring.first_token(request.partition),
-                     .last = ring.last_token(request.partition),
+                     .first = std::clamp(request.first, ring.first_token(request.partition), last),
+                     .last = last,
                      .prefix = std::move(request.prefix),
                      .rows_max = std::clamp(request.rows_max, 1U, config_.scan_rows_max),
                      .bytes_max = std::min(request.bytes_max, config_.scan_bytes_max)};

@@ -84,7 +84,7 @@ constexpr MessageKind kind(Type<ForwardReply>) { return {5, "forward_reply"}; }
 auto fields(Of<ForwardReply> auto& m) { return std::tie(m.request, m.result); }
 constexpr MessageKind kind(Type<ScanRequest>) { return {6, "scan_request"}; }
 auto fields(Of<ScanRequest> auto& m) {
-  return std::tie(m.request, m.epoch, m.partition, m.after, m.prefix, m.rows_max, m.bytes_max, m.ttl);
+  return list(m.request, m.epoch, m.partition, m.after, m.prefix, m.rows_max, m.bytes_max, m.ttl, since(4, m.first));
 }
 auto fields(Of<Row> auto& m) { return std::tie(m.key, m.object); }
 constexpr MessageKind kind(Type<ScanReply>) { return {7, "scan_reply"}; }

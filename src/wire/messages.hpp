@@ -120,6 +120,7 @@ struct ScanRequest {
   std::uint32_t rows_max{};
   std::uint32_t bytes_max{};
   Duration ttl{};
+  Token first{};  ///< without `after`, smaller tokens are skipped
   friend bool operator==(const ScanRequest&, const ScanRequest&) = default;
 };
 struct ScanReply {

@@ -281,3 +281,14 @@ TEST_CASE("a bucket, prefix or cursor that cannot be is invalid") {
     CHECK(world.messages.empty());
   }
 }
+
+TEST_CASE("a scan without a cursor starts at the token that it names") {
+  Cluster cluster;
+  const Token first{~std::uint64_t{5}};
+  cluster.world.ask(port::ScanRequest{.first = first});
+  const auto& own = std::get<storage::Scan>(cluster.world.stored.at(0).command);
+  CHECK(own.partition == cluster.world.ring.partition_of(first));
+  CHECK(own.first == first);
+  const auto& [peer, message] = cluster.world.messages.at(0);
+  CHECK(std::get<wire::ScanRequest>(message).first == first);
+}
