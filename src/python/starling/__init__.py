@@ -9,12 +9,14 @@
 
 from ._async_client import AsyncBucket, AsyncClient
 from ._client import Bucket, Client
-from ._errors import BatchFailed, Error, InDoubt, Refused, Unauthenticated
+from ._errors import BatchFailed, Error, InDoubt, LockError, Refused, Unauthenticated
 from ._files import AsyncFile, File
 from ._large import Reached
+from ._lock import AsyncLock, Lock
 from ._login import Login
-from ._values import Large, Reading, Siblings, Value, Written
+from ._values import Atomic, Counter, Large, Reading, Siblings, Value, Written
 
 __version__ = "0.4.0"
-__all__ = ["AsyncBucket", "AsyncClient", "AsyncFile", "BatchFailed", "Bucket", "Client", "Error", "File", "InDoubt",
-           "Large", "Login", "Reached", "Reading", "Refused", "Siblings", "Unauthenticated", "Value", "Written"]
+__all__ = ["AsyncBucket", "AsyncClient", "AsyncFile", "AsyncLock", "Atomic", "BatchFailed", "Bucket", "Client",
+           "Counter", "Error", "File", "InDoubt", "Large", "Lock", "LockError", "Login", "Reached", "Reading",
+           "Refused", "Siblings", "Unauthenticated", "Value", "Written"]

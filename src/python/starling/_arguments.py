@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import datetime
 import inspect
-from typing import Any, Iterable, List, TypeVar
+import math
+from typing import Any, Iterable, List, TypeVar, Union
 
 T = TypeVar("T")
+#: A time to live: seconds or a timedelta, and math.inf for never.
+Ttl = Union[float, datetime.timedelta]
 
 BINARY = (bytes, bytearray, memoryview)
 TEXT = (str, *BINARY)
@@ -54,11 +58,37 @@ def check_timeout(name: str, seconds: object) -> float:
     return min(float(seconds), _TIMEOUT_MAX)
 
 
+def check_ttl(ttl: object) -> int:
+    """Returns milliseconds, and 0 for never."""
+    seconds = ttl.total_seconds() if isinstance(ttl, datetime.timedelta) else ttl
+    if isinstance(seconds, bool) or not isinstance(seconds, (int, float)):
+        raise wrong_type("ttl", "a number of seconds or a timedelta", ttl)
+    if not seconds > 0:
+        raise ValueError("ttl must be more than 0 seconds; math.inf means that the value never expires")
+    return 0 if seconds == math.inf else check_integer("ttl", max(round(seconds * 1000), 1))
+
+
+def check_integer(name: str, number: object) -> int:
+    if isinstance(number, bool) or not isinstance(number, int):
+        raise wrong_type(name, "an int", number)
+    if not -2**63 <= number < 2**63:
+        raise ValueError(f"{name} does not fit in 64 bits")
+    return number
+
+
+def check_request_id(request_id: int) -> int:
+    if request_id is not None and (request_id is True or not isinstance(request_id, (int, str, bytes))):
+        raise wrong_type("request_id", "an int, str or bytes", request_id)
+    return request_id
+
+
 def check_option(name: str, value: object) -> Any:
-    """Returns the value for the field `name` of Options."""
+    """Returns the value of an option as Options and requests hold it."""
     if name == "timeout":
         return check_timeout(name, value)
-    if name == "sloppy":
+    if name == "ttl":
+        return check_ttl(value)
+    if name in ("sloppy", "replace", "if_absent", "keep_ttl"):
         if not isinstance(value, int):
             raise wrong_type(name, "True or False", value)
         return bool(value)

@@ -6,17 +6,19 @@ import asyncio
 from typing import (Any, AsyncIterable, Dict, Generic, Iterable, Mapping, Optional, Tuple, Type, TypeVar, Union, cast,
                     overload)
 
-from ._arguments import to_bytes
+from . import _atomic as atomic
+from ._arguments import Ttl, to_bytes
 from ._files import AsyncFile
 from ._large import TRANSFER_TIMEOUT, Progress, Upload, open_value
+from ._lock import LEASE, AsyncLock
 from ._login import LoginOption, login_source
-from ._operations import (ATTEMPT_TIMEOUT, TIMEOUT, Change, K, Merge, Operations, Scan, SeenAll, Steps, Text, key_of,
-                          pair_of)
+from ._operations import (ATTEMPT_TIMEOUT, TIMEOUT, Change, K, Merge, Operations, Scan, SeenAll, Steps, Text,
+                          atomic_pair_of, key_of, pair_of)
 from ._protocol import Level, Options
 from ._router import Addresses, Cluster
 from ._sessions import LoopSession, Sessions
 from ._sources import Source, async_pieces_of, check_source
-from ._values import Found, Large, MaybeSeen, Replace, Reading, Value, Written
+from ._values import Atomic, Counter, Found, Large, MaybeSeen, Replace, Reading, Value, Written
 
 T = TypeVar("T")
 
@@ -44,9 +46,11 @@ class AsyncBucket:
             return cast(T, end.value)
 
     def bucket(self, name: Text = b"", *, r: Optional[Level] = None, w: Optional[Level] = None,
-               timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> AsyncBucket:
+               timeout: Optional[float] = None, sloppy: Optional[bool] = None, ttl: Optional[Ttl] = None,
+               replace: Optional[bool] = None) -> AsyncBucket:
         """Returns a separate key space, or the default one, with default options for its calls."""
-        options = self._ops.with_options(bucket=to_bytes(name, "name"), r=r, w=w, timeout=timeout, sloppy=sloppy)
+        options = self._ops.with_options(bucket=to_bytes(name, "name"), r=r, w=w, timeout=timeout, sloppy=sloppy,
+                                         ttl=ttl, replace=replace)
         return AsyncBucket(self._sessions, options)
 
     @overload
@@ -70,20 +74,22 @@ class AsyncBucket:
         return await self._run(self._ops.with_options(r=r, timeout=timeout).exists(key))
 
     async def put(self, key: Text, value: Text, *, seen: MaybeSeen = Replace.CURRENT, request_id: int = 0,
-                  w: Optional[Level] = None, timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Written:
+                  w: Optional[Level] = None, timeout: Optional[float] = None, sloppy: Optional[bool] = None,
+                  ttl: Optional[Ttl] = None, replace: Optional[bool] = None) -> Written:
         """Replaces the current values, or only those that `seen` covers. With seen=None it replaces nothing."""
-        ops = self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy)
+        ops = self._ops.for_write(seen, w=w, timeout=timeout, sloppy=sloppy, ttl=ttl, replace=replace)
         return await self._run(ops.put(key, value, seen, request_id))
 
-    async def upload(self, key: Text, source: Union[Source, AsyncIterable[bytes]], *,
-                     seen: MaybeSeen = Replace.CURRENT, go_on: bytes = b"", progress: Optional[Progress] = None,
-                     w: Optional[Level] = None, timeout: float = TRANSFER_TIMEOUT) -> Written:
+    async def upload(self, key: Text, source: Union[Source, AsyncIterable[bytes]], *, seen: MaybeSeen = Replace.CURRENT,
+                     go_on: bytes = b"", progress: Optional[Progress] = None, w: Optional[Level] = None,
+                     timeout: float = TRANSFER_TIMEOUT, ttl: Optional[Ttl] = None,
+                     replace: Optional[bool] = None) -> Written:
         """Stores a value of any size atomically, from a binary file or an iterable of bytes.
 
         `timeout` limits the time without progress. `progress` receives each Reached; `go_on` resumes from its token.
         """
         check_source(source, allow_async=True)
-        upload = Upload(self._ops.with_options(w=w, timeout=timeout), key, seen, progress)
+        upload = Upload(self._ops.for_write(seen, w=w, timeout=timeout, ttl=ttl, replace=replace), key, seen, progress)
         pieces = async_pieces_of(source, await self._run(upload.begin(go_on)))
         while True:
             try:
@@ -107,19 +113,25 @@ class AsyncBucket:
         """Deletes the current values, or only those that `seen` covers. A concurrent write survives."""
         return await self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).delete(key, seen))
 
+    async def touch(self, key: Text, ttl: Ttl, *, w: Optional[Level] = None, timeout: Optional[float] = None) -> bool:
+        """Sets the time to live of a key; math.inf makes it permanent. Returns False if the key is missing."""
+        return await self._run(self._ops.with_options(w=w, timeout=timeout).touch(key, ttl))
+
     async def update(self, key: Text, change: Change, merge: Optional[Merge] = None, *, r: Optional[Level] = None,
-                     w: Optional[Level] = None, timeout: Optional[float] = None) -> Value:
+                     w: Optional[Level] = None, timeout: Optional[float] = None, ttl: Optional[Ttl] = None) -> Value:
         """Writes change(value), or change(None) for a missing key. Not atomic: `merge` combines concurrent results."""
-        return await self._run(self._ops.with_options(r=r, w=w, timeout=timeout).update(key, change, merge))
+        return await self._run(self._ops.with_options(r=r, w=w, timeout=timeout, ttl=ttl).update(key, change, merge))
 
     async def mget(self, keys: Iterable[K], *, r: Optional[Level] = None,
                    timeout: Optional[float] = None) -> Dict[K, Optional[Found]]:
         return await self._run(self._ops.with_options(r=r, timeout=timeout).mget(keys))
 
     async def mput(self, values: Mapping[K, Text], *, seen: SeenAll[K] = Replace.CURRENT, w: Optional[Level] = None,
-                   timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Dict[K, Written]:
+                   timeout: Optional[float] = None, sloppy: Optional[bool] = None, ttl: Optional[Ttl] = None,
+                   replace: Optional[bool] = None) -> Dict[K, Written]:
         """Puts many keys independently. `seen` is the result of mget(), or None."""
-        return await self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).mput(values, seen))
+        ops = self._ops.for_write(seen, w=w, timeout=timeout, sloppy=sloppy, ttl=ttl, replace=replace)
+        return await self._run(ops.mput(values, seen))
 
     async def mdelete(self, keys: Iterable[K], *, w: Optional[Level] = None, timeout: Optional[float] = None,
                       sloppy: Optional[bool] = None) -> Dict[K, Written]:
@@ -132,6 +144,35 @@ class AsyncBucket:
     def items(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
               timeout: Optional[float] = None) -> AsyncScanIterator[Tuple[bytes, Found]]:
         return AsyncScanIterator(self, Scan(self._ops.with_options(r=r, timeout=timeout), prefix, cursor, pair_of))
+
+    async def atomic_get(self, key: Text, *, timeout: Optional[float] = None) -> Atomic:
+        """Reads an atomic key. Atomic keys are linearizable, and separate from the bucket's other keys."""
+        return await self._run(atomic.get(self._ops.with_options(timeout=timeout), key))
+
+    async def atomic_put(self, key: Text, value: Text, *, if_version: Optional[int] = None, if_absent: bool = False,
+                         ttl: Optional[Ttl] = None, keep_ttl: bool = False, request_id: int = 0,
+                         timeout: Optional[float] = None) -> Atomic:
+        """Writes if the condition holds. Otherwise the result is false, and has the present value and version."""
+        ops = self._ops.with_options(ttl=ttl, timeout=timeout)
+        return await self._run(atomic.put(ops, key, value, if_version, if_absent, keep_ttl, request_id))
+
+    async def atomic_delete(self, key: Text, *, if_version: Optional[int] = None, request_id: int = 0,
+                            timeout: Optional[float] = None) -> Atomic:
+        """Deletes the key. The result is false if it is absent or has another version."""
+        return await self._run(atomic.delete(self._ops.with_options(timeout=timeout), key, if_version, request_id))
+
+    async def atomic_add(self, key: Text, amount: int = 1, *, ttl: Optional[Ttl] = None, request_id: int = 0,
+                         timeout: Optional[float] = None) -> Counter:
+        """Adds to a counter, which starts at 0. `ttl` applies only if this call creates the key."""
+        return await self._run(atomic.add(self._ops.with_options(ttl=ttl, timeout=timeout), key, amount, request_id))
+
+    def atomic_scan(self, prefix: Text = b"", *, cursor: bytes = b"",
+                    timeout: Optional[float] = None) -> AsyncScanIterator[Tuple[bytes, Atomic]]:
+        return AsyncScanIterator(self, Scan(self._ops.with_options(timeout=timeout), prefix, cursor, atomic_pair_of))
+
+    def lock(self, name: Text, *, ttl: Ttl = LEASE, wait: Optional[float] = None) -> AsyncLock:
+        """Returns a lock on the atomic key `name`, not yet acquired. `wait` limits the seconds to wait for it."""
+        return AsyncLock(self._run, self._ops.with_options(ttl=ttl), name, wait)
 
 
 class AsyncScanIterator(Generic[T]):

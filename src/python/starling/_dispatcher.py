@@ -140,6 +140,10 @@ class Dispatcher:
         elif now >= call.deadline or self._is_rejected_everywhere(call):
             self._calls.pop(msgid).finish(now, error=self._final_error(call))
         elif now >= call.retry_at and (node := self._choose(call, now)):
+            if call.request.feature and call.request.feature not in node.features:
+                message = (f"{node} runs a release without the option {call.request.feature}: upgrade all nodes, then "
+                           "run 'kvcli cluster upgrade finish'")
+                return self._calls.pop(msgid).finish(now, error=Refused("UNSUPPORTED", message))
             call.node, call.attempt_started = node, now
             if call.request.retry is Retry.BY_REQUEST_ID and len(call.request.params) <= _TIMED_WRITE_BYTES_MAX:
                 node.write_latency.begin(msgid, now)
@@ -234,7 +238,7 @@ class Dispatcher:
         if not node.is_seed and cluster_id and self._cluster.ring.cluster_id not in ("", cluster_id):
             return self._disconnect(node, "it now belongs to another cluster", now)
         node.state, node.id, node.problem, node.failures = State.USABLE, str(result["node"]), "", 0
-        node.rejected = False
+        node.rejected, node.features = False, tuple(result.get("features") or ())
         self._cluster.unresponsive.discard(node.address)
         self._router.connections_changed()
         self._refresh_ring_if_due(now)

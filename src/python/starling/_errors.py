@@ -40,7 +40,7 @@ _UNKNOWN = ErrorKind(0)
 
 
 class Error(Exception):
-    """The base of Refused, InDoubt and BatchFailed."""
+    """The base of Refused, InDoubt, BatchFailed and LockError."""
 
     def __init__(self, name: str, message: str, acked: Tuple[str, ...] = (), code: int = 0,
                  retryable: Optional[bool] = None) -> None:
@@ -54,7 +54,7 @@ class Error(Exception):
 
     def __str__(self) -> str:
         message = self.message or "the node gave no reason"
-        return f"{self.name}: {message}{'' if message[-1] in '.?!' else '.'} {self._advice()}"
+        return f"{self.name}: {message}{'' if message[-1] in '.?!' else '.'} {self._advice()}".rstrip()
 
     def _advice(self) -> str:
         return ""
@@ -97,6 +97,10 @@ class BatchFailed(Error):
 
     def _advice(self) -> str:
         return str(self.first)
+
+
+class LockError(Error):
+    """A lock was not free in time (LOCK_BUSY), or its lease has ended (LOCK_LOST)."""
 
 
 def decode_error(error: object) -> Error:

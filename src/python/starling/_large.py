@@ -37,6 +37,8 @@ class Upload:
     def __init__(self, operations: Operations, key: Text, seen: MaybeSeen, progress: Optional[Progress]) -> None:
         self._ops = operations
         self._key = to_bytes(key)
+        if seen is Replace.CURRENT and operations.options.replace:
+            seen = None
         self._context = None if seen is Replace.CURRENT else context_of(seen)
         check_function("progress", progress, optional=True)
         self._progress = progress

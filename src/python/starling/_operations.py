@@ -6,15 +6,18 @@ finished calls, which may be copies of the original ones.
 
 from __future__ import annotations
 
+import math
 import random
 from typing import Any, Callable, Dict, Generator, Generic, Iterable, List, Mapping, Optional, Tuple, TypeVar, Union
 
 from . import _protocol as protocol
-from ._arguments import check_function, check_keys, check_option, check_timeout, check_token, to_bytes, wrong_type
+from ._arguments import (Ttl, check_function, check_keys, check_option, check_request_id, check_timeout, check_token,
+                         check_ttl, to_bytes, wrong_type)
 from ._call import Call
 from ._errors import BatchFailed, Error, Refused
 from ._protocol import Item, Options, Request
-from ._values import Found, Large, MaybeSeen, Replace, Reading, Seen, Siblings, Value, Written, context_of, found_of
+from ._values import (Atomic, Found, Large, MaybeSeen, Replace, Reading, Seen, Siblings, Value, Written, context_of,
+                      found_of)
 
 Text = Union[str, bytes]
 K = TypeVar("K", str, bytes, Text)
@@ -74,6 +77,12 @@ class Operations:
         given = {name: check_option(name, value) for name, value in changed.items() if value is not None}
         return Operations(self.options._replace(**given), self._attempt_timeout) if given else self
 
+    def for_write(self, seen: object, **changed: Any) -> Operations:
+        """Like with_options(), but raises ValueError if one call gives both `seen` and replace=True."""
+        if changed.get("replace") and seen is not None and seen is not Replace.CURRENT:
+            raise ValueError("replace=True overwrites every value, and seen= only some: give one of them")
+        return self.with_options(**changed)
+
     def _budget(self) -> _Budget:
         return _Budget(self.options, self._attempt_timeout)
 
@@ -83,6 +92,11 @@ class Operations:
         yield calls
         budget.spend(calls[0].elapsed)
         return calls[0].outcome()
+
+    def request(self, make: Callable[[int], Request]) -> Steps[Any]:
+        """Runs the request that `make` builds for a node's timeout in milliseconds, and returns its result."""
+        budget = self._budget()
+        return self._request(make(budget.node_ms), budget)
 
     def _read(self, key: bytes, budget: _Budget, for_write: bool = True) -> Steps[Reading]:
         return protocol.reading_of((yield from self._request(self._read_request(key, budget, for_write), budget)))
@@ -123,15 +137,20 @@ class Operations:
         return found
 
     def exists(self, key: Text) -> Steps[bool]:
-        budget = self._budget()
-        request = protocol.read("kv.exists", to_bytes(key), self.options, budget.node_ms)
-        return protocol.bool_of((yield from self._request(request, budget)))
+        result = yield from self.request(lambda ms: protocol.read("kv.exists", to_bytes(key), self.options, ms))
+        return protocol.bool_of(result)
+
+    def touch(self, key: Text, ttl: Ttl) -> Steps[bool]:
+        name, options = to_bytes(key), self.options._replace(ttl=check_ttl(ttl))
+        result = yield from self.request(lambda ms: protocol.touch(name, options, ms, protocol.new_request_id()))
+        return protocol.touched_of(result)
 
     def put(self, key: Text, value: Text, seen: MaybeSeen, request_id: int = 0) -> Steps[Written]:
         name, content, budget = to_bytes(key), to_bytes(value), self._budget()
-        if request_id is not None and (request_id is True or not isinstance(request_id, (int, str, bytes))):
-            raise wrong_type("request_id", "an int, str or bytes", request_id)
-        if seen is Replace.CURRENT:
+        check_request_id(request_id)
+        if seen is Replace.CURRENT and self.options.replace:
+            seen = None
+        elif seen is Replace.CURRENT:
             seen = yield from self._read(name, budget)
             request_id = protocol.reusable_request_id(request_id)
         return (yield from self._write(name, content, context_of(seen), budget, request_id))
@@ -158,7 +177,7 @@ class Operations:
         while True:
             before = budget.left
             try:
-                written = yield from self._write(name, value, reading.context, budget)
+                written = yield from self._rewrite(name, value, reading, budget)
                 break
             except Refused as error:
                 if error.name != "TOO_MANY_SIBLINGS" or not merge or budget.left < 0.1:
@@ -170,6 +189,11 @@ class Operations:
         if not merge:
             return Value(value, written.context)
         return (yield from self._resolve(name, value, written, merge, budget, before - budget.left))
+
+    def _rewrite(self, key: bytes, value: bytes, reading: Reading, budget: _Budget) -> Steps[Written]:
+        """Replaces what was read, and keeps its time to live unless the caller has set one."""
+        ops = self.with_options(ttl=reading.ttl or math.inf) if reading.values and self.options.ttl is None else self
+        return ops._write(key, value, reading.context, budget)
 
     def _resolve(self, key: bytes, value: bytes, written: Written, merge: Merge, budget: _Budget,
                  write_latency: float) -> Steps[Value]:
@@ -190,7 +214,7 @@ class Operations:
                 previous = reading.values
                 if len(previous) == written.siblings and previous[-1] == value or idle_reads >= _IDLE_READS:
                     value = _merged(reading, merge)
-                    written = yield from self._write(key, value, reading.context, budget)
+                    written = yield from self._rewrite(key, value, reading, budget)
         except Error:
             pass  # the update itself is stored, and the next one merges the siblings
         return Value(value, written.context)
@@ -237,6 +261,8 @@ class Operations:
             raise wrong_type("seen", "the dict that mget() returned, or None", seen)
         contents: Dict[K, Optional[bytes]] = {key: to_bytes(value) for key, value in values.items()}
         failed: Dict[K, Error] = {}
+        if seen is Replace.CURRENT and self.options.replace:
+            seen = None
         replaced = (yield from self._read_all(contents, failed)) if seen is Replace.CURRENT else seen or {}
         by_name = {to_bytes(key): found for key, found in replaced.items()}
         contexts = {key: context_of(by_name.get(to_bytes(key))) for key in contents if key not in failed}
@@ -252,10 +278,10 @@ class Operations:
         done.update(deleted)
         return _batch_result(failed, {key: written for key, written in done.items() if key not in failed})
 
-    def page(self, prefix: bytes, cursor: bytes, keys_only: bool) -> Steps[protocol.Page]:
+    def page(self, prefix: bytes, cursor: bytes, keys_only: bool, atomic_keys: bool) -> Steps[protocol.Page]:
         budget = self._budget()
         budget = _Budget(self.options, budget.left / 2)  # a frozen node leaves half for another
-        request = protocol.scan(prefix, cursor, _PAGE_ITEMS, keys_only, self.options, budget.node_ms)
+        request = protocol.scan(prefix, cursor, _PAGE_ITEMS, keys_only, self.options, budget.node_ms, atomic_keys)
         return protocol.page_of((yield from self._request(request, budget)))
 
     # Other methods.
@@ -286,7 +312,8 @@ class Scan(Generic[T]):
     def fill(self) -> Steps[bool]:
         """Fetches pages until `items` is not empty. Returns False at the end of the bucket."""
         while not self.items and (cursor := self._next) is not None:
-            page = yield from self._operations.page(self._prefix, cursor, keys_only=self._convert is key_of)
+            page = yield from self._operations.page(self._prefix, cursor, keys_only=self._convert is key_of,
+                                                    atomic_keys=self._convert is atomic_pair_of)
             items = [self._convert(item) for item in reversed(page.items)]
             if self._next == cursor:  # else another task has fetched this page meanwhile
                 self.items, self._current, self._next = items, cursor, page.cursor or None
@@ -298,6 +325,10 @@ def key_of(item: Item) -> bytes:
 
 
 def pair_of(item: Item) -> Tuple[bytes, Found]:
+    return item.key, item.found
+
+
+def atomic_pair_of(item: Item) -> Tuple[bytes, Atomic]:
     return item.key, item.found
 
 

@@ -11,6 +11,10 @@ def token_of(bucket: bytes, key: bytes) -> int:
     return xxh3_64(bucket + b"\0" + key)
 
 
+def atomic_token_of(bucket: bytes, key: bytes) -> int:
+    return token_of(b"\xffstarling\0a" + bucket, key)
+
+
 def partition_of(token: int, partitions: int) -> int:
     return (token * partitions) >> 64
 

@@ -10,8 +10,8 @@ import msgpack  # type: ignore[import]
 
 from ._arguments import to_bytes
 from ._errors import malformed
-from ._placement import token_of
-from ._values import Large, Reading, Written, found_of
+from ._placement import atomic_token_of, token_of
+from ._values import Atomic, Counter, Large, Reading, Written, found_of
 
 Level = Union[int, str]
 T = TypeVar("T")
@@ -30,6 +30,12 @@ class Options(NamedTuple):
     w: Optional[Level] = None
     timeout: Optional[float] = None  # seconds for the whole call
     sloppy: bool = False
+    ttl: Optional[int] = None  # milliseconds; 0: never
+    replace: Optional[bool] = None
+
+    @property
+    def feature(self) -> str:
+        return "ttl" if self.ttl else "replace" if self.replace else ""
 
 
 class Retry(enum.Enum):
@@ -51,6 +57,7 @@ class Request(NamedTuple):
     request_id: int = 0
     context: bytes = b""
     fallback_params: bytes = b""  # replace `params` after an attempt found too few replicas
+    feature: str = ""  # the node must list it in hello, since older releases ignore unknown options
 
     def message(self, msgid: int) -> bytes:
         return b"\x94\x00" + pack(msgid) + pack(self.method) + self.params
@@ -101,22 +108,45 @@ def upload(method: str, *items: bytes, **options: object) -> Request:
     return Request(method, _params(*items, **options))
 
 
+def _value_options(options: Options, context: bytes) -> Dict[str, object]:
+    """Returns the options of writes that store a value. A context overrides a default of replace=True."""
+    return {"ttl_ms": options.ttl, "replace": None if context and options.replace else options.replace}
+
+
 def commit(token: bytes, context: bytes, options: Options, node_ms: int, request_id: int) -> Request:
     params = _params(token, context=context, w=options.w, sloppy=options.sloppy or None, timeout_ms=node_ms,
-                     request_id=request_id)
-    return Request("kv.upload_commit", params, Retry.BY_REQUEST_ID, None, False, request_id, context)
+                     request_id=request_id, **_value_options(options, context))
+    return Request("kv.upload_commit", params, Retry.BY_REQUEST_ID, None, False, request_id, context,
+                   feature=options.feature)
 
 
 def write(method: str, key: bytes, value: Optional[bytes], context: bytes, options: Options, node_ms: int,
           request_id: int) -> Request:
     params = _params(key, *(() if value is None else (value,)), bucket=options.bucket, context=context, w=options.w,
-                     sloppy=options.sloppy or None, timeout_ms=node_ms, request_id=request_id)
-    return Request(method, params, Retry.BY_REQUEST_ID, token_of(options.bucket, key), False, request_id, context)
+                     sloppy=options.sloppy or None, timeout_ms=node_ms, request_id=request_id,
+                     **({} if value is None else _value_options(options, context)))
+    return Request(method, params, Retry.BY_REQUEST_ID, token_of(options.bucket, key), False, request_id, context,
+                   feature="" if value is None else options.feature)
 
 
-def scan(prefix: bytes, cursor: bytes, limit: int, keys_only: bool, options: Options, node_ms: int) -> Request:
-    return Request("kv.scan", _params(bucket=options.bucket, prefix=prefix, cursor=cursor, limit=limit, r=options.r,
-                                      keys_only=keys_only or None, timeout_ms=node_ms))
+def touch(key: bytes, options: Options, node_ms: int, request_id: int) -> Request:
+    params = _params(key, options.ttl, bucket=options.bucket, w=options.w, timeout_ms=node_ms, request_id=request_id)
+    return Request("kv.touch", params, Retry.BY_REQUEST_ID, token_of(options.bucket, key), False, request_id)
+
+
+def atomic(method: str, key: bytes, options: Options, node_ms: int, request_id: int, *items: object,
+           **others: object) -> Request:
+    """Builds an operation on an atomic key. Only writes have a request id."""
+    params = _params(key, *items, bucket=options.bucket, timeout_ms=node_ms, request_id=request_id or None, **others)
+    return Request(method, params, Retry.BY_REQUEST_ID if request_id else Retry.ALWAYS,
+                   atomic_token_of(options.bucket, key), False, request_id)
+
+
+def scan(prefix: bytes, cursor: bytes, limit: int, keys_only: bool, options: Options, node_ms: int,
+         atomic_keys: bool = False) -> Request:
+    params = _params(bucket=options.bucket, prefix=prefix, cursor=cursor, limit=limit,
+                     r=None if atomic_keys else options.r, keys_only=keys_only or None, timeout_ms=node_ms)
+    return Request("atomic.scan" if atomic_keys else "kv.scan", params)
 
 
 def ring() -> Request:
@@ -125,7 +155,7 @@ def ring() -> Request:
 
 _READ_ONLY = {"ping", "hello", "cluster.members", "cluster.ring", "cluster.status", "cluster.plan", "node.info",
               "node.stats", "repair.status", "kv.get", "kv.exists", "kv.mget", "kv.scan", "kv.scan_all", "kv.read",
-              "kv.upload_find", "user.list"}
+              "kv.upload_find", "user.list", "bucket.list", "atomic.get", "atomic.scan"}
 
 
 def raw(method: str, params: Tuple[Any, ...]) -> Request:
@@ -191,10 +221,34 @@ def _value_of(value: Any, context: bytes) -> Any:
     return to_bytes(value)
 
 
+def _ttl_of(result: Mapping[str, Any]) -> Optional[float]:
+    return int(result["ttl_ms"]) / 1000 if result.get("ttl_ms") else None
+
+
 @checked
 def reading_of(result: Dict[str, Any]) -> Reading:
     context = to_bytes(result["context"])
-    return Reading(tuple(_value_of(value, context) for value in result["values"]), context)
+    reading = Reading(tuple(_value_of(value, context) for value in [*result["values"], *result.get("large", ())]),
+                      context)
+    reading.ttl = _ttl_of(result)
+    return reading
+
+
+@checked
+def atomic_of(result: Dict[str, Any]) -> Atomic:
+    value = result.get("value")
+    return Atomic(None if value is None else to_bytes(value), int(result.get("version", 0)), _ttl_of(result),
+                  result.get("applied"))
+
+
+@checked
+def counter_of(result: Dict[str, Any]) -> Counter:
+    return Counter(int(result["value"]), int(result["version"]), _ttl_of(result))
+
+
+@checked
+def touched_of(result: Dict[str, Any]) -> bool:
+    return bool(result["found"])
 
 
 @checked
@@ -224,8 +278,9 @@ class Page(NamedTuple):
 @checked
 def page_of(result: Dict[str, Any]) -> Page:
     def item_of(item: Mapping[str, Any]) -> Item:
-        context = item.get("context", b"")
-        values = [_value_of(value, context) for value in [*item.get("values", ()), *item.get("large", ())]]
-        return Item(to_bytes(item["key"]), found_of(Reading(tuple(values), context)))
+        key = to_bytes(item["key"])
+        if "version" in item:
+            return Item(key, atomic_of(item))
+        return Item(key, found_of(reading_of({"values": (), "context": b"", **item})))
 
     return Page([item_of(item) for item in result["items"]], to_bytes(result["cursor"]))

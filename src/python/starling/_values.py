@@ -12,6 +12,7 @@ class Value(bytes):
     """The value of a key, with the causal context of the read or write that returned it."""
 
     context: bytes
+    ttl: Optional[float] = None  #: seconds until the key expires
 
     def __new__(cls, value: bytes, context: bytes = b"") -> Value:
         self = super().__new__(cls, value)
@@ -22,12 +23,13 @@ class Value(bytes):
 class Large:
     """A reference to a value of more than 8 MiB. open() reads it."""
 
-    __slots__ = ("size", "handle", "context")
+    __slots__ = ("size", "handle", "context", "ttl")
 
     def __init__(self, size: int, handle: bytes, context: bytes = b"") -> None:
         self.size = size
         self.handle = handle  #: identifies the value across reads
         self.context = context
+        self.ttl: Optional[float] = None  #: seconds until the key expires
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Large) and self.handle == other.handle
@@ -43,6 +45,7 @@ class Siblings(Tuple[bytes, ...]):
     """The concurrent values of a key. One of more than 8 MiB appears as a Large."""
 
     context: bytes
+    ttl: Optional[float] = None  #: seconds until the key expires
 
     def __new__(cls, values: Iterable[bytes], context: bytes = b"") -> Siblings:
         self = super().__new__(cls, cast(Any, values))
@@ -53,11 +56,15 @@ class Siblings(Tuple[bytes, ...]):
         return f"Siblings({super().__repr__()})"
 
 
-class Reading(NamedTuple):
-    """The result of read(): any number of values, and a context even if there is none."""
-
+class _ValuesAndContext(NamedTuple):
     values: Tuple[bytes, ...]
     context: bytes
+
+
+class Reading(_ValuesAndContext):
+    """The result of read(): any number of values, and a context even if there is none."""
+
+    ttl: Optional[float] = None  #: seconds until the key expires
 
 
 class Written:
@@ -72,6 +79,30 @@ class Written:
 
     def __repr__(self) -> str:
         return f"Written(siblings={self.siblings})"
+
+
+class Atomic(NamedTuple):
+    """The state of an atomic key after an operation. It is true if a write was applied, or a read found the key."""
+
+    value: Optional[bytes]  #: None if the key is absent
+    version: int  #: 0 if the key is absent
+    ttl: Optional[float]  #: seconds until the key expires
+    applied: Optional[bool]  #: None after a read
+
+    @property
+    def found(self) -> bool:
+        return self.version != 0
+
+    def __bool__(self) -> bool:
+        return self.found if self.applied is None else self.applied
+
+
+class Counter(NamedTuple):
+    """The result of atomic_add()."""
+
+    value: int
+    version: int
+    ttl: Optional[float]  #: seconds until the key expires
 
 
 Found = Union[Value, Siblings, Large]
@@ -102,7 +133,13 @@ def context_of(seen: Optional[Seen]) -> bytes:
 
 
 def found_of(reading: Reading) -> Optional[Found]:
-    if len(reading.values) == 1:
-        only: Any = reading.values[0]
-        return only if isinstance(only, Large) else Value(only, reading.context)
-    return Siblings(*reading) if reading.values else None
+    if not reading.values:
+        return None
+    first: Any = reading.values[0]
+    found: Found
+    if len(reading.values) > 1:
+        found = Siblings(*reading)
+    else:
+        found = first if isinstance(first, Large) else Value(first, reading.context)
+    found.ttl = reading.ttl
+    return found

@@ -27,6 +27,7 @@ class FakeCluster:
         self.members = members
         self.cluster = cluster
         self.clusters = {}  # cluster ids of foreign nodes, by address
+        self.features = ["ttl", "replace"]
         self.dead = set()
         self.frozen = set()
         self.rejecting = set()  # these refuse the login
@@ -82,7 +83,8 @@ class FakeCluster:
         if address in self.rejecting:
             reply = error("UNAUTHENTICATED", "unknown token")
         elif method == "hello":
-            reply = {"node": f"id of {address}", "cluster_id": self.clusters.get(address, self.cluster)}
+            reply = {"node": f"id of {address}", "cluster_id": self.clusters.get(address, self.cluster),
+                     "features": self.features}
         elif method == "cluster.ring":
             reply = self.ring()
         else:

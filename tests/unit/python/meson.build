@@ -20,3 +20,7 @@ test('unit python tls', find_program('/usr/bin/python3', 'python3'),
   env: {'PYTHONDONTWRITEBYTECODE': '1'},
   timeout: 300,
   suite: 'unit')
+test('unit python data model', find_program('/usr/bin/python3', 'python3'),
+  args: files('data_model_test.py'),
+  env: {'PYTHONDONTWRITEBYTECODE': '1'},
+  suite: 'unit')

@@ -1,0 +1,43 @@
+"""Operations on atomic keys, as generators without I/O."""
+
+from __future__ import annotations
+
+from typing import Any, Optional
+
+from . import _protocol as protocol
+from ._arguments import check_integer, check_option, check_request_id, to_bytes
+from ._operations import Operations, Steps, Text
+from ._values import Atomic, Counter
+
+
+def _write(ops: Operations, method: str, key: Text, request_id: int, *items: object, **options: object) -> Steps[Any]:
+    name, request_id = to_bytes(key), check_request_id(request_id) or protocol.new_request_id()
+    return ops.request(lambda ms: protocol.atomic(method, name, ops.options, ms, request_id, *items, **options))
+
+
+def _version(if_version: Optional[int]) -> Optional[int]:
+    return None if if_version is None else check_integer("if_version", if_version)
+
+
+def get(ops: Operations, key: Text) -> Steps[Atomic]:
+    result = yield from ops.request(lambda ms: protocol.atomic("atomic.get", to_bytes(key), ops.options, ms, 0))
+    return protocol.atomic_of(result)
+
+
+def put(ops: Operations, key: Text, value: Text, if_version: Optional[int] = None, if_absent: bool = False,
+        keep_ttl: bool = False, request_id: int = 0) -> Steps[Atomic]:
+    content = to_bytes(value)
+    result = protocol.atomic_of((yield from _write(
+        ops, "atomic.put", key, request_id, content, ttl_ms=ops.options.ttl, if_version=_version(if_version),
+        if_absent=check_option("if_absent", if_absent) or None, keep_ttl=check_option("keep_ttl", keep_ttl) or None)))
+    return result._replace(value=content) if result.applied else result
+
+
+def delete(ops: Operations, key: Text, if_version: Optional[int] = None, request_id: int = 0) -> Steps[Atomic]:
+    result = yield from _write(ops, "atomic.delete", key, request_id, if_version=_version(if_version))
+    return protocol.atomic_of(result)
+
+
+def add(ops: Operations, key: Text, amount: int, request_id: int = 0) -> Steps[Counter]:
+    amount = check_integer("amount", amount)
+    return protocol.counter_of((yield from _write(ops, "atomic.add", key, request_id, amount, ttl_ms=ops.options.ttl)))
