@@ -8,8 +8,11 @@
 
 #include "base/ensure.hpp"
 #include "base/error_table.hpp"
+#include "gateway/atomic.hpp"
+#include "gateway/buckets.hpp"
 #include "gateway/describe.hpp"
 #include "gateway/large/envelope.hpp"
+#include "gateway/ttl.hpp"
 #include "gateway/users.hpp"
 
 namespace starling::gateway {
@@ -52,14 +55,35 @@ void pack_error_map(Packer& packer, const Error& error, std::span<const NodeId> 
   if (!trace.empty()) pack_trace(fields, packer, trace);
 }
 
+/// When one scanned value expires.
+struct Expiry {
+  Expiry() = default;
+  Expiry(const port::ScanReply::Item& item, std::size_t index)
+      : ttl_ms(index < item.ttls_ms.size() ? item.ttls_ms[index] : 0),
+        deadline(index < item.deadlines.size() ? item.deadlines[index] : 0) {}
+
+  std::uint32_t field_count() const { return ttl_ms == 0 ? 0 : 2; }
+  void pack(Fields& fields) const {
+    if (ttl_ms == 0) return;
+    fields.natural("ttl_ms", ttl_ms);
+    fields.natural("expires_ms", deadline);
+  }
+
+  std::uint64_t ttl_ms{};
+  std::uint64_t deadline{};
+};
+
+void pack_time(Packer& packer, std::uint64_t ms) { ms == 0 ? packer.pack_nil() : packer.pack_uint64(ms); }
+
 /// In place of its bytes.
-void pack_large(Packer& packer, BytesView stored, const large::Signer& signer) {
+void pack_large(Packer& packer, BytesView stored, const large::Signer& signer, const Expiry& expiry = {}) {
   const large::Manifest manifest = large::manifest_in(stored).value();
   const BytesView type = large::type_in(stored);
-  Fields fields(packer, type.empty() ? 2 : 3);
+  Fields fields(packer, (type.empty() ? 2 : 3) + expiry.field_count());
   fields.natural("size", manifest.bytes);
   fields.bytes("read", signer.handle(manifest));
   if (!type.empty()) fields.bytes("content_type", type);
+  expiry.pack(fields);
 }
 
 bool any_typed(const std::vector<Bytes>& values) {
@@ -84,6 +108,14 @@ std::optional<Error> too_large(const Call& call, const Outcome& reply) {
   return std::nullopt;
 }
 
+/// Returns the error of a reply that is no failure of the core, but has no result for this call.
+std::optional<Error> refusal_of(const Call& call, const Outcome& reply) {
+  if (const auto* conflict = std::get_if<Conflict>(&reply)) return conflict->error;
+  if (const auto* atomic = std::get_if<port::AtomicReply>(&reply); atomic && call.method->name == "atomic.add")
+    if (const auto counter = counter_of(*atomic); !counter) return counter.error();
+  return too_large(call, reply);
+}
+
 /// Packs the result of a request that succeeded, in the shape of its method.
 class ResultPacker {
  public:
@@ -96,7 +128,8 @@ class ResultPacker {
       return;
     }
     const bool typed = any_typed(reply.values);
-    Fields fields(packer_, (reply.trace.empty() ? 3 : 5) + (typed ? 1 : 0));
+    const std::uint64_t ttl_ms = ttl_of_key(reply.ttls_ms);
+    Fields fields(packer_, (reply.trace.empty() ? 3 : 5) + typed + !reply.ttls_ms.empty() + (ttl_ms != 0));
     fields.boolean("found", found);
     fields.array("values", reply.values.size());
     for (const Bytes& value : reply.values) {
@@ -110,12 +143,16 @@ class ResultPacker {
       fields.array("content_types", reply.values.size());
       for (const Bytes& value : reply.values) pack_bin(packer_, large::type_in(value));
     }
+    if (!reply.ttls_ms.empty()) fields.array("ttls_ms", reply.ttls_ms.size());
+    for (const std::uint64_t left : reply.ttls_ms) pack_time(packer_, left);
+    if (ttl_ms != 0) fields.natural("ttl_ms", ttl_ms);
     if (reply.trace.empty()) return;
     pack_origins(fields, packer_, reply.origins);
     pack_trace(fields, packer_, reply.trace);
   }
 
   void operator()(const port::PutReply& reply) {
+    if (call_.method->name == "kv.touch") return Fields(packer_, 1).boolean("found", reply.siblings > 0);
     const std::uint32_t optional =
         (reply.context.empty() ? 0 : 1) + (reply.trace.empty() ? 0 : 1) + (reply.stand_ins.empty() ? 0 : 1);
     Fields fields(packer_, 1 + optional);
@@ -156,8 +193,8 @@ class ResultPacker {
   void operator()(const port::ChangeReply& reply) { pack_change(packer_, reply); }
   void operator()(const port::PolicyReply& reply) { pack_policy_reply(packer_, reply); }
   void operator()(const port::UsersReply& reply) { pack_users(packer_, reply); }
-  void operator()(const port::AtomicReply&) { ensure(false, "no method has this result"); }
-  void operator()(const port::BucketsReply&) { ensure(false, "no method has this result"); }
+  void operator()(const port::AtomicReply& reply) { pack_atomic(packer_, *call_.method, reply); }
+  void operator()(const port::BucketsReply& reply) { pack_buckets(packer_, reply); }
 
   void operator()(const Done&) { call_.method->name == "ping" ? packer_.pack("pong") : packer_.pack_nil(); }
   void operator()(const Data& data) { pack_bin(packer_, data.bytes); }
@@ -211,35 +248,51 @@ class ResultPacker {
   }
 
  private:
-  void pack_scanned(const port::ScanReply::Item& item) {
-    const bool all_buckets = call_.method->name == "kv.scan_all";
-    std::vector<BytesView> large;
-    for (const Bytes& value : item.values)
-      if (large::manifest_in(value)) large.push_back(value);
-    const bool keys_only = call_.options.keys_only;
-    const bool typed = any_typed(item.values);
-    Fields fields(packer_, (all_buckets ? 1 : 0) +
-                               (keys_only ? 1
-                                : typed   ? 4
-                                          : 3) +
-                               (keys_only || large.empty() ? 0 : 1));
-    const BytesView key = item.key;
+  /// Starts the map of a scanned key that has so many further fields.
+  Fields pack_scanned_key(BytesView key, std::uint32_t further) {
+    const bool all_buckets = call_.method->name.ends_with(".scan_all");
+    Fields fields(packer_, all_buckets + 1 + further);
     const std::size_t bucket_end = all_buckets ? key.find('\0') : 0;  // see port::every_bucket
     if (all_buckets) fields.bytes("bucket", key.substr(0, bucket_end));
     fields.bytes("key", all_buckets ? key.substr(bucket_end + 1) : key);
-    if (keys_only) return;
-    fields.array("values", item.values.size() - large.size());
-    for (const Bytes& value : item.values)
-      if (!large::manifest_in(value)) pack_plain(packer_, value);
+    return fields;
+  }
+
+  void pack_scanned_atomic(const port::ScanReply::Item& item) {
+    const Expiry expiry(item, 0);
+    Fields fields = pack_scanned_key(item.key, 2 + expiry.field_count());
+    fields.bytes("value", item.values.front());
+    fields.natural("version", item.version);
+    expiry.pack(fields);
+  }
+
+  void pack_scanned(const port::ScanReply::Item& item) {
+    if (call_.options.keys_only) return void(pack_scanned_key(item.key, 0));
+    if (item.version != 0) return pack_scanned_atomic(item);
+    std::vector<std::size_t> large;
+    for (std::size_t i = 0; i < item.values.size(); ++i)
+      if (large::manifest_in(item.values[i])) large.push_back(i);
+    const bool typed = any_typed(item.values);
+    const bool expires = !item.ttls_ms.empty();
+    const std::uint64_t ttl_ms = ttl_of_key(item.ttls_ms);
+    Fields fields = pack_scanned_key(item.key, 2 + typed + 2 * expires + (ttl_ms != 0) + !large.empty());
+    const auto per_small_value = [&](std::string_view name, auto pack) {
+      fields.array(name, item.values.size() - large.size());
+      for (std::size_t i = 0; i < item.values.size(); ++i)
+        if (!std::ranges::binary_search(large, i)) pack(i);
+    };
+    per_small_value("values", [&](std::size_t i) { pack_plain(packer_, item.values[i]); });
     fields.bytes("context", item.context);
-    if (typed) {
-      fields.array("content_types", item.values.size() - large.size());
-      for (const Bytes& value : item.values)
-        if (!large::manifest_in(value)) pack_bin(packer_, large::type_in(value));
+    if (typed)
+      per_small_value("content_types", [&](std::size_t i) { pack_bin(packer_, large::type_in(item.values[i])); });
+    if (expires) {
+      per_small_value("ttls_ms", [&](std::size_t i) { pack_time(packer_, Expiry(item, i).ttl_ms); });
+      per_small_value("expires_ms", [&](std::size_t i) { pack_time(packer_, Expiry(item, i).deadline); });
     }
+    if (ttl_ms != 0) fields.natural("ttl_ms", ttl_ms);
     if (large.empty()) return;
     fields.array("large", large.size());
-    for (const BytesView value : large) pack_large(packer_, value, call_.signer(item.key));
+    for (const std::size_t i : large) pack_large(packer_, item.values[i], call_.signer(item.key), {item, i});
   }
 
   Packer& packer_;
@@ -260,8 +313,7 @@ void pack_outcome(Packer& packer, ErrorShape shape, const Call& call, const Outc
     packer.pack_nil();
     return;
   }
-  const auto* conflict = std::get_if<Conflict>(&reply);
-  if (const auto error = conflict != nullptr ? conflict->error : too_large(call, reply)) {
+  if (const auto error = refusal_of(call, reply)) {
     pack_error(packer, shape, *error);
     packer.pack_nil();
     return;

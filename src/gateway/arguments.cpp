@@ -34,7 +34,13 @@ Arguments::Arguments(BytesView params, const Method& method) : method_(method) {
                                            positional_count, count));
   } else {
     for (std::size_t i = 0; i < positional_count; ++i) positional_[i] = reader.skip();
-    if (count > positional_count) read_options(reader.rest());
+    if (count > positional_count) {
+      read_options(reader.rest());
+    } else if (method.strict && count > 0 && wire::Reader(positional_[count - 1]).peek() == wire::Kind::map &&
+               method.options.contains(method.parameters.back())) {
+      read_options(positional_[count - 1]);
+      positional_[count - 1] = option(method.parameters.back());
+    }
   }
 }
 
@@ -58,8 +64,20 @@ void Arguments::read_options(BytesView encoded) {
   if (flag("dry_run") && !method_.options.contains("dry_run"))
     fail(ErrorCode::invalid, fmt::format("{} has no dry run: nothing was done", method_.name));
   std::erase_if(options_, [&](const auto& given) {
-    return !method_.options.contains(given.first) || wire::Reader(given.second).nil();
+    constexpr BytesView packed_false = "\xc2";
+    if (wire::Reader(given.second).nil()) return true;
+    if (method_.options.contains(given.first)) return false;
+    if (given.second != packed_false && refuses(given.first))
+      fail(ErrorCode::invalid, fmt::format("{} has no option {}: nothing was done", method_.name, quoted(given.first)));
+    return true;
   });
+}
+
+/// Returns whether an option that the method lacks is an error. A condition or a deadline always is.
+bool Arguments::refuses(BytesView name) const {
+  static const Names binding = "ttl_ms expires_ms keep_ttl replace if_version if_absent";
+  // Libraries send a timeout with every call.
+  return method_.strict ? name != "timeout_ms" : binding.contains(name);
 }
 
 void Arguments::fail(ErrorCode code, std::string message) {
@@ -90,12 +108,12 @@ std::vector<BytesView> Arguments::items(BytesView encoded, std::string_view what
   return found;
 }
 
-ring::Key Arguments::key(BytesView encoded) {
+ring::Key Arguments::key(BytesView encoded, Result<ring::Key> (*make)(BytesView, BytesView)) {
   const BytesView name = bytes(encoded, "a key");
   const BytesView bucket_option = option("bucket");
   const BytesView bucket = bucket_option.empty() ? BytesView{} : bytes(bucket_option, "bucket");
   if (error_) return {};
-  auto made = ring::Key::make(bucket, name);
+  auto made = make(bucket, name);
   if (made) return std::move(*made);
   error_ = std::move(made.error());
   return {};
@@ -117,6 +135,13 @@ std::uint64_t Arguments::natural(BytesView encoded, std::string_view what, std::
   return number;
 }
 
+std::int64_t Arguments::integer(BytesView encoded, std::string_view what) {
+  const wire::Head head = wire::read_head(encoded);
+  if (head.kind == wire::Kind::negative) return static_cast<std::int64_t>(head.number);
+  if (head.kind != wire::Kind::natural) fail(ErrorCode::malformed, fmt::format("{} must be an integer", what));
+  return static_cast<std::int64_t>(natural(encoded, what, INT64_MAX));
+}
+
 Address Arguments::address(BytesView encoded) {
   const BytesView text = bytes(encoded, "a peer address");
   if (error_) return {};
@@ -129,6 +154,11 @@ std::optional<Bytes> Arguments::bytes_option(std::string_view name) {
   const BytesView encoded = option(name);
   if (encoded.empty() || wire::Reader(encoded).peek() == wire::Kind::nil) return std::nullopt;
   return Bytes(bytes(encoded, name));
+}
+
+std::optional<std::uint64_t> Arguments::natural_option(std::string_view name, std::uint64_t max) {
+  if (option(name).empty()) return std::nullopt;
+  return number(name, 0, max, 0);
 }
 
 bool Arguments::flag(std::string_view name) {
@@ -177,6 +207,13 @@ std::optional<Duration> Arguments::timeout() {
   const std::uint64_t timeout_ms = number("timeout_ms", 1, timeout_ms_max, none);
   if (timeout_ms == none) return std::nullopt;
   return std::chrono::milliseconds(timeout_ms);
+}
+
+std::uint64_t Arguments::deadline() {
+  const std::uint64_t expires = number("expires_ms", 1, integer_max, 0);
+  if (expires != 0 && ttl_ms().value_or(0) != 0)
+    fail(ErrorCode::invalid, "ttl_ms and expires_ms exclude each other: send one of them");
+  return expires;
 }
 
 std::uint64_t Arguments::request_id() {

@@ -19,7 +19,7 @@
 namespace starling::gateway {
 
 /// The parameters of one request: so many by position, then one options map that may be absent.
-/// Options that the method table does not list are ignored. Like wire::Reader, the
+/// Options that the method table does not list are ignored, unless refuses() says otherwise. Like wire::Reader, the
 /// first error sticks and every later answer is a harmless default: look at error() at the end.
 ///
 /// Wrong types are `malformed`, broken bounds `invalid` with the bound in the text. Nil for an
@@ -45,17 +45,22 @@ class Arguments {
   std::vector<BytesView> items(BytesView encoded, std::string_view what, std::size_t max);
 
   /// With the bucket that the options name.
-  ring::Key key(BytesView encoded);
+  ring::Key key(BytesView encoded, Result<ring::Key> (*make)(BytesView, BytesView) = ring::Key::make);
   Bytes value(BytesView encoded);
   std::uint64_t natural(BytesView encoded, std::string_view what, std::uint64_t max);
+  std::int64_t integer(BytesView encoded, std::string_view what);
   Address address(BytesView encoded);
 
   std::optional<Bytes> bytes_option(std::string_view name);
+  std::optional<std::uint64_t> natural_option(std::string_view name, std::uint64_t max);
   bool flag(std::string_view name);
   std::uint64_t number(std::string_view name, std::uint64_t min, std::uint64_t max, std::uint64_t standard);
   /// r or w: a number, "one", "quorum" or "all".
   port::QuorumLevel level(std::string_view name);
   std::optional<Duration> timeout();
+  std::optional<std::uint64_t> ttl_ms() { return natural_option("ttl_ms", ring::ttl_ms_max); }
+  /// Returns the option expires_ms, or 0.
+  std::uint64_t deadline();
   /// An integer as it is, anything longer by its hash; 0 where there is none.
   std::uint64_t request_id();
 
@@ -64,6 +69,7 @@ class Arguments {
 
  private:
   void read_options(BytesView encoded);
+  bool refuses(BytesView name) const;
 
   const Method& method_;
   std::array<BytesView, positional_max> positional_;

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/ensure.hpp"
+#include "gateway/buckets.hpp"
 #include "gateway/conceal.hpp"
 #include "gateway/execute.hpp"
 #include "gateway/users.hpp"
@@ -29,6 +30,7 @@ std::size_t payload_of(const std::vector<Bytes>& values) {
 
 std::size_t payload_of(const port::ClientReply& reply) {
   if (const auto* get = std::get_if<port::GetReply>(&reply)) return payload_of(get->values);
+  if (const auto* atomic = std::get_if<port::AtomicReply>(&reply)) return atomic->applied ? 0 : atomic->value.size();
   std::size_t size = 0;
   if (const auto* scan = std::get_if<port::ScanReply>(&reply))
     for (const auto& item : scan->items) size += payload_of(item.values);
@@ -39,6 +41,7 @@ std::size_t payload_of(const port::ClientReply& reply) {
 
 std::size_t payload_of(const Action& action) {
   if (const auto* put = std::get_if<op::Put>(&action)) return put->value.size();
+  if (const auto* atomic = std::get_if<op::Atomic>(&action)) return atomic->operation.value.size();
   if (const auto* piece = std::get_if<op::UploadWrite>(&action)) return piece->value.size();
   if (const auto* direct = std::get_if<op::Direct>(&action)) return direct->bytes;
   std::size_t size = 0;
@@ -69,7 +72,10 @@ std::string audit_subject(const Action& action) {
     return to_hex(abort->upload.begun.unix_ms) + to_hex(abort->upload.chance);
   const auto* direct = std::get_if<op::Direct>(&action);
   if (direct == nullptr) return {};
-  if (const auto* policy = std::get_if<port::PolicyRequest>(&direct->request)) return summary_of(policy->change.user);
+  if (const auto* policy = std::get_if<port::PolicyRequest>(&direct->request)) {
+    const ring::PolicyChange& change = policy->change;
+    return change.kind == ring::PolicyChange::Kind::set_bucket ? summary_of(change.bucket) : summary_of(change.user);
+  }
   std::vector<std::string> words;
   if (const auto* init = std::get_if<port::InitRequest>(&direct->request))
     for (const Address& peer : init->peers) words.push_back(to_string(peer));
@@ -79,6 +85,16 @@ std::string audit_subject(const Action& action) {
     for (const port::NodeName& node : change->nodes) words.push_back(node.words);
   }
   return fmt::format("{}", fmt::join(words, " "));
+}
+
+/// Fails a page for a client whose backup would be incomplete without its knowing.
+void check_legacy_backup(const Gateway& gateway, Outcome& outcome) {
+  const auto* page = std::get_if<port::BackupReply>(&outcome);
+  const auto is_atomic = [](const auto& item) { return ring::classify(item.key) == ring::KeyKind::atomic; };
+  if (page == nullptr || (gateway.access.buckets().empty() && std::ranges::none_of(page->items, is_atomic))) return;
+  outcome = port::Failure{{ErrorCode::invalid,
+                           "the cluster has atomic keys or bucket defaults, which this program cannot save: take the "
+                           "backup with a newer kvcli"}};
 }
 
 }  // namespace
@@ -103,8 +119,10 @@ void Channel::submit(Operation&& operation, std::uint64_t tag) {
 
   if (auto request = single_request(gateway_, operation)) {
     if (bytes > 0) gateway_.budget.observe(bytes);
-    const bool reads =
-        bytes == 0 && (call.method->permission == Permission::read || call.method->permission == Permission::backup);
+    const Permission permission = call.method->permission;
+    // An atomic write that is not applied returns the key's value.
+    const bool reads = std::holds_alternative<port::AtomicRequest>(*request) ||
+                       (bytes == 0 && (permission == Permission::read || permission == Permission::backup));
     return send(*std::move(request), {std::move(call), bytes, reads, nullptr});
   }
   Task& task = tasks_.emplace_back(*this, call, bytes);
@@ -128,7 +146,8 @@ void Channel::complete(Call& call, const Action& action) const {
     call.subject = audit_subject(action).substr(0, audit_subject_bytes_max);
   } else if (std::holds_alternative<op::Hello>(action)) {
     call.subject = guard_.user();
-  } else if (gateway_.access.secret() && !std::holds_alternative<op::Put>(action)) {
+  } else if (gateway_.access.secret() && !std::holds_alternative<op::Put>(action) &&
+             !std::holds_alternative<op::Atomic>(action)) {
     const bool gets = std::holds_alternative<op::Get>(action) || std::holds_alternative<op::Batch>(action);
     if (gets && guard_.via() == Caller::Via::msgpack && !call.options.large) return;
     call.secret = gateway_.access.secret();
@@ -143,6 +162,7 @@ void Channel::deliver(const Call& call, Outcome&& outcome) {
     else
       guard_.audit(AuditEvent::Kind::succeeded, call.method->name, call.subject);
   }
+  if (call.options.legacy_backup) check_legacy_backup(gateway_, outcome);
   conceal(gateway_, guard_, *call.method, outcome);
   receiver_.on_result(call, std::move(outcome));
 }

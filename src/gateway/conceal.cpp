@@ -24,6 +24,9 @@ void conceal(const Gateway& gateway, Guard& guard, const Method& method, Outcome
   } else if (auto* list = std::get_if<UploadList>(&outcome)) {
     for (UploadList::Item& item : list->uploads)
       if (ring::Key& key = item.end.key; !guard.may_read(key.bucket())) key.bytes.resize(key.bucket().size() + 1);
+  } else if (auto* buckets = std::get_if<port::BucketsReply>(&outcome)) {
+    if (!guard.may_monitor())
+      std::erase_if(buckets->defaults, [&](const auto& bucket) { return !guard.may_read(bucket.first); });
   } else if (method.permission == Permission::none && gateway.access.mode() == SecurityMode::secured) {
     if (auto* status = std::get_if<port::StatusReply>(&outcome)) status->problems.clear();
     if (auto* failure = std::get_if<port::Failure>(&outcome)) failure->error.message = "not ready";

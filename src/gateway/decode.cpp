@@ -16,6 +16,9 @@ namespace starling::gateway {
 
 namespace {
 
+/// The first format of backups that has atomic keys and bucket defaults.
+constexpr std::uint64_t atomic_backup_format = 3;
+
 std::optional<ErrorShape> error_shape(Arguments& arguments) {
   const auto shape = arguments.bytes_option("errors");
   if (!shape) return std::nullopt;
@@ -25,7 +28,7 @@ std::optional<ErrorShape> error_shape(Arguments& arguments) {
   return *shape == "map" ? ErrorShape::map : ErrorShape::string;
 }
 
-Options decode_options(Arguments& arguments) {
+Options decode_options(Arguments& arguments, Permission permission) {
   Options options;
   for (const auto& [name, encoded] : arguments.options()) {
     if (name == "r") options.r = arguments.level(name);
@@ -37,7 +40,11 @@ Options decode_options(Arguments& arguments) {
     if (name == "large") options.large = arguments.flag(name);
     if (name == "keys_only") options.keys_only = arguments.flag(name);
     if (name == "errors") options.errors = error_shape(arguments);
+    if (name == "ttl_ms") options.ttl_ms = arguments.ttl_ms();
+    if (name == "replace" && permission == Permission::write) options.replace = arguments.flag(name);
   }
+  if (options.replace == true && !arguments.option("context").empty())
+    arguments.fail(ErrorCode::invalid, std::string(replace_with_context));
   return options;
 }
 
@@ -56,6 +63,7 @@ op::Put put_item(Arguments& arguments, BytesView encoded) {
   }
   op::Put put{.key = arguments.key(parts[0]), .value = arguments.value(parts[1])};
   if (parts.size() == 3 && !wire::Reader(parts[2]).nil()) put.context = arguments.bytes(parts[2], "a context");
+  if (put.context && arguments.flag("replace")) arguments.fail(ErrorCode::invalid, std::string(replace_with_context));
   return put;
 }
 
@@ -69,7 +77,10 @@ op::Scan page_of(Arguments& arguments, BytesView bucket) {
 
 /// Decodes a key as backups have it: bucket, zero byte, key.
 ring::Key stored_key_of(Arguments& arguments) {
-  return value_or_fail(arguments, ring::Key::from_bytes(Bytes(arguments.bytes(arguments.positional(0), "the key"))));
+  const BytesView bytes = arguments.bytes(arguments.positional(0), "the key");
+  if (ring::classify(bytes) == ring::KeyKind::atomic)
+    arguments.fail(ErrorCode::invalid, "this is an atomic key: use atomic.get and backup.atomic_put");
+  return value_or_fail(arguments, ring::Key::from_bytes(Bytes(bytes)));
 }
 
 Bytes content_type_of(Arguments& arguments) {
@@ -87,7 +98,10 @@ large::UploadToken upload_of(Arguments& arguments) {
 
 Result<Operation> decode(const Method& method, BytesView params) {
   Arguments arguments(params, method);
-  Operation operation{.method = &method, .options = decode_options(arguments), .action = method.decode(arguments)};
+  Operation operation{
+      .method = &method, .options = decode_options(arguments, method.permission), .action = method.decode(arguments)};
+  if (method.decode == decode_backup_read)
+    operation.options.legacy_backup = arguments.number("format", 1, integer_max, 1) < atomic_backup_format;
   if (arguments.error()) return std::unexpected(*arguments.error());
   return operation;
 }
@@ -103,12 +117,21 @@ Action decode_put(Arguments& arguments) {
   return op::Put{.key = arguments.key(arguments.positional(0)),
                  .value = arguments.value(arguments.positional(1)),
                  .context = arguments.bytes_option("context"),
-                 .content_type = content_type_of(arguments)};
+                 .content_type = content_type_of(arguments),
+                 .expires = arguments.deadline()};
 }
 
 Action decode_delete(Arguments& arguments) {
   return op::Put{
       .key = arguments.key(arguments.positional(0)), .context = arguments.bytes_option("context"), .tombstone = true};
+}
+
+Action decode_touch(Arguments& arguments) {
+  op::Touch touch{arguments.key(arguments.positional(0)),
+                  arguments.natural(arguments.positional(1), "ttl_ms", ring::ttl_ms_max)};
+  if (arguments.ttl_ms().value_or(touch.ttl_ms) != touch.ttl_ms)
+    arguments.fail(ErrorCode::invalid, "ttl_ms is both a parameter and an option: send one of them");
+  return touch;
 }
 
 Action decode_mget(Arguments& arguments) {
@@ -151,9 +174,11 @@ Action decode_upload_write(Arguments& arguments) {
 Action decode_upload_find(Arguments& arguments) { return op::UploadFind{upload_of(arguments)}; }
 
 Action decode_upload_commit(Arguments& arguments) {
-  return op::UploadCommit{
-      upload_of(arguments),
-      {.key = {}, .context = arguments.bytes_option("context"), .content_type = content_type_of(arguments)}};
+  return op::UploadCommit{upload_of(arguments),
+                          {.key = {},
+                           .context = arguments.bytes_option("context"),
+                           .content_type = content_type_of(arguments),
+                           .expires = arguments.deadline()}};
 }
 
 Action decode_upload_abort(Arguments& arguments) { return op::UploadAbort{upload_of(arguments)}; }
@@ -171,7 +196,7 @@ Action decode_backup_read(Arguments& arguments) {
 Action decode_backup_write(Arguments& arguments) {
   ring::Key key = stored_key_of(arguments);
   const BytesView state = arguments.bytes(arguments.positional(1), "the state");
-  const Options options = decode_options(arguments);
+  const Options options = decode_options(arguments, Permission::backup);
   const auto rewind = static_cast<std::uint32_t>(arguments.number("rewind", 1, integer_max >> 32, 0));
   const bool beside = arguments.flag("beside");
   if (rewind == 0)
@@ -195,7 +220,10 @@ Action decode_backup_put(Arguments& arguments) {
                        .context = arguments.bytes_option("context"),
                        .w = arguments.level("w"),
                        .timeout = arguments.timeout(),
-                       .request_id = arguments.request_id()};
+                       .request_id = arguments.request_id(),
+                       .ttl_ms = 0,  // no default of the bucket applies
+                       .replace = false,
+                       .expires = arguments.deadline()};
   return op::Direct{std::move(put), value.size()};
 }
 

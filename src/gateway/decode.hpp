@@ -1,5 +1,6 @@
 #pragma once
 
+#include "gateway/atomic.hpp"
 #include "gateway/methods.hpp"
 #include "gateway/read_change.hpp"
 #include "gateway/users.hpp"
@@ -10,12 +11,16 @@ namespace starling::gateway {
 /// and with `invalid` for a value out of bounds.
 Result<Operation> decode(const Method& method, BytesView params);
 
+inline constexpr std::string_view replace_with_context =
+    "replace overwrites every value, so it takes no context: send one of them";
+
 // The decoders that the method table names. After an error in the arguments their result is discarded.
 
 Action decode_hello(Arguments& arguments);
 Action decode_get(Arguments& arguments);
 Action decode_put(Arguments& arguments);
 Action decode_delete(Arguments& arguments);
+Action decode_touch(Arguments& arguments);
 Action decode_mget(Arguments& arguments);
 Action decode_mput(Arguments& arguments);
 Action decode_scan(Arguments& arguments);
@@ -38,6 +43,18 @@ Action decode_repair_now(Arguments& arguments);
 template <class Op>
 Action decode_as(Arguments&) {
   return Op{};
+}
+
+template <wire::AtomicOperation::Kind kind>
+Action decode_atomic(Arguments& arguments) {
+  return read_atomic(arguments, kind);
+}
+
+template <Action (*decode_plain)(Arguments&)>
+Action decode_atomic_scan(Arguments& arguments) {
+  Action action = decode_plain(arguments);
+  std::get<op::Scan>(action).atomic = true;
+  return action;
 }
 
 template <class Request>

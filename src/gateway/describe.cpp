@@ -11,8 +11,9 @@ namespace {
 using wire::Packer;
 
 constexpr std::uint64_t protocol_version = 1;
-constexpr std::array<std::string_view, 7> features{"errors.map",    "kv.scan",      "request_id", "cluster.init",
-                                                   "repair.status", "cluster.join", "kv.upload"};
+constexpr std::array<std::string_view, 10> features{"errors.map",    "kv.scan",      "request_id", "cluster.init",
+                                                    "repair.status", "cluster.join", "kv.upload",  "kv.touch",
+                                                    "atomic.get",    "bucket.set"};
 
 /// The first release does not say its name; of a member that was never heard of nothing is known.
 std::string_view release_of(const wire::MemberUpdate& member) {
@@ -80,7 +81,7 @@ void pack_hello(Packer& packer, const port::InfoReply& info, std::string_view us
 }
 
 void pack_info(Packer& packer, const port::InfoReply& info) {
-  Fields fields(packer, 8);
+  Fields fields(packer, info.time == WallTime() ? 8 : 9);
   fields.id("node", info.node.value);
   fields.text("name", info.name);
   fields.id("cluster_id", info.cluster.value);
@@ -89,6 +90,7 @@ void pack_info(Packer& packer, const port::InfoReply& info) {
   fields.address("client", info.client);
   fields.boolean("ready", info.ready);
   fields.text("version", STARLING_VERSION);
+  if (info.time != WallTime()) fields.natural("time_ms", info.time.unix_ms);
 }
 
 void pack_member(Packer& packer, const port::MemberInfo& member, std::optional<ring::Standing> standing) {

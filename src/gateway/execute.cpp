@@ -52,7 +52,7 @@ class Write final : public Task::State {
           return refuse(etag.empty() ? "there is no such key" : "the key has another value by now");
         if (!put_.precondition->none_match_holds(etag)) return refuse("the key has such a value");
       }
-      if (!put_.context) put_.context = std::move(read->context);
+      if (!put_.context && task_.options().replace != true) put_.context = std::move(read->context);
       then();
     });
   }
@@ -145,6 +145,8 @@ struct Start {
   void operator()(op::UploadsList& list) const { large::list_uploads(task, list.recent); }
   void operator()(op::Sweep& sweep) const { large::sweep(task, sweep.now); }
   void operator()(op::Get&) const { ensure(false, "a get is a single request"); }
+  void operator()(op::Touch&) const { ensure(false, "a touch is a single request"); }
+  void operator()(op::Atomic&) const { ensure(false, "an atomic operation is a single request"); }
   void operator()(op::Hello&) const { ensure(false, "a hello is a single request"); }
   void operator()(op::Direct&) const { ensure(false, "a direct operation is a single request"); }
 
@@ -189,6 +191,11 @@ std::optional<port::ClientRequest> single_request(const Gateway& gateway, Operat
     if (operation.streamed || reads_first(*put)) return std::nullopt;
     return put_request(gateway, std::move(*put), operation.options);
   }
+  const Options& options = operation.options;
+  if (auto* atomic = std::get_if<op::Atomic>(&operation.action))
+    return port::AtomicRequest{std::move(atomic->key), std::move(atomic->operation), options.timeout};
+  if (auto* touch = std::get_if<op::Touch>(&operation.action))
+    return port::TouchRequest{std::move(touch->key), touch->ttl_ms, options.w, options.timeout, options.request_id};
   if (auto* scan = std::get_if<op::Scan>(&operation.action); scan != nullptr && !scan->all_pages)
     return scan_request(*scan, operation.options);
   if (auto* direct = std::get_if<op::Direct>(&operation.action)) return std::move(direct->request);

@@ -171,6 +171,10 @@ bool Guard::may_read(std::optional<BytesView> bucket) {
   return login_verdict() && (account_ == nullptr || allows(*account_, Permission::read, bucket));
 }
 
+bool Guard::may_monitor() {
+  return login_verdict() && (account_ == nullptr || allows(*account_, Permission::monitor, std::nullopt));
+}
+
 void Guard::audit(AuditEvent::Kind kind, std::string_view method, std::string_view subject,
                   std::optional<ErrorCode> error) const {
   if (via_ != Caller::Via::internal) access_.audit({kind, user_, remote_.address, method, subject, error});

@@ -3,16 +3,19 @@
 #include <iterator>
 
 #include "base/ensure.hpp"
+#include "gateway/buckets.hpp"
 #include "gateway/decode.hpp"
 
 namespace starling::gateway {
 
 namespace {
 
+using AtomicKind = wire::AtomicOperation::Kind;
 using Change = port::ChangeRequest::Kind;
 using PolicyEdit = ring::PolicyChange::Kind;
 
 constexpr Method::Limits one_value{.bytes = value_bytes_max};
+constexpr Method::Limits atomic_value{.bytes = wire::atomic_value_bytes_max};
 constexpr Method::Limits many_values{.bytes = value_bytes_max, .items = batch_items_max};
 
 Route json_get(std::string_view path) { return {"GET HEAD", path, Format::json}; }
@@ -28,32 +31,54 @@ Method user_method(Method method) {
   return method;
 }
 
+Method strict(Method method) {
+  method.strict = true;
+  return method;
+}
+
 // clang-format off
 /// Lists the busiest methods first: the table is searched in order.
 std::vector<Method> data_methods() {
   const std::string reads = " r timeout_ms";
   const std::string writes = " w timeout_ms request_id sloppy trace";
+  const std::string stores = " context content_type ttl_ms expires_ms replace" + writes;
+  const std::string atomics = " bucket timeout_ms request_id";
   const std::string pages = " cursor limit keys_only" + reads;
   constexpr std::string_view key = "/v1/kv/{key}";
+  constexpr std::string_view atomic_key = "/v1/atomic/{key}";
   constexpr std::string_view upload = "/v1/uploads/{upload}";
   return {
       {"kv.get", Permission::read, "key", "bucket" + reads + " large trace", decode_get,
        {{"GET HEAD", key, Format::value}, {"GET HEAD", "/get", Format::value, true}}, {}, "get"},
-      {"kv.put", Permission::write, "key value", "bucket context content_type" + writes, decode_put,
+      {"kv.put", Permission::write, "key value", "bucket" + stores, decode_put,
        {{"PUT POST", key, Format::value}, {"GET PUT POST", "/put", Format::value, true}}, one_value, "put"},
       {"kv.delete", Permission::write, "key", "bucket context" + writes, decode_delete,
        {{"DELETE", key, Format::value}}, {}, "del"},
+      strict({"atomic.get", Permission::read, "key", atomics, decode_atomic<AtomicKind::get>,
+              {{"GET HEAD", atomic_key, Format::atomic}}}),
+      strict({"atomic.put", Permission::write, "key value", "if_version if_absent ttl_ms keep_ttl" + atomics,
+              decode_atomic<AtomicKind::put>, {{"PUT", atomic_key, Format::atomic}}, atomic_value}),
+      strict({"atomic.add", Permission::write, "key integer", "ttl_ms" + atomics, decode_atomic<AtomicKind::add>,
+              {{"POST", atomic_key, Format::atomic}}}),
+      strict({"atomic.delete", Permission::write, "key", "if_version" + atomics, decode_atomic<AtomicKind::remove>,
+              {{"DELETE", atomic_key, Format::atomic}}}),
+      strict({"kv.touch", Permission::write, "key ttl_ms", "bucket ttl_ms w timeout_ms request_id", decode_touch,
+              {{"PATCH", key, Format::value}}}),
       {"kv.exists", Permission::read, "key", "bucket" + reads, decode_get},
       {"kv.mget", Permission::read, "keys", "bucket" + reads + " large trace", decode_mget,
        {{"POST", "/v1/batch/get", Format::batch}, {"POST", "/fetch", Format::pairs, true},
         {"POST", "/query", Format::pairs, true}}, many_values},
-      {"kv.mput", Permission::write, "items", "bucket" + writes, decode_mput,
+      {"kv.mput", Permission::write, "items", "bucket ttl_ms replace" + writes, decode_mput,
        {{"POST", "/v1/batch/put", Format::batch}, {"PUT POST", "/set", Format::pairs, true}}, many_values},
       without_rpc({"kv.mdelete", Permission::write, "", "bucket" + writes, decode_as<op::Batch>,
                    {{"POST", "/v1/batch/delete", Format::batch}}, many_values}),
       {"kv.scan", Permission::read, "", "bucket prefix" + pages, decode_scan,
        {{"GET HEAD", "/v1/kv", Format::listing}, {"GET", "/fetch", Format::pairs, true}}, many_values},
       {"kv.scan_all", Permission::read, "", pages, decode_scan_all, {}, many_values},
+      strict({"atomic.scan", Permission::read, "", "prefix cursor limit keys_only" + atomics,
+              decode_atomic_scan<decode_scan>, {{"GET HEAD", "/v1/atomic", Format::listing}}, many_values}),
+      strict({"atomic.scan_all", Permission::read, "", "cursor limit keys_only timeout_ms",
+              decode_atomic_scan<decode_scan_all>, {}, many_values}),
       {"kv.read", Permission::read, "handle offset length", reads, decode_read,
        {{"GET HEAD", "/v1/large/{value}", Format::value}}, one_value},
       {"kv.upload_begin", Permission::write, "key", "bucket w timeout_ms", decode_upload_begin,
@@ -62,14 +87,17 @@ std::vector<Method> data_methods() {
        {{"PUT", upload, Format::upload}}, one_value},
       {"kv.upload_find", Permission::write, "upload", "w timeout_ms", decode_upload_find,
        {{"GET HEAD", upload, Format::upload}}},
-      {"kv.upload_commit", Permission::write, "upload", "context content_type" + writes, decode_upload_commit,
+      {"kv.upload_commit", Permission::write, "upload", stores, decode_upload_commit,
        {{"POST", upload, Format::value}}},
       {"kv.upload_abort", Permission::write, "upload", "w timeout_ms", decode_upload_abort,
        {{"DELETE", upload, Format::upload}}},
-      {"backup.read", Permission::backup, "partition", "cursor limit" + reads, decode_backup_read, {}, many_values},
+      {"backup.read", Permission::backup, "partition", "cursor limit format" + reads, decode_backup_read, {},
+       many_values},
       {"backup.write", Permission::backup, "key state", "rewind beside w timeout_ms request_id", decode_backup_write},
       {"backup.get", Permission::backup, "key", reads, decode_backup_get},
-      {"backup.put", Permission::backup, "key value", "context w timeout_ms request_id", decode_backup_put},
+      {"backup.put", Permission::backup, "key value", "context expires_ms w timeout_ms request_id", decode_backup_put},
+      strict({"backup.atomic_put", Permission::backup, "key value",
+              "if_version version_min ttl_ms expires_ms" + atomics, decode_atomic<AtomicKind::put>, {}, atomic_value}),
   };
 }
 
@@ -94,6 +122,9 @@ std::vector<Method> control_methods() {
        {json_post("/v1/cluster/plan")}},
       {"cluster.finish_upgrade", admin, "", "timeout_ms", decode_policy_change<PolicyEdit::finish_upgrade>,
        {json_post("/v1/cluster/finish_upgrade")}},
+      strict({"bucket.list", login, "", "", decode_direct<port::BucketsRequest>, {json_get("/v1/bucket/list")}}),
+      strict({"bucket.set", admin, "name", "conflicts ttl_ms r w timeout_ms", decode_bucket_set,
+              {json_post("/v1/bucket/set")}}),
       user_method({"user.list", backup, "", "", decode_direct<port::UsersRequest>, {json_get("/v1/user/list")}}),
       user_method({"user.add", admin, "name token_hash", "previous_token_hash" + grants,
                    decode_policy_change<PolicyEdit::add>, {json_post("/v1/user/add")}}),

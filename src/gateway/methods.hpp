@@ -29,6 +29,7 @@ struct Names : std::vector<std::string> {
 enum class Format : std::uint8_t {
   value,    ///< a value as raw bytes
   listing,  ///< a page of keys
+  atomic,
   upload,
   batch,
   pairs,  ///< arrays of {"encoding", "data"} (docs/smaller-stores.md)
@@ -55,7 +56,7 @@ struct Method {
 
   std::string_view name;
   Permission permission{};
-  Names parameters;  ///< positional
+  Names parameters;  ///< positional; the last may be given as an option if `options` lists it too
   Names options;
   Action (*decode)(Arguments&){};
   std::vector<Route> routes{};
@@ -63,6 +64,7 @@ struct Method {
   std::string_view text_verb{};  ///< its command on the text port
   bool rpc = true;               ///< callable by name over MessagePack-RPC
   bool manages_users{};          ///< needs a login over TLS, whatever the security mode
+  bool strict{};                 ///< refuses unknown options, which the methods of the first releases ignore
 };
 
 std::span<const Method> methods();

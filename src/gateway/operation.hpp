@@ -35,6 +35,9 @@ struct Options {
   bool large{};  ///< the client can read large values
   bool keys_only{};
   std::optional<ErrorShape> errors{};
+  bool legacy_backup{};                   ///< the client saves neither atomic keys nor bucket defaults
+  std::optional<bool> replace{};          ///< as in port::PutRequest
+  std::optional<std::uint64_t> ttl_ms{};  ///< likewise
 };
 
 /// What clients can ask for, independent of any protocol. Each comment names the result.
@@ -59,9 +62,23 @@ struct Put {
   Bytes value{};
   std::optional<Bytes> context{};
   bool tombstone{};
-  bool replace{};  ///< reads the key first, and overwrites the values read
+  bool read_first{};  ///< overwrites the values that a read finds; unlike Options::replace, races leave siblings
   Bytes content_type{};
   std::optional<Precondition> precondition{};
+  std::optional<std::uint64_t> ttl_ms{};  ///< overrides Options::ttl_ms
+  std::uint64_t expires{};                ///< as in port::PutRequest
+};
+
+/// PutReply, with no siblings if the key is absent.
+struct Touch {
+  ring::Key key;
+  std::uint64_t ttl_ms{};
+};
+
+/// AtomicReply. Of the options only the timeout applies.
+struct Atomic {
+  ring::Key key;  ///< from ring::Key::make_atomic()
+  wire::AtomicOperation operation{};
 };
 
 /// One part for each item, in any order, then Done.
@@ -76,6 +93,7 @@ struct Scan {
   Bytes cursor{};
   std::uint32_t limit{};
   bool all_pages{};
+  bool atomic{};
 };
 
 /// Data: a range of a large value. With `streamed` the bytes come as parts, and the result is empty.
@@ -144,7 +162,7 @@ struct Direct {
 
 using Action = std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin, op::UploadWrite,
                             op::UploadFind, op::UploadCommit, op::UploadAbort, op::UploadsList, op::UploadsAbort,
-                            op::Sweep, op::Metrics, op::Direct, op::Hello>;
+                            op::Sweep, op::Metrics, op::Direct, op::Hello, op::Touch, op::Atomic>;
 
 /// Returns the one bucket that an action names, if any.
 inline constexpr auto named_bucket = [](const auto& action) -> std::optional<BytesView> {

@@ -22,11 +22,14 @@ port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Option
           .timeout = options.timeout,
           .request_id = options.request_id,
           .sloppy = options.sloppy,
-          .trace = options.trace};
+          .trace = options.trace,
+          .ttl_ms = put.ttl_ms ? put.ttl_ms : options.ttl_ms,
+          .replace = options.replace,
+          .expires = put.expires};
 }
 
 port::ScanRequest scan_request(const op::Scan& scan, const Options& options) {
-  return {scan.bucket, scan.prefix, scan.cursor, scan.limit, options.r, options.timeout};
+  return {scan.bucket, scan.prefix, scan.cursor, scan.limit, options.r, options.timeout, scan.atomic};
 }
 
 void read_for_write(Task& task, const op::Put& put, Then<port::ClientReply&&> then) {

@@ -12,7 +12,7 @@ port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Option
                              const large::Manifest* manifest = nullptr);
 port::ScanRequest scan_request(const op::Scan& scan, const Options& options);
 
-inline bool reads_first(const op::Put& put) { return put.precondition || (put.replace && !put.context); }
+inline bool reads_first(const op::Put& put) { return put.precondition || (put.read_first && !put.context); }
 
 /// Reads the key of a write. An unconditional write that accepts fewer replicas than a quorum falls back to as few.
 void read_for_write(Task& task, const op::Put& put, Then<port::ClientReply&&> then);

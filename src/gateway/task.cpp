@@ -85,7 +85,8 @@ Then<port::ClientReply&&> Task::or_fail(Then<Reply&&> then) {
 
 void Task::get(Purpose purpose, ring::Key key, port::QuorumLevel r, Then<port::GetReply&&> then) {
   const auto timeout = options().timeout ? options().timeout : rule_for(purpose).timeout;
-  send(purpose, port::GetRequest{std::move(key), r, timeout}, or_fail<port::GetReply>(std::move(then)));
+  send(purpose, port::GetRequest{.key = std::move(key), .r = r, .timeout = timeout, .hidden = true},
+       or_fail<port::GetReply>(std::move(then)));
 }
 
 void Task::put(Purpose purpose, port::PutRequest request, Then<port::PutReply&&> then) {

@@ -41,7 +41,8 @@ class Task {
 
   /// Sends a core request, retries it as its purpose allows, and passes on the last reply.
   void send(Purpose purpose, port::ClientRequest request, Then<port::ClientReply&&> then);
-  /// Like send(), with the operation's timeout. A failure goes to fail().
+  /// Like send(), with the operation's timeout. A failure goes to fail(). get() also returns expired and overwritten
+  /// values: chunks have to stay for as long as their manifest is stored.
   void get(Purpose purpose, ring::Key key, port::QuorumLevel r, Then<port::GetReply&&> then);
   void put(Purpose purpose, port::PutRequest request, Then<port::PutReply&&> then);
 

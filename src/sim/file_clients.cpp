@@ -45,7 +45,7 @@ void FileClients::next_round() {
 void FileClients::act() {
   const ring::Key key = any_key(random_);
   const std::uint64_t drawn = random_.below(10);
-  if (drawn < 2) return submit("kv.put", ops::Put{.key = key, .replace = true}, {}, new_value(key, file_bytes_max));
+  if (drawn < 2) return submit("kv.put", ops::Put{.key = key, .read_first = true}, {}, new_value(key, file_bytes_max));
   if (drawn < 4) return upload(key);
   if (drawn < 5) return write_batch();
   if (drawn < 6) return sweep();
@@ -100,7 +100,7 @@ void FileClients::upload(const ring::Key& key) {
 
 void FileClients::resume(const gateway::large::UploadToken& token, const Bytes& value) {
   if (token.bytes == value.size())
-    return submit("kv.upload_commit", ops::UploadCommit{token, {.key = {}, .replace = random_.chance(3, 4)}});
+    return submit("kv.upload_commit", ops::UploadCommit{token, {.key = {}, .read_first = random_.chance(3, 4)}});
   submit("kv.upload_write", ops::UploadWrite{token, value.substr(token.bytes)}, [this, value](Results& written) {
     if (const auto* end = std::get_if<gateway::Progress>(&written.outcome)) resume(end->token, value);
   });
@@ -112,7 +112,7 @@ void FileClients::write_batch() {
     batch.items.emplace_back(ops::Put{.key = file_key(number),
                                       .value = new_value(file_key(number), tiny_chunk_bytes),
                                       .tombstone = random_.chance(1, 3),
-                                      .replace = random_.chance(1, 2)});
+                                      .read_first = random_.chance(1, 2)});
   submit("kv.mput", std::move(batch));
 }
 

@@ -121,6 +121,10 @@ void Session::on_body() {
   const std::uint64_t size = std::max<std::uint64_t>(request.length, request.body.size());
   if (now_.body == Codec::Body::none && size > empty_body_bytes_max)
     return respond(unwanted_body(request, now_.endpoint));
+  if (now_.body == Codec::Body::document && now_.endpoint.route->format == Format::atomic &&
+      size > wire::atomic_value_bytes_max)
+    return respond(
+        error_response(413, {ErrorCode::invalid, "an atomic value has at most 1 MiB: store larger ones at /v1/kv"}));
   if (now_.body == Codec::Body::document && size > value_bytes_max)
     return respond(error_response(
         413, {ErrorCode::invalid, fmt::format("the body has more than {} bytes: split the request", value_bytes_max)}));

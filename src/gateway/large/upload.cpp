@@ -113,10 +113,17 @@ class Upload final : public Task::State {
         task_, token_.upload, [this](Entry& entry) { entry.declared.merge(std::exchange(declared_, {})); }, then);
   }
 
+  /// Returns the w of the value. The core cannot apply the default of its bucket, because chunks are in another.
+  QuorumLevel chunk_level() const {
+    const auto& buckets = task_.gateway().access.buckets();
+    const auto defaults = buckets.find(token_.key.bucket());
+    return task_.options().w != QuorumLevel() || defaults == buckets.end() ? task_.options().w : defaults->second.w;
+  }
+
   void write_chunk(std::uint64_t number) {
     port::PutRequest put{.key = key_of_chunk(token_.upload, number),
                          .value = task_.take_body(task_.gateway().chunk_bytes),
-                         .w = task_.options().w};
+                         .w = chunk_level()};
     in_flight_.insert(number);
     token_.bytes += put.value.size();
     if (fingerprint_ != 0) fingerprint_ = hash64(fmt::format("{:x}/{:x}", fingerprint_, hash64(put.value)));
@@ -158,7 +165,8 @@ class Upload final : public Task::State {
       entry.bytes = token_.bytes;  // lets the sweep delete the chunks of a retry
     };
     update_entry(task_, token_.upload, record, [this] {
-      task_.send(Purpose::client, port::GetRequest{token_.key, {}, task_.options().timeout},
+      task_.send(Purpose::client,
+                 port::GetRequest{.key = token_.key, .r = {}, .timeout = task_.options().timeout, .hidden = true},
                  [this](port::ClientReply&& reply) {
                    std::vector<UploadId> candidates;
                    if (const auto* read = std::get_if<port::GetReply>(&reply))

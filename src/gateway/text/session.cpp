@@ -41,7 +41,7 @@ void TextSession::read_command(bool ended) {
 
   stage_ = method->name == "kv.put" ? Stage::value : Stage::response;
   if (stage_ == Stage::value) {
-    channel_.submit({method, {}, op::Put{.key = *std::move(key), .replace = true}, method->limits.bytes});
+    channel_.submit({method, {}, op::Put{.key = *std::move(key), .read_first = true}, method->limits.bytes});
     channel_.write(value, false);
   } else if (method->name == "kv.delete") {
     channel_.submit({method, {}, op::Put{.key = *std::move(key), .tombstone = true}});

@@ -11,7 +11,8 @@ namespace starling::runtime {
 
 namespace {
 
-constexpr std::array<std::string_view, 5> kind_names{"get", "put", "delete", "scan", "other"};
+constexpr std::array<std::string_view, 8> kind_names{"get",   "put",        "delete",       "scan",
+                                                     "touch", "atomic_get", "atomic_write", "other"};
 constexpr std::array<double, 8> sibling_bounds{0, 1, 2, 3, 5, 10, 30, 100};
 
 std::string name_of_outcome(std::size_t outcome) {
@@ -25,6 +26,9 @@ RequestMetrics::RequestMetrics() : siblings_(sibling_bounds) {}
 RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request) {
   if (std::holds_alternative<port::GetRequest>(request)) return Kind::get;
   if (const auto* put = std::get_if<port::PutRequest>(&request)) return put->tombstone ? Kind::remove : Kind::put;
+  if (const auto* atomic = std::get_if<port::AtomicRequest>(&request))
+    return atomic->operation.kind == wire::AtomicOperation::Kind::get ? Kind::atomic_get : Kind::atomic_write;
+  if (std::holds_alternative<port::TouchRequest>(request)) return Kind::touch;
   return std::holds_alternative<port::ScanRequest>(request) ? Kind::scan : Kind::other;
 }
 

@@ -29,7 +29,7 @@ gateway::Outcome call(Store& store, std::string_view method, gateway::Action act
 
 void set(Store& store, const Bytes& value, bool replace = true) {
   REQUIRE(std::holds_alternative<port::PutReply>(
-      call(store, "kv.put", op::Put{.key = film, .value = value, .replace = replace})));
+      call(store, "kv.put", op::Put{.key = film, .value = value, .read_first = replace})));
 }
 
 /// Returns the key's values, and fails the test if one is unreadable.
@@ -221,7 +221,7 @@ TEST_CASE_FIXTURE(Replaced, "abandoned uploads and restores are listed, and an a
 TEST_CASE("an abort stops a running upload, and the sweep deletes the chunks that came after it") {
   Store store;
   Actor writer(store);
-  start(writer, "kv.put", op::Put{.key = film, .value = Bytes(4 * 600, 'x'), .replace = true});
+  start(writer, "kv.put", op::Put{.key = film, .value = Bytes(4 * 600, 'x'), .read_first = true});
   writer.run(100);
   const auto listed = std::get<gateway::UploadList>(call(store, "uploads.list", op::UploadsList{}));
   call(store, "uploads.abort", op::UploadsAbort{listed.uploads.at(0).end.upload});

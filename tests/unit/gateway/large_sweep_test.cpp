@@ -53,7 +53,7 @@ TEST_CASE("the chunks of a value that was replaced go an hour after that was see
   const UploadToken first = node.upload(noise(large_size));
   REQUIRE(node.commit(first));
   const UploadToken second = node.upload(noise(large_size));
-  REQUIRE(node.commit(second, {.replace = true}));
+  REQUIRE(node.commit(second, {.read_first = true}));
   CHECK(sweep(node, 2) == 0);
   CHECK(sweep(node, 4) == 1);
   CHECK(node.read(key_of_chunk(first.upload, 0)).values.empty());

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "gateway/answer.hpp"
+#include "gateway/decode.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/json/batch_items.hpp"
 #include "gateway/http/json/errors.hpp"
@@ -52,6 +53,19 @@ void add_trace(Json& object, const port::GetReply& reply) {
   object.update(json_of_msgpack(packed));
 }
 
+op::Put put_of(const ring::Key& key, BatchItem& item, std::size_t index) {
+  op::Put put{.key = key,
+              .value = std::move(item.values[index]),
+              .context = item.context,
+              .content_type = item.content_types[index]};
+  if (!item.ttls_ms.empty()) put.ttl_ms = item.ttls_ms[index];
+  if (!item.expires_ms.empty()) {
+    put.ttl_ms = 0;
+    put.expires = item.expires_ms[index];
+  }
+  return put;
+}
+
 class BatchCodec final : public Codec {
  public:
   using Codec::Codec;
@@ -61,6 +75,7 @@ class BatchCodec final : public Codec {
   Result<> decode_body(Operation& operation, Bytes body) override {
     auto batch = read_batch_items(body);
     if (!batch) return std::unexpected(batch.error());
+    replaces_ = operation.options.replace == true;
     lines_ = wants_lines(request_, batch->are_lines);
     const auto& query = endpoint_.target.query;
     bucket_ = query.contains("bucket") ? query.at("bucket") : batch->bucket.value_or("");
@@ -78,7 +93,7 @@ class BatchCodec final : public Codec {
     if (const auto* failure = std::get_if<port::Failure>(&outcome)) {
       json["error"] = json_of_error(failure->error, failure->acked);
     } else if (const auto* read = std::get_if<port::GetReply>(&outcome)) {
-      add_read(json, read->values, read->context, call.signer());
+      add_read(json, read->values, read->context, read->ttls_ms, call.signer());
       add_trace(json, *read);
     } else {
       add_written(json, std::get<port::PutReply>(outcome));
@@ -114,17 +129,17 @@ class BatchCodec final : public Codec {
       batch.items.emplace_back(op::Put{.key = *key, .context = item.context, .tombstone = true});
     else if (item.values.empty())
       return fail(ErrorCode::invalid, "there is no value");
+    else if (replaces_ && item.context)
+      return fail(ErrorCode::invalid, std::string(replace_with_context));
+    else if (replaces_ && item.values.size() > 1)
+      return fail(ErrorCode::invalid, "replace leaves one value, and this item has several: send one");
     else if (batch.items.size() + item.values.size() > method->limits.items)
       return fail(ErrorCode::invalid, fmt::format("a batch has at most {} values", method->limits.items));
     else if (context_bytes_ > method->limits.bytes)
       return fail(ErrorCode::invalid,
                   fmt::format("the contexts of all values have more than {} bytes", method->limits.bytes));
     else
-      for (std::size_t i = 0; i < item.values.size(); ++i)
-        batch.items.emplace_back(op::Put{.key = *key,
-                                         .value = std::move(item.values[i]),
-                                         .context = item.context,
-                                         .content_type = item.content_types[i]});
+      for (std::size_t i = 0; i < item.values.size(); ++i) batch.items.emplace_back(put_of(*key, item, i));
 
     Json name = Json::object();
     if (item.bucket) name["bucket"] = json_of_bytes(*item.bucket);
@@ -136,6 +151,7 @@ class BatchCodec final : public Codec {
 
   Bytes bucket_;  ///< of items that name none
   bool lines_ = false;
+  bool replaces_ = false;
   std::size_t context_bytes_ = 0;
   std::vector<Item> items_;
   std::vector<std::size_t> owners_;  ///< for each item of the operation, its index in `items_`

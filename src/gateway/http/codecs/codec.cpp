@@ -10,6 +10,7 @@ std::unique_ptr<Codec> make_codec(const Request& request, const Endpoint& endpoi
   switch (endpoint.route->format) {
     case Format::value: return value_codec(request, endpoint);
     case Format::listing: return listing_codec(request, endpoint);
+    case Format::atomic: return atomic_codec(request, endpoint);
     case Format::upload: return upload_codec(request, endpoint);
     case Format::batch: return batch_codec(request, endpoint);
     case Format::pairs: return pairs_codec(request, endpoint);

@@ -42,6 +42,7 @@ class Codec {
 std::unique_ptr<Codec> make_codec(const Request& request, const Endpoint& endpoint);
 
 using MakeCodec = std::unique_ptr<Codec>(const Request&, const Endpoint&);
-MakeCodec value_codec, listing_codec, upload_codec, batch_codec, pairs_codec, json_codec, document_codec, metrics_codec;
+MakeCodec value_codec, atomic_codec, listing_codec, upload_codec, batch_codec, pairs_codec, json_codec, document_codec,
+    metrics_codec;
 
 }  // namespace starling::gateway::http

@@ -112,7 +112,7 @@ class SetCodec final : public PairsCodec {
     if (!value) return std::unexpected(value.error());
     puts_.push_back(put_of_key_.try_emplace(key.bytes, batch.items.size()).first->second);
     batch.items.resize(put_of_key_.size());
-    batch.items[puts_.back()] = op::Put{.key = std::move(key), .value = *std::move(value), .replace = true};
+    batch.items[puts_.back()] = op::Put{.key = std::move(key), .value = *std::move(value), .read_first = true};
     return {};
   }
 

@@ -15,6 +15,7 @@
 #include "base/utf8.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "gateway/ttl.hpp"
 
 namespace starling::gateway::http {
 
@@ -90,6 +91,14 @@ std::optional<Response> check_precondition(const Request& request, std::string_v
   return std::nullopt;
 }
 
+/// Many libraries list JSON beside */* by default. Only a client that prefers it gets one value wrapped.
+bool prefers_json(const Accepted& accepted) {
+  const double json_weight = weight_of(accepted, "application/json");
+  return json_weight > 0 && std::ranges::all_of(accepted, [&](const auto& range) {
+           return range.first == "application/json" || range.first == "multipart/mixed" || range.second < json_weight;
+         });
+}
+
 Response negotiate(const Request& request, port::GetReply& reply, const std::string& etag, bool raw,
                    const large::Signer& signer) {
   const std::size_t count = reply.values.size();
@@ -99,20 +108,30 @@ Response negotiate(const Request& request, port::GetReply& reply, const std::str
         {ErrorCode::too_many_siblings, fmt::format("the key has {} values: read it without raw to see them", count)});
   if (auto response = check_precondition(request, etag)) return *std::move(response);
 
-  // Many libraries list JSON beside */* by default. Only a client that prefers it gets one value wrapped.
   const Accepted accepted = read_accept(request);
-  const double json_weight = weight_of(accepted, "application/json");
-  const bool prefers_json =
-      json_weight > 0 && std::ranges::all_of(accepted, [&](const auto& range) {
-        return range.first == "application/json" || range.first == "multipart/mixed" || range.second < json_weight;
-      });
-  if (count == 1 && (raw || !prefers_json))
+  if (count == 1 && (raw || !prefers_json(accepted)))
     return one_value(request, large::unwrap(std::move(reply.values.front())), etag);
-  if (count > 1 && weight_of(accepted, "multipart/mixed") > json_weight)
+  if (count > 1 && weight_of(accepted, "multipart/mixed") > weight_of(accepted, "application/json"))
     return multipart(std::move(reply.values), etag);
   Json json = Json::object();
-  add_read(json, reply.values, reply.context, signer);
+  add_read(json, reply.values, reply.context, reply.ttls_ms, signer);
   return json_response(count > 1 ? 300 : 200, json);
+}
+
+std::string version_tag(std::uint64_t version) { return fmt::format("\"{}\"", version); }
+
+Response negotiate(const Request& request, port::AtomicReply& reply) {
+  if (!reply.found()) return error_response({ErrorCode::not_found, "there is no such atomic key"});
+  const std::string etag = version_tag(reply.version);
+  if (auto response = check_precondition(request, etag)) return *std::move(response);
+  if (!prefers_json(read_accept(request))) return one_value(request, {std::move(reply.value), {}}, etag);
+  Json json{{"found", true}, {"value", json_of_bytes(reply.value)}, {"version", reply.version}};
+  if (reply.ttl_ms != 0) json["ttl_ms"] = reply.ttl_ms;
+  return json_response(200, json);
+}
+
+void add_ttl_header(Response& response, std::uint64_t ttl_ms) {
+  if (ttl_ms != 0) response.fields.push_back({"Starling-TTL-Ms", std::to_string(ttl_ms)});
 }
 
 /// Lets caches keep a value only if they revalidate it, and browsers show it but never run it.
@@ -129,12 +148,23 @@ Response represent(const Request& request, port::GetReply reply, bool raw, const
   const std::string etag = etag_of(reply.values);
   Response response = negotiate(request, reply, etag, raw, signer).with("Vary", "Accept");
   if (!reply.context.empty()) response.fields.push_back({"Starling-Context", to_base64(reply.context)});
+  add_ttl_header(response, ttl_of_key(reply.ttls_ms));
   return with_value_headers(std::move(response), etag);
 }
 
 Response represent(const Request& request, const large::Manifest& value) {
   const std::string etag = etag_of({encode(value)});
   return with_value_headers(check_precondition(request, etag).value_or(one_value(request, {value, {}}, etag)), etag);
+}
+
+Response represent(const Request& request, port::AtomicReply reply) {
+  return with_value_headers(with_version(negotiate(request, reply).with("Vary", "Accept"), reply), {});
+}
+
+Response with_version(Response response, const port::AtomicReply& reply) {
+  if (reply.found()) response.fields.push_back({"ETag", version_tag(reply.version)});
+  add_ttl_header(response, reply.ttl_ms);
+  return response;
 }
 
 }  // namespace starling::gateway::http

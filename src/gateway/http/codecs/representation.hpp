@@ -9,5 +9,10 @@ namespace starling::gateway::http {
 Response represent(const Request& request, port::GetReply reply, bool raw, const large::Signer& signer);
 /// Returns the response to a read of one large value by its handle.
 Response represent(const Request& request, const large::Manifest& value);
+/// Returns the response to a read of an atomic key.
+Response represent(const Request& request, port::AtomicReply reply);
+
+/// Adds the ETag and the time left of an atomic key, if it exists.
+Response with_version(Response response, const port::AtomicReply& reply);
 
 }  // namespace starling::gateway::http

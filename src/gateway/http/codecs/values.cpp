@@ -7,6 +7,7 @@
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/routing/parameters.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "gateway/ttl.hpp"
 
 namespace starling::gateway::http {
 
@@ -50,8 +51,8 @@ class WriteCodec final : public Codec {
           return fail(ErrorCode::invalid,
                       "If-None-Match must be *, or ETags in double quotes with commas between them");
     }
-    put.replace = endpoint_.route->smaller_store;
-    if (put.replace || put.tombstone) return Body::none;
+    put.read_first = endpoint_.route->smaller_store;
+    if (put.read_first || put.tombstone) return Body::none;
     put.content_type = read_content_type(request_);
     return commit != nullptr ? Body::none : Body::value;
   }
@@ -70,6 +71,24 @@ class WriteCodec final : public Codec {
   }
 };
 
+class TouchCodec final : public Codec {
+ public:
+  using Codec::Codec;
+
+  Response encode(const Call&, Outcome&& outcome) override {
+    if (std::get<port::PutReply>(outcome).siblings == 0)
+      return error_response({ErrorCode::not_found, "there is no such key"});
+    return json_response(200, {{"found", true}});
+  }
+};
+
+void add_scanned(Json& object, const port::ScanReply::Item& item, const large::Signer& signer) {
+  if (item.version == 0) return add_read(object, item.values, item.context, item.ttls_ms, signer);
+  object["value"] = json_of_bytes(item.values.front());
+  object["version"] = item.version;
+  if (const std::uint64_t ttl_ms = ttl_of_key(item.ttls_ms); ttl_ms != 0) object["ttl_ms"] = ttl_ms;
+}
+
 class ListingCodec final : public Codec {
  public:
   using Codec::Codec;
@@ -79,7 +98,7 @@ class ListingCodec final : public Codec {
     Json items = Json::array();
     for (const auto& item : page.items) {
       Json one{{"key", json_of_bytes(item.key)}};
-      if (!call.options.keys_only) add_read(one, item.values, item.context, call.signer(item.key));
+      if (!call.options.keys_only) add_scanned(one, item, call.signer(item.key));
       items.push_back(std::move(one));
     }
     Json json = Json::object();
@@ -96,6 +115,7 @@ class ListingCodec final : public Codec {
 
 std::unique_ptr<Codec> value_codec(const Request& request, const Endpoint& endpoint) {
   if (endpoint.method->permission == Permission::read) return std::make_unique<ReadCodec>(request, endpoint);
+  if (endpoint.method->name == "kv.touch") return std::make_unique<TouchCodec>(request, endpoint);
   return std::make_unique<WriteCodec>(request, endpoint);
 }
 

@@ -36,6 +36,13 @@ class ItemReader {
     if (item_.content_types.size() != item_.values.size() ||
         !std::ranges::all_of(item_.content_types, large::is_valid_type))
       return wrong("needs one content type per value, without control characters");
+    // The result of a read has both, and `ttls_ms` is the exact one.
+    if (!json_.contains("ttls_ms") && !shared_ttl_.empty())
+      item_.ttls_ms.assign(item_.values.size(), shared_ttl_.front());
+    if (!item_.ttls_ms.empty() && !item_.expires_ms.empty()) return wrong("has a time to live and \"expires_ms\"");
+    if (const std::size_t times = item_.ttls_ms.size() + item_.expires_ms.size();
+        times != 0 && times != item_.values.size())
+      return wrong("needs one time per value");
     return std::move(item_);
   }
 
@@ -47,6 +54,9 @@ class ItemReader {
     if (name == "values") return take_list("value", value, item_.values);
     if (name == "content_types") return take_list("content_type", value, item_.content_types);
     if (name == "context") return take_context(value);
+    if (name == "ttl_ms") return take_times(name, Json::array({value}), ring::ttl_ms_max, shared_ttl_);
+    if (name == "ttls_ms") return take_times(name, value, ring::ttl_ms_max, item_.ttls_ms);
+    if (name == "expires_ms") return take_times(name, value, integer_max, item_.expires_ms);
     why_ = fmt::format("has a member {}, which no item has: these have bucket, key, value or values, and context",
                        gateway::quoted(name));
     return false;
@@ -69,6 +79,15 @@ class ItemReader {
     return why_.empty();
   }
 
+  bool take_times(std::string_view name, const Json& times, std::uint64_t max, std::vector<std::uint64_t>& into) {
+    for (const Json& time : times)
+      if (time.is_null() || (time.is_number_unsigned() && time <= max))
+        into.push_back(time.is_null() ? 0 : time.get<std::uint64_t>());
+    if (!times.is_array() || into.size() != times.size())
+      why_ = fmt::format("has an invalid \"{}\": each time is null, or 0 to {} milliseconds", name, max);
+    return why_.empty();
+  }
+
   bool take_context(const Json& value) {
     item_.context = value.is_string() ? from_base64(value.get_ref<const std::string&>()) : std::nullopt;
     if (!item_.context) why_ = "has a context that is not base64";
@@ -81,6 +100,7 @@ class ItemReader {
 
   const Json& json_;
   BatchItem item_;
+  std::vector<std::uint64_t> shared_ttl_;  ///< "ttl_ms", if the item has it
   std::string why_;
 };
 

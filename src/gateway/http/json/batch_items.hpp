@@ -15,9 +15,11 @@ struct BatchItem {
   std::string place;            ///< "line 7": for messages
   std::optional<Bytes> bucket;  ///< none: that of the whole batch
   Bytes key;
-  std::vector<Bytes> values;         ///< several are siblings
-  std::vector<Bytes> content_types;  ///< one for each value
-  std::optional<Bytes> context;      ///< what the writer has seen
+  std::vector<Bytes> values;              ///< several are siblings
+  std::vector<Bytes> content_types;       ///< one for each value
+  std::optional<Bytes> context;           ///< what the writer has seen
+  std::vector<std::uint64_t> ttls_ms;     ///< one for each value, 0 for never; empty: the batch's
+  std::vector<std::uint64_t> expires_ms;  ///< likewise, the deadlines of an export
 };
 
 struct BatchItems {

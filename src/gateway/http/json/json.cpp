@@ -7,6 +7,7 @@
 #include "base/ensure.hpp"
 #include "base/utf8.hpp"
 #include "gateway/http/routing/handles.hpp"
+#include "gateway/ttl.hpp"
 #include "wire/msgpack_reader.hpp"
 
 namespace starling::gateway::http {
@@ -18,6 +19,7 @@ Json read(wire::Reader& reader) {
     case wire::Kind::nil: reader.nil(); return nullptr;
     case wire::Kind::boolean: return reader.boolean();
     case wire::Kind::natural: return reader.natural();
+    case wire::Kind::negative: return static_cast<std::int64_t>(wire::read_head(reader.skip()).number);
     case wire::Kind::bytes: return json_of_bytes(reader.bytes());
     case wire::Kind::array: {
       Json array = Json::array();
@@ -34,7 +36,6 @@ Json read(wire::Reader& reader) {
     }
     case wire::Kind::cut:
     case wire::Kind::forbidden:
-    case wire::Kind::negative:
     case wire::Kind::real: break;
   }
   ensure(false, "a node packs no such value");
@@ -96,11 +97,14 @@ void pack_json(wire::Packer& packer, const Json& json) {
   }
 }
 
-void add_read(Json& object, const std::vector<Bytes>& stored, BytesView context, const large::Signer& signer) {
+void add_read(Json& object, const std::vector<Bytes>& stored, BytesView context,
+              const std::vector<std::uint64_t>& ttls_ms, const large::Signer& signer) {
   object["values"] = Json::array();
   object["context"] = to_base64(context);  // first: adding a member copies the others
   if (std::ranges::any_of(stored, [](const Bytes& value) { return !large::type_in(value).empty(); }))
     for (const Bytes& value : stored) object["content_types"].push_back(json_of_bytes(large::type_in(value)));
+  for (const std::uint64_t left : ttls_ms) object["ttls_ms"].push_back(left == 0 ? Json() : Json(left));
+  if (const std::uint64_t ttl_ms = ttl_of_key(ttls_ms); ttl_ms != 0) object["ttl_ms"] = ttl_ms;
   for (const Bytes& value : stored) object["values"].push_back(json_of_stored(value, signer));
 }
 

@@ -26,7 +26,8 @@ Json json_of_msgpack(BytesView packed);
 void pack_json(wire::Packer& packer, const Json& json);
 
 /// Adds the members that describe the result of a read, or of a write.
-void add_read(Json& object, const std::vector<Bytes>& stored, BytesView context, const large::Signer& signer);
+void add_read(Json& object, const std::vector<Bytes>& stored, BytesView context,
+              const std::vector<std::uint64_t>& ttls_ms, const large::Signer& signer);
 void add_written(Json& object, const port::PutReply& reply);
 
 /// Serialises JSON. Replaces invalid UTF-8, which only a message that quotes a client can have.

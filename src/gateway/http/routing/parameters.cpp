@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cstdint>
 #include <string>
 
@@ -47,13 +48,29 @@ bool pack_base64(wire::Packer& packer, std::string_view text) {
   return bytes.has_value();
 }
 
+bool pack_integer(wire::Packer& packer, std::string_view text) {
+  std::int64_t number{};
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  packer.pack_int64(number);
+  return error == std::errc() && end == text.end();
+}
+
+template <std::uint64_t ms_max>
 bool pack_duration(wire::Packer& packer, std::string_view text) {
-  const bool in_ms = text.ends_with("ms");
-  if (!text.ends_with('s')) return false;
-  const auto number = read_natural(text.substr(0, text.size() - (in_ms ? 2 : 1)));
-  if (!number || *number > timeout_ms_max) return false;
-  packer.pack_uint64(in_ms ? *number : *number * 1000);
-  return true;
+  constexpr std::pair<std::string_view, std::uint64_t> units[]{
+      {"ms", 1}, {"s", 1s / 1ms}, {"m", 1min / 1ms}, {"h", 1h / 1ms}, {"d", 24h / 1ms}};
+  for (const auto& [unit, ms] : units) {
+    if (!text.ends_with(unit)) continue;
+    const auto number = read_natural(text.substr(0, text.size() - unit.size()));
+    if (!number || *number > ms_max / ms) return false;
+    packer.pack_uint64(*number * ms);
+    return true;
+  }
+  return false;
+}
+
+bool pack_ttl(wire::Packer& packer, std::string_view text) {
+  return pack_duration<ring::ttl_ms_max>(packer, text == "0" || text == "never" ? "0s" : text);
 }
 
 /// How an option is written in a query.
@@ -72,12 +89,16 @@ constexpr std::array spellings{
     Spelling{"request_id"},
     Spelling{"r", pack_level},
     Spelling{"w", pack_level},
-    Spelling{"timeout", pack_duration, "a time of at most 60 s, as in 500ms or 2s", "timeout_ms"},
+    Spelling{"timeout", pack_duration<timeout_ms_max>, "a time of at most 60 s, as in 500ms or 2s", "timeout_ms"},
     Spelling{"after", pack_base64, "the 'after' of the previous page", "cursor"},
     Spelling{"limit", pack_natural, "a number"},
     Spelling{"keys", pack_flag, "true or false", "keys_only"},
     Spelling{"sloppy", pack_flag, "true or false"},
     Spelling{"trace", pack_flag, "true or false"},
+    Spelling{"ttl", pack_ttl, "'never' or a time of at most 100 years, as in 500ms, 30s, 10m, 12h or 7d", "ttl_ms"},
+    Spelling{"keep_ttl", pack_flag, "true or false"},
+    Spelling{"replace", pack_flag, "true or false"},
+    Spelling{"add", pack_integer, "an integer of at most 64 bits", "integer"},
     Spelling{"raw", pack_flag, "true or false"},
 };
 
@@ -85,8 +106,15 @@ bool in_query(const Spelling& spelling, const Method& method, const Route& route
   if (route.format == Format::pairs || route.format == Format::json) return false;
   if (spelling.name == "raw") return method.name == "kv.get";
   if (spelling.name == "trace") return method.name == "kv.mget";
-  return method.options.contains(spelling.option) ||
-         (!route.path.ends_with('}') && method.parameters.contains(spelling.option));
+  if (spelling.name == "key" || spelling.name == "value")
+    return !route.path.ends_with('}') && method.parameters.contains(spelling.name);
+  return method.options.contains(spelling.option) || method.parameters.contains(spelling.option);
+}
+
+Result<> pack_spelled(wire::Packer& packer, const Spelling& spelling, BytesView text) {
+  if (spelling.pack(packer, text)) return {};
+  return fail(ErrorCode::invalid,
+              fmt::format("{} must be {}, not {}", spelling.name, spelling.must_be, gateway::quoted(text)));
 }
 
 Result<> pack_positional(wire::Packer& packer, const std::string& name, const Endpoint& endpoint) {
@@ -96,10 +124,13 @@ Result<> pack_positional(wire::Packer& packer, const std::string& name, const En
     const auto rest = decode_percent(std::string_view(target.path).substr(route->path.find('{')));
     if (!rest) return std::unexpected(rest.error());
     wire::pack_bin(packer, name == "key" ? *rest : handle_in_path(*rest));
-  } else if (name == "key" || name == "value") {
-    if (!in_path && !target.query.contains(name))
-      return fail(ErrorCode::invalid, fmt::format("the address has no {0}: write {1}?{0}=...", name, target.path));
-    wire::pack_bin(packer, in_path ? BytesView() : target.query.at(name));
+  } else if (in_path && name == "value") {
+    wire::pack_bin(packer, {});
+  } else if (const auto spelling = std::ranges::find(spellings, name, &Spelling::option); spelling != spellings.end()) {
+    const auto given = target.query.find(std::string(spelling->name));
+    if (given != target.query.end()) return pack_spelled(packer, *spelling, given->second);
+    return fail(ErrorCode::invalid,
+                fmt::format("the address has no {0}: write {1}?{0}=...", spelling->name, target.path));
   } else if (name == "offset" || name == "length") {
     packer.pack_uint64(0);
   } else {
@@ -120,8 +151,9 @@ Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView te
     return fail(ErrorCode::invalid, fmt::format("there is no parameter {} here: {}", gateway::quoted(name), advice));
   }
   wire::pack_str(packer, spelling->option);
-  if (spelling->pack(packer, text)) return {};
-  return fail(ErrorCode::invalid, fmt::format("{} must be {}, not {}", name, spelling->must_be, gateway::quoted(text)));
+  if (!endpoint.method->parameters.contains(spelling->option)) return pack_spelled(packer, *spelling, text);
+  packer.pack_nil();  // it is among the positional parameters
+  return {};
 }
 
 }  // namespace

@@ -69,7 +69,10 @@ std::optional<Response> check_headers(const Request& request, const Endpoint& en
     return refuse(400, "Content-Range is not supported here: send the whole body, or resume through /v1/uploads");
 
   // Only a single value has an entity tag.
-  const bool tagged = endpoint.route->format == Format::value;
+  const bool tagged = endpoint.route->format == Format::value || endpoint.route->format == Format::atomic;
+  if ((request.verb == "PATCH" || endpoint.method->name == "atomic.add") &&
+      (request.has("if-match") || request.has("if-none-match")))
+    return refuse(412, "this request cannot be conditional: use If-Match and If-None-Match with PUT or DELETE");
   if (!tagged && ((request.has("if-match") && (!safe || request.field("if-match") != "*")) ||
                   (!safe && request.has("if-none-match"))))
     return refuse(
@@ -77,6 +80,7 @@ std::optional<Response> check_headers(const Request& request, const Endpoint& en
   if (safe || endpoint.method->permission == Permission::read) return std::nullopt;
   if (request.has("if-unmodified-since") && !request.has("if-match"))
     return refuse(412, "values have no modification date: use If-Match with an ETag");
+  if (request.has("starling-ttl-ms")) return refuse(400, "Starling-TTL-Ms is a response header: write ?ttl=10m");
   if (request.has("range")) return refuse(400, "Range applies to reads only: a write covers the whole value");
   if (!request.field("starling-context").empty() && !endpoint.method->options.contains("context"))
     return refuse(400,

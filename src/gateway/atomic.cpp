@@ -1,0 +1,53 @@
+#include "gateway/atomic.hpp"
+
+#include <charconv>
+
+#include "gateway/describe.hpp"
+
+namespace starling::gateway {
+
+op::Atomic read_atomic(Arguments& arguments, wire::AtomicOperation::Kind kind) {
+  using Kind = wire::AtomicOperation::Kind;
+  op::Atomic action{arguments.key(arguments.positional(0), ring::Key::make_atomic), {.kind = kind}};
+  wire::AtomicOperation& operation = action.operation;
+  if (kind == Kind::put) operation.value = arguments.value(arguments.positional(1));
+  if (kind == Kind::add) operation.addend = arguments.integer(arguments.positional(1), "the number to add");
+  operation.if_version = arguments.natural_option("if_version", integer_max);
+  operation.ttl_ms = arguments.ttl_ms();
+  operation.keep_ttl = arguments.flag("keep_ttl");
+  operation.version_min = arguments.number("version_min", 0, integer_max, 0);
+  operation.request_id = arguments.request_id();
+  operation.expires = arguments.deadline();
+  if (arguments.flag("if_absent")) {
+    if (operation.if_version.value_or(0) != 0)
+      arguments.fail(ErrorCode::invalid, "if_absent and if_version exclude each other: send one of them");
+    operation.if_version = 0;
+  }
+  return action;
+}
+
+Result<std::int64_t> counter_of(const port::AtomicReply& reply) {
+  std::int64_t counter{};
+  const char* end = reply.value.data() + reply.value.size();
+  if (reply.applied && std::from_chars(reply.value.data(), end, counter).ptr == end) return counter;
+  return fail(ErrorCode::invalid,
+              "the key's value is not a decimal integer, or the sum would not fit in 64 bits: nothing was added");
+}
+
+void pack_atomic(wire::Packer& packer, const Method& method, const port::AtomicReply& reply) {
+  if (method.name == "atomic.delete") return Fields(packer, 1).boolean("applied", reply.applied);
+  const bool puts = method.name.ends_with("put");
+  const bool shows_ttl = reply.ttl_ms != 0 && !(puts && reply.applied);
+  Fields fields(packer, (reply.applied ? 2 : 3 + puts) + shows_ttl);
+  if (puts) fields.boolean("applied", reply.applied);
+  if (!reply.applied) {
+    fields.boolean("found", reply.found());
+    reply.found() ? fields.bytes("value", reply.value) : void(packer.pack("value").pack_nil());
+  } else if (!puts) {
+    packer.pack("value").pack_int64(counter_of(reply).value());
+  }
+  fields.natural("version", reply.version);
+  if (shows_ttl) fields.natural("ttl_ms", reply.ttl_ms);
+}
+
+}  // namespace starling::gateway

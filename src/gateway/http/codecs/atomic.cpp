@@ -1,0 +1,80 @@
+#include "gateway/atomic.hpp"
+
+#include <memory>
+#include <string>
+
+#include "gateway/http/codecs/codec.hpp"
+#include "gateway/http/codecs/representation.hpp"
+#include "gateway/http/json/errors.hpp"
+#include "gateway/http/syntax/fields.hpp"
+
+namespace starling::gateway::http {
+
+namespace {
+
+/// Returns the version that a conditional write expects: 0 for an absent key.
+Result<std::uint64_t> expected_version(const Precondition& precondition) {
+  const auto& [match, none_match] = precondition;
+  if (!match && none_match.size() == 1 && none_match.front() == "*") return 0;
+  if (match && match->size() == 1 && none_match.empty()) {
+    std::string_view tag = match->front();
+    // Shells strip the quotes, so they are optional.
+    if (tag.size() > 2 && tag.starts_with('"') && tag.ends_with('"')) tag = tag.substr(1, tag.size() - 2);
+    if (const auto version = read_natural(tag); version && *version <= integer_max) return *version;
+  }
+  return fail(ErrorCode::invalid, "a write to an atomic key takes either If-Match with one ETag, or If-None-Match: *");
+}
+
+class AtomicCodec final : public Codec {
+ public:
+  using Codec::Codec;
+
+  Result<Body> decode_head(Operation& operation) override {
+    wire::AtomicOperation& atomic = std::get<op::Atomic>(operation.action).operation;
+    kind_ = atomic.kind;
+    if (kind_ != Kind::get && (request_.has("if-match") || request_.has("if-none-match"))) {
+      const auto version = expected_version(read_precondition(request_));
+      if (!version) return std::unexpected(version.error());
+      expected_ = atomic.if_version = *version;
+    }
+    return kind_ == Kind::put ? Body::document : Body::none;
+  }
+
+  Result<> decode_body(Operation& operation, Bytes body) override {
+    std::get<op::Atomic>(operation.action).operation.value = std::move(body);
+    return {};
+  }
+
+  Response encode(const Call& call, Outcome&& outcome) override {
+    auto& reply = std::get<port::AtomicReply>(outcome);
+    if (kind_ == Kind::get) return represent(request_, std::move(reply));
+    if (kind_ == Kind::add && !reply.applied) return error_response(counter_of(reply).error());
+    Bytes packed;
+    wire::BytesSink sink(packed);
+    wire::Packer packer(sink);
+    pack_atomic(packer, *call.method, reply);
+    const Json result = json_of_msgpack(packed);
+    if (reply.applied || !expected_ || expected_ == reply.version)
+      return with_version(json_response(200, result), reply);
+    const std::string fault = !reply.found()   ? "there is no such key"
+                              : expected_ == 0 ? "the key exists"
+                                               : "the key has another version by now";
+    Json refusal = json_of_error({ErrorCode::invalid, fault + ": nothing was written"}, {});
+    refusal.update(result);
+    return with_version(json_response(412, refusal), reply);
+  }
+
+ private:
+  using Kind = wire::AtomicOperation::Kind;
+
+  Kind kind_{};
+  std::optional<std::uint64_t> expected_;
+};
+
+}  // namespace
+
+std::unique_ptr<Codec> atomic_codec(const Request& request, const Endpoint& endpoint) {
+  return std::make_unique<AtomicCodec>(request, endpoint);
+}
+
+}  // namespace starling::gateway::http
