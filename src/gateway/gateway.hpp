@@ -16,7 +16,7 @@
 namespace starling::gateway {
 
 struct Caller {
-  enum class Via : std::uint8_t { msgpack, http, text, internal };
+  enum class Via : std::uint8_t { msgpack, http, text, redis, internal };
   Via via{};
 };
 

@@ -94,6 +94,7 @@ struct Scan {
   std::uint32_t limit{};
   bool all_pages{};
   bool atomic{};
+  Token first{};  ///< as in port::ScanRequest
 };
 
 /// Data: a range of a large value. With `streamed` the bytes come as parts, and the result is empty.
