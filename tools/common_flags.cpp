@@ -26,14 +26,15 @@ std::optional<api::Level> level_of(std::string_view word) {
 }
 
 std::optional<std::chrono::milliseconds> duration_of(std::string_view word) {
-  constexpr std::pair<std::string_view, std::uint64_t> units[]{{"ms", 1}, {"s", 1000}, {"m", 60'000}};
+  constexpr std::pair<std::string_view, std::uint64_t> units[]{
+      {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
   constexpr std::uint64_t most = std::uint64_t{1} << 40;  // decades
   const auto number = number_in(word);
   if (!number || number->first > most) return {};
   std::string_view unit = number->second;
   unit.remove_prefix(std::min(unit.find_first_not_of(' '), unit.size()));
   for (const auto& [name, ms] : units)
-    if (unit == name) return std::chrono::milliseconds(number->first * ms);
+    if (unit == name && number->first <= INT64_MAX / ms) return std::chrono::milliseconds(number->first * ms);
   return {};
 }
 
@@ -52,6 +53,24 @@ CLI::Option* add_level(CLI::App& app, const std::string& names, api::Level& into
       ->check(check([](const std::string& word) { return level_of(word).has_value(); },
                     "not one, quorum, all or a number of replicas"))
       ->option_text("one|quorum|all|N");
+}
+
+CLI::Option* add_level(CLI::App& app, const std::string& names, std::optional<api::Level>& into,
+                       const std::string& help) {
+  const auto set = [&into](const std::string& word) { into = level_of(word).value_or(api::Level()); };
+  return app.add_option_function<std::string>(names, set, help)
+      ->check(check([](const std::string& word) { return word == "default" || level_of(word); },
+                    "not one, quorum, all, default or a number of replicas"))
+      ->option_text("one|quorum|all|default|N");
+}
+
+CLI::Option* add_ttl(CLI::App& app, std::optional<std::chrono::milliseconds>& into, const std::string& help) {
+  using namespace std::chrono_literals;
+  const auto set = [&into](const std::string& word) { into = duration_of(word).value_or(0ms); };
+  return app.add_option_function<std::string>("--ttl", set, help)
+      ->check(check([](const std::string& word) { return word == "never" || duration_of(word) > 0ms; },
+                    "neither 'never' nor a positive time with its unit, like 30s, 10m, 12h or 7d"))
+      ->option_text("TIME|never");
 }
 
 CLI::Option* add_duration(CLI::App& app, const std::string& names, std::chrono::milliseconds& into,

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,13 @@ namespace starling::tools {
 
 /// A flag that takes how many replicas must answer.
 CLI::Option* add_level(CLI::App& app, const std::string& names, api::Level& into, const std::string& help);
+
+/// The same for a setting that the word "default" clears.
+CLI::Option* add_level(CLI::App& app, const std::string& names, std::optional<api::Level>& into,
+                       const std::string& help);
+
+/// Adds --ttl, which takes a positive time, or "never" for zero.
+CLI::Option* add_ttl(CLI::App& app, std::optional<std::chrono::milliseconds>& into, const std::string& help);
 
 /// A flag that takes a time with its unit, like 500ms, 5s or 2m.
 CLI::Option* add_duration(CLI::App& app, const std::string& names, std::chrono::milliseconds& into,

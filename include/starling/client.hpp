@@ -99,7 +99,7 @@ class Client {
   }
 
   /// Writes in place of what is there: reads the key, and writes with the context of that read. What another writer has
-  /// written at the same moment stays beside it.
+  /// written at the same moment stays beside it. With WriteOptions::replace there is no read, and one value remains.
   Result<Written> set(std::string_view key, std::string_view value, const WriteOptions& options = {});
   void set(std::string_view key, std::string_view value, const WriteOptions& options, Callback<Written> then);
   Later<Written> set(std::string_view key, std::string_view value, const WriteOptions& options, LaterTag) {
@@ -109,9 +109,9 @@ class Client {
   /// Changes a value according to what it is: reads it, has `merge` make one of siblings, and writes what `change`
   /// makes of it, which is given none where the key is not there. Where others write at the same moment all is merged.
   /// Returns the value that the key has then. `change` is done once; an error means that it was refused, or is in
-  /// doubt.
+  /// doubt. The key keeps its deadline unless WriteOptions::ttl is set.
   ///
-  /// Two writers who count up from the same number both write the next one. See docs/examples/counter.cpp.
+  /// Two writers who count up from the same number both write the next one. AtomicKeys::add() counts exactly.
   using Edit = std::function<std::string(std::optional<std::string> value)>;
   Result<std::string> update(std::string_view key, const Merge& merge, const Edit& change,
                              const WriteOptions& options = {});
@@ -138,6 +138,13 @@ class Client {
   void remove(std::string_view key, const WriteOptions& options, Callback<Written> then);
   Later<Written> remove(std::string_view key, const WriteOptions& options, LaterTag) {
     return Later<Written>(later, [&](Callback<Written> then) { remove(key, options, std::move(then)); });
+  }
+
+  /// Gives the key's values a new time to live; zero makes them permanent. Returns whether the key exists.
+  Result<bool> touch(std::string_view key, std::chrono::milliseconds ttl, const WriteOptions& options = {});
+  void touch(std::string_view key, std::chrono::milliseconds ttl, const WriteOptions& options, Callback<bool> then);
+  Later<bool> touch(std::string_view key, std::chrono::milliseconds ttl, const WriteOptions& options, LaterTag) {
+    return Later<bool>(later, [&](Callback<bool> then) { touch(key, ttl, options, std::move(then)); });
   }
 
   Result<bool> exists(std::string_view key, const ReadOptions& options = {});
@@ -219,7 +226,9 @@ class Client {
   Result<PolicyReport> finish_upgrade();
 
  private:
+  friend class AtomicKeys;
   friend class Backup;
+  friend class Buckets;
   friend of_client::BulkWriter;
   friend class Upload;
   friend class Users;

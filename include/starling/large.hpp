@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -52,6 +53,8 @@ struct AnyValue {
   std::string bytes{};   ///< the content of a small value
   std::string handle{};  ///< the stable id of a large value; empty for a small value
   std::string content_type{};
+  std::chrono::milliseconds ttl{};  ///< the time left; zero: never expires
+  std::uint64_t expires_ms{};       ///< only in a scan: the deadline in ms since 1970; zero: never
 
   bool is_large() const { return !handle.empty(); }
 };

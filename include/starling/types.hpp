@@ -19,7 +19,7 @@ namespace starling::api {
 /// How many replicas must answer before a call is done. R + W > N gives read-your-writes.
 struct Level {
   enum class Kind { standard, one, quorum, all, number };
-  Kind kind{Kind::standard};  ///< standard: as the node is configured, a majority unless told otherwise
+  Kind kind{Kind::standard};  ///< standard: the bucket's default or the node's, a majority unless told otherwise
   std::uint32_t count{};      ///< for Kind::number
 
   static Level one() { return {Kind::one, 0}; }
@@ -71,6 +71,12 @@ struct WriteOptions {
   std::uint64_t request_id{};
   std::stop_token stop{};  ///< ends the call early, as its timeout would: in doubt, if it was under way
   std::string content_type{};  ///< stored with the value, and sent as Content-Type over HTTP
+  /// The value's time to live. Zero: it never expires. Unset: the bucket's default; update() keeps the key's deadline.
+  std::optional<std::chrono::milliseconds> ttl{};
+  /// True: the value overwrites all others in one round trip, without a context, and of concurrent writes the last
+  /// wins. False: they become siblings. Unset: the bucket's default.
+  std::optional<bool> replace{};
+  std::uint64_t expires_ms{};  ///< a deadline in ms since 1970, instead of `ttl`; zero: none
 };
 
 /// What a read found.
@@ -83,6 +89,8 @@ struct Reading {
   std::string context{};
   std::vector<TraceStep> trace{};  ///< if it was asked for
   std::vector<Origin> origins{};   ///< of each value, if a trace was asked for
+  std::chrono::milliseconds ttl{};  ///< until the key is gone; zero if some value never expires
+  std::vector<std::chrono::milliseconds> ttls{};  ///< of each value, zero for never; empty if none expires
 
   bool found() const { return !values.empty(); }
 };
@@ -93,6 +101,7 @@ struct Holding {
   std::string context{};
   std::vector<TraceStep> trace{};
   std::vector<Origin> origins{};
+  std::chrono::milliseconds ttl{};
 
   bool found() const { return !values.empty(); }
 };
@@ -114,6 +123,7 @@ struct PutItem {
   std::string key{};
   std::string value{};
   std::string context{};
+  std::optional<std::chrono::milliseconds> ttl{};  ///< unset: WriteOptions::ttl
 };
 
 struct ScanOptions {
@@ -137,6 +147,9 @@ struct ScanItem {
   std::string bucket{};
   std::vector<AnyValue> large{};  ///< the key's values of more than 8 MiB, for Client::read(); never in `values`
   std::vector<std::string> content_types{};  ///< of `values`; empty if none has one
+  std::chrono::milliseconds ttl{};           ///< as in a Reading
+  std::vector<std::chrono::milliseconds> ttls{};
+  std::vector<std::uint64_t> expires_ms{};  ///< the deadlines that belong to `ttls`, in ms since 1970; zero: never
 };
 
 /// Items come in the order of their place in the hash space: every key once, in no order that
@@ -250,6 +263,7 @@ struct NodeInfo {
   std::string client_address{};
   std::uint64_t generation{};
   bool ready{};
+  std::uint64_t time_ms{};  ///< the cluster's time in ms since 1970; zero before release 0.4.0
 };
 
 /// Counters of one node since its start, by name.

@@ -60,12 +60,20 @@ std::vector<api::Member> members_of(wire::Reader& array) {
   return members;
 }
 
+std::vector<std::chrono::milliseconds> times_to_live(wire::Reader& array) {
+  std::vector<std::chrono::milliseconds> times;
+  read_items(array, [&](wire::Reader& item) { times.push_back(time_to_live(item)); });
+  return times;
+}
+
 api::AnyValue large_value_of(wire::Reader& map) {
   api::AnyValue large;
   read_fields(map, [&](BytesView name, wire::Reader& value) {
     if (name == "size") large.size = value.natural();
     if (name == "read") large.handle = value.bytes();
     if (name == "content_type") large.content_type = value.bytes();
+    if (name == "ttl_ms") large.ttl = time_to_live(value);
+    if (name == "expires_ms") large.expires_ms = deadline_ms(value);
   });
   if (large.handle.empty()) map.fail();
   return large;
@@ -92,6 +100,10 @@ api::ScanItem scan_item_of(wire::Reader& map) {
     if (name == "bucket") item.bucket = value.bytes();
     if (name == "large") item.large = any_values(value);
     if (name == "content_types") item.content_types = byte_strings(value);
+    if (name == "ttl_ms") item.ttl = time_to_live(value);
+    if (name == "ttls_ms") item.ttls = times_to_live(value);
+    if (name == "expires_ms")
+      read_items(value, [&](wire::Reader& each) { item.expires_ms.push_back(deadline_ms(each)); });
   });
   return item;
 }
@@ -163,6 +175,8 @@ api::Result<api::Reading> decode_reading(wire::Reader result) {
     if (name == "context") reading.context = value.bytes();
     if (name == "trace") reading.trace = trace_of(value);
     if (name == "origins") reading.origins = origins_of(value);
+    if (name == "ttl_ms") reading.ttl = time_to_live(value);
+    if (name == "ttls_ms") reading.ttls = times_to_live(value);
   });
   return checked(result, std::move(reading));
 }
@@ -170,14 +184,18 @@ api::Result<api::Reading> decode_reading(wire::Reader result) {
 api::Result<api::Holding> decode_holding(wire::Reader result) {
   api::Holding holding;
   std::vector<std::string> types;
+  std::vector<std::chrono::milliseconds> ttls;
   read_fields(result, [&](BytesView name, wire::Reader& value) {
     if (name == "values") holding.values = any_values(value);
     if (name == "context") holding.context = value.bytes();
     if (name == "trace") holding.trace = trace_of(value);
     if (name == "origins") holding.origins = origins_of(value);
+    if (name == "ttl_ms") holding.ttl = time_to_live(value);
+    if (name == "ttls_ms") ttls = times_to_live(value);
     if (name == "content_types") types = byte_strings(value);
   });
   for (std::size_t i = 0; i < types.size() && i < holding.values.size(); ++i) holding.values[i].content_type = types[i];
+  for (std::size_t i = 0; i < ttls.size() && i < holding.values.size(); ++i) holding.values[i].ttl = ttls[i];
   return checked(result, std::move(holding));
 }
 
@@ -241,6 +259,14 @@ api::Result<bool> decode_bool(wire::Reader result) {
   return checked(result, value);
 }
 
+api::Result<bool> decode_found(wire::Reader result) {
+  bool found = false;
+  read_fields(result, [&](BytesView name, wire::Reader& value) {
+    if (name == "found") found = value.boolean();
+  });
+  return checked(result, found);
+}
+
 api::Result<api::ScanPage> decode_scan_page(wire::Reader result) {
   api::ScanPage page;
   read_fields(result, [&](BytesView name, wire::Reader& value) {
@@ -302,6 +328,7 @@ api::Result<api::NodeInfo> decode_info(wire::Reader result) {
     if (name == "client") info.client_address = value.bytes();
     if (name == "generation") info.generation = value.natural();
     if (name == "ready") info.ready = value.boolean();
+    if (name == "time_ms") info.time_ms = value.natural();
   });
   return checked(result, std::move(info));
 }

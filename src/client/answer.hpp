@@ -30,6 +30,7 @@ struct UploadReached {
 };
 api::Result<UploadReached> decode_upload(wire::Reader result);
 api::Result<bool> decode_bool(wire::Reader result);
+api::Result<bool> decode_found(wire::Reader result);
 api::Result<api::ScanPage> decode_scan_page(wire::Reader result);
 api::Result<api::StoredPage> decode_stored_page(wire::Reader result);
 api::Result<api::StoredState> decode_stored_state(wire::Reader result);

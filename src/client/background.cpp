@@ -21,16 +21,14 @@ std::uint64_t random_seed() {
   return (std::uint64_t{device()} << 32) | device();
 }
 
-/// Signals are the application's, but for those that tell of a fault in this very thread. What is sent to a node that
-/// has gone fails, and is sent to another: its signal would end the program.
+}  // namespace
+
 void leave_signals_to_others() {
   sigset_t all;
   sigfillset(&all);
   for (int own : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGSYS, SIGPROF}) sigdelset(&all, own);
   pthread_sigmask(SIG_BLOCK, &all, nullptr);
 }
-
-}  // namespace
 
 /// Lives until its thread has ended, which may be after the Background.
 struct Background::Running {

@@ -9,6 +9,10 @@
 
 namespace starling::client {
 
+/// Signals are the application's, but for those that tell of a fault in this very thread. What is sent to a node that
+/// has gone fails, and is sent to another: its signal would end the program.
+void leave_signals_to_others();
+
 /// The client's one thread: a loop with a Dispatcher on it. Calls come in from any thread through
 /// an inbox; several that arrive together wake it once.
 class Background {

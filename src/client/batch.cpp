@@ -41,6 +41,7 @@ std::vector<Result<Written>> Client::mput(std::span<const PutItem> items, const 
       [&](const PutItem& item, Callback<Written> then) {
         WriteOptions one = options;
         one.context = item.context;
+        if (item.ttl) one.ttl = item.ttl;
         put(item.key, item.value, one, std::move(then));
       });
 }

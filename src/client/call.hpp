@@ -36,6 +36,8 @@ struct Call {
   Instant deadline;
   std::stop_token stop;
   bool has_begun{};  ///< it belongs to something that has: nodes that are gone are waited for until the deadline
+  bool atomic{};     ///< goes to the first reachable replica, also after a lost connection
+  bool needs_expiry{};  ///< has a ttl or replaces, which a node without expiry would ignore
   /// Given the reader of a result, or what ended it.
   std::move_only_function<void(api::Result<wire::Reader>)> finish;
 
@@ -43,6 +45,7 @@ struct Call {
   Instant began;
   Endpoint* asked{};         ///< null: waiting for a node, or for `retry_at`
   std::uint32_t attempts{};  ///< that have ended
+  std::uint32_t lost{};      ///< attempts that ended with their connection
   Instant attempt_began;
   Instant retry_at;  ///< or begin
   bool in_doubt{};                       ///< some attempt was

@@ -91,7 +91,7 @@ Result<Written> Client::put(std::string_view key, std::string_view value, const 
 }
 
 void Client::set(std::string_view key, std::string_view value, const WriteOptions& options, Callback<Written> then) {
-  if (!options.context.empty()) return put(key, value, options, std::move(then));
+  if (!options.context.empty() || options.replace.value_or(false)) return put(key, value, options, std::move(then));
   impl_->replace_current(key, value, options, std::move(then));
 }
 Result<Written> Client::set(std::string_view key, std::string_view value, const WriteOptions& options) {
@@ -105,6 +105,18 @@ void Client::remove(std::string_view key, const WriteOptions& options, Callback<
 }
 Result<Written> Client::remove(std::string_view key, const WriteOptions& options) {
   return wait_for<Written>(impl_->background, [&](Callback<Written> then) { remove(key, options, std::move(then)); });
+}
+
+void Client::touch(std::string_view key, milliseconds ttl, const WriteOptions& options, Callback<bool> then) {
+  if (!options.context.empty() || options.sloppy)
+    return then(refuse(ErrorCode::invalid, "touch reads the key itself: it takes no context and cannot be sloppy"));
+  auto call = impl_->call_on_key("kv.touch", options.bucket, key, Repeat::by_request_id, options.timeout);
+  call->params = pack_touch(key, ttl, options, Impl::terms_of(*call, request_id_of(options)));
+  call->stop = options.stop;
+  impl_->submit(std::move(call), decode_found, std::move(then));
+}
+Result<bool> Client::touch(std::string_view key, milliseconds ttl, const WriteOptions& options) {
+  return wait_for<bool>(impl_->background, [&](Callback<bool> then) { touch(key, ttl, options, std::move(then)); });
 }
 
 void Client::scan(const ScanOptions& options, Callback<ScanPage> then) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.hpp"
+#include "ring/reserved_bucket.hpp"
 
 namespace starling::client {
 
@@ -30,6 +31,10 @@ Token token_of(std::string_view bucket, std::string_view key) {
   thread_local Bytes joined;  // for every request: its memory is taken once
   joined.assign(bucket).append(1, '\0').append(key);
   return {hash64(joined)};
+}
+
+Token atomic_token_of(std::string_view bucket, std::string_view key) {
+  return token_of(ring::reserved_bucket, Bytes(ring::atomic_prefix).append(bucket).append(1, '\0').append(key));
 }
 
 std::size_t partition_of(Token token, std::size_t partitions) {

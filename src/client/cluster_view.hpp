@@ -32,6 +32,8 @@ class ClusterView {
 /// Where a key of a bucket (empty: the default one) lives. Whether the two are within bounds is for
 /// the nodes to say.
 Token token_of(std::string_view bucket, std::string_view key);
+/// The same for the atomic key of that name.
+Token atomic_token_of(std::string_view bucket, std::string_view key);
 
 /// token · Q / 2⁶⁴
 std::size_t partition_of(Token token, std::size_t partitions);

@@ -98,6 +98,12 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
       finish_failed(msgid, call, no_node_error());
     return;
   }
+  if (call.needs_expiry && !call.asked->has_expiry()) {
+    std::string words = to_string(call.asked->address()) +
+                        " runs a release without ttl and replace: upgrade every member, then run "
+                        "'kvcli cluster upgrade finish'";
+    return finish_failed(msgid, call, {api::ErrorCode::unsupported, {}, std::move(words), {}});
+  }
   call.attempt_began = Loop::now();
   call.asked->send(msgid, call.method, call.params);
 }
@@ -148,7 +154,8 @@ Endpoint* Dispatcher::choose(const Call& call) {
   if (candidates_.size() <= call.attempts) out_of_nodes_ = true;
   const auto is_doubted = [](const Endpoint* endpoint) { return endpoint->is_doubted(); };
   if (!std::ranges::all_of(candidates_, is_doubted)) std::erase_if(candidates_, is_doubted);
-  return candidates_.empty() ? nullptr : candidates_[call.attempts % candidates_.size()];
+  const std::uint32_t turn = call.attempts - (call.atomic ? call.lost : 0);
+  return candidates_.empty() ? nullptr : candidates_[turn % candidates_.size()];
 }
 
 void Dispatcher::on_answer(Endpoint& endpoint, const Connection::Answer& answer) {
@@ -275,6 +282,7 @@ void Dispatcher::on_unusable(Endpoint& endpoint, const std::string& why) {
   next_refresh_ = std::min(next_refresh_, Loop::now() + ring_refresh_pause);
   auto asked_it = [&](const Call& call) { return call.asked == &endpoint; };
   for_calls(asked_it, [&](std::uint32_t msgid, Call& call) {
+    ++call.lost;
     // The node may have done all of it before it broke.
     auto outcome = call.repeat == Repeat::always ? api::Outcome::refused : api::Outcome::in_doubt;
     std::string words = "lost " + to_string(endpoint.address()) + ": " + why;

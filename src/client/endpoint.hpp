@@ -48,6 +48,8 @@ class Endpoint final : private Connection::Listener {
   const std::string& node_id() const { return node_id_; }
   /// The id of its cluster, likewise; empty too where it was in none.
   const std::string& cluster_id() const { return cluster_id_; }
+  /// Whether the node knows the options `ttl_ms` and `replace`.
+  bool has_expiry() const { return has_expiry_; }
   /// When a request or an answer last got on, as far as has been looked. A large one does so for long.
   Instant last_progress() const { return last_progress_; }
   /// A request has waited here in vain, and the node has shown no life since.
@@ -95,6 +97,7 @@ class Endpoint final : private Connection::Listener {
   std::string why_;
   Instant failed_at_;
   std::string node_id_, cluster_id_;
+  bool has_expiry_{};
   std::uint32_t failures_{};
   Instant next_try_;
   Instant began_;  ///< this try

@@ -52,4 +52,12 @@ inline std::chrono::milliseconds milliseconds(wire::Reader& value) {
   return std::chrono::milliseconds(static_cast<std::int64_t>(value.natural(INT64_MAX)));
 }
 
+/// Reads a time to live. Returns zero for nil, which means never.
+inline std::chrono::milliseconds time_to_live(wire::Reader& value) {
+  return value.nil() ? std::chrono::milliseconds() : milliseconds(value);
+}
+
+/// Reads a deadline. Returns zero for nil, which means never.
+inline std::uint64_t deadline_ms(wire::Reader& value) { return value.nil() ? 0 : value.natural(); }
+
 }  // namespace starling::client

@@ -30,6 +30,11 @@ inline api::ReadOptions read_before(const api::WriteOptions& write) {
           .fallback_r = write.sloppy ? api::Level::one() : write.w};
 }
 
+/// Returns whether the write would mean something else to a node without expiry.
+inline bool needs_expiry(const api::WriteOptions& write) {
+  return write.ttl.value_or(0ms) != 0ms || write.expires_ms != 0 || write.replace.value_or(false);
+}
+
 inline std::unexpected<api::Error> would_wait_for_itself() {
   return refuse(api::ErrorCode::invalid,
                 "a synchronous call inside a callback would wait for itself; use the asynchronous one");
@@ -64,8 +69,11 @@ struct Client::Impl {
   /// Creates a call that is routed by its key. Its attempts are short enough to leave time for a failover.
   std::unique_ptr<Call> call_on_key(std::string_view method, std::string_view bucket, std::string_view key,
                                     Repeat repeat, milliseconds timeout) const {
+    return call_on_token(method, token_of(bucket, key), repeat, timeout);
+  }
+  std::unique_ptr<Call> call_on_token(std::string_view method, Token token, Repeat repeat, milliseconds timeout) const {
     auto call = new_call(method, repeat, timeout);
-    call->token = token_of(bucket, key);
+    call->token = token;
     call->attempt_timeout = std::min(call->attempt_timeout, Duration(background.options().attempt_timeout));
     return call;
   }
@@ -116,6 +124,7 @@ struct Client::Impl {
            Callback<Written> then) {
     auto call = call_on_key("kv.put", options.bucket, key, Repeat::by_request_id, options.timeout);
     call->params = pack_put(key, value, options, terms_of(*call, request_id), std::move(call->params));
+    call->needs_expiry = needs_expiry(options);
     call->stop = options.stop;
     submit(std::move(call), decode_written, std::move(then));
   }

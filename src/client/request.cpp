@@ -4,84 +4,13 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "client/options_map.hpp"
 #include "wire/msgpack_packer.hpp"
 
 namespace starling::client {
 namespace {
 
 constexpr std::uint32_t page_items_max = 1000;  ///< that nodes take
-
-/// A map whose size is known only when its last entry is.
-class OptionsMap {
- public:
-  OptionsMap() : entries_(std::exchange(spare, {})) { entries_.clear(); }
-  ~OptionsMap() { spare.swap(entries_); }
-  OptionsMap(const OptionsMap&) = delete;
-  OptionsMap& operator=(const OptionsMap&) = delete;
-
-  void add_number(std::string_view name, std::uint64_t value) { entry(name).pack(value); }
-  void add_flag(std::string_view name) { entry(name).pack(true); }
-  void add_bytes(std::string_view name, std::string_view value) {
-    if (!value.empty()) wire::pack_bin(entry(name), value);
-  }
-  void add_list(std::string_view name, const std::set<std::string>& values) {
-    if (values.empty()) return;
-    entry(name).pack_array(static_cast<std::uint32_t>(values.size()));
-    for (const std::string& value : values) wire::pack_bin(packer_, value);
-  }
-  void add_level(std::string_view name, const api::Level& level) {
-    switch (level.kind) {
-      case api::Level::Kind::standard: break;
-      case api::Level::Kind::one: wire::pack_str(entry(name), "one"); break;
-      case api::Level::Kind::quorum: wire::pack_str(entry(name), "quorum"); break;
-      case api::Level::Kind::all: wire::pack_str(entry(name), "all"); break;
-      case api::Level::Kind::number: add_number(name, level.count); break;
-    }
-  }
-  void add_terms(const RequestTerms& terms) {
-    if (terms.timeout.count() > 0) add_number("timeout_ms", static_cast<std::uint64_t>(terms.timeout.count()));
-    if (terms.request_id != 0) add_number("request_id", terms.request_id);
-  }
-
-  std::size_t size() const { return entries_.size(); }
-  void finish(wire::Packer& packer, Bytes& out) const {
-    packer.pack_map(count_);
-    out.append(entries_);
-  }
-
- private:
-  wire::Packer& entry(std::string_view name) {
-    ++count_;
-    wire::pack_str(packer_, name);
-    return packer_;
-  }
-
-  /// There is one map for every request: its memory is taken once.
-  inline static thread_local Bytes spare;
-
-  Bytes entries_;
-  wire::BytesSink sink_{entries_};
-  wire::Packer packer_{sink_};
-  std::uint32_t count_{};
-};
-
-/// One array of `items` byte strings and the options.
-template <class... Items>
-Bytes pack_params_in(Bytes params, const OptionsMap& options, Items... items) {
-  constexpr std::size_t head = 5;  // of an array, a map or a byte string, at the most
-  params.reserve(2 * head + options.size() + (0 + ... + (head + std::string_view(items).size())));
-  wire::BytesSink sink(params);
-  wire::Packer packer(sink);
-  packer.pack_array(sizeof...(items) + 1);
-  (wire::pack_bin(packer, items), ...);
-  options.finish(packer, params);
-  return params;
-}
-
-template <class... Items>
-Bytes pack_params(const OptionsMap& options, Items... items) {
-  return pack_params_in({}, options, items...);
-}
 
 void add_write(OptionsMap& map, const api::WriteOptions& options, const RequestTerms& terms) {
   map.add_bytes("bucket", options.bucket);
@@ -90,6 +19,13 @@ void add_write(OptionsMap& map, const api::WriteOptions& options, const RequestT
   if (options.sloppy) map.add_flag("sloppy");
   if (options.trace) map.add_flag("trace");
   map.add_terms(terms);
+}
+
+void add_value_options(OptionsMap& map, const api::WriteOptions& options) {
+  map.add_bytes("content_type", options.content_type);
+  map.add_ttl(options.ttl);
+  if (options.expires_ms != 0) map.add_number("expires_ms", options.expires_ms);
+  if (options.replace) map.add_flag("replace", *options.replace);
 }
 
 void add_grants(OptionsMap& map, const api::Grants& grants) {
@@ -133,7 +69,7 @@ Bytes pack_put(std::string_view key, std::string_view value, const api::WriteOpt
                const RequestTerms& terms, Bytes memory) {
   OptionsMap map;
   add_write(map, options, terms);
-  map.add_bytes("content_type", options.content_type);
+  add_value_options(map, options);
   return pack_params_in(std::move(memory), map, key, value);
 }
 
@@ -141,6 +77,13 @@ Bytes pack_remove(std::string_view key, const api::WriteOptions& options, const 
   OptionsMap map;
   add_write(map, options, terms);
   return pack_params(map, key);
+}
+
+Bytes pack_touch(std::string_view key, std::chrono::milliseconds ttl, const api::WriteOptions& options,
+                 const RequestTerms& terms) {
+  OptionsMap map;
+  add_write(map, options, terms);
+  return pack_params(map, key, ttl.count());
 }
 
 Bytes pack_read_part(std::string_view handle, std::uint64_t offset, std::uint64_t length, const RequestTerms& terms) {
@@ -180,7 +123,7 @@ Bytes pack_upload(std::string_view token, const RequestTerms& terms) {
 Bytes pack_upload_commit(std::string_view token, api::WriteOptions options, const RequestTerms& terms) {
   OptionsMap map;
   options.bucket.clear();  // the token knows it
-  map.add_bytes("content_type", options.content_type);
+  add_value_options(map, options);
   add_write(map, options, terms);
   return pack_params(map, token);
 }

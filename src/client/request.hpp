@@ -37,6 +37,8 @@ Bytes pack_read(std::string_view key, const api::ReadOptions& options, const Req
 Bytes pack_put(std::string_view key, std::string_view value, const api::WriteOptions& options,
                const RequestTerms& terms, Bytes memory = {});
 Bytes pack_remove(std::string_view key, const api::WriteOptions& options, const RequestTerms& terms);
+Bytes pack_touch(std::string_view key, std::chrono::milliseconds ttl, const api::WriteOptions& options,
+                 const RequestTerms& terms);
 /// A part of a large value.
 Bytes pack_read_part(std::string_view handle, std::uint64_t offset, std::uint64_t length, const RequestTerms& terms);
 Bytes pack_upload_begin(std::string_view key, std::string_view bucket, const RequestTerms& terms);

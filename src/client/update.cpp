@@ -17,7 +17,10 @@ class Update {
 
   Update(std::string_view key, const Client::Merge& merge, const Client::Edit& change, const WriteOptions& options,
          milliseconds timeout)
-      : key_(key), merge_(merge), change_(change), options_(options), deadline_(Loop::now() + timeout) {}
+      : key_(key), merge_(merge), change_(change), options_(options), deadline_(Loop::now() + timeout) {
+    // Where the last write wins by default, a concurrent update would be lost.
+    options_.replace = options.replace.value_or(false);
+  }
 
   const std::string& key() const { return key_; }
   const std::string& value() const { return value_; }
@@ -28,8 +31,10 @@ class Update {
   ReadOptions read_options() { return read_before(write_options()); }
 
   Next on_read(Result<Reading> current) {
+    read_at_ = Loop::now();
     if (stage_ == Stage::written) return current ? resolve(*std::move(current)) : Next::end;
     if (!current) return fail(std::move(current).error());
+    const auto ttl = current->found() ? std::optional(current->ttl) : std::nullopt;
     std::vector<std::string>& values = current->values;
     if (stage_ == Stage::refused) {
       values.push_back(std::move(value_));
@@ -37,7 +42,7 @@ class Update {
     } else {
       value_ = change_(values.empty() ? std::nullopt : std::optional(merged(std::move(values))));
     }
-    return write(std::move(current->context));
+    return write(std::move(current->context), ttl);
   }
 
   /// Reads back even without siblings if `was_disturbed`: clients may then use different coordinators, and neither of
@@ -96,15 +101,18 @@ class Update {
     polled_ = std::move(values);
     if (!wrote_last && idle_polls_ < polls_until_takeover) return back_off();
     value_ = merge_(polled_);
-    return write(std::move(current.context));
+    return write(std::move(current.context), current.ttl);
   }
 
   std::string merged(std::vector<std::string> values) const {
     return values.size() == 1 ? std::move(values.front()) : merge_(values);
   }
-  Next write(std::string context) {
+  /// Prepares the write. `ttl` is the time that the key had left at the last read, if it existed.
+  Next write(std::string context, std::optional<milliseconds> ttl) {
     options_.context = std::move(context);
     write_began_ = Loop::now();
+    const auto elapsed = std::chrono::floor<milliseconds>(write_began_ - read_at_);
+    if (keeps_ttl_ && ttl) options_.ttl = *ttl == 0ms ? 0ms : std::max(1ms, *ttl - elapsed);
     return Next::write;
   }
   Next back_off() {
@@ -124,9 +132,11 @@ class Update {
   Client::Merge merge_;
   Client::Edit change_;
   WriteOptions options_;
+  bool keeps_ttl_{!options_.ttl && options_.expires_ms == 0};
   Instant deadline_;
   Stage stage_{};
   std::string value_;
+  Instant read_at_;
   Instant write_began_;
   milliseconds write_took_{};
   std::uint32_t siblings_{};         ///< after the last write; 0 if it failed

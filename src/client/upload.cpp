@@ -172,6 +172,7 @@ Result<Written> Upload::commit() {
     std::unique_ptr<Call> call = state.impl.new_call("kv.upload_commit", Repeat::by_request_id, options.timeout);
     call->attempt_timeout /= 3;
     call->has_begun = true;
+    call->needs_expiry = needs_expiry(options);
     call->params = pack_upload_commit(state.reached.token, options, state.impl.terms_of(*call, state.request_id));
     state.impl.submit(std::move(call), decode_written, std::move(then));
   });

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "starling/client.hpp"
+
+/// The defaults of buckets, for requests that do not name these options. `kvcli bucket` uses it.
+namespace starling::api {
+
+struct BucketDefaults {
+  std::optional<bool> replace{};                   ///< true: the last write wins; false: conflicts become siblings
+  std::optional<std::chrono::milliseconds> ttl{};  ///< zero: values never expire
+  std::optional<Level> r{};                        ///< Level(): as the node is configured
+  std::optional<Level> w{};
+};
+
+/// Thread-safe. The client must outlive it.
+class Buckets {
+ public:
+  explicit Buckets(Client& client) : client_(client) {}
+
+  /// Returns the buckets that have defaults, by name, as one node knows them.
+  Result<std::map<std::string, BucketDefaults>> list(std::chrono::milliseconds timeout = {});
+
+  /// Changes the defaults that are set in `defaults`. Stored values keep their deadlines. Needs the role admin and a
+  /// majority of the members. It is sent once, can end in doubt, and is safe to repeat.
+  Result<PolicyReport> set(std::string_view name, const BucketDefaults& defaults);
+
+ private:
+  Client& client_;
+};
+
+}  // namespace starling::api

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+
+#include "starling/client.hpp"
+
+namespace starling::api {
+
+struct LockOptions {
+  std::string bucket{};  ///< empty: the default bucket
+  /// The lease, from 100 ms to a year: a holder that crashes blocks the others this long.
+  std::chrono::milliseconds ttl{10'000};
+  /// How long to wait for another holder. Zero: not at all. Unset: without limit.
+  std::optional<std::chrono::milliseconds> wait{};
+  std::stop_token stop{};  ///< ends the wait
+};
+
+/// A cluster-wide lock with a lease, stored as the atomic key of its name:
+///
+///     auto lock = Lock::acquire(*client, "nightly-report");
+///     while (lock && lock->held() && more_to_do()) do_a_step(lock->token());
+///
+/// A thread renews the lease after each quarter of it. A process can pause for longer than any lease, so the guarded
+/// resource should refuse a token lower than the highest it has seen. The lock is neither fair nor reentrant.
+///
+/// The const members are thread-safe. The client must outlive the lock, and its callbacks must not acquire or release.
+class Lock {
+ public:
+  /// Waits for the lock and returns it. `timed_out` means that another holder outlasted the wait. After `in_doubt` the
+  /// name may stay taken for one lease.
+  static Result<Lock> acquire(Client& client, std::string_view name, const LockOptions& options = {});
+  /// Releases the lock.
+  ~Lock();
+  Lock(Lock&&) noexcept;
+  Lock& operator=(Lock&&) noexcept;
+
+  /// Returns the fencing token, which is higher than that of every earlier holder.
+  std::uint64_t token() const;
+  /// Returns false once the lock is released or lost. It counts as lost when its key is found changed, or when only a
+  /// quarter of the lease is left.
+  bool held() const;
+  /// Returns a token that is stopped when the lock is lost. Its callbacks must not release the lock.
+  std::stop_token lost() const;
+  /// Returns the earliest time at which the present lease can run out.
+  std::chrono::steady_clock::time_point expires() const;
+
+  /// Stops renewing and deletes the key if this holder still owns it. Fails with `not_found` if it does not. After
+  /// another error the lease runs out by itself. Later calls do nothing.
+  Result<void> release();
+
+ private:
+  class Lease;
+  explicit Lock(std::unique_ptr<Lease> lease);
+  std::unique_ptr<Lease> lease_;
+};
+
+}  // namespace starling::api

@@ -1,0 +1,74 @@
+#include "starling/atomic.hpp"
+
+#include "client/atomic_codec.hpp"
+#include "client/implementation.hpp"
+
+namespace starling::api {
+namespace {
+
+/// Sends an operation to the key's first reachable replica, where the operations of all clients share rounds.
+template <class T>
+void submit_atomic(auto& impl, std::string_view method, Result<T> (*decode)(wire::Reader), Callback<T> then,
+                   const AtomicOptions& options, std::string_view key, auto... operand) {
+  const bool writes = method != "atomic.get";
+  auto call = impl.call_on_token(method, atomic_token_of(options.bucket, key),
+                                 writes ? Repeat::by_request_id : Repeat::always, options.timeout);
+  const std::uint64_t request_id = writes ? request_id_of({.request_id = options.request_id}) : 0;
+  call->params = pack_atomic(key, operand..., options, impl.terms_of(*call, request_id));
+  call->atomic = true;
+  call->stop = options.stop;
+  impl.submit(std::move(call), decode, std::move(then));
+}
+
+}  // namespace
+
+void AtomicKeys::get(std::string_view key, const AtomicOptions& options, Callback<AtomicValue> then) {
+  if (options.if_version || options.if_absent || options.ttl || options.keep_ttl)
+    return then(refuse(ErrorCode::invalid, "an atomic get takes no condition and no ttl"));
+  submit_atomic(*client_.impl_, "atomic.get", decode_atomic_value, std::move(then), options, key);
+}
+Result<AtomicValue> AtomicKeys::get(std::string_view key, const AtomicOptions& options) {
+  return wait_for<AtomicValue>(client_.impl_->background, [&](auto then) { get(key, options, then); });
+}
+
+void AtomicKeys::put(std::string_view key, std::string_view value, const AtomicOptions& options,
+                     Callback<AtomicWritten> then) {
+  submit_atomic(*client_.impl_, "atomic.put", decode_atomic_written, std::move(then), options, key, value);
+}
+Result<AtomicWritten> AtomicKeys::put(std::string_view key, std::string_view value, const AtomicOptions& options) {
+  return wait_for<AtomicWritten>(client_.impl_->background, [&](auto then) { put(key, value, options, then); });
+}
+
+void AtomicKeys::remove(std::string_view key, const AtomicOptions& options, Callback<AtomicWritten> then) {
+  if (options.if_absent || options.ttl || options.keep_ttl)
+    return then(refuse(ErrorCode::invalid, "an atomic delete takes no if_absent and no ttl"));
+  submit_atomic(*client_.impl_, "atomic.delete", decode_atomic_written, std::move(then), options, key);
+}
+Result<AtomicWritten> AtomicKeys::remove(std::string_view key, const AtomicOptions& options) {
+  return wait_for<AtomicWritten>(client_.impl_->background, [&](auto then) { remove(key, options, then); });
+}
+
+void AtomicKeys::add(std::string_view key, std::int64_t amount, const AtomicOptions& options,
+                     Callback<AtomicCount> then) {
+  if (options.if_version || options.if_absent || options.keep_ttl)
+    return then(refuse(ErrorCode::invalid, "an atomic add takes no condition, and always keeps the key's deadline"));
+  submit_atomic(*client_.impl_, "atomic.add", decode_atomic_count, std::move(then), options, key, amount);
+}
+Result<AtomicCount> AtomicKeys::add(std::string_view key, std::int64_t amount, const AtomicOptions& options) {
+  return wait_for<AtomicCount>(client_.impl_->background, [&](auto then) { add(key, amount, options, then); });
+}
+
+void AtomicKeys::scan(const ScanOptions& options, Callback<AtomicPage> then) {
+  if (options.r.kind != Level::Kind::standard)
+    return then(refuse(ErrorCode::invalid, "atomic keys always use a majority of their replicas: leave out r"));
+  auto call =
+      client_.impl_->new_call(options.all_buckets ? "atomic.scan_all" : "atomic.scan", Repeat::always, options.timeout);
+  call->params = pack_scan(options, Client::Impl::terms_of(*call));
+  call->stop = options.stop;
+  client_.impl_->submit(std::move(call), decode_atomic_page, std::move(then));
+}
+Result<AtomicPage> AtomicKeys::scan(const ScanOptions& options) {
+  return wait_for<AtomicPage>(client_.impl_->background, [&](auto then) { scan(options, then); });
+}
+
+}  // namespace starling::api
