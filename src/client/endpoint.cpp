@@ -103,7 +103,7 @@ void Endpoint::on_hello_answer(const Connection::Answer& answer) {
   read_fields(content, [&](BytesView name, wire::Reader& value) {
     if (name == "node") node_id_ = value.bytes();
     if (name == "cluster_id") cluster_id_ = value.bytes();
-    if (name == "features") has_expiry_ = std::ranges::count(byte_strings(value), "ttl") > 0;
+    if (name == "features") has_expiry_ = std::ranges::count(byte_strings(value), "kv.touch") > 0;
   });
   if (!content.ok()) return give_up("the node answers the greeting with something else");
   if (std::exchange(usable_, true)) return;  // it was asked for life
