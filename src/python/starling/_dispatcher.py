@@ -141,7 +141,7 @@ class Dispatcher:
             self._calls.pop(msgid).finish(now, error=self._final_error(call))
         elif now >= call.retry_at and (node := self._choose(call, now)):
             if call.request.feature and call.request.feature not in node.features:
-                message = (f"{node} runs a release without the option {call.request.feature}: upgrade all nodes, then "
+                message = (f"{node} runs a release without ttl and replace: upgrade all nodes, then "
                            "run 'kvcli cluster upgrade finish'")
                 return self._calls.pop(msgid).finish(now, error=Refused("UNSUPPORTED", message))
             call.node, call.attempt_started = node, now

@@ -35,7 +35,7 @@ class Options(NamedTuple):
 
     @property
     def feature(self) -> str:
-        return "ttl" if self.ttl else "replace" if self.replace else ""
+        return "kv.touch" if self.ttl or self.replace else ""
 
 
 class Retry(enum.Enum):

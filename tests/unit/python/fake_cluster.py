@@ -27,7 +27,7 @@ class FakeCluster:
         self.members = members
         self.cluster = cluster
         self.clusters = {}  # cluster ids of foreign nodes, by address
-        self.features = ["ttl", "replace"]
+        self.features = ["kv.touch"]
         self.dead = set()
         self.frozen = set()
         self.rejecting = set()  # these refuse the login
