@@ -29,6 +29,24 @@ TEST_CASE("backup.write gives a key and its state back as they were read") {
   CHECK(client.answer_to(2, "backup.write", array(bin("no key"), bin("state"))).find("MALFORMED") != std::string::npos);
 }
 
+TEST_CASE("backup.put keeps the deadline, whatever the bucket's defaults") {
+  TestClient client;
+  client.call(1, "backup.put", array(bin(ring::Key::make("b", "k")->bytes), "v", map("expires_ms", 99)));
+  const auto put = client.newest<port::PutRequest>();
+  CHECK((put.expires == 99 && put.ttl_ms == 0 && put.replace == false));
+}
+
+TEST_CASE("an older program cannot take a backup that would lack atomic keys or bucket defaults") {
+  TestClient client;
+  port::BackupReply page;
+  SUBCASE("atomic keys") { page.items.push_back({.key = ring::Key::make_atomic("", "k")->bytes}); }
+  SUBCASE("defaults") { client.gateway.access.set_policy({.buckets = {{"cache", {.ttl_ms = 1}}}}); }
+  client.call(1, "backup.read", array(7));
+  CHECK(client.answer_with(page).contains("a newer kvcli"));
+  client.call(2, "backup.read", array(7, map("format", 3)));
+  CHECK(client.answer_with(page).starts_with("[1,2,null,"));
+}
+
 TEST_CASE("a content type cannot inject an HTTP header") {
   TestClient client;
   const auto options = map("content_type", "text/plain\r\nSet-Cookie: a=b");

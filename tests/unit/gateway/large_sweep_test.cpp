@@ -61,6 +61,19 @@ TEST_CASE("the chunks of a value that was replaced go an hour after that was see
   for (const std::uint64_t hours : {10, 100}) CHECK(sweep(node, hours) == 0);
 }
 
+TEST_CASE("the sweep asks for expired and overwritten values too") {
+  TinyStore node;
+  REQUIRE(node.commit(node.upload(noise(large_size))));
+  std::vector<bool> hidden;
+  node.trouble = [&](const port::ClientRequest& request) -> std::optional<Error> {
+    const auto* get = std::get_if<port::GetRequest>(&request);
+    if (get != nullptr && get->key == node.key) hidden.push_back(get->hidden);
+    return std::nullopt;
+  };
+  sweep(node, 2);
+  CHECK(hidden == std::vector{true});
+}
+
 TEST_CASE("siblings all keep their chunks") {
   TinyStore node;
   for (int twice = 0; twice < 2; ++twice) REQUIRE(node.commit(node.upload(noise(large_size))));

@@ -19,15 +19,15 @@ using Via = Caller::Via;
 std::map<std::string, Names> expected_callers() {
   const Names everybody = "backup monitor nothing other read_all reader write_all writer";
   const std::vector<std::pair<Names, Names>> rows{
-      {"ping hello cluster.ring node.info node.health node.ready", everybody},
-      {"kv.get kv.exists kv.mget kv.scan kv.read", "reader writer read_all write_all backup"},
-      {"kv.scan_all", "read_all write_all backup"},
-      {"kv.put kv.delete kv.mput kv.mdelete", "writer write_all"},
+      {"ping hello cluster.ring node.info node.health node.ready bucket.list", everybody},
+      {"kv.get kv.exists kv.mget kv.scan kv.read atomic.get atomic.scan", "reader writer read_all write_all backup"},
+      {"kv.scan_all atomic.scan_all", "read_all write_all backup"},
+      {"kv.put kv.delete kv.mput kv.mdelete kv.touch atomic.put atomic.delete atomic.add", "writer write_all"},
       {"kv.upload_begin kv.upload_write kv.upload_find kv.upload_commit kv.upload_abort", "writer write_all"},
-      {"backup.read backup.write backup.get backup.put user.list", "backup"},
+      {"backup.read backup.write backup.get backup.put backup.atomic_put user.list", "backup"},
       {"cluster.members cluster.status node.stats repair.status uploads.list node.metrics node.documents", "monitor"},
       {"cluster.init cluster.join cluster.leave cluster.remove cluster.replace cluster.abort cluster.plan", ""},
-      {"cluster.finish_upgrade repair.now uploads.abort uploads.sweep", ""},
+      {"cluster.finish_upgrade repair.now uploads.abort uploads.sweep bucket.set", ""},
       {"user.add user.grant user.revoke user.rotate user.remove", ""}};
   std::map<std::string, Names> callers;
   for (const auto& [names, users] : rows)
@@ -140,6 +140,48 @@ TEST_CASE("no grant opens the reserved bucket, and no bucket's name selects all 
   CHECK(store.rpc("other", "kv.scan", array(map("bucket", bin(port::every_bucket)))) == "INVALID");
   const large::UploadToken reserved{.key = *ring::Key::make(ring::reserved_bucket, "i")};
   CHECK(store.rpc("admin", "kv.upload_commit", array(bin(encode(reserved)))) == "INVALID");
+}
+
+TEST_CASE("no plain write reaches an atomic key") {
+  Secured store;
+  const ring::Key atomic = *ring::Key::make_atomic("", "lock");
+  const Packed reserved = map("bucket", bin(ring::reserved_bucket));
+  const std::size_t before = store.writes;
+  CHECK(store.rpc("admin", "kv.put", array(bin(atomic.bytes.substr(atomic.bytes.find('\0') + 1)), "v", reserved)) ==
+        "INVALID");
+  CHECK(store.rpc("admin", "kv.upload_commit", array(bin(encode(large::UploadToken{store.open.upload, atomic})))) ==
+        "INVALID");
+  for (const char* method : {"backup.put", "backup.write"})
+    CHECK(store.rpc("admin", method, array(bin(atomic.bytes), "v")) == "INVALID");
+  CHECK(store.writes == before);
+  CHECK(store.rpc("admin", "atomic.put", array("k", "v", reserved)) == "INVALID");
+  CHECK(store.rpc("other", "atomic.scan", array(map("bucket", bin(port::every_bucket)))) == "INVALID");
+  CHECK(store.rpc("writer", "atomic.put", array("k", "v", map("version_min", 9))) == "INVALID");
+}
+
+TEST_CASE("the cursor of an atomic listing hides the keys of other buckets") {
+  Secured store;
+  const auto session = store.connect(Via::msgpack);
+  std::vector<Asked> asked;
+  session->feed(with_token(Via::msgpack, request(1, "atomic.scan", array()), "stl_reader"), asked);
+  session->reply(asked.at(1).id, port::ScanReply{{}, "\x01..hidden-key"});
+  Bytes output;
+  session->take_output(output);
+  CHECK(verdict_of(Via::msgpack, output) == "OK");
+  CHECK_FALSE(output.contains("hidden-key"));
+}
+
+TEST_CASE("a bucket's defaults are shown to its readers and to monitors, and their change is audited") {
+  Secured store;
+  for (const char* user : {"other", "monitor", "backup"})
+    CHECK(store.web(user, "GET /v1/bucket/list").contains("latest"));
+  CHECK(store.web("reader", "GET /v1/bucket/list").contains(R"({"buckets":[]})"));
+  std::string log;
+  store.gateway.access.audit = [&](const AuditEvent& event) {
+    log = fmt::format("{} {} {}", event.user, name_of(event.kind), event.subject);
+  };
+  store.rpc("admin", "bucket.set", array("cache", map("conflicts", "latest", "ttl_ms", 5, "r", 2, "w", "default")));
+  CHECK(log == "admin succeeded cache conflicts=latest ttl_ms=5 r=2 w=default");
 }
 
 TEST_CASE("an upload token that is unsigned or altered needs write_all") {

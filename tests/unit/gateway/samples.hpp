@@ -59,7 +59,8 @@ struct SampleStore : TinyStore {
   std::vector<Sample> samples() const {
     std::vector<Sample> all;
     for (const Method& method : methods()) {
-      if (method.rpc) all.push_back({&method, Caller::Via::msgpack, rpc_request(method, map("large", true))});
+      const Packed options = method.strict ? map() : map("large", true);
+      if (method.rpc) all.push_back({&method, Caller::Via::msgpack, rpc_request(method, options)});
       if (!method.text_verb.empty()) all.push_back({&method, Caller::Via::text, Bytes(method.text_verb) + " film\n"});
       for (const Route& route : method.routes)
         for (const std::string& verb : route.verbs)
@@ -122,18 +123,20 @@ struct SampleStore : TinyStore {
     if (name == "id") return bin(fmt::format("{:016x}{:016x}", open.upload.begun.unix_ms, open.upload.chance));
     if (name == "handle") return bin(signer().handle(manifest));
     if (name == "token_hash") return bin(Bytes(64, 'a'));
-    if (name == "offset" || name == "length" || name == "partition") return {"\x05"};
+    if (Names("offset length partition integer ttl_ms").contains(name)) return {"\x05"};
     return bin("film");
   }
 
   Bytes http_request(const Method& method, const Route& route, const std::string& verb) const {
     std::string target(route.path);
-    if (target.ends_with("{key}")) target = "/v1/kv/film";
+    if (target.ends_with("{key}")) target = target.substr(0, target.find('{')) + "film";
     if (target.ends_with("{value}")) target = http::path_of(manifest, signer());
     if (target.ends_with("{upload}")) target = http::path_of(open);
     target += '?';
     for (const std::string_view name : http::query_parameters(method, route))
       if (method.parameters.contains(name)) target += fmt::format("{}=film&", name);
+    if (method.parameters.contains("ttl_ms")) target += "ttl=5m&";
+    if (method.parameters.contains("integer")) target += "add=5&";
 
     Bytes body = route.path.ends_with('}') && method.parameters.contains("value") ? "film" : "";
     if (route.format == Format::batch) body = R"([{"key":"film","value":"1"}])";

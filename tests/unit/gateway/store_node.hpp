@@ -65,6 +65,13 @@ struct StoreNode {
   static port::BackupReply canned(const port::BackupGetRequest&) { return {}; }
   static port::PolicyReply canned(const port::PolicyRequest&) { return {}; }
   static port::UsersReply canned(const port::UsersRequest&) { return {}; }
+  static port::BucketsReply canned(const port::BucketsRequest&) { return {{{"other", {.replace = true}}}}; }
+  static port::PutReply canned(const port::TouchRequest&) { return {.siblings = 1}; }
+  /// Every atomic key is the counter 1, at version 7.
+  static port::AtomicReply canned(const port::AtomicRequest& request) {
+    const wire::AtomicOperation& operation = request.operation;
+    return {operation.kind != wire::AtomicOperation::Kind::get && operation.if_version.value_or(7) == 7, 7, "1"};
+  }
   static port::PutReply canned(const port::ClientRequest&) { return {}; }
 
   port::PutReply write(port::PutRequest put) {
