@@ -10,18 +10,21 @@
 namespace starling::wire {
 
 inline constexpr std::size_t atomic_value_bytes_max = std::size_t{1024} * 1024;
+/// The limit of AtomicOperation::version_min, which leaves as many versions again below 2^53.
+inline constexpr std::uint64_t atomic_version_min_max = std::uint64_t{1} << 52;
 
 struct AtomicOperation {
-  enum class Kind : std::uint8_t { get = 0, put = 1, remove = 2, add = 3 };  // as they travel
+  /// `touch` gives an existing key a new deadline and version.
+  enum class Kind : std::uint8_t { get = 0, put = 1, remove = 2, add = 3, touch = 4 };  // as they travel
 
   Kind kind{};
   Bytes value{};  ///< put
   /// add. A counter is stored as the decimal text of a signed 64-bit integer, and an absent one counts as 0. Any other
   /// value, or an overflow, leaves the operation unapplied.
   std::int64_t addend{};
-  /// put, remove: applies only to this version. An absent key has version 0.
+  /// Applies only to this version. An absent key has version 0.
   std::optional<std::uint64_t> if_version{};
-  /// put, and an add that creates the key. 0: never expires. Unset: the bucket's default.
+  /// put, touch, and an add that creates the key. 0: never expires. Unset: the bucket's default.
   std::optional<std::uint64_t> ttl_ms{};
   bool keep_ttl{};              ///< put: an existing key keeps its deadline
   std::uint64_t version_min{};  ///< put: the new version is at least this, so that a restore keeps fencing tokens valid
@@ -37,6 +40,8 @@ struct AtomicResult {
   std::uint64_t version{};  ///< 0 if the key is absent; always below 2^53
   Bytes value{};            ///< omitted after an applied put
   std::uint64_t ttl_ms{};   ///< the time left; 0: never expires
+  std::uint64_t expires{};  ///< the deadline in ms since 1970; 0: never
+  std::uint64_t now_ms{};   ///< ClusterTime::earliest when the operation ran
 
   bool found() const { return version != 0; }
   friend bool operator==(const AtomicResult&, const AtomicResult&) = default;
