@@ -73,6 +73,24 @@ enum class Bug : std::uint8_t {
   newcomer_not_awaited,
   stale_policy_trusted,
 
+  // expiry and overwrite
+  expired_by_own_clock,
+  deadline_by_own_clock,
+  expired_shown,
+  expired_not_hashed,
+  expiry_covers_siblings,
+  expired_manifest_hidden,
+  deadline_not_restored,
+  deadlines_not_saved,
+  touch_overlooked,
+  touch_hits_other_values,
+  late_touch_confirmed,
+  overwrite_by_clock,
+  overwrite_keeps_unread,
+  late_overwrite_applied,
+  loser_shown,
+  loser_uncovered,
+  delete_beats_overwrite,
   // links
   silent_link_kept,
 };

@@ -14,11 +14,12 @@ namespace {
 constexpr std::uint8_t format_version = 1;
 constexpr std::uint8_t kind_value = 0;
 constexpr std::uint8_t kind_tombstone = 1;
+constexpr std::uint8_t kind_expiring_value = 2;  ///< has a deadline; written only after the upgrade is finished
 
 constexpr std::size_t dot_bytes_min = 8 + 1;
 constexpr std::size_t dot_bytes_max = 8 + 5;
 constexpr std::size_t sibling_bytes_min = dot_bytes_min + 1 + 3;
-constexpr std::size_t sibling_bytes_max = dot_bytes_max + 1 + 4 * varint_bytes_max;  ///< without its value
+constexpr std::size_t sibling_bytes_max = dot_bytes_max + 1 + 5 * varint_bytes_max;  ///< without its value
 constexpr std::size_t dot_set_bytes_min = 8 + 2;
 
 /// A run of dots costs a few bytes here and up to 65,536 containers of a bitmap in memory. All the
@@ -152,10 +153,12 @@ std::size_t bytes_max(const Object& object) {
 
 void write(ByteWriter& out, const Sibling& sibling) {
   write(out, sibling.dot);
-  out.byte(sibling.tombstone ? kind_tombstone : kind_value);
+  const std::uint8_t kind = sibling.tombstone ? kind_tombstone : sibling.expires != 0 ? kind_expiring_value : kind_value;
+  out.byte(kind);
   out.varint(sibling.flags);
   out.varint(sibling.hlc);
   out.varint(sibling.request);
+  if (kind == kind_expiring_value) out.varint(sibling.expires);
   if (!sibling.tombstone) out.sized_bytes(sibling.value);
 }
 
@@ -165,11 +168,15 @@ Sibling read_sibling(ByteReader& in, BytesView& value) {
   sibling.dot = read_dot(in);
   const std::uint8_t kind = in.byte();
   const std::uint64_t flags = in.varint();
-  in.require(kind <= kind_tombstone && flags <= UINT32_MAX);
+  in.require(kind <= kind_expiring_value && flags <= UINT32_MAX);
   sibling.tombstone = kind == kind_tombstone;
   sibling.flags = static_cast<std::uint32_t>(flags);
   sibling.hlc = in.varint();
   sibling.request = in.varint();
+  if (kind == kind_expiring_value) {
+    sibling.expires = in.varint();
+    in.require(sibling.expires != 0);
+  }
   value = sibling.tombstone ? BytesView{} : in.sized_bytes();
   return sibling;
 }

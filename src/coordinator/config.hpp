@@ -29,4 +29,19 @@ struct Config {
 
 using port::View;
 
+/// Expired values stay on the disks this long, so that a touch that found them alive can finish.
+inline constexpr std::uint64_t expiry_grace_ms = 4'000;
+
+/// Counts the keys whose expired values this node removes.
+struct Removals {
+  std::size_t in_flight{};
+  std::uint64_t done{};
+};
+
+inline ring::BucketDefaults defaults_for(const ring::Key& key, const View& view) {
+  const ring::Policy& policy = view.ring.policy();
+  if (policy.buckets.empty() || key.kind != ring::KeyKind::client) return {};
+  return policy.defaults_of(key.bucket());
+}
+
 }  // namespace starling::coordinator

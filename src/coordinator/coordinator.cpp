@@ -5,8 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/request_name.hpp"
+#include "causal/visibility.hpp"
 #include "coordinator/hybrid_clock.hpp"
 #include "coordinator/in_flight.hpp"
+#include "coordinator/levels.hpp"
 #include "coordinator/peer_object.hpp"
 #include "port/every_bucket.hpp"
 #include "port/hints.hpp"
@@ -50,12 +53,24 @@ port::QuorumLevel level_of(port::QuorumLevel asked, port::QuorumLevel configured
   return configured.kind != Kind::standard ? configured : port::QuorumLevel{Kind::quorum, 0};
 }
 
-/// Returns the level of the read that precedes `write`: the default, or the write's own if too few replicas are up.
-port::QuorumLevel level_before(const Write& write, const Config& config, const View& view, NodeId self) {
-  const auto up = std::ranges::count_if(view.ring.preference_list(write.partition),
-                                        [&](NodeId node) { return node == self || view.peers.reachable(node); });
-  const auto needed = resolve({}, config.read, list_size(view.ring, write.partition));
-  return needed && up < *needed ? write.w : port::QuorumLevel{};
+Result<> check_new_features(const View& view, std::uint64_t ttl_ms = 0) {
+  auto allowed = ring::check_upgraded(view.ring.policy(), "expiring or last-write-wins values");
+  return allowed ? ring::check_ttl(ttl_ms) : allowed;
+}
+
+/// Decodes a key's state from a backup. Fails if members that run an older release would misread it.
+Result<causal::Object> decode_saved_state(BytesView bytes, const View& view) {
+  auto state = decode_peer_object(bytes);
+  const auto is_new = [](const auto& sibling) { return sibling.expires != 0 || causal::reads_first(sibling.flags); };
+  if (state && std::ranges::any_of(state->siblings, is_new))
+    if (auto allowed = check_new_features(view); !allowed) return std::unexpected(std::move(allowed.error()));
+  return state;
+}
+
+std::uint32_t conflict_flags(const port::PutRequest& request, const ring::BucketDefaults& defaults) {
+  if (request.tombstone) return 0;
+  if (request.replace.value_or(defaults.replace)) return causal::overwrite_flag;
+  return defaults.replace ? causal::keep_flag : 0;
 }
 
 /// Why a forwarded write cannot even begin here. The sender's partition and ours must be of one version.
@@ -92,6 +107,7 @@ class Coordinator::State {
   Config config;
   NodeId self;
   HybridClock clock;
+  Removals removals;
   InFlight requests;
   std::vector<NodeId> unhinted;
 };
@@ -106,8 +122,10 @@ void Coordinator::on_client(port::ClientToken client, port::GetRequest request, 
   const auto bytes = request.key.bytes.size();
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
   if (!deadline) return;
-  Read read(std::move(request.key), request.r);
-  const auto reply = request.trace ? GetRequest::Reply::traced_values : GetRequest::Reply::values;
+  const auto r = level_or(request.r, defaults_for(request.key, view).r);
+  Read read(std::move(request.key), r);
+  using enum GetRequest::Reply;
+  const auto reply = request.hidden ? stored_values : request.trace ? traced_values : values;
   state_->requests.start(GetRequest(client, std::move(read), reply), bytes, *deadline, view, out, request.trace);
 }
 
@@ -117,6 +135,12 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
   if (!deadline) return;
   const auto partition = view.ring.partition_of(request.key.token);
+  const ring::BucketDefaults defaults = defaults_for(request.key, view);
+  const std::uint32_t flags = conflict_flags(request, defaults);
+  const std::uint64_t ttl_ms = request.tombstone || request.expires != 0 ? 0 : request.ttl_ms.value_or(defaults.ttl_ms);
+  if (flags != 0 || ttl_ms != 0 || request.expires != 0)
+    if (auto allowed = check_new_features(view, ttl_ms); !allowed) return refuse(client, allowed.error(), out);
+  request.w = level_or(request.w, defaults.w);
   auto w = level_of(request.w, state_->config.write);
   if (auto possible = resolve(request.w, state_->config.write, list_size(view.ring, partition)); !possible)
     return refuse(client, std::move(possible.error()), out);
@@ -129,15 +153,60 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
               .w = w,
               .client_request = request.request_id,
               .hlc = state_->clock.tick(wall),
-              .sloppy = request.sloppy};
-  if (!write.tombstone || !write.context.empty()) {
-    auto begun = write_request(client, std::move(write), view, state_->requests.issuer());
-    return state_->requests.start(std::move(begun), bytes, *deadline, view, out, request.trace);
+              .sloppy = request.sloppy,
+              .flags = flags,
+              .expires = request.expires};
+  const auto start = [&](Request&& begun) {
+    state_->requests.start(std::move(begun), bytes, *deadline, view, out, request.trace);
+  };
+  if (write.tombstone && write.context.empty()) {
+    const auto r = level_before_delete(write, state_->config, view, state_->self);
+    start(InformedWrite(client, Deletion{}, r, std::move(write)));
+  } else if (flags == causal::overwrite_flag) {
+    write.hlc = HybridClock::bounded(write.hlc, view.time);
+    const auto r = level_before_update(write, state_->config, view, state_->self);
+    start(InformedWrite(client, Overwrite{}, r, std::move(write), ttl_ms));
+  } else if (ttl_ms != 0) {
+    start(InformedWrite(client, PlainPut{}, {}, std::move(write), ttl_ms));
+  } else {
+    start(write_request(client, std::move(write), view, state_->requests.issuer()));
   }
-  Read what_lives(write.key, level_before(write, state_->config, view, state_->self));
-  InformedWrite deletion(client, std::move(what_lives), std::move(write));
-  state_->requests.start(std::move(deletion), bytes, *deadline, view, out, request.trace);
 }
+
+void Coordinator::on_client(port::ClientToken client, port::TouchRequest request, const View& view, port::Outbox& out) {
+  const auto bytes = request.key.bytes.size();
+  const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
+  if (!deadline) return;
+  if (auto allowed = check_new_features(view, request.ttl_ms); !allowed) return refuse(client, allowed.error(), out);
+  Write write{.key = request.key,
+              .partition = view.ring.partition_of(request.key.token),
+              .w = level_of(level_or(request.w, defaults_for(request.key, view).w), state_->config.write),
+              .client_request = request.request_id,
+              .hlc = HybridClock::bounded(0, view.time),
+              .flags = causal::touch_flag};
+  if (auto possible = resolve(write.w, {}, list_size(view.ring, write.partition)); !possible)
+    return refuse(client, std::move(possible.error()), out);
+  // Any other id may be reused with another TTL, so that touch simply runs again.
+  if (!names_single_write(write.client_request)) write.client_request = 0;
+  const auto r = level_before_update(write, state_->config, view, state_->self);
+  InformedWrite touch(client, Touch{}, r, std::move(write), request.ttl_ms);
+  state_->requests.start(std::move(touch), bytes, *deadline, view, out);
+}
+
+void Coordinator::remove_expired(ring::Key key, const View& view, port::Outbox& out) {
+  const auto partition = view.ring.partition_of(key.token);
+  Write write{.key = std::move(key),
+              .partition = partition,
+              .tombstone = true,
+              .w = {port::QuorumLevel::Kind::quorum},
+              .hlc = HybridClock::bounded(0, view.time)};
+  const auto r = level_before_expiry(write, view, state_->self);
+  ++state_->removals.in_flight;
+  InformedWrite removal(&state_->removals, Expiry{}, r, std::move(write));
+  state_->requests.start(std::move(removal), 0, view.now + state_->config.timeout, view, out);
+}
+
+const Removals& Coordinator::removals() const { return state_->removals; }
 
 void Coordinator::on_client(port::ClientToken client, port::ScanRequest request, const View& view, port::Outbox& out) {
   const auto deadline = state_->admit(client, 0, request.timeout, view.now, out);
@@ -150,6 +219,7 @@ void Coordinator::on_client(port::ClientToken client, port::ScanRequest request,
   if (!start) return refuse(client, start.error(), out);
   if (request.cursor.empty()) start->partition = view.ring.partition_of(request.first);
   if (start->partition.value >= view.ring.partitions()) return refuse(client, no_such_partition(view.ring), out);
+  if (!request.atomic) request.r = level_or(request.r, view.ring.policy().defaults_of(request.bucket).r);
   ScanRequest scan(client, std::move(request), std::move(*start), state_->requests.step_at(*deadline, view, out));
   state_->requests.start(std::move(scan), 0, *deadline, view, out);
 }
@@ -182,6 +252,7 @@ void Coordinator::on_client(port::ClientToken client, port::RestoreRequest reque
   const auto bytes = request.key.bytes.size() + request.state.size();
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
   if (!deadline) return;
+  if (auto state = decode_saved_state(request.state, view); !state) return refuse(client, state.error(), out);
   const auto partition = view.ring.partition_of(request.key.token);
   Write write{.key = std::move(request.key),
               .partition = partition,
@@ -196,19 +267,27 @@ void Coordinator::on_client(port::ClientToken client, port::RewindRequest reques
   const auto bytes = request.key.bytes.size() + request.state.size();
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
   if (!deadline) return;
-  const auto state = decode_peer_object(request.state);
+  const auto state = decode_saved_state(request.state, view);
   if (!state) return refuse(client, state.error(), out);
-  SavedValue saved{causal::live_dots(*state), request.index, request.as_sibling};
-  if (saved.index >= saved.dots.size())
-    return refuse(client, {ErrorCode::invalid, fmt::format("the state has {} values", saved.dots.size())}, out);
+  std::vector<const causal::Sibling*> values;
+  for (const causal::Sibling& sibling : state->siblings)
+    if (causal::is_value(sibling)) values.push_back(&sibling);
+  if (request.index >= values.size())
+    return refuse(client, {ErrorCode::invalid, fmt::format("the state has {} values", values.size())}, out);
+  const causal::Sibling& value = *values[request.index];
+  SavedValue saved{causal::live_dots(*state), value.dot, request.as_sibling};
+  // The loser of an overwrite must stay hidden, so it is written as long expired.
+  const bool lost = causal::has_lost(*state, value, defaults_for(request.key, view).replace);
   Write write{.key = request.key,
               .partition = view.ring.partition_of(request.key.token),
-              .value = state->find(saved.dots[saved.index])->value,
+              .value = value.value,
               .context = {},
               .w = level_of(request.w, state_->config.write),
               .client_request = request.request_id,
-              .hlc = state_->clock.tick(wall)};
-  InformedWrite rewind(client, Read(std::move(request.key), {}), std::move(write), std::move(saved));
+              .hlc = lost ? 0 : state_->clock.tick(wall),
+              .flags = value.flags & causal::keep_flag,
+              .expires = lost ? 1 : causal::deadline_of(*state, value)};
+  InformedWrite rewind(client, std::move(saved), {}, std::move(write));
   state_->requests.start(std::move(rewind), bytes, *deadline, view, out);
 }
 
@@ -221,7 +300,7 @@ void Coordinator::on_forward(NodeId from, wire::ForwardWrite request, const View
       out.notice(port::NoticeKind::message_malformed, port::Severity::warning, from, key.error().message);
     return refuse(sender, std::move(key.error()), out);
   }
-  const auto bytes = request.key.size() + request.value.size() + request.context.size();
+  const auto bytes = request.key.size() + request.value.size() + request.context.size() + request.base.size();
   if (auto admitted = state_->requests.admit(bytes, out); !admitted)
     return refuse(sender, std::move(admitted.error()), out);
   const Instant deadline = view.now + std::min(request.ttl, state_->config.timeout_max);
@@ -233,7 +312,11 @@ void Coordinator::on_forward(NodeId from, wire::ForwardWrite request, const View
               .w = request.w,
               .client_request = request.client_request,
               .hlc = request.hlc,
-              .sloppy = request.sloppy};
+              .sloppy = request.sloppy,
+              .flags = request.flags & (causal::overwrite_flag | causal::keep_flag | causal::touch_flag),
+              .expires = request.expires,
+              .confirm_by = request.confirm_by,
+              .base = std::move(request.base)};
   state_->requests.start(PutRequest(sender, std::move(write)), bytes, deadline, view, out);
 }
 

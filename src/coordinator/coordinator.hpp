@@ -35,12 +35,17 @@ class Coordinator {
   void on_client(port::ClientToken client, port::GetRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::PutRequest request, WallTime wall, const View& view,
                  port::Outbox& out);
+  void on_client(port::ClientToken client, port::TouchRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::ScanRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::BackupScanRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::BackupGetRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::RestoreRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::RewindRequest request, WallTime wall, const View& view,
                  port::Outbox& out);
+
+  /// Replaces the key's expired values with a tombstone. A failure is left to the next sweep.
+  void remove_expired(ring::Key key, const View& view, port::Outbox& out);
+  const Removals& removals() const;
 
   /// A client's write from a node that is no replica of its key. One under another version
   /// of its partition than ours is refused with `stale_ring`; fetching a newer ring is the node's affair.

@@ -64,7 +64,11 @@ std::optional<Progress> ForwardedWrite::forward(Step& step) {
                                             .client_request = write_.client_request,
                                             .hlc = write_.hlc,
                                             .sloppy = write_.sloppy,
-                                            .ttl = time_for_replica(step.ttl())});
+                                            .ttl = time_for_replica(step.ttl()),
+                                            .flags = write_.flags,
+                                            .expires = write_.expires,
+                                            .confirm_by = write_.confirm_by,
+                                            .base = write_.base});
   return Progress::waiting;
 }
 

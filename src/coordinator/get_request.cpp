@@ -5,25 +5,10 @@
 #include "base/planted.hpp"
 #include "causal/context_token.hpp"
 #include "causal/parts.hpp"
-#include "causal/retry.hpp"
+#include "causal/visibility.hpp"
 #include "coordinator/hybrid_clock.hpp"
 
 namespace starling::coordinator {
-
-namespace {
-
-template <class Object, class Take>
-void for_each_shown(Object& object, Take take) {
-  if (object.siblings.size() == 1 && object.live()) return take(object.siblings.front());
-  std::vector<decltype(object.siblings.data())> shown;
-  for (auto& sibling : object.siblings) {
-    const auto is_duplicate = [&](const auto* earlier) { return causal::are_duplicates(*earlier, sibling); };
-    if (!sibling.tombstone && std::ranges::none_of(shown, is_duplicate)) shown.push_back(&sibling);
-  }
-  for (auto* sibling : shown) take(*sibling);
-}
-
-}  // namespace
 
 Progress GetRequest::answer(Read::Outcome&& outcome, Step& step) {
   if (!outcome) return read_.outdated() ? Progress::next_stage : Progress::waiting;
@@ -39,9 +24,13 @@ Progress GetRequest::answer(Read::Outcome&& outcome, Step& step) {
                     port::BackupReply{{backup_item(read_.key().bytes, std::move(shown))}, {}, std::move(context)});
     return Progress::finished;
   }
-  std::vector<port::Origin> origins;
-  if (reply_ == Reply::traced_values) origins = origins_of(shown);
-  step.out.answer(client_, port::GetReply{values_of(std::move(shown)), std::move(context), std::move(origins)});
+  if (auto found = show_values(shown, read_.key(), step.view, reply_))
+    step.out.answer(client_, port::GetReply{.values = std::move(found->values),
+                                            .context = std::move(context),
+                                            .origins = std::move(found->origins),
+                                            .ttls_ms = found->ttls_ms(step.view.time)});
+  else
+    step.out.answer(client_, port::Failure{std::move(found.error()), {}});
   return Progress::finished;
 }
 
@@ -50,22 +39,36 @@ void GetRequest::on_deadline(Step& step) {
   step.out.answer(client_, port::Failure{{ErrorCode::timed_out, "too few replicas answered in time"}, {}});
 }
 
-std::vector<Bytes> values_of(causal::Object object) {
-  std::vector<Bytes> values;
-  for_each_shown(object, [&](causal::Sibling& sibling) { values.push_back(std::move(sibling.value)); });
-  return values;
+std::vector<std::uint64_t> Shown::ttls_ms(const ClusterTime& time) const {
+  std::vector<std::uint64_t> ttls;
+  for (const std::uint64_t deadline : deadlines) ttls.push_back(time.time_left(deadline));
+  return ttls;
 }
 
-std::vector<port::Origin> origins_of(const causal::Object& object) {
-  std::vector<port::Origin> origins;
-  for_each_shown(object, [&](const causal::Sibling& sibling) {
-    origins.push_back({sibling.dot, HybridClock::unix_ms(sibling.hlc)});
-  });
-  return origins;
+Result<Shown> show_values(causal::Object& object, const ring::Key& key, const View& view, GetRequest::Reply reply) {
+  Shown shown;
+  const auto take = [&](causal::Sibling& value) {
+    shown.values.push_back(std::move(value.value));
+    if (reply == GetRequest::Reply::traced_values) shown.origins.push_back({value.dot, HybridClock::unix_ms(value.hlc)});
+  };
+  const bool nothing_to_hide = object.siblings.size() == 1 && object.siblings.front().expires == 0;
+  if (nothing_to_hide || (reply == GetRequest::Reply::stored_values && !planted(Bug::expired_manifest_hidden))) {
+    for (causal::Sibling& sibling : object.siblings)
+      if (causal::is_value(sibling)) take(sibling);
+    return shown;
+  }
+  const auto visible = causal::visible(object, view.time.earliest.unix_ms, defaults_for(key, view).replace);
+  const bool expires = std::ranges::any_of(visible, [](const causal::Visible& value) { return value.deadline != 0; });
+  if (expires && !view.time.latest) return std::unexpected(unknown_time());
+  for (const auto& [index, deadline] : visible) {
+    take(object.siblings[index]);
+    if (expires) shown.deadlines.push_back(deadline);
+  }
+  return shown;
 }
 
 port::BackupReply::Item backup_item(Bytes key, causal::Object object) {
-  const auto live = static_cast<std::uint32_t>(causal::live_dots(object).size());
+  const auto live = static_cast<std::uint32_t>(std::ranges::count_if(object.siblings, causal::is_value));
   return {std::move(key), causal::encode_in_parts(std::move(object)), live};
 }
 

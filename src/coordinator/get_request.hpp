@@ -14,6 +14,7 @@ class GetRequest {
   enum class Reply : std::uint8_t {
     values,
     traced_values,  ///< with their origins
+    stored_values,  ///< for port::GetRequest::hidden
     state,          ///< for a port::BackupGetRequest
   };
   GetRequest(port::ClientToken client, Read&& read, Reply reply)
@@ -45,11 +46,17 @@ class GetRequest {
 /// Beyond so many bytes a client is shown the first siblings of a key, with a context of just these.
 inline constexpr std::size_t shown_bytes_max = 256 * 1024 * 1024;
 
-/// The values of the live siblings. A client's request that was carried out twice left two of
-/// them; they are shown as one.
-std::vector<Bytes> values_of(causal::Object object);
-/// Of these values, in the same order.
-std::vector<port::Origin> origins_of(const causal::Object& object);
+/// The values that a client sees.
+struct Shown {
+  std::vector<Bytes> values;
+  std::vector<std::uint64_t> deadlines;  ///< empty if no value expires
+  std::vector<port::Origin> origins;     ///< only if traced
+
+  std::vector<std::uint64_t> ttls_ms(const ClusterTime& time) const;
+};
+/// Takes the visible values out of `object`. Fails if one has a deadline and the time is unknown.
+Result<Shown> show_values(causal::Object& object, const ring::Key& key, const View& view,
+                          GetRequest::Reply reply = GetRequest::Reply::values);
 /// Encodes a key's state in parts that each fit a port::RestoreRequest.
 port::BackupReply::Item backup_item(Bytes key, causal::Object object);
 

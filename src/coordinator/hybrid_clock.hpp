@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "base/time.hpp"
+#include "base/cluster_time.hpp"
 
 namespace starling::coordinator {
 
@@ -14,6 +14,11 @@ class HybridClock {
   static std::uint64_t unix_ms(std::uint64_t time) { return time >> 16; }
 
   std::uint64_t tick(WallTime wall) { return last_ = std::max(wall.unix_ms << 16, last_ + 1); }
+  /// Moves a time into the cluster's bounds, so that a clock that is or was wrong does not win every tie.
+  static std::uint64_t bounded(std::uint64_t time, const ClusterTime& bounds) {
+    if (!bounds.latest) return time;
+    return std::min(std::max(unix_ms(time), bounds.earliest.unix_ms), bounds.latest->unix_ms) << 16 | (time & 0xffff);
+  }
 
  private:
   std::uint64_t last_{};

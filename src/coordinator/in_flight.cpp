@@ -115,8 +115,11 @@ void InFlight::let_listen(Work& work) {
 }
 
 Progress InFlight::begin_next_stage(Work& work, Step& step) {
-  if (auto* informed = std::get_if<InformedWrite>(&work.request); informed && informed->has_read())
-    work.request = write_request(informed->client(), informed->take_write(), step.view, issuer());
+  auto* informed = std::get_if<InformedWrite>(&work.request);
+  if (informed && informed->stage() == InformedWrite::Stage::write)
+    work.request = write_request(informed->requester(), informed->take_write(), step.view, issuer());
+  else if (informed && informed->stage() == InformedWrite::Stage::repeat)
+    work.request = JoinRequest(std::get<port::ClientToken>(informed->requester()), informed->take_write());
   else if (auto* forwarded = std::get_if<ForwardedWrite>(&work.request);
            forwarded && step.view.ring.owns(issuer(), forwarded->partition()))
     work.request = PutRequest(forwarded->requester(), forwarded->take_write());

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <optional>
-#include <utility>
+#include <variant>
 #include <vector>
 
 #include "coordinator/read.hpp"
@@ -9,54 +9,79 @@
 
 namespace starling::coordinator {
 
-/// The value that a port::RewindRequest writes again.
+/// Replaces the live values with a tombstone.
+struct Deletion {};
+/// Writes a value of a backup again. It replaces the live values or becomes their sibling, unless it is already live.
 struct SavedValue {
-  std::vector<causal::Dot> dots;  ///< of all values of the saved state
-  std::size_t index{};
+  std::vector<causal::Dot> dots;  ///< of all live siblings of the saved state
+  causal::Dot dot;
   bool as_sibling{};
 };
+/// Replaces all that was read, so that no clock orders it against an earlier write.
+struct Overwrite {};
+/// Adds a touch record for the values that have not expired.
+struct Touch {};
+/// Replaces the expired values with a tombstone, and leaves their siblings.
+struct Expiry {};
+/// Reads nothing, and only waits for the cluster's time.
+struct PlainPut {};
+using Intent = std::variant<Deletion, SavedValue, Overwrite, Touch, Expiry, PlainPut>;
 
-/// A write that first reads its key to obtain a context.
-///
-/// - A delete without a context replaces the live values.
-/// - A restored value replaces the live values or becomes their sibling, unless it is already live.
-///
-/// Nothing is written if nothing would change.
+/// The first stage of a write that needs the key's state or the cluster's time. Nothing is written if nothing would
+/// change.
 class InformedWrite {
  public:
-  /// Creates a delete or, with `saved`, a restore of the value in `write`.
-  InformedWrite(port::ClientToken client, Read read, Write write, std::optional<SavedValue> saved = {})
-      : client_(client), read_(std::move(read)), write_(std::move(write)), saved_(std::move(saved)) {}
+  enum class Stage : std::uint8_t {
+    awaiting_time,
+    reading,
+    write,   ///< take_write() returns the write
+    repeat,  ///< an earlier attempt took effect; take_write() returns the key's state, to be replicated again
+  };
 
-  Progress begin(Step& step) { return decide(read_.begin(step), step); }
+  /// A `ttl_ms` other than 0 sets the write's deadline.
+  InformedWrite(Requester requester, Intent intent, port::QuorumLevel r, Write write, std::uint64_t ttl_ms = 0);
+
+  Progress begin(Step& step);
   Progress on_storage(Result<storage::Answer>&& got, Step& step) {
-    return decide(read_.on_storage(std::move(got), step), step);
+    return reading() ? on_read(read_.on_storage(std::move(got), step), step) : Progress::waiting;
   }
   Progress on_message(NodeId from, wire::ReadReply&& reply, Step& step) {
-    return decide(read_.on_reply(from, std::move(reply), step), step);
+    return reading() ? on_read(read_.on_reply(from, std::move(reply), step), step) : Progress::waiting;
   }
-  Progress on_late(Step& step) { return decide(read_.on_late(step), step); }
-  Progress on_peer_lost(NodeId peer, Step& step) { return decide(read_.on_peer_lost(peer, step), step); }
+  Progress on_late(Step& step) { return reading() ? on_read(read_.on_late(step), step) : Progress::next_stage; }
+  Progress on_peer_lost(NodeId peer, Step& step) {
+    return reading() ? on_read(read_.on_peer_lost(peer, step), step) : Progress::waiting;
+  }
   Progress on_ring(Step& step) {
     read_.on_ring(step);
-    return decide(std::nullopt, step);
+    return on_read(std::nullopt, step);
   }
   void on_deadline(Step& step);
 
-  /// Returns whether the read is done. take_write() then returns the write with its context.
-  bool has_read() const { return has_read_; }
-  port::ClientToken client() const { return client_; }
+  Stage stage() const { return stage_; }
+  Requester requester() const { return requester_; }
   Write take_write() { return std::move(write_); }
 
  private:
-  Progress decide(Read::Outcome outcome, Step& step);
-  bool changes(const causal::Object& current) const;
+  bool reading() const { return stage_ == Stage::reading; }
+  Progress on_read(Read::Outcome outcome, Step& step);
+  Progress decide(Deletion, const causal::Object& current, Step& step);
+  Progress decide(const SavedValue& saved, const causal::Object& current, Step& step);
+  Progress decide(Overwrite, const causal::Object& current, Step& step);
+  Progress decide(Touch, const causal::Object& current, Step& step);
+  Progress decide(Expiry, causal::Object& current, Step& step);
+  Progress decide(PlainPut, const causal::Object&, Step& step) { return write_if(true, step); }
+  void cover(const causal::VersionVector& replaced, const Step& step);
+  /// Continues with the write, or answers that there is nothing to write.
+  Progress write_if(bool changes, Step& step);
+  Progress give_up(Error error, Step& step);
 
-  port::ClientToken client_;
+  Requester requester_;
+  Intent intent_;
   Read read_;
   Write write_;
-  std::optional<SavedValue> saved_;
-  bool has_read_{};
+  std::uint64_t ttl_ms_;
+  Stage stage_{};
 };
 
 }  // namespace starling::coordinator

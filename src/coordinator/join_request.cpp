@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "coordinator/peer_object.hpp"
+#include "causal/visibility.hpp"
 #include "coordinator/reachability.hpp"
 #include "storage/commands.hpp"
 
@@ -13,7 +13,6 @@ Progress JoinRequest::begin(Step& step) {
     refuse(client_, std::move(error), step.out);
     return Progress::finished;
   };
-  if (auto object = decode_peer_object(write_.value); !object) return refused(std::move(object.error()));
   auto set = write_set(step.view.ring, write_.partition, step.self, write_.w);
   if (!set) return refused(std::move(set.error()));
   if (auto enough = enough_reachable(set->replicas, set->acks, step); !enough)
@@ -57,7 +56,7 @@ Progress JoinRequest::on_vote(NodeId voter, const std::optional<Error>& error, S
   error ? set_->acks.no(*place) : set_->acks.yes(*place);
   if (error) refusal_ = error;
   if (set_->acks.won()) {
-    step.out.answer(client_, port::PutReply{});
+    step.out.answer(client_, port::PutReply{.siblings = causal::reads_first(write_.flags) ? 1U : 0U});
     return Progress::finished;
   }
   if (!set_->acks.lost()) return Progress::waiting;

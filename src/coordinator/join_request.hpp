@@ -9,6 +9,8 @@ namespace starling::coordinator {
 
 /// Joins a key's state from a backup into its replicas. It issues no dot, so later writes and deletes win, it is
 /// idempotent, and any node can coordinate it. Unreachable replicas catch up by anti-entropy.
+///
+/// It also completes the retry of an overwrite or a touch whose earlier attempt took effect.
 class JoinRequest {
  public:
   /// Takes the encoded state in `write.value`.

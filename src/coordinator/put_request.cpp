@@ -12,6 +12,7 @@
 #include "base/release.hpp"
 #include "causal/context_token.hpp"
 #include "causal/retry.hpp"
+#include "causal/visibility.hpp"
 #include "coordinator/reachability.hpp"
 #include "ring/stand_ins.hpp"
 #include "wire/object_bytes.hpp"
@@ -71,17 +72,24 @@ Progress PutRequest::begin(Step& step) {
   }
   ensure(set_->replicas.contains(step.self), "a put at a node that is no replica");
   causal::Sibling sibling{.tombstone = write_.tombstone,
+                          .flags = write_.flags,
                           .hlc = write_.hlc,
                           .request = write_.client_request,
-                          .value = std::move(write_.value)};
-  if (!write_.context.empty() && all_bind_requests(set_->replicas, step)) causal::bind_request(sibling, write_.context);
+                          .value = std::move(write_.value),
+                          .expires = write_.expires};
+  if (!write_.context.empty() && !causal::reads_first(write_.flags) && all_bind_requests(set_->replicas, step))
+    causal::bind_request(sibling, write_.context);
+  // A touch reports the values that it found, however short their new life is.
+  const std::uint64_t now = causal::is_touch(sibling) ? 0 : step.view.time.earliest.unix_ms;
   hinted_ = unreachable(step);
   step.out.store(step.ticket(), storage::Put{.partition = write_.partition,
                                              .key = write_.key,
                                              .context = std::move(*seen),
                                              .sibling = std::move(sibling),
                                              .siblings_max = step.config.siblings_max,
-                                             .hinted = hinted_});
+                                             .hinted = hinted_,
+                                             .now = now,
+                                             .base = std::move(write_.base)});
   return Progress::waiting;
 }
 
@@ -268,9 +276,15 @@ void PutRequest::hint_those_without(Step& step) {
 void PutRequest::answer_when_decided(Step& step) {
   const Quorum& acks = set_->acks;
   const bool one_fewer = planted(Bug::write_by_one_fewer) && acks.votes() + 1 == acks.needed();
-  if (acks.won_with(kept_places()) || one_fewer) {
+  const ClusterTime& time = step.view.time;
+  const bool too_late = write_.confirm_by != 0 && (!time.latest || time.has_passed(write_.confirm_by));
+  if (too_late && !planted(Bug::late_touch_confirmed)) {
+    leave_in_doubt(requester_, "the value may have expired before the touch was stored", holders(), step.out);
+    answered_ = true;
+  } else if (acks.won_with(kept_places()) || one_fewer) {
     // With siblings that the client has not read the context would cover them, and its next put erase them.
-    const bool all_read = siblings_ == (write_.tombstone ? 0 : 1) || planted(Bug::context_over_unread);
+    const bool keeps_others = (write_.flags & causal::touch_flag) != 0 || (causal::reads_first(write_.flags) && !dot_);
+    const bool all_read = (siblings_ == (write_.tombstone ? 0 : 1) && !keeps_others) || planted(Bug::context_over_unread);
     answer(requester_,
            {.siblings = siblings_,
             .context = all_read ? causal::seal_context(step.signing_secret(), write_.key.token, context_) : Bytes{},

@@ -43,6 +43,7 @@ Read::Outcome Read::on_storage(Result<storage::Answer>&& answer, Step& step) {
   if (!answer) return failed(*place, answer.error().code, step);
   auto* got = std::get_if<storage::GetAnswer>(&*answer);
   ensure(got != nullptr, "storage answered a get with something else");
+  attempt_->found_write |= got->write_replaced;
   return take_object(*place, std::move(got->object), got->verified, step);
 }
 
@@ -54,6 +55,10 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
   if (in_full && attempt_->joining && reply.object.empty()) return std::nullopt;  // its digest, a second time
   if (!attempt_->somebody_late && !attempt_->joining && key_.kind != ring::KeyKind::chunk)
     step.read_latency.on_answer(step.view.now - attempt_->began);
+  if (write_id_ != 0 && reply.write_replaced) {
+    attempt_->found_write |= in_full;
+    attempt_->agree = false;  // the state that replaced the write is needed in full
+  }
   if (!in_full) return take_digest(*place, reply.digest, step);
   auto object = decode_peer_object(reply.object);
   if (!object) {
@@ -94,7 +99,7 @@ void Read::ask(std::uint32_t place, bool full, Step& step) {
   if (full) attempt_->asked_in_full |= 1U << place;
   const NodeId node = attempt_->full.replicas()[place];
   if (node == step.self) {
-    step.out.store(step.ticket(), storage::Get{attempt_->partition, key_});
+    step.out.store(step.ticket(), storage::Get{attempt_->partition, key_, write_id_});
     return;
   }
   step.out.send(node, wire::ReadRequest{.request = step.request(),
@@ -102,7 +107,8 @@ void Read::ask(std::uint32_t place, bool full, Step& step) {
                                         .partition = attempt_->partition,
                                         .key = key_.bytes,
                                         .full = full,
-                                        .ttl = step.ttl()});
+                                        .ttl = step.ttl(),
+                                        .write_id = write_id_});
 }
 
 Read::Outcome Read::failed(std::uint32_t place, ErrorCode why, Step& step) {
@@ -132,6 +138,8 @@ Read::Outcome Read::take_object(std::uint32_t place, causal::Object&& object, bo
   attempt_->heard.yes(place);
   attempt_->full.answered(place);
   if (attempt_->heard.needed() > 1) compare(causal::digest(object));
+  if (write_id_ != 0 && std::ranges::count(object.siblings, write_id_, &causal::Sibling::request) > 0)
+    attempt_->found_write = true;
   attempt_->answers.push_back({place, std::move(object), verified});
   return conclude(step);
 }

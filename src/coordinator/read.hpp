@@ -26,7 +26,8 @@ class Read {
   /// Nothing while under way. An error says that too few replicas could answer.
   using Outcome = std::optional<Result<causal::Object>>;
 
-  Read(ring::Key key, port::QuorumLevel r) : key_(std::move(key)), r_(r) {}
+  Read(ring::Key key, port::QuorumLevel r, std::uint64_t write_id = 0)
+      : key_(std::move(key)), r_(r), write_id_(write_id) {}
 
   /// Asks whom the ring names now; may be called again, under a new number.
   Outcome begin(Step& step);
@@ -37,6 +38,8 @@ class Read {
   void on_ring(const Step& step);
   /// The replicas are others by now, or some went by another ring: it has to begin again.
   bool outdated() const { return outdated_; }
+  /// Returns whether some replica holds the write with the request id `write_id`, or remembers replacing it.
+  bool found_attempt() const { return attempt_ && attempt_->found_write; }
 
   const ring::Key& key() const { return key_; }
 
@@ -65,6 +68,7 @@ class Read {
     bool joining{};  ///< they differ: only full answers count now
     bool agree{true};
     bool somebody_late{};
+    bool found_write{};
     bool stalled{};  ///< too few can answer until all go by the same ring
     std::optional<std::uint64_t> digest;
     Instant began;
@@ -73,6 +77,7 @@ class Read {
 
   ring::Key key_;
   port::QuorumLevel r_;
+  std::uint64_t write_id_;
   std::optional<Attempt> attempt_;
   bool outdated_{};
 };

@@ -142,12 +142,13 @@ Progress ScanRequest::failed(std::uint32_t place, ErrorCode why, Step& step) {
 Progress ScanRequest::advance(storage::ScanAnswer joined, Step& step) {
   for (auto& row : joined.rows) {
     if (full()) return finish(step);
-    at_.after = row.key;
+    ring::Key key = row.key;
     const bool hidden = all_buckets_ && row.key.kind != ring::KeyKind::client;
     if (copies_)
       copy(std::move(row));
-    else if (row.object.live() && !hidden)
-      show(std::move(row), step);
+    else if (row.object.live() && !hidden && !show(std::move(row), step))
+      return give_up(unknown_time(), step);
+    at_.after = std::move(key);
   }
   at_.after = std::move(joined.complete_to);
   if (at_.after.bytes.empty()) {
@@ -158,12 +159,18 @@ Progress ScanRequest::advance(storage::ScanAnswer joined, Step& step) {
   return at_end_ || full() || time_is_up ? finish(step) : Progress::next_stage;
 }
 
-void ScanRequest::show(storage::ScannedRow row, Step& step) {
+Result<> ScanRequest::show(storage::ScannedRow row, Step& step) {
   row.object = causal::first_part(std::move(row.object), shown_bytes_max);
-  Bytes context = causal::seal_context(step.signing_secret(), row.key.token, row.object.context);
-  items_.push_back(
-      {all_buckets_ ? row.key.bytes : Bytes(row.key.key()), values_of(std::move(row.object)), std::move(context)});
+  auto shown = show_values(row.object, row.key, step.view);
+  if (!shown) return std::unexpected(std::move(shown.error()));
+  if (shown->values.empty()) return {};
+  items_.push_back({.key = all_buckets_ ? row.key.bytes : Bytes(row.key.key()),
+                    .values = std::move(shown->values),
+                    .context = causal::seal_context(step.signing_secret(), row.key.token, row.object.context),
+                    .ttls_ms = shown->ttls_ms(step.view.time),
+                    .deadlines = shown->deadlines});
   count(items_.back().key.size() + items_.back().context.size(), items_.back().values);
+  return {};
 }
 
 void ScanRequest::copy(storage::ScannedRow row) {

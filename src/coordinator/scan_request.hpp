@@ -35,7 +35,7 @@ class ScanRequest {
   Progress take(std::uint32_t place, Result<storage::ScanAnswer> page, Step& step);
   Progress failed(std::uint32_t place, ErrorCode why, Step& step);
   Progress advance(storage::ScanAnswer joined, Step& step);
-  void show(storage::ScannedRow row, Step& step);
+  Result<> show(storage::ScannedRow row, Step& step);
   void copy(storage::ScannedRow row);
   void count(std::size_t bytes, const std::vector<Bytes>& values);
   bool full() const;

@@ -7,6 +7,12 @@
 namespace starling::coordinator {
 
 void answer(const Requester& requester, wire::WriteResult result, port::Outbox& out) {
+  if (auto* const* removals = std::get_if<Removals*>(&requester)) {
+    --(*removals)->in_flight;
+    if (result.acked.empty()) return;
+    ++(*removals)->done;
+    return out.notice(port::NoticeKind::key_expired);
+  }
   if (result.error && result.error->code == ErrorCode::in_doubt) out.notice(port::NoticeKind::write_in_doubt);
   if (const auto* node = std::get_if<ForwardedBy>(&requester)) {
     out.send(node->node, wire::ForwardReply{node->request, std::move(result)});

@@ -24,14 +24,18 @@ struct Write {
   std::uint64_t client_request{};
   std::uint64_t hlc{};
   bool sloppy{};  ///< others may stand in for replicas that cannot be reached
+  std::uint32_t flags{};       ///< of causal/visibility.hpp
+  std::uint64_t expires{};     ///< the deadline; 0: never
+  std::uint64_t confirm_by{};  ///< a touch that ends later is in doubt, since its values may have been removed
+  Bytes base{};                ///< see storage::Put
 };
 
-/// Who is told how a write ended: a client of ours, or a node that forwarded one of its own.
+/// Who is told how a write ended: a client of ours, a node that forwarded one of its own, or the expiry sweep.
 struct ForwardedBy {
   NodeId node;
   wire::RequestId request;
 };
-using Requester = std::variant<port::ClientToken, ForwardedBy>;
+using Requester = std::variant<port::ClientToken, ForwardedBy, Removals*>;
 
 void answer(const Requester& requester, wire::WriteResult result, port::Outbox& out);
 /// Nothing happened.

@@ -59,6 +59,7 @@ void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port
     repair.repair_now({lacking.begin(), lacking.end()}, view(now), out);
   votes.on_ring(ring());
   changes.start(*this, now, out);
+  expiry.start(*this, now, out);
   schedule_poll(now, out);
 }
 
@@ -70,6 +71,7 @@ void Cluster::on_config_changed(Instant now, port::Outbox& out) {
 }
 
 void Cluster::on_connected(NodeId node, Instant now, port::Outbox& out) {
+  clock.on_connected(node);
   actor_check.on_connected(node, out);
   handoff.on_connected(node, view(now), out);
   transfer.on_connected(node, view(now), out);
@@ -87,6 +89,7 @@ void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
 
 void Cluster::on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
   actor_check.on_timer(ticket, now, out);
+  expiry.on_timer(*this, ticket, now, out);
   if (ticket == poll_timer_) poll_members(now, out);
 }
 
@@ -96,6 +99,7 @@ void Cluster::on_node_stored(port::Ticket ticket, const Result<storage::Answer>&
   recovering.on_stored(ticket, answer, tickets, out);
   if (answer && std::holds_alternative<storage::RecoverAnswer>(*answer)) reviewed_.reset();
   actor_check.on_stored(ticket, answer, ring(), now, out);
+  expiry.on_stored(*this, ticket, answer, now, out);
   if (ticket == book_saving_ && !answer) book_saved_ = 0;  // disk full: retry at the next poll
 }
 
@@ -105,6 +109,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   quorum_watch.poll(
       ring(), membership, [this](NodeId node) { return full_name_of(membership, node); }, out);
   secret_rollover.poll(view(now), epochs, votes, out);
+  clock.tick(view(now), out);
   slow_disks.tick(view(now), tickets, out);
   if (book_saved_ != membership.book_version()) {
     book_saved_ = membership.book_version();

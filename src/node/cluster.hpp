@@ -8,7 +8,9 @@
 #include "handoff/handoff.hpp"
 #include "membership/membership.hpp"
 #include "node/change_requests.hpp"
+#include "node/cluster_clock.hpp"
 #include "node/config.hpp"
+#include "node/expiry_sweep.hpp"
 #include "node/last_seen.hpp"
 #include "node/policy_requests.hpp"
 #include "node/quorum_watch.hpp"
@@ -40,7 +42,7 @@ struct Cluster {
 
   const ring::Ring& ring() const { return *book.ring(); }
   port::View view(Instant now) const {
-    return {ring(), membership, now, served_at, &handoff.owed(), peer_read, &slow_disks.members()};
+    return {ring(), membership, now, served_at, &handoff.owed(), peer_read, &slow_disks.members(), clock.time()};
   }
   /// Returns the view for a data request, and records the activity.
   port::View serving(Instant now) {
@@ -90,6 +92,8 @@ struct Cluster {
   QuorumWatch quorum_watch;
   Reaches reaches;
   SlowDisks slow_disks{boot.node};
+  ClusterClock clock{boot.node, boot.nonce};
+  ExpirySweep expiry;
   replica::Replica replica;
   handoff::Handoff handoff;
   transfer::Transfer transfer;

@@ -11,6 +11,7 @@ bool is_routine(const port::Event& event) {
   if (const auto* asked = std::get_if<port::ClientAsked>(&event))
     return std::holds_alternative<port::GetRequest>(asked->request) ||
            std::holds_alternative<port::PutRequest>(asked->request) ||
+           std::holds_alternative<port::TouchRequest>(asked->request) ||
            std::holds_alternative<port::BackupGetRequest>(asked->request) ||
            std::holds_alternative<port::RestoreRequest>(asked->request);
   if (const auto* stored = std::get_if<port::StorageAnswered>(&event))

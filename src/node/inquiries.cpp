@@ -55,8 +55,8 @@ void InquiryDispatch::operator()(port::PutRequest&& request) {
     rooms.cluster->coordinator.on_client(client, std::move(request), wall, rooms.cluster->serving(now), out);
 }
 
-void InquiryDispatch::operator()(port::TouchRequest&&) {
-  out.answer(client, port::Failure{.error = {ErrorCode::unsupported, "this node has no expiry"}, .acked = {}});
+void InquiryDispatch::operator()(port::TouchRequest&& request) {
+  if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
 }
 
 void InquiryDispatch::operator()(port::ScanRequest&& request) {
@@ -112,6 +112,10 @@ void InquiryDispatch::operator()(port::StatusRequest&&) {
       status.problems.push_back(std::move(problem));
     for (const auto& [node, latency] : rooms.cluster->slow_disks.members())
       status.problems.push_back(slow_disk_problem(full_name_of(rooms.membership, node), latency));
+    const auto name = [this](NodeId node) { return full_name_of(rooms.membership, node); };
+    for (auto& problem : rooms.cluster->clock.problems(rooms.cluster->view(now), name))
+      status.problems.push_back(std::move(problem));
+    rooms.cluster->clock.probe_all(rooms.cluster->view(now), out);
     for (auto& problem : loss_problems(*rooms.cluster, now)) status.problems.push_back(std::move(problem));
     if (auto problem = still_alone_problem(rooms.boot.records, *rooms.ring(), rooms.config))
       status.problems.push_back(*std::move(problem));
@@ -173,7 +177,8 @@ void InquiryDispatch::operator()(port::InfoRequest&&) {
                                      .generation = rooms.boot.generation,
                                      .peer = rooms.config.peer,
                                      .client = rooms.config.client,
-                                     .ready = rooms.life == Rooms::Life::ready});
+                                     .ready = rooms.life == Rooms::Life::ready,
+                                     .time = rooms.cluster ? rooms.cluster->clock.time().earliest : WallTime{}});
 }
 
 void InquiryDispatch::operator()(port::StatsRequest&&) {

@@ -21,6 +21,7 @@ struct CommonMessages {
   void operator()(const wire::FoundingDecision& message) const { found(message); }
   void operator()(const wire::JoinInvite& message) const { found(message); }
 
+  void operator()(const wire::ClockProbe& probe) const { out.send(from, wire::ClockReply{probe, rooms.wall.unix_ms}); }
   void operator()(const wire::StreamPing& message) const { rooms.membership.on_message(from, message, now, out); }
   void operator()(const wire::StreamAck& message) const { rooms.membership.on_message(from, message, now, out); }
   void operator()(const wire::PushPull& message) const { rooms.membership.on_message(from, message, now, out); }
@@ -115,6 +116,7 @@ struct ClusterMessages : CommonMessages {
     cluster.reaches.on_message(from, message, cluster.view(now), cluster.boot.node, out);
   }
 
+  void operator()(wire::ClockReply&& message) { cluster.clock.on_message(from, message, cluster.view(now)); }
   void operator()(wire::CommitLatency&& message) { cluster.slow_disks.on_message(from, message, now, out); }
 
   void operator()(wire::LineageAsk&& message) { cluster.new_lineage.on_message(from, message, cluster.view(now), out); }

@@ -18,6 +18,8 @@ void Node::start(Instant now, port::Outbox& out) {
   if (rooms_->life != Rooms::Life::halted) rooms_->after_step(effects_before, now, out);
 }
 
+void Node::set_wall_time(WallTime wall) { rooms_->wall = wall; }
+
 void Node::set_usage(const wire::Usage& usage) {
   rooms_->disk.set_usage(usage);
   if (rooms_->cluster) rooms_->cluster->reaches.set_usage(rooms_->disk.usage());
@@ -53,6 +55,7 @@ void Node::step(port::Event&& event, Instant now, port::Outbox& out) {
   if (rooms_->life == Rooms::Life::halted) return;
   const std::size_t effects_before = out.effects().size();
   const bool routine = rooms_->life == Rooms::Life::ready && is_routine(event);
+  rooms_->update_time(now, out);
   std::visit(EventDispatch{*rooms_, now, out}, std::move(event));
   if (routine)
     rooms_->see_to_requests(effects_before, now, out);

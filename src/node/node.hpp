@@ -34,6 +34,8 @@ class Node {
   void start(Instant now, port::Outbox& out);
   void step(port::Event&& event, Instant now, port::Outbox& out);
   void step(const ConfigChanged& event, Instant now, port::Outbox& out);
+  /// Sets the reading of this machine's wall clock for the following steps. Take it together with their `now`.
+  void set_wall_time(WallTime wall);
   /// Records the latest measurement of this node's resources.
   void set_usage(const wire::Usage& usage);
 

@@ -34,6 +34,16 @@ Result<> check_majority(const Cluster& cluster) {
                           voters, names_of(cluster.membership, away)));
 }
 
+Result<> check_bucket_levels(const ring::BucketChange& change, const ring::Ring& ring) {
+  const std::size_t replicas = ring.preference_list({0}).size();
+  for (const auto& level : {change.r, change.w})
+    if (level && level->number > replicas)
+      return fail(ErrorCode::invalid, fmt::format("a bucket's r and w are at most {}, the number of replicas of each "
+                                                  "key; choose a lower number, 'quorum' or 'all'",
+                                                  replicas));
+  return {};
+}
+
 Result<> check_all_upgraded(const Cluster& cluster) {
   std::vector<NodeId> older;
   for (const ring::Member& member : cluster.ring().members())
@@ -50,9 +60,11 @@ Result<> check_all_upgraded(const Cluster& cluster) {
 void PolicyRequests::on_client(Cluster& cluster, port::ClientToken client, port::PolicyRequest request, Instant now,
                                port::Outbox& out) {
   auto admitted = ring::check_change(request.change);
+  if (admitted) admitted = check_bucket_levels(request.change.bucket, cluster.ring());
   if (admitted) admitted = check_majority(cluster);
   if (admitted && orders_.size() >= policy_orders_max)
-    admitted = fail(ErrorCode::overloaded, "too many changes of users are waiting at this node; retry later");
+    admitted =
+        fail(ErrorCode::overloaded, "too many changes of users or buckets are waiting at this node; retry later");
   if (!admitted) return out.answer(client, port::Failure{.error = std::move(admitted.error()), .acked = {}});
   orders_.push_back({client, std::move(request.change), now + request.timeout.value_or(policy_timeout)});
 }
@@ -91,7 +103,7 @@ void PolicyRequests::on_ring(Cluster& cluster, Instant now, port::Outbox& out) {
   conclude(cluster,
            fail(ErrorCode::in_doubt,
                 "other changes were made at the same time, and this one may have been made and overwritten; check "
-                "'kvcli user list', and repeat it if necessary"),
+                "'kvcli user list' or 'kvcli bucket list', and repeat it if necessary"),
            now, out);
 }
 

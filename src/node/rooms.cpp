@@ -62,6 +62,7 @@ Rooms::Rooms(Config configured, storage::BootRecord booted, Random chance, port:
 void Rooms::after_step(std::size_t effects_before, Instant now, port::Outbox& out) {
   if (!cluster) start.find_ring(*this, now, out);
   if (cluster) {
+    update_time(now, out);
     cluster->after_step(now, out);
     if (disk.is_short_of_space()) cluster->transfer.forgo_grace();
     stranger.after_step(*this, *cluster, now, out);

@@ -33,6 +33,9 @@ struct Rooms {
   void after_step(std::size_t effects_before, Instant now, port::Outbox& out);
   /// The part of that which can follow from a routine step (events.hpp): hints, and failures that the status tells.
   void see_to_requests(std::size_t effects_before, Instant now, port::Outbox& out);
+  void update_time(Instant now, port::Outbox& out) {
+    if (cluster && !cluster->clock.is_current(wall)) cluster->clock.update(wall, cluster->view(now), out);
+  }
   void stop(Instant now, port::Outbox& out);
   void halt(std::string why, port::Outbox& out);
   void on_life_call(Address from, const wire::BootIdQuery& call, Instant now, port::Outbox& out);
@@ -47,6 +50,7 @@ struct Rooms {
 
   Config config;
   Instant started;
+  WallTime wall;
   storage::BootRecord boot;
   Random random;
   port::SecretSource secrets;

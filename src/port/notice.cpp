@@ -45,6 +45,7 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::row_lost: return "row_lost";
     case NoticeKind::row_restored: return "row_restored";
     case NoticeKind::tombstone_reaped: return "tombstone_reaped";
+    case NoticeKind::key_expired: return "key_expired";
     case NoticeKind::node_ready: return "node_ready";
     case NoticeKind::recovering: return "recovering";
     case NoticeKind::recovered: return "recovered";

@@ -56,6 +56,7 @@ enum class NoticeKind : std::uint8_t {
   row_lost,      ///< by another replica; this one kept the value
   row_restored,  ///< on this replica
   tombstone_reaped,
+  key_expired,  ///< this node has replaced expired values with a tombstone
   // node
   node_ready,
   recovering,

@@ -81,9 +81,9 @@ SenderRing Replica::on_message(NodeId from, wire::ReadRequest request, const rin
   const Waiting waiting{request.full ? Kind::read_in_full : Kind::read_digest, from, request.request, now + request.ttl,
                         bytes};
   if (request.full)
-    out.store(wait_for_storage(waiting), storage::Get{request.partition, std::move(*key)});
+    out.store(wait_for_storage(waiting), storage::Get{request.partition, std::move(*key), request.write_id});
   else
-    out.store(wait_for_storage(waiting), storage::GetDigest{request.partition, std::move(*key)});
+    out.store(wait_for_storage(waiting), storage::GetDigest{request.partition, std::move(*key), request.write_id});
   return SenderRing::known;
 }
 

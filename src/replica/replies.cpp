@@ -25,13 +25,17 @@ Bytes encode_what_fits(causal::Object object) {
 
 wire::ReadReply full_reply(wire::RequestId request, Result<storage::Answer>&& answer) {
   if (!answer) return {.request = request, .error = std::move(answer.error())};
-  auto& [object, verified] = expect<storage::GetAnswer>(*answer);
-  return {.request = request, .object = encode_what_fits(std::move(object)), .verified = verified};
+  auto& got = expect<storage::GetAnswer>(*answer);
+  return {.request = request,
+          .object = encode_what_fits(std::move(got.object)),
+          .verified = got.verified,
+          .write_replaced = got.write_replaced};
 }
 
 wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer>&& answer) {
   if (!answer) return {.request = request, .error = std::move(answer.error())};
-  return {.request = request, .digest = expect<storage::DigestAnswer>(*answer).digest};
+  const auto& got = expect<storage::DigestAnswer>(*answer);
+  return {.request = request, .digest = got.digest, .write_replaced = got.write_replaced};
 }
 
 wire::MergeReply merge_reply(wire::RequestId request, Result<storage::Answer>&& answer) {

@@ -26,6 +26,31 @@ bool is_grantable(BytesView bucket) {
   return bucket.size() <= bucket_bytes_max && !bucket.contains('\0') && bucket != reserved_bucket;
 }
 
+Result<> bad_bucket_name() {
+  return fail(ErrorCode::invalid,
+              fmt::format("a bucket name has at most {} bytes, has no zero byte, and is not the reserved bucket's",
+                          bucket_bytes_max));
+}
+
+Result<> check_bucket(BytesView bucket, const BucketDefaults& defaults) {
+  if (!is_grantable(bucket)) return bad_bucket_name();
+  for (const QuorumLevel level : {defaults.r, defaults.w})
+    if ((level.kind == QuorumLevel::Kind::number) != (level.number != 0))
+      return fail(ErrorCode::invalid, "a bucket's r and w are one, quorum, all, or a number from 1");
+  return check_ttl(defaults.ttl_ms);
+}
+
+BucketDefaults changed_defaults(const BucketDefaults& old, const BucketChange& change) {
+  return {change.replace.value_or(old.replace), change.ttl_ms.value_or(old.ttl_ms), change.r.value_or(old.r),
+          change.w.value_or(old.w)};
+}
+
+void change_bucket(Policy& policy, const BucketChange& change) {
+  BucketDefaults& defaults = policy.buckets[change.bucket];
+  defaults = changed_defaults(defaults, change);
+  if (defaults == BucketDefaults{}) policy.buckets.erase(change.bucket);
+}
+
 /// The messages omit the bad name, which may be a token pasted in the wrong place.
 Result<> check_user(const User& user) {
   if (!is_user_name(user.name))
@@ -36,9 +61,7 @@ Result<> check_user(const User& user) {
     return fail(ErrorCode::invalid,
                 fmt::format("the name '{}' is reserved for holders of the cluster key; choose another", user.name));
   if (!std::ranges::all_of(user.grants.read, is_grantable) || !std::ranges::all_of(user.grants.write, is_grantable))
-    return fail(ErrorCode::invalid, fmt::format("a bucket name has at most {} bytes, has no zero byte, and is not the "
-                                                "reserved bucket's",
-                                                bucket_bytes_max));
+    return bad_bucket_name();
   return {};
 }
 
@@ -93,7 +116,26 @@ const User* Policy::find(std::string_view name) const {
   return user != users.end() && user->name == name ? &*user : nullptr;
 }
 
+BucketDefaults Policy::defaults_of(BytesView bucket) const {
+  const auto found = buckets.find(bucket);
+  return found != buckets.end() ? found->second : BucketDefaults{};
+}
+
+Result<> check_upgraded(const Policy& policy, std::string_view feature) {
+  if (policy.upgrade_finished) return {};
+  return fail(ErrorCode::invalid, fmt::format("this cluster cannot have {} yet, because older releases cannot read "
+                                              "them. Upgrade all nodes, then run 'kvcli cluster upgrade finish'",
+                                              feature));
+}
+
+Result<> check_ttl(std::uint64_t ttl_ms) {
+  if (ttl_ms <= ttl_ms_max) return {};
+  return fail(ErrorCode::invalid, fmt::format("ttl_ms is at most {} (100 years); 0 means never", ttl_ms_max));
+}
+
 Result<> check_change(const PolicyChange& change) {
+  if (change.kind == ChangeKind::set_bucket)
+    return check_bucket(change.bucket.bucket, changed_defaults({}, change.bucket));
   return change.kind == ChangeKind::finish_upgrade ? Result<>() : check_user(change.user);
 }
 
@@ -112,10 +154,16 @@ Result<> check_policy(const Policy& policy) {
     if (!tokens.insert(user.token).second || (user.previous_token && !tokens.insert(*user.previous_token).second))
       return fail(ErrorCode::invalid, "that token is in use already; generate a new one");
   }
+  if (policy.buckets.size() > buckets_with_defaults_max)
+    return fail(ErrorCode::invalid, fmt::format("at most {} buckets can have defaults; reset those of another first",
+                                                buckets_with_defaults_max));
+  for (const auto& [bucket, defaults] : policy.buckets)
+    if (auto valid = check_bucket(bucket, defaults); !valid) return valid;
   if (encode(policy).size() > policy_bytes_max)
-    return fail(ErrorCode::invalid, fmt::format("users and their permissions may take at most {} KiB; remove some, or "
-                                                "replace long lists of buckets by --read-all or --write-all",
-                                                policy_bytes_max / 1024));
+    return fail(ErrorCode::invalid,
+                fmt::format("users, permissions and bucket defaults may take at most {} KiB; remove some, or "
+                            "replace long lists of buckets by --read-all or --write-all",
+                            policy_bytes_max / 1024));
   return {};
 }
 
@@ -124,12 +172,11 @@ Result<Policy> apply(Policy policy, const PolicyChange& change) {
     policy.upgrade_finished = true;
     return policy;
   }
-  if (!policy.upgrade_finished)
-    return fail(ErrorCode::invalid,
-                "this cluster cannot have users yet, because older releases cannot read them. Upgrade all nodes, then "
-                "run 'kvcli cluster upgrade finish'");
-  auto valid = check_change(change);
-  if (valid) valid = change_users(policy.users, change);
+  const bool of_bucket = change.kind == ChangeKind::set_bucket;
+  auto valid = check_upgraded(policy, of_bucket ? "bucket defaults" : "users");
+  if (valid) valid = check_change(change);
+  if (valid && of_bucket) change_bucket(policy, change.bucket);
+  if (valid && !of_bucket) valid = change_users(policy.users, change);
   if (valid) valid = check_policy(policy);
   if (!valid) return std::unexpected(std::move(valid.error()));
   return policy;

@@ -18,6 +18,7 @@
 namespace starling::ring {
 
 inline constexpr std::size_t users_max = 1000;
+inline constexpr std::size_t buckets_with_defaults_max = 1000;
 inline constexpr std::size_t user_name_bytes_max = 64;
 /// The limit of an encoded policy. Every ring carries it, in messages and on disk.
 inline constexpr std::size_t policy_bytes_max = std::size_t{512} * 1024;
@@ -64,6 +65,7 @@ struct Policy {
 
   /// Returns null if there is no such user.
   const User* find(std::string_view name) const;
+  BucketDefaults defaults_of(BytesView bucket) const;
   friend bool operator==(const Policy&, const Policy&) = default;
 };
 
@@ -82,6 +84,10 @@ struct PolicyChange {
 Result<Policy> apply(Policy policy, const PolicyChange& change);
 /// Fails with `invalid` if no policy could take the change: for a bad user name or bucket name.
 Result<> check_change(const PolicyChange& change);
+/// Fails with `invalid`, naming `feature`, until the upgrade is finished.
+Result<> check_upgraded(const Policy& policy, std::string_view feature);
+/// Fails with `invalid` for a time to live above the limit.
+Result<> check_ttl(std::uint64_t ttl_ms);
 /// Fails with `invalid` if the policy breaks an invariant or a limit.
 Result<> check_policy(const Policy& policy);
 

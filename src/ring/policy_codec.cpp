@@ -7,6 +7,7 @@
 
 // upgrade_finished, has secret, secret (zeros if none, so that adding it cannot exceed the limit), stage, users.
 // A user: name, token, flags, previous token if flagged, read buckets, write buckets.
+// Up to the end follow the buckets with defaults: name, replace, ttl, r, w.
 namespace starling::ring {
 
 namespace {
@@ -71,6 +72,28 @@ User read_user(ByteReader& in) {
   return user;
 }
 
+void write_defaults(ByteWriter& out, const BucketDefaults& defaults) {
+  out.byte(defaults.replace ? 1 : 0);
+  out.varint(defaults.ttl_ms);
+  for (const QuorumLevel level : {defaults.r, defaults.w}) {
+    out.byte(static_cast<std::uint8_t>(level.kind));
+    out.varint(level.number);
+  }
+}
+
+QuorumLevel read_level(ByteReader& in) {
+  const auto kind = static_cast<QuorumLevel::Kind>(in.byte());
+  const std::uint64_t number = in.varint();
+  in.require(kind <= QuorumLevel::Kind::number && number <= UINT32_MAX);
+  return {kind, static_cast<std::uint32_t>(number)};
+}
+
+BucketDefaults read_defaults(ByteReader& in) {
+  const BucketDefaults defaults{read_bool(in), in.varint(), read_level(in), read_level(in)};
+  in.require(defaults != BucketDefaults{});
+  return defaults;
+}
+
 /// Returns at least the encoded size.
 std::size_t policy_size_bound(const Policy& policy) {
   std::size_t size = 3 + sizeof(Secret) + varint_bytes_max;
@@ -79,6 +102,7 @@ std::size_t policy_size_bound(const Policy& policy) {
     for (const auto* buckets : {&user.grants.read, &user.grants.write})
       for (const Bytes& bucket : *buckets) size += varint_bytes_max + bucket.size();
   }
+  for (const auto& entry : policy.buckets) size += entry.first.size() + 3 + 4 * varint_bytes_max;
   return size;
 }
 
@@ -92,6 +116,10 @@ Bytes encode(const Policy& policy) {
   out.byte(static_cast<std::uint8_t>(policy.secret_stage));
   out.varint(policy.users.size());
   for (const User& user : policy.users) write_user(out, user);
+  for (const auto& [bucket, defaults] : policy.buckets) {
+    out.sized_bytes(bucket);
+    write_defaults(out, defaults);
+  }
   return std::move(out).take();
 }
 
@@ -107,6 +135,11 @@ Result<Policy> decode_policy(BytesView bytes) {
   policy.secret_stage = static_cast<SecretStage>(stage);
   for (std::size_t left = in.count(user_bytes_min); left > 0 && !in.failed(); --left)
     policy.users.push_back(read_user(in));
+  while (!in.finished() && !in.failed()) {
+    const BytesView bucket = in.sized_bytes();
+    in.require(policy.buckets.empty() || policy.buckets.rbegin()->first < bucket);
+    policy.buckets.emplace(bucket, read_defaults(in));
+  }
   if (!in.finished()) return fail(ErrorCode::malformed, "malformed policy");
   return policy;
 }

@@ -137,6 +137,7 @@ void Driver::end_turn() {
 void Driver::step_all() {
   stepping_.swap(events_);
   const Instant now = loop_.now();
+  node_.set_wall_time(loop_.wall_lately());
   for (port::Event& event : stepping_) node_.step(std::move(event), now, outbox_);
   stepping_.clear();
   if (node_.epoch() != policy_epoch_) update_policy();

@@ -133,6 +133,7 @@ void Host::receive(port::Event event) {
 void Host::step(port::Event event) {
   trace_.mix(agenda_.now(), index_, event);
   port::Outbox out;
+  node_->set_wall_time(clock_.wall());
   node_->step(std::move(event), clock_.now(), out);
   carry_out(out);
 }

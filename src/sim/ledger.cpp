@@ -33,6 +33,7 @@ void Ledger::on_committed(const storage::Command& command, const Result<storage:
 }
 
 void Ledger::on_put(const storage::Put& put, const storage::PutAnswer& answer) {
+  if (!answer.dot.actor) return;
   if (on_issued(put.partition, answer.dot, put.sibling.request)) reissued_.emplace_back(put.key, put.sibling.value);
   keys_.emplace(put.key, put.partition);
   if (const auto object = causal::decode_object(answer.object)) on_state(put.key, *object);

@@ -22,19 +22,23 @@ namespace starling::storage {
 struct Get {
   PartitionId partition;
   ring::Key key;
+  std::uint64_t write_id{};  ///< a request id to look up among the replaced writes (replaced_writes.hpp), or 0
 };
 struct GetAnswer {
   causal::Object object;  ///< filled; no siblings (but base(seen) as its context) where there is no row
   bool verified{};        ///< see verification.hpp
+  bool write_replaced{};
 };
 
 /// Reads what lives of a key as one number (causal::digest). Counts as a read.
 struct GetDigest {
   PartitionId partition;
   ring::Key key;
+  std::uint64_t write_id{};  ///< as in Get
 };
 struct DigestAnswer {
   std::uint64_t digest{};
+  bool write_replaced{};
 };
 
 /// Coordinates a write: issues a dot, replaces what `context` covers. Durable when answered.
@@ -45,6 +49,8 @@ struct Put {
   causal::Sibling sibling;       ///< its dot is issued by storage
   std::uint32_t siblings_max{};  ///< `too_many_siblings` if the result would have more (and more than now); 0: no bound
   std::vector<NodeId> hinted;    ///< replicas that cannot be reached: a hint for each, in the same commit
+  std::uint64_t now{};           ///< values that have expired by then do not count as siblings
+  Bytes base{};                  ///< a filled, encoded state that is joined into the row first; empty: none
 };
 /// What became of a hint that was to be kept.
 struct KeptHint {
@@ -53,7 +59,7 @@ struct KeptHint {
   bool kept{};  ///< false: there are too many already, so anti-entropy has to find what differs
 };
 struct PutAnswer {
-  causal::Dot dot;
+  causal::Dot dot;                ///< zero for a late attempt of an overwrite or a touch, which changes nothing
   std::uint32_t siblings{};       ///< live ones, after the put
   causal::VersionVector context;  ///< of the result, filled
   Bytes object;                   ///< the result, filled and encoded: what the other replicas merge
@@ -225,7 +231,8 @@ struct Done {};
 struct Command : std::variant<Get, GetDigest, Put, Merge, Scan, KeepHint, KeepPayload, CountHints, ListHints,
                               SettleHints, MoveHints, CheckActors, ListActors, DoubtActors, SaveRecord, Survey,
                               BuildTree, DropTree, SumLeaves, ScanUnseen, ListDigests, MergePage, Reap, Recover,
-                              RefuseReads, ListPartitions, Measure, DropPartition, LookForRoom, MarkVerified> {
+                              RefuseReads, ListPartitions, Measure, DropPartition, LookForRoom, MarkVerified,
+                              FindExpired> {
   using variant::variant;
   Command();
   Command(const Command&);
@@ -238,7 +245,8 @@ struct Command : std::variant<Get, GetDigest, Put, Merge, Scan, KeepHint, KeepPa
 struct Answer : std::variant<Done, GetAnswer, DigestAnswer, PutAnswer, MergeAnswer, ScanAnswer, HintsAnswer,
                              CountHintsAnswer, ListHintsAnswer, CheckActorsAnswer, ListActorsAnswer, SurveyAnswer,
                              BuildTreeAnswer, SumLeavesAnswer, ScanUnseenAnswer, ListDigestsAnswer, ReapAnswer,
-                             RecoverAnswer, ListPartitionsAnswer, MeasureAnswer, DropPartitionAnswer, UnsyncedPut> {
+                             RecoverAnswer, ListPartitionsAnswer, MeasureAnswer, DropPartitionAnswer, UnsyncedPut,
+                             FindExpiredAnswer> {
   using variant::variant;
   Answer();
   Answer(const Answer&);

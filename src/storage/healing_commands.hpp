@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/bytes.hpp"
@@ -84,6 +85,22 @@ struct ReapAnswer {
   std::vector<causal::Dot> dots;  ///< of those
   std::uint64_t rows_gone{};      ///< rows of which nothing is left
   bool more{};                    ///< the end of the partition has not been reached
+};
+
+/// Lists keys with expired values, in (token, key) order, reading a bounded number of rows. Counts as a read.
+struct FindExpired {
+  struct Partition {
+    PartitionId id;
+    std::uint64_t due{};  ///< deadlines up to this one count
+  };
+  std::vector<Partition> partitions;  ///< in order
+  ring::Key after{};
+  std::uint32_t keys_max{};  ///< at least 1
+};
+struct FindExpiredAnswer {
+  std::vector<ring::Key> keys;
+  std::optional<ring::Key> resume_after{};  ///< unset at the end
+  bool trees_missing{};                     ///< some partition has no Merkle tree, and was skipped
 };
 
 /// Sums of the tree folded to 2^bits leaves (fewer if it has fewer). Counts as a read.

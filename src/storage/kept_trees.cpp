@@ -21,6 +21,11 @@ Bytes encode(const KeptTrees& trees) {
     out.varint(partition.value);
     tree.write(out);
   }
+  for (const auto& [partition, tree] : trees) {
+    if (!tree.has_deadlines()) continue;
+    out.varint(partition.value);
+    tree.write_deadlines(out);
+  }
   return std::move(out).take();
 }
 
@@ -32,6 +37,11 @@ KeptTrees decode_trees(BytesView bytes) {
     auto tree = MerkleTree::read(in);
     if (!tree || partition >= ring::partitions_max) return {};
     trees.emplace(PartitionId{static_cast<std::uint16_t>(partition)}, *std::move(tree));
+  }
+  while (!in.finished() && !in.failed()) {
+    const auto found = trees.find(PartitionId{static_cast<std::uint16_t>(in.varint())});
+    if (found == trees.end()) return {};
+    found->second.read_deadlines(in);
   }
   return in.finished() ? std::move(trees) : KeptTrees{};
 }

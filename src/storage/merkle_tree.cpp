@@ -9,6 +9,7 @@
 #include "base/hash.hpp"
 #include "base/planted.hpp"
 #include "base/prefetch.hpp"
+#include "causal/visibility.hpp"
 
 namespace starling::storage {
 
@@ -54,12 +55,15 @@ TokenRange leaf_tokens(TokenRange partition, std::uint32_t bits, std::size_t lea
 
 RowShare share_of(Token token, const causal::Object& object) {
   RowShare share{.spent = object.siblings.empty() ? 1U : 0U};
+  bool may_expire = false;
   for (const causal::Sibling& sibling : object.siblings) {
     if (sibling.tombstone) share.spent = 1;
     if (sibling.tombstone && !planted(Bug::tombstone_counted)) continue;
     share.sum += hash_of(token, sibling.dot);
+    may_expire |= sibling.expires != 0 || causal::is_touch(sibling);
     ++share.live;
   }
+  if (may_expire) share.expiry = causal::next_expiry(object);
   return share;
 }
 
@@ -110,6 +114,9 @@ void MerkleTree::change(Token token, const RowShare& before, const RowShare& aft
   root_ += after.sum - before.sum;
   live_ += std::uint64_t{after.live} - before.live;
   spent_ += std::uint64_t{after.spent} - before.spent;
+  if (after.expiry == 0) return;
+  deadlines_.resize(sums_.size(), no_deadline);
+  deadlines_[leaf] = std::min(deadlines_[leaf], after.expiry);
 }
 
 void MerkleTree::expect(Token token) const {
@@ -120,6 +127,11 @@ void MerkleTree::fit() {
   while (bits_ > bits_min && live_ <= live_per_leaf << (bits_ - 1)) --bits_;
   sums_ = joined(sums_, bits_);
   spent_rows_ = joined(spent_rows_, bits_);
+  if (!has_deadlines()) return;
+  const auto finer = std::exchange(deadlines_, std::vector<std::uint64_t>(sums_.size()));
+  const std::size_t each = finer.size() >> bits_;
+  for (std::size_t leaf = 0; leaf < deadlines_.size(); ++leaf)
+    deadlines_[leaf] = std::ranges::min(std::span(finer).subspan(leaf * each, each));
 }
 
 bool MerkleTree::outgrown() const {
@@ -138,6 +150,22 @@ std::optional<TokenRange> MerkleTree::next_spent(Token from) const {
     return leaf_tokens(partition_, bits_, static_cast<std::size_t>(leaf - spent_rows_.begin()));
   };
   return TokenRange{std::max(from, tokens(first).first), tokens(end - 1).last};
+}
+
+std::optional<TokenRange> MerkleTree::next_expired(Token from, std::uint64_t due) const {
+  if (from > partition_.last) return std::nullopt;
+  for (std::size_t leaf = leaf_of(std::max(from, partition_.first)); leaf < deadlines_.size(); ++leaf)
+    if (deadlines_[leaf] <= due) return leaf_tokens(partition_, bits_, leaf);
+  return std::nullopt;
+}
+
+void MerkleTree::write_deadlines(ByteWriter& out) const {
+  for (const std::uint64_t deadline : deadlines_) out.fixed64(planted(Bug::deadlines_not_saved) ? no_deadline : deadline);
+}
+
+void MerkleTree::read_deadlines(ByteReader& in) {
+  deadlines_.resize(sums_.size());
+  for (std::uint64_t& deadline : deadlines_) deadline = in.fixed64();
 }
 
 }  // namespace starling::storage

@@ -27,6 +27,7 @@ struct RowShare {
   std::uint64_t sum{};    ///< of H(key, dot) over the live siblings, modulo 2⁶⁴
   std::uint32_t live{};   ///< siblings that are values
   std::uint32_t spent{};  ///< 1 for a row that holds a tombstone, or no sibling at all
+  std::uint64_t expiry{};  ///< causal::next_expiry()
 };
 RowShare share_of(Token token, const causal::Object& object);
 
@@ -39,7 +40,8 @@ RowShare share_of(Token token, const causal::Object& object);
 /// folding. Tombstones add nothing, so reaping never shows as a difference. A key's token is its
 /// hash already: H takes it for the key.
 ///
-/// Each leaf counts its spent rows too: that is where rows wait to be reaped.
+/// Each leaf counts its spent rows too: that is where rows wait to be reaped. It also keeps a lower bound of
+/// its deadlines, which writes lower and the search for expired rows raises.
 ///
 /// How many leaves there are follows the number of siblings. A tree is filled at the finest, where leaves
 /// are cheap to join; a leaf that has grown too full could only be split by reading its rows, so the
@@ -50,6 +52,7 @@ class MerkleTree {
   static constexpr std::uint32_t bits_min = 6;
   static constexpr std::uint64_t live_per_leaf = 16;      ///< at most, after fit()
   static constexpr std::uint64_t live_per_leaf_max = 64;  ///< beyond it is outgrown
+  static constexpr std::uint64_t no_deadline = UINT64_MAX;
 
   explicit MerkleTree(TokenRange partition);
   /// One that write() wrote; none, where it is something else.
@@ -75,6 +78,15 @@ class MerkleTree {
   /// From `from` on, the tokens of the first leaf that has spent rows, and of those which follow it without
   /// a gap; of the first one only what is not before `from`.
   std::optional<TokenRange> next_spent(Token from) const;
+  /// Returns the first leaf that ends at or after `from` and may have a deadline up to `due`.
+  std::optional<TokenRange> next_expired(Token from, std::uint64_t due) const;
+  /// Sets the earliest deadline of the token's leaf.
+  void set_deadline(Token token, std::uint64_t earliest) { deadlines_[leaf_of(token)] = earliest; }
+
+  /// The deadlines are saved separately, so that trees without any keep the encoding of older releases.
+  bool has_deadlines() const { return !deadlines_.empty(); }
+  void write_deadlines(ByteWriter& out) const;
+  void read_deadlines(ByteReader& in);
 
  private:
   MerkleTree(TokenRange partition, std::uint32_t bits);
@@ -84,6 +96,7 @@ class MerkleTree {
   std::uint32_t bits_;
   std::vector<std::uint64_t> sums_;
   std::vector<std::uint32_t> spent_rows_;
+  std::vector<std::uint64_t> deadlines_;  ///< empty until some row has one
   std::uint64_t root_{};
   std::uint64_t live_{};
   std::uint64_t spent_{};

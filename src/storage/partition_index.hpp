@@ -27,6 +27,7 @@ class PartitionIndex {
   void read_all();
 
   void change(const ring::Key& key, const RowShare& before, const RowShare& after);
+  void set_deadline(Token token, std::uint64_t earliest) { tree_.set_deadline(token, earliest); }
 
   bool outgrown() const { return complete_ && tree_.outgrown(); }
   /// The tree speaks for the whole partition, and in enough detail.

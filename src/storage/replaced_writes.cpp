@@ -7,12 +7,13 @@
 #include "base/byte_stream.hpp"
 #include "base/hash.hpp"
 #include "base/request_name.hpp"
+#include "causal/visibility.hpp"
 
 namespace starling::storage {
 namespace {
 
-Token write_fingerprint(std::uint64_t generation, const ring::Key& key, const causal::Sibling& sibling) {
-  const std::array words{little_endian(generation), little_endian(key.token.value), little_endian(sibling.request)};
+Token write_fingerprint(std::uint64_t generation, const ring::Key& key, std::uint64_t request) {
+  const std::array words{little_endian(generation), little_endian(key.token.value), little_endian(request)};
   const auto bytes = std::bit_cast<std::array<char, sizeof words>>(words);
   return Token{hash64({bytes.data(), bytes.size()})};
 }
@@ -25,7 +26,8 @@ void ReplacedWrites::look_at(std::uint64_t generation, const ring::Key& key, con
   for (const causal::Object* object : {&stored, &incoming})
     for (const causal::Sibling& sibling : object->siblings)
       if (names_single_write(sibling.request))
-        candidates_.push_back({sibling.dot, write_fingerprint(generation, key, sibling)});
+        candidates_.push_back(
+            {sibling.dot, write_fingerprint(generation, key, sibling.request), !causal::reads_first(sibling.flags)});
 }
 
 bool ReplacedWrites::settle(causal::Object& result) {
@@ -33,9 +35,13 @@ bool ReplacedWrites::settle(causal::Object& result) {
     if (result.find(candidate.dot) == nullptr) replaced_.keep(candidate.write, 1);
   const std::size_t before = result.siblings.size();
   for (const Candidate& candidate : candidates_)
-    if (replaced_.find(candidate.write) != 0)
+    if (candidate.droppable && replaced_.find(candidate.write) != 0)
       std::erase_if(result.siblings, [&](const auto& it) { return it.dot == candidate.dot; });
   return result.siblings.size() != before;
+}
+
+bool ReplacedWrites::contains(std::uint64_t generation, const ring::Key& key, std::uint64_t request) const {
+  return replaced_.find(write_fingerprint(generation, key, request)) != 0;
 }
 
 }  // namespace starling::storage

@@ -15,6 +15,9 @@ namespace starling::storage {
 /// later write has replaced the second, which would resurrect the value. Only ids that name a single write are tracked
 /// (causal/retry.hpp). Eviction is safe: the late attempt then stays as a sibling. Entries must be covered by the rows,
 /// so a dropped or recovered partition starts a new generation, and a rolled-back batch clears the cache.
+///
+/// An attempt of an overwrite or a touch is never dropped, because it may have replaced more than the other attempts.
+/// These ask contains() before they write.
 class ReplacedWrites {
  public:
   explicit ReplacedWrites(std::size_t capacity) : replaced_(capacity) {}
@@ -25,12 +28,14 @@ class ReplacedWrites {
   /// Records the noted siblings that `result` lacks as replaced, and removes other attempts of replaced writes; their
   /// dots stay covered. Returns whether it removed any.
   bool settle(causal::Object& result);
+  bool contains(std::uint64_t generation, const ring::Key& key, std::uint64_t request) const;
   void clear() { replaced_.clear(); }
 
  private:
   struct Candidate {
     causal::Dot dot;
     Token write;
+    bool droppable{};
   };
 
   DigestCache replaced_;  ///< keyed by a hash of generation, key and request id

@@ -136,6 +136,7 @@ class Shard {
   Outcome<Answer> execute(const ListDigests& list);
   Outcome<Answer> execute(MergePage& page);
   Outcome<Answer> execute(const Reap& reap);
+  Outcome<Answer> execute(const FindExpired& find);
   Outcome<Answer> execute(const MarkVerified& mark);
   Outcome<Answer> execute(const Recover& recover);
   Outcome<Answer> execute(const RefuseReads& refuse);
@@ -160,6 +161,11 @@ class Shard {
   Slot& slot(PartitionId partition);
   void touch(PartitionId partition);
   Outcome<Stored> load(PartitionId partition, const ring::Key& key);
+  bool was_replaced(PartitionId partition, const ring::Key& key, std::uint64_t write_id) {
+    return write_id != 0 && replaced_.contains(slot(partition).life, key, write_id);
+  }
+  /// Returns the state after a put, without storing it. `base` is the decoded Put::base.
+  causal::PutOutcome apply(Put& put, causal::Object stored, causal::Object base);
   enum class Incoming : std::uint8_t { one, hinted, authoritative, of_many, of_many_new };
   Outcome<MergeAnswer> merge(PartitionId partition, const ring::Key& key, causal::Object object, Incoming incoming);
   Result<std::optional<MergeAnswer>> guard_row(const Place& place, const causal::Object& stored,

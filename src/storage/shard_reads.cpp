@@ -12,18 +12,21 @@ Shard::Outcome<Answer> Shard::execute(const Get& get, const causal::VersionVecto
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
   causal::Object& object = (*stored)->object;
   object.context.join(base != nullptr ? *base : slot(get.partition).state.seen().base());
-  return GetAnswer{std::move(object), verification_.stamp(get.partition) == 0};
+  return GetAnswer{.object = std::move(object),
+                   .verified = verification_.stamp(get.partition) == 0,
+                   .write_replaced = was_replaced(get.partition, get.key, get.write_id)};
 }
 
 Shard::Outcome<Answer> Shard::execute(const GetDigest& get) {
   if (auto may = may_be_read(get.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
-  if (const std::uint64_t known = digests_.find(get.key.token); known != 0) return DigestAnswer{known};
+  const bool replaced = was_replaced(get.partition, get.key, get.write_id);
+  if (const std::uint64_t known = digests_.find(get.key.token); known != 0) return DigestAnswer{known, replaced};
   auto stored = load(get.partition, get.key);
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
   const std::uint64_t digest = causal::digest((*stored)->object);
   digests_.keep(get.key.token, digest);
-  return DigestAnswer{digest};
+  return DigestAnswer{digest, replaced};
 }
 
 Shard::Outcome<Answer> Shard::execute(const CheckActors& check) {

@@ -6,6 +6,8 @@
 #include "base/planted.hpp"
 #include "base/request_name.hpp"
 #include "causal/codec.hpp"
+#include "causal/retry.hpp"
+#include "causal/visibility.hpp"
 #include "storage/records.hpp"
 #include "storage/row.hpp"
 #include "storage/shard.hpp"
@@ -20,9 +22,11 @@ namespace {
 /// Rows that a scan passes in the time that one look for a row takes, about.
 constexpr std::size_t passed_for_a_look = 8;
 
-std::uint32_t live_siblings(const causal::Object& object) {
-  return static_cast<std::uint32_t>(
-      std::ranges::count_if(object.siblings, [](const auto& sibling) { return !sibling.tombstone; }));
+/// Counts the value just written and the others that have not expired.
+std::uint32_t live_siblings(const causal::Object& object, causal::Dot written, std::uint64_t now) {
+  return static_cast<std::uint32_t>(std::ranges::count_if(object.siblings, [&](const auto& sibling) {
+    return causal::is_value(sibling) && (sibling.dot == written || !causal::has_expired(object, sibling, now));
+  }));
 }
 
 bool has_stray(const causal::Object& joined, const causal::VersionVector& seen_by_sender) {
@@ -33,6 +37,34 @@ bool has_stray(const causal::Object& joined, const causal::VersionVector& seen_b
 
 }  // namespace
 
+causal::PutOutcome Shard::apply(Put& put, causal::Object stored, causal::Object base) {
+  causal::PartitionState& state = slot(put.partition).state;
+  const std::uint64_t request = put.sibling.request;
+  if (causal::reads_first(put.sibling.flags) && names_single_write(request)) {
+    const bool is_stored = std::ranges::count(stored.siblings, request, &causal::Sibling::request) > 0;
+    if ((is_stored || was_replaced(put.partition, put.key, request)) && !planted(Bug::late_overwrite_applied))
+      return {.filled = causal::fill(std::move(stored), state.seen()), .dot = {}, .repeated = true};
+  }
+  replaced_.look_at(slot(put.partition).life, put.key, stored, base);
+  if (request != 0 && !names_single_write(request)) {
+    // Such an id may be reused on purpose: to set an expired value again, or to overwrite the value's siblings.
+    const auto earlier =
+        std::ranges::find_if(stored.siblings, [&](const auto& old) { return causal::is_retry_of(put.sibling, old); });
+    if (earlier != stored.siblings.end() &&
+        (causal::reads_first(put.sibling.flags) || causal::has_expired(stored, *earlier, put.now)))
+      stored.siblings.erase(earlier);
+  }
+  if (!put.base.empty()) stored = causal::apply_merge(state, std::move(stored), std::move(base)).filled;
+  // On a full disk the entry of an upload is put once more.
+  causal::Sibling sibling = put.key.kind == ring::KeyKind::upload_entry ? put.sibling : std::move(put.sibling);
+  auto outcome = causal::apply_put(state, std::move(stored), put.context, std::move(sibling), random_);
+  outcome.repeated &= put.base.empty();  // the join must be stored
+  if (outcome.repeated) return outcome;
+  if (outcome.filled.siblings.size() > 1) causal::remove_obsolete_touches(outcome.filled, outcome.dot);
+  replaced_.settle(outcome.filled);
+  return outcome;
+}
+
 Shard::Outcome<Answer> Shard::execute(Put& put) {
   if (auto may = may_be_used(put.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
   auto stored = load(put.partition, put.key);
@@ -41,17 +73,17 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   auto& [object, exists] = **stored;
   if (!exists && !put.sibling.tombstone && !engine_->index_usage().admits_put())
     return Result<Answer>(fail(ErrorCode::disk_full, index_full_message));
+  auto base = put.base.empty() ? Result<causal::Object>() : causal::decode_filled_object(put.base);
+  if (!base) return Result<Answer>(std::unexpected(std::move(base.error())));
+  if ((put.sibling.flags & causal::overwrite_flag) != 0 && !planted(Bug::overwrite_keeps_unread))
+    put.context.join(object.context);
   if (auto room = check_put(object, put); !room) return Result<Answer>(std::unexpected(std::move(room.error())));
 
   const Place place = place_of(put.partition, put.key, object, exists);
   causal::PartitionState& state = slot(put.partition).state;
-  replaced_.look_at(slot(put.partition).life, put.key, object);
-  // On a full disk the entry of an upload is put once more.
-  causal::Sibling sibling = put.key.kind == ring::KeyKind::upload_entry ? put.sibling : std::move(put.sibling);
-  auto outcome = causal::apply_put(state, std::move(object), put.context, std::move(sibling), random_);
-  if (!outcome.repeated) replaced_.settle(outcome.filled);
+  auto outcome = apply(put, std::move(object), *std::move(base));
   PutAnswer answer{.dot = outcome.dot,
-                   .siblings = live_siblings(outcome.filled),
+                   .siblings = live_siblings(outcome.filled, outcome.dot, put.now),
                    .context = outcome.filled.context,
                    .object = causal::encode(outcome.filled),
                    .dropped = outcome.filled.find(outcome.dot) == nullptr};

@@ -6,12 +6,15 @@
 
 #include "causal/parts.hpp"
 #include "causal/retry.hpp"
+#include "causal/visibility.hpp"
 
 namespace starling::storage {
 
 namespace {
 
 constexpr auto advice = "read it, and write with the context of that read";
+/// Expired siblings stay for some seconds. With them, a row may hold this many times the limit.
+constexpr std::size_t expired_factor = 10;
 
 std::size_t value_bytes(const causal::Object& object) {
   std::size_t bytes = 0;
@@ -33,15 +36,18 @@ Result<> check_put(const causal::Object& stored, const Put& put) {
   const auto& siblings = stored.siblings;
   const bool repeated =
       std::ranges::any_of(siblings, [&](const auto& old) { return causal::is_retry_of(put.sibling, old); });
-  if (put.siblings_max == 0 || repeated) return {};
+  if (put.siblings_max == 0 || repeated || !put.base.empty()) return {};
   std::size_t count = 1;
+  std::size_t uncounted = 0;
   std::size_t bytes = put.sibling.value.size();
   for (const causal::Sibling& old : siblings) {
     if (put.context.covers(old.dot)) continue;
     ++count;
+    if (siblings.size() >= put.siblings_max && (causal::is_touch(old) || causal::has_expired(stored, old, put.now)))
+      ++uncounted;
     bytes += old.value.size();
   }
-  if (count > put.siblings_max && count > siblings.size())
+  if ((count - uncounted > put.siblings_max || count > expired_factor * put.siblings_max) && count > siblings.size())
     return fail(ErrorCode::too_many_siblings, fmt::format("the key has {} siblings: {}", siblings.size(), advice));
   if (bytes > sibling_bytes_max && bytes > value_bytes(stored))
     return fail(ErrorCode::too_many_siblings,

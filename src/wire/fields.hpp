@@ -60,9 +60,13 @@ constexpr std::uint32_t count_fields(const std::tuple<Field...>& fields, Version
 }
 
 constexpr MessageKind kind(Type<ReadRequest>) { return {0, "read_request"}; }
-auto fields(Of<ReadRequest> auto& m) { return std::tie(m.request, m.epoch, m.partition, m.key, m.full, m.ttl); }
+auto fields(Of<ReadRequest> auto& m) {
+  return list(m.request, m.epoch, m.partition, m.key, m.full, m.ttl, since(4, m.write_id));
+}
 constexpr MessageKind kind(Type<ReadReply>) { return {1, "read_reply"}; }
-auto fields(Of<ReadReply> auto& m) { return list(m.request, m.error, m.digest, m.object, since(3, m.verified)); }
+auto fields(Of<ReadReply> auto& m) {
+  return list(m.request, m.error, m.digest, m.object, since(3, m.verified), since(4, m.write_replaced));
+}
 constexpr MessageKind kind(Type<MergeRequest>) { return {2, "merge_request"}; }
 auto fields(Of<MergeRequest> auto& m) {
   return list(m.request, m.epoch, m.partition, m.key, m.object, m.ttl, m.background, since(3, m.authoritative));
@@ -76,8 +80,8 @@ auto fields(Of<StandInRequest> auto& m) {
 auto fields(Of<QuorumLevel> auto& m) { return std::tie(m.kind, m.number); }
 constexpr MessageKind kind(Type<ForwardWrite>) { return {4, "forward_write"}; }
 auto fields(Of<ForwardWrite> auto& m) {
-  return std::tie(m.request, m.epoch, m.partition, m.key, m.tombstone, m.value, m.context, m.w, m.client_request, m.hlc,
-                  m.sloppy, m.ttl);
+  return list(m.request, m.epoch, m.partition, m.key, m.tombstone, m.value, m.context, m.w, m.client_request, m.hlc,
+              m.sloppy, m.ttl, since(4, m.flags), since(4, m.expires), since(4, m.confirm_by), since(4, m.base));
 }
 auto fields(Of<WriteResult> auto& m) { return std::tie(m.error, m.siblings, m.context, m.acked, m.stand_ins); }
 constexpr MessageKind kind(Type<ForwardReply>) { return {5, "forward_reply"}; }
@@ -180,6 +184,10 @@ auto fields(Of<Reach> auto& m) { return list(m.missed, m.reply_wanted, since(3, 
 
 constexpr MessageKind kind(Type<CommitLatency>) { return {45, "commit_latency", 3}; }
 auto fields(Of<CommitLatency> auto& m) { return std::tie(m.mean, m.slow, m.reply_wanted); }
+constexpr MessageKind kind(Type<ClockProbe>) { return {47, "clock_probe", 4}; }
+auto fields(Of<ClockProbe> auto& m) { return std::tie(m.boot_nonce, m.sent, m.sent_unix_ms); }
+constexpr MessageKind kind(Type<ClockReply>) { return {48, "clock_reply", 4}; }
+auto fields(Of<ClockReply> auto& m) { return std::tie(m.probe, m.unix_ms); }
 
 constexpr MessageKind kind(Type<HandoffOffer>) { return {21, "handoff_offer"}; }
 auto fields(Of<HandoffOffer> auto& m) { return std::tie(m.request, m.hints); }

@@ -37,6 +37,7 @@ struct ReadRequest {
   Bytes key;  ///< ring::Key::bytes
   bool full{};
   Duration ttl{};
+  std::uint64_t write_id{};  ///< as in storage::Get
   friend bool operator==(const ReadRequest&, const ReadRequest&) = default;
 };
 struct ReadReply {
@@ -45,6 +46,7 @@ struct ReadReply {
   std::uint64_t digest{};
   Bytes object;     ///< filled and encoded when asked in full, else empty
   bool verified{};  ///< as in storage::GetAnswer
+  bool write_replaced{};
   friend bool operator==(const ReadReply&, const ReadReply&) = default;
 };
 
@@ -94,6 +96,10 @@ struct ForwardWrite {
   std::uint64_t hlc{};
   bool sloppy{};
   Duration ttl{};
+  std::uint32_t flags{};  ///< these four as in coordinator::Write
+  std::uint64_t expires{};
+  std::uint64_t confirm_by{};
+  Bytes base{};
   friend bool operator==(const ForwardWrite&, const ForwardWrite&) = default;
 };
 struct WriteResult {
@@ -266,6 +272,19 @@ struct CommitLatency {
   friend bool operator==(const CommitLatency&, const CommitLatency&) = default;
 };
 
+/// Asks for the receiver's wall clock (node/cluster_clock.hpp). The fields mean something only to the sender.
+struct ClockProbe {
+  std::uint64_t boot_nonce{};
+  Duration sent{};
+  std::uint64_t sent_unix_ms{};
+  friend bool operator==(const ClockProbe&, const ClockProbe&) = default;
+};
+struct ClockReply {
+  ClockProbe probe;
+  std::uint64_t unix_ms{};
+  friend bool operator==(const ClockReply&, const ClockReply&) = default;
+};
+
 /// No alias: what copies, moves and destroys any kind is compiled in messages.cpp alone: a third less to build.
 struct Message
     : std::variant<ReadRequest, ReadReply, MergeRequest, MergeReply, ForwardWrite, ForwardReply, ScanRequest, ScanReply,
@@ -274,7 +293,7 @@ struct Message
                    HandoffGrant, RepairMarks, RepairViews, PullRequest, PullReply, SumsRequest, SumsReply,
                    DigestsRequest, DigestsReply, StandInRequest, PaxosPrepare, PaxosPromise, PaxosAccept, PaxosAccepted,
                    JoinAsk, JoinInvite, JoinWelcome, ChangeReport, LeftoverOffer, LeftoverReply, LineageAsk,
-                   LineageReply, Reach, CommitLatency, EpochReport> {
+                   LineageReply, Reach, CommitLatency, EpochReport, ClockProbe, ClockReply> {
   using variant::variant;
   Message();
   Message(const Message&);

@@ -13,6 +13,7 @@ namespace starling::wire {
 /// 3: nodes compare their commit latencies; request ids are bound to their writes (causal/retry.hpp).
 /// Nodes report their resource usage.
 /// 4: rings carry a policy once the upgrade is finished (ring/policy.hpp); nodes report their security mode.
+/// Nodes compare their clocks, and writes can expire or overwrite.
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
 inline constexpr Version newest_version = 4;

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "causal/object.hpp"
+
+/// Decides which siblings a reader sees. Joins, digests and Merkle sums know nothing of expiry or last-write-wins.
+///
+/// Times are milliseconds since 1970. A deadline of 0 means never, and at a `now` of 0 nothing has expired.
+/// `latest_bucket` says that the key's bucket resolves conflicts by last-write-wins.
+namespace starling::causal {
+
+/// Sibling flag: of all such values, readers see only the one with the highest (hlc, dot).
+inline constexpr std::uint32_t overwrite_flag = 1U << 0;
+/// Sibling flag: the value stays visible beside others even in a last-write-wins bucket.
+inline constexpr std::uint32_t keep_flag = 1U << 1;
+/// Sibling flag: a touch record, which gives its deadline to the values whose dots it lists. These keep their dots, so
+/// a touch invalidates no context, and cannot duplicate a value or revive a replaced one.
+inline constexpr std::uint32_t touch_flag = 1U << 2;
+
+/// Returns whether each attempt of such a write acts on what it finds, rather than on a client's context.
+inline bool reads_first(std::uint32_t flags) { return (flags & (overwrite_flag | touch_flag)) != 0; }
+inline bool is_touch(const Sibling& sibling) { return (sibling.flags & touch_flag) != 0; }
+inline bool is_value(const Sibling& sibling) { return !sibling.tombstone && !is_touch(sibling); }
+
+/// Returns a value's deadline. The longest life wins among concurrent touches, and among the attempts of one write.
+std::uint64_t deadline_of(const Object& object, const Sibling& value);
+bool has_expired(const Object& object, const Sibling& value, std::uint64_t now);
+/// Returns whether a concurrent overwrite hides the value.
+bool has_lost(const Object& object, const Sibling& value, bool latest_bucket);
+
+struct Visible {
+  std::size_t index{};  ///< in Object::siblings
+  std::uint64_t deadline{};
+};
+/// Returns the values that have neither lost nor expired. Duplicates of a retried write appear once.
+std::vector<Visible> visible(const Object& object, std::uint64_t now, bool latest_bucket);
+
+/// Returns the time from which remove_expired() finds something, or 0 for never.
+std::uint64_t next_expiry(const Object& object);
+/// Removes expired values, the losers of an expired winner, and touch records whose values are gone. The context still
+/// covers them, so a join removes exactly these from other replicas. Returns whether it removed any.
+bool remove_expired(Object& filled, std::uint64_t now, bool latest_bucket);
+
+/// Returns the content of a touch record for all values that have not expired.
+Bytes touch_targets(const Object& object, std::uint64_t now);
+/// Removes the touch records whose values are all gone, or touched again by the sibling `newest`.
+void remove_obsolete_touches(Object& filled, Dot newest = {});
+
+}  // namespace starling::causal

@@ -1,0 +1,51 @@
+#include "coordinator/levels.hpp"
+
+#include <algorithm>
+
+#include "base/planted.hpp"
+#include "coordinator/quorum.hpp"
+
+namespace starling::coordinator {
+namespace {
+
+struct ReplicaCount {
+  ReplicaCount(const Write& write, const View& view, NodeId self) {
+    for (const NodeId node : view.ring.preference_list(write.partition)) {
+      ++all;
+      if (node == self || view.peers.reachable(node)) ++up;
+    }
+  }
+
+  std::uint32_t majority() const { return all / 2 + 1; }
+  /// Prefers named levels, which keep their meaning if the list changes during the read.
+  port::QuorumLevel level(std::uint32_t replicas) const {
+    using Kind = port::QuorumLevel::Kind;
+    if (replicas == majority()) return {Kind::quorum};
+    return replicas == all ? port::QuorumLevel{Kind::all} : port::QuorumLevel{Kind::number, replicas};
+  }
+
+  std::uint32_t all{}, up{};
+};
+
+}  // namespace
+
+port::QuorumLevel level_before_delete(const Write& write, const Config& config, const View& view, NodeId self) {
+  const ReplicaCount replicas(write, view, self);
+  const port::QuorumLevel r = defaults_for(write.key, view).r;
+  const auto needed = resolve(r, config.read, replicas.all);
+  return needed && replicas.up < *needed ? write.w : r;
+}
+
+port::QuorumLevel level_before_update(const Write& write, const Config& config, const View& view, NodeId self) {
+  const ReplicaCount replicas(write, view, self);
+  const auto r = resolve(defaults_for(write.key, view).r, config.read, replicas.all).value_or(0);
+  const auto w = write.sloppy ? 1 : resolve(write.w, {}, replicas.all).value_or(1);
+  return replicas.level(std::min(std::max(r, replicas.majority()), std::max(replicas.up, w)));
+}
+
+port::QuorumLevel level_before_expiry(const Write& write, const View& view, NodeId self) {
+  const ReplicaCount replicas(write, view, self);
+  return replicas.level(planted(Bug::touch_overlooked) ? 1 : std::max(replicas.up, replicas.majority()));
+}
+
+}  // namespace starling::coordinator

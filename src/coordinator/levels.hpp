@@ -1,0 +1,22 @@
+#pragma once
+
+#include "coordinator/write.hpp"
+
+/// Chooses how many replicas a request asks.
+namespace starling::coordinator {
+
+/// Returns `asked`, or `fallback` if the request names no level.
+inline port::QuorumLevel level_or(port::QuorumLevel asked, port::QuorumLevel fallback) {
+  return asked.kind != port::QuorumLevel::Kind::standard ? asked : fallback;
+}
+
+/// Returns the level of the read before a delete: the default, or the write's own if too few replicas are up.
+port::QuorumLevel level_before_delete(const Write& write, const Config& config, const View& view, NodeId self);
+/// Returns the level of the read before an overwrite or a touch: a majority, or the default if that is higher. With
+/// fewer replicas up it asks those, if they suffice for the write.
+port::QuorumLevel level_before_update(const Write& write, const Config& config, const View& view, NodeId self);
+/// Returns the level of the read before expired values are removed: every reachable replica, and at least a majority.
+/// Any of them may know of a touch.
+port::QuorumLevel level_before_expiry(const Write& write, const View& view, NodeId self);
+
+}  // namespace starling::coordinator
