@@ -20,4 +20,4 @@ endforeach
 install_data('starling.sysusers', rename: 'starling.conf', install_dir: prefix / 'lib/sysusers.d')
 
 # All that `meson install` installs.
-alias_target('installed', kvnode, kvcli, kvbench, starling_lib, pages)
+alias_target('installed', kvnode, kvcli, kvbench, kvcheck, starling_lib, pages)

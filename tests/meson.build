@@ -13,6 +13,17 @@ unoptimised = declare_dependency(
     ['-O0', '-D__OPTIMIZE__=1', '-U__NO_INLINE__', cpp.get_supported_arguments('-ffold-simple-inlines')] : [])
 test_main = declare_dependency(dependencies: [optimised_test_main, unoptimised])
 
+# kvnode on the simulator's core, for testing kvchaos. It takes objects, because libraries would bring the product's core.
+node_objects = []
+foreach target : [kvnode, runtime_lib, runtime_settings_lib, packets_lib, socket_calls_lib, gateway_lib, security_lib,
+    names_lib, storage_conversion_lib] + (is_variable('llhttp_lib') ? [llhttp_lib] : [])
+  node_objects += target.extract_all_objects(recursive: false)
+endforeach
+kvnode_planted = executable('kvnode-planted', 'support/plant_from_environment.cpp', '../src/sim/mutants.cpp',
+  objects: node_objects, link_with: planted_core_lib, include_directories: src_include, cpp_args: planted_args,
+  dependencies: [core_headers, fmt, jemalloc, liburing, libuv, llhttp.partial_dependency(link_args: true), openssl,
+    quickly_linked, spdlog, sqlite, threads, tomlplusplus])
+
 subdir('unit')
 subdir('golden')
 subdir('conformance')

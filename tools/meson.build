@@ -12,6 +12,7 @@ kvnode = executable('kvnode', 'kvnode.cpp', cpp_args: tool_args, dependencies: [
 if not get_option('tools')
   kvcli = []
   kvbench = []
+  kvcheck = []
   subdir_done()
 endif
 
@@ -50,6 +51,13 @@ kvsim = executable('kvsim',
   implicit_include_directories: false,
   link_with: version,
   dependencies: [tools_include, sim, cli11, fmt, nlohmann_json, threads])
+
+kvcheck = executable('kvcheck',
+  'kvcheck/judgement.cpp', 'kvcheck/main.cpp', 'kvcheck/recording.cpp', 'kvcheck/service.cpp',
+  implicit_include_directories: false,
+  link_with: version,
+  dependencies: [tools_include, sim_check, causal, cli11, fmt, nlohmann_json],
+  install: true)
 
 kvbench = executable('kvbench',
   'bench/flags.cpp', 'bench/histogram.cpp', 'bench/keys.cpp', 'bench/lanes.cpp', 'bench/ledger.cpp', 'bench/main.cpp',

@@ -1,7 +1,7 @@
 # Man pages, made of what the programs say of themselves.
 page = find_program('page.py')
 pages = []
-foreach name, program : get_option('tools') ? {'kvcli': kvcli, 'kvbench': kvbench, 'kvchaos': kvchaos} : {}
+foreach name, program : get_option('tools') ? {'kvcli': kvcli, 'kvbench': kvbench, 'kvchaos': kvchaos, 'kvcheck': kvcheck} : {}
   pages += custom_target(name + '.1', output: name + '.1', capture: true,
     command: [page, name + '.1', '--extra', files(name + '.txt'), program],
     env: {'KVNODE': kvnode.full_path()}, depends: kvnode,  # whose version is that of kvchaos

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "ring/key.hpp"
+#include "sim/atomic_clients.hpp"
 
 namespace starling::sim {
 
@@ -13,15 +14,6 @@ namespace {
 
 using Machine = Conditions::Machine;
 using Way = Conditions::Way;
-
-std::size_t asked_for(Op::Strength strength, std::size_t replicas) {
-  switch (strength) {
-    case Op::Strength::one: return 1;
-    case Op::Strength::majority: return replicas / 2 + 1;
-    case Op::Strength::all: break;
-  }
-  return replicas;
-}
 
 /// Returns whether the host runs a clone, which is expected to exit.
 bool is_copy(World& world, HostIndex host) {
@@ -93,37 +85,52 @@ class Participants {
 
 }  // namespace
 
-std::optional<std::vector<HostIndex>> Availability::able_replicas(const Op& op, const Attempt& attempt) const {
+std::optional<std::vector<HostIndex>> Availability::able_replicas(const Op& op, Token token,
+                                                                  const Attempt& attempt) const {
   const Instant settled = attempt.began - grace_.settled;
   const ring::Ring* ring = conditions_.ring_of(attempt.host, settled);
   if (!ring || !conditions_.fair(settled)) return std::nullopt;
   if (attempt.error == ErrorCode::not_ready && has_left(conditions_, *ring, attempt.host)) return std::nullopt;
-  const PartitionId partition = ring->partition_of(ring::Key::make("", History::key_name(op.key))->token);
+  const PartitionId partition = ring->partition_of(token);
   Participants participants(conditions_, grace_, attempt);
   if (ring->moving(partition) || !participants.assemble(*ring, partition)) return std::nullopt;
   const std::size_t replicas = ring->preference_list(partition).size();
   const std::vector<HostIndex> readers = participants.readers(partition);
-  if (!op.is_write()) return readers.size() < asked_for(op.strength, replicas) ? std::nullopt : std::optional(readers);
+  if (!op.is_write()) return readers.size() < quorum_of(op.strength, replicas) ? std::nullopt : std::optional(readers);
   // A node with a full disk refuses writes even if other replicas have space.
   if (!conditions_.is(attempt.host, Machine::healthy, settled)) return std::nullopt;
-  if (op.unread && readers.size() < asked_for(Op::Strength::majority, replicas)) return std::nullopt;
+  if (op.unread && readers.size() < quorum_of(Op::Strength::majority, replicas)) return std::nullopt;
   const std::vector<HostIndex> writers = participants.writers();
-  return writers.size() < asked_for(op.strength, replicas) ? std::nullopt : std::optional(writers);
+  return writers.size() < quorum_of(op.strength, replicas) ? std::nullopt : std::optional(writers);
 }
 
 void Availability::judge(const Op& op, OpId id, const Attempt& attempt) {
   if (attempt.error == ErrorCode::too_many_siblings || op.bytes > 0) return;  // size limits may refuse it
   if (op.patience && *op.patience < grace_.answer) return;
-  const auto replicas = able_replicas(op, attempt);
-  if (!replicas) return;
+  const auto replicas = able_replicas(op, ring::Key::make("", History::key_name(op.key))->token, attempt);
+  if (replicas) demand(op.key, id, attempt, *replicas);
+}
+
+/// Any atomic operation may have to read and write at one majority.
+void Availability::judge(const AtomicOp& op, OpId id) {
+  const Attempt& attempt = op.attempts.back();
+  const Token token = AtomicClients::key_numbered(op.key).token;
+  const auto readers = able_replicas({.kind = Op::Kind::get, .strength = Op::Strength::majority}, token, attempt);
+  const auto writers = able_replicas({.kind = Op::Kind::put, .strength = Op::Strength::majority}, token, attempt);
+  if (!readers || !writers || !conditions_.ring_of(attempt.host, attempt.began)->policy().upgrade_finished) return;
+  if (readers->size() != writers->size() || readers == writers)
+    demand(op.key, id, attempt, readers->size() < writers->size() ? *readers : *writers);
+}
+
+void Availability::demand(std::size_t key, OpId id, const Attempt& attempt, const std::vector<HostIndex>& replicas) {
   ++judged_;
   const Duration took = attempt.ended - attempt.began;
   if (attempt.outcome == Outcome::done && took <= grace_.answer) return;
-  verdict_.report(
-      "availability", op.key,
-      fmt::format("#{} at n{} was possible, with n{} at work, and {} after {} ms {}", id, attempt.host,
-                  fmt::join(*replicas, ", n"), attempt.outcome == Outcome::done ? "took its time" : "failed",
-                  took / 1ms, attempt.words));
+  verdict_.report("availability", key,
+                  fmt::format("#{} at n{} was possible, with n{} at work, and {} after {} ms {}", id, attempt.host,
+                              fmt::join(replicas, ", n"), attempt.outcome == Outcome::done ? "took its time" : "failed",
+                              took / 1ms, attempt.words),
+                  {id});
 }
 
 void Availability::poll(World& world) {

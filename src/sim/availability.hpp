@@ -4,7 +4,7 @@
 #include <set>
 #include <vector>
 
-#include "sim/check/history.hpp"
+#include "sim/check/atomic_history.hpp"
 #include "sim/check/violation.hpp"
 #include "sim/conditions.hpp"
 
@@ -37,6 +37,8 @@ class Availability {
 
   /// Checks a finished attempt.
   void judge(const Op& op, OpId id, const Attempt& attempt);
+  /// Checks the last attempt of an operation on an atomic key.
+  void judge(const AtomicOp& op, OpId id);
   /// Checks for unexpected exits. Call periodically and after faults.
   void poll(World& world);
 
@@ -45,7 +47,8 @@ class Availability {
 
  private:
   /// Returns the replicas that could certainly serve the attempt, if they are enough.
-  std::optional<std::vector<HostIndex>> able_replicas(const Op& op, const Attempt& attempt) const;
+  std::optional<std::vector<HostIndex>> able_replicas(const Op& op, Token token, const Attempt& attempt) const;
+  void demand(std::size_t key, OpId id, const Attempt& attempt, const std::vector<HostIndex>& replicas);
 
   const Conditions& conditions_;
   Grace grace_;

@@ -34,14 +34,6 @@ std::uint64_t request_id_of(std::uint64_t random) { return random % 2 == 0 ? sin
 
 ring::Key key_of(std::size_t key) { return *ring::Key::make("", History::key_name(key)); }
 
-Outcome together(const std::vector<Attempt>& attempts) {
-  const auto any = [&](Outcome outcome) {
-    return std::ranges::find(attempts, outcome, &Attempt::outcome) != attempts.end();
-  };
-  if (any(Outcome::done)) return Outcome::done;
-  return any(Outcome::in_doubt) ? Outcome::in_doubt : Outcome::refused;
-}
-
 }  // namespace
 
 Clients::Clients(World& world, Workload workload, History& history)
@@ -219,7 +211,7 @@ void Clients::on_outcome(OpId id, std::size_t number, Outcome outcome, std::stri
 void Clients::conclude(OpId id) {
   Op& op = history_.ops[id];
   op.ended = world_.now();
-  op.outcome = together(op.attempts);
+  op.outcome = outcome_of(op.attempts);
   op.words = op.attempts.back().words;
   --waiting_;
   if (const auto then = std::exchange(pursuits_[id].then, nullptr)) then();

@@ -20,7 +20,7 @@ constexpr Duration idle_after = 1s;
 Result<storage::BootRecord> Disk::boot() {
   auto record = open();
   if (!record && record.error().code == ErrorCode::storage_failed && directory_->salvage()) record = open();
-  if (record) check_at_start_ = false;
+  if (record) check_at_start_ = restored_ = false;
   return record;
 }
 
@@ -35,7 +35,7 @@ Result<storage::BootRecord> Disk::open() {
   engine_ = *engine;
   if (auto intact = check_at_start_ ? engine_->check() : Result<>{}; !intact) return std::unexpected(intact.error());
   auto record = storage::boot(*engine_, random_, storage::Durability::full,
-                              {.now = place_, .machine = directory_->machine_starts()}, sending_);
+                              {.now = place_, .machine = directory_->machine_starts(), .restored = restored_}, sending_);
   if (!record) return record;
   auto shard = storage::Shard::open(*engine_, random_.fork(), {.digests = 16}, std::move(record->trees));
   if (!shard) return std::unexpected(shard.error());
@@ -189,6 +189,7 @@ void Disk::restore(const DirectoryCopy& copy) {
   ensure(!shard_, "a directory is replaced while no process has it open");
   directory_->restore(copy);
   may_be_damaged_ = copy.may_be_damaged;
+  restored_ = announces_restores_;
 }
 
 }  // namespace starling::sim

@@ -79,6 +79,8 @@ class Disk {
   void on_scrubbed() { may_be_damaged_ = false; }
   /// Makes the next start read all files, as it does after a storage failure.
   void check_at_start() { check_at_start_ = true; }
+  /// From now on, the first start after restore() is one with `kvnode --restored`.
+  void announce_restores() { announces_restores_ = true; }
   /// Nothing is read or written for so long from now on, whatever was said before; 0: it goes on.
   void stall(Duration length);
   bool stalled() const { return agenda_.now() < stalled_until_; }
@@ -124,6 +126,8 @@ class Disk {
   std::uint64_t life_{};
   bool closed_in_order_{};
   bool check_at_start_{};
+  bool announces_restores_{};
+  bool restored_{};
   bool may_be_damaged_{};
   Instant worked_at_;
   bool idle_awaited_{};

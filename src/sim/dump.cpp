@@ -71,7 +71,7 @@ class Dumping {
         // Tombstones must add nothing.
         std::erase_if(row.object.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
         root += storage::share_of(row.key.token, row.object).sum;
-        if (row.key.bucket() == FileClients::bucket || row.key.bucket() == ring::reserved_bucket) {
+        if (row.key.bucket() == FileClients::bucket || row.key.kind != ring::KeyKind::client) {
           files += storage::share_of(row.key.token, row.object).sum;
           continue;
         }

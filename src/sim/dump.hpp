@@ -14,7 +14,7 @@ namespace starling::sim {
 struct Dump {
   std::vector<Holding> holdings;
   std::vector<Owing> owings;
-  bool files_differ{};  ///< replicas disagree on the keys of FileClients, or on chunks
+  bool files_differ{};  ///< replicas disagree on the keys of FileClients, on chunks or on atomic keys
   bool recovering{};  ///< a replica lacks writes that it had, and so refuses reads: the rest says little
   /// What cannot be read, keys that nobody ever wrote, and Merkle trees that are not those of the rows, or not the
   /// same on all replicas.

@@ -37,6 +37,7 @@ Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, 
   if (Random(~seed * 5).chance(1, 3)) sending = storage::Sending::before_sync;
   backups = always_backups || Random(~seed * 3).chance(1, 4);
   atomic = data_model || Random(~seed * 19).chance(1, 3);
+  announces_restores = atomic && Random(~seed * 31).chance(3, 4);
   expiry = data_model || (Random(~seed * 23).chance(1, 2) && node.speaks == wire::newest_version);
   // Throttled transfers are made for a few small keys.
   files = (always_backups || Random(~seed * 13).chance(1, 3)) && node.transfer.rate == node::Config{}.transfer.rate;

@@ -30,6 +30,7 @@ struct Setting {
   bool files{};  ///< FileClients work too
   bool atomic{};  ///< clients use atomic keys too
   bool expiry{};  ///< clients use TTLs and overwrite too
+  bool announces_restores{};  ///< a node starts from an old copy with `--restored`
   storage::Sending sending{};
   Duration goes_on{};  ///< for so long after the last fault clients do
   node::Config node;

@@ -7,6 +7,7 @@
 
 #include "base/ensure.hpp"
 #include "sim/archivist.hpp"
+#include "sim/atomic_workload.hpp"
 #include "sim/availability.hpp"
 #include "sim/check/story.hpp"
 #include "sim/clients.hpp"
@@ -96,6 +97,11 @@ class Trial {
       poll();
       availability_.judge(history_.ops[id], id, attempt);
     };
+    atomics_.on_attempt_over = [this](OpId id) {
+      poll();
+      atomic_availability_.judge(atomics_.history()[id], id);
+    };
+    if (setting_.announces_restores) world_.host(forgetful_).disk().announce_restores();
     world_.retire(spare_);
     for (const HostIndex reserve : reserves_) world_.retire(reserve);
     world_.start_all();
@@ -122,6 +128,7 @@ class Trial {
     clients_.start(world_.now() + lasting() + setting_.goes_on);
     if (setting_.backups) archivist_.start(world_.now() + lasting() + setting_.goes_on);
     if (setting_.files) files_.start(world_.now() + lasting());
+    if (setting_.atomic) atomics_.start(world_.now() + lasting() + setting_.goes_on);
     admins_.start(world_.now() + lasting());
     watch();
     if (setting_.supervised) supervise();
@@ -184,6 +191,7 @@ class Trial {
     conditions_.on_healed();
     go_on();
     files_.drain();
+    atomics_.drain();
     Recovery recovery(world_, clients_, history_,
                       {.keys = workload_.keys,
                        .client = workload_.clients,
@@ -197,6 +205,7 @@ class Trial {
     result_.violations.insert(result_.violations.end(), end_.violations.begin(), end_.violations.end());
     if (result_.violations.empty()) result_.violations = files_.verify();
     if (result_.violations.empty()) result_.violations = admins_.verify(config_.recovery);
+    if (result_.violations.empty()) atomics_.verify(config_.recovery);
   }
 
   /// Clients do, and those that had stopped are started again, as a service manager would.
@@ -221,7 +230,9 @@ class Trial {
     const auto unserved = availability_.take();
     result_.violations.insert(result_.violations.end(), unserved.begin(), unserved.end());
     result_.judged = availability_.judged();
-    if (!result_.violations.empty()) tell_story();
+    if (!result_.violations.empty())
+      result_.story = story_of(history_, result_.violations.front().key, faults_in_order());
+    conclude_atomic();
     result_.seed = config_.seed;
     result_.trace = world_.trace().hash();
     result_.events = world_.agenda().done();
@@ -237,10 +248,34 @@ class Trial {
     }
   }
 
-  void tell_story() {
+  void conclude_atomic() {
+    const AtomicTolerance tolerance = atomic_tolerance();
+    auto found = atomics_.check(tolerance);
+    std::ranges::move(atomic_availability_.take(), std::back_inserter(found));
+    if (result_.violations.empty() && !found.empty())
+      result_.story = story_of(atomics_.history(), found.front().ops, faults_in_order());
+    result_.violations.insert(result_.violations.end(), found.begin(), found.end());
+    result_.judged += atomic_availability_.judged();
+    for (const AtomicOp& op : atomics_.history())
+      result_.linearized += op.outcome() == Outcome::done && op.ended() <= tolerance.judged_until ? 1 : 0;
+  }
+
+  /// Excuses what docs/guarantees.md says voids linearizability.
+  AtomicTolerance atomic_tolerance() const {
+    AtomicTolerance tolerance{.early = 2ms, .late = AtomicTolerance::unbounded};
+    for (const auto& [number, fault] : result_.faults) {
+      if (fault.kind == FaultKind::clone) tolerance.judged_until = std::min(tolerance.judged_until, fault.begins);
+      if (fault.kind == FaultKind::restore && !setting_.announces_restores)
+        tolerance.judged_until = std::min(tolerance.judged_until, fault.ends);
+      if (fault.kind == FaultKind::wall_jump || fault.kind == FaultKind::drift) tolerance.early = tolerance.late;
+    }
+    return tolerance;
+  }
+
+  std::vector<Fault> faults_in_order() const {
     std::vector<Fault> faults;
     for (const auto& [number, fault] : result_.faults) faults.push_back(fault);
-    result_.story = story_of(history_, result_.violations.front().key, faults);
+    return faults;
   }
 
   TrialConfig config_;
@@ -260,6 +295,8 @@ class Trial {
   FileClients files_{world_, config_.seed};
   Archivist archivist_{world_, files_, config_.seed};
   UserAdmins admins_{world_, config_.seed};
+  AtomicWorkload atomics_{world_, config_.seed};
+  Availability atomic_availability_{conditions_};
   Dump end_;
   TrialResult result_;
   bool recovering_{};

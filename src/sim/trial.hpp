@@ -44,6 +44,7 @@ struct TrialResult {
   std::size_t restored{};  ///< states that a backup had kept
   std::size_t restored_large{};  ///< large values among them
   std::size_t judged{};    ///< requests of which it was certain that they were possible
+  std::size_t linearized{};  ///< answers about atomic keys that were judged
   std::size_t actors{};    ///< under how many names dots were issued
   Epoch epoch;             ///< of the last ring
   Duration simulated{};

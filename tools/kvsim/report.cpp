@@ -30,6 +30,7 @@ json to_json(const Plan& plan, const sim::TrialResult& result) {
               {"stood_in", result.stood_in},
               {"restored", result.restored},
               {"judged", result.judged},
+              {"linearized", result.linearized},
               {"actors", result.actors},
               {"epoch", result.epoch.value},
               {"faults", counts_of(result.faults_by_kind)},
@@ -56,6 +57,7 @@ json to_json(const Plan& plan, const Totals& totals, std::chrono::duration<doubl
               {"stood_in", totals.stood_in},
               {"restored", totals.restored},
               {"judged", totals.judged},
+              {"linearized", totals.linearized},
               {"faults", counts_of(totals.faults)},
               {"violations", totals.violations}};
   if (plan.mutant) object["mutant"] = plan.mutant->name;
@@ -117,6 +119,7 @@ void print_totals(const Plan& plan, const Totals& totals, std::chrono::duration<
   fmt::print("operations  {}: {} done ({} with stand-ins), {} refused, {} in doubt\n", totals.operations(), totals.done,
              totals.stood_in, totals.refused, totals.in_doubt);
   fmt::print("restored    {} keys from backups, with {} large values\n", totals.restored, totals.restored_large);
+  fmt::print("atomic      {} answers checked for linearizability\n", totals.linearized);
   fmt::print("possible    {} requests for certain\n", totals.judged);
   fmt::print("faults      {}: {}\n", faults, words_of(totals.faults));
   if (const std::string names = never_drawn(totals); !names.empty()) fmt::print("never drawn {}\n", names);

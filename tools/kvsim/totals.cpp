@@ -14,6 +14,7 @@ void Totals::add(const sim::TrialResult& result, bool was_repeated) {
   restored += result.restored;
   restored_large += result.restored_large;
   judged += result.judged;
+  linearized += result.linearized;
   simulated += result.simulated;
   for (const auto& [kind, count] : result.faults_by_kind) faults[kind] += count;
   for (const sim::Violation& violation : result.violations) ++violations[violation.rule];

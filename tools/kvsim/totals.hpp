@@ -21,6 +21,7 @@ struct Totals {
   std::uint64_t restored{};
   std::uint64_t restored_large{};
   std::uint64_t judged{};  ///< requests that were possible for certain
+  std::uint64_t linearized{};
   Duration simulated{};
   std::map<sim::FaultKind, std::uint64_t> faults;
   std::map<std::string, std::uint64_t> violations;  ///< by rule

@@ -20,6 +20,23 @@ std::optional<Number> leading_number(BytesView bytes) {
 
 }  // namespace
 
+Outcome outcome_of(const std::vector<Attempt>& attempts) {
+  const auto any = [&](Outcome outcome) {
+    return std::ranges::find(attempts, outcome, &Attempt::outcome) != attempts.end();
+  };
+  if (any(Outcome::done)) return Outcome::done;
+  return any(Outcome::in_doubt) || any(Outcome::pending) ? Outcome::in_doubt : Outcome::refused;
+}
+
+std::size_t quorum_of(Op::Strength strength, std::size_t replicas) {
+  switch (strength) {
+    case Op::Strength::one: return 1;
+    case Op::Strength::majority: return replicas / 2 + 1;
+    case Op::Strength::all: break;
+  }
+  return replicas;
+}
+
 bool Op::may_be_twice() const {
   return std::ranges::count_if(attempts, [](const Attempt& a) { return a.outcome != Outcome::refused; }) > 1;
 }

@@ -29,6 +29,12 @@ struct Attempt {
   std::optional<ErrorCode> error;  ///< that the node named
 };
 
+/// The host of an attempt whose node a client library chose.
+inline constexpr HostIndex any_host = ~HostIndex{};
+
+/// Returns done if one attempt was, and refused only if all were.
+Outcome outcome_of(const std::vector<Attempt>& attempts);
+
 /// What one client wanted once, and what it was told. A put is also the name of its value. A write
 /// that failed may be tried again, with the same request id.
 struct Op {
@@ -62,6 +68,8 @@ struct Op {
   /// Several attempts may have left a value each, of which a reader is shown one.
   bool may_be_twice() const;
 };
+
+std::size_t quorum_of(Op::Strength strength, std::size_t replicas);
 
 /// Everything that the clients of a world saw; all that the checker is told of the run.
 struct History {

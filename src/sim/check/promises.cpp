@@ -5,15 +5,6 @@
 
 namespace starling::sim {
 
-std::size_t Promises::asked(Op::Strength strength) const {
-  switch (strength) {
-    case Op::Strength::one: return 1;
-    case Op::Strength::majority: return replicas_ / 2 + 1;
-    case Op::Strength::all: return replicas_;
-  }
-  return 0;
-}
-
 /// What a stand-in acknowledged may have been on its target, and nowhere else, at any time since.
 template <class Counts>
 std::size_t Promises::lost(const Op& write, Counts counts) const {

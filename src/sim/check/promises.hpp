@@ -37,7 +37,7 @@ class Promises {
   bool is_shown_to(const Op& read, const Op& write) const;
 
  private:
-  std::size_t asked(Op::Strength strength) const;
+  std::size_t asked(Op::Strength strength) const { return quorum_of(strength, replicas_); }
   bool is_majority(Op::Strength strength) const { return asked(strength) > replicas_ / 2; }
   bool go_by_lists_that_meet(const Op& read, const Op& write) const;
   /// How many machines may have forgotten this write.

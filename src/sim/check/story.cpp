@@ -65,25 +65,70 @@ class Telling {
   std::multimap<Instant, std::string> lines_;
 };
 
-}  // namespace
+std::string wish(const AtomicOp& op, OpId) {
+  std::string text = op.kind == AtomicOp::Kind::get ? "get" : "delete";
+  if (op.kind == AtomicOp::Kind::put) text = fmt::format("put \"{:.40}\"", op.value);
+  if (op.kind == AtomicOp::Kind::add) text = fmt::format("add {}", op.addend);
+  if (op.if_version) text += *op.if_version == 0 ? " if absent" : fmt::format(" if version {}", *op.if_version);
+  if (op.if_value) text += fmt::format(" if \"{:.40}\"", *op.if_value);
+  if (op.if_present) text += " if present";
+  if (op.ttl) text += fmt::format(", TTL {} ms", *op.ttl / 1ms);
+  return "atomic " + text + (op.keep_ttl ? ", keeping the TTL" : "");
+}
 
-std::string story_of(const History& history, std::size_t key, const std::vector<Fault>& faults) {
+std::string answer(const AtomicOp& op, const Attempt& attempt) {
+  if (attempt.outcome != Outcome::done) return fmt::format("{}: {}", word(attempt.outcome), attempt.words);
+  std::vector<std::string> parts;
+  if (op.kind != AtomicOp::Kind::get) parts.emplace_back(op.answer.applied ? "applied" : "not applied");
+  if (op.answer.found == false) parts.emplace_back("absent");
+  if (op.answer.value) parts.push_back(fmt::format("\"{:.40}\"", *op.answer.value));
+  if (op.answer.version > 0U) parts.push_back(fmt::format("version {}", *op.answer.version));
+  if (op.answer.expires == true) parts.emplace_back("with a TTL");
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+/// Tells these operations, and the faults around their time.
+template <class Ops>
+std::string tell_all(const Ops& ops, const std::set<OpId>& ids, const std::vector<Fault>& faults) {
+  constexpr Duration margin = 30s;
   Telling telling;
+  Instant first{Duration::max()};
+  Instant last;
+  for (const OpId id : ids) {
+    const auto& op = ops[id];
+    for (const Attempt& attempt : op.attempts) {
+      const std::string node = attempt.host == any_host ? "a node" : fmt::format("n{}", attempt.host);
+      telling.tell(attempt.began, fmt::format("#{:<4} client {} asks {}: {}{}", id, op.client, node, wish(op, id),
+                                              &attempt == &op.attempts.front() ? "" : ", again"));
+      if (attempt.outcome != Outcome::pending)
+        telling.tell(attempt.ended, fmt::format("#{:<4}   {} answers: {}", id, node, answer(op, attempt)));
+      first = std::min(first, attempt.began);
+      last = std::max(last, attempt.ended);
+    }
+  }
   for (const Fault& fault : faults) {
+    if (fault.ends < first - margin || fault.begins > last + margin) continue;
     telling.tell(fault.begins, fmt::format("  * {}", fault.what));
     telling.tell(fault.ends, fmt::format("  * {} ({})", fault.mended, fault.what));
   }
-  for (OpId id = 0; id < history.ops.size(); ++id) {
-    const Op& op = history.ops[id];
-    if (op.key != key) continue;
-    for (const Attempt& attempt : op.attempts) {
-      telling.tell(attempt.began, fmt::format("#{:<4} client {} asks n{}: {}{}", id, op.client, attempt.host,
-                                              wish(op, id), &attempt == &op.attempts.front() ? "" : ", again"));
-      if (attempt.outcome != Outcome::pending)
-        telling.tell(attempt.ended, fmt::format("#{:<4}   n{} answers: {}", id, attempt.host, answer(op, attempt)));
-    }
-  }
   return telling.text();
+}
+
+}  // namespace
+
+std::string story_of(const History& history, std::size_t key, const std::vector<Fault>& faults) {
+  std::set<OpId> ids;
+  for (OpId id = 0; id < history.ops.size(); ++id)
+    if (history.ops[id].key == key) ids.insert(id);
+  return story_of(history, ids, faults);
+}
+
+std::string story_of(const History& history, const std::set<OpId>& ids, const std::vector<Fault>& faults) {
+  return tell_all(history.ops, ids, faults);
+}
+
+std::string story_of(const AtomicHistory& history, const std::set<OpId>& ids, const std::vector<Fault>& faults) {
+  return tell_all(history, ids, faults);
 }
 
 }  // namespace starling::sim

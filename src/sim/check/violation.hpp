@@ -13,13 +13,14 @@ struct Violation {
   std::string rule;
   std::string what;
   std::size_t key{};
+  std::set<std::size_t> ops{};  ///< the operations that show it, where the rule knows them
 };
 
 /// Of each rule and key the first violation; the others seldom tell more.
 class Verdict {
  public:
-  void report(const std::string& rule, std::size_t key, std::string what) {
-    if (reported_.emplace(rule, key).second) violations_.push_back({rule, std::move(what), key});
+  void report(const std::string& rule, std::size_t key, std::string what, std::set<std::size_t> ops = {}) {
+    if (reported_.emplace(rule, key).second) violations_.push_back({rule, std::move(what), key, std::move(ops)});
   }
   std::vector<Violation> take() { return std::move(violations_); }
 

@@ -1,0 +1,211 @@
+#include "sim/atomic_workload.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/check/linearizability.hpp"
+#include "sim/rings.hpp"
+
+namespace starling::sim {
+
+namespace {
+
+using AtomicKind = AtomicOp::Kind;
+
+constexpr std::size_t counter_key = 0;
+constexpr std::size_t limiter_key = 1;
+constexpr std::size_t lock_key = 2;
+constexpr std::size_t register_key = 3;
+/// The other keys take turns, and rest long enough to be swept in between.
+constexpr std::size_t first_name_key = 4;
+constexpr std::size_t atomic_keys = 12;
+
+constexpr std::size_t atomic_client_count = 5;
+constexpr Duration atomic_retry_pause = 250ms;
+
+}  // namespace
+
+void AtomicWorkload::start(Instant until) {
+  until_ = until;
+  period_ = (until - world_.now()) / (50 << random_.below(3));
+  favourite_ = random_.below(first_name_key + 1);
+  homes_.resize(random_.below(atomic_client_count + 1));
+  for (HostIndex& home : homes_) home = draw_host(atomic_client_count);
+  active_ = atomic_client_count;
+  for (std::size_t client = 0; client < atomic_client_count; ++client) schedule(client);
+}
+
+/// Clients act in common bursts, so that few operations make many conflicts.
+void AtomicWorkload::schedule(std::size_t client) {
+  const Duration to_burst = period_ - world_.now().since_start % period_;
+  const Duration pause = (random_.chance(1, 4) ? 0ns : to_burst) + 1us * (1 + random_.below(3000));
+  world_.agenda().after(pause, [this, client] {
+    if (world_.now() >= until_) {
+      --active_;
+      return;
+    }
+    if (random_.chance(1, 200)) list(draw_host(client));
+    AtomicOp op = draw(client);
+    op.client = client;
+    op.has_request_id = op.kind != AtomicKind::get && random_.chance(3, 4);
+    const std::size_t attempts = op.has_request_id ? 1 + random_.below(5) : 1;
+    pursue(clients_.record(std::move(op)), attempts);
+  });
+}
+
+void AtomicWorkload::pursue(OpId id, std::size_t attempts_left) {
+  const std::size_t client = history()[id].client;
+  clients_.attempt(id, draw_host(history()[id].attempts.empty() ? client : atomic_client_count), [=, this] {
+    if (on_attempt_over) on_attempt_over(id);
+    const AtomicOp& op = history()[id];
+    if (op.outcome() == Outcome::done) known_[{client, op.key}] = op.answer;
+    if (op.outcome() == Outcome::done || attempts_left == 1) return schedule(client);
+    world_.agenda().after(1ms * (1U << random_.below(11)), [=, this] { pursue(id, attempts_left - 1); });
+  });
+}
+
+void AtomicWorkload::list(HostIndex host) {
+  clients_.list(host, [this, began = world_.now()](std::optional<AtomicClients::Listing> items) {
+    if (items) listings_.push_back({began, world_.now(), *std::move(items)});
+  });
+}
+
+HostIndex AtomicWorkload::draw_host(std::size_t client) {
+  if (client < homes_.size() && world_.in_service(homes_[client])) return homes_[client];
+  for (;;)
+    if (const HostIndex host = random_.below(world_.hosts()); world_.in_service(host)) return host;
+}
+
+Bytes AtomicWorkload::fresh_value() const { return fmt::format("v{}", history().size()); }
+
+AtomicOp AtomicWorkload::draw(std::size_t client) {
+  const std::size_t use = random_.chance(1, 2) ? favourite_ : random_.below(first_name_key + 1);
+  const auto turn = static_cast<std::size_t>(world_.now().since_start / 1500ms) % (atomic_keys - first_name_key);
+  const std::size_t key = use == first_name_key ? first_name_key + turn : use;
+  if (random_.chance(1, 3)) return {.kind = AtomicKind::get, .key = key};
+  if (key == counter_key) return {.kind = AtomicKind::add, .key = key, .addend = 1};
+  if (key == limiter_key) return {.kind = AtomicKind::add, .key = key, .addend = 1, .ttl = draw_ttl()};
+  if (key == lock_key) return draw_lock(client);
+  if (key == register_key) return draw_register(client, key);
+  if (random_.chance(1, 2)) return {.kind = AtomicKind::remove, .key = key};
+  return {.kind = AtomicKind::put, .key = key, .value = fresh_value(), .if_version = 0};
+}
+
+/// Acquires the lock, or renews or releases a lease that may have ended.
+AtomicOp AtomicWorkload::draw_lock(std::size_t client) {
+  const AtomicAnswer& last = known_[{client, lock_key}];
+  const std::uint64_t held = last.applied ? *last.version : 0;
+  if (held != 0 && random_.chance(1, 2)) return {.kind = AtomicKind::remove, .key = lock_key, .if_version = held};
+  return {.kind = AtomicKind::put, .key = lock_key, .value = fresh_value(), .if_version = held, .ttl = draw_ttl()};
+}
+
+AtomicOp AtomicWorkload::draw_register(std::size_t client, std::size_t key) {
+  if (random_.chance(1, 12)) return {.kind = AtomicKind::add, .key = key, .addend = -1};
+  AtomicOp op{.kind = random_.chance(1, 5) ? AtomicKind::remove : AtomicKind::put, .key = key};
+  if (random_.chance(2, 3)) op.if_version = known_[{client, key}].version;
+  if (op.kind == AtomicKind::remove) return op;
+  op.value = fresh_value();
+  if (random_.chance(1, 8)) op.ttl = draw_ttl();
+  op.keep_ttl = !op.ttl && random_.chance(1, 4);
+  return op;
+}
+
+void AtomicWorkload::drain() {
+  ensure(world_.run_until([&] { return active_ == 0; }, 60s), "every attempt of an atomic client ends");
+}
+
+bool AtomicWorkload::insist(AtomicOp op, Duration within) {
+  op.client = atomic_client_count;
+  const OpId id = clients_.record(std::move(op));
+  for (const Instant end = world_.now() + within; world_.now() < end; world_.run_for(atomic_retry_pause)) {
+    clients_.attempt(id, draw_host(atomic_client_count));
+    world_.run_until([&] { return history()[id].attempts.back().outcome != Outcome::pending; }, within);
+    if (history()[id].outcome() == Outcome::done) return true;
+  }
+  verdict_.report(
+      "liveness", history()[id].key,
+      fmt::format("atomic #{} still fails long after the last fault: {}", id, history()[id].attempts.back().words),
+      {id});
+  return false;
+}
+
+/// Keys with a TTL may go between their read and the listing.
+bool AtomicWorkload::verify_listing(Duration within) {
+  const OpId first_read = history().size();
+  for (std::size_t key = 0; key < atomic_keys; ++key)
+    if (!insist({.key = key}, within)) return false;
+  const Instant began = world_.now();
+  while (listings_.empty() || listings_.back().began < began) {
+    if (world_.now() > began + within) {
+      verdict_.report("liveness", 0, "atomic keys cannot be listed long after the last fault");
+      return false;
+    }
+    list(draw_host(atomic_client_count));
+    world_.run_for(atomic_retry_pause);
+  }
+  AtomicClients::Listing items = listings_.back().items;
+  for (std::size_t key = 0; key < atomic_keys; ++key) {
+    const AtomicAnswer& read = history()[first_read + key].answer;
+    if (*read.expires && !items.contains(key)) continue;
+    if (items[key].value != read.value || items[key].version.value_or(0) != read.version)
+      verdict_.report("listing", key, "the listing of an idle cluster differs from a read", {first_read + key});
+  }
+  return true;
+}
+
+/// Deletes half of the keys and lets the others expire. Then creates them again, to show that versions still grow.
+void AtomicWorkload::verify_removal(Duration within) {
+  for (std::size_t key = 0; key < atomic_keys; ++key) {
+    const AtomicOp brief{.kind = AtomicKind::put, .key = key, .value = fresh_value(), .ttl = 10ms};
+    if (!insist(random_.chance(1, 2) ? brief : AtomicOp{.kind = AtomicKind::remove, .key = key}, within)) return;
+  }
+  for (const Instant end = world_.now() + within; const auto row = find_atomic_row(world_, atomic_keys);) {
+    if (world_.now() > end)
+      return verdict_.report("nothing left", row->second,
+                             fmt::format("n{} keeps a row of an atomic key that is long gone", row->first));
+    world_.run_for(1s);
+  }
+  for (std::size_t key = 0; key < atomic_keys; ++key)
+    if (!insist({.kind = AtomicKind::put, .key = key, .value = fresh_value(), .if_version = 0}, within)) return;
+}
+
+void AtomicWorkload::verify(Duration within) {
+  if (history().empty() || !newest_ring(world_)->policy().upgrade_finished) return;
+  if (verify_listing(within)) verify_removal(within);
+}
+
+/// A listing is not linearizable, but it is never older than an answer given before it began.
+std::vector<Violation> AtomicWorkload::check(const AtomicTolerance& tolerance) {
+  if (auto violations = check_linearizable(history(), tolerance); !violations.empty()) return violations;
+  for (const auto& [began, ended, items] : listings_) {
+    for (OpId id = 0; id < history().size() && ended <= tolerance.judged_until; ++id) {
+      const AtomicOp& op = history()[id];
+      if (op.answer.found != true || op.ended() >= began) continue;
+      const auto item = items.find(op.key);
+      if (item == items.end() ? op.key == counter_key : item->second.version < op.answer.version)
+        verdict_.report("listing", op.key,
+                        fmt::format("the listing at {} ms is older than #{}", began.since_start / 1ms, id), {id});
+    }
+  }
+  return verdict_.take();
+}
+
+std::optional<std::pair<HostIndex, std::size_t>> find_atomic_row(World& world, std::size_t keys) {
+  const auto ring = ring_of(world);
+  for (std::size_t number = 0; number < keys; ++number) {
+    const ring::Key key = AtomicClients::key_numbered(number);
+    const PartitionId partition = ring->partition_of(key.token);
+    std::vector<HostIndex> owners;
+    for (HostIndex host = 0; host < world.hosts(); ++host)
+      if (world.in_service(host) && ring->owns(world.host(host).id(), partition)) owners.push_back(host);
+    if (owners.size() < ring->preference_list(partition).size()) continue;
+    for (const HostIndex host : owners) {
+      const auto answer = world.host(host).disk().look(storage::Get{partition, key});
+      if (!answer || !std::get<storage::GetAnswer>(*answer).object.siblings.empty()) return std::pair(host, number);
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace starling::sim

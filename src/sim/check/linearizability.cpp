@@ -1,0 +1,220 @@
+#include "sim/check/linearizability.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <unordered_map>
+
+#include "sim/check/remaining_steps.hpp"
+
+namespace starling::sim {
+
+namespace {
+
+using Index = model::RemainingSteps::Index;
+
+/// Stands for the end of a TTL where the index of a step is expected.
+constexpr Index expiry_move = std::numeric_limits<Index>::max();
+
+/// The finaliser of SplitMix64.
+std::uint64_t scramble(std::uint64_t x) {
+  x += 0x9e3779b97f4a7c15;
+  x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9;
+  x = (x ^ x >> 27) * 0x94d049bb133111eb;
+  return x ^ x >> 31;
+}
+
+/// The end of the longest order found.
+struct DeadEnd {
+  std::size_t remaining = std::numeric_limits<std::size_t>::max();
+  std::vector<Index> last{};        ///< the final step and the writes before it, latest first
+  std::vector<Index> next{};        ///< the candidates, by their end
+  std::optional<Index> stranded{};  ///< a step that `strander` would make impossible
+  Index strander{};
+};
+
+/// The depth-first search of Wing and Gong, with Lowe's cache of visited configurations. A collision in that cache can
+/// only hide an order, so a pass is always backed by one.
+class OrderSearch {
+ public:
+  enum class Result : std::uint8_t { found, impossible, gave_up };
+
+  explicit OrderSearch(std::span<const model::Step> steps) : steps_(steps), remaining_(steps) {}
+
+  Result run(std::size_t backtracks_max) {
+    enter({});
+    while (remaining_.answered() > 0) {
+      if (Frame& top = path_.back(); top.tried < top.moves.size()) {
+        try_move(top.moves[top.tried++]);
+        continue;
+      }
+      if (remaining_.answered() < dead_end_.remaining) record_dead_end();
+      if (path_.size() == 1) return Result::impossible;
+      if (backtracks_max-- == 0) return Result::gave_up;
+      leave();
+    }
+    return Result::found;
+  }
+
+  const DeadEnd& dead_end() const { return dead_end_; }
+
+ private:
+  struct Frame {
+    Index move = expiry_move;  ///< led here
+    model::State state{};
+    std::uint64_t placed{};  ///< a hash of the set of answered steps so far
+    std::size_t spent{};     ///< the writes in doubt so far, in spent_
+    std::vector<Index> moves{};
+    std::size_t tried{};
+  };
+  /// A node in a tree of sets: the parent's writes and one more.
+  struct Spent {
+    Index write{};
+    std::size_t parent{};
+    bool on_path = true;
+  };
+
+  bool is_answered(Index move) const { return move != expiry_move && !steps_[move].in_doubt(); }
+
+  void try_move(Index move) {
+    const Frame& top = path_.back();
+    const auto state = move == expiry_move ? top.state.removed() : after(top.state, steps_[move]);
+    if (!state) return;
+    if (move != expiry_move) remaining_.take(move);
+    Frame next{move, *state, top.placed ^ (is_answered(move) ? scramble(move) : 0), top.spent};
+    if (!remaining_.stranded_by(top.state, *state) && !was_visited(next)) return enter(std::move(next));
+    if (move != expiry_move) remaining_.put_back(move);
+  }
+
+  void enter(Frame frame) {
+    if (frame.move != expiry_move && steps_[frame.move].in_doubt())
+      spent_.push_back({frame.move, std::exchange(frame.spent, spent_.size())});
+    visited_.emplace(hash_of(frame), frame.spent);
+    frame.moves = moves_from(frame.state);
+    path_.push_back(std::move(frame));
+  }
+
+  void leave() {
+    if (const Frame& top = path_.back(); top.move != expiry_move) {
+      remaining_.put_back(top.move);
+      if (steps_[top.move].in_doubt()) spent_[top.spent].on_path = false;
+    }
+    path_.pop_back();
+  }
+
+  std::vector<Index> moves_from(const model::State& state) const {
+    const auto [answered, horizon] = remaining_.candidates();
+    std::vector<Index> moves;
+    for (const Index step : answered) {
+      const auto next = after(state, steps_[step]);
+      if (!next) continue;
+      const model::Transition& transition = steps_[step].transition;
+      // Nothing is gained by delaying a read that fits, or by preferring an equal write that can wait longer.
+      if (!transition.applied && next == state) return {step};
+      const auto stands_in = [&](Index other) { return steps_[other].transition == transition; };
+      if (has_ttls_ || std::ranges::none_of(moves, stands_in)) moves.push_back(step);
+    }
+    if (state.lifetime.earliest <= horizon) moves.push_back(expiry_move);
+    std::ranges::copy(remaining_.in_doubt(state, horizon), std::back_inserter(moves));
+    return moves;
+  }
+
+  static std::uint64_t hash_of(const Frame& frame) {
+    const model::State& state = frame.state;
+    const model::Value value = state.value.value_or(model::Value{.number = -1});
+    std::uint64_t hash = frame.placed;
+    const auto add = [&](auto... parts) { ((hash = scramble(hash ^ static_cast<std::uint64_t>(parts))), ...); };
+    add(value.counter, value.number, state.version, state.version_current, state.lifetime.earliest.since_start.count(),
+        state.lifetime.latest.since_start.count());
+    return hash;
+  }
+
+  /// Returns whether the search has been here with at least the same writes in doubt left to use.
+  bool was_visited(const Frame& frame) const {
+    const auto [first, last] = visited_.equal_range(hash_of(frame));
+    return std::any_of(first, last, [&](const auto& visit) {
+      for (std::size_t at = visit.second; !spent_[at].on_path; at = spent_[at].parent)
+        if (remaining_.contains(spent_[at].write)) return false;
+      return true;
+    });
+  }
+
+  void record_dead_end() {
+    constexpr std::size_t last_max = 4;
+    dead_end_ = {.remaining = remaining_.answered(), .next = remaining_.candidates().answered};
+    const auto end =
+        std::find_if(path_.rbegin(), path_.rend() - 1, [&](const Frame& f) { return is_answered(f.move); });
+    for (auto frame = end; frame != path_.rend() && dead_end_.last.size() < last_max; ++frame)
+      if (frame->move != expiry_move && (frame == end || steps_[frame->move].transition.applied))
+        dead_end_.last.push_back(frame->move);
+    for (const Index step : dead_end_.next) {
+      const auto state = after(end->state, steps_[step]);
+      if (!state || dead_end_.stranded) continue;
+      remaining_.take(step);
+      dead_end_.stranded = remaining_.stranded_by(end->state, *state);
+      dead_end_.strander = step;
+      remaining_.put_back(step);
+    }
+  }
+
+  std::span<const model::Step> steps_;
+  /// With TTLs, equal writes are not interchangeable: the one that began first may have met a value in time.
+  bool has_ttls_ = std::ranges::any_of(
+      steps_, [](const model::Step& step) { return step.transition.lifetime.latest != model::never; });
+  model::RemainingSteps remaining_;
+  std::vector<Frame> path_;
+  std::vector<Spent> spent_{Spent{}};
+  std::unordered_multimap<std::uint64_t, std::size_t> visited_;
+  DeadEnd dead_end_;
+};
+
+/// Returns the operations around a dead end, the latest writes in doubt, and the write of an unexplained value.
+std::set<OpId> evidence(const AtomicHistory& history, std::span<const OpId> ids, std::span<const model::Step> steps,
+                        const DeadEnd& end) {
+  constexpr std::size_t in_doubt_max = 4;
+  const model::Step& unexplained = steps[end.stranded.value_or(end.next.front())];
+  std::set<OpId> ops;
+  for (auto step = steps.rbegin(); step != steps.rend() && ops.size() < in_doubt_max; ++step)
+    if (step->in_doubt() && step->began <= unexplained.ended) ops.insert(step->id);
+  ops.insert(unexplained.id);
+  for (const Index step : end.last) ops.insert(steps[step].id);
+  for (const Index step : end.next) ops.insert(steps[step].id);
+  const auto writer = std::ranges::find_if(ids, [&](OpId id) {
+    return history[id].kind == AtomicOp::Kind::put && history[id].value == history[unexplained.id].answer.value;
+  });
+  if (writer != ids.end()) ops.insert(*writer);
+  return ops;
+}
+
+std::string explanation(std::span<const model::Step> steps, const DeadEnd& end) {
+  const std::string place = end.last.empty() ? "on an absent key" : fmt::format("after #{}", steps[end.last[0]].id);
+  if (!end.stranded) return fmt::format("no order explains the answer to #{} {}", steps[end.next.front()].id, place);
+  return fmt::format("no order explains the answers to both #{} and #{} {}", steps[end.strander].id,
+                     steps[*end.stranded].id, place);
+}
+
+}  // namespace
+
+std::vector<Violation> check_linearizable(const AtomicHistory& history, const AtomicTolerance& tolerance,
+                                          std::size_t backtracks_max) {
+  std::map<std::size_t, std::vector<OpId>> by_key;
+  for (OpId id = 0; id < history.size(); ++id) by_key[history[id].key].push_back(id);
+  std::vector<Violation> violations;
+  for (const auto& [key, ids] : by_key) {
+    const auto steps = model::steps_of(history, ids, tolerance);
+    OrderSearch search(steps);
+    const auto result = search.run(backtracks_max);
+    if (result == OrderSearch::Result::found) continue;
+    const bool gave_up = result == OrderSearch::Result::gave_up;
+    violations.push_back(
+        {.rule = gave_up ? "undecided" : "linearizability",
+         .what = (gave_up ? "the search gave up; so far " : "") + explanation(steps, search.dead_end()),
+         .key = key,
+         .ops = evidence(history, ids, steps, search.dead_end())});
+  }
+  return violations;
+}
+
+}  // namespace starling::sim

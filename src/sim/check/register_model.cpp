@@ -1,0 +1,129 @@
+#include "sim/check/register_model.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <string>
+
+namespace starling::sim::model {
+
+namespace {
+
+using Kind = AtomicOp::Kind;
+
+class Values {
+ public:
+  Values(const AtomicHistory& history, std::span<const OpId> ids) {
+    for (const OpId id : ids) {
+      const AtomicOp& op = history[id];
+      has_adds_ |= op.kind == Kind::add;
+      if (op.if_value) texts_.emplace(*op.if_value, texts_.size() + 1);
+      if (op.answer.value) texts_.emplace(*op.answer.value, texts_.size() + 1);
+    }
+  }
+
+  Value of(BytesView bytes) const {
+    std::int64_t number = 0;
+    std::from_chars(bytes.data(), bytes.data() + bytes.size(), number);
+    if (has_adds_ && std::to_string(number) == bytes) return {.counter = true, .number = number};
+    const auto found = texts_.find(bytes);
+    return {.number = found == texts_.end() ? 0 : found->second};
+  }
+
+ private:
+  std::map<BytesView, std::int64_t> texts_;
+  bool has_adds_{};
+};
+
+Step step_in_doubt(OpId id, const AtomicOp& op, const Values& values) {
+  Transition request{.kind = op.kind,
+                     .operand = op.kind == Kind::add ? Value{true, op.addend} : values.of(op.value),
+                     .if_version = op.if_version,
+                     .if_present = op.if_present,
+                     .keep_ttl = op.keep_ttl,
+                     .applied = true};
+  if (op.if_value) request.if_value = values.of(*op.if_value);
+  if (op.ttl) request.lifetime.earliest = {};
+  const auto first = std::ranges::find_if(op.attempts, [](const Attempt& a) { return a.outcome != Outcome::refused; });
+  return {id, first->began, never, request};
+}
+
+void add_answer(Step& step, const AtomicOp& op, const Values& values, const AtomicTolerance& tolerance) {
+  step.ended = op.ended();
+  Transition& transition = step.transition;
+  if (op.ttl) transition.lifetime = {step.began + *op.ttl - tolerance.early, step.ended + *op.ttl + tolerance.late};
+  transition.applied = op.answer.applied;
+  transition.found = op.answer.found;
+  if (op.answer.value) transition.value = values.of(*op.answer.value);
+  transition.version = op.answer.version;
+  transition.expires = op.answer.expires;
+}
+
+/// A retry that is not applied does not cancel an attempt in doubt, which may be stalled somewhere.
+bool may_still_apply(const AtomicOp& op) {
+  return op.kind != Kind::get && !op.answer.applied && op.answer.value != op.value &&
+         std::ranges::count(op.attempts, Outcome::in_doubt, &Attempt::outcome) > 0;
+}
+
+/// Returns whether the key can have this version, and records that it has.
+bool bind_version(State& state, std::uint64_t version) {
+  if (!state.value) return version == 0;
+  if (state.version_current ? version != state.version : version <= state.version) return false;
+  state.version = version;
+  state.version_current = true;
+  return true;
+}
+
+/// Returns the state after a write, or nothing if it cannot apply.
+std::optional<State> written(State state, const Transition& write) {
+  if (write.kind == Kind::get) return std::nullopt;
+  if (write.if_version && !bind_version(state, *write.if_version)) return std::nullopt;
+  if (write.if_value && state.value != write.if_value) return std::nullopt;
+  if (!state.value && (write.if_present || write.kind == Kind::remove)) return std::nullopt;
+  if (write.kind == Kind::remove) return state.removed();
+  Value value = write.operand;
+  if (write.kind == Kind::add && state.value &&
+      (!state.value->counter || __builtin_add_overflow(state.value->number, write.operand.number, &value.number)))
+    return std::nullopt;
+  const bool keeps_ttl = state.value && (write.keep_ttl || write.kind == Kind::add);
+  return State{.value = value, .version = state.version, .lifetime = keeps_ttl ? state.lifetime : write.lifetime};
+}
+
+bool matches_answer(State& state, const Transition& answer) {
+  return (!answer.found || *answer.found == state.value.has_value()) &&
+         (!answer.value || answer.value == state.value) &&
+         (!answer.expires || *answer.expires == (state.lifetime.earliest != never)) &&
+         (!answer.version || bind_version(state, *answer.version));
+}
+
+}  // namespace
+
+std::vector<Step> steps_of(const AtomicHistory& history, std::span<const OpId> ids, const AtomicTolerance& tolerance) {
+  const Values values(history, ids);
+  std::vector<Step> steps;
+  for (const OpId id : ids) {
+    const AtomicOp& op = history[id];
+    const bool answered = op.outcome() == Outcome::done && op.ended() <= tolerance.judged_until;
+    if (op.outcome() == Outcome::refused || (op.kind == Kind::get && !answered)) continue;
+    steps.push_back(step_in_doubt(id, op, values));
+    if (!answered) continue;
+    add_answer(steps.back(), op, values, tolerance);
+    if (!may_still_apply(op)) continue;
+    steps.push_back(step_in_doubt(id, op, values));
+    steps.back().began = op.attempts.back().began;
+  }
+  std::ranges::stable_sort(steps, {}, &Step::began);
+  return steps;
+}
+
+std::optional<State> after(State state, const Step& step) {
+  const Transition& transition = step.transition;
+  if (!step.in_doubt() && step.began > state.lifetime.latest) return std::nullopt;
+  auto next = transition.applied ? written(state, transition) : state;
+  if (!next || !matches_answer(*next, transition)) return std::nullopt;
+  if (transition.applied) return next;
+  const bool version_may_differ = transition.if_version && next->value && !next->version_current;
+  return version_may_differ || !written(*next, transition) ? next : std::nullopt;
+}
+
+}  // namespace starling::sim::model
