@@ -5,7 +5,6 @@ import signal
 import socket
 import ssl
 import subprocess
-import urllib.request
 
 import harness
 import secured
@@ -89,9 +88,9 @@ class Credentials(secured.SecuredTest):
 
     def test_withdrawing_a_key_closes_the_connections_that_logged_in_with_it(self):
         node = self.node("alone").start("ready:")
-        with subprocess.Popen([secured.KVCLI, "-n", node.address, "--cluster-key", self.key], stdin=subprocess.PIPE,
-                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, text=True) as shell:
-            shell.stdin.write("user add probe -o " + str(self.root / "probe.login") + "\n")
+        with subprocess.Popen([secured.KVCLI, "-n", node.address, "--cluster-key", self.key, "shell"],
+                              stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as shell:
+            shell.stdin.write("user add probe --read-all -o " + str(self.root / "probe.login") + "\n")
             shell.stdin.flush()
             node.wait_for('"event":"succeeded"')
             node.install_keys(self.new_key("new.key")).wait_for('"event":"logged_out","user":"cluster-key"')
@@ -139,12 +138,7 @@ class Credentials(secured.SecuredTest):
         with node.log_in(shop) as late:
             late.put("ann", "milk")
         early.put("bob", "tea")
-        request = urllib.request.Request(f"https://{node.http}/metrics",
-                                         headers={"Authorization": f"Bearer {shop.token}"})
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
-                                             urllib.request.HTTPSHandler(context=shop.tls))
-        with opener.open(request) as response:
-            self.assertRegex(response.read().decode(), r'starling_refusals_total\{kind="client_evicted"\} 2\d\d')
+        self.assertIn(node.refusals(shop, "client_evicted"), range(200, 300))
         self.assertLess(node.log_text().count("cut off"), 30)
 
     def test_a_tls_client_beyond_the_limit_can_read_why(self):

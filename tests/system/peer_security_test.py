@@ -110,10 +110,6 @@ class PeerTest(secured.SecuredTest):
     def admin(self, node):
         return self.add_user(node, "admin", "--role", "admin", "--write-all")
 
-    def counter(self, node, login, name):
-        with node.log_in(login) as client:
-            return client.call("node.stats")[name.encode()]
-
     def fingerprint(self, key):
         subject = subprocess.run(["openssl", "x509", "-noout", "-subject", "-in", key], capture_output=True, text=True,
                                  check=True).stdout
@@ -172,7 +168,7 @@ class Outsiders(PeerTest):
         self.wait_until(lambda: self.status(self.member)["security"]["mode"] == "mixed")
         outsider = self.node("outsider", cluster__seeds=self.member.peer).install_keys(self.new_key("other.key"))
         outsider.configure(insecure=True).start(self.fingerprint(self.key))
-        self.wait_until(lambda: self.counter(self.member, self.login, "peer_connections_refused") >= 3)
+        self.wait_until(lambda: self.member.refusals(self.login, "peer") >= 3)
         self.assert_alone()
 
     def test_a_login_or_the_operators_certificate_gets_nothing_from_the_peer_port(self):
@@ -189,7 +185,7 @@ class Outsiders(PeerTest):
                 tls.load_cert_chain(certificate, key)
             with self.assertRaises((ssl.SSLError, ConnectionError)):
                 secured.TlsClient(endpoint(self.member.peer), tls, self.login.token)
-        self.wait_until(lambda: self.counter(self.member, self.login, "peer_connections_refused") == 2)
+        self.wait_until(lambda: self.member.refusals(self.login, "peer") == 2)
         self.assert_alone()
 
     def test_idle_and_refused_connections_keep_no_peer_out_and_log_little(self):
@@ -214,15 +210,15 @@ class Outsiders(PeerTest):
         joiner.start("ready:")
         self.wait_until(lambda: len(recorder.inbound) >= 5 and recorder.outbound)
         self.assertNotIn(joiner.name.encode(), b"".join(recorder.inbound + recorder.outbound))
-        self.assertEqual(self.counter(joiner, self.login, "datagrams_replayed"), 0)
+        self.assertEqual(joiner.refusals(self.login, "datagram_replayed"), 0)
 
         # A challenge has 52 bytes and no datagram. The newest packet may not have been accepted yet.
         recorded = [packet for packet in recorder.inbound[:-1] if len(packet) > 52]
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
             for packet in [*recorded, b"plain" * 20]:
                 sender.sendto(packet, endpoint(joiner.peer))
-            self.wait_until(lambda: self.counter(joiner, self.login, "datagrams_refused") == 1)
-            self.assertEqual(self.counter(joiner, self.login, "datagrams_replayed"), len(recorded))
+            self.wait_until(lambda: joiner.refusals(self.login, "datagram") == 1)
+            self.assertEqual(joiner.refusals(self.login, "datagram_replayed"), len(recorded))
             self.assertEqual(select.select([sender], [], [], 0.2)[0], [])
         joiner.wait_for("it was replayed")
 
@@ -233,7 +229,7 @@ class Changes(PeerTest):
 
         def loaded():
             with node.log_in(login) as client:
-                return client.call("cluster.status")[b"security"][b"keys"] == wanted
+                return client.call("cluster.status")[b"security"][b"key_fingerprints"] == wanted
         self.wait_until(loaded)
 
     def test_reloads_secure_a_running_cluster_without_a_failed_request(self):
@@ -249,7 +245,7 @@ class Changes(PeerTest):
         with Load(nodes, lambda node: node.log_in(login)):
             encrypted = peer_connections(nodes)
             for node in nodes:
-                self.assertEqual(self.counter(node, login, "peer_links_plain"), 0)
+                self.assertEqual(self.status(node)["security"]["plain_peers"], 0)
                 node.configure()
                 self.wait_until(lambda: self.status(node)["security"]["mode"] == "secured")
                 time.sleep(3)
@@ -270,7 +266,7 @@ class Changes(PeerTest):
                     self.wait_for_new_links(nodes, set())
             login = login or self.admin(nodes[0])
         for node in nodes:
-            self.assertEqual(self.counter(node, login, "peer_links_plain"), 0)
+            self.assertEqual(self.status(node)["security"]["plain_peers"], 0)
 
     def test_a_node_that_becomes_secured_closes_its_plain_links(self):
         first, second = self.cluster(2, secured=False)
@@ -292,14 +288,14 @@ class Changes(PeerTest):
         login = secured.Login(login.path)
         for node in nodes:
             node.install_keys(new, self.key)
-            self.wait_until(lambda: self.status(node)["security"]["keys"][0] == self.fingerprint(new))
+            self.wait_until(lambda: self.status(node)["security"]["key_fingerprints"][0] == self.fingerprint(new))
         with Load(nodes, lambda node: node.log_in(login)):
             for node in nodes:
                 self.wait_for_keys(node.install_keys(new), login, new)
             self.wait_for_new_links(nodes, old_links)
         self.assert_undisturbed(nodes)
         for node in nodes:
-            self.assertEqual(self.counter(node, login, "datagrams_replayed"), 0)
+            self.assertEqual(node.refusals(login, "datagram_replayed"), 0)
 
     def test_a_node_that_missed_a_rotation_returns_with_the_right_file(self):
         *present, absent = self.cluster()
@@ -308,7 +304,7 @@ class Changes(PeerTest):
         for node in present:
             node.install_keys(new)
         for node in present:
-            self.wait_until(lambda: self.kvcli(node, "ping", key=new, code=None).returncode == 0)
+            self.wait_until(lambda: self.kvcli(node, "user", "list", key=new, code=None).returncode == 0)
         absent.start()
         for words in (self.fingerprint(self.key), self.fingerprint(new)):
             absent.wait_for(words)

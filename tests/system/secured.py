@@ -1,7 +1,10 @@
 """Nodes with a cluster key, logins for them, and clients that owe nothing to Starling's libraries."""
 
+import contextlib
+import http.client
 import json
 import os
+import re
 import signal
 import ssl
 import subprocess
@@ -75,6 +78,15 @@ class Node(harness.Node):
 
     def log_in(self, login, **options):
         return TlsClient(self.client, login.tls, login.token, **options)
+
+    def refusals(self, login, kind):
+        """Returns one sample of the metric starling_refusals_total."""
+        with contextlib.closing(http.client.HTTPConnection(self.http, timeout=harness.PATIENCE)) as connection:
+            connection.connect()
+            connection.sock = login.tls.wrap_socket(connection.sock, server_hostname="starling.cluster")
+            connection.request("GET", "/metrics", headers={"Authorization": f"Bearer {login.token}"})
+            metrics = connection.getresponse().read().decode()
+        return int(re.search(rf'starling_refusals_total{{kind="{kind}"}} (\d+)', metrics)[1])
 
 
 class SecuredTest(harness.SystemTest):

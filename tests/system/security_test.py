@@ -309,7 +309,7 @@ class Reports(Security):
         replacement = self.new_key("replacement.key")
         node.install_keys(replacement).start("ready:")
         self.assertNotEqual(self.kvcli(node, "user", "list", code=None).returncode, 0)
-        users = json.loads(self.kvcli(node, "-f", "json", "user", "list", key=replacement).stdout)["users"]
+        users = map(json.loads, self.kvcli(node, "-f", "json", "user", "list", key=replacement).stdout.splitlines())
         self.assertEqual([user["name"] for user in users], ["shop"])
         self.run_kvcli("--cluster-key", replacement, "security", "update-login", shop.path)
         self.assertEqual(self.kvcli(node, "-b", "carts", "get", "ann", login=shop).stdout.strip(), "milk")
