@@ -165,7 +165,7 @@ void Driver::update_policy() {
 void Driver::update_usage(Instant now) {
   wire::Usage usage = usage_.update(now);
   usage.security = security_.status();
-  usage.security->plain_clients = clients_.plain_connections();
+  usage.security->plain_clients = clients_.plain_connections() + clients_.plain_closed_lately();
   usage.security->plain_peers = links_.plain_connections();
   node_.set_usage(usage);
 }

@@ -96,11 +96,12 @@ std::string ClusterKey::admin_token() const {
 }
 
 Result<ClusterKeys> parse_cluster_keys(std::string_view text) {
+  if (text.contains('\0')) return fail(ErrorCode::invalid, "is binary or UTF-16; save it as UTF-8 text");
   const OpenSslScope scope;
   Result<PemContents> pem = parse_pem(text);
   if (!pem) return std::unexpected(pem.error());
   if (pem->keys.empty() && text.contains("stl_"))
-    return fail(ErrorCode::invalid, "is a login file, not a cluster key; give it as --login");
+    return fail(ErrorCode::invalid, "is a login file, not a cluster key; clients take it as --login");
   if (pem->certificates.empty() && pem->keys.empty())
     return fail(ErrorCode::invalid, "holds no key; make one with `kvcli security init FILE`");
   if (pem->certificates.size() > keys_max)

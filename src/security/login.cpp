@@ -130,6 +130,7 @@ const std::string& Login::token_for(std::string_view fingerprint) const {
 }
 
 Result<Login> parse_login(std::string_view text) {
+  if (text.contains('\0')) return fail(ErrorCode::invalid, "is binary or UTF-16; save it as UTF-8 text");
   std::map<std::string, std::string> entries;
   for (LoginReader reader(text); reader.next();) {
     const auto entry = reader.entry();

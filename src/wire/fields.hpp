@@ -174,7 +174,7 @@ auto fields(Of<StreamAck> auto& m) { return std::tie(m.sequence); }
 constexpr MessageKind kind(Type<PushPull>) { return {20, "push_pull"}; }
 auto fields(Of<PushPull> auto& m) { return std::tie(m.reply_wanted, m.epoch, m.members); }
 
-auto fields(Of<Security> auto& m) { return std::tie(m.mode, m.key_fingerprints, m.plain_clients, m.plain_peers); }
+auto fields(Of<Security> auto& m) { return std::tie(m.mode, m.key_fingerprints, m.plain_clients, m.plain_peers, m.problems); }
 auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
               m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security));

@@ -12,8 +12,9 @@ struct Security {
   enum class Mode : std::uint8_t { open = 0, mixed = 1, secured = 2 };  // as they travel
   Mode mode{};
   std::vector<std::string> key_fingerprints{};  ///< in the order of the key file
-  std::uint64_t plain_clients{};                ///< open connections without TLS
+  std::uint64_t plain_clients{};                ///< connections without TLS, open or closed lately
   std::uint64_t plain_peers{};
+  std::vector<std::string> problems{};  ///< with its key or certificate
   friend bool operator==(const Security&, const Security&) = default;
 };
 

@@ -46,6 +46,18 @@ class Credentials(secured.SecuredTest):
         self.reload(node, "this node was secured", insecure=True)
         self.assertIn("this node was secured", self.status(node)["problems"][0]["what"])
 
+    def test_the_status_counts_plain_connections_that_are_over_at_once(self):
+        node = self.node("alone").configure(insecure=True).start("ready:")
+        for _ in range(3):
+            with node.connect() as client:
+                client.call("ping")
+        self.wait_until(lambda: self.status(node)["security"]["plain_clients"] == 3)
+
+    def test_every_status_names_a_member_that_would_not_start_again(self):
+        first, second = self.cluster(2)
+        second.key_file.write_text("half a file")
+        self.wait_until(lambda: str(second.key_file) in json.dumps(self.status(first)["problems"]))
+
     def test_a_write_in_flight_is_answered_before_its_plain_connection_closes(self):
         nodes = self.cluster(secured=False)
         for node in nodes:

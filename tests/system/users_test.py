@@ -132,6 +132,19 @@ class OneNode(UsersTest):
         self.assertFalse(self.logs_in(self.alone, "ops.login"))
         self.assertIn("no user", self.told("user", "remove", "ops"))
 
+    def test_dropping_the_old_token_keeps_the_new_one(self):
+        self.told("user", "add", "ops", "--role", "admin", "-o", "old.login")
+        self.told("user", "rotate", "ops", "--keep-old", "-o", "new.login")
+        self.told("user", "drop-old-token", "ops")
+        self.assertIn("no old token", self.told("user", "drop-old-token", "ops"))
+        self.assertEqual([self.logs_in(self.alone, file) for file in ("old.login", "new.login")], [False, True])
+
+    def test_a_file_saved_as_utf_16_is_named_so(self):
+        self.told("user", "add", "ops", "--role", "admin", "-o", "ops.login")
+        for flag, file in ("--login", self.root / "ops.login"), ("--cluster-key", self.key):
+            file.write_text(file.read_text(), "utf-16")
+            self.assertIn("UTF-16", self.run_kvcli(flag, file, "security", "ca", code=None).stderr)
+
     def test_revoke_says_what_remains(self):
         self.add_user(self.alone, "shop", "--read", "a")
         self.assertIn("has --read a --write a", self.told("user", "grant", "shop", "--write", "a"))

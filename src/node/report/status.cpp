@@ -158,6 +158,10 @@ port::StatusReply make_status(StatusSource source) {
     const std::string name = member.self ? "this node" : title(member.update);
     for (const auto& problem : {disk_problem(usage, name), memory_problem(usage, name)})
       if (problem) status.problems.push_back(*problem);
+    if (member.self || !usage.security) continue;
+    for (const std::string& problem : usage.security->problems)
+      status.problems.push_back({fmt::format("on {}, {}", name, problem),
+                                 "correct that before the node restarts; its own status and log have the details"});
   }
   if (source.ring) {
     status.cluster = source.ring->cluster();

@@ -159,6 +159,8 @@ wire::Security NodeSecurity::status() const {
                                 : mode == SecurityMode::mixed ? Mode::mixed
                                                               : Mode::open};
   for (const security::ClusterKey& key : credentials_.keys()) status.key_fingerprints.push_back(key.fingerprint());
+  for (port::Problem& problem : credentials_.problems(seconds_now()))
+    status.problems.push_back(std::move(problem.what));
   return status;
 }
 

@@ -56,6 +56,10 @@ void Clients::tick() {
   const Instant now = loop_.now();
   if (const std::uint64_t count = refusals_.take_suppressed(now))
     log_.info(fmt::format("{} more clients were refused or cut off without a login", count));
+  if (now >= minute_ends_) {
+    minute_ends_ = now + 1min;
+    plain_closed_before_ = std::exchange(plain_closed_, 0);
+  }
   plain_count_ = 0;
   std::size_t unread = 0;
   ClientConnection* laziest = nullptr;
@@ -170,7 +174,10 @@ std::optional<port::Problem> Clients::shortage() const {
 /// Destroying a connection closes its socket. Not in the middle of one of its own calls.
 void Clients::bury() {
   for (const std::uint64_t number : gone_)
-    if (connections_.find(number) != nullptr) connections_.erase(number);
+    if (const auto* connection = connections_.find(number)) {
+      if ((*connection)->is_plain()) ++plain_closed_;
+      connections_.erase(number);
+    }
   gone_.clear();
 }
 

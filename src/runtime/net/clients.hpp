@@ -53,6 +53,8 @@ class Clients final : public ClientConnectionOwner {
   std::size_t connections() const { return connections_.size(); }
   /// Returns the number of connections without TLS as of the last tick, except those of the text port.
   std::size_t plain_connections() const { return plain_count_; }
+  /// Returns how many of them have closed in this minute and the one before.
+  std::size_t plain_closed_lately() const { return plain_closed_ + plain_closed_before_; }
   std::uint64_t tls_failures() const { return tls_failures_; }
   /// Returns how many connections without a login were closed to make room.
   std::uint64_t evicted() const { return evicted_count_; }
@@ -100,6 +102,8 @@ class Clients final : public ClientConnectionOwner {
   std::deque<std::uint64_t> anonymous_;  ///< oldest first; some may be gone or have logged in since the last tick
   RequestMetrics requests_;
   std::size_t plain_count_ = 0;
+  std::size_t plain_closed_ = 0, plain_closed_before_ = 0;
+  Instant minute_ends_;
   std::uint64_t tls_failures_ = 0;
   std::uint64_t evicted_count_ = 0;
   std::uint64_t cut_off_count_ = 0;

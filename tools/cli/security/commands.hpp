@@ -24,6 +24,7 @@ struct UserArguments {
 ExitCode list_users(Session& session);
 ExitCode grant_to_user(Session& session, const UserArguments& arguments);
 ExitCode revoke_from_user(Session& session, const UserArguments& arguments);
+ExitCode drop_old_token(Session& session, const UserArguments& arguments);
 ExitCode remove_user(Session& session, const UserArguments& arguments);
 ExitCode add_user(Session& session, const UserArguments& arguments);
 ExitCode rotate_token(Session& session, const UserArguments& arguments);

@@ -50,7 +50,8 @@ void add_user_commands(const Builder& build) {
     add_grant_flags(command, arguments->grants);
   CLI::App* rotate = on_user("rotate", "Replace a user's token", rotate_token);
   add_login_output(rotate, arguments->file, "A new file for the login, or the user's present one");
-  rotate->add_flag("--keep-old", arguments->keep_old, "Keep the present token valid until the next rotation");
+  rotate->add_flag("--keep-old", arguments->keep_old, "Keep the present token valid until 'user drop-old-token'");
+  on_user("drop-old-token", "Invalidate the token that 'rotate --keep-old' kept", drop_old_token);
   on_user("remove", "Remove a user and close its connections", remove_user);
 }
 

@@ -77,8 +77,9 @@ std::vector<std::string> security_summary(const api::Status& status) {
   std::vector<std::string> paragraphs{fmt::format("Security: {}.", fmt::join(groups, "; "))};
   if (const std::string warning = plain_warning(status); !warning.empty())
     paragraphs.back() += fmt::format(
-        "\nWarning: {}.\nPlain connections now: {} of clients, {} of peers.\n  → {}", warning, total.plain_clients,
-        total.plain_peers,
+        "\nWarning: {}.\nPlain connections: {} of clients (open, or closed in the last minute or two), {} of peers.\n  "
+        "→ {}",
+        warning, total.plain_clients, total.plain_peers,
         has_key ? "when all nodes have the key and no plain connection is left, remove listen.insecure and reload"
                 : "create a key with 'kvcli security init FILE', and name it in each node's security.cluster_key");
   if (can_finish_upgrade(status))

@@ -124,7 +124,7 @@ ExitCode rotate_token(Session& session, const UserArguments& arguments) {
   }
   const std::string summary =
       fmt::format("User {} has a new token; the old one {}.", arguments.name,
-                  arguments.keep_old ? "stays valid until the next rotation" : "is no longer valid");
+                  arguments.keep_old ? "stays valid until 'kvcli user drop-old-token'" : "is no longer valid");
   return issue_token(session, *next, summary, [&](const std::string& hash) {
     return api::Users(**client).rotate(arguments.name, hash, arguments.keep_old);
   });

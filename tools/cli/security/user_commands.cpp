@@ -86,6 +86,22 @@ ExitCode revoke_from_user(Session& session, const UserArguments& arguments) {
                              before ? revoke_warnings(*before, arguments.grants) : std::vector<std::string>());
 }
 
+ExitCode drop_old_token(Session& session, const UserArguments& arguments) {
+  const auto client = session.client();
+  if (!client) return report(client.error());
+  const auto user = find_user(**client, arguments.name);
+  if (!user) return report(user.error());
+  api::Result<api::PolicyReport> dropped = api::PolicyReport();
+  // A node that has not heard of the rotation would name the old token as the present one.
+  if (!user->previous_token_hash.empty()) dropped = api::Users(**client).rotate(user->name, user->token_hash);
+  if (!dropped) return report_policy_error(dropped.error());
+  print_policy_report(session, *dropped,
+                      dropped->changed ? fmt::format("Only the newest token of {} is valid now.", user->name)
+                                       : fmt::format("User {} has no old token. Nothing was changed.", user->name),
+                      {{"user", user->name}});
+  return ExitCode::ok;
+}
+
 ExitCode remove_user(Session& session, const UserArguments& arguments) {
   const auto removed =
       session.client().and_then([&](api::Client* client) { return api::Users(*client).remove(arguments.name); });
