@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "starling/atomic.hpp"
 #include "starling/client.hpp"
 
 /// Access to keys as replicas store them, with their causal history. `kvcli backup` and `kvcli restore` use it.
@@ -31,7 +32,8 @@ class Backup {
   /// `partitions`: the size of RingInfo::assignment.
   Backup(Client& client, std::uint32_t partitions) : client_(client), partitions_(partitions) {}
 
-  /// Reads a page of one partition, including deleted and internal keys.
+  /// Reads a page of one partition, including deleted and internal keys. A complete backup also needs
+  /// AtomicKeys::scan() and Buckets::list().
   void read(std::uint32_t partition, std::string_view cursor, const ReadOptions& options, Callback<StoredPage> then);
   /// Reads up to 1 MiB of the large value with this AnyValue::handle.
   void read_range(std::string_view handle, Range range, std::chrono::milliseconds timeout, Callback<std::string> then);
@@ -42,6 +44,10 @@ class Backup {
   void write(std::string_view key, std::string_view state, const WriteOptions& options, Callback<Written> then);
   /// Writes a value in its stored form, replacing the values that WriteOptions::context covers.
   void put(std::string_view key, std::string_view value, const WriteOptions& options, Callback<Written> then);
+
+  /// Writes an atomic key with the item's value and deadline, and at least its version. Of the options, `if_version`,
+  /// `keep_ttl` and `timeout` apply.
+  void put_atomic(const AtomicItem& item, const AtomicOptions& options, Callback<AtomicWritten> then);
 
   struct Rewind {
     std::uint32_t value{1};  ///< from 1 to StoredKey::values

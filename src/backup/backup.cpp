@@ -9,6 +9,7 @@
 #include "backup/client_cluster.hpp"
 #include "backup/core/partition_backup.hpp"
 #include "backup/partition_file.hpp"
+#include "backup/saved_atomic.hpp"
 #include "backup/saved_users.hpp"
 
 namespace starling::backup {
@@ -66,13 +67,33 @@ Outcome<Metadata> resume_backup(const BackupOptions& options, const api::RingInf
   return found;
 }
 
-Outcome<> save_partition(Cluster& cluster, const Observer& observer, const BackupOptions& options,
-                         std::uint32_t partition) {
+/// Produces the records of all atomic keys, like a PartitionBackup.
+struct AtomicBackup {
+  const Environment& environment;
+  std::optional<Bytes> cursor{};
+  std::uint64_t keys{};
+
+  bool done() const { return cursor && cursor->empty(); }
+  void next(api::Callback<PartitionBackup::Block> then) {
+    scan_atomic(environment.client,
+                {.cursor = cursor.value_or(""), .timeout = environment.timeout, .all_buckets = true},
+                [this, then = std::move(then)](const api::Result<api::AtomicPage>& page) mutable {
+                  if (!page) return then(page.error());
+                  PartitionBackup::Block block;
+                  for (const api::AtomicItem& item : page->items) block.push_back(atomic_record(item));
+                  keys += block.size();
+                  cursor = page->cursor;
+                  then(std::move(block));
+                });
+  }
+};
+
+template <class Source>
+Outcome<> save_file(Source& source, const Observer& observer, const BackupOptions& options, std::uint32_t partition) {
   const auto path = partition_path(options.directory, partition);
   auto file = PartitionWriter::create(path);
   if (!file) return std::unexpected(file.error());
-  PartitionBackup source(cluster, partition);
-  Prefetcher<PartitionBackup::Block> blocks(observer, std::bind_front(&PartitionBackup::next, &source));
+  Prefetcher<PartitionBackup::Block> blocks(observer, std::bind_front(&Source::next, &source));
   blocks.start();
   for (bool more = true; more;) {
     auto due = std::chrono::steady_clock::now();
@@ -89,6 +110,39 @@ Outcome<> save_partition(Cluster& cluster, const Observer& observer, const Backu
   auto finished = file->finish();
   if (finished && !options.share.empty()) share_file(partition_path(options.share, partition), path);
   return finished;
+}
+
+/// Saves the files that are missing, and checks each through `reader`.
+Outcome<> back_up_keys(const Environment& environment, const BackupOptions& options, Metadata& metadata,
+                       BackupReader& reader) {
+  ClientCluster cluster(environment, metadata.partitions);
+  bool may_have_atomic_keys = false;
+  for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) {
+    if (read_partition(options.directory, backup_format, partition, [](const Record&, Location) { return true; })) {
+      may_have_atomic_keys = true;
+    } else {
+      PartitionBackup source(cluster, partition);
+      if (auto saved = save_file(source, environment.observer, options, partition); !saved) return saved;
+      may_have_atomic_keys |= source.met_atomic_keys();
+    }
+    reader.read(partition);
+  }
+  // Their listing would scan the cluster again, and need majorities whatever r is.
+  if (!may_have_atomic_keys) return {};
+  AtomicBackup source{environment};
+  if (auto saved = save_file(source, environment.observer, options, atomic_file); !saved) return saved;
+  std::error_code ignored;
+  if (source.keys == 0) std::filesystem::remove(partition_path(options.directory, atomic_file), ignored);
+  metadata.counts.atomic = source.keys;
+  reader.read_atomic();
+  return {};
+}
+
+Outcome<> back_up_buckets(const Environment& environment, Metadata& metadata) {
+  auto buckets = api::Buckets(environment.client).list(outage_timeout);
+  if (!buckets && buckets.error().code != api::ErrorCode::unsupported) return cluster_error(buckets.error());
+  if (buckets) metadata.buckets = *std::move(buckets);
+  return {};
 }
 
 Outcome<> back_up_users(const Environment& environment, const std::string& directory, Metadata& metadata) {
@@ -117,23 +171,18 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   auto metadata = holds_backup(directory) ? resume_backup(options, *ring, observer) : start_backup(directory, *ring);
   if (!metadata) return metadata;
 
-  ClientCluster cluster(environment, metadata->partitions);
   BackupReader reader(directory, *metadata, observer);
-  for (std::uint32_t partition = 0; partition < metadata->partitions; ++partition) {
-    if (!read_partition(directory, backup_format, partition, [](const Record&, Location) { return true; })) {
-      if (auto saved = save_partition(cluster, observer, options, partition); !saved) {
-        observer.note(resume_advice(directory));
-        return std::unexpected(saved.error());
-      }
-    }
-    reader.read(partition);
-  }
-  if (auto saved = back_up_users(environment, directory, *metadata); !saved) {
+  auto taken = back_up_keys(environment, options, *metadata, reader);
+  if (taken) taken = back_up_buckets(environment, *metadata);
+  if (taken) taken = back_up_users(environment, directory, *metadata);
+  if (!taken) {
     observer.note(resume_advice(directory));
-    return std::unexpected(saved.error());
+    return std::unexpected(taken.error());
   }
   metadata->ended = format_utc(std::time(nullptr));
   metadata->counts = reader.counts();
+  if (reader.has_deadlines() || metadata->counts.atomic > 0 || !metadata->buckets.empty())
+    metadata->format = extended_format;
   if (auto saved = save_metadata(directory, *metadata); !saved) return std::unexpected(saved.error());
   if (reader.damaged())
     return local_error(
@@ -150,6 +199,7 @@ Outcome<Metadata> verify_backup(const std::string& directory, Observer& observer
     if (observer.cancelled()) return local_error("interrupted");
     reader.read(partition);
   }
+  reader.read_atomic();
   const auto users = load_users(directory, *metadata);
   if (!users) observer.skipped(users.error());
   if (reader.damaged() || !users)

@@ -25,9 +25,14 @@ struct RestoreOptions {
   /// no users, so that a removed user never returns by accident.
   std::optional<bool> users;
 };
-/// Restores the selected keys and returns their number. Of a damaged backup it restores what is readable, then fails.
+/// Restores the selected keys into the cluster with this id, and returns how many, not counting expired ones.
+/// Of a damaged backup it restores what is readable, then fails.
 Outcome<std::uint64_t> restore_backup(const Environment& environment, const Metadata& metadata,
-                                      const RestoreOptions& options);
+                                      const RestoreOptions& options, const std::string& cluster_id);
+/// Sets the saved defaults of the selected buckets, and reports each difference. Without `replace` it only fills in
+/// what another cluster lacks.
+Outcome<> restore_buckets(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,
+                          const std::string& cluster);
 /// Adds saved users to the cluster with this id, and reports what became of each. Never changes an existing user.
 Outcome<> restore_users(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,
                         const std::string& cluster);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "backup/partition_file.hpp"
+#include "backup/saved_atomic.hpp"
 
 namespace starling::backup {
 
@@ -32,12 +33,27 @@ void BackupReader::read(std::uint32_t partition, const std::function<bool(SavedK
         auto saved = check(record);
         return !saved || !visit || visit(*std::move(saved));
       });
-  if (!bytes) {
-    damaged_ = true;
-    observer_.skipped(bytes.error());
-  }
+  if (!bytes) report(bytes.error());
   counts_.bytes += bytes.value_or(0);
   observer_.progress((partition + 1.0) / metadata_.partitions, counts_.keys, counts_.bytes);
+}
+
+void BackupReader::read_atomic(const std::function<bool(api::AtomicItem)>& visit) {
+  if (metadata_.counts.atomic == 0) return;
+  const auto bytes = read_partition(directory_, metadata_.format, atomic_file, [&](const Record& record, Location) {
+    auto item = atomic_in(record);
+    if (!item) report(local_error(fmt::format("atomic key {} is unreadable", quote_key(record.key))).error());
+    if (!item || !selects(buckets_, item->bucket) || !item->key.starts_with(prefix_)) return true;
+    ++counts_.atomic;
+    return !visit || visit(*std::move(item));
+  });
+  if (!bytes) report(bytes.error());
+  counts_.bytes += bytes.value_or(0);
+}
+
+void BackupReader::report(const Failure& damage) {
+  damaged_ = true;
+  observer_.skipped(damage);
 }
 
 std::optional<SavedKey> BackupReader::check(const Record& record) {
@@ -47,10 +63,14 @@ std::optional<SavedKey> BackupReader::check(const Record& record) {
   if (!is_client_key(record) || !selects(buckets_, bucket) || !key.starts_with(prefix_)) return std::nullopt;
   ++(record.values > 0 ? counts_.keys : counts_.deleted);
   auto saved = catalog_.resolve(record);
-  if (saved) return saved;
-  damaged_ = true;
+  if (saved) {
+    for (const causal::Sibling& sibling : saved->state.siblings) has_deadlines_ |= sibling.expires != 0;
+    const auto defaults = metadata_.buckets.find(std::string(bucket));
+    saved->latest = defaults != metadata_.buckets.end() && defaults->second.replace == true;
+    return saved;
+  }
   const std::string name = quote_key(key) + (bucket.empty() ? "" : " in bucket " + quote_key(bucket));
-  observer_.skipped(local_error(fmt::format("key {} is unreadable: the backup lacks part of its value", name)).error());
+  report(local_error(fmt::format("key {} is unreadable: the backup lacks part of its value", name)).error());
   return std::nullopt;
 }
 

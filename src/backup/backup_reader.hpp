@@ -16,12 +16,17 @@ class BackupReader {
 
   /// Checks the selected keys of a partition and passes them to `visit`, until that returns false.
   void read(std::uint32_t partition, const std::function<bool(SavedKey)>& visit = {});
+  /// Does the same for the atomic keys.
+  void read_atomic(const std::function<bool(api::AtomicItem)>& visit = {});
   /// Returns the totals so far. Keys count if they are selected.
   const Counts& counts() const { return counts_; }
   bool damaged() const { return damaged_; }
+  /// Returns whether some plain value so far has a deadline.
+  bool has_deadlines() const { return has_deadlines_; }
 
  private:
   std::optional<SavedKey> check(const Record& record);
+  void report(const Failure& damage);
 
   std::filesystem::path directory_;
   const Metadata& metadata_;
@@ -31,6 +36,7 @@ class BackupReader {
   Catalog catalog_;
   Counts counts_;
   bool damaged_{};
+  bool has_deadlines_{};
 };
 
 }  // namespace starling::backup

@@ -25,12 +25,11 @@ class ClientCluster final : public Cluster {
   void join(BytesView key, BytesView state, api::Callback<api::Written> then) override {
     backup_.write(key, state, environment_.write_options(), std::move(then));
   }
-  void put(BytesView key, BytesView value, BytesView context, api::Callback<api::Written> then) override {
-    backup_.put(key, value, environment_.write_options({}, Bytes(context)), std::move(then));
+  void put(BytesView key, BytesView value, BytesView context, std::uint64_t deadline,
+           api::Callback<api::Written> then) override {
+    backup_.put(key, value, environment_.write_options({}, Bytes(context), deadline), std::move(then));
   }
-  WallTime now() const override {
-    return {static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1ms)};
-  }
+  WallTime now() const override { return {environment_.now_ms()}; }
 
  private:
   const Environment& environment_;

@@ -32,8 +32,30 @@ api::ReadOptions Environment::read_options(std::string bucket) const {
           .fallback_r = r.kind == api::Level::Kind::standard ? w : api::Level()};
 }
 
-api::WriteOptions Environment::write_options(std::string bucket, std::string context) const {
-  return {std::move(bucket), std::move(context), w, std::max(timeout, outage_timeout)};
+api::WriteOptions Environment::write_options(std::string bucket, std::string context, std::uint64_t deadline) const {
+  return {.bucket = std::move(bucket),
+          .context = std::move(context),
+          .w = w,
+          .timeout = std::max(timeout, outage_timeout),
+          .ttl = std::chrono::milliseconds::zero(),
+          .replace = false,
+          .expires_ms = deadline};
+}
+
+std::uint64_t Environment::now_ms() const {
+  using namespace std::chrono;
+  const auto ms_of = [](auto time) { return duration_cast<milliseconds>(time.time_since_epoch()); };
+  if (!clock_offset) {
+    const std::uint64_t told = client.info().value_or(api::NodeInfo()).time_ms;
+    clock_offset = (told != 0 ? milliseconds(told) : ms_of(system_clock::now())) - ms_of(steady_clock::now());
+  }
+  return static_cast<std::uint64_t>((ms_of(steady_clock::now()) + *clock_offset).count());
+}
+
+bool Environment::same_deadline(std::chrono::milliseconds ttl, std::uint64_t deadline) const {
+  if (ttl.count() == 0 || deadline == 0) return ttl.count() == 0 && deadline == 0;
+  const std::uint64_t present = now_ms() + static_cast<std::uint64_t>(ttl.count());
+  return std::max(present, deadline) - std::min(present, deadline) <= 1000;
 }
 
 bool selects(const Buckets& buckets, std::string_view bucket) {

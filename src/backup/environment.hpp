@@ -53,11 +53,21 @@ struct Environment {
   api::Client& client;  ///< without ClientOptions::fail_fast, to outlast restarts
   Observer& observer;
   api::Level r, w;
-  std::chrono::milliseconds timeout;  ///< of one page
+  std::chrono::milliseconds timeout;                                ///< of one page
+  mutable std::optional<std::chrono::milliseconds> clock_offset{};  ///< see now_ms()
 
-  /// Return options under which the client retries through an outage.
+  /// Return options under which the client retries through an outage. A write ignores the bucket's default TTL and
+  /// conflict rule.
   api::ReadOptions read_options(std::string bucket = {}) const;
-  api::WriteOptions write_options(std::string bucket = {}, std::string context = {}) const;
+  api::WriteOptions write_options(std::string bucket = {}, std::string context = {}, std::uint64_t deadline = 0) const;
+
+  /// Returns the cluster's time, or this machine's if no node tells it. The first call asks a node, so it has to be
+  /// made on the job's thread.
+  std::uint64_t now_ms() const;
+  /// Deadlines are milliseconds since 1970, and 0 is never.
+  bool has_passed(std::uint64_t deadline) const { return deadline != 0 && deadline <= now_ms(); }
+  /// Returns whether a value that was just read with this time left has the deadline, to within a second.
+  bool same_deadline(std::chrono::milliseconds ttl, std::uint64_t deadline) const;
 };
 
 /// A selection of buckets; nothing selects all.

@@ -7,6 +7,7 @@
 
 #include "backup/export_lines.hpp"
 #include "backup/file.hpp"
+#include "backup/saved_atomic.hpp"
 #include "client/cluster_view.hpp"
 #include "text/line_reader.hpp"
 
@@ -89,36 +90,29 @@ Outcome<> check_lists_all_buckets(api::Client& client) {
 std::vector<api::AnyValue> take_values(api::ScanItem& item) {
   std::vector<api::AnyValue> values;
   item.content_types.resize(item.values.size());
+  item.expires_ms.resize(item.values.size());
   for (std::size_t i = 0; i < item.values.size(); ++i)
-    values.push_back({.bytes = std::move(item.values[i]), .content_type = std::move(item.content_types[i])});
+    values.push_back({.bytes = std::move(item.values[i]),
+                      .content_type = std::move(item.content_types[i]),
+                      .expires_ms = item.expires_ms[i]});
   values.insert(values.end(), item.large.begin(), item.large.end());
   return values;
 }
 
-/// Scans the selected buckets one after the other, or all at once.
+bool has_large(const api::AtomicPage&) { return false; }
+bool has_large(const api::ScanPage& page) {
+  return std::ranges::any_of(page.items, [](const api::ScanItem& item) { return !item.large.empty(); });
+}
+
+/// Scans the selected buckets one after the other, or all at once: first for plain keys, then for atomic ones.
 class Export {
  public:
   Export(const Environment& environment, File file, const ExportState& state)
       : environment_(environment), file_(std::move(file)), buckets_(state.header.buckets), written_(state.checkpoint) {}
 
   Outcome<> run() {
-    ExportCheckpoint next = written_;
-    Prefetcher<api::ScanPage> pages(environment_.observer,
-                                    [&](api::Callback<api::ScanPage> then) { scan(next, std::move(then)); });
-    if (next.bucket < bucket_count()) pages.start();
-    while (next.bucket < bucket_count()) {
-      auto page = pages.wait();
-      // An export that stops within a large value then repeats only this page.
-      const auto has_large = [](const api::ScanItem& item) { return !item.large.empty(); };
-      if (!page || bytes_ - checkpointed_ >= checkpoint_bytes || std::ranges::any_of(page->items, has_large))
-        write_marker(line_of(written_));
-      if (!page) return std::unexpected(page.error());
-      next.bucket += page->cursor.empty() ? 1 : 0;
-      next.cursor = page->cursor;
-      if (next.bucket < bucket_count()) pages.start();
-      if (auto written = write_page(*page); !written) return written;
-      written_ = {written_.keys, next.bucket, next.cursor};
-    }
+    if (auto written = write_scans<api::ScanPage>(bucket_count()); !written) return written;
+    if (auto written = write_scans<api::AtomicPage>(2 * bucket_count()); !written) return written;
     write_marker(line_of(ExportTrailer{written_.keys}));
     return file_.sync();
   }
@@ -127,19 +121,57 @@ class Export {
 
  private:
   std::size_t bucket_count() const { return buckets_ ? buckets_->size() : 1; }
+  std::string bucket_at(const ExportCheckpoint& at) const {
+    return buckets_ ? (*buckets_)[at.bucket % bucket_count()] : "";
+  }
 
-  void scan(const ExportCheckpoint& from, api::Callback<api::ScanPage> then) {
-    const api::ScanOptions options{.bucket = buckets_ ? (*buckets_)[from.bucket] : "",
+  /// Writes pages until ExportCheckpoint::bucket reaches `end`.
+  template <class Page>
+  Outcome<> write_scans(std::size_t end) {
+    ExportCheckpoint next = written_;
+    Prefetcher<Page> pages(environment_.observer, [&](api::Callback<Page> then) { scan<Page>(next, std::move(then)); });
+    if (next.bucket < end) pages.start();
+    while (next.bucket < end) {
+      auto page = pages.wait();
+      // An export that stops within a large value then repeats only this page.
+      if (!page || bytes_ - checkpointed_ >= checkpoint_bytes || has_large(*page)) write_marker(line_of(written_));
+      if (!page) return std::unexpected(page.error());
+      next.bucket += page->cursor.empty() ? 1 : 0;
+      next.cursor = page->cursor;
+      if (next.bucket < end) pages.start();
+      if (auto written = write_page(*page); !written) return written;
+      written_ = {written_.keys, next.bucket, next.cursor};
+    }
+    return {};
+  }
+
+  template <class Page>
+  void scan(const ExportCheckpoint& from, api::Callback<Page> then) {
+    const api::ScanOptions options{.bucket = bucket_at(from),
                                    .cursor = from.cursor,
                                    .timeout = environment_.timeout,
                                    .r = environment_.r,
                                    .all_buckets = !buckets_};
-    environment_.client.scan(options, std::move(then));
+    if constexpr (std::is_same_v<Page, api::AtomicPage>)
+      scan_atomic(environment_.client, options, std::move(then));
+    else
+      environment_.client.scan(options, std::move(then));
+  }
+
+  Outcome<> write_page(api::AtomicPage& page) {
+    for (api::AtomicItem& item : page.items)
+      write_line(line_of(ExportedKey{.bucket = buckets_ ? bucket_at(written_) : item.bucket,
+                                     .key = item.key,
+                                     .values = {std::move(item.value)},
+                                     .expires_ms = {item.expires_ms},
+                                     .atomic_version = item.version}));
+    written_.keys += page.items.size();
+    return flush();
   }
 
   Outcome<> write_page(api::ScanPage& page) {
     for (api::ScanItem& item : page.items) {
-      if (buckets_) item.bucket = (*buckets_)[written_.bucket];
+      if (buckets_) item.bucket = bucket_at(written_);
       // Keys arrive in token order.
       const double position = static_cast<double>(client::token_of(item.bucket, item.key).value) / 0x1p64;
       share_ = (static_cast<double>(written_.bucket) + position) / static_cast<double>(bucket_count());
@@ -159,6 +191,7 @@ class Export {
       else
         exported.values.push_back(std::move(value.bytes));
       exported.content_types.push_back(value.content_type);
+      exported.expires_ms.push_back(value.expires_ms);
     }
     write_line(line_of(exported));
     for (const api::AnyValue& value : large_values) {
@@ -168,6 +201,9 @@ class Export {
       write_line(line_of(ExportedPiece{}));
       auto current = environment_.client.look(key, environment_.read_options(bucket));
       if (!current) return cluster_error(current.error());
+      for (api::AnyValue& reread : current->values)
+        if (reread.ttl.count() > 0)
+          reread.expires_ms = environment_.now_ms() + static_cast<std::uint64_t>(reread.ttl.count());
       if (std::ranges::count(current->values, value.handle, &api::AnyValue::handle) == 0)
         return write_key(bucket, key, std::move(current->values));
       environment_.observer.skipped(

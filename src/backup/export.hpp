@@ -9,7 +9,8 @@ struct ExportOptions {
   Buckets buckets;
   bool resume{};  ///< continues an interrupted export in this file
 };
-/// Writes keys with their siblings and content types as JSON lines. Never overwrites a file.
+/// Writes plain and atomic keys with their siblings, content types and deadlines as JSON lines. Never overwrites a
+/// file.
 Outcome<> export_keys(const Environment& environment, const ExportOptions& options);
 
 }  // namespace starling::backup

@@ -126,9 +126,29 @@ Read<std::vector<std::uint64_t>> sizes_of(const Json& json) {
   return sizes;
 }
 
+/// Adds deadlines and the version to a key that has its values.
+Read<ExportLine> with_deadlines_and_version(ExportedKey key, const Json& json) {
+  if (const auto deadlines = json.find("expires_ms"); deadlines != json.end()) {
+    if (!deadlines->is_array() || deadlines->size() != key.values.size() + key.large.size())
+      return wrong("needs one deadline per value");
+    for (const Json& deadline : *deadlines) {
+      if (!deadline.is_null() && !deadline.is_number_unsigned())
+        return wrong("has a deadline that is neither null nor milliseconds since 1970");
+      key.expires_ms.push_back(deadline.is_null() ? 0 : deadline.get<std::uint64_t>());
+    }
+  }
+  key.atomic_version = number_of(json, "atomic_version");
+  if (json.contains("atomic_version") &&
+      (key.atomic_version == 0 || key.values.size() != 1 || !key.large.empty() || !key.content_types.empty()))
+    return wrong("is an atomic key, which needs a positive version, one small value and no content type");
+  return key;
+}
+
 Read<ExportLine> read_key(const Json& json) {
   if (!json.contains("key")) return wrong("has no 'key'");
-  if (Read<void> known = only(json, {"bucket", "key", "values", "large", "content_types"}); !known)
+  if (Read<void> known =
+          only(json, {"bucket", "key", "values", "large", "content_types", "expires_ms", "atomic_version"});
+      !known)
     return std::unexpected(known.error());
   if (!json.contains("values")) return wrong("has no 'values'");
   ExportedKey exported;
@@ -155,7 +175,7 @@ Read<ExportLine> read_key(const Json& json) {
   }
   exported.key = *std::move(key);
   exported.values = *std::move(values);
-  return exported;
+  return with_deadlines_and_version(std::move(exported), json);
 }
 
 std::string describe(const Json::parse_error& error, std::string_view text) {
@@ -193,6 +213,12 @@ std::string line_of(const ExportedKey& key) {
     line += R"(,"content_types":)";
     append_array(line, key.content_types);
   }
+  if (std::ranges::any_of(key.expires_ms, [](std::uint64_t deadline) { return deadline != 0; })) {
+    Json deadlines = Json::array();
+    for (const std::uint64_t deadline : key.expires_ms) deadlines.push_back(deadline == 0 ? Json() : Json(deadline));
+    line += R"(,"expires_ms":)" + deadlines.dump();
+  }
+  if (key.atomic_version != 0) line += fmt::format(R"(,"atomic_version":{})", key.atomic_version);
   return line += "}\n";
 }
 

@@ -25,10 +25,13 @@ struct ExportedKey {
   std::vector<std::string> values;
   std::vector<std::uint64_t> large{};        ///< sizes of further values, whose pieces follow in this order
   std::vector<std::string> content_types{};  ///< of `values`, then of `large`; may be empty if none has one
+  std::vector<std::uint64_t> expires_ms{};   ///< likewise, their deadlines; 0: never
+  std::uint64_t atomic_version{};            ///< not 0: an atomic key, with one value
 
   std::string_view content_type(std::size_t index) const {
     return index < content_types.size() ? content_types[index] : std::string_view();
   }
+  std::uint64_t deadline(std::size_t index) const { return index < expires_ms.size() ? expires_ms[index] : 0; }
   friend bool operator==(const ExportedKey&, const ExportedKey&) = default;
 };
 
@@ -42,7 +45,7 @@ struct ExportedPiece {
 /// Vouches for all lines before it. An interrupted export resumes from the last one.
 struct ExportCheckpoint {
   std::uint64_t keys{};  ///< so far
-  std::size_t bucket{};  ///< index into ExportHeader::buckets
+  std::size_t bucket{};  ///< counts through ExportHeader::buckets twice: for plain keys, then for atomic ones
   std::string cursor;    ///< of the scan of this bucket; empty: from its start
   friend bool operator==(const ExportCheckpoint&, const ExportCheckpoint&) = default;
 };

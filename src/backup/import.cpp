@@ -90,6 +90,8 @@ class Import {
     abandon_large();
     if (!selects(options_.buckets, item.bucket)) {
       ++unselected_;
+    } else if (item.atomic_version == 0 && !drop_expired(environment_, item)) {
+      record(line_, item.key, Imported::expired);
     } else if (item.large.empty()) {
       submit(item);
     } else {
@@ -157,6 +159,7 @@ class Import {
       if (*result == Imported::incomplete) counts_.incomplete.add(line);
       (*result == Imported::written     ? counts_.written
        : *result == Imported::unchanged ? counts_.unchanged
+       : *result == Imported::expired   ? counts_.expired
                                         : counts_.skipped)
           .add(line);
       return;

@@ -28,6 +28,7 @@ struct ImportCounts {
   Lines unchanged;
   Lines skipped;
   Lines incomplete;  ///< skipped keys that have some of the imported siblings and nothing else
+  Lines expired;
   Lines failed;
 };
 

@@ -3,22 +3,28 @@
 #include <memory>
 #include <numeric>
 
+#include "backup/atomic_restore.hpp"
 #include "backup/core/steps.hpp"
 
 namespace starling::backup {
 namespace {
 
-/// Treats a value without a content type as matching any, since exports of earlier releases have none.
-bool type_matches(const api::AnyValue& current, std::string_view imported) {
-  return imported.empty() || current.content_type == imported;
+/// Returns whether a value has the attributes of the item's value with this index. A missing content type matches any,
+/// since exports of earlier releases have none. Only a replace undoes a touch.
+bool attributes_match(const Environment& environment, Existing existing, const api::AnyValue& current,
+                      const ExportedKey& item, std::size_t index) {
+  if (existing == Existing::replace && !environment.same_deadline(current.ttl, item.deadline(index))) return false;
+  return item.content_type(index).empty() || current.content_type == item.content_type(index);
 }
 
 /// Returns the indexes of the small values that the key lacks, and removes the others from `current`.
-std::vector<std::size_t> missing_values(const ExportedKey& item, std::vector<api::AnyValue>& current) {
+std::vector<std::size_t> missing_values(const Environment& environment, Existing existing, const ExportedKey& item,
+                                        std::vector<api::AnyValue>& current) {
   std::vector<std::size_t> missing;
   for (std::size_t i = 0; i < item.values.size(); ++i) {
     const auto same = std::ranges::find_if(current, [&](const api::AnyValue& value) {
-      return !value.is_large() && value.bytes == item.values[i] && type_matches(value, item.content_type(i));
+      return !value.is_large() && value.bytes == item.values[i] &&
+             attributes_match(environment, existing, value, item, i);
     });
     if (same == current.end())
       missing.push_back(i);
@@ -30,20 +36,50 @@ std::vector<std::size_t> missing_values(const ExportedKey& item, std::vector<api
 
 api::WriteOptions options_for(const Environment& environment, const ExportedKey& item, std::size_t index,
                               std::string context) {
-  api::WriteOptions options = environment.write_options(item.bucket, std::move(context));
+  api::WriteOptions options = environment.write_options(item.bucket, std::move(context), item.deadline(index));
   options.content_type = item.content_type(index);
   return options;
 }
 
+void import_atomic(const Environment& environment, Existing existing, ExportedKey item,
+                   const std::function<void(api::Result<Imported>)>& done) {
+  api::AtomicItem saved{{std::move(item.values.front()), item.atomic_version}, item.key, item.bucket, item.deadline(0)};
+  const Overwrite overwrite = existing == Existing::replace ? Overwrite::always : Overwrite::never;
+  restore_atomic(environment, overwrite, std::move(saved), [done](const api::Result<AtomicFate>& fate) {
+    if (!fate) return done(fate.error());
+    switch (*fate) {
+      case AtomicFate::written: return done(Imported::written);
+      case AtomicFate::unchanged: return done(Imported::unchanged);
+      case AtomicFate::kept: return done(Imported::skipped);
+      case AtomicFate::expired: return done(Imported::expired);
+    }
+  });
+}
+
 }  // namespace
+
+bool drop_expired(const Environment& environment, ExportedKey& item) {
+  bool any_left = item.expires_ms.empty();
+  for (auto i = std::ssize(item.expires_ms); i-- > 0;) {
+    if (!environment.has_passed(item.expires_ms.begin()[i])) {
+      any_left = true;
+    } else if (i < std::ssize(item.values)) {
+      item.values.erase(item.values.begin() + i);
+      item.expires_ms.erase(item.expires_ms.begin() + i);
+      if (!item.content_types.empty()) item.content_types.erase(item.content_types.begin() + i);
+    }
+  }
+  return any_left;
+}
 
 void import_key(const Environment& environment, Existing existing, ExportedKey item,
                 std::function<void(api::Result<Imported>)> done) {
+  if (item.atomic_version != 0) return import_atomic(environment, existing, std::move(item), done);
   const auto shared = std::make_shared<const ExportedKey>(std::move(item));
   auto on_read = [&environment, existing, shared, done = std::move(done)](api::Result<api::Holding> current) {
     if (!current) return done(current.error());
     const bool found = current->found();
-    std::vector<std::size_t> missing = missing_values(*shared, current->values);
+    std::vector<std::size_t> missing = missing_values(environment, existing, *shared, current->values);
     const bool has_others = !current->values.empty();
     if (missing.empty() && (!has_others || existing == Existing::merge)) return done(Imported::unchanged);
     if (found && existing == Existing::skip) return done(has_others ? Imported::skipped : Imported::incomplete);
@@ -85,9 +121,11 @@ LargeImport::~LargeImport() {
 void LargeImport::start_value() {
   offset_ = 0;
   candidates_.clear();
-  const std::string_view type = item_.content_type(item_.values.size() + index_);
+  const std::size_t position = item_.values.size() + index_;
+  if (environment_.has_passed(item_.deadline(position))) return;
   for (const api::AnyValue& value : current_.values)
-    if (value.is_large() && value.size == item_.large[index_] && type_matches(value, type))
+    if (value.is_large() && value.size == item_.large[index_] &&
+        attributes_match(environment_, existing_, value, item_, position))
       candidates_.push_back(value);
   if (candidates_.empty()) start_upload({});
 }
@@ -124,7 +162,7 @@ void LargeImport::finish_value() {
   if (upload_ && !check(upload_->commit())) return;
   upload_.reset();
   if (++index_ < item_.large.size()) return start_value();
-  for (const std::size_t i : missing_values(item_, current_.values))
+  for (const std::size_t i : missing_values(environment_, existing_, item_, current_.values))
     if (may_write())
       check(environment_.client.put(item_.key, item_.values[i], options_for(environment_, item_, i, current_.context)));
 }

@@ -8,7 +8,10 @@
 namespace starling::backup {
 
 /// What became of a key; see ImportCounts.
-enum class Imported : std::uint8_t { written, unchanged, skipped, incomplete };
+enum class Imported : std::uint8_t { written, unchanged, skipped, incomplete, expired };
+
+/// Removes the small values of a plain key that have expired. Returns whether any value is left.
+bool drop_expired(const Environment& environment, ExportedKey& item);
 
 /// Reads a key without large values and writes those that it lacks. Calls `done` on the client's thread.
 void import_key(const Environment& environment, Existing existing, ExportedKey item,

@@ -3,10 +3,13 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include <array>
 #include <fstream>
+#include <utility>
 
 #include <nlohmann/json.hpp>
 
+#include "backup/json_bytes.hpp"
 #include "backup/partition_file.hpp"
 
 namespace starling::backup {
@@ -14,7 +17,38 @@ namespace {
 
 std::string metadata_path(const std::filesystem::path& directory) { return directory / "backup.json"; }
 
+constexpr std::array<std::string_view, 4> level_names{"default", "one", "quorum", "all"};
+
+nlohmann::ordered_json encode_level(const api::Level& level) {
+  if (level.kind == api::Level::Kind::number) return level.count;
+  return level_names.at(std::to_underlying(level.kind));
+}
+
+/// Throws if the JSON has another form.
+api::Level decode_level(const nlohmann::ordered_json& json) {
+  for (const api::Level& level : {api::Level(), api::Level::one(), api::Level::quorum(), api::Level::all()})
+    if (json == encode_level(level)) return level;
+  return api::Level::number(json);
+}
+
+nlohmann::ordered_json encode_defaults(const std::string& bucket, const api::BucketDefaults& defaults) {
+  return {{"name", encode_bytes(bucket)},
+          {"latest", defaults.replace.value_or(false)},
+          {"ttl_ms", defaults.ttl.value_or(0ms).count()},
+          {"r", encode_level(defaults.r.value_or(api::Level()))},
+          {"w", encode_level(defaults.w.value_or(api::Level()))}};
+}
+
+api::BucketDefaults decode_defaults(const nlohmann::ordered_json& json) {
+  return {json.at("latest").get<bool>(), std::chrono::milliseconds(json.at("ttl_ms").get<std::int64_t>()),
+          decode_level(json.at("r")), decode_level(json.at("w"))};
+}
+
 }  // namespace
+
+bool same_defaults(const api::BucketDefaults& one, const api::BucketDefaults& other) {
+  return encode_defaults({}, one) == encode_defaults({}, other);
+}
 
 bool holds_backup(const std::filesystem::path& directory) {
   std::error_code ignored;
@@ -30,9 +64,9 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
   try {
     const auto json = nlohmann::ordered_json::parse(file);
     const int format = json.at("starling_backup");
-    if (format < 1 || format > backup_format)
+    if (format < 1 || format > extended_format)
       return usage_error(fmt::format("{} has format {}, and this release reads up to {}: use a newer kvcli", path,
-                                     format, backup_format));
+                                     format, extended_format));
     Metadata metadata{.format = format,
                       .cluster = json.at("cluster"),
                       .epoch = json.at("epoch"),
@@ -44,6 +78,10 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
                       .users = json.value("users", std::size_t{0}),
                       .users_checksum = json.value("users_checksum", "")};
     if (metadata.finished()) metadata.counts = {json.at("keys"), json.at("deleted"), json.at("bytes")};
+    if (format < extended_format) return metadata;
+    metadata.counts.atomic = json.at("atomic_keys");
+    for (const auto& bucket : json.at("buckets"))
+      metadata.buckets[decode_bytes(bucket.at("name"))] = decode_defaults(bucket);
     return metadata;
   } catch (const std::exception&) {
     return usage_error(path + " is damaged, or does not belong to a backup");
@@ -63,6 +101,11 @@ Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& 
     json["keys"] = metadata.counts.keys;
     json["deleted"] = metadata.counts.deleted;
     json["bytes"] = metadata.counts.bytes;
+  }
+  if (metadata.format >= extended_format) {
+    json["atomic_keys"] = metadata.counts.atomic;
+    json["buckets"] = nlohmann::ordered_json::array();
+    for (const auto& [name, defaults] : metadata.buckets) json["buckets"].push_back(encode_defaults(name, defaults));
   }
   if (metadata.users > 0) {
     json["users"] = metadata.users;

@@ -3,17 +3,20 @@
 #include <cstdint>
 #include <ctime>
 #include <filesystem>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "backup/environment.hpp"
+#include "starling/buckets.hpp"
 
 namespace starling::backup {
 
 struct Counts {
   std::uint64_t keys{};  ///< client keys with a value
   std::uint64_t deleted{};
-  std::uint64_t bytes{};  ///< of the files
+  std::uint64_t bytes{};   ///< of the files
+  std::uint64_t atomic{};  ///< keys in the file of atomic keys, which is absent if there are none
   friend bool operator==(const Counts&, const Counts&) = default;
 };
 
@@ -28,11 +31,14 @@ struct Metadata {
   std::string begun;    ///< every write acknowledged before is in the backup
   std::string ended{};  ///< empty until the backup is finished
   Counts counts{};
-  std::size_t users{};           ///< in users.json, which is absent if there are none
-  std::string users_checksum{};  ///< of that file
+  std::size_t users{};                                   ///< in users.json, which is absent if there are none
+  std::string users_checksum{};                          ///< of that file
+  std::map<std::string, api::BucketDefaults> buckets{};  ///< once loaded, with every field set
 
   bool finished() const { return !ended.empty(); }
 };
+
+bool same_defaults(const api::BucketDefaults& one, const api::BucketDefaults& other);
 
 /// Returns whether a backup was started in the directory.
 bool holds_backup(const std::filesystem::path& directory);

@@ -12,7 +12,9 @@ namespace {
 
 constexpr std::size_t block_header_bytes = 16;  ///< length and checksum
 
-std::string first_line(int format) { return fmt::format("starling backup, format {}\n", format); }
+std::string first_line(int format) {
+  return fmt::format("starling backup, format {}\n", std::min(format, backup_format));
+}
 
 std::string two_words(std::uint64_t first, std::uint64_t second) {
   ByteWriter out(2 * sizeof(std::uint64_t));
@@ -69,6 +71,7 @@ std::filesystem::path fresh_temporary(std::filesystem::path path) {
 }  // namespace
 
 std::filesystem::path partition_path(const std::filesystem::path& directory, std::uint32_t partition) {
+  if (partition == atomic_file) return directory / "atomic-keys";
   return directory / fmt::format("partition-{:05}", partition);
 }
 

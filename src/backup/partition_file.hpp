@@ -12,6 +12,12 @@ namespace starling::backup {
 
 /// In format 1 a chunk is in the file of its own partition. Since format 2 it precedes its key in the same file.
 inline constexpr int backup_format = 2;
+/// Marks a backup with deadlines, atomic keys or bucket defaults, so that older programs refuse it. Its files keep
+/// format 2.
+inline constexpr int extended_format = 3;
+
+/// As a partition's number, names the file of all atomic keys.
+inline constexpr std::uint32_t atomic_file = UINT32_MAX;
 
 std::filesystem::path partition_path(const std::filesystem::path& directory, std::uint32_t partition);
 

@@ -1,5 +1,8 @@
 #include <fmt/format.h>
 
+#include <atomic>
+
+#include "backup/atomic_restore.hpp"
 #include "backup/backup.hpp"
 #include "backup/backup_reader.hpp"
 #include "backup/client_cluster.hpp"
@@ -17,10 +20,22 @@ std::size_t weight_of(const SavedKey& saved) {
   return bytes;
 }
 
+/// Counts keys by their fate. Thread-safe.
+struct RestoreCounts {
+  std::atomic<std::uint64_t> restored, expired, kept;
+
+  void add(AtomicFate fate) { ++(fate == AtomicFate::expired ? expired : fate == AtomicFate::kept ? kept : restored); }
+  void report(Observer& observer) const {
+    if (expired > 0) observer.note(count_keys(expired) + " had expired");
+    if (kept > 0)
+      observer.note(fmt::format("atomic keys that keep another value: {}; --replace overwrites them", kept.load()));
+  }
+};
+
 }  // namespace
 
 Outcome<std::uint64_t> restore_backup(const Environment& environment, const Metadata& metadata,
-                                      const RestoreOptions& options) {
+                                      const RestoreOptions& options, const std::string& cluster_id) {
   Observer& observer = environment.observer;
   ClientCluster cluster(environment, metadata.partitions);
   const RecordSource source = [&](const Location& location) -> api::Result<Record> {
@@ -35,16 +50,33 @@ Outcome<std::uint64_t> restore_backup(const Environment& environment, const Meta
     const auto progress = writer.progress();
     return progress.failed + progress.in_doubt == 0 && !observer.cancelled();
   };
-  std::uint64_t keys = 0;
+  RestoreCounts counts;
+  environment.now_ms();  // asks a node, which callbacks cannot
   for (std::uint32_t partition = 0; partition < metadata.partitions && continues(); ++partition) {
     reader.read(partition, [&](SavedKey saved) {
-      keys += saved.state.live() ? 1 : 0;
+      if (std::ranges::any_of(saved.state.siblings, causal::is_value))
+        ++(saved.shown_at(cluster.now()) ? counts.restored : counts.expired);
       writer.run(saved.key, weight_of(saved),
                  [&](Completion done) { restore_key(cluster, source, std::move(saved), mode, std::move(done)); });
       return continues();
     });
   }
+  const Overwrite overwrite = options.replace                  ? Overwrite::always
+                              : metadata.cluster == cluster_id ? Overwrite::if_older
+                                                               : Overwrite::never;
+  reader.read_atomic([&](api::AtomicItem saved) {
+    if (!continues()) return false;
+    writer.run(saved.key, saved.key.size() + saved.value.size(), [&](const Completion& done) {
+      restore_atomic(environment, overwrite, std::move(saved), on_success(done, [&counts, done](AtomicFate fate) {
+                       counts.add(fate);
+                       done({});
+                     }));
+    });
+    return true;
+  });
   const auto report = writer.finish();
+  counts.report(observer);
+  const std::uint64_t keys = counts.restored;
   const auto& failed = report.failed.empty() ? report.in_doubt : report.failed;
   if (failed.empty() && !observer.cancelled()) {
     if (!reader.damaged()) return keys;
@@ -53,7 +85,7 @@ Outcome<std::uint64_t> restore_backup(const Environment& environment, const Meta
   }
   observer.note("the restore is incomplete: it is safe to run the same command again");
   if (observer.cancelled()) return local_error("interrupted");
-  if (failed.front().error.code == api::ErrorCode::unsupported)
+  if (failed.front().error.code == api::ErrorCode::unsupported && failed.front().error.message.contains("no method"))
     return local_error("a node runs an earlier release than this kvcli: upgrade all nodes before the restore");
   return cluster_error(failed.front().error);
 }

@@ -7,10 +7,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "backup/json_bytes.hpp"
 #include "backup/private_file.hpp"
-#include "base/base64.hpp"
 #include "base/hash.hpp"
-#include "base/utf8.hpp"
 
 namespace starling::backup {
 namespace {
@@ -21,18 +20,14 @@ std::string users_checksum(std::string_view text) { return fmt::format("{:016x}"
 
 nlohmann::ordered_json encode_buckets(const std::set<std::string>& buckets) {
   auto json = nlohmann::ordered_json::array();
-  for (const std::string& bucket : buckets)
-    json.push_back(is_utf8(bucket) ? nlohmann::ordered_json(bucket)
-                                   : nlohmann::ordered_json{{"base64", to_base64(bucket)}});
+  for (const std::string& bucket : buckets) json.push_back(encode_bytes(bucket));
   return json;
 }
 
 /// Throws if the JSON has another form.
 std::set<std::string> decode_buckets(const nlohmann::ordered_json& json) {
   std::set<std::string> buckets;
-  for (const auto& bucket : json)
-    buckets.insert(bucket.is_object() ? from_base64(bucket.at("base64").get<std::string>()).value()
-                                      : bucket.get<std::string>());
+  for (const auto& bucket : json) buckets.insert(decode_bytes(bucket));
   return buckets;
 }
 

@@ -1,6 +1,8 @@
 #include "starling/backup.hpp"
 
+#include "client/atomic_codec.hpp"
 #include "client/implementation.hpp"
+#include "client/options_map.hpp"
 
 namespace starling::api {
 namespace {
@@ -45,8 +47,26 @@ void Backup::put(std::string_view key, std::string_view value, const WriteOption
   Client::Impl& impl = *client_.impl_;
   auto call = call_on_stored_key(impl, "backup.put", key, Repeat::by_request_id, options.timeout);
   const RequestTerms terms = Client::Impl::terms_of(*call, request_id_of(options));
-  call->params = pack_put(key, value, {.context = options.context, .w = options.w}, terms, {});
+  call->params =
+      pack_put(key, value, {.context = options.context, .w = options.w, .expires_ms = options.expires_ms}, terms, {});
   impl.submit(std::move(call), decode_written, std::move(then));
+}
+
+void Backup::put_atomic(const AtomicItem& item, const AtomicOptions& options, Callback<AtomicWritten> then) {
+  Client::Impl& impl = *client_.impl_;
+  auto call = impl.call_on_token("backup.atomic_put", atomic_token_of(item.bucket, item.key), Repeat::by_request_id,
+                                 options.timeout);
+  OptionsMap map;
+  map.add_bytes("bucket", item.bucket);
+  map.add_number("version_min", item.version);
+  map.add_number("ttl_ms", 0);
+  if (item.expires_ms != 0) map.add_number("expires_ms", item.expires_ms);
+  if (options.if_version) map.add_number("if_version", *options.if_version);
+  if (options.keep_ttl) map.add_flag("keep_ttl");
+  map.add_terms(Client::Impl::terms_of(*call, request_id_of({})));
+  call->params = pack_params(map, std::string_view(item.key), std::string_view(item.value));
+  call->atomic = true;
+  impl.submit(std::move(call), decode_atomic_written, std::move(then));
 }
 
 void Backup::write(std::string_view key, std::string_view state, const WriteOptions& options, Callback<Written> then) {

@@ -153,6 +153,7 @@ Bytes pack_read_stored(std::uint32_t partition, std::string_view cursor, const a
   OptionsMap map;
   map.add_bytes("cursor", cursor);
   map.add_number("limit", 1'000);
+  map.add_number("format", 3);
   map.add_level("r", options.r);
   map.add_terms(terms);
   Bytes params;

@@ -97,7 +97,8 @@ std::vector<Method> data_methods() {
       {"backup.get", Permission::backup, "key", reads, decode_backup_get},
       {"backup.put", Permission::backup, "key value", "context expires_ms w timeout_ms request_id", decode_backup_put},
       strict({"backup.atomic_put", Permission::backup, "key value",
-              "if_version version_min ttl_ms expires_ms" + atomics, decode_atomic<AtomicKind::put>, {}, atomic_value}),
+              "if_version version_min ttl_ms keep_ttl expires_ms" + atomics, decode_atomic<AtomicKind::put>, {},
+              atomic_value}),
   };
 }
 

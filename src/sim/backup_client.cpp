@@ -63,8 +63,14 @@ void BackupClient::join(BytesView key, BytesView state, api::Callback<api::Writt
   request<port::PutReply>("backup.write", gateway::op::Direct{std::move(restore), state.size()}, std::move(then));
 }
 
-void BackupClient::put(BytesView key, BytesView value, BytesView context, api::Callback<api::Written> then) {
-  port::PutRequest write{.key = stored_key(key), .value = Bytes(value), .context = Bytes(context)};
+void BackupClient::put(BytesView key, BytesView value, BytesView context, std::uint64_t deadline,
+                       api::Callback<api::Written> then) {
+  port::PutRequest write{.key = stored_key(key),
+                         .value = Bytes(value),
+                         .context = Bytes(context),
+                         .ttl_ms = 0,
+                         .replace = false,
+                         .expires = deadline};
   request<port::PutReply>("backup.put", gateway::op::Direct{std::move(write), value.size()}, std::move(then));
 }
 

@@ -23,7 +23,7 @@ def timeouts(case):
 
 def options_of(case):
     return _protocol.Options(bytes_of(case.get("bucket", "")), case.get("r"), case.get("w"), None,
-                             case.get("sloppy", False))
+                             case.get("sloppy", False), case.get("ttl_ms"), case.get("replace"))
 
 
 def request_of(case):
@@ -49,6 +49,13 @@ def request_of(case):
         case "upload_commit":
             return _protocol.commit(bytes_of(case["upload"]), bytes_of(case.get("context", "")), options, timeout,
                                     case["request_id"])
+        case "touch":
+            return _protocol.touch(key, options, timeout, case["request_id"])
+        case "atomic_put":
+            return _protocol.atomic("atomic.put", key, options, timeout, 0, bytes_of(case["value"]),
+                                    if_version=case["if_version"])
+        case "atomic_add":
+            return _protocol.atomic("atomic.add", key, options, timeout, case["request_id"], case["integer"])
         case "scan":
             return _protocol.scan(bytes_of(case.get("prefix", "")), bytes_of(case.get("cursor", "")), case["limit"],
                                   case.get("keys_only", False), options, timeout)
@@ -95,10 +102,15 @@ class Bytes(unittest.TestCase):
         try:
             if "written" in case:
                 self.assertEqual(written(_protocol.written_of(response.result)), case["written"])
+            elif "atomic" in case:
+                got = _protocol.atomic_of(response.result)
+                self.assertEqual({"applied": got.applied, "value": (got.value or b"").decode(), "version": got.version},
+                                 case["atomic"])
             else:
                 reading = _protocol.reading_of(response.result)
                 self.assertEqual(list(reading.values), [bytes_of(value) for value in case["reading"]["values"]])
                 self.assertEqual(reading.context, bytes_of(case["reading"]["context"]))
+                self.assertEqual((reading.ttl or 0) * 1000, case["reading"].get("ttl_ms", 0))
         except starling.Error as error:
             self.check_error(error, case["error"])
 

@@ -6,7 +6,7 @@ patience = 1800
 python = find_program('/usr/bin/python3', 'python3')
 foreach name : ['moving', 'one_node', 'addresses', 'operator', 'reload', 'three_nodes', 'healing', 'hostile_clients',
                  'strangers', 'service_manager', 'http', 'large_http', 'proxy', 'bounded_memory', 'recipes',
-                 'openapi', 'metrics', 'ports']
+                 'http_data_model', 'openapi', 'metrics', 'ports']
   measuring = name == 'hostile_clients'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
@@ -47,7 +47,7 @@ test('system cli', python,
   timeout: patience)
 
 foreach name : ['backup', 'completion', 'credentials', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page',
-                 'peer_security', 'security', 'terminal', 'users']
+                 'backup_data_model', 'peer_security', 'security', 'terminal', 'users']
   browser = name == 'page'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),

@@ -103,7 +103,10 @@ class OpenApi(harness.SystemTest):
         self.tries(first, 200, "POST", "/v1/cluster/init", {"peers": [first.peer, second.peer]})
         first.wait_for("ready:")
         second.wait_for("ready:")
+        # Every value expires, so that reads have the header for that.
+        self.tries(first, 200, "POST", "/v1/bucket/set", {"name": "", "ttl_ms": 3_600_000})
         self.keys(first)
+        self.atomic_keys(first)
         self.batches(first)
         self.smaller_stores(first)
         self.large_values(first)
@@ -140,10 +143,27 @@ class OpenApi(harness.SystemTest):
         self.tries(node, 412, "DELETE", "/v1/kv/a/PUT", If_Match='"other"', **key)
         self.tries(node, 200, "DELETE", "/v1/kv/a/PUT", **key)
         self.tries(node, 404, "GET", "/v1/kv/a/PUT", **key)
+        self.tries(node, 404, "PATCH", "/v1/kv/a/PUT?ttl=1h", **key)
+        self.tries(node, 200, "PATCH", "/v1/kv/cart?ttl=1h", **key)
         self.tries(node, 404, "HEAD", "/v1/kv/a/PUT", **key)
         self.tries(node, 200, "GET", "/v1/kv?prefix=a&limit=1&keys=1")
         self.tries(node, 200, "GET", "/v1/kv")
         self.tries(node, 200, "HEAD", "/v1/kv")
+
+    def atomic_keys(self, node):
+        key = {"route": "/v1/atomic/{key}"}
+        self.tries(node, 200, "POST", "/v1/atomic/count?add=-1", **key)
+        self.tries(node, 200, "GET", "/v1/atomic/count", **key)
+        self.tries(node, 200, "GET", "/v1/atomic/count", Accept="application/json", **key)
+        etag = self.tries(node, 200, "PUT", "/v1/atomic/bytes", b"\xff", **key)[0].headers["ETag"]
+        for verb in ("GET", "HEAD"):
+            self.tries(node, 200, verb, "/v1/atomic/bytes", **key)
+            self.tries(node, 304, verb, "/v1/atomic/bytes", If_None_Match=etag, **key)
+            self.tries(node, 404, verb, "/v1/atomic/absent", **key)
+            self.tries(node, 200, verb, "/v1/atomic")
+        for verb in ("PUT", "DELETE"):
+            self.tries(node, 412, verb, "/v1/atomic/bytes", If_None_Match="*", **key)
+        self.tries(node, 200, "DELETE", "/v1/atomic/bytes", If_Match=etag, **key)
 
     def large_values(self, node):
         large = bytes(9_000_000)
@@ -222,7 +242,7 @@ class OpenApi(harness.SystemTest):
         for path, operations in DESCRIPTION["paths"].items():
             for verb in operations.keys() - {"parameters"}:
                 self.tries(node, 403, verb.upper(), some(path), route=path, Sec_Fetch_Site="cross-site")
-            response, _ = self.ask(node, "PATCH", some(path))
+            response, _ = self.ask(node, "TRACE", some(path))
             allowed = {verb.lower() for verb in response.headers["Allow"].split(", ")}
             self.assertEqual((response.status, allowed), (405, operations.keys() - {"parameters"}))
 

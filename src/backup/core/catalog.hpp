@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "backup/core/records.hpp"
+#include "causal/visibility.hpp"
 
 namespace starling::backup {
 
@@ -24,6 +25,10 @@ struct SavedKey {
   Bytes key;
   causal::Object state;
   std::vector<LargeValue> large_values;
+  bool latest{};  ///< in its bucket the last write won
+
+  /// Returns whether a read at this time would find the key.
+  bool shown_at(WallTime now) const { return !causal::visible(state, now.unix_ms, latest).empty(); }
 };
 
 /// Finds the chunks of large values in a backup.

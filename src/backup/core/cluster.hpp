@@ -21,7 +21,8 @@ class Cluster {
   virtual void read(const large::Manifest& value, api::Range range, api::Callback<Bytes> then) = 0;
   virtual void get(BytesView key, api::Callback<api::StoredState> then) = 0;
   virtual void join(BytesView key, BytesView state, api::Callback<api::Written> then) = 0;
-  virtual void put(BytesView key, BytesView value, BytesView context, api::Callback<api::Written> then) = 0;
+  virtual void put(BytesView key, BytesView value, BytesView context, std::uint64_t deadline,
+                   api::Callback<api::Written> then) = 0;
   virtual WallTime now() const = 0;
 };
 

@@ -21,7 +21,7 @@ class KeyRestore {
     // A replace joins too: once the cluster has seen the saved dots, no later restore adds them as siblings.
     steps.push_back(&Self::join);
     if (replaces_) {
-      values_ = visible_values(saved_.state);
+      values_ = shown_values(saved_.state, now_, saved_.latest);
       steps.insert(steps.end(), {&Self::read, &Self::replace});
     }
     joined_ = std::move(saved_.state);
@@ -35,7 +35,7 @@ class KeyRestore {
                    if (!current) return done(current.error());
                    context_ = std::move(stored.context);
                    referenced_ = manifests_of(*current);
-                   differs_ = replaces_ && visible_values(*current) != values_;
+                   differs_ = replaces_ && shown_values(*current, now_, saved_.latest) != values_;
                    joined_ = causal::join(std::move(joined_), *std::move(current));
                    done({});
                  }));
@@ -74,7 +74,7 @@ class KeyRestore {
   void replace(const Completion& done) {
     if (!differs_) return done({});
     const auto step = [this](std::size_t i, const Completion& next) {
-      cluster_.put(saved_.key, values_[i], context_, completes(next));
+      cluster_.put(saved_.key, values_[i].value, context_, values_[i].deadline, completes(next));
     };
     run_steps(values_.size(), 1, step, done);
   }
@@ -83,8 +83,9 @@ class KeyRestore {
   const RecordSource& source_;
   SavedKey saved_;
   bool replaces_;
-  std::vector<Bytes> values_;  ///< the saved ones, for a replace
-  causal::Object joined_;      ///< the saved state and all that were read
+  WallTime now_ = cluster_.now();
+  std::vector<ShownValue> values_;  ///< the saved ones, for a replace
+  causal::Object joined_;           ///< the saved state and all that were read
   std::vector<Bytes> parts_;
   std::vector<LargeRestore> large_;
 
@@ -97,7 +98,7 @@ class KeyRestore {
 }  // namespace
 
 void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode, Completion done) {
-  if (mode == RestoreMode::replace && !saved.state.live()) return done({});
+  if (mode == RestoreMode::replace && !saved.shown_at(cluster.now())) return done({});
   const auto restore = std::make_shared<KeyRestore>(cluster, source, std::move(saved), mode);
   restore->run([restore, done = std::move(done)](api::Result<void> result) { done(std::move(result)); });
 }

@@ -6,7 +6,7 @@ namespace starling::backup {
 
 enum class RestoreMode : std::uint8_t {
   join,     ///< later writes and deletes stay
-  replace,  ///< the saved values replace later writes and deletes
+  replace,  ///< the saved values replace later writes and deletes, unless all have expired
 };
 
 /// Restores one key: first the chunks of its large values, then its state. Stopping at any point leaves every value

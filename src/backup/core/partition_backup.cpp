@@ -28,6 +28,7 @@ void PartitionBackup::next(api::Callback<Block> then) {
 
 PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
   page_ = std::move(page);
+  for (const Record& record : page_.items) met_atomic_keys_ |= ring::classify(record.key) == ring::KeyKind::atomic;
   std::erase_if(page_.items, [](const Record& record) { return !is_client_key(record); });
   for (const Record& record : page_.items) {
     for (const large::Manifest& value : manifests_of(decode_state(record.states).value_or(causal::Object()))) {

@@ -20,6 +20,8 @@ class PartitionBackup {
   PartitionBackup(Cluster& cluster, std::uint32_t partition) : cluster_(cluster), partition_(partition) {}
 
   bool done() const { return done_; }
+  /// Returns whether the partition has atomic keys, which are saved separately.
+  bool met_atomic_keys() const { return met_atomic_keys_; }
   /// Sends one request and yields the next records, possibly none. After an error the call can be repeated.
   void next(api::Callback<Block> then);
 
@@ -41,6 +43,7 @@ class PartitionBackup {
   std::vector<large::Manifest> pending_;  ///< of `page_`; the last is being read
   std::map<large::UploadId, Progress> progress_;
   bool done_{};
+  bool met_atomic_keys_{};
 };
 
 }  // namespace starling::backup

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "causal/codec.hpp"
-#include "causal/retry.hpp"
+#include "causal/visibility.hpp"
 #include "gateway/large/chunks.hpp"
 
 namespace starling::backup {
@@ -27,15 +27,17 @@ api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts) {
   return state;
 }
 
+std::vector<ShownValue> shown_values(const causal::Object& state, WallTime now, bool latest) {
+  std::vector<ShownValue> values;
+  for (const auto& [index, deadline] : causal::visible(state, now.unix_ms, latest))
+    values.push_back({state.siblings[index].value, deadline});
+  std::ranges::sort(values);
+  return values;
+}
+
 std::vector<Bytes> visible_values(const causal::Object& state) {
   std::vector<Bytes> values;
-  for (const causal::Sibling& sibling : state.siblings) {
-    const auto repeats = [&](const causal::Sibling& earlier) {
-      return !earlier.tombstone && causal::are_duplicates(earlier, sibling);
-    };
-    if (!sibling.tombstone && std::none_of(state.siblings.data(), &sibling, repeats)) values.push_back(sibling.value);
-  }
-  std::ranges::sort(values);
+  for (ShownValue& shown : shown_values(state, {}, false)) values.push_back(std::move(shown.value));
   return values;
 }
 

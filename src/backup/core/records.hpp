@@ -17,7 +17,15 @@ std::size_t size_of(const Record& record);
 
 /// Joins the parts of a state. Fails with `malformed` if one does not decode.
 api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts);
-/// Returns the values that a read shows, sorted. Attempts of one request count once.
+
+struct ShownValue {
+  Bytes value;
+  std::uint64_t deadline{};  ///< 0: never
+  friend auto operator<=>(const ShownValue&, const ShownValue&) = default;
+};
+/// Returns the values that a read shows at this time, sorted. `latest`: in the key's bucket the last write wins.
+std::vector<ShownValue> shown_values(const causal::Object& state, WallTime now, bool latest);
+/// Returns the sorted values of a key that never expires.
 std::vector<Bytes> visible_values(const causal::Object& state);
 /// Returns the manifests of a state's large values, each once.
 std::vector<large::Manifest> manifests_of(const causal::Object& state);

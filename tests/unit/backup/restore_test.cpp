@@ -115,6 +115,25 @@ TEST_CASE("a value that has lost a chunk is named by a backup and repaired by a 
   CHECK(values(store) == Values{first_cut});
 }
 
+TEST_CASE("a replace restores the deadline, and changes nothing once that has passed") {
+  for (const Bytes& value : {Bytes("small"), first_cut}) {
+    Store store;
+    const std::uint64_t deadline = store.now.unix_ms + 1000;
+    call(store, "kv.put", op::Put{.key = film, .value = value, .read_first = true, .expires = deadline});
+    sim::MemoryBackup saved;
+    save(store, saved);
+    set(store, value);
+    store.now.unix_ms = deadline - 1;
+    REQUIRE(Restore(store, saved, RestoreMode::replace).finish());
+    CHECK(values(store) == Values{value});
+    CHECK(store.state(film.bytes).siblings.at(0).expires == deadline);
+    set(store, "newer");
+    store.now.unix_ms = deadline;
+    REQUIRE(Restore(store, saved, RestoreMode::replace).finish());
+    CHECK(values(store) == Values{"newer"});
+  }
+}
+
 TEST_CASE("any restore completes an interrupted one, days later too, and a repeat changes nothing") {
   Store origin;
   set(origin, first_cut);

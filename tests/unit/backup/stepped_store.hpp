@@ -45,7 +45,9 @@ struct Store {
     const auto context = put.context     ? causal::decode_version_vector(*put.context).value()
                          : put.tombstone ? row.context
                                          : causal::VersionVector();
-    row = causal::apply_put(partition, row, context, {.tombstone = put.tombstone, .value = put.value}, random).filled;
+    row = causal::apply_put(partition, row, context,
+                            {.tombstone = put.tombstone, .value = put.value, .expires = put.expires}, random)
+              .filled;
     return port::PutReply{1};
   }
   port::ClientReply operator()(const port::RestoreRequest& restore) {

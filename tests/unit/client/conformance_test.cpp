@@ -9,6 +9,7 @@
 #include <set>
 
 #include "client/answer.hpp"
+#include "client/atomic_codec.hpp"
 #include "client/cluster_view.hpp"
 #include "client/error.hpp"
 #include "client/request.hpp"
@@ -76,10 +77,16 @@ std::pair<std::string, Bytes> request_of(const Json& row) {
   const std::string call = row["call"];
   const Bytes key = bytes_of(row, "key"), bucket = bytes_of(row, "bucket");
   const RequestTerms terms{std::chrono::milliseconds(row.value("timeout_ms", 0)), row.value("request_id", 0ULL)};
-  const api::WriteOptions writing{.bucket = bucket,
-                                  .context = bytes_of(row, "context"),
-                                  .w = level_of(row, "w"),
-                                  .sloppy = row.value("sloppy", false)};
+  api::WriteOptions writing{.bucket = bucket,
+                            .context = bytes_of(row, "context"),
+                            .w = level_of(row, "w"),
+                            .sloppy = row.value("sloppy", false)};
+  if (row.contains("ttl_ms")) writing.ttl = std::chrono::milliseconds(row.value("ttl_ms", 0));
+  if (row.contains("replace")) writing.replace = row.value("replace", false);
+  if (call == "touch") return {"kv.touch", pack_touch(key, *writing.ttl, {}, terms)};
+  if (call == "atomic_add") return {"atomic.add", pack_atomic(key, row.value("integer", 0), {}, terms)};
+  if (call == "atomic_put")
+    return {"atomic.put", pack_atomic(key, bytes_of(row["value"]), {.if_version = row.value("if_version", 0U)}, terms)};
   if (call == "hello") return {call, pack_hello(row["client"].get<std::string>())};
   if (call == "ring") return {"cluster.ring", pack_nothing()};
   if (call == "put") return {"kv.put", pack_put(key, bytes_of(row["value"]), writing, terms)};
@@ -112,6 +119,7 @@ void check(const api::Written& written, const Json& wanted) {
 
 void check(const api::Reading& reading, const Json& wanted) {
   CHECK(reading.values == all_of(wanted["values"]));
+  CHECK(reading.ttl.count() == wanted.value("ttl_ms", 0));
   CHECK(reading.context == bytes_of(wanted["context"]));
 }
 
@@ -157,6 +165,9 @@ TEST_CASE("conformance: what answers mean") {
       check(decode_error(error), row["error"]);
     } else if (row.contains("written")) {
       check(decode_written(result).value(), row["written"]);
+    } else if (row.contains("atomic")) {
+      const auto got = decode_atomic_written(result).value();
+      CHECK(Json{{"applied", got.applied}, {"value", got.value}, {"version", got.version}} == row["atomic"]);
     } else if (row.contains("reading")) {
       check(decode_reading(result).value(), row["reading"]);
     } else {

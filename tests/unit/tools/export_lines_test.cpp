@@ -35,6 +35,14 @@ TEST_CASE("text stays readable, and what no editor shows is base64") {
                                                     "\n");
 }
 
+TEST_CASE("deadlines and atomic versions come back, and must fit the values") {
+  comes_back(ExportedKey{.key = "k", .values = {"a"}, .large = {9}, .expires_ms = {0, 1'800'000'000'000}});
+  comes_back(ExportedKey{.key = "k", .values = {"a"}, .atomic_version = 7});
+  CHECK(refusal(R"({"key":"k","values":["a"],"expires_ms":[1,2]})").contains("one deadline per value"));
+  CHECK(refusal(R"({"key":"k","values":["a"],"expires_ms":["soon"]})").contains("neither null"));
+  CHECK(refusal(R"({"key":"k","values":["a","b"],"atomic_version":7})").contains("one small value"));
+}
+
 TEST_CASE("every line comes back as it was") {
   comes_back(ExportHeader{"880bec0acac8a7dd", {}});
   comes_back(ExportHeader{"880bec0acac8a7dd", std::vector{""s, "users"s, "\xFE"s}});

@@ -11,7 +11,9 @@ namespace starling::cli {
 namespace {
 
 std::string format_counts(const backup::Metadata& metadata) {
-  return fmt::format("{} keys, {}{}", metadata.counts.keys, bytes_in_words(metadata.counts.bytes),
+  const std::uint64_t atomic = metadata.counts.atomic;
+  return fmt::format("{} keys{}, {}{}", metadata.counts.keys + atomic,
+                     atomic > 0 ? fmt::format(" ({} atomic)", atomic) : "", bytes_in_words(metadata.counts.bytes),
                      metadata.users > 0 ? " and " + backup::count_users(metadata.users) : "");
 }
 
@@ -43,11 +45,12 @@ struct RestoreArguments {
 ExitCode announce_restore(const backup::Metadata& metadata, const std::string& cluster,
                           const RestoreArguments& arguments) {
   const bool same = metadata.cluster == cluster;
-  say(fmt::format("the backup of {} with {} keys, of {} cluster, {}", metadata.begun, metadata.counts.keys,
-                  same ? "this" : "another", metadata.cluster));
+  say(fmt::format("the backup of {} with {} keys, of {} cluster, {}", metadata.begun,
+                  metadata.counts.keys + metadata.counts.atomic, same ? "this" : "another", metadata.cluster));
   if (!arguments.options.replace) {
     say(same ? "Keys that were written or deleted since stay as they are."
              : fmt::format("Keys that also exist in cluster {} get the saved values as siblings.", cluster));
+    if (metadata.counts.atomic > 0) say("Atomic keys keep their newer values, but deleted ones return.");
     return ExitCode::ok;
   }
   say("Keys written since LOSE their new values, and deleted keys return. Keys that are not in the backup stay.");
@@ -62,13 +65,16 @@ ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
   if (const ExitCode agreed = announce_restore(*metadata, ring->cluster_id, arguments); agreed != ExitCode::ok)
     return agreed;
   return run_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
-    const auto keys = backup::restore_backup(environment, *metadata, arguments.options);
+    const auto keys = backup::restore_backup(environment, *metadata, arguments.options, ring->cluster_id);
     backup::Observer& observer = environment.observer;
     if (!keys && (observer.cancelled() || keys.error().kind == backup::Failure::Kind::cluster)) {
       if (metadata->users > 0) observer.note(backup::count_users(metadata->users) + " not restored: they come last");
       return std::unexpected(keys.error());
     }
     keys ? observer.note(fmt::format("{} keys restored", *keys)) : observer.skipped(keys.error());
+    if (const auto buckets = backup::restore_buckets(environment, *metadata, arguments.options, ring->cluster_id);
+        !buckets)
+      observer.skipped(buckets.error());
     return backup::restore_users(environment, *metadata, arguments.options, ring->cluster_id);
   });
 }

@@ -26,6 +26,7 @@ void summarise_import(const backup::ImportCounts& counts, backup::Observer& out)
     out.note(
         fmt::format("{} of these {} only some of the siblings, the first in line {}: --existing merge adds the others",
                     counts.incomplete.count, counts.incomplete.count == 1 ? "has" : "have", counts.incomplete.first));
+  if (counts.expired.count > 0) out.note(backup::count_keys(counts.expired.count) + " had expired");
   if (counts.failed.count > 0) out.note(backup::count_keys(counts.failed.count) + " failed");
 }
 
@@ -37,13 +38,16 @@ ExitCode run_import(Session& session, const backup::ImportOptions& options) {
   return run_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
     const auto counts = backup::import_keys(environment, options);
     if (!counts) return std::unexpected(counts.error());
-    if (session.settings.format == Format::json)
-      print_json({{"written", counts->written.count},
-                  {"unchanged", counts->unchanged.count},
-                  {"skipped", counts->skipped.count},
-                  {"failed", counts->failed.count}});
-    else
+    if (session.settings.format != Format::json) {
       summarise_import(*counts, environment.observer);
+      return {};
+    }
+    Json json{{"written", counts->written.count},
+              {"unchanged", counts->unchanged.count},
+              {"skipped", counts->skipped.count},
+              {"failed", counts->failed.count}};
+    if (counts->expired.count > 0) json["expired"] = counts->expired.count;
+    print_json(json);
     return {};
   });
 }

@@ -1,0 +1,38 @@
+#include "backup/saved_atomic.hpp"
+
+#include <utility>
+
+#include "base/byte_stream.hpp"
+
+namespace starling::backup {
+
+void scan_atomic(api::Client& client, api::ScanOptions options, api::Callback<api::AtomicPage> then) {
+  options.r = {};
+  api::AtomicKeys(client).scan(
+      options, [first = options.cursor.empty(), then = std::move(then)](api::Result<api::AtomicPage> page) mutable {
+        if (first && !page && page.error().code == api::ErrorCode::unsupported) return then(api::AtomicPage());
+        then(std::move(page));
+      });
+}
+
+Record atomic_record(const api::AtomicItem& item) {
+  ByteWriter state(3 * varint_bytes_max + item.value.size());
+  state.varint(item.version);
+  state.varint(item.expires_ms);
+  state.sized_bytes(item.value);
+  return {item.bucket + '\0' + item.key, {std::move(state).take()}, 1};
+}
+
+std::optional<api::AtomicItem> atomic_in(const Record& record) {
+  const std::size_t separator = record.key.find('\0');
+  if (separator == Bytes::npos || record.states.size() != 1) return std::nullopt;
+  api::AtomicItem item{{}, record.key.substr(separator + 1), record.key.substr(0, separator)};
+  ByteReader state(record.states.front());
+  item.version = state.varint();
+  item.expires_ms = state.varint();
+  item.value = state.sized_bytes();
+  if (state.failed() || !state.finished()) return std::nullopt;
+  return item;
+}
+
+}  // namespace starling::backup

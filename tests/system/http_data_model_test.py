@@ -1,0 +1,101 @@
+"""Expiry, overwrite, bucket defaults and atomic keys over HTTP, as curl uses them on three nodes."""
+
+import http.client
+import itertools
+import json
+import os
+import shutil
+import subprocess
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import harness
+
+HOUR = 3_600_000
+
+
+@unittest.skipUnless(shutil.which("curl"), "curl is not installed")
+class DataModel(harness.SystemTest):
+    def node(self, name, **settings):
+        return super().node(name, listen__http=f"127.0.0.1:{next(harness.PORTS)}", **settings)
+
+    def setUp(self):
+        super().setUp()
+        self.addresses = itertools.cycle([node.settings["listen.http"] for node in self.cluster()])
+
+    def curl(self, path, *flags, status=200):
+        """Asks the next node. Returns the body and the headers, which include the status."""
+        done = subprocess.run(["curl", "-s", "--noproxy", "*", "-w", "%{stderr}[%{http_code},%{header_json}]", *flags,
+                               f"http://{next(self.addresses)}/v1/{path}"],
+                              capture_output=True, timeout=harness.PATIENCE, check=True)
+        code, headers = json.loads(done.stderr)
+        self.assertEqual(code, status or code, done.stdout[:500])
+        return done.stdout, {"status": code, **{name: values[0] for name, values in headers.items()}}
+
+    def hours_left(self, path):
+        return round(int(self.curl(path, "-I")[1].get("starling-ttl-ms", 0)) / HOUR)
+
+    def test_small_and_large_values_overwrite_and_expire(self):
+        self.curl("bucket/set", "-d", json.dumps({"name": "cache", "conflicts": "latest", "ttl_ms": HOUR}))
+        file, key = self.root / "file", "kv/k?bucket=cache"
+        for size in (10, 9_000_000):
+            for _ in range(2):
+                file.write_bytes(os.urandom(size))
+                self.curl(key, "-T", file)
+            self.assertTrue(self.curl(key)[0] == file.read_bytes())
+            self.assertEqual(self.hours_left(key), 1)
+            for ttl, hours in (("2d", 48), ("never", 0)):
+                self.curl(f"{key}&ttl={ttl}", "-X", "PATCH")
+                self.assertEqual(self.hours_left(key), hours)
+            self.curl(key + "&ttl=1ms", "-X", "PATCH")
+            self.wait_until(lambda: all(self.curl(key, "-I", status=None)[1]["status"] == 404 for _ in self.nodes))
+            self.assertEqual(json.loads(self.curl("kv?bucket=cache")[0])["items"], [])
+
+        self.curl("batch/put?ttl=2h", "-d", '[{"key": "cart", "values": ["milk", "eggs"]}]')
+        self.assertEqual(len(json.loads(self.curl("kv/cart", status=300)[0])["ttls_ms"]), 2)
+        upload = json.loads(self.curl("uploads?key=cart", "-X", "POST", status=201)[0])["upload"].split("/v1/")[1]
+        self.curl(upload, "-T", file)
+        self.curl(upload + "?replace=1&ttl=3h", "-X", "POST")
+        self.assertEqual(self.hours_left("kv/cart"), 3)
+
+    def test_400_connections_overwrite_one_key(self):
+        self.curl("bucket/set", "-d", '{"name": "cache", "conflicts": "latest"}')
+        connections = [http.client.HTTPConnection(next(self.addresses), timeout=harness.PATIENCE) for _ in range(400)]
+        for connection in connections:
+            connection.connect()
+            self.addCleanup(connection.close)
+        for turn, (key, option) in enumerate([("kv/k?", "replace=1"), ("kv/k?bucket=cache", "")] * 2):
+            for number, connection in enumerate(connections):
+                connection.request("PUT", f"/v1/{key}{option}", b"%d/%d" % (turn, number))
+            for connection in connections:
+                response = connection.getresponse()
+                self.assertEqual(response.status, 200, response.read())
+            [value] = {self.curl(key)[0] for _ in self.nodes}
+            self.assertTrue(value.startswith(b"%d/" % turn), value)
+
+    def test_compare_and_set_and_counters(self):
+        def claim(owner):
+            return self.curl("atomic/name?ttl=1h", "-X", "PUT", "-d", owner, "-H", "If-None-Match: *", status=None)[1]
+
+        with ThreadPoolExecutor(6) as threads:
+            statuses = [headers["status"] for headers in threads.map(claim, "012345")]
+        self.assertEqual(sorted(statuses), [200] + [412] * 5)
+        value, headers = self.curl("atomic/name")
+        self.assertEqual(int(value), statuses.index(200))
+        self.curl("kv/name", status=404)
+        self.curl("atomic/name?bucket=other", status=404)
+        seen = ("-H", "If-Match: " + headers["etag"])
+        self.curl("atomic/name?keep_ttl", "-X", "PUT", "-d", "ann", *seen)
+        self.assertEqual(self.hours_left("atomic/name"), 1)
+        self.curl("atomic/name", "-X", "DELETE", *seen, status=412)
+        self.curl("atomic/name?add=1", "-X", "POST", status=400)
+        self.curl("atomic/name", "-X", "DELETE")
+        for request, total in (("first", -5), ("first", -5), ("second", -10)):
+            body, _ = self.curl(f"atomic/hits?add=-5&request_id={request}", "-X", "POST")
+            self.assertEqual(json.loads(body)["value"], total)
+        [item] = json.loads(self.curl("atomic")[0])["items"]
+        self.assertEqual((item["key"], item["value"]), ("hits", "-10"))
+
+
+if __name__ == "__main__":
+    harness.main()
