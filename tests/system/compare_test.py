@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -20,10 +21,11 @@ class Compare(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.directory = pathlib.Path(folder.name)
 
-    def start(self):
+    def start(self, *flags):
         return subprocess.Popen(
             [sys.executable, COMPARE, "--stores", "log", "--keys", "2000", "--rounds", "1", "--time", "0.5",
-             "--no-values", "--dir", self.directory], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+             "--no-values", "--dir", self.directory, *flags],
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     def of_its_nodes(self):
         """Processes whose data are in the directory."""
@@ -42,6 +44,14 @@ class Compare(unittest.TestCase):
         self.assertIn("| writes stop when a server is killed | ", tables)
         self.assertEqual(list(self.directory.iterdir()), [])
         self.assertEqual(self.of_its_nodes(), [])
+
+    def test_atomic_keys_and_the_redis_port_are_set_against_their_baselines(self):
+        with self.start("--atomic", "--keys", "500", "--against", os.environ["KVNODE"]) as compare:
+            tables, words = compare.communicate()
+        self.assertEqual(compare.returncode, 0, words)
+        ratios = re.findall(r"\| (?:cpu|rate) \| ([\d.]+) \|", tables)
+        self.assertEqual([float(ratio) > 0 for ratio in ratios], [True] * 7, tables)
+        self.assertRegex(tables, r"writes stop when a server is killed \| \d")
 
     def test_the_loads_have_as_many_keys_as_the_tables_say(self):
         self.assertEqual({load.keys(10_000_000) for load in LOADS}, {10_000_000})

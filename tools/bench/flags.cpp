@@ -10,7 +10,9 @@ namespace {
 const std::map<std::string, Workload> workloads{
     {"load", Workload::load}, {"put", Workload::put},     {"get", Workload::get},
     {"a", Workload::a},       {"b", Workload::b},         {"c", Workload::c},
-    {"d", Workload::d},       {"clear", Workload::clear}, {"f", Workload::f}};
+    {"d", Workload::d},       {"clear", Workload::clear}, {"f", Workload::f},
+    {"atomic-load", Workload::atomic_load}, {"atomic-get", Workload::atomic_get}, {"atomic-put", Workload::atomic_put},
+    {"atomic-cas", Workload::atomic_cas},   {"atomic-add", Workload::atomic_add}};
 
 constexpr const char* footer = R"(
 Workloads:
@@ -22,9 +24,15 @@ Workloads:
 a, b, c and f choose keys by a Zipfian distribution, as YCSB does. put, a, b and clear first scan the
 keys to learn their contexts, so that what they do replaces what is there. Load before you run the others.
 
+Workloads of atomic keys:
+  atomic-load, atomic-put, atomic-get   like load, put and get
+  atomic-cas   compare-and-set of one key after the other; a failed comparison is the error NOT_APPLIED
+  atomic-add   increments of uniformly chosen counters; with --keys 1, all connections share one
+
 Response times count from when an operation should have begun, service times from when it was sent;
 in an open loop (--rate) the difference is the queue that a slow cluster builds up. Arrivals come
-in steps of a millisecond. A stale read showed only values older than a write acknowledged before it began.
+in steps of a millisecond. A stale read showed only values older than a write acknowledged before it began;
+with --ttl or --replace, reads are not checked.
 
 Ctrl-C ends a run before its time, and reports it.
 
@@ -34,6 +42,8 @@ Examples:
   kvbench --nodes 127.0.0.1:4701,127.0.0.1:4711 --workload load --keys 100000 --closed
   kvbench --workload put --time 30s --rate 5000 --cpu-of 4242,4243,4244 --floor /var/tmp
   kvbench --workload a --operations 500000 --connections 16 --pipeline 4 --closed --json
+  kvbench --workload put --replace --ttl 10m --time 10s --closed
+  kvbench --workload atomic-add --keys 1 --time 10s --closed
   kvbench floor --dir /var/tmp --keys 1000000)";
 
 void add_what(CLI::App& app, Plan& plan) {
@@ -44,7 +54,7 @@ void add_what(CLI::App& app, Plan& plan) {
   tools::add_login(app, plan.login, plan.cluster_key);
   app.add_option("--workload", plan.workload_name, "The workload; see below")
       ->check(CLI::IsMember(workloads))
-      ->option_text("load|put|get|a|b|c|d|f|clear");
+      ->option_text("NAME");
   app.add_option("--operations", plan.operations,
                  "Stop after this many; --workload load and clear default to each key once");
   tools::add_duration(app, "--time", plan.time, "Stop after this time, like 30s")->option_text("TIME");
@@ -54,6 +64,8 @@ void add_what(CLI::App& app, Plan& plan) {
       ->capture_default_str();
   app.add_flag("--uniform", plan.uniform, "Draw all keys equally often, also in the workloads of YCSB");
   app.add_option("--bucket", plan.bucket, "The bucket of the keys; the default one if left out");
+  tools::add_ttl(app, plan.ttl, "Written values expire after this time");
+  app.add_flag("--replace", plan.replace, "Overwrite without a context: the last write wins");
   app.add_option("--seed", plan.seed, "The same seed draws the same keys")->capture_default_str();
 }
 
@@ -87,7 +99,13 @@ void check_plan(Plan& plan) {
   plan.workload = workloads.at(plan.workload_name);
   if (!plan.closed && !plan.open_loop()) throw CLI::RequiredError("--rate R or --closed");
   if (plan.in_flight_max() > 65'000) throw CLI::ValidationError("--connections times --pipeline is at most 65000");
-  const bool takes_each_key_once = plan.workload == Workload::load || plan.workload == Workload::clear;
+  const bool has_level = plan.r.kind != api::Level::Kind::standard || plan.w.kind != api::Level::Kind::standard;
+  if (plan.atomic() && (plan.replace || has_level))
+    throw CLI::ValidationError("atomic keys take no --replace, -r or -w");
+  const auto is = [&](auto... any) { return (... || (plan.workload == any)); };
+  if ((plan.ttl || plan.replace) && is(Workload::get, Workload::c, Workload::clear, Workload::atomic_get))
+    throw CLI::ValidationError("--ttl and --replace need a workload that writes values");
+  const bool takes_each_key_once = is(Workload::load, Workload::clear, Workload::atomic_load);
   if (plan.operations == 0 && takes_each_key_once) plan.operations = plan.keys;
   if (plan.operations == 0 && plan.time.count() == 0) throw CLI::RequiredError("--operations N or --time T");
 }

@@ -24,6 +24,9 @@ class Ledger {
   const std::string& context(std::uint64_t key);
   void keep_context(std::uint64_t key, std::string_view context);
 
+  /// The version that the cluster last reported for an atomic key. Such a run uses nothing else of the entry.
+  std::uint64_t& atomic_version(std::uint64_t key) { return entry(key).acknowledged; }
+
   /// A new version, higher than any before it, of this process or an earlier one.
   std::uint64_t next_version() { return ++version_; }
   /// Valid until the next call.

@@ -48,7 +48,16 @@ Result<Tally> run(const Plan& plan, api::Client& client, api::RingInfo ring) {
   Result<client::Credentials> credentials = client::Credentials::load(client_options(plan), nodes);
   if (!credentials) return std::unexpected(credentials.error());
   Ledger ledger(plan.keys, plan.value_bytes);
-  if (needs_contexts(plan.workload)) {
+  if (plan.atomic() || plan.ttl || plan.replace) {
+    // Older nodes would ignore the options. A user without the role monitor may not ask, but implies a newer cluster.
+    if (const auto status = client.status(); status && !status->upgrade_finished)
+      return fail(ErrorCode::unsupported, "this workload needs 'kvcli cluster upgrade finish'");
+  }
+  if (plan.workload == Workload::atomic_cas) {
+    if (const auto learnt = learn_versions(client, plan, ledger); !learnt)
+      return fail(ErrorCode::unavailable, "the scan before the run: " + learnt.error().message);
+  }
+  if (needs_contexts(plan.workload) && !plan.replace) {
     api::Result<std::uint64_t> found = learn_contexts(client, plan, ledger);
     if (!found) return fail(ErrorCode::unavailable, "the scan before the run: " + found.error().message);
     if (*found < plan.keys)

@@ -13,9 +13,14 @@ std::uint64_t Mix::any_key() { return zipfian_ ? zipfian_->scattered(random_) : 
 Mix::Drawn Mix::draw() {
   auto chance = [&](std::uint64_t percent) { return random_.chance(percent, 100); };
   switch (workload_) {
+    case Workload::atomic_cas: return {Kind::update, passed_++ % keys_};
+    case Workload::atomic_load:
     case Workload::load: return {Kind::insert, passed_++ % keys_};
     case Workload::clear: return {Kind::removal, passed_++ % keys_};
+    case Workload::atomic_add:
+    case Workload::atomic_put:
     case Workload::put: return {Kind::update, any_key()};
+    case Workload::atomic_get:
     case Workload::get: return {Kind::read, any_key()};
     case Workload::a: return {chance(50) ? Kind::read : Kind::update, any_key()};
     case Workload::b: return {chance(95) ? Kind::read : Kind::update, any_key()};

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,7 +12,7 @@
 
 namespace starling::bench {
 
-/// The mixes of YCSB (Cooper et al. 2010), and the three plain ones.
+/// The mixes of YCSB (Cooper et al. 2010), the plain ones, and last those of atomic keys.
 enum class Workload {
   load,   ///< every key once, in order
   put,    ///< uniform overwrites
@@ -22,6 +23,11 @@ enum class Workload {
   d,      ///< 95 % reads of the latest, 5 % inserts
   f,      ///< half reads, half read-modify-writes, zipfian
   clear,  ///< deletes every key once, in order
+  atomic_load,  ///< every atomic key once, in order
+  atomic_get,   ///< uniform
+  atomic_put,   ///< uniform, without a condition
+  atomic_cas,   ///< compare-and-set, in order, so that concurrent operations have separate keys
+  atomic_add,   ///< uniform
 };
 
 /// What is to be done.
@@ -43,20 +49,24 @@ struct Plan {
   std::chrono::milliseconds stretch{};  ///< tells how each such part of the run goes; 0: not
   std::string bucket;
   api::Level r, w;
+  std::optional<std::chrono::milliseconds> ttl;
+  bool replace{};  ///< updates overwrite, without a context
   std::vector<pid_t> cpu_of;
   std::uint64_t seed = 1;
   bool json{};
   std::string floor_directory;  ///< where to measure the floor too; empty: not
 
+  bool atomic() const { return workload >= Workload::atomic_load; }
   bool open_loop() const { return rate > 0; }
   std::uint32_t in_flight_max() const { return connections * pipeline; }
-  /// R + W > N by default and for "quorum" or "all": then no read may miss an acknowledged write.
+  /// R + W > N by default and for "quorum" or "all": then no read may miss an acknowledged write, unless
+  /// it has expired or lost to a concurrent overwrite.
   bool reads_see_writes() const {
     auto majority = [](const api::Level& level) {
       using enum api::Level::Kind;
       return level.kind == standard || level.kind == quorum || level.kind == all;
     };
-    return majority(r) && majority(w);
+    return majority(r) && majority(w) && !ttl && !replace;
   }
 };
 

@@ -1,6 +1,7 @@
 #include "bench/prepare.hpp"
 
 #include "bench/keys.hpp"
+#include "starling/atomic.hpp"
 
 namespace starling::bench {
 
@@ -26,6 +27,18 @@ api::Result<std::uint64_t> learn_contexts(api::Client& client, const Plan& plan,
     }
   }
   return found;
+}
+
+api::Result<void> learn_versions(api::Client& client, const Plan& plan, Ledger& ledger) {
+  api::ScanOptions options{.bucket = plan.bucket, .keys_only = true, .timeout = std::chrono::seconds(60)};
+  do {
+    const auto page = api::AtomicKeys(client).scan(options);
+    if (!page) return page.error();
+    for (const api::AtomicItem& item : page->items)
+      if (const std::uint64_t key = key_number(item.key); key < plan.keys) ledger.atomic_version(key) = item.version;
+    options.cursor = page->cursor;
+  } while (!options.cursor.empty());
+  return {};
 }
 
 }  // namespace starling::bench

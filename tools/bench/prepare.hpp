@@ -14,4 +14,7 @@ bool needs_contexts(Workload workload);
 /// benchmark's keys it found.
 api::Result<std::uint64_t> learn_contexts(api::Client& client, const Plan& plan, Ledger& ledger);
 
+/// Scans the atomic keys for their versions, so that the first comparisons succeed.
+api::Result<void> learn_versions(api::Client& client, const Plan& plan, Ledger& ledger);
+
 }  // namespace starling::bench

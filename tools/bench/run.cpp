@@ -4,6 +4,7 @@
 
 #include "bench/process_cpu.hpp"
 #include "client/answer.hpp"
+#include "client/atomic_codec.hpp"
 #include "client/error.hpp"
 #include "client/request.hpp"
 
@@ -121,9 +122,10 @@ void Run::start(std::size_t slot, Instant intended, Instant now) {
   operation.intended = intended;
   operation.sent = operation.last_sent = now;
   std::string key = key_name(operation.what.key);
+  if (plan_.atomic()) return send_atomic(slot, std::move(key));
   bool replaces = operation.what.kind == Kind::update || operation.what.kind == Kind::removal;
   bool knows_enough = operation.what.kind == Kind::insert || (replaces && !ledger_.context(operation.what.key).empty());
-  if (knows_enough) return send_write(slot, key);
+  if (knows_enough || (replaces && plan_.replace)) return send_write(slot, key);
   if (replaces) ++tally_.context_reads;
   send_read(slot, key);
 }
@@ -139,16 +141,33 @@ void Run::send_write(std::size_t slot, const std::string& key) {
   Operation& operation = operations_[slot];
   operation.stage = Stage::writing;
   operation.version = ledger_.next_version();
-  api::WriteOptions options{plan_.bucket, ledger_.context(operation.what.key), plan_.w, {}};
+  api::WriteOptions options{plan_.bucket, plan_.replace ? "" : ledger_.context(operation.what.key), plan_.w, {}};
+  options.ttl = plan_.ttl;
+  if (plan_.replace) options.replace = true;
   client::RequestTerms terms{plan_.timeout, (request_ids_.next() >> 11) | 1};
   if (operation.what.kind == Kind::removal)
     return send(slot, key, "kv.delete", client::pack_remove(key, options, terms));
   send(slot, key, "kv.put", client::pack_put(key, ledger_.value_of(operation.version), options, terms));
 }
 
+void Run::send_atomic(std::size_t slot, std::string key) {
+  Operation& operation = operations_[slot];
+  operation.stage = operation.what.kind == Kind::read ? Stage::reading : Stage::writing;
+  api::AtomicOptions options{.bucket = plan_.bucket, .ttl = plan_.ttl};
+  if (operation.stage == Stage::reading)
+    return send(slot, key, "atomic.get", client::pack_atomic(key, options, {plan_.timeout, 0}));
+  const client::RequestTerms terms{plan_.timeout, (request_ids_.next() >> 11) | 1};
+  if (plan_.workload == Workload::atomic_add) {
+    key.replace(0, 3, "sum");  // the other workloads' values are not numbers
+    return send(slot, key, "atomic.add", client::pack_atomic(key, 1, options, terms));
+  }
+  if (plan_.workload == Workload::atomic_cas) options.if_version = ledger_.atomic_version(operation.what.key);
+  send(slot, key, "atomic.put", client::pack_atomic(key, ledger_.value_of(ledger_.next_version()), options, terms));
+}
+
 void Run::send(std::size_t slot, std::string_view key, std::string_view method, const Bytes& params) {
   Operation& operation = operations_[slot];
-  Lane* lane = lanes_.choose(client::token_of(plan_.bucket, key));
+  Lane* lane = lanes_.choose((plan_.atomic() ? client::atomic_token_of : client::token_of)(plan_.bucket, key));
   if (!lane) return fail_with(slot, "CONNECTION_LOST");
   operation.lane = lane;
   ++lane->in_flight;
@@ -166,6 +185,8 @@ void Run::on_answer(client::Endpoint&, const client::Connection::Answer& answer)
   operation.lane = nullptr;
   if (answer.failed)
     fail_with(slot, api::name_of(client::decode_error(answer.content).code));
+  else if (plan_.atomic())
+    on_atomic(slot, answer.content);
   else if (operation.stage == Stage::reading)
     on_read(slot, answer.content);
   else
@@ -193,6 +214,17 @@ void Run::on_written(std::size_t slot, wire::Reader result) {
   ledger_.acknowledged(operation.what.key, operation.version);
   ledger_.keep_context(operation.what.key, written->context);
   note_siblings(written->siblings);
+  finish(slot);
+}
+
+void Run::on_atomic(std::size_t slot, wire::Reader result) {
+  if (plan_.workload == Workload::atomic_add) return finish(slot);
+  const Operation& operation = operations_[slot];
+  const api::Result<api::AtomicWritten> state = client::decode_atomic_written(result);  // a get has a subset
+  if (!state) return fail_with(slot, api::name_of(state.error().code));
+  ledger_.atomic_version(operation.what.key) = state->version;
+  if (operation.stage == Stage::writing && !state->applied) return fail_with(slot, "NOT_APPLIED");
+  if (!state->found()) ++tally_.missing;
   finish(slot);
 }
 

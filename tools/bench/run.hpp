@@ -51,9 +51,11 @@ class Run final : private client::Endpoint::Listener {
   void start(std::size_t slot, Instant intended, Instant now);
   void send_read(std::size_t slot, const std::string& key);
   void send_write(std::size_t slot, const std::string& key);
+  void send_atomic(std::size_t slot, std::string key);
   void send(std::size_t slot, std::string_view key, std::string_view method, const Bytes& params);
   void on_read(std::size_t slot, wire::Reader result);
   void on_written(std::size_t slot, wire::Reader result);
+  void on_atomic(std::size_t slot, wire::Reader result);
   void note_siblings(std::size_t count);
   void finish(std::size_t slot);
   void fail_with(std::size_t slot, std::string_view error);

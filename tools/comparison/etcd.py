@@ -48,6 +48,9 @@ class Etcd(Store):
             server.wait_for(server.port)
         wait_until(lambda: any(server.leads() for server in self.servers), "etcd has a leader")
 
+    def supports(self, load: Load) -> bool:
+        return load.is_plain() or load.workload == "atomic-cas"
+
     def processes(self) -> list[int]:
         return [server.process.pid for server in self.servers if server.process.poll() is None]
 

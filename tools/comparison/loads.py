@@ -1,21 +1,33 @@
-"""The workloads, which are the same for all stores."""
+"""The workloads. Each store runs those that it supports."""
 
 from typing import NamedTuple
 
 VALUE_BYTES = 100
 STORED_MAX = 128 << 20  # total bytes per value size
+REDIS_KEYS = 5000
 
 
 class Load(NamedTuple):
     name: str
-    reads: bool = False
+    workload: str = "put"  # kvbench's name for it, or "redis-" and redis-benchmark's
     connections: int = 64
     pipeline: int = 1
     value_bytes: int = VALUE_BYTES
     paced_by: str = ""  # open loop, at 70 % of the rate that this load had
+    flags: tuple[str, ...] = ()  # for kvbench
+    keys_max: int = 0
+    one_node: bool = False
+
+    def is_plain(self) -> bool:
+        return self.workload in ("put", "get") and not self.flags
+
+    def is_redis(self) -> bool:
+        return self.workload.startswith("redis-")
 
     def keys(self, most: int) -> int:
         """Returns the key count, reduced for large values."""
+        if self.keys_max:
+            return min(most, self.keys_max)
         if self.value_bytes <= VALUE_BYTES:
             return max(most, 4 * self.connections)
         return max(min(most, STORED_MAX // self.value_bytes), 4 * self.connections)
@@ -28,12 +40,22 @@ LOADS = [
     Load(FIRST),
     Load("write, 256 connections", connections=256),
     Load("write, 48 connections, 16 deep", connections=48, pipeline=16),
-    Load("read, 64 connections", reads=True),
-    Load("read, 6 shared connections, 11 deep", reads=True, connections=6, pipeline=11),
+    Load("read, 64 connections", "get"),
+    Load("read, 6 shared connections, 11 deep", "get", connections=6, pipeline=11),
     Load("write, 70 % of the rate of 256", connections=256, paced_by="write, 256 connections"),
-    Load("read, 70 % of the rate of 64", reads=True, paced_by="read, 64 connections"),
+    Load("read, 70 % of the rate of 64", "get", paced_by="read, 64 connections"),
 ]
 
-VALUES = [Load(f"{'read' if reads else 'write'}, 16 connections, values of {name}", reads, 16, value_bytes=size)
+VALUES = [Load(f"{verb}, 16 connections, values of {name}", workload, 16, value_bytes=size)
           for name, size in [("10 B", 10), ("1 KiB", 1 << 10), ("64 KiB", 64 << 10), ("1 MiB", 1 << 20)]
-          for reads in (False, True)]
+          for verb, workload in [("write", "put"), ("read", "get")]]
+
+PUT, GET = Load(FIRST), Load("read, 64 connections", "get")
+CAS = Load("compare-and-set, separate keys", "atomic-cas")
+ADD = Load("add, one key", "atomic-add", keys_max=1)
+# redis-benchmark talks to one node of Starling, so kvbench does too.
+REDIS_PAIRS = [(Load(f"{command.upper()}, redis-benchmark", f"redis-{command}", keys_max=REDIS_KEYS),
+                Load(f"atomic.{method}, through one node", f"atomic-{method}", keys_max=REDIS_KEYS, one_node=True))
+               for command, method in [("set", "put"), ("get", "get"), ("incr", "add")]]
+ATOMIC = [PUT, GET, Load("write with a ttl", flags=("--ttl", "1h")), Load("overwrite", flags=("--replace",)), CAS, ADD,
+          *(load for pair in REDIS_PAIRS for load in pair)]

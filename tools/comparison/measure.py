@@ -21,9 +21,9 @@ class Figures(NamedTuple):
     rate: float  # operations a second
     p50: float  # milliseconds
     p99: float
-    p999: float
+    p999: float | None
     written: float | None  # device bytes per operation, unless other writers dominate
-    bench_share: float  # the load generator's share of one core
+    bench_share: float | None  # the load generator's share of one core
     threads: dict[str, float]  # microseconds for an operation, by the name of the thread
 
 
@@ -75,7 +75,8 @@ class Meter:
 
 def fill(store: Store, load: Load, keys: int) -> None:
     """Writes all keys that the load needs."""
-    words = [*store.bench("load", load._replace(paced_by="")), "--keys", str(load.keys(keys)),
+    workload = "atomic-load" if load.workload.startswith("atomic-") else "load"
+    words = [*store.bench(workload, load._replace(paced_by="")), "--keys", str(load.keys(keys)),
              "--value-size", str(load.value_bytes), "--connections", "16"]
     if load.value_bytes <= 1000:
         words += ["--pipeline", "16"]
@@ -87,7 +88,7 @@ def fill(store: Store, load: Load, keys: int) -> None:
 def measure(store: Store, load: Load, keys: int, seconds: float, device: Device, background: Background,
             rates: dict[str, float]) -> Figures:
     """Measures one load. `rates` holds the throughput of earlier loads."""
-    words = [*store.bench("get" if load.reads else "put", load), "--keys", str(load.keys(keys)),
+    words = [*store.bench(load.workload, load), "--keys", str(load.keys(keys)),
              "--value-size", str(load.value_bytes), "--connections", str(load.connections),
              "--pipeline", str(load.pipeline), "--time", f"{round((seconds + EVERY) * 1000) + 50}ms",
              "--every", f"{round(EVERY * 1000)}ms"]

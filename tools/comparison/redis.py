@@ -47,6 +47,7 @@ class Redis(Store):
     def __init__(self, directory: pathlib.Path, path: str):
         self.servers = [RedisServer(path, directory / f"redis{i}") for i in range(2 * MASTERS)]
         self.masters, replicas = self.servers[:MASTERS], self.servers[MASTERS:]
+        self.redis_flags = ["--cluster", "-h", "127.0.0.1", "-p", str(self.masters[0].port)]
         self.slots = [Slots(i * SLOTS // MASTERS, (i + 1) * SLOTS // MASTERS - 1) for i in range(MASTERS)]
         for epoch, (master, slots) in enumerate(zip(self.masters, self.slots), 1):
             master.call("CLUSTER", "ADDSLOTSRANGE", *slots)
@@ -60,6 +61,9 @@ class Redis(Store):
         wait_until(lambda: all("cluster_state:ok" in server.call("CLUSTER", "INFO") for server in self.servers)
                    and all("state=online" in master.call("INFO", "replication") for master in self.masters),
                    "Redis Cluster serves, with its replicas")
+
+    def supports(self, load: Load) -> bool:
+        return load.is_plain() or load.is_redis()
 
     def processes(self) -> list[int]:
         return [server.process.pid for server in self.servers if server.process.poll() is None]

@@ -14,14 +14,14 @@ import time
 from collections.abc import Callable, Iterator
 
 from chaos.programs import program
-from comparison import debian, table
+from comparison import debian, redis_benchmark, table
 from comparison.counters import Background, Device, descendants, resident_bytes, watch_background
 from comparison.etcd import Etcd
-from comparison.loads import LOADS, VALUES, Load
+from comparison.loads import ATOMIC, CAS, LOADS, PUT, VALUES, Load
 from comparison.measure import fill, measure
 from comparison.outage import longest_pause
 from comparison.redis import Redis
-from comparison.starling import Starling
+from comparison.starling import AtomicStarling, Starling
 from comparison.store import Store
 
 Start = Callable[[pathlib.Path], Store]
@@ -37,8 +37,16 @@ def starts(arguments: argparse.Namespace) -> dict[str, Start]:
     """Returns a starter for each selected store. Missing prerequisites fail here, before any measurement."""
     keys = arguments.keys
     chosen: dict[str, Start] = {}
+
+    def with_engine(title: str, engine: str) -> Start:
+        if arguments.atomic:
+            return lambda directory: AtomicStarling(title, directory, keys, engine)
+        return lambda directory: Starling(title, directory, keys, storage__engine=engine)
+
+    if arguments.atomic:
+        redis_benchmark.path()
     if "log" in arguments.stores:
-        chosen["log"] = lambda directory: Starling("Starling, log", directory, keys, storage__engine="log")
+        chosen["log"] = with_engine("Starling, log", "log")
     if "tls" in arguments.stores:
         chosen["tls"] = lambda directory: Starling("Starling, TLS", directory, keys, secured=True,
                                                    storage__engine="log")
@@ -53,7 +61,7 @@ def starts(arguments: argparse.Namespace) -> dict[str, Start]:
         chosen["small-cache"] = lambda directory: Starling("Starling, small cache", directory, keys,
                                                            storage__engine="log", storage__cache="256MiB")
     if "sqlite" in arguments.stores:
-        chosen["sqlite"] = lambda directory: Starling("Starling, SQLite", directory, keys, storage__engine="sqlite")
+        chosen["sqlite"] = with_engine("Starling, SQLite", "sqlite")
     if "redis" in arguments.stores:
         redis = debian.program("redis-server", "redis-server")
         chosen["redis"] = lambda directory: Redis(directory, redis)
@@ -64,7 +72,7 @@ def starts(arguments: argparse.Namespace) -> dict[str, Start]:
         program("otherbench")
     if arguments.against:
         before = str(arguments.against.resolve())
-        chosen["against"] = lambda directory: Starling("Starling before", directory, keys, program=before)
+        chosen["against"] = lambda directory: Starling(table.BEFORE, directory, keys, program=before)
     return chosen
 
 
@@ -73,7 +81,8 @@ class Comparison:
         self.arguments = arguments
         self.directory = directory
         self.device = Device(directory)
-        self.loads = LOADS + ([] if arguments.no_values else VALUES)
+        self.main_loads = ATOMIC if arguments.atomic else LOADS
+        self.loads = self.main_loads + ([] if arguments.no_values or arguments.atomic else VALUES)
         self.stores: dict[str, table.Results] = {}
         self.backgrounds: list[Background] = []
         self.running: list[Store] = []
@@ -100,9 +109,9 @@ class Comparison:
             self.complete = False
             self.running = [other for other in self.running if other is not store]
 
-    def in_turn(self, act: Callable[[Store], object], value_bytes: int = 0) -> None:
+    def in_turn(self, act: Callable[[Store], object], load: Load = PUT) -> None:
         for store in self.running:
-            if value_bytes <= store.value_bytes_max:
+            if store.supports(load) and load.value_bytes <= store.value_bytes_max:
                 with self.or_without(store):
                     act(store)
 
@@ -117,13 +126,27 @@ class Comparison:
         for load in self.loads:
             if load.value_bytes != filled:
                 say(f"writing {load.keys(self.arguments.keys):,} values of {load.value_bytes:,} bytes")
-                self.in_turn(functools.partial(fill, load=load, keys=self.arguments.keys), load.value_bytes)
+                self.in_turn(functools.partial(fill, load=load, keys=self.arguments.keys), load)
                 filled = load.value_bytes
             for _ in range(self.arguments.rounds):
-                self.in_turn(functools.partial(self.measure, load=load), load.value_bytes)
+                self.in_turn(functools.partial(self.measure, load=load), load)
             if load == LOADS[-1]:
                 self.in_turn(self.measure_memory)
         self.in_turn(self.measure_outage)
+
+    def measure_atomic(self) -> None:
+        """Runs all loads in each round, because they are compared with each other."""
+        self.in_turn(self.fill_for_atomic)
+        for _ in range(self.arguments.rounds):
+            for load in self.loads:
+                self.in_turn(functools.partial(self.measure, load=load), load)
+        self.in_turn(self.measure_memory)
+        self.in_turn(self.measure_outage, CAS)
+
+    def fill_for_atomic(self, store: Store) -> None:
+        loads = [CAS, *(load for load in self.loads if load.flags)] if isinstance(store, AtomicStarling) else []
+        for load in [PUT, *loads]:
+            fill(store, load, self.arguments.keys)
 
     def wait_for_rest(self) -> Background:
         """Waits a bounded time for the previous store's background work to end."""
@@ -138,7 +161,10 @@ class Comparison:
         results = self.stores[store.title]
         rates = {name: results.median(name, "rate") or 0 for name in results.loads}
         background = self.wait_for_rest()
-        figures = measure(store, load, self.arguments.keys, self.arguments.time, self.device, background, rates)
+        if load.is_redis():
+            figures = redis_benchmark.measure(store, load, self.arguments.keys, self.arguments.time, rates)
+        else:
+            figures = measure(store, load, self.arguments.keys, self.arguments.time, self.device, background, rates)
         results.loads.setdefault(load.name, []).append(figures)
         say(f"{store.title}, {load.name}: {figures.cpu:.1f} µs, {figures.rate:,.0f}/s, p99 {figures.p99:.1f} ms")
 
@@ -152,13 +178,16 @@ class Comparison:
 
     def report(self, synced: float) -> None:
         names = [load.name for load in self.loads]
-        print("\n".join(table.short(self.stores, [load.name for load in LOADS], clusters=True)), end="\n\n")
-        if len(self.loads) > len(LOADS):
+        print("\n".join(table.short(self.stores, [load.name for load in self.main_loads], clusters=True)), end="\n\n")
+        if len(self.loads) > len(self.main_loads):
             print("\n".join(table.short(self.stores, names[len(LOADS):], clusters=False)), end="\n\n")
         print("\n".join(table.whole(self.stores, names)), end="\n\n")
+        staged = [load.name for load in self.main_loads if not load.is_redis()]
         for title, results in self.stores.items():
             if results.threads and results.loads:
-                print("\n".join(table.stages(title, results, [load.name for load in LOADS])), end="\n\n")
+                print("\n".join(table.stages(title, results, staged)), end="\n\n")
+                if self.arguments.atomic and CAS.name in results.loads:
+                    print("\n".join(table.ratios(title, self.stores)), end="\n\n")
         rounds = max(len(figures) for results in self.stores.values() for figures in results.loads.values())
         print(f"{self.arguments.keys:,} keys, values of 100 bytes where nothing else is said, medians of "
               f"{rounds} for each load. On {table.machine(synced)}. {table.others(self.backgrounds)}.")
@@ -194,7 +223,10 @@ def run(arguments: argparse.Namespace) -> int:
         try:
             for start in stores.values():
                 comparison.start(start)
-            comparison.measure_all()
+            if arguments.atomic:
+                comparison.measure_atomic()
+            else:
+                comparison.measure_all()
         finally:  # report partial results after Ctrl-C
             if any(results.loads for results in comparison.stores.values()):
                 comparison.report(synced)

@@ -4,13 +4,16 @@ import pathlib
 
 from chaos.cluster import Cluster
 from chaos.load import KVBENCH
-from chaos.nodes import KVNODE, RpcError
+from chaos.nodes import KVNODE, Client, RpcError
+from chaos.ports import PORTS
 from comparison.loads import VALUE_BYTES, VALUES, Load
 from comparison.store import Store
 
 
 def bucket_of(load: Load) -> str:
-    """Returns the load's bucket. Each value size has its own keys."""
+    """Returns the load's bucket. Each value size has its own keys, and so has each kind of write."""
+    if load.flags:
+        return load.flags[0].lstrip("-")
     return "" if load.value_bytes == VALUE_BYTES else f"values-{load.value_bytes}"
 
 
@@ -23,12 +26,15 @@ class Starling(Store):
                         "checkpoint": "checkpoint"}
         self.cluster = Cluster(directory, keys, secured=secured, buckets={"", *map(bucket_of, VALUES)}, **settings)
 
+    def supports(self, load: Load) -> bool:
+        return load.is_plain()
+
     def processes(self) -> list[int]:
         return [node.process.pid for node in self.cluster.members if node.runs()]
 
     def bench(self, workload: str, load: Load) -> list[str]:
-        words = [KVBENCH, "--nodes", self.cluster.addresses(), "--workload", workload, "--json",
-                 *self.cluster.user_flags()]
+        nodes = self.cluster.addresses().split(",")[0] if load.one_node else self.cluster.addresses()
+        words = [KVBENCH, "--nodes", nodes, "--workload", workload, "--json", *load.flags, *self.cluster.user_flags()]
         if bucket := bucket_of(load):
             words += ["--bucket", bucket]
         return words if load.paced_by else [*words, "--closed"]
@@ -36,9 +42,31 @@ class Starling(Store):
     def write(self, key: str) -> None:
         try:
             with self.cluster.connect_as_user(timeout=1) as client:
-                client.put(key, "value", context=client.get(key)[b"context"])
+                self.write_with(client, key)
         except RpcError as error:
             raise OSError(str(error)) from error
 
+    def write_with(self, client: Client, key: str) -> None:
+        client.put(key, "value", context=client.get(key)[b"context"])
+
     def kill_one(self) -> None:
         self.cluster.members[0].kill()
+
+
+class AtomicStarling(Starling):
+    """Runs every load, has a Redis port at its first node, and writes atomic keys during an outage."""
+
+    def __init__(self, title: str, directory: pathlib.Path, keys: int, engine: str):
+        super().__init__(title, directory, keys, storage__engine=engine)
+        first, port = self.cluster.members[0], next(PORTS)
+        first.stop()
+        first.settings["listen.redis"] = f"127.0.0.1:{port}"
+        first.start("ready:")
+        self.redis_flags = ["-h", "127.0.0.1", "-p", str(port)]
+        self.cluster.call("cluster.finish_upgrade")
+
+    def supports(self, load: Load) -> bool:
+        return True
+
+    def write_with(self, client: Client, key: str) -> None:
+        client.call("atomic.put", key, "value")

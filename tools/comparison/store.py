@@ -18,6 +18,11 @@ class Store(abc.ABC):
     copies: str  # describes the copies of an acknowledged write
     value_bytes_max = 8 << 20
     threads: dict[str, str] = {}  # maps kernel thread names to table labels
+    redis_flags: list[str] = []  # with which redis-benchmark reaches it
+
+    @abc.abstractmethod
+    def supports(self, load: Load) -> bool:
+        """Returns whether the store has the load's operation."""
 
     @abc.abstractmethod
     def processes(self) -> list[int]:

@@ -7,8 +7,11 @@ import statistics
 from collections.abc import Callable, Iterable
 
 from comparison.counters import Background
+from comparison.etcd import Etcd
+from comparison.loads import ADD, CAS, GET, PUT, REDIS_PAIRS
 from comparison.measure import Figures
 
+BEFORE = "Starling before"  # the title of an older build
 BUSY = 0.9  # above this share of a core, the load generator is the bottleneck
 
 
@@ -90,6 +93,20 @@ def stages(title: str, results: Results, loads: list[str]) -> list[str]:
     used = [part for part in parts if any(time_of(load, part) for load in loads)]
     lines = [row([title, *(parts[part] for part in used)]), "|---" * (len(used) + 1) + "|"]
     return lines + [row([load, *(number(time_of(load, part)) for part in used)]) for load in loads]
+
+
+def ratios(title: str, stores: dict[str, Results]) -> list[str]:
+    """Returns the table of one store's figures, each divided by the figure that it is judged against."""
+    pairs = [("cpu", CAS, Etcd.title, CAS), ("cpu", CAS, title, PUT), ("rate", ADD, title, PUT),
+             ("cpu", PUT, BEFORE, PUT), ("cpu", GET, BEFORE, GET),
+             *(("cpu", redis, title, native) for redis, native in REDIS_PAIRS)]
+    lines = [row([title, "against", "figure", "ratio"]), "|---" * 4 + "|"]
+    for figure, load, other, baseline in pairs:
+        ours = stores[title].median(load.name, figure)
+        theirs = stores[other].median(baseline.name, figure) if other in stores else None
+        if ours and theirs:
+            lines.append(row([load.name, baseline.name if other == title else other, figure, number(ours / theirs)]))
+    return lines
 
 
 def machine(synced: float) -> str:

@@ -61,6 +61,26 @@ void add_field(std::string& out, int number, std::string_view value) {
   out += value;
 }
 
+/// Returns a TxnRequest that runs the PutRequest `put` if the key has this value.
+std::string transaction(std::string_view key, std::string_view value, std::string_view put) {
+  std::string compare = "\x10\x03";  // target: VALUE
+  add_field(compare, 3, key);
+  add_field(compare, 7, value);
+  std::string success, request;
+  add_field(success, 2, put);
+  add_field(request, 1, compare);
+  add_field(request, 2, success);
+  return request;
+}
+
+/// Returns the field `succeeded` of a TxnResponse, which follows gRPC's prefix and a header of under 128 bytes.
+bool succeeded(std::string_view message) {
+  constexpr std::size_t header_at = 7;
+  if (message.size() < header_at) return false;
+  message.remove_prefix(std::min(message.size(), header_at + number_at(message, header_at - 1, 1)));
+  return message.starts_with("\x10\x01");
+}
+
 }  // namespace
 
 struct Etcd::Frame {
@@ -81,16 +101,18 @@ void Etcd::ask(std::span<const std::string> keys, std::string& out) {
   begin_batch();
   static const std::string put = request_headers("/etcdserverpb.KV/Put");
   static const std::string range = request_headers("/etcdserverpb.KV/Range");
+  static const std::string txn = request_headers("/etcdserverpb.KV/Txn");
   awaited_ = static_cast<std::uint32_t>(keys.size());
   answer_bytes_.assign(keys.size(), 0);
   for (const std::string& key : keys) {
     std::string request;
     add_field(request, 1, key);
     if (!spec_.reads) add_field(request, 2, spec_.value);
+    if (spec_.compares) request = transaction(key, spec_.value, request);
     std::string message(1, '\0');  // not compressed
     add_number(message, request.size(), 4);
     message += request;
-    add_frame(out, headers, end_headers, next_stream_, spec_.reads ? range : put);
+    add_frame(out, headers, end_headers, next_stream_, spec_.reads ? range : spec_.compares ? txn : put);
     add_frame(out, data, end_stream, next_stream_, message);
     next_stream_ += 2;
   }
@@ -119,7 +141,8 @@ void Etcd::take(const Frame& frame, std::string& out) {
 
 void Etcd::take_data(const Frame& frame, std::string& out) {
   const std::size_t place = answer_bytes_.size() - (next_stream_ - frame.stream) / 2;
-  if (place < answer_bytes_.size()) answer_bytes_[place] += frame.content.size();
+  if (place < answer_bytes_.size() && (!spec_.compares || succeeded(frame.content)))
+    answer_bytes_[place] += frame.content.size();
   unacknowledged_ += frame.content.size();
   if (unacknowledged_ < window / 2) return;
   add_frame(out, window_update, 0, 0, window_of(unacknowledged_));

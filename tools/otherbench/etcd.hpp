@@ -6,7 +6,7 @@
 
 namespace starling::otherbench {
 
-/// A minimal gRPC client for etcd's Put and Range, with one HTTP/2 stream per request.
+/// A minimal gRPC client for etcd's Put, Range and Txn, with one HTTP/2 stream per request.
 class Etcd final : public Protocol {
  public:
   explicit Etcd(RequestSpec spec) : spec_(std::move(spec)) {}

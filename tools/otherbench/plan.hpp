@@ -13,6 +13,7 @@ enum class Workload {
   load,  ///< every key once, in order
   put,   ///< uniform overwrites
   get,   ///< uniform reads
+  cas,   ///< uniform transactions that compare the loaded value and write it again; only etcd
 };
 
 /// A server and its key range.

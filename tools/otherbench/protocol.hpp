@@ -45,6 +45,7 @@ class Protocol {
 struct RequestSpec {
   bool reads{};
   std::string value;  ///< reads must return this length
+  bool compares{};    ///< writes require that the key has `value`
 };
 
 }  // namespace starling::otherbench
