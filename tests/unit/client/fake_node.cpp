@@ -112,7 +112,10 @@ bool FakeNode::answer(BytesView request, std::string& token, Bytes& out) {
     reply = error("UNAUTHENTICATED", "unknown token");
   } else if (method == "hello") {
     reply = result([&](wire::Packer& packer) {
-      packer.pack_map(2);
+      packer.pack_map(3);
+      wire::pack_str(packer, "features");
+      packer.pack_array(1);
+      wire::pack_str(packer, has_expiry_ ? "kv.touch" : "kv.upload");
       wire::pack_str(packer, "node");
       wire::pack_str(packer, id_);
       wire::pack_str(packer, "cluster_id");

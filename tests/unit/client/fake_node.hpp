@@ -34,6 +34,8 @@ class FakeNode {
   void set_ring(Bytes packed_ring) { ring_ = std::move(packed_ring); }
   /// Of which it says it is. To be said before a client comes.
   void set_cluster(std::string id) { cluster_ = std::move(id); }
+  /// Greets like a release before 0.4.0.
+  void lack_expiry() { has_expiry_ = false; }
   /// Accepts connections and answers nothing, not even greetings.
   void fall_silent() { silent_ = true; }
   /// Takes 64 KiB at a time, and rests so long before the next.
@@ -58,7 +60,7 @@ class FakeNode {
   Script script_;
   Bytes ring_;
   std::atomic<std::chrono::milliseconds> rest_{};
-  std::atomic<bool> silent_{};
+  std::atomic<bool> silent_{}, has_expiry_{true};
   std::atomic<int> requests_{}, greetings_{};
   int listener_{-1};
   std::uint16_t port_{};

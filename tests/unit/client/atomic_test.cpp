@@ -1,0 +1,97 @@
+#include "starling/atomic.hpp"
+
+#include <latch>
+
+#include "client/cluster_view.hpp"
+#include "ring/key.hpp"
+#include "scripted_node.hpp"
+#include "starling/lock.hpp"
+
+namespace starling::client {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr const char* applied_as_7 = R"({"applied": true, "version": 7})";
+constexpr const char* own_at_8 = R"({"applied": false, "value": "OWN", "version": 8})";
+constexpr const char* applied_as_9 = R"({"applied": true, "version": 9})";
+constexpr const char* held_by_other = R"({"applied": false, "value": "other", "version": 5})";
+
+TEST_CASE("the client places atomic keys as the nodes do") {
+  for (const char* bucket : {"", "b"})
+    CHECK(atomic_token_of(bucket, "k") == ring::Key::make_atomic(bucket, "k")->token);
+}
+
+TEST_CASE("all attempts of an atomic write have one request id") {
+  ScriptedNode script({"hang up", "IN_DOUBT", R"({"value": -9223372036854775808, "version": 3, "ttl_ms": 9})"});
+  api::Client client = client_of({script.node.address()});
+  api::AtomicKeys atomic(client);
+  const auto count = atomic.add("k", -5, {}, api::Client::later).get();
+  REQUIRE(count);
+  CHECK(count->value == INT64_MIN);
+  CHECK(count->ttl == 9ms);
+  CHECK(script.params(0)[1] == -5);
+  REQUIRE(atomic.add("k", -5));
+  const auto id = [&](std::size_t request) { return script.params(request).back().at("request_id").dump(); };
+  CHECK((id(0) == id(1) && id(1) == id(2) && id(2) != id(3)));
+}
+
+TEST_CASE("an atomic write stays in doubt when its retry is refused") {
+  ScriptedNode script({"IN_DOUBT", "DENIED"});
+  api::Client client = client_of({script.node.address()});
+  for (const api::Outcome outcome : {api::Outcome::in_doubt, api::Outcome::refused}) {
+    const auto written = api::AtomicKeys(client).put("k", "v");
+    REQUIRE_FALSE(written);
+    CHECK(written.error().outcome == outcome);
+  }
+}
+
+TEST_CASE("a lock waits for its holder, and is released by version") {
+  ScriptedNode script({held_by_other, held_by_other, applied_as_7});
+  api::Client client = client_of({script.node.address()});
+  const auto busy = api::Lock::acquire(client, "job", {.wait = 0s});
+  REQUIRE_FALSE(busy);
+  CHECK(busy.error().code == api::ErrorCode::timed_out);
+  CHECK(api::Lock::acquire(client, "job", {.ttl = 1h}).value().token() == 7);
+  CHECK(script.options(2) == R"({"if_version":0,"ttl_ms":3600000})");
+  CHECK(script.options(3) == R"({"if_version":7})");
+  CHECK(script.params(0)[1] != script.params(2)[1]);
+}
+
+TEST_CASE("a lock settles an acquisition in doubt by the owner id, and starts a fresh lease") {
+  ScriptedNode script({"IN_DOUBT", "DENIED", own_at_8, applied_as_9});
+  api::Client client = client_of({script.node.address()});
+  const auto lock = api::Lock::acquire(client, "job", {.ttl = 1h, .wait = 0s});
+  REQUIRE(lock);
+  CHECK(lock->held());
+  CHECK(lock->token() == 9);
+  CHECK(script.options(3) == R"({"if_version":8,"ttl_ms":3600000})");
+}
+
+TEST_CASE("a release deletes a newer version only if the owner is the same") {
+  for (const char* current : {own_at_8, held_by_other}) {
+    ScriptedNode script({applied_as_7, R"({"applied": false})", current, applied_as_9});
+    api::Client client = client_of({script.node.address()});
+    api::Lock lock = api::Lock::acquire(client, "job", {.ttl = 1h}).value();
+    CHECK(lock.release().has_value() == (current == own_at_8));
+    CHECK(script.node.requests() == (current == own_at_8 ? 4 : 3));
+    CHECK_FALSE(lock.held());
+  }
+}
+
+TEST_CASE("a lock keeps its token through renewals, and is lost when they fail") {
+  for (const char* failure : {held_by_other, "DENIED"}) {
+    ScriptedNode script({applied_as_7, own_at_8, applied_as_9, failure});
+    api::Client client = client_of({script.node.address()});
+    const api::Lock lock = api::Lock::acquire(client, "job", {.ttl = 3s}).value();
+    std::latch lost(1);
+    const std::stop_callback on_loss(lock.lost(), [&] { lost.count_down(); });
+    lost.wait();
+    CHECK_FALSE(lock.held());
+    CHECK(lock.token() == 7);
+    CHECK(script.options(3) == R"({"if_version":9,"ttl_ms":3000})");
+  }
+}
+
+}  // namespace
+}  // namespace starling::client
