@@ -100,6 +100,14 @@ test('system chaos', python,
   priority: 1,
   timeout: patience)
 
+test('system data commands', python,
+  args: files('data_commands_test.py'),
+  env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'KVBENCH': kvbench.full_path(),
+        'EXAMPLE': example.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+  depends: [kvnode, kvcli, kvbench],
+  suite: 'system',
+  timeout: patience)
+
 test('system compare', python,
   args: files('compare_test.py'),
   env: {'KVNODE': kvnode.full_path(), 'KVBENCH': kvbench.full_path(), 'COMPARE': meson.project_source_root() / 'tools/compare',

@@ -19,12 +19,24 @@ struct GetArguments {
   std::uint32_t pick{};  ///< only this one of the siblings, from 1; 0: all
   bool trace{};          ///< tell what each node did
 };
-struct WriteArguments {
+/// The flags of the commands that write values.
+struct WriteMode {
+  bool blind{};                                  ///< write without looking first
+  bool replace{};                                ///< overwrite without looking first
+  std::optional<std::chrono::milliseconds> ttl;  ///< zero: never expires
+
+  bool reads_first() const { return !blind && !replace; }
+  api::WriteOptions applied_to(api::WriteOptions options) const {
+    if (ttl) options.ttl = ttl;
+    if (!reads_first()) options.replace = replace;
+    return options;
+  }
+};
+struct WriteArguments : WriteMode {
   std::string key;
   std::string value;    ///< "-": standard input, to its end
   std::string file;     ///< whose bytes are the value
   std::string context;  ///< base64, as `--format json get` prints it
-  bool blind{};         ///< write without looking first
   bool sloppy{};        ///< other nodes may stand in for replicas
   bool trace{};         ///< tell what each node did
 };
@@ -33,7 +45,7 @@ struct ListArguments {
   std::uint64_t limit{};  ///< 0: all
   bool values{};
 };
-struct ResolveArguments {
+struct ResolveArguments : WriteMode {
   std::string key;
   std::optional<std::string> value;  ///< the new one, "-" for standard input; or else ...
   std::uint32_t pick{};              ///< ... the number of a sibling, from 1
@@ -66,13 +78,14 @@ struct RepairNowArguments {
 ExitCode get(Session& session, const GetArguments& arguments);
 ExitCode put(Session& session, const WriteArguments& arguments);
 ExitCode remove(Session& session, const WriteArguments& arguments);
+ExitCode touch(Session& session, const WriteArguments& arguments);
 ExitCode exists(Session& session, const std::string& key);
 ExitCode list(Session& session, const ListArguments& arguments);
 
 /// Keys from standard input, one a line, where there is only "-".
 ExitCode mget(Session& session, std::vector<std::string> keys);
 /// KEY VALUE KEY VALUE ...; or lines of KEY, tab, VALUE from standard input where there is only "-".
-ExitCode mput(Session& session, std::vector<std::string> keys_and_values, bool blind);
+ExitCode mput(Session& session, std::vector<std::string> keys_and_values, const WriteMode& mode);
 
 ExitCode siblings(Session& session, const std::string& key);
 ExitCode resolve(Session& session, const ResolveArguments& arguments);

@@ -16,6 +16,9 @@ enum class ExitCode : int {
   unavailable = 5,  ///< too few replicas for the asked quorum
   timed_out = 6,
   denied = 7,
+  conflict = 8,    ///< a condition failed, or the lock has another holder
+  in_doubt = 9,    ///< an atomic write may have been applied
+  lock_lost = 10,  ///< while the command ran
 };
 
 ExitCode exit_code_of(const api::Error& error);

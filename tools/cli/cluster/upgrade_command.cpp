@@ -10,7 +10,8 @@ ExitCode finish_upgrade(Session& session, bool yes) {
   const auto status = (*client)->status();
   if (!status) return report(status.error());
   if (!status->upgrade_finished) {
-    say("Finishing the upgrade enables the features that older releases cannot read, such as users.\n"
+    say("Finishing the upgrade enables the features that older releases cannot read: users, expiry, overwrite,\nbucket "
+        "defaults and atomic keys.\n"
         "It is one-way: afterwards older programs refuse the data directories and cannot join the cluster.");
     if (const ExitCode agreed = yes ? ExitCode::ok : ask_to_go_on(); agreed != ExitCode::ok) return agreed;
   }

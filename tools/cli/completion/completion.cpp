@@ -48,7 +48,10 @@ void add_values(Candidates& found, const Place& place, Session& session, const s
   } else if (form == "USER") {
     found.words = user_names(session);
   } else if (form == "KEY") {
-    found.words = keys(session, begun);
+    const bool atomic = place.command->get_parent()->get_name() == "atomic";
+    found.words = atomic ? atomic_keys(session, begun) : keys(session, begun);
+  } else if (form == "BUCKET") {
+    found.words = bucket_names(session);
   } else if (form == "FILE" || form == "DIRECTORY") {
     found.files = true;
   }

@@ -4,6 +4,8 @@
 
 #include "cli/cluster/member_words.hpp"
 #include "cli/security/grant_words.hpp"
+#include "starling/atomic.hpp"
+#include "starling/buckets.hpp"
 
 namespace starling::cli {
 namespace {
@@ -27,6 +29,25 @@ api::Status status_of(Session& session) {
   api::Status status = client->status().value_or(api::Status{});
   std::ranges::sort(status.members, comes_before);
   return status;
+}
+
+template <class KeySpace>
+std::vector<Candidate> scanned_keys(Session& session, const std::string& begun) {
+  api::Client* client = client_of(session);
+  if (client == nullptr) return {};
+  KeySpace space(*client);
+  std::vector<Candidate> found;
+  const auto end = Clock::now() + wait_max;
+  api::ScanOptions options{.bucket = session.settings.bucket, .prefix = begun, .keys_only = true, .timeout = wait_max};
+  do {
+    const auto page = space.scan(options);
+    if (!page) break;
+    for (const auto& item : page->items)
+      if (found.size() < offered_max) found.push_back({item.key, ""});
+    options.cursor = page->cursor;
+  } while (!options.cursor.empty() && found.size() < offered_max && Clock::now() < end);
+  std::ranges::sort(found, {}, &Candidate::word);
+  return found;
 }
 
 }  // namespace
@@ -62,19 +83,20 @@ std::vector<Candidate> user_names(Session& session) {
 }
 
 std::vector<Candidate> keys(Session& session, const std::string& begun) {
+  return scanned_keys<api::Client&>(session, begun);
+}
+
+std::vector<Candidate> atomic_keys(Session& session, const std::string& begun) {
+  return scanned_keys<api::AtomicKeys>(session, begun);
+}
+
+std::vector<Candidate> bucket_names(Session& session) {
   api::Client* client = client_of(session);
   if (client == nullptr) return {};
   std::vector<Candidate> found;
-  const auto end = Clock::now() + wait_max;
-  api::Pager pager(*client,
-                   {.bucket = session.settings.bucket, .prefix = begun, .keys_only = true, .timeout = wait_max});
-  while (!pager.done() && found.size() < offered_max && Clock::now() < end) {
-    const auto page = pager.next();
-    if (!page) break;
-    for (const api::ScanItem& item : page->items)
-      if (found.size() < offered_max) found.push_back({item.key, ""});
-  }
-  std::ranges::sort(found, {}, &Candidate::word);
+  if (const auto buckets = api::Buckets(*client).list())
+    for (const auto& [name, defaults] : *buckets)
+      if (!name.empty()) found.push_back({name, ""});
   return found;
 }
 

@@ -17,5 +17,8 @@ std::vector<Candidate> client_addresses(Session& session);
 std::vector<Candidate> user_names(Session& session);
 /// Returns some of the bucket's keys with this prefix.
 std::vector<Candidate> keys(Session& session, const std::string& begun);
+std::vector<Candidate> atomic_keys(Session& session, const std::string& begun);
+/// Returns the buckets that have defaults.
+std::vector<Candidate> bucket_names(Session& session);
 
 }  // namespace starling::cli

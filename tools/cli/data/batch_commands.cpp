@@ -9,6 +9,7 @@
 #include <unordered_set>
 
 #include "cli/commands.hpp"
+#include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
 #include "cli/data/line_commands.hpp"
 #include "cli/output.hpp"
@@ -53,11 +54,13 @@ void note(ExitCode& all, ExitCode one) {
 
 ExitCode show_one(Format format, const std::string& key, const api::Holding& reading) {
   if (format == Format::json) {
-    print_json({{"key", json_bytes(key)}, {"found", reading.found()}, {"values", json_values(reading.values)}});
+    print_json(with_ttl({{"key", json_bytes(key)}, {"found", reading.found()}, {"values", json_values(reading.values)}},
+                        reading));
   } else {
     for (const api::AnyValue& value : reading.values)
       if (!value.is_large()) print_fields({key, value.bytes}, format == Format::raw);
     report_large_values(key, reading.values);
+    if (format == Format::table) say_expiry(reading.ttl, key);
   }
   if (!reading.found()) say(fmt::format("{}: there is no such key", escape_for(stderr, key)));
   if (reading.values.size() > 1) say(fmt::format("{}: {} siblings", escape_for(stderr, key), reading.values.size()));
@@ -146,16 +149,16 @@ ExitCode add_contexts(Session& session, api::Client& client, std::vector<api::Pu
   return ExitCode::ok;
 }
 
-ExitCode write_items(Session& session, Read<std::vector<api::PutItem>> items, bool blind) {
+ExitCode write_items(Session& session, Read<std::vector<api::PutItem>> items, const WriteMode& mode) {
   if (!items) return refuse(items.error());
   api::Result<api::Client*> client = session.client();
   if (!client) return report(client.error());
-  if (!blind) {
-    keep_last_of_each_key(*items);
+  if (!mode.blind) keep_last_of_each_key(*items);
+  if (mode.reads_first()) {
     if (ExitCode read = add_contexts(session, **client, *items); read != ExitCode::ok) return read;
   }
   ExitCode all = ExitCode::ok;
-  std::vector<api::Result<api::Written>> written = (*client)->mput(*items, session.write_options({}));
+  std::vector<api::Result<api::Written>> written = (*client)->mput(*items, mode.applied_to(session.write_options({})));
   for (std::size_t i = 0; i < written.size(); ++i) {
     if (!written[i])
       note(all, report((*items)[i].key, written[i].error()));
@@ -175,12 +178,13 @@ ExitCode mget_lines(Session& session, const std::vector<std::string>& words, con
   return from_stdin(words) ? read_rows(session, saved) : refuse(no_lines);
 }
 
-ExitCode mput(Session& session, std::vector<std::string> keys_and_values, bool blind) {
-  return write_items(session, items_of(std::move(keys_and_values)), blind);
+ExitCode mput(Session& session, std::vector<std::string> keys_and_values, const WriteMode& mode) {
+  return write_items(session, items_of(std::move(keys_and_values)), mode);
 }
 
-ExitCode mput_lines(Session& session, const std::vector<std::string>& words, const LineFormat& saved, bool blind) {
-  return from_stdin(words) ? write_items(session, items_of_stdin(saved), blind) : refuse(no_lines);
+ExitCode mput_lines(Session& session, const std::vector<std::string>& words, const LineFormat& saved,
+                    const WriteMode& mode) {
+  return from_stdin(words) ? write_items(session, items_of_stdin(saved), mode) : refuse(no_lines);
 }
 
 }  // namespace starling::cli

@@ -6,9 +6,11 @@
 #include "base/base64.hpp"
 #include "base/words.hpp"
 #include "cli/commands.hpp"
+#include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
 #include "cli/data/trace_format.hpp"
 #include "cli/output.hpp"
+#include "starling/atomic.hpp"
 
 /// get, put, delete, exists, list: one key, or a walk over all.
 namespace starling::cli {
@@ -23,12 +25,12 @@ Json json_reading(const GetArguments& arguments, const api::Holding& there) {
     reading["origins"] = json_origins(there.origins);
     reading["trace"] = json_trace(there.trace);
   }
-  return reading;
+  return with_ttl(std::move(reading), there);
 }
 
 /// What a write is to replace: the context given, none, or what a read finds there now.
 api::Result<std::string> context_for(Session& session, api::Client& client, const WriteArguments& arguments) {
-  if (arguments.blind) return std::string();
+  if (!arguments.reads_first()) return std::string();
   if (!arguments.context.empty()) {
     if (std::optional<std::string> context = from_base64(arguments.context)) return *std::move(context);
     return std::unexpected(api::Error{api::ErrorCode::bad_context, {}, "--context is not base64", {}});
@@ -88,6 +90,13 @@ ExitCode print_values(Session& session, api::Client& client, const api::Holding&
   return ExitCode::ok;
 }
 
+/// Only on a terminal: a script should not pay for a second request.
+void hint_at_atomic_key(const Session& session, api::Client& client, const std::string& key) {
+  if (isatty(STDERR_FILENO) != 1) return;
+  const auto atomic = api::AtomicKeys(client).get(key, {.bucket = session.settings.bucket, .timeout = 500ms});
+  if (atomic && atomic->found()) say("an atomic key has that name: 'kvcli atomic get KEY' reads it");
+}
+
 }  // namespace
 
 ExitCode get(Session& session, const GetArguments& arguments) {
@@ -103,6 +112,7 @@ ExitCode get(Session& session, const GetArguments& arguments) {
   }
   if (arguments.pick > 0 && there->found()) {
     there->values = {there->values[arguments.pick - 1]};
+    there->ttl = there->values.front().ttl;
     if (arguments.pick <= there->origins.size()) there->origins = {there->origins[arguments.pick - 1]};
   }
   ExitCode code = ExitCode::ok;
@@ -122,8 +132,10 @@ ExitCode get(Session& session, const GetArguments& arguments) {
   if (code != ExitCode::ok) return code;
   if (!there->found()) {
     say("there is no such key");
+    hint_at_atomic_key(session, **client, arguments.key);
     return ExitCode::not_found;
   }
+  if (session.settings.format == Format::table) say_expiry(there->ttl);
   if (there->values.size() == 1) return ExitCode::ok;
   say(fmt::format(
       "the key has {} siblings: concurrent writes that nobody has resolved. 'kvcli resolve KEY VALUE' settles it",
@@ -136,7 +148,7 @@ ExitCode put(Session& session, const WriteArguments& arguments) {
   if (!client) return report(client.error());
   api::Result<std::string> context = context_for(session, **client, arguments);
   if (!context) return report(context.error());
-  api::WriteOptions options = session.write_options(*std::move(context), arguments.sloppy);
+  api::WriteOptions options = arguments.applied_to(session.write_options(*std::move(context), arguments.sloppy));
   options.trace = arguments.trace;
   if (arguments.file.empty() && arguments.value != "-")
     return show_written(session, (*client)->put(arguments.key, arguments.value, options));
@@ -152,6 +164,16 @@ ExitCode remove(Session& session, const WriteArguments& arguments) {
   if (!context) return report(context.error());
   return show_written(session,
                       (*client)->remove(arguments.key, session.write_options(*std::move(context), arguments.sloppy)));
+}
+
+ExitCode touch(Session& session, const WriteArguments& arguments) {
+  api::Result<api::Client*> client = session.client();
+  if (!client) return report(client.error());
+  api::Result<bool> found = (*client)->touch(arguments.key, *arguments.ttl, session.write_options({}));
+  if (!found) return report(found.error());
+  if (session.settings.format == Format::json) print_json({{"found", *found}});
+  if (!*found) say("there is no such key");
+  return *found ? ExitCode::ok : ExitCode::not_found;
 }
 
 ExitCode exists(Session& session, const std::string& key) {
@@ -191,7 +213,7 @@ ExitCode list(Session& session, const ListArguments& arguments) {
           line["values"] = json_values(item.values);
           for (const Json& large : json_values(item.large)) line["values"].push_back(large);
         }
-        print_json(line);
+        print_json(with_ttl(std::move(line), item));
       } else if (!arguments.values) {
         print_fields({item.key}, session.settings.format == Format::raw);
       }

@@ -3,8 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/exit_code.hpp"
-#include "cli/session.hpp"
+#include "cli/commands.hpp"
 
 /// mget and mput of '-', with an explicit format of standard input.
 namespace starling::cli {
@@ -17,6 +16,7 @@ struct LineFormat {
 
 /// Read their lines from standard input. `words` must be just "-".
 ExitCode mget_lines(Session& session, const std::vector<std::string>& words, const LineFormat& saved);
-ExitCode mput_lines(Session& session, const std::vector<std::string>& words, const LineFormat& saved, bool blind);
+ExitCode mput_lines(Session& session, const std::vector<std::string>& words, const LineFormat& saved,
+                    const WriteMode& mode);
 
 }  // namespace starling::cli

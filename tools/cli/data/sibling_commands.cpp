@@ -6,6 +6,7 @@
 
 #include "base/base64.hpp"
 #include "cli/commands.hpp"
+#include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
 #include "cli/output.hpp"
 
@@ -18,14 +19,17 @@ ExitCode siblings(Session& session, const std::string& key) {
   api::Result<api::Holding> reading = (*client)->look(key, session.read_options());
   if (!reading) return report(reading.error());
   if (session.settings.format == Format::json) {
-    print_json(
-        {{"key", json_bytes(key)}, {"values", json_values(reading->values)}, {"context", to_base64(reading->context)}});
+    print_json(with_ttl(
+        {{"key", json_bytes(key)}, {"values", json_values(reading->values)}, {"context", to_base64(reading->context)}},
+        *reading));
   } else {
-    Table table({"#", "BYTES", "VALUE"});
+    const bool expiring = std::ranges::any_of(reading->values, [](const auto& value) { return value.ttl.count() > 0; });
+    Table table({"#", "BYTES", "VALUE", expiring ? "EXPIRES" : ""});
     for (std::size_t i = 0; i < reading->values.size(); ++i) {
       const api::AnyValue& value = reading->values[i];
       table.add({fmt::to_string(i + 1), fmt::to_string(value.size),
-                 value.is_large() ? fmt::format("'kvcli get KEY --pick {} -o FILE' saves it", i + 1) : value.bytes});
+                 value.is_large() ? fmt::format("'kvcli get KEY --pick {} -o FILE' saves it", i + 1) : value.bytes,
+                 expiring ? expiry_text(value.ttl) : ""});
     }
     if (reading->found()) table.print();
   }
@@ -50,7 +54,7 @@ ExitCode resolve(Session& session, const ResolveArguments& arguments) {
   if (!client) return report(client.error());
   api::Result<api::Holding> reading = (*client)->look(arguments.key, session.read_before_write());
   if (!reading) return report(reading.error());
-  api::AnyValue value{.bytes = arguments.value.value_or("")};
+  api::AnyValue value{.bytes = arguments.value.value_or(""), .ttl = reading->ttl};
   if (arguments.pick > 0) {
     if (arguments.pick > reading->values.size()) {
       say(fmt::format("kvcli: the key has {} values; --pick takes a number from 1 to that", reading->values.size()));
@@ -61,8 +65,10 @@ ExitCode resolve(Session& session, const ResolveArguments& arguments) {
     value.bytes.assign(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
   }
   value.size = std::max<std::uint64_t>(value.size, value.bytes.size());
+  api::WriteOptions options = session.write_options(arguments.replace ? "" : reading->context);
+  if (reading->found()) options.ttl = value.ttl;
   api::Result<api::Written> written =
-      rewrite_value(session, **client, arguments.key, value, session.write_options(std::move(reading->context)));
+      rewrite_value(session, **client, arguments.key, value, arguments.applied_to(std::move(options)));
   if (!written) return report(written.error());
   if (session.settings.format == Format::json)
     print_json({{"siblings", written->siblings}, {"value", json_values(std::vector{value}).front()}});

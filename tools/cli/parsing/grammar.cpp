@@ -16,11 +16,16 @@
 namespace starling::cli {
 namespace {
 
+void add_mode_flags(CLI::App* command, WriteMode& mode) {
+  tools::add_ttl(*command, mode.ttl, "Expire after this time, like 10m; without it, the bucket's default applies");
+  CLI::Option* replace = command->add_flag("--replace", mode.replace, "Overwrite in one request: the last write wins");
+  command->add_flag("--blind", mode.blind, "Do not read first: existing values stay as siblings")->excludes(replace);
+}
+
 void add_write_flags(CLI::App* command, WriteArguments& arguments) {
-  CLI::Option* context =
-      command->add_option("--context", arguments.context, "Replace only the values that this context covers (base64)");
-  command->add_flag("--blind", arguments.blind, "Do not read first: existing values stay as siblings")
-      ->excludes(context);
+  add_mode_flags(command, arguments);
+  command->add_option("--context", arguments.context, "Replace only the values that this context covers (base64)")
+      ->excludes("--blind", "--replace");
 }
 
 void add_sloppy_flag(CLI::App* command, WriteArguments& arguments) {
@@ -67,6 +72,9 @@ void add_key_commands(const Builder& build) {
   add_remove->add_option("key", written->key, "The key")->required();
   add_remove->add_option("--context", written->context, "Delete only the values that this context covers (base64)");
   add_sloppy_flag(add_remove, *written);
+  CLI::App* add_touch = build.command<WriteArguments>(build.app, "touch", "Change when a key expires", written, touch);
+  add_touch->add_option("key", written->key, "The key")->required();
+  tools::add_ttl(*add_touch, written->ttl, "Expire after this time, like 10m")->required();
 
   auto resolved = std::make_shared<ResolveArguments>();
   CLI::App* add_resolve = build.command<ResolveArguments>(
@@ -77,29 +85,29 @@ void add_key_commands(const Builder& build) {
       ->check(tools::whole_number(1))
       ->excludes(value)
       ->type_name("N");
+  tools::add_ttl(*add_resolve, resolved->ttl, "Expire after this time; without it, the deadline is kept");
+  add_resolve->add_flag("--replace", resolved->replace, "Also overwrite values that are written meanwhile");
 }
 
 void add_many_key_commands(const Builder& build) {
   auto listed = std::make_shared<ListArguments>();
   CLI::App* add_list = build.command<ListArguments>(build.app, "list", "List the keys of a bucket", listed, list);
-  add_list->add_option("--prefix", listed->prefix, "Only keys with this prefix");
-  add_list->add_option("--limit", listed->limit, "At most so many")->check(tools::whole_number(0));
-  add_list->add_flag("--values", listed->values, "Print the values too");
+  add_list_flags(add_list, *listed);
 
   auto words = std::make_shared<std::vector<std::string>>();
-  auto blind = std::make_shared<bool>();
+  auto mode = std::make_shared<WriteMode>();
   auto saved = std::make_shared<LineFormat>();
   Session& session = build.session;
   CLI::App* add_mget = build.command(build.app, "mget", "Print many keys' values", [&session, words, saved] {
     return saved->is_set() ? mget_lines(session, *words, *saved) : mget(session, *words);
   });
   add_mget->add_option("key", *words, "Keys; '-' reads one from each line of standard input")->required();
-  CLI::App* add_mput = build.command(build.app, "mput", "Write many keys", [&session, words, blind, saved] {
-    return saved->is_set() ? mput_lines(session, *words, *saved, *blind) : mput(session, *words, *blind);
+  CLI::App* add_mput = build.command(build.app, "mput", "Write many keys", [&session, words, mode, saved] {
+    return saved->is_set() ? mput_lines(session, *words, *saved, *mode) : mput(session, *words, *mode);
   });
   add_mput->add_option("key_value", *words, "KEY VALUE ...; '-' reads lines of KEY, tab, VALUE from standard input")
       ->required();
-  add_mput->add_flag("--blind", *blind, "Do not read first: existing values stay as siblings");
+  add_mode_flags(add_mput, *mode);
   for (CLI::App* command : {add_mget, add_mput}) {
     command->add_flag("--quoted", saved->quoted, "Parse double quotes in standard input as a spreadsheet writes them");
     command
@@ -152,6 +160,8 @@ void add_settings(CLI::App& app, Settings& settings) {
 void add_commands(const Builder& build) {
   add_key_commands(build);
   add_many_key_commands(build);
+  add_atomic_commands(build);
+  add_bucket_commands(build);
   add_export_commands(build);
   add_upload_commands(build);
   add_backup_commands(build);
@@ -164,7 +174,8 @@ constexpr const char* footer = R"(
 Values go to standard output, messages to standard error. Exit codes:
   0 ok            1 error         2 usage         3 not found
   4 siblings      5 no quorum     6 timed out     7 denied, or login refused
-A write that ends with 5 or 6 may be in doubt; its message says so.
+  8 condition failed, or lock taken   9 atomic write in doubt   10 lock lost
+A plain write that ends with 5 or 6 may be in doubt; its message says so.
 
 Examples:
   kvcli put greeting hello
@@ -173,6 +184,11 @@ Examples:
   kvcli put film --file film.mp4 && kvcli get film -o copy.mp4
   echo -n "$BYTES" | kvcli put picture -
   kvcli list --prefix user: --values
+  kvcli put session:7 ann --ttl 30m --replace
+  kvcli bucket set cache --conflicts latest --ttl 1h
+  kvcli atomic put name:ann 7 --if-absent
+  kvcli atomic add visits 1
+  kvcli lock report --wait 0s -- ./nightly-report
   kvcli export friday.jsonl && kvcli -n 10.0.1.1:4701 import friday.jsonl
   kvcli -n 10.0.0.1:4701,10.0.0.2:4701 -w all put config on
   kvcli cluster init 10.0.0.1:4702 10.0.0.2:4702 10.0.0.3:4702
@@ -183,6 +199,12 @@ Examples:
   kvcli --login shop.login -b carts put ann milk)";
 
 }  // namespace
+
+void add_list_flags(CLI::App* command, ListArguments& arguments) {
+  command->add_option("--prefix", arguments.prefix, "Only keys with this prefix");
+  command->add_option("--limit", arguments.limit, "At most so many")->check(tools::whole_number(0));
+  command->add_flag("--values", arguments.values, "Print the values too");
+}
 
 void require_command(CLI::App& app) {
   app.require_subcommand(0, 1);

@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cli/commands.hpp"
 #include "cli/exit_code.hpp"
 #include "cli/session.hpp"
 
@@ -36,6 +37,12 @@ struct Builder {
 /// In place of CLI11's own check, which hides the unknown word behind "a subcommand is required".
 void require_command(CLI::App& app);
 
+void add_list_flags(CLI::App* command, ListArguments& arguments);
+
+/// lock, and the commands of `atomic`.
+void add_atomic_commands(const Builder& build);
+/// The commands of `bucket`.
+void add_bucket_commands(const Builder& build);
 /// status, ring, and the commands of `cluster`.
 void add_cluster_commands(const Builder& build);
 /// The commands of `security` and `user`.
