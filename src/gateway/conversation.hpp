@@ -34,6 +34,8 @@ class Conversation : protected Receiver {
   void reply(std::uint64_t id, port::ClientReply&& reply) { channel_.reply(id, std::move(reply)); }
   /// Sends one last error, and closes.
   virtual void refuse(const Error& error) = 0;
+  /// Adds any last output before the process exits. No further replies will come.
+  virtual void on_shutdown() {}
 
   bool wants_input() const { return !closing_ && (channel_.has_work() || can_advance()); }
   /// Returns whether a request is incomplete, or work waits for the next feed().

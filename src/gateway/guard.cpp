@@ -92,7 +92,8 @@ const Account* Guard::account() {
 Result<> Guard::login_verdict() {
   const auto refuse = [](std::string message) { return fail(ErrorCode::unauthenticated, std::move(message)); };
   if (lacks_tls())
-    return refuse("this node is secured and accepts only TLS: connect with a login file (--login), or with https://");
+    return refuse(fmt::format("this node is secured and accepts only TLS: connect with {}",
+                              via_ == Caller::Via::redis ? "rediss://" : "a login file (--login), or with https://"));
   if (account() != nullptr || access_.mode() == SecurityMode::open || (!token_ && !secured())) return {};
   if (!user_.empty())
     return refuse(
@@ -102,6 +103,7 @@ Result<> Guard::login_verdict() {
   if (via_ == Caller::Via::text)
     return refuse(fmt::format("the text port's user {} does not exist: create it with kvcli user add",
                               gateway::quoted(assumed_user_)));
+  if (via_ == Caller::Via::redis) return refuse("Authentication required: send a login file's token with AUTH");
   return refuse(via_ == Caller::Via::http
                     ? "this node needs a login: send a login file's token as Authorization: Bearer, or as the password"
                     : "this node needs a login: send a login file's token in hello");

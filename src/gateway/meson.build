@@ -56,3 +56,10 @@ gateway_lib = static_library('gateway', openapi, page_text,
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
   dependencies: [port, fmt, llhttp, nlohmann_json])
 gateway = declare_dependency(link_with: [gateway_lib, gateway_core_lib, large_format_lib], include_directories: src_include, dependencies: [port, fmt, llhttp])
+
+gateway_redis_lib = static_library('gateway_redis',
+  'redis/commands.cpp', 'redis/connection.cpp', 'redis/entry.cpp', 'redis/glob.cpp', 'redis/job.cpp', 'redis/key_commands.cpp',
+  'redis/listing.cpp', 'redis/parser.cpp', 'redis/resp.cpp', 'redis/session.cpp', 'redis/transaction.cpp',
+  cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
+  dependencies: gateway)
+gateway_redis = declare_dependency(link_with: gateway_redis_lib, dependencies: gateway)

@@ -8,6 +8,7 @@
 
 #include "gateway/http/session.hpp"
 #include "gateway/msgpack/session.hpp"
+#include "gateway/redis/session.hpp"
 #include "gateway/text/session.hpp"
 #include "port/own_request.hpp"
 #include "runtime/metrics/machine_metrics.hpp"
@@ -72,6 +73,14 @@ Result<> Driver::listen_http(const Address& at, std::vector<std::string> own_nam
                          [this, settings] { return std::make_unique<gateway::http::Session>(gateway_, settings); });
 }
 
+Result<> Driver::listen_redis(const Address& at, bool multi_per_key) {
+  if (!at) return {};
+  const auto greet = [this, multi_per_key] { return gateway::redis::make_session(gateway_, {multi_per_key}); };
+  auto listening = clients_.listen(at, "Redis clients", greet);
+  if (listening) log_.info(fmt::format("serves Redis clients on {}", to_string(at)));
+  return listening;
+}
+
 Result<> Driver::update_text_port(const Address& at) {
   if (!at || stopping_ || clients_.listens(at) == security_.serves_text()) return {};
   if (clients_.listens(at)) {
@@ -126,10 +135,12 @@ void Driver::end_turn() {
     step_all();
     disk_.hand_over();
     if (!events_.empty()) continue;
-    if (halted_)
+    if (halted_) {
+      clients_.on_shutdown();
       streams_.flush();
-    else
+    } else {
       streams_.flush_or_gather();
+    }
   } while (!events_.empty() || streams_.has_to_write());
   if (halted_) loop_.stop();
 }

@@ -36,6 +36,7 @@ class Driver final : public EventSink {
   Result<> listen(const Address& peers, const Address& clients);
   /// `own_names`: host names that stand for this node.
   Result<> listen_http(const Address& at, std::vector<std::string> own_names, bool smaller_stores);
+  Result<> listen_redis(const Address& at, bool multi_per_key);
   /// Opens or closes the text port, as the security settings now demand.
   Result<> update_text_port(const Address& at);
   void start();

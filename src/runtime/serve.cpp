@@ -165,6 +165,7 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
     return std::unexpected(std::move(listening.error()));
   if (auto listening = driver.update_text_port(endpoints.text); !listening)
     return std::unexpected(std::move(listening.error()));
+  if (auto listening = driver.listen_redis(endpoints.redis, settings.redis.multi_per_key); !listening) return listening;
   Resolver resolver(loop, driver, log, seeds);
   StopSignals signals(loop, [&] {
     log.announce("stopping");

@@ -19,6 +19,7 @@ fuzzers = {
   'node': [node, gateway, storage],
   'object': [storage],
   'partition_state': [causal],
+  'redis': [gateway_redis],
   'ring': [ring],
   'session': [gateway],
   'text': [gateway],

@@ -47,7 +47,7 @@ test('system cli', python,
   timeout: patience)
 
 foreach name : ['backup', 'completion', 'credentials', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page',
-                 'backup_data_model', 'peer_security', 'security', 'terminal', 'users']
+                 'backup_data_model', 'peer_security', 'redis', 'redis_differential', 'security', 'terminal', 'users']
   browser = name == 'page'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),

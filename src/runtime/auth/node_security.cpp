@@ -26,8 +26,8 @@ std::vector<std::string> certified_hosts(const Settings& settings, const Endpoin
   std::vector<std::string> hosts = endpoint_host_names(settings);
   hosts.push_back(std::move(host));
   std::ranges::copy(settings.http.allowed_hosts, std::back_inserter(hosts));
-  for (const Address& address :
-       {endpoints.client.announced, endpoints.client.listens, endpoints.peer.announced, endpoints.http}) {
+  for (const Address& address : {endpoints.client.announced, endpoints.client.listens, endpoints.peer.announced,
+                                 endpoints.http, endpoints.redis}) {
     if (!address || is_wildcard(address)) continue;
     std::string text = to_string(address);
     text.erase(text.rfind(':'));
@@ -38,9 +38,9 @@ std::vector<std::string> certified_hosts(const Settings& settings, const Endpoin
 }
 
 bool listens_beyond_loopback(const Endpoints& endpoints) {
-  return std::ranges::any_of(
-      std::initializer_list<Address>{endpoints.client.listens, endpoints.peer.listens, endpoints.http, endpoints.text},
-      [](const Address& address) { return address && !is_loopback(address); });
+  return std::ranges::any_of(std::initializer_list<Address>{endpoints.client.listens, endpoints.peer.listens,
+                                                            endpoints.http, endpoints.text, endpoints.redis},
+                             [](const Address& address) { return address && !is_loopback(address); });
 }
 
 }  // namespace

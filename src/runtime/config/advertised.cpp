@@ -149,8 +149,9 @@ Result<> check_endpoints(const Settings& settings) {
   std::vector<ConfiguredAddress> endpoints;
   for (const auto& [key, text] :
        {std::pair{"listen.client", settings.listen.client}, std::pair{"listen.peer", settings.listen.peer},
-        std::pair{"listen.http", settings.listen.http}, std::pair{"listen.text", settings.listen.text}}) {
-    if (text.empty() && (key == "listen.http"sv || key == "listen.text"sv)) continue;
+        std::pair{"listen.http", settings.listen.http}, std::pair{"listen.text", settings.listen.text},
+        std::pair{"listen.redis", settings.listen.redis}}) {
+    if (text.empty() && key != "listen.client"sv && key != "listen.peer"sv) continue;
     const auto endpoint = parse_configured(key, text);
     if (!endpoint) return std::unexpected(endpoint.error());
     if (endpoint->name.empty())
@@ -177,8 +178,9 @@ Result<> check_endpoints(const Settings& settings) {
 
 std::vector<std::string> endpoint_host_names(const Settings& settings) {
   std::vector<std::string> names;
-  for (const std::string* text : {&settings.listen.client, &settings.listen.peer, &settings.listen.http,
-                                  &settings.listen.text, &settings.announce.client, &settings.announce.peer})
+  for (const std::string* text :
+       {&settings.listen.client, &settings.listen.peer, &settings.listen.http, &settings.listen.text,
+        &settings.listen.redis, &settings.announce.client, &settings.announce.peer})
     if (const auto configured = parse_configured("", *text);
         configured && !configured->name.empty() && std::ranges::count(names, configured->name) == 0)
       names.push_back(configured->name);
@@ -204,7 +206,8 @@ Result<Endpoints> resolve_endpoints(const Settings& settings, const Hosts& hosts
   if (!client) return std::unexpected(client.error());
   Endpoints endpoints{.client = *std::move(client), .peer = *std::move(peer), .http = {}, .text = {}};
   for (const auto& [key, text, at] : {std::tuple{"listen.http", &settings.listen.http, &endpoints.http},
-                                      std::tuple{"listen.text", &settings.listen.text, &endpoints.text}}) {
+                                      std::tuple{"listen.text", &settings.listen.text, &endpoints.text},
+                                      std::tuple{"listen.redis", &settings.listen.redis, &endpoints.redis}}) {
     if (text->empty()) continue;
     const auto found = listen_address(settings, key, *text, hosts, own);
     if (!found) return std::unexpected(found.error());

@@ -22,8 +22,9 @@ struct Endpoint {
 struct Endpoints {
   Endpoint client;
   Endpoint peer;
-  Address http;  ///< unset if disabled
-  Address text;  ///< unset if disabled
+  Address http;     ///< unset if disabled
+  Address text;     ///< unset if disabled
+  Address redis{};  ///< unset if disabled
 };
 
 /// The addresses of each host name, without ports.

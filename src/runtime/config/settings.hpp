@@ -29,6 +29,7 @@ struct Settings {
     std::string peer = "127.0.0.1:4702";
     std::string http = "127.0.0.1:4703";  ///< empty: nowhere
     std::string text;                     ///< likewise
+    std::string redis;                    ///< likewise
     bool insecure = false;                ///< allows plain connections beyond loopback, or despite a cluster key
   } listen;
   struct {
@@ -42,6 +43,9 @@ struct Settings {
     bool smaller_stores = true;
     std::vector<std::string> allowed_hosts;
   } http;
+  struct {
+    bool multi_per_key = false;
+  } redis;
   struct {
     std::string client;  ///< where others reach what is listened on; empty: there
     std::string peer;

@@ -76,6 +76,9 @@ std::vector<Key> address_keys() {
           "listen.text", address, [](auto& s) -> auto& { return s.listen.text; },
           "The listener for the plain text protocol (GET, PUT and DEL, as with nc). Disabled if unset.",
           "127.0.0.1:4704"),
+      key(
+          "listen.redis", address, [](auto& s) -> auto& { return s.listen.redis; },
+          "The listener for Redis clients. Disabled if unset.", "127.0.0.1:6379"),
       while_running(key(
           "listen.insecure", ChoiceForm<bool, KeyKind::flag>{{"true", true}, {"false", false}},
           [](auto& s) -> auto& { return s.listen.insecure; },
@@ -135,6 +138,14 @@ std::vector<Key> http_keys() {
           [](auto& s) -> auto& { return s.http.smaller_stores; },
           "Enables the HTTP routes that are compatible with simpler stores: /put, /get, /set, /fetch and /query."),
   };
+}
+
+std::vector<Key> redis_keys() {
+  return {key(
+      "redis.multi_key", ChoiceForm<bool>{{"refuse", false}, {"per_key", true}},
+      [](auto& s) -> auto& { return s.redis.multi_per_key; },
+      "What happens to a MULTI over several keys. With per_key it runs if it has no WATCH, and is atomic only for each "
+      "key.")};
 }
 
 std::vector<Key> cluster_keys() {
@@ -295,8 +306,8 @@ std::vector<Key> log_keys() {
 
 std::vector<Key> all_keys() {
   std::vector<Key> all;
-  for (auto section : {node_keys, address_keys, security_keys, http_keys, cluster_keys, request_keys, storage_keys,
-                       handoff_keys, healing_keys, gossip_keys, log_keys})
+  for (auto section : {node_keys, address_keys, security_keys, http_keys, redis_keys, cluster_keys, request_keys,
+                       storage_keys, handoff_keys, healing_keys, gossip_keys, log_keys})
     std::ranges::move(section(), std::back_inserter(all));
   return all;
 }

@@ -84,6 +84,11 @@ void ClientConnection::refuse(const Error& error) {
   after_change();
 }
 
+void ClientConnection::on_shutdown() {
+  conversation_->on_shutdown();
+  if (conversation_->has_output()) stream_.touch();
+}
+
 std::optional<std::string_view> ClientConnection::overdue(Instant now) {
   if (stream_.stalled(now) > reading_within) return "it does not read its answers";
   if (stream_.closing() && unread_bytes() > 0) waiting_since_ = now;  // the goodbye follows the last answer

@@ -36,6 +36,7 @@ class ClientConnection final : private StreamOwner {
   void reply(std::uint64_t id, port::ClientReply&& reply);
   /// One last error, then the connection closes.
   void refuse(const Error& error);
+  void on_shutdown();
   /// Refuses a new connection. If the client may speak TLS, waits until it has, so that it can read the error.
   void turn_away(Error error);
   /// Applies a change of the gateway's access, after giving the requests in flight a moment to finish. `needs_tls`: the

@@ -50,6 +50,11 @@ void Clients::recheck() {
       (*connections_.find(*number))->recheck(credentials_.mode() == SecurityMode::secured);
 }
 
+void Clients::on_shutdown() {
+  for (std::uint32_t slot = 0; slot < connections_.slots(); ++slot)
+    if (const auto number = connections_.in_slot(slot)) (*connections_.find(*number))->on_shutdown();
+}
+
 void Clients::tick() {
   bury();
   limit_anonymous_sessions();

@@ -30,10 +30,11 @@ std::string cause_and_remedy(const Address& at, std::string_view key, int uv_err
 }  // namespace
 
 Error cannot_listen(const Address& at, std::string_view purpose, int uv_error) {
-  const std::string_view key = purpose == "clients"      ? "listen.client"
-                               : purpose == "HTTP"       ? "listen.http"
-                               : purpose == "plain text" ? "listen.text"
-                                                         : "listen.peer";
+  const std::string_view key = purpose == "clients"         ? "listen.client"
+                               : purpose == "HTTP"          ? "listen.http"
+                               : purpose == "plain text"    ? "listen.text"
+                               : purpose == "Redis clients" ? "listen.redis"
+                                                            : "listen.peer";
   return {ErrorCode::invalid,
           fmt::format("cannot listen on {} for {}: {}", to_string(at), purpose, cause_and_remedy(at, key, uv_error))};
 }

@@ -7,7 +7,7 @@
 
 namespace starling::runtime {
 
-/// Describes a failed bind, with its remedy. `purpose` is "clients", "peers", "HTTP" or "plain text".
+/// Describes a failed bind, with its remedy. `purpose` is "clients", "peers", "HTTP", "Redis clients" or "plain text".
 Error cannot_listen(const Address& at, std::string_view purpose, int uv_error);
 
 }  // namespace starling::runtime

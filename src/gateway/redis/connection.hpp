@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/random.hpp"
+#include "gateway/channel.hpp"
+#include "gateway/redis/parser.hpp"
+#include "gateway/redis/resp.hpp"
+
+namespace starling::gateway::redis {
+
+inline constexpr int databases = 16;
+
+inline Bytes bucket_of(int database) { return "redis" + std::to_string(database); }
+
+/// The state that a client sets on its connection.
+struct Connection {
+  Channel& channel;
+  Random random;  ///< for request ids
+  std::uint64_t id = 1 + random.below(integer_max);
+  resp::Version version = resp::Version::resp2;
+  int database{};
+  Bytes name{};
+  Bytes library{};
+  Bytes library_version{};
+};
+
+/// Runs a command that needs no stored data, and returns its encoded reply.
+using Answer = Result<Bytes>(Connection& connection, const Words& words);
+
+namespace connection_commands {
+Answer auth, hello, select, client, ping, echo, time, info, config, command, acknowledge;
+}
+
+}  // namespace starling::gateway::redis

@@ -1,0 +1,41 @@
+#include "fuzz.hpp"
+#include "unit/redis/fake_node.hpp"
+
+/// The bytes of one Redis client, in any splits, at an open node and at a secured one.
+namespace starling::fuzz {
+
+namespace {
+
+Bytes converse(BytesView stream, std::size_t piece_bytes, gateway::SecurityMode mode) {
+  gateway::redis::FakeNode node;
+  node.gateway.access.set_mode(mode);
+  node.gateway.access.set_key_tokens({TokenHash{1}});
+  gateway::redis::FakeClient client(node, {.multi_per_key = true}, {.output_bytes_max = 64 * 1024});
+  Bytes output;
+  for (Pieces pieces(stream); !pieces.empty();) {
+    client.write(pieces.take(piece_bytes));
+    if (mode == gateway::SecurityMode::secured)
+      ensure(client.asked.empty() && node.gateway.budget.used <= 32 * 1024, "a request or much memory before a login");
+    output += client.read();
+  }
+  client.session->end(client.asked);
+  output += client.read();
+  ensure(client.session->closing() && client.session->in_flight() == 0, "a client waits for ever");
+  ensure(mode == gateway::SecurityMode::open || node.requests == 0, "a request without a login");
+  return output;
+}
+
+}  // namespace
+
+void try_input(BytesView input) {
+  using enum gateway::SecurityMode;
+  Pieces pieces(input);
+  const std::size_t piece_bytes = std::size_t{1} + pieces.byte();
+  const BytesView stream = pieces.rest();
+  converse(stream, piece_bytes, secured);
+  // The replies to longer input could exceed the fuzzer's allocation limit.
+  const BytesView start = stream.substr(0, 2048);
+  ensure(converse(start, piece_bytes, open) == converse(start, start.size(), open), "replies depend on the splits");
+}
+
+}  // namespace starling::fuzz

@@ -1,0 +1,116 @@
+#include <map>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+#include "fake_node.hpp"
+#include "gateway/redis/commands.hpp"
+
+using namespace starling;
+using namespace starling::gateway::redis;
+using gateway::Names;
+
+namespace {
+
+/// Each user's token is "stl_" and the name.
+struct SecuredNode : FakeNode {
+  SecuredNode() {
+    const std::map<std::string, ring::Grants> users{
+        {"admin", {.admin = true}},         {"backup", {.backup = true}},     {"monitor", {.monitor = true}},
+        {"other", {.write = {"redis1"}}},   {"read_all", {.read_all = true}}, {"reader", {.read = {"redis0"}}},
+        {"write_all", {.write_all = true}}, {"writer", {.write = {"redis0"}}}};
+    for (const auto& [name, grants] : users) policy.users.push_back({name, hash_token("stl_" + name), {}, grants});
+    gateway.access.set_policy(policy);
+    gateway.access.set_mode(gateway::SecurityMode::secured);
+    gateway.access.audit = [this](const gateway::AuditEvent& event) { audited.emplace_back(name_of(event.kind)); };
+  }
+
+  ring::Policy policy{.upgrade_finished = true, .secret = Secret{7}};
+  Words audited;
+};
+
+/// Stated here, and not derived from the command table, so that a new command needs a decision.
+std::map<std::string, Names> allowed_users() {
+  const std::vector<std::pair<Names, Names>> rows{
+      {"get mget exists strlen type ttl pttl expiretime pexpiretime watch scan keys dbsize",
+       "admin backup read_all reader write_all writer"},
+      {"set setnx setex psetex getset getdel getex mset append incr incrby decr decrby incrbyfloat del unlink delifeq "
+       "expire pexpire expireat pexpireat persist flushdb",
+       "admin write_all writer"},
+      {"flushall", "admin write_all"},
+      {"hello select ping echo time info client config command multi exec discard unwatch",
+       "admin backup monitor other read_all reader write_all writer"}};
+  std::map<std::string, Names> allowed;
+  for (const auto& [names, users] : rows)
+    for (const std::string& name : names) allowed[name] = users;
+  return allowed;
+}
+
+}  // namespace
+
+TEST_CASE("every command gives every caller the expected verdict") {
+  const auto allowed = allowed_users();
+  for (const Command& command : commands()) {
+    if (command.name == "auth" || command.name == "quit") continue;
+    Bytes line(command.name);
+    const Names& users = allowed.at(line);
+    for (int word = 1; word < std::abs(command.arity); ++word) line += " 1";
+    for (const std::string& user : Names("nobody wrong admin backup monitor other read_all reader write_all writer")) {
+      SecuredNode node;
+      FakeClient client(node);
+      if (user != "nobody") client("AUTH stl_" + user);
+      const Bytes reply = client(line);
+      INFO(user, ": ", line, ": ", reply);
+      if (users.contains(user)) {
+        CHECK(node.audited.empty());
+        CHECK_FALSE(reply.starts_with("-NO"));
+        continue;
+      }
+      CHECK(reply.starts_with(line == "exec"                        ? "-EXECABORT"
+                              : user == "nobody" || user == "wrong" ? "-NOAUTH"
+                                                                    : "-NOPERM"));
+      CHECK(node.requests == 0);
+      CHECK_FALSE(node.audited.empty());
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(SecuredNode, "a transaction needs the permissions of all its commands") {
+  CHECK(FakeClient(*this)("AUTH stl_reader\nMULTI\nGET k\nSET k v\nEXEC").contains("-NOPERM"));
+  CHECK(requests == 0);
+}
+
+TEST_CASE_FIXTURE(SecuredNode, "a user name must be the token's, or default") {
+  FakeClient client(*this);
+  CHECK(client("AUTH admin stl_reader").starts_with("-WRONGPASS"));
+  CHECK(client("HELLO 3 AUTH reader guess").starts_with("-WRONGPASS"));
+  CHECK(audited == Words{"login_failed", "login_failed"});
+  CHECK(client.session->awaits_login());
+  CHECK(client("AUTH reader stl_reader\nGET k") == "+OK $-1");
+  CHECK(client("HELLO 3 AUTH default stl_writer\nGETDEL k").ends_with("*0 _"));
+}
+
+TEST_CASE_FIXTURE(SecuredNode, "a secured node closes a connection") {
+  FakeClient client(*this);
+  SUBCASE("without TLS") {
+    client.session->set_remote({.tls = false});
+    client.write("AUTH stl_admin\nGET k\n");
+  }
+  SUBCASE("that sends much before its login") { client.write("*2\r\n$4\r\nAUTH\r\n$99999\r\n" + Bytes(9000, 'x')); }
+  SUBCASE("whose user is removed") {
+    client("AUTH stl_writer");
+    policy.users.pop_back();
+    gateway.access.set_policy(policy);
+    client.session->recheck();
+  }
+  CHECK(client.read().starts_with("-NOAUTH"));
+  CHECK(client.session->closing());
+  CHECK(requests == 0);
+}
+
+TEST_CASE_FIXTURE(SecuredNode, "clients can get their passwords before a cluster is secured") {
+  gateway.access.set_mode(gateway::SecurityMode::open);
+  CHECK(FakeClient(*this)("AUTH any\nSET k v") == "+OK +OK");
+  gateway.access.set_mode(gateway::SecurityMode::mixed);
+  CHECK(FakeClient(*this)("SET k v\nAUTH stl_reader\nSET k v").starts_with("+OK +OK -NOPERM"));
+}

@@ -1,0 +1,191 @@
+#include <set>
+#include <sstream>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+#include "fake_node.hpp"
+
+using namespace starling;
+using namespace starling::gateway::redis;
+
+namespace {
+
+using Atomic = wire::AtomicOperation::Kind;
+
+struct Redis {
+  /// Fails the next requests with these codes, and records all request ids.
+  void fail_next(std::vector<std::optional<ErrorCode>> codes) {
+    ids.clear();
+    node.intercept = [this, codes](const port::AtomicRequest& request) {
+      ids.push_back(request.operation.request_id);
+      return ids.size() <= codes.size() ? codes[ids.size() - 1] : std::nullopt;
+    };
+  }
+
+  /// Increments the key just before each of the next conditional writes.
+  void race_next(int writes) {
+    node.intercept = [this, writes](const port::AtomicRequest& request) mutable {
+      if (request.operation.if_version && writes-- > 0) node.apply(request.key, {.kind = Atomic::add, .addend = 1});
+      return std::nullopt;
+    };
+  }
+
+  FakeNode node;
+  FakeClient client{node};
+  FakeClient other{node, {.multi_per_key = true}};
+  std::vector<std::uint64_t> ids;
+};
+
+Bytes repeated(BytesView text, std::size_t times) {
+  Bytes all;
+  while (times-- > 0) all += text;
+  return all;
+}
+
+Bytes set_sized(std::size_t bytes) {
+  return fmt::format("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${}\r\n{}\r", bytes, Bytes(bytes, 'v'));
+}
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Redis, "common commands are one operation each") {
+  CHECK(client("SET k 1 EX 9\nSET k 2 NX\nINCR k\nEXPIRE k 5\nGET k\nTTL k\nDEL k") == "+OK $-1 :2 :1 $1 2 :5 :1");
+  CHECK(node.requests == 7);
+}
+
+TEST_CASE_FIXTURE(Redis, "IFEQ and DELIFEQ compare the value") {
+  CHECK(client("SET k a IFEQ ''\nDELIFEQ k ''\nSET k a") == "$-1 :0 +OK");
+  CHECK(client("SET k b IFEQ x\nSET k b IFEQ x GET\nSET k b IFEQ a PX 50\nPTTL k") == "$-1 $1 a +OK :50");
+  CHECK(client("SET k c IFEQ b NX\nSET k c IFEQ") == "-ERR syntax error -ERR syntax error");
+  CHECK(client("DELIFEQ k a\nDELIFEQ k b\nEXISTS k\nSET k 1") == ":0 :1 :0 +OK");
+  race_next(1);
+  CHECK(client("DELIFEQ k 1\nGET k") == ":0 $1 2");
+}
+
+TEST_CASE_FIXTURE(Redis, "deadlines do not depend on this node's clock") {
+  node.gateway.wall_time = [] { return WallTime{9 * FakeNode::now_ms}; };
+  CHECK(client("SET k v\nEXPIREAT k 1060\nTTL k\nAPPEND k w\nEXPIRETIME k") == "+OK :1 :60 :2 :1060");
+}
+
+TEST_CASE_FIXTURE(Redis, "a transaction starts over after a conflict, within a bound") {
+  race_next(3);
+  CHECK(client("MULTI\nINCR k\nINCR k\nEXEC") == "+OK +QUEUED +QUEUED *2 :4 :5");
+  race_next(1'000'000);
+  CHECK(client("GETSET k 0").starts_with("-OVERLOADED other clients keep changing key 'k'"));
+}
+
+TEST_CASE_FIXTURE(Redis, "EXEC does nothing if the watched key has changed") {
+  client("WATCH k");
+  SUBCASE("before EXEC") { other("SET k 1"); }
+  SUBCASE("during EXEC") { race_next(1); }
+  SUBCASE("and is absent again, but was read meanwhile") {
+    other("SET k 1");
+    client("GET k");
+    other("DEL k");
+  }
+  CHECK(client("MULTI\nSET k mine\nEXEC") == "+OK +QUEUED *-1");
+  CHECK(client("GET k") != "$4 mine");
+  CHECK(client("WATCH k\nMULTI\nSET k mine\nEXEC") == "+OK +OK +QUEUED *1 +OK");
+}
+
+TEST_CASE_FIXTURE(Redis, "a transaction that cannot be kept is refused") {
+  CHECK(client("MULTI\nSET a 1\nSET b 1\nEXEC").contains("redis.multi_key = \"per_key\""));
+  for (const Bytes before : {"WATCH b", "WATCH a b", "WATCH a\nSELECT 1", "MULTI\nSELECT 2", "MULTI\nEVAL x 0"})
+    CHECK(other(before + "\nMULTI\nSET a 1\nEXEC").contains("-EXECABORT"));
+  fail_next({ErrorCode::overloaded});
+  CHECK(other("WATCH a\nGET a\nMULTI\nSET a 1\nEXEC").ends_with("an earlier WATCH failed"));
+  CHECK(node.versions == 0);
+  CHECK(other("MULTI\nSET a 1\nMGET a b\nINCR b\nEXEC").ends_with("*3 +OK *2 $1 1 $-1 :1"));
+}
+
+TEST_CASE_FIXTURE(Redis, "every write has a request id of its own, so that the core can retry it") {
+  fail_next({});
+  client("INCR k\nINCR k");
+  other("INCR k");
+  CHECK(std::set<std::uint64_t>{0, ids.at(0), ids.at(1), ids.at(2)}.size() == 4);
+}
+
+TEST_CASE_FIXTURE(Redis, "an error says IN_DOUBT exactly if a key may have changed") {
+  using enum ErrorCode;
+  fail_next({unavailable});
+  CHECK(client("INCR k") == "-UNAVAILABLE injected");
+  fail_next({in_doubt});
+  CHECK(client("INCR k").starts_with("-IN_DOUBT"));
+  fail_next({disk_full, disk_full});
+  CHECK(client("MSET a 1 b 2") == "-DISK_FULL injected");
+  fail_next({disk_full});
+  CHECK(client("MSET a 1 b 2").starts_with("-IN_DOUBT"));
+  CHECK_FALSE(client.session->closing());
+}
+
+TEST_CASE_FIXTURE(Redis, "a connection that has to close answers its running write first") {
+  client.write("INCR k\nINCR k\n");
+  client.session->on_shutdown();
+  const Bytes replies = client.read();
+  CHECK((replies.starts_with("-IN_DOUBT") && replies.contains("\r\n-NOT_READY")));
+  other.write("INCR k\n");
+  other.session->refuse({ErrorCode::overloaded, "no memory"});
+  CHECK(other.read().starts_with("-IN_DOUBT"));
+}
+
+TEST_CASE_FIXTURE(Redis, "a pipeline runs one command at a time, also after the client has closed its side") {
+  client.write("SET a 1\nSET b 2\nPING\nGET a\nDEL a");
+  CHECK(client.asked.size() == 1);
+  CHECK(client.session->end(client.asked));
+  CHECK(client.read() == "+OK\r\n+OK\r\n+PONG\r\n$1\r\n1\r\n");
+  CHECK(client.session->closing());
+}
+
+TEST_CASE_FIXTURE(Redis, "input is read ahead only for a client that sends before it reads") {
+  client(set_sized(600'000));
+  const Bytes megabyte(1 << 20, ' ');
+  client.write("GET k\nGET k\nGET k\n" + megabyte);
+  CHECK_FALSE(client.session->wants_input());
+  client.serve();
+  int accepted = 1;
+  for (; accepted < 100 && client.session->wants_input(); ++accepted) client.write(megabyte);
+  CHECK(accepted == 64);
+  CHECK(client.session->unread_bytes() < 1'300'000);
+  CHECK(node.gateway.budget.used > 64 * megabyte.size());
+}
+
+TEST_CASE_FIXTURE(Redis, "exceeding a limit is an error that changes nothing") {
+  CHECK(client(set_sized(wire::atomic_value_bytes_max)) == "+OK");
+  CHECK(client(set_sized(wire::atomic_value_bytes_max + 1)).contains("at most 1048576 bytes"));
+  CHECK(client("APPEND k v").contains("at most 1048576 bytes"));
+  CHECK(client("MSET a 1 '' 2") == "-ERR a key has 1 to 4096 bytes, not 0");
+  CHECK(client("DEL k " + Bytes(4097, 'k')).ends_with("not 4097"));
+  CHECK(client("MGET" + repeated(" k", 65)).contains("exceed 64 MiB"));
+  CHECK(client("KEYS " + Bytes(1025, '*')).contains("at most 1024 bytes"));
+  CHECK(client("MULTI\n" + repeated(set_sized(1 << 20) + '\n', 16) + "EXEC").contains("split it -EXECABORT"));
+  CHECK(node.versions == 1);
+  CHECK(node.gateway.budget.used == 0);
+}
+
+TEST_CASE_FIXTURE(Redis, "an HTTP request is closed before any of it runs") {
+  for (const Bytes start : {"GET /k HTTP/1.1", "POST / HTTP/1.1", "SET /k HTTP/1.0", "Host: a"}) {
+    FakeClient browser(node);
+    CHECK(browser(start + "\r\n\r\nSET k v").starts_with("HTTP/1.1 400"));
+    CHECK(browser.session->closing());
+  }
+  CHECK(node.requests == 0);
+}
+
+TEST_CASE_FIXTURE(Redis, "a SCAN cursor needs neither its connection nor its key") {
+  for (int n = 0; n < 50; ++n) client(fmt::format("SET k{} v", n));
+  std::set<Bytes> seen;
+  std::uint64_t cursor = 0;
+  do {
+    std::istringstream reply(FakeClient(node)(fmt::format("SCAN {} COUNT 7", cursor)));
+    Bytes header;
+    reply >> header >> header >> cursor >> header;
+    REQUIRE(cursor <= gateway::integer_max);
+    CHECK(header == (cursor == 0 ? "*1" : "*7"));
+    for (Bytes key; reply >> header >> key;) {
+      REQUIRE(seen.insert(key).second);
+      if (seen.size() % 2 == 0) client("DEL " + key);
+    }
+  } while (cursor != 0);
+  CHECK(seen.size() == 50);
+}
