@@ -62,6 +62,27 @@ enum class Bug : std::uint8_t {
   late_commit_unowed,
   unsynced_put_counted,
 
+  // atomic
+  accept_unguarded,
+  own_accept_unguarded,
+  prepare_overtakes_accept,
+  read_ignores_promise,
+  read_ignores_version,
+  ballot_without_version,
+  accepted_by_one_list,
+  ceiling_forgotten,
+  ceiling_not_fetched,
+  vote_not_witnessed,
+  voted_while_recovering,
+  comparison_not_rewritten,
+  expiry_not_written,
+  swept_by_majority,
+  former_owner_joined,
+  version_restarted,
+  receipt_ignored,
+  receipt_not_cached,
+  receipts_not_fetched,
+
   // membership
   suspicion_not_refuted,
   copy_not_noticed,

@@ -211,6 +211,8 @@ const Removals& Coordinator::removals() const { return state_->removals; }
 void Coordinator::on_client(port::ClientToken client, port::ScanRequest request, const View& view, port::Outbox& out) {
   const auto deadline = state_->admit(client, 0, request.timeout, view.now, out);
   if (!deadline) return;
+  if (auto upgraded = request.atomic ? ring::check_upgraded(view.ring.policy(), "atomic keys") : Result<>{}; !upgraded)
+    return refuse(client, upgraded.error(), out);
   // A bucket and a prefix that could not begin any key are refused in the words of a key that has them.
   const BytesView bucket = request.bucket == port::every_bucket ? BytesView() : BytesView(request.bucket);
   auto key = ring::Key::make(bucket, request.prefix.empty() ? BytesView("any") : BytesView(request.prefix));
@@ -327,6 +329,9 @@ void Coordinator::on_message(NodeId from, wire::MergeReply reply, const View& vi
   state_->requests.on_message(from, reply, view, out);
 }
 void Coordinator::on_message(NodeId from, wire::ScanReply reply, const View& view, port::Outbox& out) {
+  state_->requests.on_message(from, reply, view, out);
+}
+void Coordinator::on_message(NodeId from, wire::AtomicOutcome reply, const View& view, port::Outbox& out) {
   state_->requests.on_message(from, reply, view, out);
 }
 void Coordinator::on_message(NodeId from, wire::ForwardReply reply, const View& view, port::Outbox& out) {

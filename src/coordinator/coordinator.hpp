@@ -54,6 +54,7 @@ class Coordinator {
   void on_message(NodeId from, wire::ReadReply reply, const View& view, port::Outbox& out);
   void on_message(NodeId from, wire::MergeReply reply, const View& view, port::Outbox& out);
   void on_message(NodeId from, wire::ScanReply reply, const View& view, port::Outbox& out);
+  void on_message(NodeId from, wire::AtomicOutcome reply, const View& view, port::Outbox& out);
   void on_message(NodeId from, wire::ForwardReply reply, const View& view, port::Outbox& out);
 
   void on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const View& view, port::Outbox& out);

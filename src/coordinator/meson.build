@@ -6,4 +6,4 @@ coordinator_sound = static_library('coordinator_sound', coordinator_sources, bui
   include_directories: src_include, dependencies: [port, fmt])
 coordinator_lib = static_library('coordinator', coordinator_planted, objects: coordinator_sound.extract_all_objects(recursive: false),
   include_directories: src_include, dependencies: [port, fmt])
-coordinator = declare_dependency(link_with: coordinator_lib, include_directories: src_include, dependencies: [port])
+coordinator = declare_dependency(link_with: coordinator_lib, include_directories: src_include, dependencies: [port, atomic])

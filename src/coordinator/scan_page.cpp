@@ -65,4 +65,16 @@ storage::ScanAnswer join_pages(std::vector<storage::ScanAnswer> pages) {
   return joined;
 }
 
+std::set<ring::Key> disputed_keys(const std::vector<storage::ScanAnswer>& pages) {
+  const auto digest_in = [](const storage::ScanAnswer& page, const ring::Key& key) {
+    const auto row = std::ranges::lower_bound(page.rows, key, {}, &storage::ScannedRow::key);
+    return row != page.rows.end() && row->key == key ? causal::digest(row->object) : 0;
+  };
+  std::set<ring::Key> disputed;
+  for (std::size_t i = 0; i < pages.size(); ++i)
+    for (const auto& [key, object] : pages[i].rows)
+      if (causal::digest(object) != digest_in(pages[(i + 1) % pages.size()], key)) disputed.insert(key);
+  return disputed;
+}
+
 }  // namespace starling::coordinator

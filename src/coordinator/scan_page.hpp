@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "base/error.hpp"
@@ -20,5 +21,8 @@ Result<void> check_page(const storage::ScanAnswer& page, const ScanCursor& from,
 /// joined. Rows beyond the least `complete_to` are left for the next page, since a replica that
 /// has not looked there may know more of them. A replica without a row for a key adds nothing to it.
 storage::ScanAnswer join_pages(std::vector<storage::ScanAnswer> pages);
+
+/// Returns the keys whose values are not the same in all pages.
+std::set<ring::Key> disputed_keys(const std::vector<storage::ScanAnswer>& pages);
 
 }  // namespace starling::coordinator

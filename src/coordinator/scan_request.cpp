@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "atomic/register.hpp"
+#include "atomic/step.hpp"
 #include "base/ensure.hpp"
 #include "causal/context_token.hpp"
 #include "causal/parts.hpp"
@@ -17,7 +19,8 @@ namespace starling::coordinator {
 ScanRequest::ScanRequest(port::ClientToken client, port::ScanRequest request, ScanCursor start, const Step& step)
     : client_(client),
       all_buckets_(request.bucket == port::every_bucket),
-      level_(request.r),
+      atomic_(request.atomic),
+      level_(atomic_ ? port::QuorumLevel{port::QuorumLevel::Kind::quorum, 0} : request.r),
       rows_left_(step.config.scan_rows_max),
       bytes_left_(step.config.scan_bytes_max),
       half_time_(step.view.now + step.ttl() / 2),
@@ -25,6 +28,7 @@ ScanRequest::ScanRequest(port::ClientToken client, port::ScanRequest request, Sc
       start_(std::move(start)),
       at_(start_) {
   if (!all_buckets_) prefix_ = std::move(request.bucket) + '\0' + request.prefix;
+  if (atomic_) prefix_.insert(0, Bytes(ring::reserved_bucket) + '\0' + Bytes(ring::atomic_prefix));
   if (request.limit != 0) rows_left_ = std::min(rows_left_, request.limit);
 }
 
@@ -106,6 +110,7 @@ Progress ScanRequest::on_message(NodeId from, const wire::ScanReply& reply, Step
 }
 
 Progress ScanRequest::take(std::uint32_t place, Result<storage::ScanAnswer> page, Step& step) {
+  if (asking_->won()) return Progress::waiting;
   if (page)
     if (auto sound = check_page(*page, at_, step.view.ring); !sound) page = std::unexpected(std::move(sound.error()));
   if (!page) {
@@ -115,17 +120,37 @@ Progress ScanRequest::take(std::uint32_t place, Result<storage::ScanAnswer> page
   }
   asking_->answered(place);
   pages_.push_back(std::move(*page));
-  return asking_->won() ? advance(join_pages(std::move(pages_)), step) : Progress::waiting;
+  if (asking_->replicas()[place] != step.self) reader_ = asking_->replicas()[place];
+  if (!asking_->won()) return Progress::waiting;
+  if (atomic_) disputed_ = disputed_keys(pages_);
+  joined_ = join_pages(std::move(pages_));
+  next_row_ = 0;
+  return advance(step);
+}
+
+Progress ScanRequest::on_message(NodeId from, wire::AtomicOutcome read, Step& step) {
+  if (from != reader_ || !asking_->won()) return Progress::waiting;
+  if (read.error) {
+    if (!atomic::is_transient(read.error->code)) return give_up(*read.error, step);
+    stalled_ = true;
+    step.wake_after(step.config.ring_retry);
+    return Progress::waiting;
+  }
+  at_.after = joined_.rows[next_row_++].key;
+  if (read.result.found()) show_atomic(at_.after, std::move(read.result));
+  return step.view.now >= half_time_ ? finish(step) : advance(step);
 }
 
 Progress ScanRequest::on_late(Step& step) {
   if (stalled_) return Progress::next_stage;
+  if (asking_->won()) return Progress::waiting;
   if (const auto place = asking_->next(step)) ask(*place, step);
   if (asking_->anybody_left()) step.wake_after(step.config.hedge_ceiling);
   return Progress::waiting;
 }
 
 Progress ScanRequest::on_peer_lost(NodeId peer, Step& step) {
+  if (asking_->won() && peer == reader_) return Progress::next_stage;
   const auto place = asking_->awaited(peer);
   return place ? failed(*place, ErrorCode::connection_lost, step) : Progress::waiting;
 }
@@ -139,18 +164,27 @@ Progress ScanRequest::failed(std::uint32_t place, ErrorCode why, Step& step) {
   return ask_more(step);
 }
 
-Progress ScanRequest::advance(storage::ScanAnswer joined, Step& step) {
-  for (auto& row : joined.rows) {
+Progress ScanRequest::advance(Step& step) {
+  for (; next_row_ < joined_.rows.size(); ++next_row_) {
     if (full()) return finish(step);
+    auto& row = joined_.rows[next_row_];
+    if (disputed_.contains(row.key)) {
+      step.out.send(reader_, wire::AtomicForward{step.request(), version_, row.key.bytes, {}, step.ttl()});
+      return Progress::waiting;
+    }
     ring::Key key = row.key;
     const bool hidden = all_buckets_ && row.key.kind != ring::KeyKind::client;
-    if (copies_)
+    Result<> shown;
+    if (row.key.kind == ring::KeyKind::atomic)
+      shown = atomic_ ? show_register(row, step) : Result<>{};
+    else if (copies_)
       copy(std::move(row));
-    else if (row.object.live() && !hidden && !show(std::move(row), step))
-      return give_up(unknown_time(), step);
+    else if (row.object.live() && !hidden)
+      shown = show(std::move(row), step);
+    if (!shown) return give_up(shown.error(), step);
     at_.after = std::move(key);
   }
-  at_.after = std::move(joined.complete_to);
+  at_.after = std::move(joined_.complete_to);
   if (at_.after.bytes.empty()) {
     at_end_ = copies_ || at_.partition.value + 1U == step.view.ring.partitions();
     if (!at_end_) ++at_.partition.value;
@@ -171,6 +205,31 @@ Result<> ScanRequest::show(storage::ScannedRow row, Step& step) {
                     .deadlines = shown->deadlines});
   count(items_.back().key.size() + items_.back().context.size(), items_.back().values);
   return {};
+}
+
+Result<> ScanRequest::show_register(const storage::ScannedRow& row, Step& step) {
+  auto state = atomic::top_of(row.object);
+  if (!state) return std::unexpected(std::move(state.error()));
+  const ClusterTime& time = step.view.time;
+  if (!state->value || time.has_passed(state->expires)) return {};
+  if (state->expires != 0 && !time.latest) return std::unexpected(unknown_time());
+  show_atomic(row.key, {.version = state->version,
+                        .value = *std::move(state->value),
+                        .ttl_ms = time.time_left(state->expires),
+                        .expires = state->expires});
+  return {};
+}
+
+void ScanRequest::show_atomic(const ring::Key& key, wire::AtomicResult state) {
+  port::ScanReply::Item& item = items_.emplace_back();
+  item.key = all_buckets_ ? key.bytes.substr(prefix_.size()) : Bytes(key.key());
+  item.values.push_back(std::move(state.value));
+  item.version = state.version;
+  if (state.expires != 0) {
+    item.ttls_ms = {state.ttl_ms};
+    item.deadlines = {state.expires};
+  }
+  count(item.key.size(), item.values);
 }
 
 void ScanRequest::copy(storage::ScannedRow row) {

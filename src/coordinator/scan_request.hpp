@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "coordinator/asking.hpp"
@@ -13,6 +14,9 @@ namespace starling::coordinator {
 /// A page over the whole store, in token order: partition after partition, R replicas of each are
 /// asked for their rows, and what lives in the joined rows is shown. A page ends when it is full,
 /// when half of its time is gone, or with the store; its cursor says where the next one begins.
+///
+/// Atomic keys are listed from a majority. Where its rows differ, the highest proposal may never be chosen, so a replica
+/// is asked for a linearizable read of that key.
 class ScanRequest {
  public:
   /// `start` is what the request's cursor means.
@@ -23,6 +27,7 @@ class ScanRequest {
   Progress begin(Step& step);
   Progress on_storage(Result<storage::Answer> answer, Step& step);
   Progress on_message(NodeId from, const wire::ScanReply& reply, Step& step);
+  Progress on_message(NodeId from, wire::AtomicOutcome read, Step& step);
   Progress on_late(Step& step);
   Progress on_peer_lost(NodeId peer, Step& step);
   Progress on_ring(Step& step);
@@ -34,7 +39,9 @@ class ScanRequest {
   Progress stall(Step& step);
   Progress take(std::uint32_t place, Result<storage::ScanAnswer> page, Step& step);
   Progress failed(std::uint32_t place, ErrorCode why, Step& step);
-  Progress advance(storage::ScanAnswer joined, Step& step);
+  Progress advance(Step& step);
+  Result<> show_register(const storage::ScannedRow& row, Step& step);
+  void show_atomic(const ring::Key& key, wire::AtomicResult state);
   Result<> show(storage::ScannedRow row, Step& step);
   void copy(storage::ScannedRow row);
   void count(std::size_t bytes, const std::vector<Bytes>& values);
@@ -45,6 +52,7 @@ class ScanRequest {
   port::ClientToken client_;
   bool all_buckets_{};  ///< see port::every_bucket
   bool copies_{};       ///< one partition, as it is stored
+  bool atomic_{};
   Bytes prefix_;        ///< of ring::Key::bytes
   port::QuorumLevel level_;
   std::uint32_t rows_left_{};
@@ -58,6 +66,10 @@ class ScanRequest {
   Epoch version_;                 ///< of the partition, for which they are asked
   bool stalled_{};                ///< too few can answer until all go by the same ring
   std::vector<storage::ScanAnswer> pages_;
+  storage::ScanAnswer joined_;
+  std::size_t next_row_{};        ///< of `joined_`
+  std::set<ring::Key> disputed_;  ///< atomic keys on which the pages differ
+  NodeId reader_;                 ///< the peer that reads them
   std::vector<port::ScanReply::Item> items_;
   std::vector<port::BackupReply::Item> states_;  ///< in place of `items_`, if it copies
 };

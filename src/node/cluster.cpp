@@ -76,6 +76,7 @@ void Cluster::on_connected(NodeId node, Instant now, port::Outbox& out) {
   handoff.on_connected(node, view(now), out);
   transfer.on_connected(node, view(now), out);
   repair.on_connected(node, view(now), out);
+  atomic.on_connected(node, view(now), out);
 }
 
 void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
@@ -85,6 +86,7 @@ void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
   conductor.on_peer_lost(node);
   epochs.on_peer_lost(node);
   coordinator.on_peer_lost(node, view(now), out);
+  atomic.on_peer_lost(node, view(now), out);
 }
 
 void Cluster::on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
@@ -110,6 +112,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
       ring(), membership, [this](NodeId node) { return full_name_of(membership, node); }, out);
   secret_rollover.poll(view(now), epochs, votes, out);
   clock.tick(view(now), out);
+  atomic.poll(view(now), out);
   slow_disks.tick(view(now), tickets, out);
   if (book_saved_ != membership.book_version()) {
     book_saved_ = membership.book_version();
@@ -130,11 +133,13 @@ void Cluster::after_step(Instant now, port::Outbox& out) {
     actor_check.doubt_all(ring(), out);
   }
   if (auto lacking = transfer.take_lacking()) repair.on_lacking(*std::move(lacking), view(now), out);
+  for (auto& [former_owner, page] : atomic.take_pages()) repair.on_message(former_owner, page, view(now), out);
   handle_data_loss(now, out);
   changes.after_step(*this, now, out);
 }
 
 void Cluster::handle_data_loss(Instant now, port::Outbox& out) {
+  if (atomic.take_rollback() && !actor_check.rolled_back()) actor_check.doubt_all(ring(), out);
   if (actor_check.rolled_back() && !std::exchange(rolled_back_, true)) {
     const auto ours = ring().partitions_of(boot.node);
     recovering.add(ours, "was rolled back, according to its peers", tickets, out);
@@ -146,16 +151,22 @@ void Cluster::handle_data_loss(Instant now, port::Outbox& out) {
     transfer.start_over(damaged, view(now), out);
     repair.start_over(damaged, view(now), out);
   }
-  const std::pair reached{repair.progress(), book.epoch()};
+  const std::pair reached{repair.progress() + atomic.heard(), book.epoch()};
   if (recovering.partitions().empty() || reviewed_ == reached) return;
   reviewed_ = reached;
-  recovering.review([&](PartitionId partition) { return repair.caught_up(partition, view(now)); }, ring(), tickets,
-                    out);
+  const auto caught_up = [&](PartitionId partition) {  // with rows, and with promises for atomic keys
+    const std::size_t rows = repair.caught_up(partition, view(now));
+    return ring().policy().upgrade_finished ? std::min(rows, atomic.heard(partition, ring())) : rows;
+  };
+  recovering.review(caught_up, ring(), tickets, out);
 }
 
 void Cluster::handle_lost_peers(Instant now, port::Outbox& out) {
   if (auto heard = membership.newer_epoch()) book.on_epoch_seen(heard->from, heard->epoch, now, out);
-  for (const NodeId node : membership.take_lost()) coordinator.on_peer_lost(node, view(now), out);
+  for (const NodeId node : membership.take_lost()) {
+    coordinator.on_peer_lost(node, view(now), out);
+    atomic.on_peer_lost(node, view(now), out);
+  }
 }
 
 void Cluster::handle_refused_hints(Instant now, port::Outbox& out) {

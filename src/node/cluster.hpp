@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "atomic/service.hpp"
 #include "coordinator/coordinator.hpp"
 #include "handoff/handoff.hpp"
 #include "membership/membership.hpp"
@@ -99,6 +100,7 @@ struct Cluster {
   transfer::Transfer transfer;
   repair::Repair repair;
   coordinator::Coordinator coordinator;
+  atomic::Service atomic{boot, recovering.partitions()};
   recovery::ActorCheck actor_check;
   recovery::ActorWitness actor_witness;
   Instant served_at;  ///< time of the last data request

@@ -6,16 +6,29 @@
 
 namespace starling::node {
 
+namespace {
+
+bool is_atomic_round(const wire::Message& message) {
+  return std::visit(
+      []<class T>(const T&) { return atomic::Message<T> && !port::OneOf<T, wire::AtomicSync, wire::AtomicSyncReply>; },
+      message);
+}
+
+}  // namespace
+
 bool is_routine(const port::Event& event) {
   using port::Room;
   if (const auto* asked = std::get_if<port::ClientAsked>(&event))
     return std::holds_alternative<port::GetRequest>(asked->request) ||
            std::holds_alternative<port::PutRequest>(asked->request) ||
            std::holds_alternative<port::TouchRequest>(asked->request) ||
+           std::holds_alternative<port::AtomicRequest>(asked->request) ||
            std::holds_alternative<port::BackupGetRequest>(asked->request) ||
            std::holds_alternative<port::RestoreRequest>(asked->request);
   if (const auto* stored = std::get_if<port::StorageAnswered>(&event))
-    return stored->answer && (stored->ticket.room == Room::coordinator || stored->ticket.room == Room::replica);
+    return stored->answer && (stored->ticket.room == Room::coordinator || stored->ticket.room == Room::replica ||
+                              (stored->ticket.room == Room::atomic &&
+                               !std::holds_alternative<storage::CheckActorsAnswer>(*stored->answer)));
   const auto* arrived = std::get_if<port::MessageArrived>(&event);
   if (arrived == nullptr) return false;
   const auto is_for_coordinator = [](const auto* reply) {
@@ -24,7 +37,7 @@ bool is_routine(const port::Event& event) {
   const wire::Message& message = arrived->message;
   return std::holds_alternative<wire::ReadRequest>(message) || std::holds_alternative<wire::MergeRequest>(message) ||
          is_for_coordinator(std::get_if<wire::ReadReply>(&message)) ||
-         is_for_coordinator(std::get_if<wire::MergeReply>(&message));
+         is_for_coordinator(std::get_if<wire::MergeReply>(&message)) || is_atomic_round(message);
 }
 
 template <class Event>
@@ -66,6 +79,7 @@ void EventDispatch::operator()(port::TimerElapsed&& event) {
 void EventDispatch::on_timer(Cluster& cluster, port::Ticket ticket) const {
   switch (ticket.room) {
     case port::Room::coordinator: return cluster.coordinator.on_timer(ticket.number, cluster.view(now), out);
+    case port::Room::atomic: return cluster.atomic.on_timer(cluster.view(now), out);
     case port::Room::handoff: return cluster.handoff.on_timer(ticket, cluster.view(now), out);
     case port::Room::transfer: return cluster.transfer.on_timer(ticket, cluster.view(now), out);
     case port::Room::repair: return cluster.repair.on_timer(ticket, cluster.view(now), out);
@@ -107,6 +121,7 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
       return cluster.coordinator.on_storage(ticket.number, std::move(answer), cluster.view(now), out);
     case port::Room::replica:
       return cluster.replica.on_storage(ticket.number, std::move(answer), cluster.view(now).ring, now, out);
+    case port::Room::atomic: return cluster.atomic.on_storage(ticket.number, std::move(answer), cluster.view(now), out);
     case port::Room::handoff: return cluster.handoff.on_storage(ticket, std::move(answer), cluster.view(now), out);
     case port::Room::transfer: return cluster.transfer.on_storage(ticket, std::move(answer), cluster.view(now), out);
     case port::Room::repair: return cluster.repair.on_storage(ticket, std::move(answer), cluster.view(now), out);

@@ -38,10 +38,13 @@ std::vector<storage::FindExpired::Partition> partitions_to_sweep(const port::Vie
 }  // namespace
 
 void ExpirySweep::remove(Cluster& cluster, const ring::Key& key, Instant now, port::Outbox& out) {
-  if (key.kind != ring::KeyKind::atomic) cluster.coordinator.remove_expired(key, cluster.view(now), out);
+  if (key.kind == ring::KeyKind::atomic) return cluster.atomic.sweep(key, cluster.view(now), out);
+  cluster.coordinator.remove_expired(key, cluster.view(now), out);
 }
 
-bool ExpirySweep::busy(const Cluster& cluster) { return cluster.coordinator.removals().in_flight > 0; }
+bool ExpirySweep::busy(const Cluster& cluster) {
+  return cluster.coordinator.removals().in_flight > 0 || cluster.atomic.sweeps() > 0;
+}
 
 void ExpirySweep::start(Cluster& cluster, Instant now, port::Outbox& out) {
   next_repair_ = now + hastened_repair_period;
@@ -80,7 +83,7 @@ void ExpirySweep::on_stored(Cluster& cluster, port::Ticket ticket, const Result<
 
 void ExpirySweep::hasten_repair(Cluster& cluster, bool trees_missing, Instant now, port::Outbox& out) {
   if (now < next_repair_ || !cluster.ring().settled()) return;
-  if (const auto removed = cluster.coordinator.removals().done;
+  if (const auto removed = cluster.coordinator.removals().done + cluster.atomic.swept();
       removed >= removed_at_repair_ + tombstones_worth_repair) {
     removed_at_repair_ = removed;
     repair_rounds_left_ = hastened_repair_rounds;

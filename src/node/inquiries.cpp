@@ -32,6 +32,12 @@ bool InquiryDispatch::refused() const {
   return true;
 }
 
+bool InquiryDispatch::serves(const ring::Key& key) const {
+  if (key.kind != ring::KeyKind::atomic) return serves();
+  out.answer(client, port::Failure{.error = {ErrorCode::invalid, "the key is atomic: use the atomic methods"}});
+  return false;
+}
+
 bool InquiryDispatch::in_no_cluster() const {
   if (rooms.cluster) return false;
   Error error{ErrorCode::not_ready, "this node does not serve: " + rooms.waiting()};
@@ -47,24 +53,27 @@ std::vector<port::MemberInfo> InquiryDispatch::members() const {
 }
 
 void InquiryDispatch::operator()(port::GetRequest&& request) {
-  if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
+  if (serves(request.key))
+    rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
 }
 
 void InquiryDispatch::operator()(port::PutRequest&& request) {
-  if (serves())
+  if (serves(request.key))
     rooms.cluster->coordinator.on_client(client, std::move(request), wall, rooms.cluster->serving(now), out);
 }
 
 void InquiryDispatch::operator()(port::TouchRequest&& request) {
-  if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
+  if (serves(request.key))
+    rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
 }
 
 void InquiryDispatch::operator()(port::ScanRequest&& request) {
   if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
 }
 
-void InquiryDispatch::operator()(port::AtomicRequest&&) {
-  out.answer(client, port::Failure{.error = {ErrorCode::unsupported, "this node has no atomic keys"}, .acked = {}});
+void InquiryDispatch::operator()(port::AtomicRequest&& request) {
+  if (!request.timeout) request.timeout = rooms.config.timeout;
+  if (serves()) rooms.cluster->atomic.on_client(client, std::move(request), rooms.cluster->serving(now), out);
 }
 
 void InquiryDispatch::operator()(port::BackupScanRequest&& request) {
@@ -72,15 +81,17 @@ void InquiryDispatch::operator()(port::BackupScanRequest&& request) {
 }
 
 void InquiryDispatch::operator()(port::BackupGetRequest&& request) {
-  if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
+  if (serves(request.key))
+    rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
 }
 
 void InquiryDispatch::operator()(port::RestoreRequest&& request) {
-  if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
+  if (serves(request.key))
+    rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
 }
 
 void InquiryDispatch::operator()(port::RewindRequest&& request) {
-  if (serves())
+  if (serves(request.key))
     rooms.cluster->coordinator.on_client(client, std::move(request), wall, rooms.cluster->serving(now), out);
 }
 
@@ -183,7 +194,8 @@ void InquiryDispatch::operator()(port::InfoRequest&&) {
 
 void InquiryDispatch::operator()(port::StatsRequest&&) {
   port::StatsReply stats;
-  const std::size_t coordinated = rooms.cluster ? rooms.cluster->coordinator.in_flight() : 0;
+  const std::size_t coordinated =
+      rooms.cluster ? rooms.cluster->coordinator.in_flight() + rooms.cluster->atomic.in_flight() : 0;
   const std::size_t replicated = rooms.cluster ? rooms.cluster->replica.in_flight() : 0;
   stats.counters.emplace_back("peer_protocol_of_all", rooms.membership.spoken_by_all());
   stats.counters.emplace_back("requests_in_flight", coordinated);

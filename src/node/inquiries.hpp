@@ -38,6 +38,8 @@ struct InquiryDispatch {
   bool refused() const;
   /// Also while its actors are confirmed: then other replicas issue the writes.
   bool serves() const { return rooms.life == Rooms::Life::confirming || !refused(); }
+  /// Also refuses an atomic key, whose row only Paxos may change.
+  bool serves(const ring::Key& key) const;
   bool in_no_cluster() const;
   std::vector<port::MemberInfo> members() const;
 };

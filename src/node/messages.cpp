@@ -45,7 +45,7 @@ void ClusterMessages::operator()(wire::ForwardReply&& message) {
 
 void ClusterMessages::operator()(wire::PullReply&& message) {
   if (asker_of(message.request) == Room::transfer) return transfer(message);
-  repair(message);
+  if (!cluster.atomic.hold(from, message, cluster.view(now), out)) repair(message);
 }
 
 /// Before its actors are confirmed this node must not coordinate a write.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/rooms.hpp"
+#include "port/asker.hpp"
 
 namespace starling::node {
 
@@ -51,6 +52,9 @@ struct MessagesWithoutRing : CommonMessages {
   void operator()(const wire::StandInRequest& message) const { refuse<wire::MergeReply>(message.request); }
   void operator()(const wire::ScanRequest& message) const { refuse<wire::ScanReply>(message.request); }
   void operator()(const wire::ForwardWrite& message) const { refuse(message); }
+  void operator()(const wire::AtomicForward& message) const { refuse<wire::AtomicOutcome>(message.request); }
+  void operator()(const wire::AtomicPrepare& message) const { refuse<wire::AtomicPromise>(message.request); }
+  void operator()(const wire::AtomicAccept& message) const { refuse<wire::AtomicAccepted>(message.request); }
 
   /// All else is about a ring.
   template <class Message>
@@ -75,6 +79,21 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::ScanReply&& message);
   void operator()(wire::ForwardReply&& message);
 
+  template <atomic::Message Message>
+  void operator()(Message&& message) {
+    if constexpr (requires { message.error; }) heed(message.error);
+    if constexpr (requires { message.key; }) {
+      cluster.served_at = now;
+      rooms.chunk_pace.on_served(ring::KeyKind::atomic, now);
+      cluster.book.on_epoch_seen(from, message.epoch, now, out);
+    }
+    if constexpr (std::same_as<Message, wire::AtomicForward>)
+      if (rooms.life != Rooms::Life::ready) return refuse<wire::AtomicOutcome>(message.request);
+    if constexpr (std::same_as<Message, wire::AtomicOutcome>)
+      if (port::asker_of(message.request) != port::Room::atomic) return coordinate(std::forward<Message>(message));
+    cluster.atomic.on_message(from, std::forward<Message>(message), cluster.view(now), out);
+  }
+
   void operator()(wire::ActorCheck&& message) {
     const ring::Ring& ring = cluster.ring();
     cluster.actor_witness.on_message(from, message, ring, out, cluster.coordinator.last_acknowledged(from, ring));
@@ -95,7 +114,10 @@ struct ClusterMessages : CommonMessages {
 
   void operator()(wire::RepairMarks&& message) { repair_with_ring_of(std::move(message)); }
   void operator()(wire::RepairViews&& message) { repair(std::move(message)); }
-  void operator()(wire::PullRequest&& message) { transfer_with_ring_of(std::move(message)); }
+  void operator()(wire::PullRequest&& message) {
+    cluster.atomic.on_pull(from, message, out);
+    transfer_with_ring_of(std::move(message));
+  }
   void operator()(wire::PullReply&& message);
   void operator()(wire::SumsRequest&& message) { repair_with_ring_of(std::move(message)); }
   void operator()(wire::SumsReply&& message) { repair(std::move(message)); }

@@ -120,6 +120,7 @@ void RingChanges::adopt(Cluster& cluster, const ring::Ring& before, Instant now,
   cluster.membership.on_ring(ring.epoch(), member_ids(ring));
   cluster.votes.on_ring(ring);
   if (!ring::same_placement(before, ring)) adopt_placement(cluster, before, now, out);
+  cluster.atomic.on_ring(cluster.view(now), out);
   cluster.new_lineage.on_ring(before, ring);
   cluster.joiners.on_ring(ring, cluster.record, contacts_of_members(cluster), out);
   conduct(cluster, now, [&](const auto& situation) { cluster.conductor.on_ring(situation, out); });

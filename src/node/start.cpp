@@ -35,9 +35,10 @@ void find_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
     out.notice(port::NoticeKind::not_founded, port::Severity::info, {}, rooms.founding.waiting_for());
 }
 
-void become_ready(Rooms& rooms, Cluster& cluster, port::Outbox& out) {
+void become_ready(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) {
   rooms.life = Life::ready;
   cluster.coordinator.confirm_actors();
+  cluster.atomic.on_ready(cluster.view(now), out);
   out.add(port::BecameReady{});
   out.notice(port::NoticeKind::node_ready, port::Severity::info, {},
              fmt::format("serves cluster {}", to_string(cluster.record.cluster)));
@@ -67,7 +68,7 @@ void begin_membership(Rooms& rooms, topology::Founded founded, Instant now, port
   cluster.enter(false, rooms.boot_id_check.latest(), now, out);
   rooms.membership.trust_ourselves();
   if (rooms.life == Life::waiting)
-    become_ready(rooms, cluster, out);  // nothing was ever written, so there is no actor to confirm
+    become_ready(rooms, cluster, now, out);  // nothing was ever written, so there is no actor to confirm
 }
 
 void return_to_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
@@ -140,7 +141,7 @@ void Start::take_place(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox
   if (rooms.life != Life::confirming || !cluster.actor_check.done()) return;
   if (!confirmed_) confirmed_ = now;
   const bool in_reach = lost_quorums(cluster.ring(), cluster.membership).partitions == 0;
-  if (in_reach || now - *confirmed_ >= majority_timeout) become_ready(rooms, cluster, out);
+  if (in_reach || now - *confirmed_ >= majority_timeout) become_ready(rooms, cluster, now, out);
 }
 
 }  // namespace starling::node

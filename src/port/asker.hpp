@@ -5,7 +5,7 @@
 #include "port/event.hpp"
 #include "wire/request.hpp"
 
-/// Routes replies to modules by request number. Handoff, repair and transfer tag the top byte. All other numbers belong
+/// Routes replies to modules by request number. Handoff, repair, transfer and atomic tag the top byte. All others belong
 /// to the coordinator, whose SlotTable needs over 10^12 requests to reach these tags.
 namespace starling::port {
 
@@ -15,7 +15,7 @@ constexpr std::uint64_t asker_mark(Room room) { return std::uint64_t{0xff} - sta
 constexpr std::uint64_t first_request(Room room, std::uint64_t random) { return asker_mark(room) << 56 | random >> 9; }
 
 constexpr Room asker_of(wire::RequestId request) {
-  for (const Room room : {Room::handoff, Room::repair, Room::transfer})
+  for (const Room room : {Room::handoff, Room::repair, Room::transfer, Room::atomic})
     if (request.value >> 56 == asker_mark(room)) return room;
   return Room::coordinator;
 }

@@ -34,6 +34,9 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::request_overloaded: return "request_overloaded";
     case NoticeKind::request_timed_out: return "request_timed_out";
     case NoticeKind::request_forwarded: return "request_forwarded";
+    case NoticeKind::atomic_proposed: return "atomic_proposed";
+    case NoticeKind::atomic_outbid: return "atomic_outbid";
+    case NoticeKind::atomic_swept: return "atomic_swept";
     case NoticeKind::actor_doubted: return "actor_doubted";
     case NoticeKind::message_malformed: return "message_malformed";
     case NoticeKind::work_expired: return "work_expired";

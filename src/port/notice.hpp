@@ -43,6 +43,9 @@ enum class NoticeKind : std::uint8_t {
   request_overloaded,
   request_timed_out,
   request_forwarded,
+  atomic_proposed,
+  atomic_outbid,
+  atomic_swept,
   // replica
   actor_doubted,
   message_malformed,

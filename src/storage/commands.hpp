@@ -51,6 +51,7 @@ struct Put {
   std::vector<NodeId> hinted;    ///< replicas that cannot be reached: a hint for each, in the same commit
   std::uint64_t now{};           ///< values that have expired by then do not count as siblings
   Bytes base{};                  ///< a filled, encoded state that is joined into the row first; empty: none
+  bool may_use_reserve{};        ///< runs on a full disk, like a delete
 };
 /// What became of a hint that was to be kept.
 struct KeptHint {
@@ -79,6 +80,7 @@ struct Merge {
   bool looks_for_strays{};
   /// Where the join is empty, this state stands: the sender has dropped a duplicate write, or returns a lost row.
   bool authoritative{};
+  bool may_use_reserve{};  ///< as in Put
 };
 struct MergeAnswer {
   bool changed{};

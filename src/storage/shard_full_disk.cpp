@@ -13,10 +13,12 @@ namespace {
 /// Selects the commands that may use the reserve. A failed attempt must leave them intact for the retry. An upload
 /// entry qualifies because its chunks are deleted only after it is marked.
 struct MayUseReserve {
-  bool operator()(const Put& put) const { return put.sibling.tombstone || put.key.kind == ring::KeyKind::upload_entry; }
+  bool operator()(const Put& put) const {
+    return put.may_use_reserve || put.sibling.tombstone || put.key.kind == ring::KeyKind::upload_entry;
+  }
   bool operator()(const Merge& merge) const {
     const auto object = causal::decode_filled_object(merge.object);
-    return object && (!object->live() || merge.key.kind == ring::KeyKind::upload_entry);
+    return object && (merge.may_use_reserve || !object->live() || merge.key.kind == ring::KeyKind::upload_entry);
   }
   bool operator()(const SettleHints&) const { return true; }
   bool operator()(const MoveHints&) const { return true; }

@@ -55,8 +55,9 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object stored, causal::Object 
       stored.siblings.erase(earlier);
   }
   if (!put.base.empty()) stored = causal::apply_merge(state, std::move(stored), std::move(base)).filled;
-  // On a full disk the entry of an upload is put once more.
-  causal::Sibling sibling = put.key.kind == ring::KeyKind::upload_entry ? put.sibling : std::move(put.sibling);
+  // On a full disk these are put once more.
+  const bool repeats = put.may_use_reserve || put.key.kind == ring::KeyKind::upload_entry;
+  causal::Sibling sibling = repeats ? put.sibling : std::move(put.sibling);
   auto outcome = causal::apply_put(state, std::move(stored), put.context, std::move(sibling), random_);
   outcome.repeated &= put.base.empty();  // the join must be stored
   if (outcome.repeated) return outcome;

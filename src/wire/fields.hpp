@@ -224,6 +224,39 @@ auto fields(Of<LeftoverOffer> auto& m) { return std::tie(m.request, m.epoch, m.v
 constexpr MessageKind kind(Type<LeftoverReply>) { return {41, "leftover_reply"}; }
 auto fields(Of<LeftoverReply> auto& m) { return std::tie(m.request, m.error, m.covered); }
 
+auto fields(Of<AtomicOperation> auto& m) {
+  return std::tie(m.kind, m.value, m.addend, m.if_version, m.ttl_ms, m.keep_ttl, m.version_min, m.request_id,
+                  m.expires);
+}
+auto fields(Of<AtomicResult> auto& m) {
+  return std::tie(m.applied, m.version, m.value, m.ttl_ms, m.expires, m.now_ms);
+}
+auto fields(Of<AtomicReceipt> auto& m) { return std::tie(m.fingerprint, m.version, m.counter); }
+constexpr MessageKind kind(Type<AtomicForward>) { return {49, "atomic_forward", 4}; }
+auto fields(Of<AtomicForward> auto& m) { return std::tie(m.request, m.epoch, m.key, m.operation, m.ttl); }
+constexpr MessageKind kind(Type<AtomicOutcome>) { return {50, "atomic_outcome", 4}; }
+auto fields(Of<AtomicOutcome> auto& m) { return std::tie(m.request, m.error, m.result); }
+constexpr MessageKind kind(Type<AtomicPrepare>) { return {51, "atomic_prepare", 4}; }
+auto fields(Of<AtomicPrepare> auto& m) {
+  return std::tie(m.request, m.epoch, m.key, m.round, m.known, m.fingerprints);
+}
+constexpr MessageKind kind(Type<AtomicPromise>) { return {52, "atomic_promise", 4}; }
+auto fields(Of<AtomicPromise> auto& m) {
+  return std::tie(m.request, m.error, m.outbid, m.object, m.settled, m.verified, m.receipts);
+}
+constexpr MessageKind kind(Type<AtomicAccept>) { return {53, "atomic_accept", 4}; }
+auto fields(Of<AtomicAccept> auto& m) {
+  return std::tie(m.request, m.epoch, m.key, m.round, m.object, m.receipts, m.may_use_reserve);
+}
+constexpr MessageKind kind(Type<AtomicAccepted>) { return {54, "atomic_accepted", 4}; }
+auto fields(Of<AtomicAccepted> auto& m) { return std::tie(m.request, m.error, m.outbid); }
+constexpr MessageKind kind(Type<AtomicSync>) { return {55, "atomic_sync", 4}; }
+auto fields(Of<AtomicSync> auto& m) { return std::tie(m.request, m.cursor); }
+auto fields(Of<AtomicSyncReply::Vote> auto& m) { return std::tie(m.partition, m.actor, m.counter); }
+auto fields(Of<AtomicSyncReply::Cached> auto& m) { return std::tie(m.partition, m.receipt); }
+constexpr MessageKind kind(Type<AtomicSyncReply>) { return {56, "atomic_sync_reply", 4}; }
+auto fields(Of<AtomicSyncReply> auto& m) { return std::tie(m.request, m.round, m.last_vote, m.receipts, m.cursor); }
+
 auto fields(Of<Error> auto& m) { return std::tie(m.code, m.message); }
 
 template <class T>
@@ -256,6 +289,10 @@ constexpr QuorumLevel::Kind last_of() {
 template <>
 constexpr Security::Mode last_of() {
   return Security::Mode::secured;
+}
+template <>
+constexpr AtomicOperation::Kind last_of() {
+  return AtomicOperation::Kind::touch;
 }
 template <>
 constexpr ErrorCode last_of() {

@@ -13,6 +13,7 @@
 #include "base/ids.hpp"
 #include "base/quorum_level.hpp"
 #include "base/time.hpp"
+#include "wire/atomic_messages.hpp"
 #include "wire/repair_messages.hpp"
 #include "wire/request.hpp"
 #include "wire/topology_messages.hpp"
@@ -293,7 +294,9 @@ struct Message
                    HandoffGrant, RepairMarks, RepairViews, PullRequest, PullReply, SumsRequest, SumsReply,
                    DigestsRequest, DigestsReply, StandInRequest, PaxosPrepare, PaxosPromise, PaxosAccept, PaxosAccepted,
                    JoinAsk, JoinInvite, JoinWelcome, ChangeReport, LeftoverOffer, LeftoverReply, LineageAsk,
-                   LineageReply, Reach, CommitLatency, EpochReport, ClockProbe, ClockReply> {
+                   LineageReply, Reach, CommitLatency, EpochReport, ClockProbe, ClockReply, AtomicForward,
+                   AtomicOutcome, AtomicPrepare, AtomicPromise, AtomicAccept, AtomicAccepted, AtomicSync,
+                   AtomicSyncReply> {
   using variant::variant;
   Message();
   Message(const Message&);

@@ -29,6 +29,7 @@ template <std::unsigned_integral Uint>
 requires(!std::same_as<Uint, bool>) void read(FieldReader& reader, Uint& value) {
   value = static_cast<Uint>(reader.natural(std::numeric_limits<Uint>::max()));
 }
+inline void read(FieldReader& reader, std::int64_t& value) { value = static_cast<std::int64_t>(reader.natural()); }
 template <class Tag, class Rep>
 void read(FieldReader& reader, Id<Tag, Rep>& id) {
   read(reader, id.value);

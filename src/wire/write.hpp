@@ -24,6 +24,8 @@ void write(Writer& writer, const Address& address);
 inline void write(Writer& writer, bool value) { value ? writer.pack_true() : writer.pack_false(); }
 template <std::unsigned_integral Uint>
 requires(!std::same_as<Uint, bool>) void write(Writer& writer, Uint value) { writer.pack_uint64(value); }
+/// In two's complement.
+inline void write(Writer& writer, std::int64_t value) { writer.pack_uint64(static_cast<std::uint64_t>(value)); }
 template <class Tag, class Rep>
 void write(Writer& writer, Id<Tag, Rep> id) {
   writer.pack_uint64(id.value);

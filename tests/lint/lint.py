@@ -22,7 +22,8 @@ from together import check_together
 BASE = {"base"}
 VALUES = BASE | {"causal", "ring", "storage"}
 PORT = VALUES | {"wire", "port"}
-PROTOCOL = {"membership", "topology", "coordinator", "replica", "handoff", "transfer", "repair", "recovery"}
+PROTOCOL = {"membership", "topology", "coordinator", "replica", "handoff", "transfer", "repair", "recovery",
+            "atomic"}
 NODE = PORT | PROTOCOL | {"node"}
 MAY_INCLUDE = {
     "base": BASE,
@@ -33,6 +34,7 @@ MAY_INCLUDE = {
     "port": PORT,
     **{room: PORT | {room} for room in PROTOCOL},
     "repair": PORT | {"transfer", "repair"},
+    "coordinator": PORT | {"atomic", "coordinator"},
     "node": NODE,
     "gateway": PORT | {"gateway"},
     "links": PORT | {"links"},
@@ -69,7 +71,7 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
 ]
 
 CORE = ("base", "causal", "ring", "wire", "port", "membership", "topology", "coordinator", "replica", "handoff",
-        "transfer", "repair", "recovery", "node", "gateway", "links")
+        "transfer", "repair", "recovery", "atomic", "node", "gateway", "links")
 CORE_FORBIDDEN = [
     (r"\b(steady_clock|system_clock|high_resolution_clock|clock_gettime|gettimeofday)\b", "a clock in the core"),
     (r"#include <(thread|mutex|condition_variable|atomic|future|shared_mutex)>", "threads in the core"),

@@ -16,7 +16,7 @@ namespace starling::wire {
 inline std::uint64_t random_number(Random& random) { return random.next() >> random.below(64); }
 
 inline void randomise(Random& random, bool& value) { value = random.chance(1, 2); }
-template <std::unsigned_integral Uint>
+template <std::integral Uint>
 requires(!std::same_as<Uint, bool>) void randomise(Random& random, Uint& value) {
   value = static_cast<Uint>(random_number(random));
 }

@@ -24,7 +24,7 @@ class Sampler {
 
  private:
   void fill(bool& value) { value = true; }
-  template <std::unsigned_integral Uint>
+  template <std::integral Uint>
   requires(!std::same_as<Uint, bool>) void fill(Uint& value) { value = static_cast<Uint>(++last_); }
   template <class Tag, class Rep>
   void fill(Id<Tag, Rep>& id) {

@@ -1,0 +1,177 @@
+#include "atomic/acceptor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted.hpp"
+#include "causal/codec.hpp"
+#include "port/step.hpp"
+
+namespace starling::atomic {
+
+namespace {
+
+constexpr std::size_t closed_slots = 65'536;
+constexpr std::size_t open_keys_max = 65'536;
+
+std::uint64_t round_of(const Acceptor::Request& request) {
+  return std::visit([](const auto& one) { return one.round; }, request);
+}
+
+Epoch epoch_of(const Acceptor::Request& request) {
+  return std::visit([](const auto& one) { return one.epoch; }, request);
+}
+
+wire::Message verdict(const Acceptor::Request& request, std::optional<Error> error, std::uint64_t outbid) {
+  if (const auto* prepare = std::get_if<wire::AtomicPrepare>(&request))
+    return wire::AtomicPromise{prepare->request, std::move(error), outbid};
+  return wire::AtomicAccepted{std::get<wire::AtomicAccept>(request).request, std::move(error), outbid};
+}
+
+}  // namespace
+
+void Acceptor::on_request(NodeId from, Request request, Step& step) {
+  auto key = std::visit([&](auto& one) { return step.owned_key(std::move(one.key), one.epoch); }, request);
+  if (!key) return step.send(from, verdict(request, key.error(), 0));
+  const auto* accept = std::get_if<wire::AtomicAccept>(&request);
+  const std::size_t bytes = key->bytes.size() + (accept != nullptr ? accept->object.size() : 0);
+  if (auto taken = budget_.take(bytes, step.out); !taken) return step.send(from, verdict(request, taken.error(), 0));
+  begin({from, *std::move(key), std::move(request), bytes}, step);
+}
+
+void Acceptor::begin(Work work, Step& step) {
+  const PartitionId partition = step.partition_of(work.key);
+  if (epoch_of(work.request) != step.version_of(work.key))  // it has waited
+    return reply(work, Error{ErrorCode::stale_ring, "the replicas of the key have changed; try again"}, 0, step);
+  if (auto may = sync_.may_vote(partition, step.view.ring); !may) return reply(work, may.error(), 0, step);
+  const std::uint64_t round = round_of(work.request);
+  ceiling_.observe(round, step);
+  if (round > ceiling_.durable()) return above_ceiling_.push_back(std::move(work));
+
+  auto* accept = std::get_if<wire::AtomicAccept>(&work.request);
+  const std::uint64_t highest = promised(work.key.token);
+  if (accept != nullptr ? round < highest && !planted(Bug::accept_unguarded) : round != 0 && round <= highest)
+    return reply(work, std::nullopt, ceiling_.highest_round(), step);
+
+  storage::Command command;
+  if (accept != nullptr) {
+    cache(work.key, accept->receipts, step);
+    command = storage::Merge{.partition = partition,
+                             .key = work.key,
+                             .object = std::move(accept->object),
+                             .may_use_reserve = accept->may_use_reserve};
+  } else if (Open& key = open(work.key.token); key.writes > 0 && !planted(Bug::prepare_overtakes_accept)) {
+    return key.waiting.push_back(std::move(work));
+  } else {
+    command = storage::Get{partition, work.key};
+  }
+  submit(step.next_request(), std::move(work), std::move(command), step);
+}
+
+bool Acceptor::accept_own(wire::RequestId request, const Register& proposal, storage::Put put, Step& step) {
+  const auto [epoch, round] = proposal.ballot;
+  if (round < promised(put.key.token) && !planted(Bug::own_accept_unguarded)) return false;
+  if (!sync_.may_vote(put.partition, step.view.ring)) return false;
+  cache(put.key, std::span(proposal.receipts).first(proposal.retiring), step);
+  Work work{{}, {.bytes = {}, .token = put.key.token}, wire::AtomicAccept{request, epoch, {}, round}};
+  submit(request, std::move(work), std::move(put), step);
+  return true;
+}
+
+void Acceptor::submit(wire::RequestId request, Work work, storage::Command command, Step& step) {
+  Open& key = open(work.key.token);
+  work.promised_before = std::exchange(key.promised, std::max(key.promised, round_of(work.request)));
+  ++(std::holds_alternative<wire::AtomicPrepare>(work.request) ? key.reads : key.writes);
+  stored_.emplace_hint(stored_.end(), request, std::move(work));
+  step.store(request, std::move(command));
+}
+
+void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step) {
+  if (answer && std::holds_alternative<storage::UnsyncedPut>(*answer)) return;
+  const auto done = stored_.extract(request);
+  if (!done) return;
+  const Work& work = done.mapped();
+  Open& key = open_.at(work.key.token);
+  const bool is_prepare = std::holds_alternative<wire::AtomicPrepare>(work.request);
+  --(is_prepare ? key.reads : key.writes);
+  if (!answer) {
+    reply(work, answer.error(), 0, step);
+  } else if (is_prepare) {
+    promise(work, key, port::expect<storage::GetAnswer>(*answer), step);
+  } else {
+    key.stored = std::max(key.stored, round_of(work.request));
+    reply(work, std::nullopt, 0, step);
+  }
+  if (key.writes == 0)
+    for (Work& waiting : std::exchange(key.waiting, {})) begin(std::move(waiting), step);
+  close_if_done(work.key.token);
+}
+
+void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Step& step) {
+  const auto& prepare = std::get<wire::AtomicPrepare>(work.request);
+  const auto top = top_of(row.object);
+  if (!top) return reply(work, top.error(), 0, step);
+  const auto [epoch, round] = top->ballot;
+  const std::uint64_t others = key.promised == prepare.round ? work.promised_before : key.promised;
+  const bool unchallenged = round >= std::max(others, floor()) || planted(Bug::read_ignores_promise);
+  const bool current = epoch == prepare.epoch || planted(Bug::read_ignores_version);
+  wire::AtomicPromise message{
+      .request = prepare.request, .settled = round == 0 || (unchallenged && current), .verified = row.verified};
+
+  cache(work.key, std::span(top->receipts).first(top->retiring), step);  // repair may have brought the row
+  for (const std::uint64_t fingerprint : prepare.fingerprints)
+    if (const Receipt* receipt = receipts_.find(fingerprint)) message.receipts.push_back(*receipt);
+  if (causal::digest(row.object) == prepare.known)
+    for (causal::Sibling& sibling : row.object.siblings) sibling.value.clear();
+  message.object = causal::encode(row.object);
+  budget_.release(work.bytes);
+  step.send(work.from, std::move(message));
+}
+
+void Acceptor::on_ceiling(const Result<storage::Answer>& answer, Step& step) {
+  for (Work& work : std::exchange(above_ceiling_, {})) {
+    if (answer)
+      begin(std::move(work), step);
+    else
+      reply(work, answer.error(), 0, step);
+  }
+}
+
+void Acceptor::reply(const Work& work, std::optional<Error> error, std::uint64_t outbid, Step& step) {
+  if (!work.from) return;
+  budget_.release(work.bytes);
+  step.send(work.from, verdict(work.request, std::move(error), outbid));
+}
+
+void Acceptor::cache(const ring::Key& key, std::span<const Receipt> receipts, const Step& step) {
+  for (const Receipt& receipt : receipts) receipts_.add(step.partition_of(key), receipt, step.view.now);
+}
+
+std::uint64_t Acceptor::promised(Token key) const {
+  if (const auto found = open_.find(key); found != open_.end())
+    return std::max({floor(), found->second.inherited, found->second.promised});
+  return std::max(floor(), closed_.empty() ? 0 : closed_[key.value % closed_slots]);
+}
+
+Acceptor::Open& Acceptor::open(Token key) {
+  if (const auto found = open_.find(key); found != open_.end()) return found->second;
+  if (open_.size() >= open_keys_max)
+    std::erase_if(open_, [this](const auto& entry) {
+      const bool unused = entry.second.reads + entry.second.writes == 0;
+      if (unused) abandoned_ = std::max(abandoned_, entry.second.promised);
+      return unused;
+    });
+  closed_.resize(closed_slots);
+  return open_[key] = {.inherited = closed_[key.value % closed_slots]};
+}
+
+void Acceptor::close_if_done(Token key) {
+  const auto found = open_.find(key);
+  const Open& state = found->second;
+  if (state.reads + state.writes > 0 || state.stored < state.promised) return;
+  std::uint64_t& slot = closed_[key.value % closed_slots];
+  slot = std::max(slot, state.promised);
+  open_.erase(found);
+}
+
+}  // namespace starling::atomic

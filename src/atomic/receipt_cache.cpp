@@ -1,0 +1,41 @@
+#include "atomic/receipt_cache.hpp"
+
+#include <algorithm>
+
+namespace starling::atomic {
+
+void ReceiptCache::add(PartitionId partition, const Receipt& receipt, Instant now) {
+  if (find(receipt.fingerprint) != nullptr) return;
+  chains_.resize(capacity_ / 2 + 1);
+  std::uint64_t& newest = chains_[receipt.fingerprint % chains_.size()];
+  const std::uint64_t number = first_ + entries_.size();
+  entries_.push_back({receipt, now, static_cast<std::uint32_t>(number - std::max(newest, first_ - 1)), partition});
+  newest = number;
+  for (; entries_.size() > capacity_; ++first_) entries_.pop_front();
+}
+
+const Receipt* ReceiptCache::find(std::uint64_t fingerprint) const {
+  if (entries_.empty()) return nullptr;
+  for (std::uint64_t number = chains_[fingerprint % chains_.size()]; number >= first_;) {
+    const Entry& entry = entries_[number - first_];
+    if (entry.receipt.fingerprint == fingerprint) return &entry.receipt;
+    number -= entry.chain_gap;
+  }
+  return nullptr;
+}
+
+void ReceiptCache::expire(Instant now) {
+  for (; !entries_.empty() && entries_.front().added + lifetime < now; ++first_) entries_.pop_front();
+}
+
+void ReceiptCache::copy_page(std::uint64_t cursor, NodeId owner, const ring::Ring& ring,
+                             wire::AtomicSyncReply& reply) const {
+  constexpr std::size_t page_entries = 4096;
+  const std::size_t begin = std::max(cursor, first_) - first_;
+  const std::size_t end = std::min(begin + page_entries, entries_.size());
+  for (std::size_t i = begin; i < end; ++i)
+    if (ring.owns(owner, entries_[i].partition)) reply.receipts.push_back({entries_[i].partition, entries_[i].receipt});
+  reply.cursor = end < entries_.size() ? first_ + end : 0;
+}
+
+}  // namespace starling::atomic

@@ -1,0 +1,148 @@
+#include "atomic/router.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "atomic/operations.hpp"
+
+namespace starling::atomic {
+
+namespace {
+
+constexpr Duration timeout_max = 60s;
+constexpr Duration retry_pause = 20ms;
+
+std::size_t bytes_of(const port::AtomicRequest& request) {
+  return request.key.bytes.size() + request.operation.value.size();
+}
+
+Result<> check_request(const port::AtomicRequest& request, const ring::Policy& policy) {
+  const Operation& operation = request.operation;
+  if (request.key.kind != ring::KeyKind::atomic) return fail(ErrorCode::invalid, "the key is not an atomic key");
+  if (request.timeout <= Duration::zero() || request.timeout > timeout_max)
+    return fail(ErrorCode::invalid, fmt::format("timeout_ms is 1 to {}", timeout_max / 1ms));
+  if (operation.value.size() > wire::atomic_value_bytes_max)
+    return fail(ErrorCode::invalid, fmt::format("an atomic value has at most {} bytes, not {}: use a plain key",
+                                                wire::atomic_value_bytes_max, operation.value.size()));
+  if (operation.ttl_ms > ring::ttl_ms_max)
+    return fail(ErrorCode::invalid, fmt::format("ttl_ms is at most {}", ring::ttl_ms_max));
+  if (operation.version_min > wire::atomic_version_min_max)
+    return fail(ErrorCode::invalid, fmt::format("a restored version is at most {}", wire::atomic_version_min_max));
+  return ring::check_upgraded(policy, "atomic keys");
+}
+
+/// Returns the first untried replica that is healthy, else the first that is reachable, else none.
+NodeId choose_proposer(const ring::Key& key, const std::vector<NodeId>& tried, const Step& step) {
+  NodeId fallback;
+  for (const NodeId node : step.view.ring.preference_list(step.partition_of(key))) {
+    if (!step.reachable(node) || std::ranges::find(tried, node) != tried.end()) continue;
+    if (!step.view.peers.suspected(node) && !step.view.has_slow_disk(node)) return node;
+    if (!fallback) fallback = node;
+  }
+  return fallback;
+}
+
+/// Returns whether no other attempt can change the result. A version never returns, but absence does.
+bool is_final(const Operation& operation, const wire::AtomicResult& result) {
+  return result.applied || (operation.if_version > 0U && (!result.found() || operation.if_version < result.version));
+}
+
+}  // namespace
+
+std::vector<Router::Route> Router::take_routes(const auto& selected) {
+  std::vector<Route> taken;
+  for (auto next = routes_.begin(); next != routes_.end();)
+    if (const auto entry = next++; selected(entry->second)) taken.push_back(std::move(routes_.extract(entry).mapped()));
+  return taken;
+}
+
+void Router::on_client(port::ClientToken client, port::AtomicRequest request, Step& step) {
+  auto admitted = check_request(request, step.view.ring.policy());
+  if (admitted) admitted = budget_.take(bytes_of(request), step.out);
+  if (!admitted) return step.out.answer(client, port::Failure{std::move(admitted.error()), {}});
+  const Instant deadline = step.view.now + *request.timeout;
+  forward({client, std::move(request), deadline}, step);
+}
+
+void Router::forward(Route route, Step& step) {
+  const ring::Key& key = route.request.key;
+  const wire::RequestId request = step.next_request();
+  const Duration left = route.deadline - step.view.now;
+  route.proposer = choose_proposer(key, route.tried, step);
+  if (route.proposer) {
+    if (route.proposer != step.self) step.out.notice(port::NoticeKind::request_forwarded);
+    // The proposer gives up first, since only it can tell that a write had no effect.
+    step.send(route.proposer,
+              wire::AtomicForward{request, step.version_of(key), key.bytes, route.request.operation, left * 9 / 10});
+  } else if (route.error && is_transient(route.error->code) && left > 3 * retry_pause) {
+    route.resume = step.view.now + retry_pause;
+    route.tried.clear();
+    route.error.reset();
+  } else {
+    return refuse(route, route.error.value_or(Error{ErrorCode::unavailable, "no replica of the key is reachable"}),
+                  step);
+  }
+  routes_.emplace_hint(routes_.end(), request, std::move(route));
+}
+
+void Router::on_message(NodeId from, wire::AtomicOutcome outcome, Step& step) {
+  const auto found = routes_.find(outcome.request);
+  if (found == routes_.end() || found->second.proposer != from) return;
+  Route route = std::move(routes_.extract(found).mapped());
+  if (outcome.error) return on_failure(std::move(route), *std::move(outcome.error), step);
+  if (route.unanswered && !is_final(route.request.operation, outcome.result))
+    return refuse(route, {ErrorCode::in_doubt, "the connection to a replica that had the request was lost"}, step);
+  answer(route, std::move(outcome.result), step);
+}
+
+void Router::on_failure(Route route, Error error, Step& step) {
+  route.in_doubt |= error.code == ErrorCode::in_doubt;
+  const bool repeatable = !route.in_doubt || route.request.operation.request_id != 0;
+  // A second proposer would only add to an overload.
+  if (!repeatable || error.code == ErrorCode::overloaded || error.code == ErrorCode::timed_out)
+    return refuse(route, std::move(error), step);
+  route.tried.push_back(route.proposer);
+  if (!route.error || is_transient(error.code)) route.error = std::move(error);
+  forward(std::move(route), step);
+}
+
+void Router::on_peer_lost(NodeId peer, Step& step) {
+  for (Route& route : take_routes([&](const Route& one) { return one.proposer == peer; })) {
+    route.unanswered = is_write(route.request.operation);
+    const ErrorCode code = route.unanswered ? ErrorCode::in_doubt : ErrorCode::unavailable;
+    on_failure(std::move(route), {code, "the connection to the replica that had the request was lost"}, step);
+  }
+}
+
+void Router::poll(Step& step) {
+  const Instant now = step.view.now;
+  for (Route& route :
+       take_routes([&](const Route& one) { return now >= (one.proposer ? one.deadline : one.resume); })) {
+    route.in_doubt |= route.proposer && is_write(route.request.operation);
+    if (now < route.deadline)
+      forward(std::move(route), step);
+    else
+      refuse(route, {ErrorCode::timed_out, "the replicas of the key did not answer in time"}, step);
+  }
+}
+
+void Router::refuse(const Route& route, Error error, Step& step) {
+  if (route.in_doubt) {
+    step.out.notice(port::NoticeKind::write_in_doubt);
+    error = {ErrorCode::in_doubt, "the write may have been applied: " + error.message};
+  } else if (error.code == ErrorCode::timed_out) {
+    step.out.notice(port::NoticeKind::request_timed_out);
+  } else if (error.code != ErrorCode::overloaded && error.code != ErrorCode::disk_full) {
+    error.code = ErrorCode::unavailable;  // the fault is a replica's, not the client's or this node's
+  }
+  answer(route, port::Failure{std::move(error), {}}, step);
+}
+
+void Router::answer(const Route& route, port::ClientReply reply, Step& step) {
+  budget_.release(bytes_of(route.request));
+  step.out.answer(route.client, std::move(reply));
+}
+
+}  // namespace starling::atomic

@@ -1,0 +1,168 @@
+#include "atomic/service.hpp"
+
+#include <algorithm>
+
+#include "atomic/handover.hpp"
+#include "atomic/router.hpp"
+#include "port/asker.hpp"
+
+namespace starling::atomic {
+
+namespace {
+
+/// The resolution of all timeouts. The timer runs only while there is work.
+constexpr Duration tick = 10ms;
+constexpr Duration sweep_timeout = 2s;
+
+BytesView ceiling_record(const storage::BootRecord& boot) {
+  const auto found = boot.records.find(Ceiling::record_name);
+  return found == boot.records.end() ? BytesView() : found->second;
+}
+
+}  // namespace
+
+struct Service::Roles {
+  Roles(const storage::BootRecord& boot, const std::set<PartitionId>& recovering)
+      : self(boot.node),
+        last_request(port::first_request(port::Room::atomic, boot.nonce)),
+        ceiling(ceiling_record(boot)),
+        sync(ceiling, receipts, !boot.damage.empty() || !boot.lost.empty(), recovering),
+        proposer(ceiling, acceptor, sync, Random(boot.nonce)) {}
+
+  /// Runs a reaction, and delivers the messages that the roles send to this node.
+  void run(const port::View& view, port::Outbox& out, const auto& reaction) {
+    Step step{view, self, last_request, loopback, out};
+    reaction(step);
+    for (; !loopback.empty(); loopback.pop_front()) deliver(self, loopback.front(), step);
+    const bool starting = sync.starting() && view.ring.policy().upgrade_finished;
+    if ((starting || router.in_flight() > 0 || !proposer.idle()) && !std::exchange(armed, true))
+      out.arm({port::Room::atomic, 0}, view.now + tick);
+  }
+
+  void deliver(NodeId from, wire::Message& message, Step& step) {
+    std::visit(
+        [&]<class T>(T& one) {
+          if constexpr (std::same_as<T, wire::AtomicForward>) {
+            proposer.submit(from, std::move(one), Proposer::Purpose::client, step);
+          } else if constexpr (std::same_as<T, wire::AtomicOutcome>) {
+            handover.on_message(one, step);
+            router.on_message(from, std::move(one), step);
+          } else if constexpr (port::OneOf<T, wire::AtomicPrepare, wire::AtomicAccept>) {
+            acceptor.on_request(from, std::move(one), step);
+          } else if constexpr (port::OneOf<T, wire::AtomicPromise, wire::AtomicAccepted>) {
+            proposer.on_message(from, one, step);
+          } else if constexpr (Message<T>) {
+            sync.on_message(from, one, step);
+          }
+        },
+        message);
+  }
+
+  NodeId self;
+  std::uint64_t last_request;
+  std::deque<wire::Message> loopback;
+  bool armed{};
+  Ceiling ceiling;
+  ReceiptCache receipts;
+  Sync sync;
+  Acceptor acceptor{ceiling, receipts, sync};
+  Proposer proposer;
+  Router router;
+  Handover handover{proposer};
+};
+
+Service::Service(const storage::BootRecord& boot, const std::set<PartitionId>& recovering)
+    : roles_(std::make_unique<Roles>(boot, recovering)) {}
+Service::~Service() = default;
+
+void Service::on_client(port::ClientToken client, port::AtomicRequest request, const port::View& view,
+                        port::Outbox& out) {
+  roles_->run(view, out, [&](Step& step) { roles_->router.on_client(client, std::move(request), step); });
+}
+
+void Service::on_message(NodeId from, wire::Message message, const port::View& view, port::Outbox& out) {
+  roles_->run(view, out, [&](Step& step) { roles_->deliver(from, message, step); });
+}
+
+void Service::on_storage(std::uint64_t number, Result<storage::Answer> answer, const port::View& view,
+                         port::Outbox& out) {
+  const wire::RequestId request{number};
+  roles_->run(view, out, [&](Step& step) {
+    if (roles_->ceiling.on_storage(request, answer.has_value())) return roles_->acceptor.on_ceiling(answer, step);
+    roles_->sync.on_storage(request, answer, step);
+    roles_->acceptor.on_storage(request, answer, step);
+    roles_->proposer.on_storage(request, answer, step);
+  });
+}
+
+void Service::on_timer(const port::View& view, port::Outbox& out) {
+  roles_->armed = false;
+  roles_->run(view, out, [&](Step& step) {
+    if (roles_->sync.starting()) roles_->sync.poll(step);
+    roles_->proposer.poll(step);
+  });
+  roles_->run(view, out, [&](Step& step) { roles_->router.poll(step); });
+}
+
+void Service::on_ready(const port::View& view, port::Outbox& out) {
+  roles_->sync.on_ready();
+  poll(view, out);
+}
+
+void Service::on_ring(const port::View& view, port::Outbox& out) {
+  roles_->run(view, out, [&](Step& step) {
+    const auto is_gained = [&](PartitionId partition) { return view.ring.newcomer(partition) == step.self; };
+    if (std::ranges::any_of(view.ring.moving_partitions(), is_gained))
+      for (const NodeId peer : view.ring.neighbours_of(step.self)) roles_->sync.fetch(peer, step);
+    roles_->sync.poll(step);
+    roles_->proposer.poll(step);
+  });
+}
+
+void Service::on_connected(NodeId peer, const port::View& view, port::Outbox& out) {
+  roles_->run(view, out, [&](Step& step) { roles_->sync.fetch(peer, step); });
+}
+
+void Service::on_peer_lost(NodeId peer, const port::View& view, port::Outbox& out) {
+  roles_->run(view, out, [&](Step& step) {
+    roles_->proposer.on_peer_lost(peer, step);
+    roles_->router.on_peer_lost(peer, step);
+  });
+}
+
+void Service::poll(const port::View& view, port::Outbox& out) {
+  roles_->receipts.expire(view.now);
+  roles_->run(view, out, [&](Step& step) { roles_->sync.poll(step); });
+}
+
+void Service::sweep(const ring::Key& key, const port::View& view, port::Outbox& out) {
+  roles_->run(view, out, [&](Step& step) {
+    if (view.ring.moving(step.partition_of(key))) return;
+    roles_->proposer.submit(step.self, {{}, step.version_of(key), key.bytes, {}, sweep_timeout},
+                            Proposer::Purpose::sweep, step);
+  });
+}
+
+void Service::on_pull(NodeId from, const wire::PullRequest& pull, port::Outbox& out) const {
+  const std::uint64_t round = roles_->ceiling.highest_round();
+  if (pull.whole && round != 0) out.send(from, wire::AtomicSyncReply{.request = {}, .round = round});
+}
+
+bool Service::hold(NodeId from, wire::PullReply& page, const port::View& view, port::Outbox& out) {
+  bool held = false;
+  roles_->run(view, out, [&](Step& step) { held = roles_->handover.hold(from, page, step); });
+  return held;
+}
+
+std::vector<std::pair<NodeId, wire::PullReply>> Service::take_pages() { return roles_->handover.take_pages(); }
+std::size_t Service::sweeps() const { return roles_->proposer.sweeps(); }
+std::uint64_t Service::swept() const { return roles_->proposer.swept(); }
+std::size_t Service::heard(PartitionId partition, const ring::Ring& ring) const {
+  return roles_->sync.heard(partition, ring);
+}
+std::size_t Service::heard() const { return roles_->sync.heard(); }
+bool Service::take_rollback() { return roles_->sync.take_rollback(); }
+std::size_t Service::in_flight() const { return roles_->router.in_flight(); }
+bool Service::idle() const { return in_flight() == 0 && roles_->proposer.idle() && roles_->acceptor.idle(); }
+
+}  // namespace starling::atomic

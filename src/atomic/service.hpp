@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "port/outbox.hpp"
+#include "port/peers.hpp"
+#include "storage/boot_record.hpp"
+
+namespace starling::atomic {
+
+template <class T>
+concept Message = port::OneOf<T, wire::AtomicForward, wire::AtomicOutcome, wire::AtomicPrepare, wire::AtomicPromise,
+                              wire::AtomicAccept, wire::AtomicAccepted, wire::AtomicSync, wire::AtomicSyncReply>;
+
+/// Serves atomic keys by per-key Paxos (docs/atomic.md): hands each event of the node to the role that it concerns.
+class Service {
+ public:
+  /// `recovering`: the partitions that may lack rows; kept by reference.
+  Service(const storage::BootRecord& boot, const std::set<PartitionId>& recovering);
+  ~Service();
+
+  /// The request's timeout must be set.
+  void on_client(port::ClientToken client, port::AtomicRequest request, const port::View& view, port::Outbox& out);
+  void on_message(NodeId from, wire::Message message, const port::View& view, port::Outbox& out);
+  void on_storage(std::uint64_t number, Result<storage::Answer> answer, const port::View& view, port::Outbox& out);
+  void on_timer(const port::View& view, port::Outbox& out);
+  /// Reports that the node has confirmed its actors. It does not vote before.
+  void on_ready(const port::View& view, port::Outbox& out);
+  void on_ring(const port::View& view, port::Outbox& out);
+  void on_connected(NodeId peer, const port::View& view, port::Outbox& out);
+  void on_peer_lost(NodeId peer, const port::View& view, port::Outbox& out);
+  /// Does the background work. To be called about once a second.
+  void poll(const port::View& view, port::Outbox& out);
+
+  /// Deletes the key's row if the key is deleted or expired. Does nothing unless every replica can take part.
+  void sweep(const ring::Key& key, const port::View& view, port::Outbox& out);
+  /// Return the number of sweeps in flight, and of rows deleted so far.
+  std::size_t sweeps() const;
+  std::uint64_t swept() const;
+
+  /// Sends a pending replica the highest round ahead of the rows, since it bounds the versions of swept keys.
+  void on_pull(NodeId from, const wire::PullRequest& pull, port::Outbox& out) const;
+  /// See Handover.
+  bool hold(NodeId from, wire::PullReply& page, const port::View& view, port::Outbox& out);
+  std::vector<std::pair<NodeId, wire::PullReply>> take_pages();
+
+  /// See Sync.
+  std::size_t heard(PartitionId partition, const ring::Ring& ring) const;
+  std::size_t heard() const;
+  bool take_rollback();
+
+  /// Returns the number of client requests that wait for an answer.
+  std::size_t in_flight() const;
+  bool idle() const;
+
+ private:
+  struct Roles;
+  std::unique_ptr<Roles> roles_;
+};
+
+}  // namespace starling::atomic

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <utility>
+
+#include "port/outbox.hpp"
+#include "port/peers.hpp"
+
+namespace starling::atomic {
+
+/// The surroundings of one reaction. The roles of a node talk to each other by message, as they do to other nodes.
+struct Step {
+  const port::View& view;
+  NodeId self;
+  std::uint64_t& last_request;
+  std::deque<wire::Message>& loopback;
+  port::Outbox& out;
+
+  wire::RequestId next_request() { return {++last_request}; }
+  Epoch version_of(const ring::Key& key) const { return view.ring.version(partition_of(key)); }
+  PartitionId partition_of(const ring::Key& key) const { return view.ring.partition_of(key.token); }
+  bool reachable(NodeId node) const { return node == self || view.peers.reachable(node); }
+
+  void send(NodeId to, wire::Message message) {
+    if (to == self)
+      loopback.push_back(std::move(message));
+    else
+      out.send(to, std::move(message));
+  }
+  void store(wire::RequestId request, storage::Command command) {
+    out.store({port::Room::atomic, request.value}, std::move(command));
+  }
+
+  /// Decodes the key of a request. Fails unless this node is one of its replicas, in the sender's version of the ring.
+  Result<ring::Key> owned_key(Bytes bytes, Epoch version) const {
+    auto key = ring::Key::from_bytes(std::move(bytes));
+    if (!key || key->kind != ring::KeyKind::atomic) return fail(ErrorCode::malformed, "the key is not an atomic key");
+    if (version != version_of(*key) || !view.ring.owns(self, partition_of(*key)))
+      return fail(ErrorCode::stale_ring, "the replicas of the key are changing; try again");
+    return key;
+  }
+};
+
+/// Bounds the requests that one role holds.
+class Budget {
+ public:
+  Result<> take(std::size_t bytes, port::Outbox& out) {
+    if (requests_ == requests_max || bytes_ + bytes > bytes_max) {
+      out.notice(port::NoticeKind::request_overloaded);
+      return fail(ErrorCode::overloaded, "too many atomic operations are waiting; try again later");
+    }
+    ++requests_;
+    bytes_ += bytes;
+    return {};
+  }
+  void release(std::size_t bytes) {
+    --requests_;
+    bytes_ -= bytes;
+  }
+  std::size_t requests() const { return requests_; }
+
+ private:
+  static constexpr std::size_t requests_max = 16'384;
+  static constexpr std::size_t bytes_max = std::size_t{64} * 1024 * 1024;
+
+  std::size_t requests_{};
+  std::size_t bytes_{};
+};
+
+/// Returns whether the cause usually ends within moments: a node is starting, or is learning a new ring.
+inline bool is_transient(ErrorCode code) { return code == ErrorCode::not_ready || code == ErrorCode::stale_ring; }
+
+}  // namespace starling::atomic

@@ -1,0 +1,106 @@
+#include "atomic/sync.hpp"
+
+#include <algorithm>
+
+#include "base/planted.hpp"
+#include "port/step.hpp"
+
+namespace starling::atomic {
+
+namespace {
+
+constexpr Duration resend_after = 200ms;
+/// How long a start waits for a neighbour. One that seems unreachable may be about to connect.
+constexpr Duration unreachable_timeout = 500ms;
+constexpr Duration reachable_timeout = 3s;
+
+}  // namespace
+
+Sync::Sync(Ceiling& ceiling, ReceiptCache& receipts, bool damaged, const std::set<PartitionId>& recovering)
+    : ceiling_(ceiling),
+      receipts_(receipts),
+      damaged_(damaged),
+      recovering_(recovering),
+      floor_(planted(Bug::ceiling_forgotten) ? 0 : ceiling.durable()) {}
+
+void Sync::poll(Step& step) {
+  if (!step.view.ring.policy().upgrade_finished) return;
+  const Instant now = step.view.now;
+  if (!first_poll_) first_poll_ = now;
+  bool waits = !ready_ || !lookups_.empty();
+  for (const NodeId peer : step.view.ring.neighbours_of(step.self)) {
+    const bool unheard = !heard_.contains(peer);
+    waits |= unheard && now < *first_poll_ + (step.reachable(peer) ? reachable_timeout : unreachable_timeout);
+    if (!step.reachable(peer)) continue;
+    const auto open = fetches_.find(peer);
+    if (open == fetches_.end() && unheard) fetch(peer, step);
+    if (open != fetches_.end() && now >= open->second.sent + resend_after) ask(peer, open->second.request, step);
+  }
+  started_ |= !waits;
+}
+
+void Sync::fetch(NodeId peer, Step& step) {
+  if (step.view.ring.policy().upgrade_finished && step.view.ring.find(peer) != nullptr)
+    ask(peer, {step.next_request()}, step);
+}
+
+void Sync::ask(NodeId peer, wire::AtomicSync request, Step& step) {
+  fetches_[peer] = {request, step.view.now};
+  step.send(peer, request);
+}
+
+void Sync::witness(NodeId peer, Epoch version, const wire::AtomicSyncReply::Vote& vote) {
+  if (!planted(Bug::vote_not_witnessed)) witnessed_[peer] = {version, vote};
+}
+
+void Sync::on_message(NodeId from, const wire::AtomicSync& request, Step& step) {
+  wire::AtomicSyncReply reply{.request = request.request, .round = ceiling_.highest_round()};
+  if (const auto found = witnessed_.find(from); found != witnessed_.end()) {
+    const auto& [version, vote] = found->second;
+    if (version == step.view.ring.version(vote.partition)) reply.last_vote = vote;
+  }
+  receipts_.copy_page(request.cursor, from, step.view.ring, reply);
+  step.send(from, std::move(reply));
+}
+
+void Sync::on_message(NodeId from, const wire::AtomicSyncReply& reply, Step& step) {
+  ceiling_.observe(reply.round, step);
+  const auto open = fetches_.find(from);
+  if (open == fetches_.end() || open->second.request.request != reply.request) return;
+  fetches_.erase(open);
+  const ring::Ring& ring = step.view.ring;
+  const auto owns = [&](PartitionId one) { return one.value < ring.partitions() && ring.owns(step.self, one); };
+  for (const auto& [partition, receipt] : reply.receipts)
+    if (owns(partition) && !planted(Bug::receipts_not_fetched)) receipts_.add(partition, receipt, step.view.now);
+  if (reply.cursor != 0) ask(from, {step.next_request(), reply.cursor}, step);
+
+  if (!heard_.insert(from).second) return;
+  if (!planted(Bug::ceiling_not_fetched) && !planted(Bug::ceiling_forgotten)) floor_ = std::max(floor_, reply.round);
+  if (const auto& vote = reply.last_vote; vote && owns(vote->partition))
+    step.store(*lookups_.insert(step.next_request()).first,
+               storage::CheckActors{{{vote->partition, vote->actor, vote->counter - 1}}});
+  poll(step);
+}
+
+void Sync::on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step) {
+  if (lookups_.erase(request) == 0) return;
+  rolled_back_ |= answer && port::expect<storage::CheckActorsAnswer>(*answer).ahead.empty();
+  poll(step);
+}
+
+Result<> Sync::may_vote(PartitionId partition, const ring::Ring& ring) const {
+  if (!started_ || !lookups_.empty()) return fail(ErrorCode::not_ready, "a replica of the key is starting; try again");
+  // Every majority that included this node includes one of so many others.
+  const std::size_t replicas = ring.preference_list(partition).size();
+  const bool may_lack_promises = damaged_ && heard(partition, ring) < std::min(replicas - 1, replicas - replicas / 2);
+  const bool recovers = recovering_.contains(partition) && !planted(Bug::voted_while_recovering);
+  if (!rolled_back_ && !may_lack_promises && !recovers) return {};
+  return fail(ErrorCode::not_ready, "a replica of the key has lost data, and needs the other replicas to recover");
+}
+
+std::size_t Sync::heard(PartitionId partition, const ring::Ring& ring) const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(ring.preference_list(partition), [&](NodeId node) { return heard_.contains(node); }));
+}
+
+}  // namespace starling::atomic

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "atomic/ceiling.hpp"
+#include "atomic/receipt_cache.hpp"
+#include "atomic/step.hpp"
+
+namespace starling::atomic {
+
+/// Decides whether this node may vote. Paxos assumes that acceptors never forget, but disks are damaged and rolled
+/// back. So after a start each neighbour is asked for its highest round, which bounds forgotten promises; for our last
+/// vote, which exposes a rollback; and for its cached receipts.
+class Sync {
+ public:
+  /// `damaged`: the stored ceiling may be too low. `recovering`: the partitions that may lack rows; kept by reference.
+  Sync(Ceiling& ceiling, ReceiptCache& receipts, bool damaged, const std::set<PartitionId>& recovering);
+
+  /// Reports that the node has confirmed its actors.
+  void on_ready() { ready_ = true; }
+  /// Asks the neighbours that have not answered, and ends the start when enough have.
+  void poll(Step& step);
+  /// Fetches the peer's receipts from the beginning.
+  void fetch(NodeId peer, Step& step);
+  /// Records a vote of the peer that a proposer has counted.
+  void witness(NodeId peer, Epoch version, const wire::AtomicSyncReply::Vote& vote);
+
+  void on_message(NodeId from, const wire::AtomicSync& request, Step& step);
+  void on_message(NodeId from, const wire::AtomicSyncReply& reply, Step& step);
+  void on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step);
+
+  bool starting() const { return ready_ && !started_; }
+  /// Fails with `not_ready` while the node must not vote on the partition's keys.
+  Result<> may_vote(PartitionId partition, const ring::Ring& ring) const;
+  /// Returns the highest round that this node may have promised before its start.
+  std::uint64_t floor() const { return floor_; }
+  /// Returns how many other replicas of the partition floor() accounts for.
+  std::size_t heard(PartitionId partition, const ring::Ring& ring) const;
+  std::size_t heard() const { return heard_.size(); }
+  /// Returns, once, whether a vote is missing from the disk.
+  bool take_rollback() { return std::exchange(rolled_back_, false); }
+
+ private:
+  struct Fetch {
+    wire::AtomicSync request;
+    Instant sent;
+  };
+  void ask(NodeId peer, wire::AtomicSync request, Step& step);
+
+  Ceiling& ceiling_;
+  ReceiptCache& receipts_;
+  bool damaged_;
+  const std::set<PartitionId>& recovering_;
+  std::uint64_t floor_;
+  bool ready_{};
+  bool started_{};
+  bool rolled_back_{};
+  std::optional<Instant> first_poll_;
+  std::set<NodeId> heard_;
+  std::map<NodeId, Fetch> fetches_;
+  std::set<wire::RequestId> lookups_;  ///< of our last votes
+  std::map<NodeId, std::pair<Epoch, wire::AtomicSyncReply::Vote>> witnessed_;
+};
+
+}  // namespace starling::atomic

@@ -1,0 +1,105 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/error.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "wire/atomic_operation.hpp"
+#include "wire/request.hpp"
+
+/// The messages of per-key Paxos (docs/atomic.md): part of wire::Message. `epoch` is the version of the key's
+/// partition.
+namespace starling::wire {
+
+/// The outcome of an applied write, with which its retries are answered.
+struct AtomicReceipt {
+  std::uint64_t fingerprint{};  ///< of the request id, the key and the operation
+  std::uint64_t version{};
+  std::int64_t counter{};  ///< after an add
+  friend bool operator==(const AtomicReceipt&, const AtomicReceipt&) = default;
+};
+
+/// Asks a replica to propose an operation.
+struct AtomicForward {
+  RequestId request;
+  Epoch epoch;
+  Bytes key;
+  AtomicOperation operation{};
+  Duration ttl{};
+  friend bool operator==(const AtomicForward&, const AtomicForward&) = default;
+};
+struct AtomicOutcome {
+  RequestId request;
+  std::optional<Error> error{};
+  AtomicResult result{};
+  friend bool operator==(const AtomicOutcome&, const AtomicOutcome&) = default;
+};
+
+struct AtomicPrepare {
+  RequestId request;
+  Epoch epoch;
+  Bytes key;
+  std::uint64_t round{};  ///< 0: only reads, and leaves no promise
+  std::uint64_t known{};  ///< causal::digest of the proposer's row; an equal row is sent without its values
+  std::vector<std::uint64_t> fingerprints{};  ///< of the writes to be proposed
+  friend bool operator==(const AtomicPrepare&, const AtomicPrepare&) = default;
+};
+struct AtomicPromise {
+  RequestId request;
+  std::optional<Error> error{};
+  std::uint64_t outbid{};                 ///< if not 0, a refusal: the round to exceed
+  Bytes object{};                         ///< filled and encoded
+  bool settled{};                         ///< nothing above the row's highest ballot was promised before
+  bool verified{};                        ///< as in storage::GetAnswer
+  std::vector<AtomicReceipt> receipts{};  ///< those with the requested fingerprints
+  friend bool operator==(const AtomicPromise&, const AtomicPromise&) = default;
+};
+
+struct AtomicAccept {
+  RequestId request;
+  Epoch epoch;
+  Bytes key;
+  std::uint64_t round{};
+  Bytes object{};                         ///< the proposer's row with the proposal, filled and encoded
+  std::vector<AtomicReceipt> receipts{};  ///< about to leave the row, so the acceptor caches them
+  bool may_use_reserve{};                 ///< as in storage::Merge
+  friend bool operator==(const AtomicAccept&, const AtomicAccept&) = default;
+};
+struct AtomicAccepted {
+  RequestId request;
+  std::optional<Error> error{};
+  std::uint64_t outbid{};  ///< as in AtomicPromise
+  friend bool operator==(const AtomicAccepted&, const AtomicAccepted&) = default;
+};
+
+/// Asks a peer for the state that the sender may have missed or forgotten.
+struct AtomicSync {
+  RequestId request;
+  std::uint64_t cursor{};  ///< 0: from the oldest receipt
+  friend bool operator==(const AtomicSync&, const AtomicSync&) = default;
+};
+struct AtomicSyncReply {
+  /// Names an accepted proposal by its dot.
+  struct Vote {
+    PartitionId partition;
+    ActorId actor;
+    std::uint64_t counter{};
+    friend bool operator==(const Vote&, const Vote&) = default;
+  };
+  struct Cached {
+    PartitionId partition;
+    AtomicReceipt receipt;
+    friend bool operator==(const Cached&, const Cached&) = default;
+  };
+  RequestId request;
+  std::uint64_t round{};            ///< the highest that the sender knows
+  std::optional<Vote> last_vote{};  ///< of the receiver, as counted by the sender
+  std::vector<Cached> receipts{};
+  std::uint64_t cursor{};  ///< 0: that was the last page
+  friend bool operator==(const AtomicSyncReply&, const AtomicSyncReply&) = default;
+};
+
+}  // namespace starling::wire
