@@ -153,7 +153,7 @@ std::size_t bytes_max(const Object& object) {
 
 void write(ByteWriter& out, const Sibling& sibling) {
   write(out, sibling.dot);
-  const std::uint8_t kind = sibling.tombstone ? kind_tombstone : sibling.expires != 0 ? kind_expiring_value : kind_value;
+  const auto kind = sibling.tombstone ? kind_tombstone : sibling.expires != 0 ? kind_expiring_value : kind_value;
   out.byte(kind);
   out.varint(sibling.flags);
   out.varint(sibling.hlc);

@@ -49,7 +49,8 @@ Result<Shown> show_values(causal::Object& object, const ring::Key& key, const Vi
   Shown shown;
   const auto take = [&](causal::Sibling& value) {
     shown.values.push_back(std::move(value.value));
-    if (reply == GetRequest::Reply::traced_values) shown.origins.push_back({value.dot, HybridClock::unix_ms(value.hlc)});
+    if (reply == GetRequest::Reply::traced_values)
+      shown.origins.push_back({value.dot, HybridClock::unix_ms(value.hlc)});
   };
   const bool nothing_to_hide = object.siblings.size() == 1 && object.siblings.front().expires == 0;
   if (nothing_to_hide || (reply == GetRequest::Reply::stored_values && !planted(Bug::expired_manifest_hidden))) {

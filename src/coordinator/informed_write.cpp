@@ -41,13 +41,18 @@ Progress InformedWrite::begin(Step& step) {
   if (ttl_ms_ != 0) write_.expires = latest->unix_ms + ttl_ms_;
   stage_ = Stage::reading;
   if (std::holds_alternative<PlainPut>(intent_)) return on_read(causal::Object(), step);
+  if (planted(Bug::overwrite_by_clock) && std::holds_alternative<Overwrite>(intent_)) return write_if(true, step);
   return on_read(read_.begin(step), step);
 }
 
 Progress InformedWrite::on_read(Read::Outcome outcome, Step& step) {
   if (!outcome) return read_.outdated() ? Progress::next_stage : Progress::waiting;
   if (!*outcome) return give_up(std::move(outcome->error()), step);
-  if (read_.found_attempt() && !planted(Bug::late_overwrite_applied)) {
+  // A sloppy retry may need fallback nodes, which only a put enlists. The only replica left knows the attempt itself.
+  const auto list = step.view.ring.preference_list(write_.partition);
+  const bool needs_put =
+      write_.sloppy && std::ranges::count_if(list, [&](NodeId node) { return step.reachable(node); }) == 1;
+  if (read_.found_attempt() && !needs_put && !planted(Bug::late_overwrite_applied)) {
     write_.value = causal::encode(**outcome);
     stage_ = Stage::repeat;
     return Progress::next_stage;
@@ -80,7 +85,7 @@ Progress InformedWrite::decide(const SavedValue& saved, const causal::Object& cu
 Progress InformedWrite::decide(Overwrite, const causal::Object& current, Step& step) {
   auto replaced = open_context(step.founders_secret, step.view.ring.policy(), write_.key.token, write_.context);
   if (!replaced) return give_up(std::move(replaced.error()), step);
-  if (!planted(Bug::overwrite_by_clock)) replaced->join(current.context);
+  replaced->join(current.context);
   cover(*replaced, step);
   return write_if(true, step);
 }

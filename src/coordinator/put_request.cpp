@@ -284,7 +284,8 @@ void PutRequest::answer_when_decided(Step& step) {
   } else if (acks.won_with(kept_places()) || one_fewer) {
     // With siblings that the client has not read the context would cover them, and its next put erase them.
     const bool keeps_others = (write_.flags & causal::touch_flag) != 0 || (causal::reads_first(write_.flags) && !dot_);
-    const bool all_read = (siblings_ == (write_.tombstone ? 0 : 1) && !keeps_others) || planted(Bug::context_over_unread);
+    const bool all_read =
+        (siblings_ == (write_.tombstone ? 0 : 1) && !keeps_others) || planted(Bug::context_over_unread);
     answer(requester_,
            {.siblings = siblings_,
             .context = all_read ? causal::seal_context(step.signing_secret(), write_.key.token, context_) : Bytes{},

@@ -109,7 +109,7 @@ void ClusterClock::on_message(NodeId from, const wire::ClockReply& reply, const 
   const Instant sent{reply.probe.sent};
   if (reply.probe.boot_nonce != boot_nonce_ || sent > view.now || from == self_ || !view.ring.find(from)) return;
   const Interval round_trip = elapsed(sent, {reply.probe.sent_unix_ms}, view.now);
-  if (round_trip.width() > clock_tolerance_ms) return;
+  if (std::max(round_trip.high, round_trip.width()) > clock_tolerance_ms) return;
   const std::int64_t read = signed_ms(reply.unix_ms);
   Sample sample{from, {read, read + round_trip.high}, view.now, wall_};
   if (const auto old = std::ranges::find(samples_, from, &Sample::node); old != samples_.end()) {

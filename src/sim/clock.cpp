@@ -30,6 +30,7 @@ void Clock::drift(std::int64_t ppm) {
   set_to_ = now();
   set_at_ = agenda_.now();
   rate_ += ppm;
+  ever_drifted_ |= ppm != 0;
 }
 
 void Clock::mend() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "base/time.hpp"
@@ -24,7 +25,13 @@ class Clock {
   void drift(std::int64_t ppm);
   /// From now on at the right rate, and the right day.
   void mend();
-  void jump(std::chrono::milliseconds by) { wall_ahead_ += by; }
+  void jump(std::chrono::milliseconds by) {
+    wall_ahead_ += by;
+    largest_offset_ = std::max(largest_offset_, std::chrono::abs(wall_ahead_));
+  }
+  /// Returns how wrong the wall clock has ever been.
+  std::chrono::milliseconds largest_offset() const { return largest_offset_; }
+  bool ever_drifted() const { return ever_drifted_; }
   /// The machine loses its power.
   void restart();
 
@@ -37,6 +44,8 @@ class Clock {
   Instant set_to_;
   std::int64_t rate_{million};  ///< how many of its seconds pass in a million seconds
   std::chrono::milliseconds wall_ahead_{};
+  std::chrono::milliseconds largest_offset_{};
+  bool ever_drifted_{};
 };
 
 }  // namespace starling::sim

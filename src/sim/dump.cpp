@@ -11,6 +11,7 @@
 #include "ring/ring.hpp"
 #include "sim/check/convergence.hpp"
 #include "sim/check/history.hpp"
+#include "sim/expiry_clients.hpp"
 #include "sim/file_clients.hpp"
 #include "sim/rings.hpp"
 #include "storage/merkle_tree.hpp"
@@ -71,7 +72,8 @@ class Dumping {
         // Tombstones must add nothing.
         std::erase_if(row.object.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
         root += storage::share_of(row.key.token, row.object).sum;
-        if (row.key.bucket() == FileClients::bucket || row.key.kind != ring::KeyKind::client) {
+        if (row.key.bucket() == FileClients::bucket || row.key.kind != ring::KeyKind::client ||
+            ExpiryClients::owns(row.key)) {
           files += storage::share_of(row.key.token, row.object).sum;
           continue;
         }

@@ -118,7 +118,7 @@ constexpr std::array all = std::to_array<Mutant>({
     {Bug::late_touch_confirmed, "late_touch_confirmed",
      "a touch is acknowledged after its value may have been removed", needs_history},
     {Bug::overwrite_by_clock, "overwrite_by_clock",
-     "an overwrite ignores what it has read, so clocks order it", needs_history},
+     "an overwrite does not read first, so clocks order it", needs_history},
     {Bug::overwrite_keeps_unread, "overwrite_keeps_unread",
      "an overwrite leaves what its replica has received since the read", needs_history},
     {Bug::late_overwrite_applied, "late_overwrite_applied",

@@ -31,7 +31,9 @@ Dump Recovery::run() {
   }
   const auto at_rest = [&] { return all_run() && nobody_waits(); };
   if (!demand(world_.run_until(at_rest, config_.within), "not ready:" + names_of_unready())) return {};
-  return dump(world_, config_.keys);
+  // The expiry sweep goes on writing without clients.
+  Dump last = dump(world_, config_.keys);
+  return last.files_differ && converge() ? dump(world_, config_.keys) : last;
 }
 
 bool Recovery::settle() {

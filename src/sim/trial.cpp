@@ -12,6 +12,7 @@
 #include "sim/check/story.hpp"
 #include "sim/clients.hpp"
 #include "sim/conditions.hpp"
+#include "sim/expiry_clients.hpp"
 #include "sim/faults.hpp"
 #include "sim/file_clients.hpp"
 #include "sim/ledger.hpp"
@@ -129,6 +130,7 @@ class Trial {
     if (setting_.backups) archivist_.start(world_.now() + lasting() + setting_.goes_on);
     if (setting_.files) files_.start(world_.now() + lasting());
     if (setting_.atomic) atomics_.start(world_.now() + lasting() + setting_.goes_on);
+    if (setting_.expiry) expiring_.start(world_.now() + lasting());
     admins_.start(world_.now() + lasting());
     watch();
     if (setting_.supervised) supervise();
@@ -204,6 +206,7 @@ class Trial {
     result_.violations = recovery.violations();
     result_.violations.insert(result_.violations.end(), end_.violations.begin(), end_.violations.end());
     if (result_.violations.empty()) result_.violations = files_.verify();
+    if (result_.violations.empty()) expiry_violations_ = expiring_.verify(ledger_, config_.recovery);
     if (result_.violations.empty()) result_.violations = admins_.verify(config_.recovery);
     if (result_.violations.empty()) atomics_.verify(config_.recovery);
   }
@@ -233,6 +236,9 @@ class Trial {
     if (!result_.violations.empty())
       result_.story = story_of(history_, result_.violations.front().key, faults_in_order());
     conclude_atomic();
+    if (result_.violations.empty() && !expiry_violations_.empty())
+      result_.story = story_of(expiring_.history(), expiry_violations_.front().key, faults_in_order());
+    std::ranges::move(expiry_violations_, std::back_inserter(result_.violations));
     result_.seed = config_.seed;
     result_.trace = world_.trace().hash();
     result_.events = world_.agenda().done();
@@ -294,6 +300,8 @@ class Trial {
   Clients clients_;
   FileClients files_{world_, config_.seed};
   Archivist archivist_{world_, files_, config_.seed};
+  ExpiryClients expiring_{world_, config_.seed};
+  std::vector<Violation> expiry_violations_;
   UserAdmins admins_{world_, config_.seed};
   AtomicWorkload atomics_{world_, config_.seed};
   Availability atomic_availability_{conditions_};

@@ -160,7 +160,8 @@ std::optional<TokenRange> MerkleTree::next_expired(Token from, std::uint64_t due
 }
 
 void MerkleTree::write_deadlines(ByteWriter& out) const {
-  for (const std::uint64_t deadline : deadlines_) out.fixed64(planted(Bug::deadlines_not_saved) ? no_deadline : deadline);
+  for (const std::uint64_t deadline : deadlines_)
+    out.fixed64(planted(Bug::deadlines_not_saved) ? no_deadline : deadline);
 }
 
 void MerkleTree::read_deadlines(ByteReader& in) {

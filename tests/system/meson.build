@@ -46,7 +46,7 @@ test('system cli', python,
   priority: 1,
   timeout: patience)
 
-foreach name : ['backup', 'completion', 'credentials', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page',
+foreach name : ['backup', 'completion', 'credentials', 'expiry', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page',
                  'backup_data_model', 'peer_security', 'redis', 'redis_differential', 'security', 'terminal', 'users']
   browser = name == 'page'
   test('system ' + name.replace('_', ' '), python,

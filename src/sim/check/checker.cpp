@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 #include "sim/check/convergence.hpp"
 #include "sim/check/end_rules.hpp"
+#include "sim/check/expiry_rules.hpp"
 #include "sim/check/key_history.hpp"
 #include "sim/check/promises.hpp"
 #include "sim/check/read_rules.hpp"
@@ -38,12 +40,21 @@ std::vector<Violation> check(const History& history, const Ending& ending) {
   std::map<std::size_t, std::vector<Holding>> held;
   for (const Holding& holding : ending.holdings) held[holding.key].push_back(holding);
   const Promises promises(ending.replicas, ending.losses, ending.moves);
+  const auto expires = [&](OpId id) { return history.ops[id].ttl || history.ops[id].kind == Op::Kind::touch; };
+  std::vector<Holding> at_rest = ending.holdings;
   for (auto& [key, ids] : by_key) {
+    // A value may expire between the reading of two replicas.
+    if (std::ranges::any_of(ids, expires))
+      std::erase_if(at_rest, [expiring = key](const Holding& holding) { return holding.key == expiring; });
+    if (std::ranges::any_of(ids, [&](OpId id) { return history.ops[id].replace || expires(id); })) {
+      check_expiry(history, ids, promises, ending, verdict);
+      continue;
+    }
     const KeyHistory of_key(history, std::move(ids));
     check_ending(history, of_key, promises, held[key], verdict);
     check_reads(of_key, promises, verdict);
   }
-  check_convergence(ending.holdings, ending.owings, verdict);
+  check_convergence(at_rest, ending.owings, verdict);
   return verdict.take();
 }
 

@@ -17,6 +17,9 @@ struct Ending {
   std::vector<Move> moves;
   std::vector<Holding> holdings;  ///< what every replica in service holds of every key; empty: the run is not over
   std::vector<Owing> owings;
+  Instant at{};            ///< when the holdings were read
+  Duration clock_error{};  ///< by which a value may expire late
+  bool wrong_clocks{};     ///< more than one clock was wrong, so deadlines are not judged
 };
 
 /// Holds a run against what Starling promises about one key at a time. A is what was acknowledged, I
@@ -34,6 +37,8 @@ struct Ending {
 /// 7. reads: while it runs, a read returns nothing but what was written, each once, of those only what
 ///    does not replace another, and with R + W > N nothing less or older than what was acknowledged
 ///    before it began, but for what stand-ins were needed for. It always comes with a context.
+///
+/// Keys with TTLs, touches or overwrites are judged by expiry_rules.hpp instead of 1 to 4 and 7.
 std::vector<Violation> check(const History& history, const Ending& ending = {});
 
 }  // namespace starling::sim

@@ -38,7 +38,7 @@ Outcome outcome_of(const std::vector<Attempt>& attempts);
 /// What one client wanted once, and what it was told. A put is also the name of its value. A write
 /// that failed may be tried again, with the same request id.
 struct Op {
-  enum class Kind : std::uint8_t { get, put, remove };
+  enum class Kind : std::uint8_t { get, put, remove, touch };
   enum class Strength : std::uint8_t { one, majority, all };
   using Outcome = sim::Outcome;
 
@@ -63,6 +63,9 @@ struct Op {
   bool repeats{};               ///< of a get: it returned a value twice
   bool empty_context{};         ///< of a get: it came without one
   std::string words;            ///< of the last failure
+  bool replace{};               ///< of a put: the last write wins
+  std::optional<Duration> ttl{};  ///< of a put or a touch; unset: never expires
+  bool found{};                 ///< of a touch
 
   bool is_write() const { return kind != Kind::get; }
   /// Several attempts may have left a value each, of which a reader is shown one.

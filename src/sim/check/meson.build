@@ -1,6 +1,6 @@
 # The rules that judge a history. They need neither the core nor a simulated world, so kvcheck links them too.
 sim_check_lib = static_library('sim_check',
-  'checker.cpp', 'convergence.cpp', 'end_rules.cpp', 'history.cpp', 'key_history.cpp', 'promises.cpp', 'read_rules.cpp',
+  'checker.cpp', 'convergence.cpp', 'end_rules.cpp', 'expiry_rules.cpp', 'history.cpp', 'key_history.cpp', 'promises.cpp', 'read_rules.cpp',
   'story.cpp',
   'linearizability.cpp', 'register_model.cpp', 'remaining_steps.cpp',
   include_directories: src_include, dependencies: [common, fmt, roaring])

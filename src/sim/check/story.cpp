@@ -29,11 +29,13 @@ std::string_view word(Op::Strength strength) {
 }
 
 std::string wish(const Op& op, OpId id) {
+  const std::string ttl = op.ttl ? fmt::format(", TTL {} ms", *op.ttl / 1ms) : "";
   switch (op.kind) {
     case Op::Kind::get: return fmt::format("get, r={}", word(op.strength));
+    case Op::Kind::touch: return fmt::format("touch{}, w={}", ttl, word(op.strength));
     case Op::Kind::put:
-      return fmt::format("{}put of value {} over {}, w={}", op.sloppy ? "sloppy " : "", id, op.covers,
-                         word(op.strength));
+      return fmt::format("{}{} of value {} over {}{}, w={}", op.sloppy ? "sloppy " : "",
+                         op.replace ? "overwrite" : "put", id, op.covers, ttl, word(op.strength));
     case Op::Kind::remove:
       return op.unread
                  ? fmt::format("delete of whatever is there, w={}", word(op.strength))
@@ -44,7 +46,7 @@ std::string wish(const Op& op, OpId id) {
 
 std::string answer(const Op& op, const Attempt& attempt) {
   if (attempt.outcome != Outcome::done) return fmt::format("{}: {}", word(attempt.outcome), attempt.words);
-  if (op.is_write()) return "done";
+  if (op.is_write()) return op.kind == Op::Kind::touch && !op.found ? "not found" : "done";
   return fmt::format("{}{}", op.values, op.phantoms.empty() ? "" : " and what nobody wrote");
 }
 

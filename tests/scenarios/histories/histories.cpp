@@ -26,6 +26,18 @@ constexpr std::array all = std::to_array<PlantedHistory>({
      acknowledged_before_the_sync},
     {Bug::suspect_asked_first, "availability", "a replica that others write through is frozen", frozen_replica},
     {Bug::silence_awaited, "availability", "a replica that is read is frozen", frozen_replica},
+    {Bug::expired_manifest_hidden, "expiry", "the chunk sweep reads a manifest just after its deadline",
+     sweep_reads_expired_manifest},
+    {Bug::deadline_not_restored, "expiry", "a deleted session is written back from a backup", rewound_session},
+    {Bug::deadlines_not_saved, "expired rows go", "a value expires after a clean restart", expiry_after_clean_stop},
+    {Bug::touch_overlooked, "expiry", "the sweeping replica has missed a touch", first_replica_missed_touch},
+    {Bug::late_touch_confirmed, "expiry", "a touch commits after the sweep", touch_slower_than_sweep},
+    {Bug::overwrite_by_clock, "overwrite", "the clocks go back between two overwrites",
+     overwrite_after_clocks_go_back},
+    {Bug::overwrite_keeps_unread, "availability", "400 clients overwrite one key at once", overwrites_of_400_clients},
+    {Bug::late_overwrite_applied, "overwrite", "a frozen node wakes with an old attempt", overwrite_at_frozen_node},
+    {Bug::loser_uncovered, "overwrite", "the winner of two overwrites expires", winner_expires_before_loser},
+    {Bug::delete_beats_overwrite, "overwrite", "a delete has not seen the last overwrite", delete_beside_overwrite},
     {Bug::acted_on_first_look, "cost", "nothing goes wrong, but a way is slow", slow_way},
 });
 

@@ -38,5 +38,15 @@ std::vector<Violation> late_commit();
 std::vector<Violation> frozen_replica();
 std::vector<Violation> dot_of_a_lost_sync();
 std::vector<Violation> acknowledged_before_the_sync();
+std::vector<Violation> sweep_reads_expired_manifest();
+std::vector<Violation> rewound_session();
+std::vector<Violation> expiry_after_clean_stop();
+std::vector<Violation> first_replica_missed_touch();
+std::vector<Violation> touch_slower_than_sweep();
+std::vector<Violation> overwrite_after_clocks_go_back();
+std::vector<Violation> overwrites_of_400_clients();
+std::vector<Violation> overwrite_at_frozen_node();
+std::vector<Violation> winner_expires_before_loser();
+std::vector<Violation> delete_beside_overwrite();
 
 }  // namespace starling::sim
