@@ -1,6 +1,7 @@
 #include "base/byte_stream.hpp"
 #include "causal/codec.hpp"
 #include "causal/context_token.hpp"
+#include "causal/visibility.hpp"
 #include "golden.hpp"
 #include "node/peer_book.hpp"
 #include "ring/ring.hpp"
@@ -26,6 +27,19 @@ causal::Object object() {
   object.context.advance({ours, 3});
   object.context.advance({theirs, 2});
   return object;
+}
+
+causal::Object touched_object() {
+  causal::Object touched = object();
+  touched.siblings.front().flags = causal::overwrite_flag;
+  touched.siblings.front().expires = 1000;
+  const Bytes targets = causal::touch_targets(touched, 0);
+  return causal::put(touched, {}, {.dot = {ours, 4}, .flags = causal::touch_flag, .value = targets, .expires = 2000});
+}
+
+ring::Policy policy_with_bucket() {
+  return {.upgrade_finished = true,
+          .buckets = {{"b", {true, 1000, {QuorumLevel::Kind::one}, {QuorumLevel::Kind::number, 2}}}}};
 }
 
 causal::Seen seen() {
@@ -71,6 +85,8 @@ golden::Lines all_records() {
   tree.fit();
   storage::KeptTrees trees;
   trees.emplace(PartitionId{1}, std::move(tree));
+  storage::KeptTrees with_deadlines = trees;
+  with_deadlines.begin()->second.change(token, {}, storage::share_of(token, touched_object()));
   topology::ClusterRecord cluster{.cluster = ClusterId{1}, .founder = NodeId{2}};
   cluster.secret.fill(3);
   cluster.contacts = {{NodeId{4}, parse_address("10.0.0.4:4702").value()}};
@@ -89,6 +105,9 @@ golden::Lines all_records() {
       {"seal", sealed},
       {"ring", ring::encode(changing_ring())},
       {"ring_with_policy", ring::encode(ring_with_policy())},
+      {"touched_object", causal::encode(touched_object())},
+      {"trees_with_deadlines", storage::encode(with_deadlines)},
+      {"policy_with_bucket", ring::encode(policy_with_bucket())},
       {"cluster", topology::encode(cluster)},
       {"peers", node::encode_book(book())},
   };
@@ -114,6 +133,9 @@ TEST_CASE("released records are read") {
   CHECK(storage::decode_trees(bytes("trees")).size() == 1);
   CHECK(ring::decode_ring(bytes("ring")).value().stage() == ring::Stage::read_old);
   CHECK(ring::decode_ring(bytes("ring_with_policy")).value() == ring_with_policy());
+  CHECK(causal::decode_object(bytes("touched_object")).value() == touched_object());
+  CHECK(storage::decode_trees(bytes("trees_with_deadlines")).at(PartitionId{1}).next_expired({}, 2000));
+  CHECK(ring::decode_policy(bytes("policy_with_bucket")).value() == policy_with_bucket());
   CHECK(topology::decode_cluster_record(bytes("cluster")).value().founder == NodeId{2});
   CHECK(node::decode_book(bytes("peers")) == book());
 }

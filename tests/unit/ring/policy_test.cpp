@@ -131,3 +131,31 @@ TEST_CASE("every derived ring keeps the policy, and a new policy follows in ever
     CHECK_FALSE(may_follow(ring, with_policy(ring, {.upgrade_finished = true, .secret = Secret{8}})));
   }
 }
+
+TEST_CASE("bucket defaults change one by one, survive the encoding, and vanish when all are reset") {
+  Policy policy{.upgrade_finished = true};
+  const auto set = [&](BucketChange change) {
+    policy = ring::apply(policy, {.kind = PolicyKind::set_bucket, .bucket = std::move(change)}).value();
+    CHECK(decode_policy(encode(policy)) == policy);
+  };
+  const QuorumLevel two{QuorumLevel::Kind::number, 2};
+  set({.bucket = "", .replace = true, .ttl_ms = ttl_ms_max});
+  set({.bucket = "", .w = two});
+  CHECK(policy.defaults_of("") == BucketDefaults{.replace = true, .ttl_ms = ttl_ms_max, .w = two});
+  CHECK(policy.defaults_of("other") == BucketDefaults{});
+  set({.bucket = "", .replace = false, .ttl_ms = 0, .w = QuorumLevel{}});
+  CHECK(policy.buckets.empty());
+}
+
+TEST_CASE("bucket defaults beyond their limits are refused") {
+  Policy policy{.upgrade_finished = true};
+  const auto refusal = [&](BucketChange change) {
+    return refusal_of(policy, {.kind = PolicyKind::set_bucket, .bucket = std::move(change)});
+  };
+  CHECK(refusal({.bucket = Bytes(256, 'b'), .replace = true}) == ErrorCode::invalid);
+  CHECK(refusal({.ttl_ms = ttl_ms_max + 1}) == ErrorCode::invalid);
+  CHECK(refusal({.r = QuorumLevel{QuorumLevel::Kind::number, 0}}) == ErrorCode::invalid);
+  for (std::size_t i = 0; i < buckets_with_defaults_max; ++i) policy.buckets[std::to_string(i)].replace = true;
+  CHECK(check_policy(policy));
+  CHECK(refusal({.bucket = "one more", .replace = true}) == ErrorCode::invalid);
+}
