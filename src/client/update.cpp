@@ -31,10 +31,12 @@ class Update {
   ReadOptions read_options() { return read_before(write_options()); }
 
   Next on_read(Result<Reading> current) {
-    read_at_ = Loop::now();
+    if (keeps_ttl_ && current && current->found()) {
+      options_.ttl = current->ttl;
+      ttl_at_ = Loop::now();
+    }
     if (stage_ == Stage::written) return current ? resolve(*std::move(current)) : Next::end;
     if (!current) return fail(std::move(current).error());
-    const auto ttl = current->found() ? std::optional(current->ttl) : std::nullopt;
     std::vector<std::string>& values = current->values;
     if (stage_ == Stage::refused) {
       values.push_back(std::move(value_));
@@ -42,7 +44,7 @@ class Update {
     } else {
       value_ = change_(values.empty() ? std::nullopt : std::optional(merged(std::move(values))));
     }
-    return write(std::move(current->context), ttl);
+    return write(std::move(current->context));
   }
 
   /// Reads back even without siblings if `was_disturbed`: clients may then use different coordinators, and neither of
@@ -101,18 +103,17 @@ class Update {
     polled_ = std::move(values);
     if (!wrote_last && idle_polls_ < polls_until_takeover) return back_off();
     value_ = merge_(polled_);
-    return write(std::move(current.context), current.ttl);
+    return write(std::move(current.context));
   }
 
   std::string merged(std::vector<std::string> values) const {
     return values.size() == 1 ? std::move(values.front()) : merge_(values);
   }
-  /// Prepares the write. `ttl` is the time that the key had left at the last read, if it existed.
-  Next write(std::string context, std::optional<milliseconds> ttl) {
+  Next write(std::string context) {
     options_.context = std::move(context);
     write_began_ = Loop::now();
-    const auto elapsed = std::chrono::floor<milliseconds>(write_began_ - read_at_);
-    if (keeps_ttl_ && ttl) options_.ttl = *ttl == 0ms ? 0ms : std::max(1ms, *ttl - elapsed);
+    const auto elapsed = std::chrono::floor<milliseconds>(write_began_ - std::exchange(ttl_at_, write_began_));
+    if (keeps_ttl_ && options_.ttl > 0ms) options_.ttl = std::max(1ms, *options_.ttl - elapsed);
     return Next::write;
   }
   Next back_off() {
@@ -136,7 +137,7 @@ class Update {
   Instant deadline_;
   Stage stage_{};
   std::string value_;
-  Instant read_at_;
+  Instant ttl_at_;  ///< when the key had `options_.ttl` left
   Instant write_began_;
   milliseconds write_took_{};
   std::uint32_t siblings_{};         ///< after the last write; 0 if it failed

@@ -46,6 +46,17 @@ TEST_CASE("an atomic write stays in doubt when its retry is refused") {
   }
 }
 
+TEST_CASE("a failed condition settles a doubt only if it cannot become true again") {
+  ScriptedNode script({"IN_DOUBT", held_by_other, "IN_DOUBT", held_by_other});
+  api::Client client = client_of({script.node.address()});
+  api::AtomicKeys atomic(client);
+  const auto created = atomic.put("k", "v", {.if_absent = true});
+  REQUIRE_FALSE(created);
+  CHECK(created.error().outcome == api::Outcome::in_doubt);
+  CHECK_FALSE(atomic.put("k", "v", {.if_version = 4}).value().applied);
+  CHECK_FALSE(atomic.put("k", "v", {.if_absent = true}).value().applied);
+}
+
 TEST_CASE("a lock waits for its holder, and is released by version") {
   ScriptedNode script({held_by_other, held_by_other, applied_as_7});
   api::Client client = client_of({script.node.address()});
