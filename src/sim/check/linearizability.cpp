@@ -35,15 +35,23 @@ struct DeadEnd {
   Index strander{};
 };
 
+/// How a search accounts for the writes in doubt. The ways to spend them multiply over a long history, so two
+/// one-sided searches come before the exact one.
+enum class Accounting : std::uint8_t {
+  first_way,  ///< tries one way to reach each configuration; may miss an order
+  generous,   ///< lets a write that leaves no trace of its own apply many times; may invent an order
+  exact,
+};
+
 /// The depth-first search of Wing and Gong, with Lowe's cache of visited configurations. A collision in that cache can
 /// only hide an order, so a pass is always backed by one.
 class OrderSearch {
  public:
   enum class Result : std::uint8_t { found, impossible, gave_up };
 
-  explicit OrderSearch(std::span<const model::Step> steps) : steps_(steps), remaining_(steps) {}
+  OrderSearch(std::span<const model::Step> steps, Accounting accounting) : steps_(steps), accounting_(accounting), remaining_(steps) {}
 
-  Result run(std::size_t backtracks_max) {
+  Result run(std::size_t effort_max) {
     enter({});
     while (remaining_.answered() > 0) {
       if (Frame& top = path_.back(); top.tried < top.moves.size()) {
@@ -52,7 +60,7 @@ class OrderSearch {
       }
       if (remaining_.answered() < dead_end_.remaining) record_dead_end();
       if (path_.size() == 1) return Result::impossible;
-      if (backtracks_max-- == 0) return Result::gave_up;
+      if (effort_ > effort_max) return Result::gave_up;
       leave();
     }
     return Result::found;
@@ -78,18 +86,27 @@ class OrderSearch {
 
   bool is_answered(Index move) const { return move != expiry_move && !steps_[move].in_doubt(); }
 
+  bool is_used_up(Index move) const {
+    if (move == expiry_move) return false;
+    if (is_answered(move) || accounting_ != Accounting::generous) return true;
+    const model::Transition& write = steps_[move].transition;
+    const bool is_recognised = write.kind == AtomicOp::Kind::put && !write.operand.counter && write.operand.number != 0;
+    return write.kind == AtomicOp::Kind::add || (is_recognised && !write.if_value && write.if_version.value_or(0) == 0);
+  }
+
   void try_move(Index move) {
+    ++effort_;
     const Frame& top = path_.back();
     const auto state = move == expiry_move ? top.state.removed() : after(top.state, steps_[move]);
     if (!state) return;
-    if (move != expiry_move) remaining_.take(move);
+    if (is_used_up(move)) remaining_.take(move);
     Frame next{move, *state, top.placed ^ (is_answered(move) ? scramble(move) : 0), top.spent};
     if (!remaining_.stranded_by(top.state, *state) && !was_visited(next)) return enter(std::move(next));
-    if (move != expiry_move) remaining_.put_back(move);
+    if (is_used_up(move)) remaining_.put_back(move);
   }
 
   void enter(Frame frame) {
-    if (frame.move != expiry_move && steps_[frame.move].in_doubt())
+    if (is_used_up(frame.move) && !is_answered(frame.move))
       spent_.push_back({frame.move, std::exchange(frame.spent, spent_.size())});
     visited_.emplace(hash_of(frame), frame.spent);
     frame.moves = moves_from(frame.state);
@@ -97,7 +114,7 @@ class OrderSearch {
   }
 
   void leave() {
-    if (const Frame& top = path_.back(); top.move != expiry_move) {
+    if (const Frame& top = path_.back(); is_used_up(top.move)) {
       remaining_.put_back(top.move);
       if (steps_[top.move].in_doubt()) spent_[top.spent].on_path = false;
     }
@@ -132,9 +149,11 @@ class OrderSearch {
   }
 
   /// Returns whether the search has been here with at least the same writes in doubt left to use.
-  bool was_visited(const Frame& frame) const {
+  bool was_visited(const Frame& frame) {
     const auto [first, last] = visited_.equal_range(hash_of(frame));
     return std::any_of(first, last, [&](const auto& visit) {
+      if (accounting_ == Accounting::first_way) return true;
+      ++effort_;
       for (std::size_t at = visit.second; !spent_[at].on_path; at = spent_[at].parent)
         if (remaining_.contains(spent_[at].write)) return false;
       return true;
@@ -160,6 +179,8 @@ class OrderSearch {
   }
 
   std::span<const model::Step> steps_;
+  Accounting accounting_;
+  std::size_t effort_{};
   /// With TTLs, equal writes are not interchangeable: the one that began first may have met a value in time.
   bool has_ttls_ = std::ranges::any_of(
       steps_, [](const model::Step& step) { return step.transition.lifetime.latest != model::never; });
@@ -169,6 +190,19 @@ class OrderSearch {
   std::unordered_multimap<std::uint64_t, std::size_t> visited_;
   DeadEnd dead_end_;
 };
+
+std::pair<OrderSearch::Result, DeadEnd> find_order(std::span<const model::Step> steps, std::size_t effort_max) {
+  using enum OrderSearch::Result;
+  DeadEnd furthest;
+  for (const Accounting accounting : {Accounting::first_way, Accounting::generous, Accounting::exact}) {
+    OrderSearch search(steps, accounting);
+    const auto result = search.run(effort_max);
+    if ((result == found && accounting != Accounting::generous) || (result == impossible && accounting != Accounting::first_way))
+      return {result, search.dead_end()};
+    if (accounting == Accounting::first_way) furthest = search.dead_end();
+  }
+  return {gave_up, furthest};
+}
 
 /// Returns the operations around a dead end, the latest writes in doubt, and the write of an unexplained value.
 std::set<OpId> evidence(const AtomicHistory& history, std::span<const OpId> ids, std::span<const model::Step> steps,
@@ -198,21 +232,20 @@ std::string explanation(std::span<const model::Step> steps, const DeadEnd& end) 
 }  // namespace
 
 std::vector<Violation> check_linearizable(const AtomicHistory& history, const AtomicTolerance& tolerance,
-                                          std::size_t backtracks_max) {
+                                          std::size_t effort_max) {
   std::map<std::size_t, std::vector<OpId>> by_key;
   for (OpId id = 0; id < history.size(); ++id) by_key[history[id].key].push_back(id);
   std::vector<Violation> violations;
   for (const auto& [key, ids] : by_key) {
     const auto steps = model::steps_of(history, ids, tolerance);
-    OrderSearch search(steps);
-    const auto result = search.run(backtracks_max);
+    const auto [result, dead_end] = find_order(steps, effort_max);
     if (result == OrderSearch::Result::found) continue;
     const bool gave_up = result == OrderSearch::Result::gave_up;
     violations.push_back(
         {.rule = gave_up ? "undecided" : "linearizability",
-         .what = (gave_up ? "the search gave up; so far " : "") + explanation(steps, search.dead_end()),
+         .what = (gave_up ? "the search gave up; so far " : "") + explanation(steps, dead_end),
          .key = key,
-         .ops = evidence(history, ids, steps, search.dead_end())});
+         .ops = evidence(history, ids, steps, dead_end)});
   }
   return violations;
 }

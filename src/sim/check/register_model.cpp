@@ -85,6 +85,8 @@ std::optional<State> written(State state, const Transition& write) {
   if (write.kind == Kind::add && state.value &&
       (!state.value->counter || __builtin_add_overflow(state.value->number, write.operand.number, &value.number)))
     return std::nullopt;
+  // Counting the versions that no client saw bounds the number of adds in doubt between two answers.
+  if (write.kind == Kind::add && state.value && state.version != 0 && !state.version_current) ++state.version;
   const bool keeps_ttl = state.value && (write.keep_ttl || write.kind == Kind::add);
   return State{.value = value, .version = state.version, .lifetime = keeps_ttl ? state.lifetime : write.lifetime};
 }

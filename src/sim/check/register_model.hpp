@@ -31,7 +31,7 @@ struct Lifetime {
 
 struct State {
   std::optional<Value> value{};
-  std::uint64_t version{};  ///< the highest that a client has seen so far
+  std::uint64_t version{};  ///< the highest that the key is known to have had
   bool version_current{};   ///< otherwise the key is absent, or has some higher version
   Lifetime lifetime{};
 

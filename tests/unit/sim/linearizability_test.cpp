@@ -64,7 +64,7 @@ struct Generator {
   AtomicOp draw() {
     AtomicOp op{.kind = random.chance(adds_percent, 100) ? Kind::add : Kind(random.below(5) / 2)};
     op.addend = 1 + static_cast<std::int64_t>(random.below(2));
-    op.value = (random.chance(1, 2) ? "v" : "") + std::to_string(random.below(values));
+    op.value = adds_percent > 0 && random.chance(1, 2) ? "1" : "v" + std::to_string(random.below(values));
     if (ttls && random.chance(1, 3)) op.ttl = 1ms * (1 + random.below(40));
     op.keep_ttl = ttls && random.chance(1, 4);
     if (op.kind == Kind::get || op.kind == Kind::add) return op;
@@ -231,7 +231,7 @@ TEST_CASE("one stale read among 100,000 operations of 16 clients is found, and e
     CAPTURE(int{versions});
     CAPTURE(+adds_percent);
     AtomicHistory history = Generator{Random(1), 160, 200, 1ULL << 40, versions, versions, adds_percent}.run(100'000);
-    CHECK(passes(history));
+    MESSAGE(clock()); CHECK(passes(history)); MESSAGE(clock());
     const AtomicOp old =
         *std::find_if(history.begin() + 90'000, history.end(), [](auto& op) { return op.answer.value; });
     history.push_back(sees(950'000, old.answer.value, old.answer.version));
