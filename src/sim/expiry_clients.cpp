@@ -28,8 +28,9 @@ ring::Key expiry_key(std::size_t key) {
   return *ring::Key::make(key % key_uses == overwritten ? latest_bucket : expiring_bucket, History::key_name(key));
 }
 
-/// Returns what may be assumed about deadlines, given the clock faults of the whole run.
-Ending judge_clocks(World& world, bool began_alone) {
+}  // namespace
+
+Ending judge_clocks(World& world) {
   // A probe may take a second, both when a deadline is set and when it is tested.
   Ending ending{.losses = world.losses(), .clock_error = 2100ms};
   std::size_t wrong = 0;
@@ -38,11 +39,9 @@ Ending judge_clocks(World& world, bool began_alone) {
     ending.clock_error += 2 * clock.largest_offset() + (clock.ever_drifted() ? 2s : 0s);
     if (clock.largest_offset() > 0s) wrong += clock.ever_drifted() ? 2 : 1;
   }
-  ending.wrong_clocks = wrong > (began_alone ? 0 : 1);
+  ending.wrong_clocks = wrong > (world.config().hosts == 1 ? 0 : 1);
   return ending;
 }
-
-}  // namespace
 
 bool ExpiryClients::owns(const ring::Key& key) {
   return key.bucket() == latest_bucket || key.bucket() == expiring_bucket;
@@ -51,7 +50,6 @@ bool ExpiryClients::owns(const ring::Key& key) {
 void ExpiryClients::start(Instant until) {
   began_ = world_.now();
   until_ = until;
-  began_alone_ = world_.config().hosts == 1;
   attempts_max_ = 1 + random_.below(3);
   weak_percent_ = random_.chance(1, 3) ? 20 : 0;
   if (random_.chance(1, 3)) {
@@ -213,7 +211,7 @@ std::vector<Violation> ExpiryClients::verify(const Ledger& ledger, Duration with
   for (OpId id = 0; id < history_.ops.size(); ++id) by_key[history_.ops[id].key].push_back(id);
   for (const auto& [key, value] : ledger.reissued())
     if (owns(key)) by_key[*History::key_of(key.key())].clear();
-  const Ending ending = judge_clocks(world_, began_alone_);
+  const Ending ending = judge_clocks(world_);
   const Promises promises(ending.replicas, ending.losses, {});
   for (const auto& ids : by_key) check_expiry(history_, ids, promises, ending, verdict);
   return verdict.take();

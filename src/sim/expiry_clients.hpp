@@ -4,7 +4,7 @@
 #include <functional>
 #include <vector>
 
-#include "sim/check/history.hpp"
+#include "sim/check/checker.hpp"
 #include "sim/check/violation.hpp"
 #include "sim/ledger.hpp"
 #include "sim/world.hpp"
@@ -47,7 +47,9 @@ class ExpiryClients {
   std::size_t keys_{};
   std::size_t attempts_max_{};
   std::uint32_t weak_percent_{};
-  bool began_alone_{};
 };
+
+/// Returns the losses of a run, and how far its clock faults may have moved deadlines.
+Ending judge_clocks(World& world);
 
 }  // namespace starling::sim

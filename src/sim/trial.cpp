@@ -267,13 +267,14 @@ class Trial {
   }
 
   /// Excuses what docs/guarantees.md says voids linearizability.
-  AtomicTolerance atomic_tolerance() const {
-    AtomicTolerance tolerance{.early = 2ms, .late = AtomicTolerance::unbounded};
+  AtomicTolerance atomic_tolerance() {
+    const Ending clocks = judge_clocks(world_);
+    AtomicTolerance tolerance{.early = deadline_rounding, .late = clocks.clock_error};
+    if (clocks.wrong_clocks) tolerance.early = tolerance.late = AtomicTolerance::unbounded;
     for (const auto& [number, fault] : result_.faults) {
       if (fault.kind == FaultKind::clone) tolerance.judged_until = std::min(tolerance.judged_until, fault.begins);
       if (fault.kind == FaultKind::restore && !setting_.announces_restores)
         tolerance.judged_until = std::min(tolerance.judged_until, fault.ends);
-      if (fault.kind == FaultKind::wall_jump || fault.kind == FaultKind::drift) tolerance.early = tolerance.late;
     }
     return tolerance;
   }

@@ -145,3 +145,5 @@ test('same trace with both compilers', find_program('same_trace'),
   suite: ['sanitizers', 'deep'], is_parallel: false, timeout: 3600)
 test('fuzzers on new inputs', find_program('../../tools/fuzz'), args: ['--time', '3'],
   suite: ['sanitizers', 'deep'], is_parallel: false, timeout: 3600)
+
+test('kvcheck', find_program('kvcheck_test.py'), env: {'KVCHECK': kvcheck.full_path()}, depends: kvcheck, suite: 'system')

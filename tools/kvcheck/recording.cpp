@@ -93,8 +93,8 @@ class Parser {
     Record::require(record.get<std::uint64_t>("format") == 1, "format", "1 for this kvcheck");
     run_.ending.replicas = record.get<std::size_t>("replicas");
     Record::require(run_.ending.replicas > 0, "replicas", "at least 1");
-    run_.tolerance.early = record.find<Duration>("clock_skew").value_or(50ms);
-    run_.tolerance.late = record.find<Duration>("clock_error").value_or(2s);
+    run_.tolerance.early = sim::deadline_rounding;
+    run_.tolerance.late = run_.ending.clock_error = record.find<Duration>("clock_error").value_or(2s);
     Limits& limits = run_.limits;
     limits.grace = record.find<Duration>("grace").value_or(limits.grace);
     limits.served_min = record.find<double>("served_min").value_or(limits.served_min);
@@ -128,7 +128,7 @@ class Parser {
     using enum Op::Strength;
     NamedOp& named = plain_.emplace_back(line_);
     Op& op = named.op;
-    op.kind = record.choice<Op::Kind>("op", {{"get", get}, {"put", put}, {"delete", remove}});
+    op.kind = record.choice<Op::Kind>("op", {{"get", get}, {"put", put}, {"delete", remove}, {"touch", touch}});
     op.client = record.get<std::size_t>("client");
     op.key = key_of(record);
     if (++plain_ops_[op.key] > plain_ops_max)
@@ -136,6 +136,9 @@ class Parser {
     op.strength = record.has("quorum")
                       ? record.choice<Op::Strength>("quorum", {{"one", one}, {"quorum", majority}, {"all", all}})
                       : majority;
+    op.replace = record.flag("replace");
+    op.ttl = ttl_of(record);
+    op.found = record.flag("found");
     op.sloppy = record.flag("sloppy");
     op.stood_in = record.flag("stood_in");
     op.unread = op.kind == remove && !record.has("covers");
@@ -167,6 +170,7 @@ class Parser {
   }
 
   void read_replica(const Record& record) {
+    run_.ending.at = std::max(run_.ending.at, record.time("at"));
     replicas_.emplace_back(sim::Holding{.host = record.get<std::size_t>("node"), .key = key_of(record)},
                            record.list<std::string>("values"));
   }
@@ -183,7 +187,8 @@ class Parser {
           {loss->get<std::size_t>("node"), loss->time("since"), ended, began, loss->flag("silent")});
     if (record.flag("moves")) moves_.push_back({.since = began, .until = ended + run_.limits.grace});
     if (record.flag("voids_atomic")) run_.tolerance.judged_until = std::min(run_.tolerance.judged_until, began);
-    if (record.flag("wrong_clocks")) run_.tolerance.early = run_.tolerance.late = sim::AtomicTolerance::unbounded;
+    run_.ending.wrong_clocks |= record.flag("wrong_clocks");
+    if (run_.ending.wrong_clocks) run_.tolerance.early = run_.tolerance.late = sim::AtomicTolerance::unbounded;
   }
 
   /// Numbers the plain operations by their start, and replaces each value's name with the number of its put.

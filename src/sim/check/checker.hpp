@@ -10,6 +10,9 @@
 
 namespace starling::sim {
 
+/// Deadlines are whole milliseconds.
+inline constexpr Duration deadline_rounding = 3ms;
+
 /// What is known of a run besides what its clients saw.
 struct Ending {
   std::size_t replicas = 3;  ///< N

@@ -31,7 +31,7 @@ class EndCheck {
     const auto writer = history_.writer_of(key_.key(), value);
     if (!writer) return report("no phantom", fmt::format("holds {} bytes that nobody wrote", value.size()));
     if (history_.ops[*writer].outcome == Outcome::refused)
-      report("no phantom", fmt::format("holds value {}, whose put was refused", *writer));
+      report("no phantom", fmt::format("holds value {}, whose put was refused", *writer), {*writer});
     values_.insert(key_.place(*writer));
     places_.insert(key_.place(*writer));
     sum_.join(history_.ops[*writer].adds);
@@ -48,12 +48,12 @@ class EndCheck {
     const Op& op = key_.op(write);
     const OpId id = key_.id(write);
     if (op.kind == Op::Kind::put && !gone.contains(write))
-      report("no loss", fmt::format("has nothing of value {}, which was acknowledged", id));
+      report("no loss", fmt::format("has nothing of value {}, which was acknowledged", id), {id});
     if (!op.adds.empty() && !sum_.contains(id))
       report("no loss", fmt::format("counts {} adds, and not #{}, which was acknowledged", sum_.size(), id));
     each_replaced_by(write, [&](OpId value) {
       report(op.kind == Op::Kind::put ? "antichain" : "no resurrection",
-             fmt::format("holds {}, which the acknowledged #{} had been written over", value, id));
+             fmt::format("holds {}, which the acknowledged #{} had been written over", value, id), {id});
     });
   }
 
@@ -63,8 +63,9 @@ class EndCheck {
       if (key_.must_replace(write).contains(value)) act(key_.id(value));
   }
 
-  void report(const std::string& rule, const std::string& what) {
-    verdict_.report(rule, key_.key(), fmt::format("n{} {}", holding_.host, what));
+  void report(const std::string& rule, const std::string& what, std::set<OpId> ops = {}) {
+    for (const std::size_t value : places_) ops.insert(key_.id(value));
+    verdict_.report(rule, key_.key(), fmt::format("n{} {}", holding_.host, what), std::move(ops));
   }
 
   const History& history_;

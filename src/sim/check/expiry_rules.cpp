@@ -8,8 +8,6 @@ namespace starling::sim {
 namespace {
 
 constexpr Instant unbounded{Duration::max() / 2};
-/// Deadlines are whole milliseconds.
-constexpr Duration deadline_rounding = 3ms;
 
 /// Returns the time after which no attempt of the write can take effect.
 Instant lands_by(const Op& write) {
@@ -32,9 +30,10 @@ class ExpiryCheck {
     }
   }
 
-  void check_shown(const Op& read, const std::string& who) {
+  void check_shown(OpId reader, const std::string& who) {
+    const Op& read = ops_[reader];
     const auto report = [&](const char* rule, OpId put, const std::string& fault) {
-      verdict_.report(rule, read.key, fmt::format("{} shows value {}, {}", who, put, fault));
+      verdict_.report(rule, read.key, fmt::format("{} shows value {}, {}", who, put, fault), {reader, put});
     };
     std::size_t overwrites = 0;
     for (const OpId id : read.values) {
@@ -51,16 +50,18 @@ class ExpiryCheck {
     }
   }
 
-  void check_complete(const Op& read, const std::string& who) {
+  void check_complete(const Op& read, const std::string& who, std::optional<OpId> reader = {}) {
     const auto is_unwritten = [&](OpId id) { return ops_[id].outcome == Outcome::refused; };
     if (!read.phantoms.empty() || read.repeats || std::ranges::any_of(read.values, is_unwritten))
-      verdict_.report("no phantom", read.key, who + " shows a value twice, or one that was never written");
+      verdict_.report("no phantom", read.key, who + " shows a value twice, or one that was never written",
+                      reader ? std::set{*reader} : read.values);
     for (const OpId id : writes_) {
       const Op& put = ops_[id];
       if (put.kind != Op::Kind::put || read.values.contains(id) || !promises_.is_shown_to(read, put)) continue;
       if (!may_have_expired(put, read) && !may_be_replaced(id, read))
         verdict_.report(put.replace && !put.ttl ? "overwrite" : "expiry", read.key,
-                        fmt::format("{} lacks value {}, which has neither expired nor been replaced", who, id));
+                        fmt::format("{} lacks value {}, which has neither expired nor been replaced", who, id),
+                        {reader.value_or(id), id});
     }
   }
 
@@ -162,8 +163,8 @@ void check_expiry(const History& history, const std::vector<OpId>& ids, const Pr
     const Op& op = history.ops[id];
     if (op.is_write() || op.outcome != Outcome::done) continue;
     const std::string who = fmt::format("read #{}", id);
-    check.check_shown(op, who);
-    check.check_complete(op, who);
+    check.check_shown(id, who);
+    check.check_complete(op, who, id);
   }
   for (const Holding& holding : ending.holdings)
     if (holding.key == history.ops[ids.front()].key)

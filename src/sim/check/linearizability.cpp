@@ -49,7 +49,8 @@ class OrderSearch {
  public:
   enum class Result : std::uint8_t { found, impossible, gave_up };
 
-  OrderSearch(std::span<const model::Step> steps, Accounting accounting) : steps_(steps), accounting_(accounting), remaining_(steps) {}
+  OrderSearch(std::span<const model::Step> steps, Accounting accounting)
+      : steps_(steps), accounting_(accounting), remaining_(steps) {}
 
   Result run(std::size_t effort_max) {
     enter({});
@@ -197,14 +198,16 @@ std::pair<OrderSearch::Result, DeadEnd> find_order(std::span<const model::Step> 
   for (const Accounting accounting : {Accounting::first_way, Accounting::generous, Accounting::exact}) {
     OrderSearch search(steps, accounting);
     const auto result = search.run(effort_max);
-    if ((result == found && accounting != Accounting::generous) || (result == impossible && accounting != Accounting::first_way))
+    if ((result == found && accounting != Accounting::generous) ||
+        (result == impossible && accounting != Accounting::first_way))
       return {result, search.dead_end()};
     if (accounting == Accounting::first_way) furthest = search.dead_end();
   }
   return {gave_up, furthest};
 }
 
-/// Returns the operations around a dead end, the latest writes in doubt, and the write of an unexplained value.
+/// Returns the operations around a dead end, the latest writes in doubt, the write of an unexplained value, and the
+/// last read of a value written there.
 std::set<OpId> evidence(const AtomicHistory& history, std::span<const OpId> ids, std::span<const model::Step> steps,
                         const DeadEnd& end) {
   constexpr std::size_t in_doubt_max = 4;
@@ -219,6 +222,13 @@ std::set<OpId> evidence(const AtomicHistory& history, std::span<const OpId> ids,
     return history[id].kind == AtomicOp::Kind::put && history[id].value == history[unexplained.id].answer.value;
   });
   if (writer != ids.end()) ops.insert(*writer);
+  std::set<BytesView> written;
+  for (const Index step : end.next) written.insert(history[steps[step].id].value);
+  for (const Index step : end.last) written.insert(history[steps[step].id].value);
+  const auto reader = std::find_if(steps.rbegin(), steps.rend(), [&](const model::Step& step) {
+    return step.transition.value && written.contains(*history[step.id].answer.value);
+  });
+  if (reader != steps.rend()) ops.insert(reader->id);
   return ops;
 }
 
@@ -241,11 +251,10 @@ std::vector<Violation> check_linearizable(const AtomicHistory& history, const At
     const auto [result, dead_end] = find_order(steps, effort_max);
     if (result == OrderSearch::Result::found) continue;
     const bool gave_up = result == OrderSearch::Result::gave_up;
-    violations.push_back(
-        {.rule = gave_up ? "undecided" : "linearizability",
-         .what = (gave_up ? "the search gave up; so far " : "") + explanation(steps, dead_end),
-         .key = key,
-         .ops = evidence(history, ids, steps, dead_end)});
+    violations.push_back({.rule = gave_up ? "undecided" : "linearizability",
+                          .what = (gave_up ? "the search gave up; so far " : "") + explanation(steps, dead_end),
+                          .key = key,
+                          .ops = evidence(history, ids, steps, dead_end)});
   }
   return violations;
 }

@@ -39,14 +39,17 @@ class ReadCheck {
     const auto is_due = [&] { return promises_.is_shown_to(read_, op); };
     if (read_.empty_context && is_due()) report(fmt::format("has no context, after #{}", key_.id(write)));
     if (op.kind == Op::Kind::put && !gone.contains(write) && is_due())
-      report(fmt::format("lacks value {}, acknowledged before it began", key_.id(write)));
+      report(fmt::format("lacks value {}, acknowledged before it began", key_.id(write)), {key_.id(write)});
     for (std::size_t place : places_)
       if (key_.must_replace(write).contains(place) && is_due())
-        report(fmt::format("returned {}, which #{} had been written over", key_.id(place), key_.id(write)));
+        report(fmt::format("returned {}, which #{} had been written over", key_.id(place), key_.id(write)),
+               {key_.id(write)});
   }
 
-  void report(std::string_view what) {
-    verdict_.report("reads", key_.key(), fmt::format("get #{} {}", key_.id(at_), what));
+  void report(std::string_view what, std::set<OpId> ops = {}) {
+    ops.insert(key_.id(at_));
+    ops.insert(read_.values.begin(), read_.values.end());
+    verdict_.report("reads", key_.key(), fmt::format("get #{} {}", key_.id(at_), what), std::move(ops));
   }
 
   const KeyHistory& key_;

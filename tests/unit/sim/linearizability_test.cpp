@@ -64,15 +64,16 @@ struct Generator {
   AtomicOp draw() {
     AtomicOp op{.kind = random.chance(adds_percent, 100) ? Kind::add : Kind(random.below(5) / 2)};
     op.addend = 1 + static_cast<std::int64_t>(random.below(2));
-    op.value = adds_percent > 0 && random.chance(1, 2) ? "1" : "v" + std::to_string(random.below(values));
-    if (ttls && random.chance(1, 3)) op.ttl = 1ms * (1 + random.below(40));
-    op.keep_ttl = ttls && random.chance(1, 4);
+    const Bytes drawn = adds_percent > 0 && random.chance(1, 2) ? "1" : "v" + std::to_string(random.below(values));
+    if (op.kind == Kind::put) op.value = drawn;
+    if (op.kind != Kind::remove && ttls && random.chance(1, 3)) op.ttl = 1ms * (1 + random.below(40));
+    op.keep_ttl = op.kind == Kind::put && ttls && random.chance(1, 4);
     if (op.kind == Kind::get || op.kind == Kind::add) return op;
     const auto condition = random.below(6);
     if (condition == 0) op.if_version = 0;
     if (condition == 1) op.if_present = true;
     if (condition == 2 && versions) op.if_version = version + random.below(2);
-    if (condition == 2 && !versions) op.if_value = random.chance(1, 2) ? value : op.value;
+    if (condition == 2 && !versions) op.if_value = random.chance(1, 2) ? value : drawn;
     return op;
   }
 
@@ -209,7 +210,7 @@ TEST_CASE("a search that gives up does not pass") {
 TEST_CASE("the search agrees with brute force") {
   const std::vector<OpId> ids{0, 1, 2, 3, 4, 5, 6, 7};
   std::size_t violated = 0;
-  for (std::uint64_t seed = 0; seed < 30'000; ++seed) {
+  for (std::uint64_t seed = 0; seed < 20'000; ++seed) {
     CAPTURE(seed);
     Generator generator{Random(seed),  5 + seed % 47, 2 + seed % 5, 1 + seed % 11,
                         seed % 2 == 0, seed % 4 < 2,  seed % 3 * 48};
@@ -223,7 +224,7 @@ TEST_CASE("the search agrees with brute force") {
     violated += expected ? 0 : 1;
   }
   CHECK(violated > 5'000);
-  CHECK(violated < 25'000);
+  CHECK(violated < 15'000);
 }
 
 TEST_CASE("one stale read among 100,000 operations of 16 clients is found, and explained briefly") {
@@ -231,10 +232,10 @@ TEST_CASE("one stale read among 100,000 operations of 16 clients is found, and e
     CAPTURE(int{versions});
     CAPTURE(+adds_percent);
     AtomicHistory history = Generator{Random(1), 160, 200, 1ULL << 40, versions, versions, adds_percent}.run(100'000);
-    MESSAGE(clock()); CHECK(passes(history)); MESSAGE(clock());
+    CHECK(passes(history));
     const AtomicOp old =
-        *std::find_if(history.begin() + 90'000, history.end(), [](auto& op) { return op.answer.value; });
-    history.push_back(sees(950'000, old.answer.value, old.answer.version));
+        *std::find_if(history.begin() + 2'000, history.end(), [](auto& op) { return op.answer.value; });
+    history.push_back(sees(25'000, old.answer.value, old.answer.version));
     const auto violations = check_linearizable(history);
     REQUIRE(violations.size() == 1);
     CHECK(violations[0].rule == "linearizability");

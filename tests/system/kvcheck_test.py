@@ -1,0 +1,143 @@
+#!/usr/bin/python3
+"""kvcheck on small histories: each rule fails one, and passes its corrected twin."""
+
+import json
+import os
+import re
+import subprocess
+import unittest
+from pathlib import Path
+from typing import Any
+
+Record = dict[str, Any]
+START = {"type": "start", "format": 1, "replicas": 3}
+END = {"type": "end"}
+
+
+def op(name: str, at: float, outcome: str = "done", node: int = 0, **fields: Any) -> Record:
+    attempt = {"node": node, "began": at, "ended": at + 0.1, "outcome": outcome}
+    return {"type": "op", "op": name, "client": 0, "key": "k", "attempts": [attempt], **fields}
+
+
+def replica(node: int, *values: str) -> Record:
+    return {"type": "replica", "node": node, "key": "k", "values": values, "at": 99}
+
+
+def fault(began: float, ended: float, *impairs: int, **fields: Any) -> Record:
+    return {"type": "fault", "what": "a flood", "began": began, "ended": ended, "impairs": impairs, **fields}
+
+
+def lines(*records: Record) -> str:
+    return "".join(json.dumps(record) + "\n" for record in records)
+
+
+def kvcheck(text: str, *flags: str, path: str = "/dev/stdin") -> subprocess.CompletedProcess[str]:
+    return subprocess.run([os.environ["KVCHECK"], *flags, path], input=text, text=True, capture_output=True)
+
+
+PUT = op("put", 1, value="a")
+
+
+class Kvcheck(unittest.TestCase):
+    def expect(self, rules: str, *records: Record) -> Any:
+        result = kvcheck(lines(START, *reversed(records), END), "--json")
+        self.assertEqual(result.returncode, {"": 0, "undecided": 3}.get(rules, 1), result)
+        verdict = json.loads(result.stdout)
+        self.assertEqual(", ".join(sorted({one["rule"] for one in verdict["violations"]})), rules)
+        return verdict
+
+    def test_lost_writes_and_convergence(self) -> None:
+        self.expect("", PUT, replica(0, "a"), replica(1, "a"))
+        self.expect("no loss", PUT, replica(0))
+        self.expect("convergence", PUT, op("put", 2, "in_doubt", value="b"), fault(0, 3, 0), replica(0, "a", "b"),
+                    replica(1, "a"))
+        wipe = fault(2, 3, loses={"node": 0, "since": 0})
+        self.expect("no loss", PUT, wipe, replica(0))
+        self.expect("", {**PUT, "quorum": "one"}, wipe, replica(0))
+
+    def test_stale_reads(self) -> None:
+        newer = op("put", 2, value="b", covers=["a"])
+        self.expect("", PUT, newer, op("get", 3, values=["b"]))
+        self.expect("reads", PUT, newer, op("get", 3, values=["a"]))
+        self.expect("", PUT, newer, op("get", 3, values=["a"], quorum="one"))
+
+    def test_resurrection_and_phantoms(self) -> None:
+        delete = op("delete", 2, covers=["a"])
+        self.expect("", PUT, delete, replica(0))
+        self.expect("no resurrection", PUT, delete, replica(0, "a"))
+        self.expect("", {**PUT, "retried": True}, delete, replica(0, "a"))
+        self.expect("no phantom", PUT, replica(0, "a", "junk"))
+        self.expect("reads", PUT, op("get", 2, values=["a", "junk"]))
+
+    def test_overwrite_and_expiry(self) -> None:
+        overwrite = op("put", 2, value="b", replace=True)
+        self.expect("", PUT, overwrite, op("get", 3, values=["b"]))
+        self.expect("overwrite", PUT, overwrite, op("get", 3, values=["a", "b"]))
+        brief = {**PUT, "ttl_ms": 5000}
+        self.expect("", brief, op("get", 3, values=["a"]), op("get", 9, values=[]), replica(0))
+        self.expect("expiry", brief, op("get", 3, values=[]))
+        self.expect("expiry", brief, op("get", 9, values=["a"]))
+        self.expect("", brief, op("touch", 2, ttl_ms=0, found=True), op("get", 9, values=["a"]))
+        self.expect("", brief, op("get", 3, values=[]), fault(0, 5, wrong_clocks=True))
+
+    def test_linearizability(self) -> None:
+        first, second = (op("atomic.add", at, addend=1, result={"value": 1}) for at in (1, 3))
+        self.expect("", first, {**second, "result": {"value": 2}})
+        self.expect("linearizability", first, second)
+        self.expect("", first, second, fault(2, 3, voids_atomic=True))
+
+    def test_availability(self) -> None:
+        failures = [op("get", at, "refused") for at in range(20, 35)]
+        verdict = self.expect("availability", PUT, *failures)
+        self.assertEqual(verdict["availability"],
+                         {"possible": 16, "served": 1, "share": 1 / 16, "longest_gap": 14.1, "longest_gap_at": 20})
+        self.assertEqual(len(verdict["violations"]), 2)
+        self.expect("availability", PUT, *failures, fault(20, 30, 1))
+        self.expect("availability", PUT, *failures, fault(20, 21, 0))
+        self.expect("", PUT, *failures, fault(20, 30, 0))
+        self.expect("", PUT, *failures, fault(20, 30, 1, 2))
+        self.expect("undecided", *failures, fault(20, 30, 0))
+
+    def test_failures_while_status_is_healthy(self) -> None:
+        outage = [PUT, fault(20, 35, 0), *(op("get", at, "refused") for at in range(20, 35))]
+        polls = [{"type": "status", "at": at, "healthy": True} for at in range(50)]
+        self.assertEqual(self.expect("status", *outage, *polls)["unreported_failures"]["count"], 15)
+        self.expect("", *outage, *({**poll, "healthy": not 25 <= at <= 35} for at, poll in enumerate(polls)))
+
+    def test_a_long_history_is_cut_to_the_violation(self) -> None:
+        reads = (op("get", at, values=[] if at == 500 else ["a"]) for at in range(2, 1000))
+        text = kvcheck(lines(START, PUT, *reads, fault(490, 495), END)).stdout
+        for part in ('reads, key "k": get #499 lacks value 0', "put of value 0", "a flood", "500.1000 s", "failed"):
+            self.assertIn(part, text)
+        self.assertLess(text.count("\n"), 50)
+
+    def test_unusable_files(self) -> None:
+        for text, message in (
+                ("", "truncated"),
+                (lines(START, PUT), 'no "end" record'),
+                (lines(START, PUT)[:-9], "line 2: the file is truncated"),
+                (lines(START) + "junk\n" + lines(END), "line 2: not a JSON object"),
+                (lines(PUT, END), '"start" must come first'),
+                (lines(START, END, PUT), 'follows "end"'),
+                (lines({**START, "format": 2}, END), '"format" must be 1'),
+                (lines(START, {"type": "opp"}, END), 'unknown type "opp"'),
+                (lines(START, op("get", 1), END), 'line 2: "values" is missing'),
+                (lines(START, {**PUT, "attempts": []}, END), '"attempts" must be'),
+                (lines(START, {**PUT, "client": -1}, END), '"client" must be an integer'),
+                (lines(START, op("delete", 1e30), END), '"began" must be between'),
+                (lines(START, PUT, PUT, END), "line 3: value \"a\" is put twice"),
+                (lines(START, op("delete", 0, covers=["a"]), PUT, END), "line 2: the write covers")):
+            result = kvcheck(text)
+            self.assertEqual((result.returncode, result.stdout), (2, ""), message)
+            self.assertIn(message, result.stderr)
+        for path in (Path(__file__).parent, Path(__file__).with_suffix(".missing")):
+            self.assertIn("cannot read", kvcheck("", path=str(path)).stderr)
+
+    def test_the_example_of_the_manual(self) -> None:
+        page = (Path(__file__).parents[2] / "docs/history.md").read_text()
+        history, output = re.findall(r"```\w+\n(.*?)```", page, re.DOTALL)
+        self.assertEqual(kvcheck(history).stdout, output)
+
+
+if __name__ == "__main__":
+    unittest.main()
