@@ -14,8 +14,9 @@ Tally::Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum 
   const auto read = ring.preference_list(partition);
   if (quorum == Quorum::prepare) voters_.resize(read.size());
   const bool both = quorum != Quorum::prepare && !planted(Bug::accepted_by_one_list);
+  const auto written = ring.write_lists(partition);
   for (std::size_t i = 0; i < lists_.size(); ++i)
-    for (const NodeId node : both ? ring.write_lists(partition)[i] : read) lists_[i] |= bit(node);
+    for (const NodeId node : both ? written[i] : read) lists_[i] |= bit(node);
   required_ = quorum == Quorum::all ? lists_[0] | lists_[1] : bit(self);
 }
 
