@@ -13,6 +13,8 @@ namespace {
 
 constexpr Duration timeout_max = 60s;
 constexpr Duration retry_pause = 20ms;
+constexpr Duration failover_delay = 250ms;
+constexpr const char* no_answer = "a replica that had the request has stopped answering";
 
 std::size_t bytes_of(const port::AtomicRequest& request) {
   return request.key.bytes.size() + request.operation.value.size();
@@ -70,6 +72,7 @@ void Router::forward(Route route, Step& step) {
   const ring::Key& key = route.request.key;
   const wire::RequestId request = step.next_request();
   const Duration left = route.deadline - step.view.now;
+  route.since = step.view.now;
   route.proposer = choose_proposer(key, route.tried, step);
   if (route.proposer) {
     if (route.proposer != step.self) step.out.notice(port::NoticeKind::request_forwarded);
@@ -77,7 +80,6 @@ void Router::forward(Route route, Step& step) {
     step.send(route.proposer,
               wire::AtomicForward{request, step.version_of(key), key.bytes, route.request.operation, left * 9 / 10});
   } else if (route.error && is_transient(route.error->code) && left > 3 * retry_pause) {
-    route.resume = step.view.now + retry_pause;
     route.tried.clear();
     route.error.reset();
   } else {
@@ -93,7 +95,7 @@ void Router::on_message(NodeId from, wire::AtomicOutcome outcome, Step& step) {
   Route route = std::move(routes_.extract(found).mapped());
   if (outcome.error) return on_failure(std::move(route), *std::move(outcome.error), step);
   if (route.unanswered && !is_final(route.request.operation, outcome.result))
-    return refuse(route, {ErrorCode::in_doubt, "the connection to a replica that had the request was lost"}, step);
+    return refuse(route, {ErrorCode::in_doubt, no_answer}, step);
   answer(route, std::move(outcome.result), step);
 }
 
@@ -108,18 +110,30 @@ void Router::on_failure(Route route, Error error, Step& step) {
   forward(std::move(route), step);
 }
 
+void Router::abandon(Route route, Step& step) {
+  route.unanswered = is_write(route.request.operation);
+  const ErrorCode code = route.unanswered ? ErrorCode::in_doubt : ErrorCode::unavailable;
+  on_failure(std::move(route), {code, no_answer}, step);
+}
+
 void Router::on_peer_lost(NodeId peer, Step& step) {
-  for (Route& route : take_routes([&](const Route& one) { return one.proposer == peer; })) {
-    route.unanswered = is_write(route.request.operation);
-    const ErrorCode code = route.unanswered ? ErrorCode::in_doubt : ErrorCode::unavailable;
-    on_failure(std::move(route), {code, "the connection to the replica that had the request was lost"}, step);
-  }
+  for (Route& route : take_routes([&](const Route& one) { return one.proposer == peer; }))
+    abandon(std::move(route), step);
 }
 
 void Router::poll(Step& step) {
   const Instant now = step.view.now;
-  for (Route& route :
-       take_routes([&](const Route& one) { return now >= (one.proposer ? one.deadline : one.resume); })) {
+  // Moving a write risks a duel and an answer in doubt, so its proposer must also be suspected.
+  const auto should_move = [&](const Route& route) {
+    const Operation& operation = route.request.operation;
+    if (now < route.since + failover_delay || !route.proposer || !route.tried.empty()) return false;
+    if (is_write(operation) && (operation.request_id == 0 || !step.view.peers.suspected(route.proposer))) return false;
+    return now < route.deadline && choose_proposer(route.request.key, {route.proposer}, step);
+  };
+  for (Route& route : take_routes(should_move)) abandon(std::move(route), step);
+
+  const auto is_due = [&](const Route& one) { return now >= (one.proposer ? one.deadline : one.since + retry_pause); };
+  for (Route& route : take_routes(is_due)) {
     route.in_doubt |= route.proposer && is_write(route.request.operation);
     if (now < route.deadline)
       forward(std::move(route), step);

@@ -26,7 +26,7 @@ class Router {
     port::AtomicRequest request;
     Instant deadline;
     NodeId proposer{};  ///< none during a pause
-    Instant resume{};   ///< the end of the pause
+    Instant since{};    ///< the start of the attempt or pause
     std::vector<NodeId> tried{};
     std::optional<Error> error{};
     bool in_doubt{};    ///< an attempt may have been applied
@@ -35,6 +35,8 @@ class Router {
 
   void forward(Route route, Step& step);
   void on_failure(Route route, Error error, Step& step);
+  /// Stops waiting for the proposer, which may still run the operation.
+  void abandon(Route route, Step& step);
   void refuse(const Route& route, Error error, Step& step);
   void answer(const Route& route, port::ClientReply reply, Step& step);
   std::vector<Route> take_routes(const auto& selected);

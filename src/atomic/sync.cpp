@@ -30,9 +30,10 @@ void Sync::poll(Step& step) {
   bool waits = !ready_ || !lookups_.empty();
   for (const NodeId peer : step.view.ring.neighbours_of(step.self)) {
     const bool unheard = !heard_.contains(peer);
-    waits |= unheard && now < *first_poll_ + (step.reachable(peer) ? reachable_timeout : unreachable_timeout);
-    if (!step.reachable(peer)) continue;
     const auto open = fetches_.find(peer);
+    waits |= (unheard || open != fetches_.end()) &&
+             now < *first_poll_ + (step.reachable(peer) ? reachable_timeout : unreachable_timeout);
+    if (!step.reachable(peer)) continue;
     if (open == fetches_.end() && unheard) fetch(peer, step);
     if (open != fetches_.end() && now >= open->second.sent + resend_after) ask(peer, open->second.request, step);
   }

@@ -1,3 +1,4 @@
+#include "atomic/register.hpp"
 #include "base/byte_stream.hpp"
 #include "causal/codec.hpp"
 #include "causal/context_token.hpp"
@@ -102,6 +103,7 @@ golden::Lines all_records() {
       {"partition_going", storage::encode_going(PartitionId{1})},
       {"trees", storage::encode(trees)},
       {"lost_ranges", storage::encode_ranges({range})},
+      {"atomic_register", atomic::to_sibling({{Epoch{3}, 9}, 7, "v", 0, {{5, 6, 2}}, 1}).value},
       {"seal", sealed},
       {"ring", ring::encode(changing_ring())},
       {"ring_with_policy", ring::encode(ring_with_policy())},

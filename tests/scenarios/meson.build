@@ -7,7 +7,7 @@ test('scenarios', executable('scenarios',
 # Prints how each bug was caught: by which seed, or by a history of its own.
 histories = files('histories/availability_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/ring_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/unsynced_histories.cpp')
-test('mutants', executable('mutants', 'mutants_test.cpp', histories, dependencies: [sim, fmt, optimised_test_main]), suite: ['scenarios', 'deep'], priority: 1, timeout: 1800)
+test('mutants', executable('mutants', 'mutants_test.cpp', histories, link_with: paxos_histories, dependencies: [sim, fmt, optimised_test_main]), suite: ['scenarios', 'deep'], priority: 1, timeout: 1800)
 
 test('expiry', executable('expiry_scenarios', 'expiry_scenario_test.cpp', 'histories/expiry_histories.cpp',
   dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -21,6 +22,8 @@ struct PlantedHistory {
 
 /// Nothing where seeds will do.
 std::optional<PlantedHistory> history_of(Bug bug);
+
+std::span<const PlantedHistory> paxos_histories();
 
 // Of each kind.
 std::vector<Violation> read_behind_the_seal();

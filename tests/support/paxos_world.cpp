@@ -1,0 +1,168 @@
+#include "paxos_world.hpp"
+
+#include <algorithm>
+
+#include "causal/codec.hpp"
+#include "storage/boot.hpp"
+
+namespace starling::atomic::test {
+
+namespace {
+constexpr NodeId forwarder{99};
+constexpr Duration request_timeout = 5s;
+}  // namespace
+
+PaxosWorld::PaxosWorld() {
+  set_replicas({a, b, c});
+  for (const NodeId node : {a, b, c, d}) restart(node);
+}
+
+void PaxosWorld::restart(NodeId node, const std::set<NodeId>& reaches) {
+  Host& one = host(node);
+  std::erase_if(effects_, [&](const auto& effect) { return effect.first == node; });
+  auto boot = storage::boot(one.disk, random_, storage::Durability::full).value();
+  boot.node = node;
+  one.shard.emplace(storage::Shard::open(one.disk, random_.fork(), {.digests = 16, .replaced = 16}).value());
+  one.service.emplace(boot, one.recovering);
+  one.reaches = reaches;
+  act(node, [&](Service& service, auto& view, auto& out) {
+    for (const NodeId peer : reaches)
+      if (peer != node) service.on_connected(peer, view, out);
+    service.on_ready(view, out);
+  });
+  run_for(600ms);
+}
+
+void PaxosWorld::disconnect(NodeId node, NodeId peer) {
+  host(node).reaches.erase(peer);
+  act(node, [&](Service& service, auto& view, auto& out) { service.on_peer_lost(peer, view, out); });
+  settle();
+}
+
+void PaxosWorld::set_replicas(const ring::PreferenceList& present, const ring::PreferenceList& next, bool upgraded) {
+  ring::RingParts parts{.cluster = ClusterId{1}, .epoch = Epoch{ring_ ? ring_->epoch().value + 1 : 1}, .replicas = 3};
+  for (const NodeId node : {a, b, c, d}) parts.members.push_back({.id = node, .weight = 1});
+  parts.present = {present};
+  if (!next.empty()) {
+    parts.next = {next};
+    parts.stage = ring::Stage::read_old;
+  }
+  parts.policy.upgrade_finished = upgraded;
+  if (upgraded) parts.policy.buckets["sessions"].ttl_ms = 700;
+  ring_ = ring::Ring::make(std::move(parts)).value();
+}
+
+const Outcome& PaxosWorld::ask(NodeId node, wire::AtomicOperation operation) {
+  const port::ClientToken client{outcomes_.size()};
+  outcomes_.emplace_back(fail(ErrorCode::connection_lost, "unanswered"));
+  act(node, [&](Service& service, auto& view, auto& out) {
+    service.on_client(client, {key, std::move(operation), request_timeout}, view, out);
+  });
+  settle();
+  return outcomes_.back();
+}
+
+const Outcome& PaxosWorld::propose(NodeId node, NodeId peer, wire::AtomicOperation operation) {
+  host(node).reaches = {peer};
+  const wire::AtomicForward forward{
+      {outcomes_.size()}, ring_->epoch(), key.bytes, std::move(operation), request_timeout};
+  outcomes_.emplace_back(fail(ErrorCode::connection_lost, "unanswered"));
+  effects_.emplace_back(forwarder, port::SendMessage{node, forward});
+  settle();
+  return outcomes_.back();
+}
+
+void PaxosWorld::strand(NodeId node, NodeId peer, wire::AtomicOperation operation) {
+  delay<wire::AtomicAccept>(node);
+  propose(node, peer, std::move(operation));
+  std::erase_if(effects_, [](const auto& effect) { return std::holds_alternative<port::SendMessage>(effect.second); });
+  disconnect(node, peer);
+  release();
+}
+
+void PaxosWorld::sweep(NodeId node, const std::set<NodeId>& reaches) {
+  host(node).reaches = reaches;
+  act(node, [&](Service& service, auto& view, auto& out) { service.sweep(key, view, out); });
+  run_for(100ms);
+}
+
+void PaxosWorld::pull(NodeId from, NodeId to) {
+  wire::PullReply page{.rows = {{key.bytes, causal::encode(row(from))}}};
+  bool held = false;
+  act(to, [&](Service& service, auto& view, auto& out) { held = service.hold(from, page, view, out); });
+  settle();
+  if (held) page = host(to).service->take_pages().at(0).second;
+  for (const wire::Row& pulled : page.rows) execute(to, storage::Merge{{}, key, pulled.object}).value();
+}
+
+causal::Object PaxosWorld::row(NodeId node) {
+  return std::get<storage::GetAnswer>(execute(node, storage::Get{{}, key}).value()).object;
+}
+
+void PaxosWorld::release() {
+  delayed_ = nullptr;
+  for (Host& one : hosts_) one.disk_stalled = false;
+  run_for(100ms);
+}
+
+void PaxosWorld::run_for(Duration length) {
+  for (const Instant end = now_ + length; now_ < end; now_ = now_ + 10ms) settle();
+}
+
+void PaxosWorld::act(NodeId node, const std::function<void(Service&, const port::View&, port::Outbox&)>& action) {
+  Host& one = host(node);
+  if (!one.service) return;
+  port::Outbox out;
+  action(*one.service, {.ring = *ring_, .peers = one, .now = now_, .time = time}, out);
+  if (one.service->take_rollback()) one.recovering.insert(PartitionId{});
+  for (port::Effect& effect : out.effects()) effects_.emplace_back(node, std::move(effect));
+}
+
+bool PaxosWorld::is_delayed(NodeId node, const port::Effect& effect) {
+  if (const auto* send = std::get_if<port::SendMessage>(&effect)) return delayed_ && delayed_(node, send->message);
+  if (const auto* timer = std::get_if<port::ArmTimer>(&effect)) return now_ < timer->at;
+  const auto* store = std::get_if<port::Store>(&effect);
+  return store != nullptr && host(node).disk_stalled && !storage::is_read(store->command);
+}
+
+void PaxosWorld::settle() {
+  for (;;) {
+    const auto next = std::ranges::find_if(effects_, [&](auto& one) { return !is_delayed(one.first, one.second); });
+    if (next == effects_.end()) return;
+    auto [node, effect] = std::move(*next);
+    effects_.erase(next);
+    carry_out(node, effect);
+  }
+}
+
+void PaxosWorld::carry_out(NodeId node, port::Effect& effect) {
+  if (auto* send = std::get_if<port::SendMessage>(&effect)) {
+    ++messages;
+    if (send->to == forwarder) {
+      const auto& outcome = std::get<wire::AtomicOutcome>(send->message);
+      outcomes_[outcome.request.value] = outcome.error ? std::unexpected(*outcome.error) : Outcome(outcome.result);
+    } else if (const auto* merge = std::get_if<wire::MergeRequest>(&send->message)) {
+      if (host(node).reachable(send->to)) execute(send->to, storage::Merge{{}, key, merge->object}).value();
+    } else {
+      act(send->to,
+          [&](Service& service, auto& view, auto& out) { service.on_message(node, send->message, view, out); });
+    }
+  } else if (auto* store = std::get_if<port::Store>(&effect)) {
+    act(node, [&](Service& service, auto& view, auto& out) {
+      service.on_storage(store->ticket.number, execute(node, store->command), view, out);
+    });
+  } else if (auto* answer = std::get_if<port::AnswerClient>(&effect)) {
+    const auto* failure = std::get_if<port::Failure>(&answer->reply);
+    outcomes_[answer->token.value] =
+        failure != nullptr ? std::unexpected(failure->error) : Outcome(std::get<port::AtomicReply>(answer->reply));
+  } else if (std::holds_alternative<port::ArmTimer>(effect)) {
+    act(node, [](Service& service, auto& view, auto& out) { service.on_timer(view, out); });
+  }
+}
+
+Result<storage::Answer> PaxosWorld::execute(NodeId node, storage::Command command) {
+  writes += storage::is_read(command) ? 0 : 1;
+  return host(node).shard->run({&command, 1}).front();
+}
+
+}  // namespace starling::atomic::test

@@ -1,0 +1,178 @@
+#include <doctest/doctest.h>
+
+#include "../../scenarios/histories/histories.hpp"
+#include "../../support/paxos_world.hpp"
+#include "sim/mutants.hpp"
+
+namespace starling::atomic::test {
+namespace {
+
+bool fails_with(const Outcome& outcome, ErrorCode code) { return !outcome && outcome.error().code == code; }
+
+TEST_CASE("each history is linearizable, and is not with its planted bug") {
+  for (const sim::PlantedHistory& history : sim::paxos_histories()) {
+    INFO(std::string(history.what));
+    CHECK(history.live().empty());
+    sim::plant(history.bug);
+    CHECK_FALSE(history.live().empty());
+    sim::plant(Bug::none);
+  }
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "a read costs one exchange, and a write adds one put") {
+  const std::uint64_t version = ask(a, put("x")).value().version;
+  messages = writes = 0;
+  CHECK(ask(a).value().value == "x");
+  CHECK(messages == 2);
+  CHECK(writes == 0);
+  CHECK(ask(a, {.kind = Kind::put, .if_version = version}).value().version == version + 1);
+  CHECK(messages == 2 + 6);
+  CHECK(writes == 3);
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "operations from all nodes share a round, and the row stays small") {
+  ask(a, increment());
+  writes = 0;
+  host(a).disk_stalled = true;
+  for (std::uint64_t i = 0; i < 200; ++i) ask(NodeId{i % 4 + 1}, increment(i / 2 + 1));  // each one twice
+  release();
+  CHECK(ask(d).value().value == "101");
+  CHECK(writes == 2 * 3);
+  for (int i = 0; i < 2; ++i) ask(a, increment());
+  CHECK(row(c).siblings.at(0).value.size() < 256);
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "an id that is reused for another operation is a new write") {
+  ask(a, increment(1));
+  CHECK(ask(a, {.kind = Kind::add, .addend = 5, .request_id = 1}).value().value == "6");
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "a retry does not revive a swept key") {
+  const auto first = ask(a, increment(1)).value();
+  ask(a, removal());
+  sweep(a, {b, c});
+  for (const NodeId node : {a, b, c}) CHECK_FALSE(row(node).live());
+  CHECK(propose(c, b, increment(1)).value() == first);
+  CHECK_FALSE(ask(a).value().found());
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "the bucket's time to live applies, and a sweep waits for it") {
+  key = *ring::Key::make_atomic("sessions", "key");
+  CHECK(ask(d, {.kind = Kind::put, .ttl_ms = 0}).value().ttl_ms == 0);
+  CHECK(ask(d, put("x")).value().ttl_ms == 700);
+  sweep(a, {b, c});
+  CHECK(ask(d).value().found());
+  time.earliest = {700};
+  sweep(a, {b, c});
+  CHECK_FALSE(row(c).live());
+  CHECK(host(a).service->idle());
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "a deadline waits until the time is known") {
+  time.latest.reset();
+  const Outcome& outcome = ask(a, {.kind = Kind::put, .ttl_ms = 5});
+  time.latest = WallTime{100};
+  run_for(100ms);
+  CHECK(outcome.value().expires == 105);
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "when the proposer is lost, requests that can be repeated move on at once") {
+  delay<wire::AtomicOutcome>(a);
+  const Outcome& named = ask(d, increment(1));
+  const Outcome& unnamed = ask(d, increment());
+  const Outcome& read = ask(d);
+  const Outcome& unapplied = ask(d, {.kind = Kind::put, .if_version = 0, .request_id = 2});
+  disconnect(d, a);
+  CHECK(named.value().value == "1");
+  CHECK(fails_with(unnamed, ErrorCode::in_doubt));
+  CHECK(read.value().value == "2");
+  CHECK(fails_with(unapplied, ErrorCode::in_doubt));
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "a read does not wait for a silent proposer") {
+  ask(a, put("x"));
+  delay<wire::AtomicOutcome>(a);
+  const Outcome& read = ask(d);
+  run_for(300ms);
+  CHECK(read.value().value == "x");
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "a node fetches all pages of receipts") {
+  host(a).disk_stalled = true;
+  for (std::uint64_t id = 1; id <= 5000; ++id) ask(a, increment(id));
+  release();
+  for (const NodeId node : {a, b, c}) restart(node);
+  CHECK(ask(a, increment(4200)).value().value == "4200");
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "a silent acceptor delays only one round") {
+  delay<wire::AtomicPromise>(b);
+  const Outcome& first = ask(a, increment());
+  run_for(30ms);
+  CHECK(first.value().applied);
+  CHECK(ask(a, increment()).value().value == "2");
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "a write is in doubt only once it was proposed") {
+  ErrorCode expected = ErrorCode::unavailable;
+  disconnect(a, c);
+  SUBCASE("no majority") { disconnect(a, b); }
+  SUBCASE("no promise") {
+    delay<wire::AtomicPromise>(b);
+    expected = ErrorCode::timed_out;
+  }
+  SUBCASE("no acceptance") {
+    delay<wire::AtomicAccepted>(b);
+    expected = ErrorCode::in_doubt;
+  }
+  const Outcome& outcome = ask(a, put("x"));
+  run_for(5s);
+  CHECK(fails_with(outcome, expected));
+  CHECK(row(a).live() == (expected == ErrorCode::in_doubt));
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "full disks refuse writes, and still read and delete") {
+  host(a).disk.fill(true);
+  CHECK(ask(a, put("x")).value().applied);
+  for (const NodeId node : {b, c}) host(node).disk.fill(true);
+  CHECK(fails_with(ask(a, put("y")), ErrorCode::disk_full));
+  CHECK(ask(a).value().value == "x");
+  CHECK(ask(a, removal()).value().applied);
+  sweep(a, {b, c});
+  CHECK_FALSE(row(b).live());
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "a row that one replica has silently lost is not taken for deleted") {
+  ask(a, put("x"));
+  for (const NodeId node : {a, b}) {
+    storage::Engine& disk = host(node).disk;
+    REQUIRE((disk.begin() && disk.erase(key) && disk.commit()));
+    CHECK(ask(a).value().value == "x");
+  }
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "a single replica serves alone") {
+  set_replicas({a});
+  ask(a, increment(1));
+  restart(a, {});
+  CHECK(ask(a, increment(1)).value().value == "1");
+  CHECK(ask(a, increment(2)).value().value == "2");
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "requests beyond the limits, or before the upgrade is finished, are refused") {
+  const Bytes largest(wire::atomic_value_bytes_max, 'x');
+  CHECK(fails_with(ask(a, put(largest + "x")), ErrorCode::invalid));
+  CHECK(fails_with(ask(a, {.kind = Kind::put, .ttl_ms = UINT64_MAX}), ErrorCode::invalid));
+  CHECK(fails_with(ask(a, {.kind = Kind::put, .version_min = UINT64_MAX}), ErrorCode::invalid));
+  key = *ring::Key::make_atomic(Bytes(ring::bucket_bytes_max, 'b'), Bytes(ring::key_bytes_max, 'k'));
+  host(a).disk_stalled = true;
+  for (int i = 0; i < 63; ++i) ask(a, put(largest));
+  CHECK(fails_with(ask(a, put(largest)), ErrorCode::overloaded));
+  release();
+  CHECK(ask(a, put(largest)).value().applied);
+  set_replicas({a, b, c}, {}, false);
+  CHECK(fails_with(ask(a), ErrorCode::unsupported));
+}
+
+}  // namespace
+}  // namespace starling::atomic::test
