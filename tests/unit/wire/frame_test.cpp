@@ -164,5 +164,6 @@ TEST_CASE("who speaks something else to the peer port is told what") {
   CHECK(mentions(error_for(BytesView("\x94\x00\x01\xa4ping\x90", 9)), "MessagePack-RPC"));
   CHECK(mentions(error_for("\x93\x02\xa4ping\x90"), "MessagePack-RPC"));
   CHECK(mentions(error_for(BytesView("\x94\x01\x00\xa5words\xc0", 10)), "port for clients"));
-  CHECK(mentions(error_for("\x16\x03\x01\x02"), "a frame of"));
+  CHECK(mentions(error_for("\x16\x03\x01\x02"), "TLS"));
+  CHECK(mentions(error_for("\x17\x04\x01\x02"), "a frame of"));
 }
