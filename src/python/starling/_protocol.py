@@ -58,6 +58,7 @@ class Request(NamedTuple):
     context: bytes = b""
     fallback_params: bytes = b""  # replace `params` after an attempt found too few replicas
     feature: str = ""  # the node must list it in hello, since older releases ignore unknown options
+    may_apply_late: bool = False  # a delayed attempt could meet the condition that its retry has failed
 
     def message(self, msgid: int) -> bytes:
         return b"\x94\x00" + pack(msgid) + pack(self.method) + self.params
@@ -139,7 +140,8 @@ def atomic(method: str, key: bytes, options: Options, node_ms: int, request_id: 
     """Builds an operation on an atomic key. Only writes have a request id."""
     params = _params(key, *items, bucket=options.bucket, timeout_ms=node_ms, request_id=request_id or None, **others)
     return Request(method, params, Retry.BY_REQUEST_ID if request_id else Retry.ALWAYS,
-                   atomic_token_of(options.bucket, key), False, request_id)
+                   atomic_token_of(options.bucket, key), False, request_id,
+                   may_apply_late=not others.get("if_version"))
 
 
 def scan(prefix: bytes, cursor: bytes, limit: int, keys_only: bool, options: Options, node_ms: int,

@@ -68,6 +68,12 @@ class AtomicKeys(unittest.TestCase):
         first, second = (params[-1]["request_id"] for _, _, params in cluster.requests)
         self.assertEqual(first, second)
 
+    def test_only_an_outdated_version_settles_a_doubt_without_applying(self):
+        replies = [{"applied": False, "version": 5, "value": b"theirs"}, LOST] * 2
+        cluster = FakeCluster(lambda *_: replies.pop())
+        self.assertFalse(cluster.run(_atomic.put(cluster.ops, "k", "ours", if_version=4)))
+        self.assertRaises(starling.InDoubt, cluster.run, _atomic.put(cluster.ops, "k", "ours", if_absent=True))
+
     def test_a_failed_condition_is_false_and_has_the_present_value(self):
         cluster = FakeCluster(lambda *_: {"applied": False, "version": 5, "value": b"theirs"})
         result = cluster.run(_atomic.put(cluster.ops, "k", "ours", if_version=0))
