@@ -67,6 +67,14 @@ class Manual(harness.SystemTest):
         output = self.shell(node, "set -e\n" + "".join(others).replace("localhost:4703", http))
         self.assertIn("milk", "".join(output))
 
+    @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
+    def test_data_model_commands_succeed(self) -> None:
+        http = f"127.0.0.1:{next(harness.PORTS)}"
+        script = "".join(self.blocks("docs/data-model.md", "sh")).replace("localhost:4703", http)
+        output = self.shell(self.lone_node(listen__http=http), "set -e\n" + script)
+        self.assertIn("ann", output)
+        self.assertRegex(output[-1], r"running with token \d+")
+
     def test_configuration_examples_are_valid(self) -> None:
         file = self.root / "example.toml"
         pages = ("docs/networking.md", "docs/security.md", "docs/zones.md")

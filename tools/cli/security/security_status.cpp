@@ -84,7 +84,8 @@ std::vector<std::string> security_summary(const api::Status& status) {
                 : "create a key with 'kvcli security init FILE', and name it in each node's security.cluster_key");
   if (can_finish_upgrade(status))
     paragraphs.emplace_back(
-        "All members run the new release, and the upgrade is not finished: there can be no users yet.\n"
+        "All members run the new release, and the upgrade is not finished: there can be no users, "
+        "expiry or atomic keys yet.\n"
         "  → when you no longer need the way back, run 'kvcli cluster upgrade finish'");
   return paragraphs;
 }

@@ -1,0 +1,158 @@
+"""The examples of docs/data-model.md, and atomic keys on real nodes under kills, freezes and a join."""
+
+import asyncio
+import io
+import itertools
+import math
+import os
+import pathlib
+import subprocess
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import harness
+from chaos.cluster import Cluster, kill_for
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(SOURCE / "src/python"))
+import starling  # noqa: E402
+
+EXAMPLES = {
+    "session_store": "200 of 200 requests found their session\nafter logout: None\n",
+    "cache": "while cached: old\nafter expiry: new\n",
+    "rate_limiter": "100 of 400 requests admitted\n",
+    "unique_names": "1 of 16 accounts got the name\n",
+    "lock": "50 of 50 deposits counted\n",
+}
+
+
+def addresses(nodes):
+    return [node.settings["listen.client"] for node in nodes]
+
+
+class Applications(harness.SystemTest):
+    def test_the_examples_are_exact_with_concurrent_workers(self):
+        nodes = addresses(self.cluster())
+        for name, output in EXAMPLES.items():
+            done = subprocess.run([sys.executable, SOURCE / f"docs/examples/{name}.py", *nodes], capture_output=True,
+                                  text=True, env={**os.environ, "PYTHONPATH": str(SOURCE / "src/python")},
+                                  timeout=harness.PATIENCE)
+            self.assertEqual((done.stdout, done.stderr), (output, ""), name)
+
+    def test_every_kind_of_write_takes_a_ttl(self):
+        client = self.enterContext(starling.Client(addresses([self.lone_node()]), timeout=60))
+        client.put("one", "v", ttl=600)
+        client.mput({"batch": "v"}, ttl=600, replace=True)
+        client.update("one", bytes.upper)
+        for _ in range(2):
+            client.upload("large", io.BytesIO(bytes(9 << 20)), ttl=600, replace=True)
+        self.assertEqual({key: 400 < found.ttl <= 600 for key, found in client.items()},
+                         {b"one": True, b"batch": True, b"large": True})
+        self.assertEqual(client["large"].size, 9 << 20)
+        self.assertEqual([client.touch(key, 0.05) for key in ("batch", "large", "missing")], [True, True, False])
+        client.touch("one", math.inf)
+        time.sleep(0.2)
+        self.assertEqual([(key, found, found.ttl) for key, found in client.items()], [(b"one", b"V", None)])
+
+    def test_asyncio_has_the_same_calls(self):
+        async def use(nodes):
+            async with starling.AsyncClient(nodes, timeout=60) as client:
+                async with client.lock("job") as lock:
+                    await lock.renew()
+                    self.assertFalse(await client.lock("job", wait=0).acquire())
+                await asyncio.gather(*(client.atomic_add("n", 2) for _ in range(20)))
+                self.assertEqual([(key, state.value) async for key, state in client.atomic_scan()], [(b"n", b"40")])
+                self.assertTrue(await client.atomic_delete("n", if_version=(await client.atomic_get("n")).version))
+                self.assertTrue(await client.atomic_put("n", "", if_absent=True))
+                self.assertFalse(await client.touch("n", 1))
+
+        asyncio.run(use(addresses([self.lone_node()])))
+
+
+class UnderFaults(harness.SystemTest):
+    def setUp(self):
+        super().setUp()
+        self.members = Cluster(self.root, keys=1000)
+        self.addCleanup(self.members.close)
+        self.healed = threading.Event()
+
+    def client(self):
+        return self.enterContext(starling.Client(addresses(self.members.founders), timeout=30))
+
+    def inject_faults(self):
+        try:
+            for number, node in enumerate(self.members.founders):
+                time.sleep(1)
+                kill_for(node, 1)
+                time.sleep(1)
+                node.freeze()
+                time.sleep(2.5)
+                node.thaw()
+                if number == 1:
+                    self.members.join()
+            self.members.wait_until_settled()
+        finally:
+            self.healed.set()
+
+    def race(self):
+        """Lets three clients race for each name, each through another node. Returns the number of races."""
+        judge = self.client()
+        racers = [self.enterContext(starling.Client(address, timeout=30))
+                  for address in addresses(self.members.founders)]
+
+        def claim(racer, name):
+            try:
+                return racers[racer].call("atomic.put", name, str(racer), {"if_absent": True}, timeout=1)["applied"]
+            except starling.InDoubt:
+                return None
+            except starling.Refused:
+                return False
+
+        with ThreadPoolExecutor(3) as pool:
+            won = 0
+            for number in itertools.count():
+                if won >= 1000 and self.healed.is_set():
+                    return won
+                name = f"name-{number}"
+                outcomes = list(pool.map(claim, range(3), [name] * 3))
+                owner = judge.atomic_get(name)
+                winners = [racer for racer in range(3) if outcomes[racer]]
+                if winners:
+                    self.assertEqual(winners, [int(owner.value)], name)
+                    won += 1
+                elif owner:
+                    self.assertIsNone(outcomes[int(owner.value)], name)
+                self.healed.wait(0.005)
+
+    def count(self):
+        client, counts = self.client(), []
+        while not self.healed.wait(0.03):
+            counts.append(client.atomic_add("counter").value)
+        return counts
+
+    def take_locks(self, tokens):
+        client = self.client()
+        while not self.healed.wait(0.02):
+            with client.lock("lock", ttl=60) as lock:
+                tokens.append(lock.token)
+
+    def test_names_have_one_owner_counters_are_exact_and_fencing_tokens_grow(self):
+        tokens = []
+        with ThreadPoolExecutor(20) as pool:
+            races = pool.submit(self.race)
+            counters = [pool.submit(self.count) for _ in range(16)]
+            holders = [pool.submit(self.take_locks, tokens) for _ in range(3)]
+            self.inject_faults()
+        counts = sorted(count for counter in counters for count in counter.result())
+        for holder in holders:
+            holder.result()
+        print(f"{races.result()} races, {len(counts)} increments, {len(tokens)} leases")
+        self.assertTrue(counts == list(range(1, len(counts) + 1)), "an increment was lost or counted twice")
+        self.assertEqual(int(self.client().atomic_get("counter").value), len(counts))
+        self.assertTrue(tokens and tokens == sorted(set(tokens)), "a fencing token did not grow")
+
+
+if __name__ == "__main__":
+    harness.main()
