@@ -88,8 +88,13 @@ install_data('cli/completion/kvcli.fish', install_dir: share / 'fish/vendor_comp
 # kvchaos runs from a folder of its own, because Python looks beside a script for what that imports.
 kvchaos = find_program('kvchaos')
 install_data('kvchaos', install_dir: share / 'starling', install_mode: 'rwxr-xr-x')
-install_data('chaos/capacity.py', 'chaos/cluster.py', 'chaos/disaster.py', 'chaos/large.py', 'chaos/load.py', 'chaos/nodes.py', 'chaos/ports.py', 'chaos/programs.py', 'chaos/recipes.py',
-  'chaos/run.py', 'chaos/security.py', 'chaos/speedometer.py', 'chaos/traffic.py', install_dir: share / 'starling/chaos')
+caches = ['__pycache__']
+foreach package : ['drivers', 'faults', 'lab', 'report', 'trial', 'workloads']
+  caches += package / '__pycache__'
+endforeach
+foreach package : ['chaos', '../src/python/starling']
+  install_subdir(package, install_dir: share / 'starling', exclude_directories: caches)
+endforeach
 to_prefix = ''
 foreach _ : get_option('bindir').split('/')
   to_prefix = to_prefix / '..'

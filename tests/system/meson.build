@@ -108,6 +108,16 @@ test('system data commands', python,
   suite: 'system',
   timeout: patience)
 
+test('system chaos checked', python,
+  args: files('chaos_checked_test.py'),
+  env: {'KVNODE': kvnode.full_path(), 'KVNODE_PLANTED': kvnode_planted.full_path(), 'KVCLI': kvcli.full_path(),
+        'KVBENCH': kvbench.full_path(), 'KVCHECK': kvcheck.full_path(), 'KVCHAOS': kvchaos.full_path(),
+        'PYTHONDONTWRITEBYTECODE': '1'},
+  depends: [kvnode, kvnode_planted, kvcli, kvcheck],
+  suite: ['system', 'deep'],
+  priority: 1,
+  timeout: patience)
+
 test('system compare', python,
   args: files('compare_test.py'),
   env: {'KVNODE': kvnode.full_path(), 'KVBENCH': kvbench.full_path(), 'COMPARE': meson.project_source_root() / 'tools/compare',
@@ -119,7 +129,7 @@ test('system compare', python,
 test('system installed', python,
   args: files('installed_test.py'),
   env: {'BUILD': meson.project_build_root(), 'KVNODE': kvnode.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
-  depends: [kvnode, kvcli, kvbench, starling_lib, pages],
+  depends: [kvnode, kvcli, kvbench, kvcheck, starling_lib, pages],
   suite: 'system',
   timeout: patience)
 
@@ -135,7 +145,7 @@ test('system library for others', python,
 test('system package', python,
   args: files('package_test.py'),
   env: {'BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1'},
-  depends: [kvnode, kvcli, kvbench, starling_lib, pages],
+  depends: [kvnode, kvcli, kvbench, kvcheck, starling_lib, pages],
   suite: ['system', 'deep'],
   priority: 2,
   timeout: patience)

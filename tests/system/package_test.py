@@ -15,17 +15,19 @@ SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 PACKAGE = "/files/starling.deb"
 NEWER = "/files/newer.deb"
 PYTHON = "/files/python3-starling.deb"
+CHAOS = "/files/starling-chaos.deb"
 QUICKLY = {"DPKG_DEB_COMPRESSOR_TYPE": "gzip", "DPKG_DEB_COMPRESSOR_LEVEL": "1"}  # how packages are compressed
 
 
 def make_packages(files):
-    """The package, the same as if of a later release, and the client for Python."""
+    """The package, the same as if of a later release, the client for Python, and kvchaos."""
     made = subprocess.run([SOURCE / "tools/package", "--no-build"], env={**os.environ, **QUICKLY, "BUILD": str(BUILD)},
                           stdout=subprocess.PIPE, text=True, check=True).stdout.split()
     package = next(path for path in made if re.search(r"/starling_[0-9.]+_\w+\.deb$", path))
     (files / "starling.deb").write_bytes(pathlib.Path(package).read_bytes())
-    python = next(path for path in made if "/python3-starling_" in path)
-    (files / "python3-starling.deb").write_bytes(pathlib.Path(python).read_bytes())
+    for name in ("python3-starling", "starling-chaos"):
+        other = next(path for path in made if f"/{name}_" in path)
+        (files / f"{name}.deb").write_bytes(pathlib.Path(other).read_bytes())
     changed = files / "newer"
     subprocess.run(["dpkg-deb", "-R", package, changed], check=True)
     control = changed / "DEBIAN/control"
@@ -42,7 +44,7 @@ class Package(unittest.TestCase):
         cls.files = pathlib.Path(files.name)
         make_packages(cls.files)
         cls.debian = empty_debian.EmptyDebian(BUILD / "empty-debian", cls.files)
-        cls.debian.fetch(PACKAGE, PYTHON)
+        cls.debian.fetch("--no-install-recommends", PACKAGE, PYTHON, CHAOS)
         cls.addClassCleanup(cls.debian.shut_down)
         cls.debian.boot()
 
@@ -63,7 +65,7 @@ class Package(unittest.TestCase):
         return done.stdout
 
     def apt(self, *command):
-        return self.does("apt-get", "-q", "-y", *command)
+        return self.does("apt-get", "-q", "-y", "--no-install-recommends", *command)
 
     def serves(self, key, value):
         self.assertEqual(self.does("kvcli", "get", key), value + "\n")
@@ -140,6 +142,12 @@ class Package(unittest.TestCase):
         self.serves("greeting", "hello")
         self.apt("purge", "python3-starling")
         self.does("test", "!", "-e", "/usr/lib/python3/dist-packages/starling")
+
+    def test_kvchaos_checks_a_cluster_of_its_own_and_the_installed_node(self):
+        self.apt("install", CHAOS)
+        self.addCleanup(self.apt, "purge", "starling-chaos")
+        self.assertIn("PASSED", self.does("kvchaos", "--faults", "partition", "--workloads", "plain", "--time", "10"))
+        self.assertIn("PASSED", self.does("kvchaos", "--attach", "127.0.0.1:4701,http://127.0.0.1:4703", "--time", "2"))
 
     def test_the_package_has_the_licence_of_llhttp(self):
         self.assertIn("Fedor Indutny", (self.files / "newer/usr/share/doc/starling/copyright").read_text())

@@ -1,10 +1,13 @@
-"""Locates Starling's programs."""
+"""Locates and runs programs."""
 
+import contextlib
+import functools
 import os
 import pathlib
 import shutil
 import subprocess
 import sys
+from collections.abc import Iterator
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 
@@ -20,7 +23,38 @@ def program(name: str) -> str:
     return found
 
 
-def version() -> str:
-    """Returns kvnode's version."""
-    told = subprocess.run([program("kvnode"), "--version"], capture_output=True, text=True, check=True)
-    return told.stdout.split()[-1]
+def execute(*words: object, stdin: str = "") -> str:
+    """Runs a command and returns its output. Raises AssertionError with its message if it fails."""
+    command = list(map(str, words))
+    done = subprocess.run(command, input=stdin, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise AssertionError(f"{' '.join(command)}: {done.stderr.strip()}")
+    return done.stdout
+
+
+def succeeds(*words: object, stdin: str = "") -> bool:
+    try:
+        execute(*words, stdin=stdin)
+    except (OSError, AssertionError):
+        return False
+    return True
+
+
+@contextlib.contextmanager
+def running(*words: object) -> Iterator[subprocess.Popen[bytes]]:
+    """Runs a command in the background for the duration of the block."""
+    with subprocess.Popen(list(map(str, words)), stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+                          stderr=subprocess.DEVNULL) as process:
+        try:
+            yield process
+        finally:
+            process.terminate()
+
+
+@functools.cache
+def has_flag(path: str, flag: str) -> bool:
+    return flag in execute(path, "--help")
+
+
+def version(kvnode: str | None = None) -> str:
+    return execute(kvnode or program("kvnode"), "--version").split()[-1]

@@ -1,11 +1,7 @@
-"""Runs one recipe and prints its report."""
+"""Runs one measuring recipe and prints its report."""
 
 import argparse
-import os
-import pathlib
-import shutil
 import sys
-import tempfile
 import time
 
 from chaos import capacity, disaster, recipes
@@ -105,12 +101,10 @@ def run_alone(arguments: argparse.Namespace, cluster: Cluster) -> int:
 
 def run(arguments: argparse.Namespace) -> int:
     """Runs the recipe and returns the exit status."""
-    os.environ.pop("STARLING_LOGIN", None)  # it belongs to another cluster
-    directory = pathlib.Path(tempfile.mkdtemp(prefix="starling-chaos-", dir=arguments.dir))
     settings = recipes.SETTINGS.get(arguments.recipe, {}) | dict(arguments.node)
     cluster = None
     try:
-        cluster = Cluster(directory, arguments.keys, secured=arguments.secured, **settings)
+        cluster = Cluster(arguments.inside, arguments.keys, secured=arguments.secured, **settings)
         load_keys(cluster, arguments.keys, arguments.bytes)
         recipe = run_alone if arguments.recipe in ("transfer", "deletes", "upload", "costs") else run_under_load
         return recipe(arguments, cluster)
@@ -120,7 +114,3 @@ def run(arguments: argparse.Namespace) -> int:
     finally:
         if cluster:
             cluster.close()
-        if arguments.keep:
-            print(f"kvchaos: data and logs are in {directory}", file=sys.stderr)
-        else:
-            shutil.rmtree(directory, ignore_errors=True)

@@ -4,16 +4,12 @@ import pathlib
 import secrets
 import socket
 import ssl
-import subprocess
 
-from chaos.programs import program
+from chaos.programs import execute, program
 
 
 def run_kvcli(*words: object) -> None:
-    command = [program("kvcli"), *map(str, words)]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise AssertionError(f"{' '.join(command)}: {done.stderr}")
+    execute(program("kvcli"), *words)
 
 
 class Login:
@@ -21,9 +17,11 @@ class Login:
         import tomllib  # only secured clusters need Python 3.11
 
         fields = tomllib.loads(path.read_text())
+        self.path = path
         self.flags = ["--login", str(path)]
         self.token = fields["token"]
-        self.tls = ssl.create_default_context(cadata=fields["ca"])
+        self.ca = fields["ca"]
+        self.tls = ssl.create_default_context(cadata=self.ca)
 
     def secure(self, connection: socket.socket) -> ssl.SSLSocket:
         return self.tls.wrap_socket(connection, server_hostname="starling.cluster")

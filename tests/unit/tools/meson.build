@@ -14,3 +14,8 @@ test('unit tools',
     meson.project_source_root() / 'tools/otherbench/keys.cpp', meson.project_source_root() / 'tools/otherbench/redis.cpp',
     dependencies: [tools_include, backup, cli11, fmt, nlohmann_json, test_main, rapidcheck]),
   suite: 'unit')
+test('unit chaos', find_program('/usr/bin/python3', 'python3'),
+  args: files('chaos_test.py'),
+  env: {'PYTHONPATH': meson.project_source_root() / 'tools', 'KVNODE': kvnode.full_path(), 'KVBENCH': kvbench.full_path(),
+        'PYTHONDONTWRITEBYTECODE': '1'},
+  suite: 'unit')

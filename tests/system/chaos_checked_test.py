@@ -1,0 +1,144 @@
+"""The checked recipes of kvchaos: verdicts, the report, and what a run leaves behind."""
+
+import contextlib
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import harness
+from browser import CHROMIUM, Browser
+from chaos.cluster import Cluster
+from chaos.programs import execute
+from chaos.sandbox import isolation
+from chaos.trial.history import records
+
+KVCHAOS = [sys.executable, os.environ["KVCHAOS"]]
+
+
+def processes_in(directory):
+    found = []
+    for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+        with contextlib.suppress(OSError):
+            found += [path] if bytes(directory) in path.read_bytes() else []
+    return found
+
+
+class Checked(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="starling-checked.")))
+        self.history, self.report, self.data = (self.root / name for name in ("history", "report.html", "data"))
+        self.data.mkdir()
+
+    def start(self, line, **environment):
+        process = self.enterContext(subprocess.Popen(
+            [*KVCHAOS, *line.split(), "--dir", self.data, "--history", self.history], env=os.environ | environment,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)))
+        self.addCleanup(process.kill)
+        return process
+
+    def finish(self, process, status=0):
+        output = process.stdout.read()
+        self.assertEqual(process.wait(), status, output)
+        return output
+
+    def await_line(self, process, words):
+        output = ""
+        for line in process.stdout:
+            output += line
+            if words in line:
+                return output
+        self.fail(f"kvchaos ended without saying '{words}': {output}")
+
+    def check(self):
+        return subprocess.run([*KVCHAOS, "check", self.history], capture_output=True, text=True, check=False)
+
+    def recorded(self, kind):
+        return [record for record in records(self.history) if record["type"] == kind]
+
+    def without_namespaces(self):
+        (self.root / "unshare").symlink_to("/bin/false")
+        return {"PATH": f"{self.root}:{os.environ['PATH']}"}
+
+    def open_report(self):
+        if not CHROMIUM:
+            self.skipTest("Chromium is not installed")
+        browser = self.enterContext(contextlib.closing(Browser()))
+        browser.open(self.report.as_uri())
+        self.assertTrue(any(browser.run("document.readyState == 'complete' && document.title")
+                            for _ in harness.looks(every=0.1)))
+        self.assertEqual((browser.asked, browser.console), ([self.report.as_uri()], []))
+        return browser
+
+    @unittest.skipUnless(isolation(), "namespaces are not permitted")
+    def test_every_workload_survives_a_partition_and_damage(self):
+        process = self.start(f"--faults partition,bitflip --secured --time 300 --seed 2 --report {self.report}")
+        if "bitflip:" not in self.await_line(process, "partition:"):
+            self.await_line(process, "bitflip:")
+        process.send_signal(signal.SIGINT)
+        self.assertNotIn("Left out", self.finish(process))
+        self.assertEqual(list(self.data.iterdir()), [])
+        done = [op for op in self.recorded("op") if op["attempts"][0]["outcome"] == "done"]
+        self.assertEqual({op["via"] for op in done}, {"python", "http", "kvcli", "redis"})
+        self.assertLessEqual({"plain", "overwrite", "expiry", "large", "atomic"}, {op["workload"] for op in done})
+        self.assertIn(False, [status["healthy"] for status in self.recorded("status")])
+        self.assertEqual(self.check().returncode, 0)
+
+        page = self.open_report()
+        self.assertRegex(page.run("document.body.innerText"), r"(?s)^kvchaos passed.*--seed 2.*Latency.*cut off from")
+        self.assertEqual(page.run("document.querySelectorAll('svg [id^=fault-]').length"), len(self.recorded("fault")))
+
+    def test_a_planted_bug_fails_with_the_history_of_a_key(self):
+        output = self.finish(self.start(f"--faults none --workloads plain --time 5 --report {self.report}",
+                                        KVNODE=os.environ["KVNODE_PLANTED"], STARLING_PLANTED_BUG="overwritten_kept"),
+                             status=1)
+        self.assertRegex(output, r"(?s)plain-\d+.*put.*FAILED")
+        self.assertEqual(len(list(self.data.glob("kvchaos-failed-*/n?.log"))), 3)
+        self.assertEqual(self.check().returncode, 1)
+        self.history.write_text("".join(self.history.read_text().splitlines(keepends=True)[:-1]))
+        self.assertEqual(self.check().returncode, 2)
+
+        page = self.open_report()
+        self.assertEqual(page.run("document.title"), "kvchaos: failed")
+        self.assertRegex(page.run("document.querySelector('details[open] pre').innerText"), r"put.*c\d+-\d+")
+
+    def assert_sigkill_leaves_nothing(self, **environment):
+        devices = execute("ip", "-brief", "link")
+        process = self.start("--faults partition,full --time 60", **environment)
+        self.await_line(process, "3 nodes")
+        self.assertGreater(len(processes_in(self.data)), 3)
+        self.assertEqual(execute("ip", "-brief", "link"), devices)
+        self.assertNotIn(str(self.data), pathlib.Path("/proc/mounts").read_text())
+        process.kill()
+        self.assertTrue(any(not processes_in(self.data) for _ in harness.looks(every=0.2, patience=30)))
+        self.assertEqual(list(self.data.iterdir()), [])
+
+    def test_sigkill_leaves_nothing(self):
+        self.assert_sigkill_leaves_nothing()
+
+    def test_sigkill_leaves_nothing_on_loopback(self):
+        self.assert_sigkill_leaves_nothing(**self.without_namespaces())
+
+    def test_loopback_names_what_it_left_out(self):
+        output = self.finish(self.start("--faults loss --workloads plain --time 2", **self.without_namespaces()))
+        self.assertRegex(output, r"(?s)on loopback.*Left out: +fault loss \(needs network namespaces")
+
+    def test_an_attached_cluster_keeps_only_its_own_keys(self):
+        cluster = self.enterContext(contextlib.closing(
+            Cluster(self.root, 0, secured=True, buckets=["trial"], listen__http="")))
+        cluster.call("kv.put", "plain-1", "mine", {"bucket": "trial"})
+        line = f"--attach {cluster.addresses()} --login {cluster.user.path} --workloads plain,atomic --time 3"
+        self.assertIn("DENIED", self.finish(self.start(line), status=2))
+        self.assertIn("role monitor", self.finish(self.start(f"{line} --bucket trial")))
+        self.assertLessEqual({"put", "atomic.put"}, {op["op"] for op in self.recorded("op")})
+        for command, left in ((["list", "--values"], "plain-1\tmine\n"), (["atomic", "list"], "")):
+            self.assertEqual(execute(os.environ["KVCLI"], "-n", cluster.addresses(), *cluster.user_flags(),
+                                     "-b", "trial", *command), left)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

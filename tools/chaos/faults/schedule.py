@@ -1,0 +1,88 @@
+"""Draws rounds of faults from the seed, injects them, and records them in the history."""
+
+import contextlib
+import itertools
+import random
+import time
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from chaos.faults import disks, network, operations, processes
+from chaos.faults.fault import Inject
+from chaos.lab.cluster import Lab
+from chaos.lab.machine import Machine
+from chaos.programs import has_flag
+from chaos.trial import plan as plans
+from chaos.trial.progress import Progress
+
+INJECTORS: dict[str, Inject] = {
+    name: getattr(module, name) for module, group in ((network, plans.NETWORK), (disks, plans.DISKS),
+                                                      (processes, plans.PROCESSES), (operations, plans.OPERATIONS))
+    for name in group}
+# These need no running node, so they can overlap any other fault. They end at once; others last until the recovery.
+EXTERNAL = (*plans.NETWORK, "clock")
+RING_CHANGES = ("join", "leave", "wipe")
+
+
+def obstacle(fault: str, plan: plans.Plan, machine: Machine) -> str | None:
+    """Returns what a fault needs and this run lacks."""
+    requirements = [
+        (plans.NETWORK, machine.network, "network namespaces and iproute2"),
+        (set(plans.NETWORK) - {"delay"}, machine.can_filter, "nftables"),
+        (["delay"], machine.delay, "netem, or vde-switch, vde-wirefilter and access to /dev/net/tun"),
+        (["full"], machine.isolated, "a mount namespace"),
+        (["slow"], machine.can_trace, "strace and the permission to attach it"),
+        (["clock"], machine.faketime, "libfaketime"),
+        (["rollback"], has_flag(plan.first_kvnode, "--restored"), "a kvnode with --restored"),
+        (["rotate"], has_flag(plan.first_kvnode, "security.cluster_key"), "a kvnode with TLS"),
+        (["upgrade"], plan.upgrade_from, "--upgrade-from with an older kvnode"),
+    ]
+    return next((needed for faults, present, needed in requirements if fault in faults and not present), None)
+
+
+class Round(NamedTuple):
+    faults: list[str]  # the second, if any, strikes during the first
+    seconds: float
+    seed: int
+    is_repeat: bool  # every fault has had its turn
+
+
+def rounds(faults: Sequence[str], seed: int) -> Iterator[Round]:
+    """Yields all faults in a random order, again and again. Timing has no influence on the sequence."""
+    chance = random.Random(seed)
+    deck = [fault for fault in faults for _ in range(operations.UPGRADE_STEPS if fault == "upgrade" else 1)]
+    for cycle in itertools.count() if deck else ():
+        # A node that never recovers ends the run, so the heaviest damage comes last.
+        for first in sorted(chance.sample(deck, len(deck)), key=lambda fault: fault == "truncate"):
+            overlapping = (*EXTERNAL, "kill", "freeze") if first in ("join", "leave") else EXTERNAL
+            others = [fault for fault in faults if fault in overlapping and fault != first]
+            second = [chance.choice(others)] if others and chance.random() < 1 / 3 else []
+            yield Round([first, *second], chance.choice([2, 4, 6, 12]), chance.getrandbits(64), cycle > 0)
+
+
+@contextlib.contextmanager
+def injected(fault: str, lab: Lab, seed: int, progress: Progress) -> Iterator[None]:
+    began = lab.history.now()
+    what, impairs = "could not be injected", list(lab.members)
+    try:
+        with contextlib.contextmanager(INJECTORS[fault])(lab, random.Random(f"{seed} {fault}")) as effect:
+            what, impairs = effect.what, list(effect.impairs)
+            progress.say(f"{fault}: {what}")
+            yield
+        if fault not in EXTERNAL:
+            lab.await_recovery()
+    finally:
+        lab.history.fault(fault, what, began, [host.number for host in impairs], moves=fault in RING_CHANGES)
+
+
+def play(turn: Round, lab: Lab, progress: Progress) -> None:
+    """Returns once the cluster has recovered, so that no two disks lose data at the same time."""
+    with contextlib.ExitStack() as active:
+        for fault in turn.faults:
+            active.enter_context(injected(fault, lab, turn.seed, progress))
+        if "kill" in turn.faults:
+            time.sleep(turn.seconds)
+        else:
+            lab.idle(turn.seconds)
+    if turn.faults[0] in EXTERNAL:
+        lab.await_recovery()

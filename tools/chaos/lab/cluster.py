@@ -1,0 +1,102 @@
+"""A cluster of hosts, and the waits for its recovery."""
+
+import pathlib
+import time
+from collections.abc import Callable, Collection
+from typing import Any
+
+from chaos.cluster import Cluster, are_settled
+from chaos.drivers.driver import Endpoint
+from chaos.lab.host import Host
+from chaos.lab.machine import Machine
+from chaos.nodes import RpcError, looks
+from chaos.trial.history import History
+from chaos.trial.plan import Plan
+
+BUCKET = "chaos"
+SETTINGS = {"gossip.profile": "lan", "cluster.partitions": "64"}
+
+
+class Lab(Cluster):
+    members: list[Host]
+    nodes: list[Host]
+
+    def __init__(self, directory: pathlib.Path, plan: Plan, machine: Machine, faults: Collection[str],
+                 history: History):
+        self.machine = machine
+        self.faults = faults
+        self.history = history
+        self.kvnode = plan.first_kvnode  # for new hosts
+        super().__init__(directory, 0, plan.size, plan.secured or "rotate" in faults, (BUCKET, "redis0"),
+                         **(SETTINGS | plan.settings))
+
+    def node(self, **settings: object) -> Host:
+        host = Host(self.directory, next(self.numbers), self.kvnode, self.machine.network, **self.settings, **settings)
+        host.login = self.admin
+        if "full" in self.faults:
+            host.mount_disk()
+        if "clock" in self.faults and self.machine.faketime:
+            host.fake_clock(self.machine.faketime)
+        return host
+
+    def endpoints(self, listener: str) -> list[Endpoint]:
+        return [endpoint for host in list(self.members) if (endpoint := host.endpoints().get(listener))]
+
+    def addresses(self) -> str:
+        return ",".join(map(str, self.endpoints("client")))
+
+    def restart_exited(self) -> None:
+        """Acts as the service manager. Only a node with a damaged disk has a reason to exit."""
+        for host in self.members:
+            if host.runs():
+                continue
+            if not host.damaged or host.process.returncode < 0:
+                log = "\n".join(host.log_text().splitlines()[-15:])
+                raise AssertionError(f"{host.name} exited with status {host.process.returncode}\n{log}")
+            began = self.history.now() - 1
+            host.launch()
+            host.says("listens for clients")
+            self.history.fault("restart", f"{host.name} met the damage and exited", began, [host.number])
+
+    def wait_until(self, condition: Callable[[], object], words: str, why: Callable[[], Any] = list) -> None:
+        causes: list[str] = []
+        for _ in looks(every=0.5):
+            self.restart_exited()
+            try:
+                if condition():
+                    return
+                causes = why()
+            except (OSError, RpcError) as error:
+                causes = [str(error)]
+        raise AssertionError("\n".join([f"timed out waiting until {words}", *causes[:10]]))
+
+    def problems(self) -> list[str]:
+        return [f"{host.name}: {problem[b'what'].decode()}"
+                for host in self.members for problem in host.call("cluster.status")[b"problems"]]
+
+    def is_connected(self) -> bool:
+        statuses = (host.call("cluster.status") for host in self.members)
+        return all(status[b"ready"] and not status[b"partitions_degraded"] for status in statuses)
+
+    def scan_all_replicas(self) -> bool:
+        """Makes every replica read its rows. Raises RpcError while one is recovering."""
+        options = {"bucket": BUCKET, "r": "all", "limit": 1000, "timeout_ms": 10_000}
+        while cursor := self.members[0].call("kv.scan", options)[b"cursor"]:
+            options["cursor"] = cursor
+        return True
+
+    def await_recovery(self) -> None:
+        self.wait_until(lambda: self.is_connected() and are_settled(self.members) and self.scan_all_replicas(),
+                        "the cluster has recovered", self.problems)
+
+    def idle(self, seconds: float) -> None:
+        until = time.monotonic() + seconds
+        while time.monotonic() < until:
+            self.restart_exited()
+            time.sleep(0.2)
+
+    def await_convergence(self) -> None:
+        """Runs anti-entropy, and gives it the time for its second comparison before believing the result."""
+        self.wait_until(lambda: [host.call("repair.now") for host in self.members], "anti-entropy starts")
+        self.idle(6)
+        self.wait_until_alike()

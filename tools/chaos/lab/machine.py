@@ -1,0 +1,28 @@
+"""Finds out which means of injecting faults this machine offers."""
+
+import glob
+import pathlib
+import shutil
+
+from chaos.lab.delay import find_delay
+from chaos.lab.network import Network, ip
+from chaos.programs import succeeds
+from chaos.sandbox import is_isolated
+
+
+def may_trace_siblings() -> bool:
+    scope = pathlib.Path("/proc/sys/kernel/yama/ptrace_scope")
+    return not scope.exists() or int(scope.read_text()) <= (2 if is_isolated() else 0)
+
+
+class Machine:
+    def __init__(self) -> None:
+        self.isolated = is_isolated()
+        if self.isolated:
+            ip("link set lo up")
+        self.network = Network() if self.isolated and shutil.which("nsenter") and Network.is_possible() else None
+        self.can_filter = self.network is not None and Network.can_filter()
+        self.delay = find_delay() if self.network else None
+        self.can_trace = may_trace_siblings() and succeeds("strace", "true")
+        libraries = (glob.glob(f"/usr/{folder}/faketime/libfaketimeMT.so.1") for folder in ("lib*", "lib/*"))
+        self.faketime = next((found[0] for found in libraries if found), None)

@@ -1,0 +1,66 @@
+"""Reads every key once the faults and the load have ended."""
+
+import functools
+import time
+
+import starling
+from starling._placement import Ring, token_of
+
+from chaos.drivers.python import Python, connect
+from chaos.lab.cluster import Lab
+from chaos.lab.host import Host
+from chaos.nodes import looks
+from chaos.workloads import steps, values
+from chaos.workloads.load import Load
+
+CLOCK_ERROR = 2.0  # seconds by which a value may outlive its TTL
+
+
+def read_keys(load: Load) -> None:
+    for keys in load.keys.values():
+        session = load.session("final", keys.workload.clients[0])
+        for key in sorted(keys.used):
+            if not any(session.atomic("get", key) if keys.workload.is_atomic else session.get(key)
+                       for _ in looks(every=1, patience=10)):
+                raise AssertionError(f"the key {key} cannot be read after the run")
+
+
+def read_replicas(lab: Lab, load: Load) -> None:
+    """Records each replica's copy of the plain keys. At r=one, a replica answers from its own disk."""
+    if "expiry" in load.keys:
+        time.sleep(max(steps.SHORT_TTLS_MS) / 1000 + CLOCK_ERROR)  # nothing may expire between two of the reads
+    bucket, driver = load.target.bucket, Python(load.target)
+    with connect(load.target) as client:
+        ring = Ring().updated(client.call("cluster.ring"))
+    keys = [key for keys in load.keys.values() if not keys.workload.is_atomic for key in sorted(keys.used)]
+
+    @functools.cache
+    def name_of(key: str, value: bytes | starling.Large) -> str:
+        return values.name_of(key, driver.content(value))
+
+    def read(host: Host, unread: list[str]) -> bool:
+        with host.connect() as connection:
+            while unread:
+                found = connection.get(unread[-1], bucket=bucket, r="one", large=True)[b"values"]
+                held = [starling.Large(v[b"size"], v[b"read"]) if isinstance(v, dict) else v for v in found]
+                key = unread.pop()
+                lab.history.write("replica", node=host.number, key=key, at=lab.history.now(),
+                                  values=[name_of(key, value) for value in held])
+        return True
+
+    owners = {key: [member.id for member in ring.replicas_of(token_of(bucket.encode(), key.encode()))] for key in keys}
+    for host in lab.members:
+        node = host.call("node.info")[b"node"].decode()
+        own = [key for key in keys if node in owners[key]]
+        lab.wait_until(functools.partial(read, host, own), f"{host.name} serves its keys")
+
+
+def delete_keys(load: Load) -> None:
+    with connect(load.target) as client:
+        bucket = client.bucket(load.target.bucket)
+        for keys in load.keys.values():
+            if keys.workload.is_atomic:
+                for key in keys.used:
+                    bucket.atomic_delete(key)
+            else:
+                bucket.mdelete(keys.used)

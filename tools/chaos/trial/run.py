@@ -1,0 +1,146 @@
+"""Runs a plan, on a cluster of its own or on an existing one, and writes the history."""
+
+import contextlib
+import dataclasses
+import os
+import pathlib
+import secrets
+import urllib.parse
+from collections.abc import Iterator
+
+import starling
+
+from chaos.drivers.driver import Endpoint, Failure, Target
+from chaos.drivers.python import connect
+from chaos.faults import schedule
+from chaos.lab.cluster import BUCKET, Lab
+from chaos.lab.machine import Machine
+from chaos.nodes import RpcError
+from chaos.sandbox import stop_request
+from chaos.trial import final
+from chaos.trial.history import History
+from chaos.trial.monitor import monitored
+from chaos.trial.plan import Plan
+from chaos.trial.progress import Progress
+from chaos.workloads.load import Load
+
+LIMITS = {"grace": 5, "served_min": 0.95, "gap_max": 10, "clock_error": final.CLOCK_ERROR}
+PAUSE = 6  # seconds between rounds; longer than the grace period, so that the recovered cluster is judged
+CLUSTER_ERRORS = (AssertionError, OSError, RpcError, Failure, starling.Error)
+
+
+def attached_target(plan: Plan, addresses: str) -> Target:
+    endpoints: dict[str, list[Endpoint]] = {"client": [], "http": [], "redis": []}
+    for number, address in enumerate(addresses.split(","), 1):
+        url = urllib.parse.urlsplit(address if "//" in address else f"//{address}")
+        http = "https" if plan.login else "http"
+        if not url.hostname or not url.port or url.scheme not in ("", http):
+            raise ValueError(f"--attach: '{address}' is neither HOST:PORT nor {http}://HOST:PORT")
+        endpoints["http" if url.scheme else "client"].append(Endpoint(url.hostname, url.port, number))
+    run = secrets.token_hex(4)
+    return Target(endpoints.__getitem__, plan.bucket or f"kvchaos-{run}", plan.login, prefix=f"{run}-")
+
+
+class Trial:
+    def __init__(self, plan: Plan, history: pathlib.Path):
+        self.plan = plan
+        self.history = History(history)
+        self.progress = Progress(self.history, plan.seconds)
+        self.stop_requested = stop_request()
+        self.left_out: dict[str, str] = {}  # with what each needs
+        self.waiting: dict[str, str] = {}  # the same for workloads and clients, which an upgrade may make possible
+
+    @contextlib.contextmanager
+    def recording(self, target: Target, place: str) -> Iterator[Load]:
+        """Starts the load. An error before that prevents the run; one within the block is a violation."""
+        with connect(target) as client:
+            ring, release = client.call("cluster.ring"), client.call("node.info")["version"]
+            client.bucket(target.bucket).delete(f"{target.prefix}probe", timeout=30)
+        cluster = f"{len(ring['members'])} {'secured ' if target.login else ''}nodes of Starling {release} {place}"
+        self.history.write("start", format=1, replicas=min(ring["replicas"], len(ring["members"])), **LIMITS,
+                           command=self.plan.command, cluster=cluster)
+        self.progress.say(cluster)
+        load = Load(self.plan, target, self.history)
+        self.waiting = load.start_possible()
+        for name, needed in (self.left_out | self.waiting).items():
+            self.progress.say(f"without {name}, which needs {needed}")
+        if not load.keys and not self.plan.upgrade_from:
+            raise ValueError("none of the workloads can run on this cluster; choose others with --workloads")
+        with self.noting_errors():
+            yield load
+        for name, needed in (self.left_out | self.waiting).items():
+            self.history.write("note", left_out=name, needs=needed)
+        self.history.write("end")
+        self.progress.say("checking the history")
+
+    @contextlib.contextmanager
+    def noting_errors(self) -> Iterator[None]:
+        try:
+            yield
+        except CLUSTER_ERRORS as error:
+            self.history.problem(str(error))
+
+    def await_end(self) -> None:
+        self.stop_requested.wait(self.plan.seconds - self.history.now())
+
+    def inject(self, lab: Lab, load: Load, faults: list[str]) -> None:
+        unused = set(faults)
+        for turn in schedule.rounds(faults, self.plan.seed):
+            load.target.calm.set()
+            lab.idle(PAUSE)
+            may_end = turn.is_repeat or not self.plan.every_fault
+            if self.stop_requested.is_set() or (may_end and self.history.now() >= self.plan.seconds):
+                break
+            load.target.calm.clear()
+            schedule.play(turn, lab, self.progress)
+            unused -= set(turn.faults)
+            if "upgrade" in turn.faults:
+                self.waiting = load.start_possible()
+        self.left_out |= {f"fault {fault}": "a longer --time" for fault in sorted(unused)}
+        self.await_end()
+
+    def run_in_lab(self, directory: pathlib.Path) -> None:
+        machine = Machine()
+        obstacles = {fault: schedule.obstacle(fault, self.plan, machine) for fault in self.plan.faults}
+        self.left_out = {f"fault {fault}": needed for fault, needed in obstacles.items() if needed}
+        faults = [fault for fault, needed in obstacles.items() if not needed]
+        with contextlib.closing(Lab(directory, self.plan, machine, faults, self.history)) as lab:
+            target = Target(lab.endpoints, BUCKET, lab.user and lab.user.path)
+            observer = dataclasses.replace(target, login=lab.admin and lab.admin.path)
+            lab.await_recovery()
+            with self.recording(target, "in network namespaces" if machine.network else "on loopback") as load:
+                with self.noting_errors():
+                    with monitored(load, observer, self.progress), contextlib.closing(load):
+                        self.inject(lab, load, faults)
+                    self.progress.say("waiting for the replicas to converge, and reading every key")
+                    with self.noting_errors():  # the reads then show which keys differ
+                        lab.await_convergence()
+                    final.read_replicas(lab, load)
+                final.read_keys(load)
+        if self.plan.keep:
+            for host in lab.nodes:
+                host.save_disk()
+
+    def run_attached(self, addresses: str) -> None:
+        target = attached_target(self.plan, addresses)
+        self.left_out = {"the convergence check": "a cluster that kvchaos started"}
+        with self.recording(target, f"at {addresses}, bucket {target.bucket}") as load:
+            with monitored(load, target, self.progress), contextlib.closing(load):
+                self.await_end()
+            with self.noting_errors():
+                final.read_keys(load)
+            if not self.plan.keep:
+                final.delete_keys(load)
+
+
+def run(plan: Plan, directory: pathlib.Path, history: pathlib.Path) -> None:
+    """Raises ValueError if the run cannot begin."""
+    os.environ["XDG_STATE_HOME"] = str(directory)  # kvcli keeps its upload checkpoints there
+    try:
+        trial = Trial(plan, history)
+        if plan.attach:
+            trial.run_attached(plan.attach)
+        else:
+            trial.run_in_lab(directory)
+    except CLUSTER_ERRORS as error:
+        raise ValueError(f"the run could not begin: {error}") from error

@@ -1,0 +1,87 @@
+"""The workloads. Each is a function that takes one random step on a key."""
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from chaos.drivers.driver import REQUEST_BYTES_MAX
+from chaos.workloads.session import Session
+
+SHORT_TTLS_MS = (500, 1500, 3000)
+LONG_TTL_MS = 30 * 86_400_000  # outlasts the run, but not every clock jump
+
+
+def plain(session: Session, key: str) -> None:
+    action, = session.chance.choices(["read", "update", "sibling", "delete"], [35, 45, 10, 10])
+    if action == "sibling":
+        session.put(key)
+    elif (seen := session.get(key)) and action == "update":
+        session.put(key, seen, session.chance.choice([10, 100, 1000]))
+    elif seen and seen.names and action == "delete":
+        session.delete(key, seen)
+
+
+def overwrite(session: Session, key: str) -> None:
+    if session.chance.random() < 0.5:
+        session.put(key, replace=True)
+    else:
+        session.get(key)
+
+
+def expiry(session: Session, key: str) -> None:
+    if (seen := session.get(key)) and session.chance.random() < 0.25:
+        session.put(key, seen, ttl_ms=session.chance.choice([*SHORT_TTLS_MS, LONG_TTL_MS]))
+
+
+def large(session: Session, key: str) -> None:
+    if seen := session.get(key):
+        session.put(key, seen, REQUEST_BYTES_MAX + session.chance.randrange(1 << 19))
+
+
+def counter(session: Session, key: str) -> None:
+    if session.chance.random() < 0.7:
+        session.atomic("add", key, addend=session.chance.randrange(1, 1_000_000))
+    else:
+        session.atomic("get", key)
+
+
+def register(session: Session, key: str) -> None:
+    action, = session.chance.choices(["get", "set", "lease", "put", "delete"], [25, 10, 15, 35, 15])
+    if action == "set":
+        session.atomic("put", key)
+    elif action == "lease":
+        session.atomic("put", key, if_version=0, ttl_ms=session.chance.choice(SHORT_TTLS_MS))
+    elif (state := session.atomic("get", key)) and action != "get":
+        if not state["found"]:
+            session.atomic("put", key, if_version=0)
+        elif session.driver.has_versions:
+            session.atomic(action, key, if_version=state["version"])
+        else:
+            session.atomic(action, key, if_value=state["value"])
+
+
+def atomic(session: Session, key: str) -> None:
+    (counter if key.endswith(("0", "3", "6")) else register)(session, key)
+
+
+class Workload(NamedTuple):
+    step: Callable[[Session, str], None]
+    clients: tuple[str, ...]  # a thread for each
+    active_keys: int
+    steps_per_key: int
+    feature: str | None = None  # that `hello` must list
+
+    @property
+    def is_atomic(self) -> bool:
+        return self.step is atomic
+
+
+DATA_MODEL = "atomic.get"  # arrived together with expiry and overwrite
+EVERY_CLIENT = ("python", "http", "kvcli")
+WORKLOADS = {
+    "plain": Workload(plain, (*EVERY_CLIENT, "python", "http", "http", "http"), 8, 12),
+    "overwrite": Workload(overwrite, EVERY_CLIENT, 2, 30, DATA_MODEL),
+    "expiry": Workload(expiry, EVERY_CLIENT, 6, 20, DATA_MODEL),
+    "large": Workload(large, EVERY_CLIENT, 1, 4, "kv.upload"),
+    "atomic": Workload(atomic, (*EVERY_CLIENT, "http", "http"), 3, 60, DATA_MODEL),
+    "redis": Workload(atomic, ("redis",) * 3, 3, 60, DATA_MODEL),
+}
