@@ -76,7 +76,8 @@ class Copies(secured.SecuredTest):
         lines = [{"key": "gone", "values": ["a"], "expires_ms": [1]},
                  {"key": "partly", "values": ["a", "b"], "large": [3], "expires_ms": [1, None, 1]}, {"piece": "abc"},
                  {"key": "lease", "values": ["a"], "expires_ms": [1], "atomic_version": VERSION}]
-        self.assertIn("2 keys had expired", self.cli(self.new, "import", input="\n".join(map(json.dumps, lines))).stderr)
+        self.assertIn("2 keys had expired",
+                      self.cli(self.new, "import", input="\n".join(map(json.dumps, lines))).stderr)
         self.assertEqual(self.content(self.new), {"/partly": [("b", None)]})
         self.assertGreater(call(self.new, "atomic.put", "lease", "b")[b"version"], VERSION)
 
@@ -86,10 +87,12 @@ class Copies(secured.SecuredTest):
         defaults = call(self.old, "bucket.list")[b"buckets"]
         self.cli(self.old, "backup", "saved")
         self.cli(self.new, "restore", "saved", "--prefix", "na")
-        self.assertEqual((list(self.content(self.new)), call(self.new, "bucket.list")[b"buckets"]), (["atomic /name"], []))
+        self.assertEqual(list(self.content(self.new)), ["atomic /name"])
+        self.assertEqual(call(self.new, "bucket.list")[b"buckets"], [])
         call(self.new, "atomic.put", "lock", "you", bucket="locks")
         self.assertIn("keep another value: 1", self.cli(self.new, "restore", "saved", "--bucket", "locks").stderr)
-        self.assertEqual(self.content(self.new), {"atomic /name": [("ann", None)], "atomic locks/lock": [("you", None)]})
+        self.assertEqual(self.content(self.new),
+                         {"atomic /name": [("ann", None)], "atomic locks/lock": [("you", None)]})
         self.assertGreater(self.lock_version(), VERSION)
         self.assertEqual(call(self.new, "bucket.list")[b"buckets"], defaults[:1])
         call(self.new, "bucket.set", "locks", conflicts="latest")
