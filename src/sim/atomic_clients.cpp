@@ -75,6 +75,7 @@ void AtomicClients::list(HostIndex host, std::function<void(std::optional<Listin
          if (!results || !std::holds_alternative<gateway::Done>(results->outcome)) return then(std::nullopt);
          Listing listing;
          for (const auto& [index, page] : results->parts) {
+           if (std::holds_alternative<port::Failure>(page)) return then(std::nullopt);
            for (const auto& item : std::get<port::ScanReply>(page).items) {
              const auto key = History::key_of(item.key);
              ensure(key && !listing.contains(*key) && item.values.size() == 1, "a listing has each atomic key once");

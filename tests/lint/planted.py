@@ -5,9 +5,10 @@
 
 A program has either the rooms' own libraries or the simulator's core, never both: else one name would
 have two definitions. The programs that people run have the former, and nothing of the switch is in them;
-kvsim has it, which shows that it would be seen.
+kvsim has it, which shows that it would be seen. No program with the simulator's core is installed.
 """
 
+import json
 import re
 import sys
 from pathlib import Path
@@ -16,7 +17,7 @@ SWITCH = b"planted_bug"
 PLANTED = "src/sim/libplanted_core.a"
 OF_THE_SIMULATOR = re.compile(r"src/sim/")
 LINKED = re.compile(r"^build (\S+): cpp_LINKER (.*)$", re.MULTILINE)
-ROOM = re.compile(r"\b(src/\S+\.a)\b")
+ROOM = re.compile(r"\b(src/\S+\.a)(?!\S)")
 
 
 def check_link(program: str, inputs: str):
@@ -45,6 +46,9 @@ if __name__ == "__main__":
     links = LINKED.findall((Path(sys.argv[1]) / "build.ninja").read_text())
     problems = self_test() + [check_link(program, inputs) for program, inputs in links]
     problems += [check_program(Path(program)) for program in sys.argv[2:]]
+    installed = {Path(path).name for path in json.loads((Path(sys.argv[1]) / "meson-info/intro-installed.json").read_text())}
+    problems += [f"{program} has planted bugs, and is installed"
+                 for program, inputs in links if PLANTED in inputs and Path(program).name in installed]
     problems = [problem for problem in problems if problem]
     print("\n".join(problems))
     print(f"planted: {len(links)} programs looked at, {len(problems)} wrong")
