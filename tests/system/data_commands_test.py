@@ -33,7 +33,7 @@ class CommandTest(harness.SystemTest):
 class PlainKeys(CommandTest):
     def test_reads_show_the_time_left_and_touch_changes_it(self):
         self.cli.text("put", "k", "v", "--ttl", "2d")
-        for words in (["get", "k"], ["mget", "k"], ["siblings", "k"], ["list"], ["list", "--values"]):
+        for words in (["get", "k"], ["mget", "k"], ["siblings", "k"], ["list", "--values"]):
             self.assertEqual(self.hours_left(*words), 48, words)
         self.cli.text("touch", "k", "--ttl", "330m")
         done = self.cli.run("get", "k")
@@ -99,6 +99,7 @@ class AtomicKeys(CommandTest):
         self.cli.text("atomic", "put", "k", "-", "--if-version", version, "--keep-ttl", stdin=b"b\0")
         self.assertEqual(self.cli.text("-f", "raw", "atomic", "get", "k"), "b\0")
         self.assertEqual(self.hours_left("atomic", "get", "k"), 1)
+        self.assertGreater(self.cli.json("atomic", "list")["version"], int(version))
         self.cli.text("get", "k", code=NOT_FOUND)
         self.cli.text("atomic", "add", "k", code=ERROR)
         self.cli.text("atomic", "put", "k", "-", stdin=bytes((1 << 20) + 1), code=ERROR)

@@ -30,7 +30,7 @@ api::Result<std::uint64_t> learn_contexts(api::Client& client, const Plan& plan,
 }
 
 api::Result<void> learn_versions(api::Client& client, const Plan& plan, Ledger& ledger) {
-  api::ScanOptions options{.bucket = plan.bucket, .keys_only = true, .timeout = std::chrono::seconds(60)};
+  api::ScanOptions options{.bucket = plan.bucket, .timeout = std::chrono::seconds(60)};
   do {
     const auto page = api::AtomicKeys(client).scan(options);
     if (!page) return page.error();

@@ -58,7 +58,8 @@ def short(stores: dict[str, Results], loads: list[str], clusters: bool) -> list[
     if clusters:
         lines += [line("copies of a write", lambda results: results.copies),
                   line("memory of all servers", lambda results: f"{number(results.resident)} MiB"),
-                  line("writes stop when a server is killed", lambda results: f"{number(results.pause)} s")]
+                  line("writes stop when a server is killed",
+                       lambda results: f"{number(results.pause)} s" if results.pause else "–")]
     return lines
 
 

@@ -32,6 +32,8 @@ ExitCode set_bucket(Session& session, const BucketArguments& arguments) {
     say("kvcli: name a default after 'bucket set BUCKET': --conflicts, --ttl, -r or -w");
     return ExitCode::usage;
   }
+  if (session.settings.r.kind != api::Level::Kind::standard || session.settings.w.kind != api::Level::Kind::standard)
+    say("-r and -w before the command set no defaults: write them after 'bucket set BUCKET'");
   const auto client = session.client();
   if (!client) return report(client.error());
   const auto done = api::Buckets(**client).set(arguments.name, arguments.defaults);
