@@ -29,6 +29,8 @@ std::optional<ErrorShape> error_shape(Arguments& arguments) {
 }
 
 Options decode_options(Arguments& arguments, Permission permission) {
+  // Administrative methods give r, w and replace other meanings.
+  if (permission == Permission::admin) return {.timeout = arguments.timeout()};
   Options options;
   for (const auto& [name, encoded] : arguments.options()) {
     if (name == "r") options.r = arguments.level(name);
@@ -41,7 +43,7 @@ Options decode_options(Arguments& arguments, Permission permission) {
     if (name == "keys_only") options.keys_only = arguments.flag(name);
     if (name == "errors") options.errors = error_shape(arguments);
     if (name == "ttl_ms") options.ttl_ms = arguments.ttl_ms();
-    if (name == "replace" && permission == Permission::write) options.replace = arguments.flag(name);
+    if (name == "replace") options.replace = arguments.flag(name);
   }
   if (options.replace == true && !arguments.option("context").empty())
     arguments.fail(ErrorCode::invalid, std::string(replace_with_context));

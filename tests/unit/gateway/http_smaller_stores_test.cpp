@@ -47,7 +47,7 @@ TEST_CASE("a /put that cannot read writes nothing, and says why") {
 TEST_CASE("what is missing in the address is named") {
   CHECK(has(refused("GET /put?key=a"), "/put?value=..."));
   CHECK(has(refused("GET /get?k=a"), "/get?key=..."));
-  CHECK(has(refused("GET /put?key=a&value=1&ttl=3"), "'ttl'"));
+  CHECK(has(refused("GET /put?key=a&value=1&age=3"), "'age'"));
 }
 
 TEST_CASE("no page makes a browser write with a GET") {
