@@ -110,6 +110,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   sightings.poll(ring(), membership, now);
   quorum_watch.poll(
       ring(), membership, [this](NodeId node) { return full_name_of(membership, node); }, out);
+  if (!stranger()) votes.recover_votes(now, out);
   secret_rollover.poll(view(now), epochs, votes, out);
   clock.tick(view(now), out);
   atomic.poll(view(now), out);

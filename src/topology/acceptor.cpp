@@ -52,10 +52,10 @@ void Acceptor::doubt(port::Outbox& out) {
   out.store(tickets_.next(), storage::SaveRecord{record_name, std::move(record)});
 }
 
-/// The next yes is saved with all of it; before that the record may go on to say that it is in doubt.
-void Acceptor::restore(wire::PaxosPromise vote) {
+void Acceptor::restore(wire::PaxosPromise vote, port::Outbox& out) {
   vote_ = std::move(vote);
   in_doubt_ = false;
+  out.store(tickets_.next(), storage::SaveRecord{record_name, wire::encode_kept(vote_)});
 }
 
 void Acceptor::save(Reply reply, port::Outbox& out) {

@@ -46,7 +46,7 @@ class Acceptor {
   void doubt(port::Outbox& out);
   bool in_doubt() const { return in_doubt_; }
   /// `vote` is at least what it may have promised, and has what it may have accepted.
-  void restore(wire::PaxosPromise vote);
+  void restore(wire::PaxosPromise vote, port::Outbox& out);
 
  private:
   struct Saving {

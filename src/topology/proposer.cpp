@@ -100,7 +100,8 @@ void Proposer::on_recollected(Instant now, port::Outbox& out) {
                 .ballot = ballot_,
                 .promised = ballot_,
                 .accepted = ring_ballot_,
-                .ring = ring_ballot_.round == 0 ? Bytes{} : ring_});
+                .ring = ring_ballot_.round == 0 ? Bytes{} : ring_},
+               out);
   if (ring_.empty()) return abandon();
   start_ballot(now, out);
 }

@@ -22,6 +22,10 @@ void Register::doubt_votes(port::Outbox& out) {
   acceptor_.doubt(out);
 }
 
+void Register::recover_votes(Instant now, port::Outbox& out) {
+  if (ring_ && acceptor_.in_doubt() && !proposing()) proposer_.recollect(*ring_, now, out);
+}
+
 /// Whether this is about the ring after ours. An older question is answered by the ring that settled it;
 /// a newer one comes from a node that has the ring which we miss. A proposer that asks while our votes are in doubt
 /// asks again.
@@ -33,8 +37,8 @@ bool Register::voted_on(NodeId from, Epoch epoch, Instant now, port::Outbox& out
     out.send(from, wire::RingFetch{});
   else if (!acceptor_.in_doubt())
     return true;
-  else if (!proposing())
-    proposer_.recollect(*ring_, now, out);
+  else
+    recover_votes(now, out);
   return false;
 }
 

@@ -40,6 +40,9 @@ class Register {
   /// This directory has forgotten some of what it has done, perhaps votes too. From now on, also after a crash, it
   /// votes only when enough of the other voters have told what it may have said.
   void doubt_votes(port::Outbox& out);
+  /// Asks the other voters for votes that are in doubt. Call it periodically: by the next proposal, too few of them may
+  /// be left to answer.
+  void recover_votes(Instant now, port::Outbox& out);
   /// The ring that a majority has accepted, once; perhaps another one than ours.
   std::optional<ring::Ring> take_decided() { return proposer_.take_decided(); }
 

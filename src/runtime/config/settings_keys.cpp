@@ -156,7 +156,7 @@ std::vector<Key> cluster_keys() {
           ChoiceForm<InitMode>{{"auto", InitMode::automatic}, {"true", InitMode::always}, {"false", InitMode::never}},
           [](auto& s) -> auto& { return s.cluster.init; },
           "Whether a new node creates a cluster of one. \"auto\": only if it has no seeds. true: always. false: never; "
-          "it waits to join or for `kvcli cluster init`."),
+          "it waits for `kvcli cluster join` or `kvcli cluster init`."),
       key(
           "cluster.join", ChoiceForm<bool>{{"auto", true}, {"manual", false}},
           [](auto& s) -> auto& { return s.cluster.join_at_once; },

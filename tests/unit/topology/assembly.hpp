@@ -89,6 +89,9 @@ class Assembly : public Calendar {
     if (!up(delegate) || delegates_[delegate].the_register->proposing()) return;
     act(delegate, [&](Register& r, port::Outbox& out) { r.propose(successor(ring(delegate), weight), now(), out); });
   }
+  void poll(std::size_t delegate) {
+    act(delegate, [&](Register& r, port::Outbox& out) { r.recover_votes(now(), out); });
+  }
   void tell(std::size_t delegate, NodeId from, const wire::Message& message) { receive(delegate, from, message); }
 
   void crash(std::size_t delegate) {

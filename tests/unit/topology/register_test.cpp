@@ -152,3 +152,18 @@ TEST_CASE("whose votes are in doubt says nothing until the others have told, als
   assembly.run(10s);
   CHECK(assembly.epoch(0) == Epoch{2});
 }
+
+TEST_CASE("two voters that were rolled back at different times still form a majority") {
+  Assembly assembly(3);
+  for (const std::size_t voter : {0, 1}) {
+    assembly.roll_back(voter, assembly[voter].records, true);
+    assembly.poll(voter);
+    assembly.run(10s);
+    assembly.crash(voter);
+    assembly.start(voter);
+  }
+  assembly.crash(2);
+  assembly.propose(0, 5);
+  assembly.run(10s);
+  CHECK(assembly.epoch(0) == Epoch{2});
+}
