@@ -175,7 +175,7 @@ Progress ScanRequest::advance(Step& step) {
     ring::Key key = row.key;
     const bool hidden = all_buckets_ && row.key.kind != ring::KeyKind::client;
     Result<> shown;
-    if (row.key.kind == ring::KeyKind::atomic)
+    if (row.key.kind == ring::KeyKind::atomic && !copies_)
       shown = atomic_ ? show_register(row, step) : Result<>{};
     else if (copies_)
       copy(std::move(row));
@@ -233,7 +233,10 @@ void ScanRequest::show_atomic(const ring::Key& key, wire::AtomicResult state) {
 }
 
 void ScanRequest::copy(storage::ScannedRow row) {
-  states_.push_back(backup_item(std::move(row.key.bytes), std::move(row.object)));
+  // An atomic key is only named, which tells a backup that it has to list them.
+  states_.push_back(row.key.kind == ring::KeyKind::atomic
+                        ? port::BackupReply::Item{std::move(row.key.bytes), {}}
+                        : backup_item(std::move(row.key.bytes), std::move(row.object)));
   count(states_.back().key.size(), states_.back().states);
 }
 
