@@ -1,6 +1,6 @@
 """Injects faults into a real cluster under load, and checks what its clients saw.
 
-These recipes record every request and check the history:
+Checked recipes:
 
     kvchaos quick      some faults of each kind, in about two minutes
     kvchaos network    partitions, packet loss, delay and silent connections
@@ -11,7 +11,7 @@ These recipes record every request and check the history:
     kvchaos --attach ADDRESSES    no faults, on an existing cluster
     kvchaos check HISTORY         checks a saved history
 
-These measure latency and cost:
+Measuring recipes:
 
     kvchaos storm      nodes are killed, frozen, restarted, added and removed at random, for --time seconds
     kvchaos kills      one node, two or all three are killed every few seconds, for --time seconds

@@ -32,7 +32,10 @@ def freeze(lab: Lab, chance: random.Random) -> Injection:
 
 
 def clock(lab: Lab, chance: random.Random) -> Injection:
+    """Jumps while the nodes are connected: one that compares only two clocks may let values live longer."""
     host, jump, sign = chance.choice(lab.members), chance.choice(list(JUMPS)), chance.choice([1, -1])
     host.set_clock(sign * JUMPS[jump])
+    lab.idle(4)
     yield Effect(f"the clock of {host.name} is {jump} {'ahead' if sign > 0 else 'behind'}", [host])
+    lab.await_recovery()
     host.set_clock(0)

@@ -19,8 +19,6 @@ INJECTORS: dict[str, Inject] = {
     name: getattr(module, name) for module, group in ((network, plans.NETWORK), (disks, plans.DISKS),
                                                       (processes, plans.PROCESSES), (operations, plans.OPERATIONS))
     for name in group}
-# These need no running node, so they can overlap any other fault. They end at once; others last until the recovery.
-EXTERNAL = (*plans.NETWORK, "clock")
 RING_CHANGES = ("join", "leave", "wipe")
 
 
@@ -54,7 +52,7 @@ def rounds(faults: Sequence[str], seed: int) -> Iterator[Round]:
     for cycle in itertools.count() if deck else ():
         # A node that never recovers ends the run, so the heaviest damage comes last.
         for first in sorted(chance.sample(deck, len(deck)), key=lambda fault: fault == "truncate"):
-            overlapping = (*EXTERNAL, "kill", "freeze") if first in ("join", "leave") else EXTERNAL
+            overlapping = (*plans.NETWORK, "kill", "freeze") if first in ("join", "leave") else plans.NETWORK
             others = [fault for fault in faults if fault in overlapping and fault != first]
             second = [chance.choice(others)] if others and chance.random() < 1 / 3 else []
             yield Round([first, *second], chance.choice([2, 4, 6, 12]), chance.getrandbits(64), cycle > 0)
@@ -69,7 +67,7 @@ def injected(fault: str, lab: Lab, seed: int, progress: Progress) -> Iterator[No
             what, impairs = effect.what, list(effect.impairs)
             progress.say(f"{fault}: {what}")
             yield
-        if fault not in EXTERNAL:
+        if fault not in plans.NETWORK:  # a network fault ends at once, any other with the recovery
             lab.await_recovery()
     finally:
         lab.history.fault(fault, what, began, [host.number for host in impairs], moves=fault in RING_CHANGES)
@@ -84,5 +82,5 @@ def play(turn: Round, lab: Lab, progress: Progress) -> None:
             time.sleep(turn.seconds)
         else:
             lab.idle(turn.seconds)
-    if turn.faults[0] in EXTERNAL:
+    if turn.faults[0] in plans.NETWORK:
         lab.await_recovery()
