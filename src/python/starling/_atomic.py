@@ -30,7 +30,8 @@ def put(ops: Operations, key: Text, value: Text, if_version: Optional[int] = Non
     result = protocol.atomic_of((yield from _write(
         ops, "atomic.put", key, request_id, content, ttl_ms=ops.options.ttl, if_version=_version(if_version),
         if_absent=check_option("if_absent", if_absent) or None, keep_ttl=check_option("keep_ttl", keep_ttl) or None)))
-    return result._replace(value=content) if result.applied else result
+    ttl = ops.options.ttl / 1000 if ops.options.ttl and not keep_ttl else None
+    return result._replace(value=content, ttl=ttl) if result.applied else result
 
 
 def delete(ops: Operations, key: Text, if_version: Optional[int] = None, request_id: int = 0) -> Steps[Atomic]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 import random
+import time
 from typing import Any, Callable, Dict, Generator, Generic, Iterable, List, Mapping, Optional, Tuple, TypeVar, Union
 
 from . import _protocol as protocol
@@ -172,7 +173,10 @@ class Operations:
         check_function("merge", merge, optional=True)
         name, budget = to_bytes(key), self._budget()
         reading = yield from self._read(name, budget)
+        began = time.monotonic()
         value = to_bytes(change(_merged(reading, merge) if reading.values else None))
+        if reading.ttl:
+            reading.ttl = max(reading.ttl - (time.monotonic() - began), 0.001)
         refusals = 0
         while True:
             before = budget.left

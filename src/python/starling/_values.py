@@ -86,7 +86,7 @@ class Atomic(NamedTuple):
 
     value: Optional[bytes]  #: None if the key is absent
     version: int  #: 0 if the key is absent
-    ttl: Optional[float]  #: seconds until the key expires
+    ttl: Optional[float]  #: seconds until the key expires; after an applied put, only the ttl that it gave
     applied: Optional[bool]  #: None after a read
 
     @property

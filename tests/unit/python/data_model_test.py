@@ -48,10 +48,11 @@ class PlainKeys(unittest.TestCase):
                 cluster.run(cluster.ops.with_options(**options).put("k", "v", None))
         self.assertEqual(cluster.requests, [])
 
-    def test_an_update_keeps_the_time_to_live(self):
-        for read, ttl, sent in ({"ttl_ms": 700}, None, 700), ({}, None, 0), ({"ttl_ms": 700}, 9, 9000):
+    def test_an_update_keeps_the_deadline_however_long_its_change_takes(self):
+        for read, ttl, sent in ({"ttl_ms": 700}, None, 500), ({}, None, 0), ({"ttl_ms": 700}, 9, 9000):
             cluster = plain_node(**read)
-            cluster.run(cluster.ops.with_options(ttl=ttl).update("k", bytes.upper, None))
+            with unittest.mock.patch("time.monotonic", side_effect=[1.0, 1.2]):
+                cluster.run(cluster.ops.with_options(ttl=ttl).update("k", bytes.upper, None))
             self.assertEqual(last_options(cluster)["ttl_ms"], sent)
 
     def test_a_reading_is_still_a_pair(self):
