@@ -171,7 +171,7 @@ TEST_CASE_FIXTURE(PaxosWorld, "requests beyond the limits, or before the upgrade
   release();
   CHECK(ask(a, put(largest)).value().applied);
   set_replicas({a, b, c}, {}, false);
-  CHECK(fails_with(ask(a), ErrorCode::unsupported));
+  CHECK(fails_with(ask(a), ErrorCode::invalid));
 }
 
 }  // namespace

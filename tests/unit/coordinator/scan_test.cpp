@@ -1,7 +1,9 @@
 #include <algorithm>
 #include <map>
 
+#include "atomic/register.hpp"
 #include "port/every_bucket.hpp"
+#include "ring/change.hpp"
 #include "ring/reserved_bucket.hpp"
 #include "world.hpp"
 
@@ -56,6 +58,10 @@ class Cluster {
       world.storage_answers(stored.ticket.number, page(us, scan.partition, scan.after, scan.prefix, scan.rows_max));
     }
     for (auto& [node, message] : messages) {
+      if (const auto* read = std::get_if<wire::AtomicForward>(&message)) {
+        world.reply(node, wire::AtomicOutcome{read->request, {}, chosen.at(read->key)});
+        continue;
+      }
       const auto& scan = std::get<wire::ScanRequest>(message);
       const auto after = scan.after.empty() ? ring::Key{} : *ring::Key::from_bytes(scan.after);
       auto answer = page(node, scan.partition, after, scan.prefix, scan.rows_max);
@@ -79,6 +85,7 @@ class Cluster {
 
   World world;
   std::map<NodeId, Rows> rows;
+  std::map<Bytes, wire::AtomicResult> chosen;  ///< the answers to reads of atomic keys
   int pages{};
   int rounds{};
 };
@@ -291,4 +298,30 @@ TEST_CASE("a scan without a cursor starts at the token that it names") {
   CHECK(own.first == first);
   const auto& [peer, message] = cluster.world.messages.at(0);
   CHECK(std::get<wire::ScanRequest>(message).first == first);
+}
+
+TEST_CASE("a listing of atomic keys reads those on which the replicas differ") {
+  Cluster cluster;
+  cluster.world.ring = ring::with_policy(cluster.world.ring, {.upgrade_finished = true});
+  const auto store = [&](BytesView name, std::uint64_t round, std::optional<Bytes> value, std::vector<NodeId> where) {
+    const auto key = *ring::Key::make_atomic("b", name);
+    auto proposal = atomic::to_sibling({{Epoch{5}, round}, round, std::move(value)});
+    proposal.dot = {a1.actor, round};
+    for (const NodeId node : where) cluster.rows[node][key] = object({proposal});
+    return key.bytes;
+  };
+  cluster.add("plain", object({sibling(a1, "p")}));
+  store("agreed", 1, "x", {us, second, third});
+  store("deleted", 2, std::nullopt, {us, second, third});
+  store("failed delete", 3, "y", {second, third});
+  cluster.chosen[store("failed delete", 4, std::nullopt, {us})] = {.version = 3, .value = "y"};
+  cluster.chosen[store("failed put", 5, "z", {us})] = {};
+
+  for (const std::uint32_t limit : {0U, 1U}) {
+    auto found = cluster.all({.bucket = Bytes(port::every_bucket), .limit = limit, .atomic = true});
+    std::ranges::sort(found);
+    CHECK(found == decltype(found){{key_of("agreed").bytes, {"x"}}, {key_of("failed delete").bytes, {"y"}}});
+  }
+  CHECK(cluster.all({.bucket = "b", .prefix = "ag", .atomic = true}).size() == 1);
+  CHECK(cluster.all({.bucket = Bytes(port::every_bucket)}).size() == 1);
 }
