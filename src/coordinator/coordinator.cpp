@@ -212,7 +212,7 @@ void Coordinator::on_client(port::ClientToken client, port::ScanRequest request,
   const auto deadline = state_->admit(client, 0, request.timeout, view.now, out);
   if (!deadline) return;
   if (auto upgraded = request.atomic ? ring::check_upgraded(view.ring.policy(), "atomic keys") : Result<>{}; !upgraded)
-    return refuse(client, upgraded.error(), out);
+    return refuse(client, {ErrorCode::unsupported, upgraded.error().message}, out);  // as older releases answer
   // A bucket and a prefix that could not begin any key are refused in the words of a key that has them.
   const BytesView bucket = request.bucket == port::every_bucket ? BytesView() : BytesView(request.bucket);
   auto key = ring::Key::make(bucket, request.prefix.empty() ? BytesView("any") : BytesView(request.prefix));
