@@ -215,7 +215,7 @@ void Coordinator::on_client(port::ClientToken client, port::ScanRequest request,
     return refuse(client, {ErrorCode::unsupported, upgraded.error().message}, out);  // as older releases answer
   // A bucket and a prefix that could not begin any key are refused in the words of a key that has them.
   const BytesView bucket = request.bucket == port::every_bucket ? BytesView() : BytesView(request.bucket);
-  auto key = ring::Key::make(bucket, request.prefix.empty() ? BytesView("any") : BytesView(request.prefix));
+  auto key = ring::Key::make(bucket, request.prefix.empty() ? BytesView("key") : BytesView(request.prefix));
   if (!key) return refuse(client, key.error(), out);
   auto start = decode_cursor(request.cursor, view.ring);
   if (!start) return refuse(client, start.error(), out);
