@@ -104,7 +104,7 @@ class Checked(unittest.TestCase):
 
         page = self.open_report()
         self.assertEqual(page.run("document.title"), "kvchaos: failed")
-        self.assertRegex(page.run("document.querySelector('details[open] pre').innerText"), r"put.*c\d+-\d+")
+        self.assertRegex(page.run("document.querySelector('details[open] pre').innerText"), r"put of value \d+ over")
 
     def assert_sigkill_leaves_nothing(self, **environment):
         devices = execute("ip", "-brief", "link")

@@ -9,7 +9,7 @@ from typing import Any
 from chaos.drivers.driver import Driver, Endpoint, Failure, Target
 from chaos.security import Login
 
-REQUESTS_PER_CONNECTION = 20
+REQUESTS_PER_CONNECTION = 40
 
 
 class DirectDriver(Driver):

@@ -1,5 +1,6 @@
 """A cluster of hosts, and the waits for its recovery."""
 
+import itertools
 import pathlib
 import time
 from collections.abc import Callable, Collection
@@ -9,7 +10,7 @@ from chaos.cluster import Cluster, are_settled
 from chaos.drivers.driver import Endpoint
 from chaos.lab.host import Host
 from chaos.lab.machine import Machine
-from chaos.nodes import RpcError, looks
+from chaos.nodes import PATIENCE, RpcError
 from chaos.trial.history import History
 from chaos.trial.plan import Plan
 
@@ -60,7 +61,8 @@ class Lab(Cluster):
 
     def wait_until(self, condition: Callable[[], object], words: str, why: Callable[[], Any] = list) -> None:
         causes: list[str] = []
-        for _ in looks(every=0.5):
+        deadline = time.monotonic() + PATIENCE
+        while time.monotonic() < deadline:
             self.restart_exited()
             try:
                 if condition():
@@ -68,7 +70,20 @@ class Lab(Cluster):
                 causes = why()
             except (OSError, RpcError) as error:
                 causes = [str(error)]
+            time.sleep(0.5)
         raise AssertionError("\n".join([f"timed out waiting until {words}", *causes[:10]]))
+
+    def call(self, method: str, *params: object) -> Any:
+        """Asks the members in turn until one succeeds."""
+        answers, hosts = [], itertools.cycle(self.members)
+
+        def ask() -> bool:
+            with next(hosts).connect() as client:
+                answers.append(client.call(method, *params))
+            return True
+
+        self.wait_until(ask, f"{method} succeeds")
+        return answers[0]
 
     def problems(self) -> list[str]:
         return [f"{host.name}: {problem[b'what'].decode()}"
@@ -81,8 +96,9 @@ class Lab(Cluster):
     def scan_all_replicas(self) -> bool:
         """Makes every replica read its rows. Raises RpcError while one is recovering."""
         options = {"bucket": BUCKET, "r": "all", "limit": 1000, "timeout_ms": 10_000}
-        while cursor := self.members[0].call("kv.scan", options)[b"cursor"]:
-            options["cursor"] = cursor
+        with self.members[0].connect(timeout=20) as client:
+            while cursor := client.call("kv.scan", options)[b"cursor"]:
+                options["cursor"] = cursor
         return True
 
     def await_recovery(self) -> None:

@@ -100,6 +100,7 @@ class Trial:
         self.await_end()
 
     def run_in_lab(self, directory: pathlib.Path) -> None:
+        os.environ["SSL_CERT_FILE"] = os.devnull  # redis-py would parse the system's trust store for each connection
         machine = Machine()
         obstacles = {fault: schedule.obstacle(fault, self.plan, machine) for fault in self.plan.faults}
         self.left_out = {f"fault {fault}": needed for fault, needed in obstacles.items() if needed}
