@@ -68,8 +68,11 @@ class Generator(random.Random):
 
     def step(self):
         kind = self.random()
+        if kind < 0.08:
+            # Redis's DBSIZE counts an expired key until something reads it.
+            return [["MGET", *KEYS], self.command(OTHERS)]
         if kind < 0.9:
-            return [self.command(OTHERS if kind < 0.08 else QUEUEABLE)]
+            return [self.command(QUEUEABLE)]
         keys, before = KEYS, []
         if kind < 0.95:
             keys = [self.choice(KEYS[:4])]

@@ -18,7 +18,7 @@ using Field = std::pair<std::string_view, std::string_view>;
 
 /// Clients choose their commands by this version.
 constexpr std::string_view redis_version = "7.0.0";
-constexpr std::size_t label_bytes_max = 1024;
+constexpr std::size_t name_bytes_max = 1024;
 
 /// A token identifies its user. A name other than Redis's "default" must agree with it, or the pair counts as a wrong
 /// token.
@@ -35,12 +35,12 @@ Bytes wrong_password(const Error& error) {
   return resp::error("WRONGPASS", "invalid username-password pair: " + error.message);
 }
 
-Result<Bytes> set_label(Bytes& label, const Bytes& text) {
+Result<Bytes> set_name(Bytes& name, const Bytes& text) {
   if (!std::ranges::all_of(text, [](char byte) { return byte >= '!' && byte <= '~'; }))
     return fail(ErrorCode::invalid, "Client names cannot contain spaces, newlines or special characters.");
-  if (text.size() > label_bytes_max)
-    return fail(ErrorCode::invalid, fmt::format("a client name has at most {} bytes", label_bytes_max));
-  label = text;
+  if (text.size() > name_bytes_max)
+    return fail(ErrorCode::invalid, fmt::format("a client name has at most {} bytes", name_bytes_max));
+  name = text;
   return resp::ok;
 }
 
@@ -94,7 +94,7 @@ Result<Bytes> hello(Connection& connection, const Words& words) {
       login = Operands(words).subspan(at + 1, 2);
       at += 2;
     } else if (option == "setname" && at + 1 < words.size()) {
-      if (auto named = set_label(name, words[++at]); !named) return named;
+      if (auto named = set_name(name, words[++at]); !named) return named;
     } else {
       return fail(ErrorCode::invalid, "Syntax error in HELLO option " + gateway::quoted(words[at]));
     }
@@ -121,15 +121,9 @@ Result<Bytes> client(Connection& connection, const Words& words) {
   };
   if (is("id", 2)) return resp::integer(connection.id);
   if (is("getname", 2)) return connection.name.empty() ? resp::null(connection.version) : resp::bulk(connection.name);
-  if (is("setname", 3)) return set_label(connection.name, words[2]);
-  if (is("setinfo", 4) && lowercase(words[2]) == "lib-name") return set_label(connection.library, words[3]);
-  if (is("setinfo", 4) && lowercase(words[2]) == "lib-ver") return set_label(connection.library_version, words[3]);
-  if (!is("info", 2)) return unknown_subcommand(words, "CLIENT ID, INFO, GETNAME, SETNAME and SETINFO");
-  return resp::verbatim(
-      connection.version,
-      fmt::format("id={} name={} db={} user={} resp={} lib-name={} lib-ver={}\n", connection.id, connection.name,
-                  connection.database, connection.channel.guard().user(), std::to_underlying(connection.version),
-                  connection.library, connection.library_version));
+  if (is("setname", 3)) return set_name(connection.name, words[2]);
+  if (is("setinfo", 4)) return resp::ok;
+  return unknown_subcommand(words, "CLIENT ID, GETNAME, SETNAME and SETINFO");
 }
 
 Result<Bytes> ping(Connection& connection, const Words& words) {

@@ -22,8 +22,6 @@ struct Connection {
   resp::Version version = resp::Version::resp2;
   int database{};
   Bytes name{};
-  Bytes library{};
-  Bytes library_version{};
 };
 
 /// Runs a command that needs no stored data, and returns its encoded reply.

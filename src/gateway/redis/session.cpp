@@ -44,7 +44,7 @@ class Session final : public Conversation {
   void parse(BytesView bytes) override;
   bool on_end() override;
   bool can_advance() const override;
-  bool has_backlog() const override { return job_ ? job_->has_results() : ended_ || !parser_.empty(); }
+  bool has_backlog() const override;
   void on_result(const Call& call, Outcome&& outcome) override;
   Buffers buffers() const override;
 
@@ -116,6 +116,10 @@ bool Session::read_command() {
 bool Session::can_advance() const {
   if (job_ ? job_->has_results() : !output_full()) return true;
   return parser_.held_bytes() < (unread_bytes() > kept_bytes ? pipeline_bytes_max : backlog_bytes_max);
+}
+
+bool Session::has_backlog() const {
+  return job_ ? job_->has_results() : !output_full() && (ended_ || !parser_.empty());
 }
 
 void Session::on_result(const Call& call, Outcome&& outcome) {

@@ -143,6 +143,7 @@ TEST_CASE_FIXTURE(Redis, "input is read ahead only for a client that sends befor
   client.write("GET k\nGET k\nGET k\n" + megabyte);
   CHECK_FALSE(client.session->wants_input());
   client.serve();
+  CHECK_FALSE(client.session->mid_message());  // or a slow reader would time out as a slow sender
   int accepted = 1;
   for (; accepted < 100 && client.session->wants_input(); ++accepted) client.write(megabyte);
   CHECK(accepted == 64);
