@@ -9,8 +9,9 @@ import unittest
 import two_releases
 from chaos.cluster import are_settled
 from two_releases import RELEASED, TODAY, harness, programs
+from redis_harness import RespClient  # on the path that two_releases sets
 
-FINISH = ("cluster", "upgrade", "finish")
+FINISH = ("cluster", "upgrade", "finish", "--yes")
 PACKAGE = programs.ROOT / "tests/released/30bae78"
 
 
@@ -99,6 +100,17 @@ class Finishing(Case):
                 node.go_on_with(TODAY)
                 self.finish(node)
                 self.check_refuses_directory(node)
+
+    def test_redis_commands_wait_for_it(self):
+        node, port = self.lone_node(release=RELEASED), next(harness.PORTS)
+        node.settings["listen.redis"] = f"127.0.0.1:{port}"
+        node.go_on_with(TODAY)
+        client = RespClient(port)
+        self.addCleanup(client.close)
+        for command in ("INCR n", "GET n", "SCAN 0"):
+            self.assertRegex(client(*command.split()), b"^-.*kvcli cluster upgrade finish")
+        self.finish(node)
+        self.assertEqual(client("INCR", "n"), b":1")
 
     def test_a_cluster_of_new_nodes_begins_finished(self):
         for engine in "log", "sqlite":
