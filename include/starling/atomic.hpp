@@ -82,7 +82,7 @@ class AtomicKeys {
     return Client::Later<AtomicWritten>(tag, [&](auto then) { put(key, value, options, std::move(then)); });
   }
 
-  /// Deletes the key. Sets only `applied`, which is false if the key is absent or the condition fails.
+  /// Deletes the key. `applied` is false if the key is absent or the condition fails.
   Result<AtomicWritten> remove(std::string_view key, const AtomicOptions& options = {});
   void remove(std::string_view key, const AtomicOptions& options, Callback<AtomicWritten> then);
   Client::Later<AtomicWritten> remove(std::string_view key, const AtomicOptions& options, Client::LaterTag tag) {

@@ -81,7 +81,7 @@ class PlainKeys(CommandTest):
         for line in ["put k v --ttl 10", "put k v --ttl 0s", "put k v --ttl 999999999999d", "touch k", "bucket set b",
                      "put k v --replace --blind", "put k v --replace --context AA==", "delete k --ttl 1h", "lock job",
                      "atomic put k v --if-absent --if-version 1", "atomic put k v --if-version -1", "atomic add k 1.5",
-                     "atomic add k 9223372036854775808", "-w one atomic put k v", "atomic"]:
+                     "atomic add k 9223372036854775808", "-w one atomic put k v", "atomic", "lock job echo -b x"]:
             self.cli.text(*line.split(), code=USAGE)
 
     def test_the_names_of_commands_are_valid_keys(self):

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <charconv>
 
 #include "cli/atomic/commands.hpp"
@@ -48,7 +49,12 @@ void add_lock_command(const Builder& build) {
   CLI::App* lock = atomic_command(build, build.app, "lock", "Run a command while holding a cluster-wide lock",
                                   arguments, run_locked);
   lock->add_option("name", arguments->name, "The lock, which is an atomic key")->required();
-  lock->add_option("command", arguments->command, "After '--': the program and its arguments")->required();
+  lock->add_option("command", arguments->command, "After '--': the program and its arguments")
+      ->required()
+      ->check([lock](const std::string&) {
+        return std::ranges::count(lock->remaining(), "--") > 0 ? ""
+                                                               : "write '--' before it, so that it keeps its flags";
+      });
   tools::add_duration(*lock, "--ttl", arguments->options.ttl, "The lease: how long a crashed holder blocks others")
       ->option_text("TIME [10s]");
   tools::add_duration(*lock, "--wait", arguments->options.wait.emplace(std::chrono::milliseconds::max()),

@@ -38,10 +38,11 @@ ExitCode set_bucket(Session& session, const BucketArguments& arguments) {
   if (!client) return report(client.error());
   const auto done = api::Buckets(**client).set(arguments.name, arguments.defaults);
   if (!done) return report_policy_error(done.error(), "kvcli bucket list");
-  print_policy_report(
-      session, *done,
-      done->changed ? "The defaults are set. Stored values are unchanged." : "The bucket had these defaults already.",
-      {{"name", json_bytes(arguments.name)}});
+  print_policy_report(session, *done,
+                      done->changed ? "The defaults are set. Stored values keep their deadlines."
+                                    : "The bucket had these defaults already.",
+                      {{"name", json_bytes(arguments.name)}});
+  if (done->changed && replace == true) say("Keys that already have siblings may now lose all but the latest.");
   return ExitCode::ok;
 }
 
