@@ -168,7 +168,8 @@ TEST_CASE("concurrent touches neither duplicate a value, nor outlive a put or a 
 }
 
 TEST_CASE("an overwrite replaces siblings, hides no later plain put, and works sloppily with one replica") {
-  ExpiryScene scene(5);
+  ExpiryScene scene(5, Scene::small_node());
+  scene.key = ring::Key::make("", History::key_name(0)).value();
   scene.write(0, {.value = "a"});
   scene.write(1, {.value = "b"});
   const port::PutRequest overwrite{.value = "c", .request_id = single_write | 1, .replace = true};
