@@ -192,12 +192,14 @@ Fault wall_jump(const Draw& draw) {
   const auto size = draw.random.chance(1, 2) ? year : std::chrono::milliseconds(draw.up_to(60s) / 1ms);
   const auto by = draw.random.chance(1, 2) ? size : -size;
   const bool asleep = draw.random.chance(1, 2);
-  const auto jump = [h = draw.host, asleep](World& w, std::chrono::milliseconds way) {
+  // Expiry is judged only in runs with one wrong clock, so most jumps hit the same host.
+  const HostIndex host = draw.host == 0 ? draw.host : draw.forgetful;
+  const auto jump = [h = host, asleep](World& w, std::chrono::milliseconds way) {
     if (asleep) w.host(h).kill();
     w.host(h).clock().jump(way);
     w.host(h).start();
   };
-  return {.what = fmt::format("the wall clock of n{} jumps by {} ms{}", draw.host, by.count(),
+  return {.what = fmt::format("the wall clock of n{} jumps by {} ms{}", host, by.count(),
                               asleep ? " between two lives" : ""),
           .mended = "it jumps back",
           .begin = [jump, by](World& w) { jump(w, by); },

@@ -29,6 +29,8 @@ constexpr auto found_by = std::to_array<std::pair<Bug, std::uint64_t>>({
     {Bug::doubt_called_refusal, 6},    {Bug::suspicion_not_refuted, 4},     {Bug::copy_not_noticed, 47},
     {Bug::dead_forgotten, 38},         {Bug::silent_link_kept, 172},        {Bug::generation_not_saved, 17},
     {Bug::uncovered_row_current, 174},
+    {Bug::expired_shown, 5},           {Bug::expired_not_hashed, 5},        {Bug::expiry_covers_siblings, 5},
+    {Bug::loser_shown, 21},            {Bug::touch_hits_other_values, 24},
 });
 
 std::uint64_t first_seed(Bug bug) {

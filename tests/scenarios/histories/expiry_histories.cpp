@@ -5,6 +5,16 @@
 /// Expiry, touches and overwrites.
 namespace starling::sim {
 
+std::vector<Violation> one_wrong_clock() {
+  ExpiryScene scene;
+  Clock& clock = scene.world.host(scene.owners[0]).clock();
+  clock.jump(-24h);
+  scene.write(scene.owners[0], {.value = "session", .ttl_ms = 600'000});
+  clock.jump(48h);
+  scene.world.run_for(30s);
+  return scene.demand("expiry", scene.owners[1], {"session"});
+}
+
 std::vector<Violation> sweep_reads_expired_manifest() {
   ExpiryScene scene;
   scene.write(0, {.value = "manifest", .ttl_ms = 100});

@@ -26,6 +26,8 @@ constexpr std::array all = std::to_array<PlantedHistory>({
      acknowledged_before_the_sync},
     {Bug::suspect_asked_first, "availability", "a replica that others write through is frozen", frozen_replica},
     {Bug::silence_awaited, "availability", "a replica that is read is frozen", frozen_replica},
+    {Bug::expired_by_own_clock, "expiry", "the sweeping replica's clock is a day fast", one_wrong_clock},
+    {Bug::deadline_by_own_clock, "expiry", "the writer's clock is a day slow", one_wrong_clock},
     {Bug::expired_manifest_hidden, "expiry", "the chunk sweep reads a manifest just after its deadline",
      sweep_reads_expired_manifest},
     {Bug::deadline_not_restored, "expiry", "a deleted session is written back from a backup", rewound_session},

@@ -41,6 +41,7 @@ std::vector<Violation> late_commit();
 std::vector<Violation> frozen_replica();
 std::vector<Violation> dot_of_a_lost_sync();
 std::vector<Violation> acknowledged_before_the_sync();
+std::vector<Violation> one_wrong_clock();
 std::vector<Violation> sweep_reads_expired_manifest();
 std::vector<Violation> rewound_session();
 std::vector<Violation> expiry_after_clean_stop();
