@@ -7,7 +7,7 @@ Checked recipes:
     kvchaos disks      full, slow, damaged, wiped and rolled-back disks
     kvchaos members    joins, leaves, key rotation, backup and restore, with kills and partitions
     kvchaos upgrade    a rolling upgrade from --upgrade-from, with kills and partitions
-    kvchaos soak       all faults, for 30 minutes
+    kvchaos soak       all faults but the upgrade, for 30 minutes
     kvchaos --attach ADDRESSES    no faults, on an existing cluster
     kvchaos check HISTORY         checks a saved history
 

@@ -81,14 +81,14 @@ def truncate(lab: Lab, chance: random.Random) -> Injection:
 
 def wipe(lab: Lab, chance: random.Random) -> Injection:
     host, seed = chance.sample(lab.members, 2)
-    former_id = host.call("node.info")[b"node"]
+    former_id = host.node_id()
     host.kill()
     shutil.rmtree(host.data)
     host.damaged = False
     host.settings |= {"cluster.seeds": seed.peer, "cluster.init": "auto", "cluster.join": "manual"}
     host.start()
     yield Effect(f"{host.name} restarts with an empty disk, and replaces its former self", [host])
-    lab.change("cluster.replace", former_id, host.call("node.info")[b"node"])
+    lab.change("cluster.replace", former_id, host.node_id())
 
 
 def rollback(lab: Lab, chance: random.Random) -> Injection:

@@ -1,6 +1,7 @@
 """A node with an address, a disk and a clock of its own."""
 
 import pathlib
+import re
 import shutil
 from typing import Any
 
@@ -46,6 +47,10 @@ class Host(Node):
     def call(self, method: str, *params: object) -> Any:
         with self.connect(timeout=20) as client:
             return client.call(method, *params)
+
+    def node_id(self) -> str:
+        """Reads the id from the log, because a secured node admits no user until it has a ring."""
+        return re.findall(r"\((\w{16})\) listens for clients", self.log_text())[-1]
 
     def mount_disk(self) -> None:
         execute("mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "disk", self.disk)

@@ -50,7 +50,7 @@ def read_replicas(lab: Lab, load: Load) -> None:
 
     owners = {key: [member.id for member in ring.replicas_of(token_of(bucket.encode(), key.encode()))] for key in keys}
     for host in lab.members:
-        node = host.call("node.info")[b"node"].decode()
+        node = host.node_id()
         own = [key for key in keys if node in owners[key]]
         lab.wait_until(functools.partial(read, host, own), f"{host.name} serves its keys")
 

@@ -26,7 +26,7 @@ RECIPES = {
     "disks": Recipe(DISKS, 3, 120),
     "members": Recipe(("join", "leave", "rotate", "backup", "kill", "partition"), 4, 120),
     "upgrade": Recipe(("upgrade", "restart", "kill", "partition"), 3, 120),
-    "soak": Recipe(FAULTS, 5, 1800),
+    "soak": Recipe(tuple(fault for fault in FAULTS if fault != "upgrade"), 5, 1800),
 }
 
 
