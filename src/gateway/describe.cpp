@@ -15,9 +15,10 @@ constexpr std::array<std::string_view, 10> features{"errors.map",    "kv.scan", 
                                                     "repair.status", "cluster.join", "kv.upload",  "kv.touch",
                                                     "atomic.get",    "bucket.set"};
 
-/// The first release does not say its name; of a member that was never heard of nothing is known.
+/// Returns "" if unknown. Only a live member that names no release runs the first one.
 std::string_view release_of(const wire::MemberUpdate& member) {
-  if (!member.release.empty() || member.generation == Generation{}) return member.release;
+  const bool heard = member.generation != Generation{} && member.state == wire::MemberState::alive;
+  if (!member.release.empty() || !heard) return member.release;
   return "0.1.0";
 }
 

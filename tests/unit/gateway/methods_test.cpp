@@ -208,6 +208,14 @@ TEST_CASE("a cluster is founded with addresses") {
         R"([1,1,null,{"cluster_id":"00000000000000fe","members":2}])");
 }
 
+TEST_CASE("a dead member of unknown release is not taken for the first release") {
+  TestClient client;
+  client.call(1, "cluster.members", array());
+  port::MemberInfo dead = member(2);
+  dead.update.state = wire::MemberState::dead;
+  CHECK(client.answer_with(port::MembersReply{.members = {dead}}).contains(R"("release":"")"));
+}
+
 TEST_CASE("members are told as maps") {
   TestClient client;
   client.call(1, "cluster.members", array());
