@@ -6,9 +6,6 @@ namespace starling::sim {
 
 namespace {
 
-/// A client hangs up after this time; its request may still apply.
-constexpr Duration atomic_hang_up = 5s;
-
 AtomicAnswer answer_to(const AtomicOp& op, const port::AtomicReply& reply) {
   AtomicAnswer answer{.applied = reply.applied, .found = reply.found(), .version = reply.version};
   if (reply.found() && !(reply.applied && op.kind == AtomicOp::Kind::put)) answer.value = reply.value;
@@ -48,7 +45,7 @@ gateway::Operation AtomicClients::request_of(OpId id) const {
   return {&gateway::method_named(method), {}, gateway::op::Atomic{key_numbered(op.key), std::move(operation)}};
 }
 
-void AtomicClients::attempt(OpId id, HostIndex host, std::function<void()> then) {
+void AtomicClients::attempt(OpId id, HostIndex host, Duration hang_up, std::function<void()> then) {
   const std::size_t number = history_[id].attempts.size();
   history_[id].attempts.push_back({.host = host, .began = world_.now()});
   const bool listens = world_.host(host).up();
@@ -65,7 +62,7 @@ void AtomicClients::attempt(OpId id, HostIndex host, std::function<void()> then)
     if (then) then();
   };
   if (listens) call(world_.host(host), request_of(id), finish);
-  world_.agenda().after(listens ? atomic_hang_up : 100us, [finish] { finish(std::nullopt); });
+  world_.agenda().after(listens ? hang_up : 100us, [finish] { finish(std::nullopt); });
 }
 
 void AtomicClients::list(HostIndex host, std::function<void(std::optional<Listing>)> then) {

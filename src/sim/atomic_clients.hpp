@@ -24,7 +24,8 @@ class AtomicClients {
   /// Records an operation. The caller must attempt it at once.
   OpId record(AtomicOp op);
   /// Sends the operation, always under the same request id, and calls `then` when the attempt is over.
-  void attempt(OpId id, HostIndex host, std::function<void()> then = {});
+  /// A request may still apply after its client has hung up.
+  void attempt(OpId id, HostIndex host, Duration hang_up, std::function<void()> then = {});
   /// Lists all atomic keys in small pages. Passes nothing on failure.
   void list(HostIndex host, std::function<void(std::optional<Listing>)> then);
 

@@ -23,6 +23,38 @@ constexpr std::size_t atomic_keys = 12;
 
 constexpr std::size_t atomic_client_count = 5;
 constexpr Duration atomic_retry_pause = 250ms;
+constexpr Duration atomic_hang_up = 5s;
+
+/// Returns whether the write's receipt can have left its row, by later writes or by a sweep, before its last attempt.
+bool may_have_left_row(const AtomicHistory& history, const AtomicOp& write) {
+  constexpr int receipts_in_row = 16;
+  int writes = 0;
+  for (const AtomicOp& op : history) {
+    if (op.key != write.key || op.kind == AtomicKind::get || op.began() > write.ended() || op.ended() < write.began())
+      continue;
+    writes += op.answer.applied || op.outcome() == Outcome::in_doubt ? 1 : 0;
+  }
+  const bool may_be_swept = write.key != counter_key && write.ended() - write.began() > 1s;
+  return writes > receipts_in_row || may_be_swept;
+}
+
+/// Returns a host and a key of which it stores a row, ignoring keys with a replica that is out of service.
+std::optional<std::pair<HostIndex, std::size_t>> find_atomic_row(World& world) {
+  const auto ring = ring_of(world);
+  for (std::size_t number = 0; number < atomic_keys; ++number) {
+    const ring::Key key = AtomicClients::key_numbered(number);
+    const PartitionId partition = ring->partition_of(key.token);
+    std::vector<HostIndex> owners;
+    for (HostIndex host = 0; host < world.hosts(); ++host)
+      if (world.in_service(host) && ring->owns(world.host(host).id(), partition)) owners.push_back(host);
+    if (owners.size() < ring->preference_list(partition).size()) continue;
+    for (const HostIndex host : owners) {
+      const auto answer = world.host(host).disk().look(storage::Get{partition, key});
+      if (!answer || !std::get<storage::GetAnswer>(*answer).object.siblings.empty()) return std::pair(host, number);
+    }
+  }
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -56,12 +88,15 @@ void AtomicWorkload::schedule(std::size_t client) {
 
 void AtomicWorkload::pursue(OpId id, std::size_t attempts_left) {
   const std::size_t client = history()[id].client;
-  clients_.attempt(id, draw_host(history()[id].attempts.empty() ? client : atomic_client_count), [=, this] {
-    if (on_attempt_over) on_attempt_over(id);
+  // Clients that give up within a round make retries race with their first attempts.
+  const bool hasty = random_.chance(1, 8);
+  const Duration hang_up = hasty ? Duration(1us * (1 + random_.below(3000))) : atomic_hang_up;
+  clients_.attempt(id, draw_host(history()[id].attempts.empty() ? client : atomic_client_count), hang_up, [=, this] {
+    if (on_attempt_over && !hasty) on_attempt_over(id);
     const AtomicOp& op = history()[id];
     if (op.outcome() == Outcome::done) known_[{client, op.key}] = op.answer;
     if (op.outcome() == Outcome::done || attempts_left == 1) return schedule(client);
-    world_.agenda().after(1ms * (1U << random_.below(11)), [=, this] { pursue(id, attempts_left - 1); });
+    world_.agenda().after(period_ * 4 / (1 << random_.below(11)), [=, this] { pursue(id, attempts_left - 1); });
   });
 }
 
@@ -119,7 +154,7 @@ bool AtomicWorkload::insist(AtomicOp op, Duration within) {
   op.client = atomic_client_count;
   const OpId id = clients_.record(std::move(op));
   for (const Instant end = world_.now() + within; world_.now() < end; world_.run_for(atomic_retry_pause)) {
-    clients_.attempt(id, draw_host(atomic_client_count));
+    clients_.attempt(id, draw_host(atomic_client_count), atomic_hang_up);
     world_.run_until([&] { return history()[id].attempts.back().outcome != Outcome::pending; }, within);
     if (history()[id].outcome() == Outcome::done) return true;
   }
@@ -160,7 +195,7 @@ void AtomicWorkload::verify_removal(Duration within) {
     const AtomicOp brief{.kind = AtomicKind::put, .key = key, .value = fresh_value(), .ttl = 10ms};
     if (!insist(random_.chance(1, 2) ? brief : AtomicOp{.kind = AtomicKind::remove, .key = key}, within)) return;
   }
-  for (const Instant end = world_.now() + within; const auto row = find_atomic_row(world_, atomic_keys);) {
+  for (const Instant end = world_.now() + within; const auto row = find_atomic_row(world_);) {
     if (world_.now() > end)
       return verdict_.report("nothing left", row->second,
                              fmt::format("n{} keeps a row of an atomic key that is long gone", row->first));
@@ -175,9 +210,25 @@ void AtomicWorkload::verify(Duration within) {
   if (verify_listing(within)) verify_removal(within);
 }
 
+AtomicHistory AtomicWorkload::with_forgotten_retries() const {
+  AtomicHistory all = history();
+  for (const AtomicOp& op : history()) {
+    const auto start = starts_.lower_bound(op.began());
+    if (start == starts_.end() || *start > op.ended() || op.attempts.size() == 1 || !may_have_left_row(history(), op))
+      continue;
+    for (const Attempt& attempt : op.attempts)
+      if (attempt.outcome == Outcome::in_doubt) all.emplace_back(op).attempts = {attempt};
+  }
+  return all;
+}
+
 /// A listing is not linearizable, but it is never older than an answer given before it began.
 std::vector<Violation> AtomicWorkload::check(const AtomicTolerance& tolerance) {
-  if (auto violations = check_linearizable(history(), tolerance); !violations.empty()) return violations;
+  if (auto violations = check_linearizable(with_forgotten_retries(), tolerance); !violations.empty()) {
+    for (Violation& violation : violations)
+      std::erase_if(violation.ops, [&](OpId id) { return id >= history().size(); });
+    return violations;
+  }
   for (const auto& [began, ended, items] : listings_) {
     for (OpId id = 0; id < history().size() && ended <= tolerance.judged_until; ++id) {
       const AtomicOp& op = history()[id];
@@ -189,23 +240,6 @@ std::vector<Violation> AtomicWorkload::check(const AtomicTolerance& tolerance) {
     }
   }
   return verdict_.take();
-}
-
-std::optional<std::pair<HostIndex, std::size_t>> find_atomic_row(World& world, std::size_t keys) {
-  const auto ring = ring_of(world);
-  for (std::size_t number = 0; number < keys; ++number) {
-    const ring::Key key = AtomicClients::key_numbered(number);
-    const PartitionId partition = ring->partition_of(key.token);
-    std::vector<HostIndex> owners;
-    for (HostIndex host = 0; host < world.hosts(); ++host)
-      if (world.in_service(host) && ring->owns(world.host(host).id(), partition)) owners.push_back(host);
-    if (owners.size() < ring->preference_list(partition).size()) continue;
-    for (const HostIndex host : owners) {
-      const auto answer = world.host(host).disk().look(storage::Get{partition, key});
-      if (!answer || !std::get<storage::GetAnswer>(*answer).object.siblings.empty()) return std::pair(host, number);
-    }
-  }
-  return std::nullopt;
 }
 
 }  // namespace starling::sim

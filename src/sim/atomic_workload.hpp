@@ -14,6 +14,8 @@ class AtomicWorkload {
   AtomicWorkload(World& world, std::uint64_t seed) : world_(world), random_(~seed * 29), clients_(world) {}
 
   void start(Instant until);
+  /// Reports the start of a node, which has lost the receipts in its memory.
+  void on_node_started() { starts_.insert(world_.now()); }
   /// Lets the last retries end.
   void drain();
   /// Call it once the cluster has recovered: every key must be served and listed, and leave no row once deleted.
@@ -23,7 +25,7 @@ class AtomicWorkload {
 
   const AtomicHistory& history() const { return clients_.history(); }
 
-  /// Called when an attempt is over.
+  /// Called when an attempt is over, unless its client hung up early.
   std::function<void(OpId)> on_attempt_over;
 
  private:
@@ -47,6 +49,8 @@ class AtomicWorkload {
   bool insist(AtomicOp op, Duration within);
   bool verify_listing(Duration within);
   void verify_removal(Duration within);
+  /// Returns the history, plus a write in doubt for each attempt that the replicas were allowed to forget.
+  AtomicHistory with_forgotten_retries() const;
 
   World& world_;
   Random random_;
@@ -58,10 +62,8 @@ class AtomicWorkload {
   std::size_t active_{};          ///< clients
   std::map<std::pair<std::size_t, std::size_t>, AtomicAnswer> known_;  ///< the last answers, by client and key
   std::vector<Listed> listings_;
+  std::set<Instant> starts_;
   Verdict verdict_;
 };
-
-/// Returns a host and a key of which it stores a row, ignoring keys with a replica that is out of service.
-std::optional<std::pair<HostIndex, std::size_t>> find_atomic_row(World& world, std::size_t keys);
 
 }  // namespace starling::sim

@@ -90,7 +90,10 @@ class Trial {
         moves_.on_committed(host, command, answer, world_.now());
       };
       disk.on_opened = [this](Disk& opened) { ledger_.on_opened(opened); };
-      world_.host(host).on_started = [this, host](const auto& boot) { moves_.on_started(host, boot, world_.now()); };
+      world_.host(host).on_started = [this, host](const auto& boot) {
+        moves_.on_started(host, boot, world_.now());
+        atomics_.on_node_started();
+      };
       world_.host(host).on_ring_adopted = [this, host] { moves_.on_adopted(host, world_.now()); };
     }
     conditions_.watch();
@@ -266,14 +269,25 @@ class Trial {
       result_.linearized += op.outcome() == Outcome::done && op.ended() <= tolerance.judged_until ? 1 : 0;
   }
 
+  /// Returns whether another fault may cut off or restart the nodes that would expose a rollback or a copy.
+  bool may_go_unnoticed(const Fault& copy) const {
+    return std::ranges::any_of(result_.faults, [&](const auto& entry) {
+      using enum FaultKind;
+      const Fault& other = entry.second;
+      if (&other == &copy || other.kind == duplication || other.kind == reordering || other.kind == drift) return false;
+      return other.begins <= copy.ends + Grace{}.noticed && other.ends + Grace{}.settled >= copy.begins;
+    });
+  }
+
   /// Excuses what docs/guarantees.md says voids linearizability.
   AtomicTolerance atomic_tolerance() {
     const Ending clocks = judge_clocks(world_);
     AtomicTolerance tolerance{.early = deadline_rounding, .late = clocks.clock_error};
     if (clocks.wrong_clocks) tolerance.early = tolerance.late = AtomicTolerance::unbounded;
     for (const auto& [number, fault] : result_.faults) {
-      if (fault.kind == FaultKind::clone) tolerance.judged_until = std::min(tolerance.judged_until, fault.begins);
-      if (fault.kind == FaultKind::restore && !setting_.announces_restores)
+      if (fault.kind == FaultKind::clone && may_go_unnoticed(fault))
+        tolerance.judged_until = std::min(tolerance.judged_until, fault.begins);
+      if (fault.kind == FaultKind::restore && !setting_.announces_restores && may_go_unnoticed(fault))
         tolerance.judged_until = std::min(tolerance.judged_until, fault.ends);
     }
     return tolerance;

@@ -12,6 +12,9 @@ test('mutants', executable('mutants', 'mutants_test.cpp', histories, link_with: 
 test('expiry', executable('expiry_scenarios', 'expiry_scenario_test.cpp', 'histories/expiry_histories.cpp',
   dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
 
+test('atomic storms', executable('atomic_storms', 'atomic_storm_test.cpp', '../support/plant_from_environment.cpp',
+  dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
+
 test('users', executable('users_scenarios', 'users_scenario_test.cpp', dependencies: [sim, fmt, test_main]),
   suite: 'scenarios', timeout: 600)
 

@@ -7,16 +7,19 @@ using namespace starling::sim;
 
 TEST_CASE("clusters of five keep their promises under whatever 200 seeds bring") {
   std::size_t judged = 0;
+  std::size_t linearized = 0;
   std::size_t restored = 0;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     const TrialResult result = run_trial({.seed = seed, .hosts = 5});
     judged += result.judged;
+    linearized += result.linearized;
     restored += result.restored;
     for (const auto& violation : result.violations)
       FAIL_CHECK("seed " << seed << ": " << violation.rule << ": " << violation.what
                          << "; replay it with: kvsim --seed " << seed << " --nodes 5");
   }
   CHECK_MESSAGE(judged > 0, "no request was possible for certain: the rule of availability is blind");
+  CHECK_MESSAGE(linearized > 5000, "hardly any answer about an atomic key was judged");
   CHECK_MESSAGE(restored > 1000, "hardly any state of a backup was given back");
 }
 

@@ -1,4 +1,4 @@
-// Turns kvnode's objects into kvnode-planted, a node with the bug named by STARLING_PLANTED_BUG.
+// Gives a program on the simulator's core the bug named by STARLING_PLANTED_BUG.
 #include <cstdio>
 #include <cstdlib>
 
