@@ -102,6 +102,19 @@ class Kvcli(two_releases.TwoReleases):
         self.assertEqual(json.loads(self.say("-f", "json", "cluster", "plan"))["moving"], 0)
         self.say("cluster", "join", "nwe", "--dry-run", code=NOT_FOUND)
 
+    def test_the_released_one_neither_saves_nor_loads_without_the_atomic_keys(self):
+        if two_releases.programs.IS_FIRST:
+            self.skipTest("the first release has no backups")
+        node = self.lone_node()
+        self.kvcli(TODAY, node, "atomic", "put", "name", "ann")
+        for command in ("backup", "export"):
+            self.kvcli(TODAY, node, command, self.root / command)
+        for command, file, fault in (("backup", "other", "newer kvcli"), ("restore", "backup", "format 3"),
+                                     ("import", "export", "atomic_version")):
+            done = self.run_kvcli(RELEASED, node, command, self.root / file, code=None)
+            self.assertNotEqual(done.returncode, OK)
+            self.assertIn(fault, done.stderr)
+
     def test_the_released_one_at_todays_nodes(self):
         self.use(RELEASED, TODAY)
 

@@ -81,6 +81,20 @@ class Copies(secured.SecuredTest):
         self.assertEqual(self.content(self.new), {"/partly": [("b", None)]})
         self.assertGreater(call(self.new, "atomic.put", "lease", "b")[b"version"], VERSION)
 
+    def test_a_restore_reports_expired_keys_and_leaves_their_successors(self):
+        for ttl_ms in (2_000, 10_000, 50_000):  # until the backup is faster
+            for method in ("kv.put", "atomic.put"):
+                call(self.old, method, "brief", "saved", ttl_ms=ttl_ms)
+            self.cli(self.old, "backup", ttl_ms)
+            if call(self.old, "kv.exists", "brief"):
+                break
+        self.wait_until(lambda: not call(self.old, "atomic.get", "brief")[b"found"])
+        for method in ("kv.put", "atomic.put"):
+            call(self.old, method, "brief", "newer")
+        before = self.content(self.old)
+        self.assertIn("2 keys had expired", self.cli(self.old, "restore", ttl_ms, "--replace", "--yes").stderr)
+        self.assertEqual(self.content(self.old), before)
+
     def test_partial_restores_and_bucket_defaults(self):
         call(self.old, "bucket.set", "locks", ttl_ms=HOUR, r=1, w="all")
         call(self.old, "bucket.set", b"\xfe", conflicts="latest")

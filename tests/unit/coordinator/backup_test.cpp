@@ -46,6 +46,16 @@ TEST_CASE("a copy has all rows of its partition as they are stored, the deleted 
   }
 }
 
+TEST_CASE("a copy names atomic keys, without their ballots") {
+  World world({us});
+  const auto key = *ring::Key::make_atomic("", "lock");
+  world.ask(copy_of(partition_of(world, key)));
+  world.storage_answers(storage::ScanAnswer{{{key, object({sibling(a1, "register")})}}, {}});
+  const auto reply = world.answer<port::BackupReply>();
+  REQUIRE(reply.items.size() == 1);
+  CHECK((reply.items[0].key == key.bytes && reply.items[0].states.empty()));
+}
+
 TEST_CASE("a copy of siblings that are large together comes in parts that can be restored one after the other") {
   World world({us});
   const Bytes large(5'000'000, 'x');
