@@ -35,15 +35,16 @@ Result<std::int64_t> counter_of(const port::AtomicReply& reply) {
 }
 
 void pack_atomic(wire::Packer& packer, const Method& method, const port::AtomicReply& reply) {
-  if (method.name == "atomic.delete") return Fields(packer, 1).boolean("applied", reply.applied);
-  const bool puts = method.name.ends_with("put");
-  const bool shows_ttl = reply.ttl_ms != 0 && !(puts && reply.applied);
-  Fields fields(packer, (reply.applied ? 2 : 3 + puts) + shows_ttl);
-  if (puts) fields.boolean("applied", reply.applied);
+  if (method.name == "atomic.delete" && (reply.applied || !reply.found()))
+    return Fields(packer, 1).boolean("applied", reply.applied);
+  const bool conditional = method.options.contains("if_version");
+  const bool shows_ttl = reply.ttl_ms != 0 && !(conditional && reply.applied);
+  Fields fields(packer, (reply.applied ? 2 : 3 + conditional) + shows_ttl);
+  if (conditional) fields.boolean("applied", reply.applied);
   if (!reply.applied) {
     fields.boolean("found", reply.found());
     reply.found() ? fields.bytes("value", reply.value) : void(packer.pack("value").pack_nil());
-  } else if (!puts) {
+  } else if (!conditional) {
     packer.pack("value").pack_int64(counter_of(reply).value());
   }
   fields.natural("version", reply.version);

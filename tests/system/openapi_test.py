@@ -7,6 +7,7 @@ import re
 import unittest
 
 import harness
+import secured
 
 try:
     import jsonschema
@@ -51,18 +52,17 @@ def pair(key, **more):
 
 
 @unittest.skipUnless(jsonschema, "python3-jsonschema is not installed")
-class OpenApi(harness.SystemTest):
+class OpenApi(secured.SecuredTest):
     def setUp(self):
         super().setUp()
         self.seen = set()
 
     def http_node(self, name, **settings):
-        node = self.node(name, listen__http=f"127.0.0.1:{next(harness.PORTS)}", **settings)
-        node.http = node.settings["listen.http"]
-        return node
+        return self.node(name, secured=False, **settings)
 
-    def ask(self, node, verb, path, body=None, **fields):
-        connection = http.client.HTTPConnection(node.http, timeout=harness.PATIENCE)
+    def ask(self, node, verb, path, body=None, tls=None, **fields):
+        connection = (http.client.HTTPSConnection(node.http, timeout=harness.PATIENCE, context=tls) if tls
+                      else http.client.HTTPConnection(node.http, timeout=harness.PATIENCE))
         self.addCleanup(connection.close)
         body = json.dumps(body) if isinstance(body, (dict, list)) else body
         connection.request(verb, path, body, {name.replace("_", "-"): value for name, value in fields.items()})
@@ -113,6 +113,7 @@ class OpenApi(harness.SystemTest):
         self.what_only_tells(first)
         self.changes(first)
         self.refusals(first)
+        self.users()
         second.kill()
         self.writes_that_fail(first)
         self.assertEqual(set(named()) - self.seen, set())
@@ -216,9 +217,21 @@ class OpenApi(harness.SystemTest):
 
     def what_only_tells(self, node):
         for path, operations in DESCRIPTION["paths"].items():
-            if "get" in operations and "parameters" not in operations["get"] and path not in ("/v1/kv/{key}", "/fetch"):
+            if "get" in operations and "parameters" not in operations["get"] \
+                    and path not in ("/v1/user/list", "/fetch"):
                 self.tries(node, 200, "GET", path)
                 self.tries(node, 200, "HEAD", path)
+
+    def users(self):
+        node = self.node("secured").start("ready:")
+        login = self.add_user(node, "root", "--role", "admin")
+        admin = {"tls": login.tls, "Authorization": f"Bearer {login.token}"}
+        self.tries(node, 200, "POST", "/v1/cluster/finish_upgrade", {}, **admin)
+        for verb in ("GET", "HEAD"):
+            self.tries(node, 200, verb, "/v1/user/list", **admin)
+        for action, body in (("add", {"token_hash": "a" * 64}), ("grant", {"read": ["b"]}), ("revoke", {"read": ["b"]}),
+                             ("rotate", {"token_hash": "b" * 64}), ("remove", {})):
+            self.tries(node, 200, "POST", f"/v1/user/{action}", {"name": "ann", **body}, **admin)
 
     def changes(self, node):
         third = self.http_node("third", cluster__seeds=node.peer, cluster__join="manual", transfer__rate="64KiB")

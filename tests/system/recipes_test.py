@@ -9,6 +9,7 @@ import subprocess
 import unittest
 
 import harness
+import secured
 
 DOCS = pathlib.Path(__file__).resolve().parent.parent.parent / "docs"
 
@@ -70,6 +71,8 @@ class Recipes(harness.SystemTest):
         written = Written()
         tried = 0
         for command, expected in recipes((DOCS / name).read_text()):
+            if "https://" in command:
+                continue  # see SecuredRecipes
             tried += 1
             with self.subTest(command):
                 lines = iter(self.shell(written.as_typed(command)))
@@ -85,6 +88,19 @@ class Recipes(harness.SystemTest):
 
     def test_smaller_stores(self):
         self.try_all("smaller-stores.md")
+
+
+@unittest.skipUnless(shutil.which("curl"), "curl is not installed")
+class SecuredRecipes(secured.SecuredTest):
+    def test_https(self):
+        node = self.node("secured").start("ready:")
+        login = self.add_user(node, "shop", "--read", "carts")
+        login.ca_file.rename(self.root / "ca.pem")
+        self.kvcli(node, "-b", "carts", "put", "ann", "milk")
+        [command] = [command for command, _ in recipes((DOCS / "http.md").read_text()) if "https://" in command]
+        done = subprocess.run(["bash", "-c", command.replace("4703", node.http.split(":")[1])], cwd=self.root,
+                              env={**os.environ, "TOKEN": login.token}, capture_output=True, timeout=harness.PATIENCE)
+        self.assertEqual(done.stdout, b"milk", done.stderr)
 
 
 class ConcurrentWriters(harness.SystemTest):

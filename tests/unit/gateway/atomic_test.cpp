@@ -39,6 +39,8 @@ TEST_CASE("each atomic method has its result") {
   CHECK(result_of("atomic.put", array("k", "v"), Reply{false, 8, "x", 5}) ==
         R"([1,1,null,{"applied":false,"found":true,"value":"x","version":8,"ttl_ms":5}])");
   CHECK(result_of("atomic.delete", array("k"), Reply{true}) == R"([1,1,null,{"applied":true}])");
+  CHECK(result_of("atomic.delete", array("k"), Reply{false, 8, "x"}) ==
+        R"([1,1,null,{"applied":false,"found":true,"value":"x","version":8}])");
   CHECK(result_of("atomic.add", array("k", 1), Reply{true, 8, "-3", 5}) ==
         R"([1,1,null,{"value":-3,"version":8,"ttl_ms":5}])");
   CHECK(result_of("atomic.add", array("k", 1), Reply{false, 8, "9223372036854775807"}).contains("INVALID"));

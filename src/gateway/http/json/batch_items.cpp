@@ -57,8 +57,9 @@ class ItemReader {
     if (name == "ttl_ms") return take_times(name, Json::array({value}), ring::ttl_ms_max, shared_ttl_);
     if (name == "ttls_ms") return take_times(name, value, ring::ttl_ms_max, item_.ttls_ms);
     if (name == "expires_ms") return take_times(name, value, integer_max, item_.expires_ms);
-    why_ = fmt::format("has a member {}, which no item has: these have bucket, key, value or values, and context",
-                       gateway::quoted(name));
+    why_ =
+        fmt::format("has a member {}, which no item has: these have bucket, key, value or values, context and ttl_ms",
+                    gateway::quoted(name));
     return false;
   }
 
