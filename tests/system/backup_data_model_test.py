@@ -72,6 +72,11 @@ class Copies(secured.SecuredTest):
     def test_import(self):
         self.check_copy(["export", "saved"], ["import", "saved"], ["--existing", "replace"])
 
+    def test_an_export_of_one_bucket_has_its_atomic_keys(self):
+        self.cli(self.old, "export", "-b", "locks", "saved")
+        self.cli(self.new, "import", "saved")
+        self.assertEqual(list(self.content(self.new)), ["atomic locks/lock"])
+
     def test_expired_keys_are_reported_and_their_versions_are_not_reused(self):
         lines = [{"key": "gone", "values": ["a"], "expires_ms": [1]},
                  {"key": "partly", "values": ["a", "b"], "large": [3], "expires_ms": [1, None, 1]}, {"piece": "abc"},

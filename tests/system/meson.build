@@ -5,8 +5,8 @@ patience = 1800
 # Debian's own Python first: that is the one which has python3-msgpack.
 python = find_program('/usr/bin/python3', 'python3')
 foreach name : ['moving', 'one_node', 'addresses', 'operator', 'reload', 'three_nodes', 'healing', 'hostile_clients',
-                 'strangers', 'service_manager', 'http', 'large_http', 'proxy', 'bounded_memory', 'recipes',
-                 'http_data_model', 'openapi', 'metrics', 'ports']
+                 'strangers', 'service_manager', 'http', 'large_http', 'proxy', 'bounded_memory',
+                 'http_data_model', 'metrics', 'ports']
   measuring = name == 'hostile_clients'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
@@ -47,7 +47,8 @@ test('system cli', python,
   timeout: patience)
 
 foreach name : ['backup', 'completion', 'credentials', 'expiry', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page',
-                 'backup_data_model', 'peer_security', 'redis', 'redis_differential', 'security', 'terminal', 'users']
+                 'backup_data_model', 'openapi', 'recipes',
+                 'peer_security', 'redis', 'redis_differential', 'security', 'terminal', 'users']
   browser = name == 'page'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),

@@ -20,7 +20,7 @@ void summarise_import(const backup::ImportCounts& counts, backup::Observer& out)
   if (counts.skipped.count > 0)
     out.note(
         fmt::format("{} with other values and not changed, the first in line {}. --existing replace overwrites them, "
-                    "--existing merge adds siblings",
+                    "--existing merge adds siblings to plain keys",
                     existed(counts.skipped.count), counts.skipped.first));
   if (counts.incomplete.count > 0)
     out.note(
