@@ -67,6 +67,7 @@ struct Put {
   std::optional<Precondition> precondition{};
   std::optional<std::uint64_t> ttl_ms{};  ///< overrides Options::ttl_ms
   std::uint64_t expires{};                ///< as in port::PutRequest
+  bool sibling{};                         ///< one of several values, which all stay even where the last write wins
 };
 
 /// PutReply, with no siblings if the key is absent.

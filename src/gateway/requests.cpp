@@ -24,7 +24,7 @@ port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Option
           .sloppy = options.sloppy,
           .trace = options.trace,
           .ttl_ms = put.ttl_ms ? put.ttl_ms : options.ttl_ms,
-          .replace = options.replace,
+          .replace = put.sibling ? false : options.replace,
           .expires = put.expires};
 }
 

@@ -64,7 +64,7 @@ TEST_CASE("options that contradict each other, and times without a unit, are ref
     CHECK(http::status_of(http::HttpClient().send(http::request("POST /v1/batch/put?replace", "", item))) == 400);
 }
 
-TEST_CASE("the items of an HTTP batch keep their own times") {
+TEST_CASE("the items of an HTTP batch keep their own times, and their siblings") {
   const auto puts = puts_for({}, Caller::Via::http, http::request("POST /v1/batch/put?ttl=9ms", "", R"([
       {"key":"a","value":"v"}, {"key":"b","value":"v","ttl_ms":5}, {"key":"c","values":["v","w"],"ttls_ms":[null,6]},
       {"key":"d","values":["v"],"expires_ms":[77]}])"));
@@ -72,6 +72,7 @@ TEST_CASE("the items of an HTTP batch keep their own times") {
   for (const port::PutRequest& put : puts) ttls.push_back(put.ttl_ms.value());
   REQUIRE(ttls == std::vector<std::uint64_t>{9, 5, 0, 6, 0});
   CHECK(puts.back().expires == 77);
+  CHECK((!puts[1].replace && puts[2].replace == false && puts[3].replace == false));
 }
 
 TEST_CASE("a touch takes its time by position or as an option") {

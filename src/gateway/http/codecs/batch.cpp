@@ -57,7 +57,8 @@ op::Put put_of(const ring::Key& key, BatchItem& item, std::size_t index) {
   op::Put put{.key = key,
               .value = std::move(item.values[index]),
               .context = item.context,
-              .content_type = item.content_types[index]};
+              .content_type = item.content_types[index],
+              .sibling = item.values.size() > 1};
   if (!item.ttls_ms.empty()) put.ttl_ms = item.ttls_ms[index];
   if (!item.expires_ms.empty()) {
     put.ttl_ms = 0;
