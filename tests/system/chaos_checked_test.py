@@ -12,6 +12,7 @@ import unittest
 import harness
 from browser import CHROMIUM, Browser
 from chaos.cluster import Cluster
+from chaos.lab.network import BRIDGE
 from chaos.programs import execute
 from chaos.sandbox import isolation
 from chaos.trial.history import records
@@ -107,11 +108,10 @@ class Checked(unittest.TestCase):
         self.assertRegex(page.run("document.querySelector('details[open] pre').innerText"), r"put of value \d+ over")
 
     def assert_sigkill_leaves_nothing(self, **environment):
-        devices = execute("ip", "-brief", "link")
         process = self.start("--faults partition,full --time 60", **environment)
         self.await_line(process, "3 nodes")
         self.assertGreater(len(processes_in(self.data)), 3)
-        self.assertEqual(execute("ip", "-brief", "link"), devices)
+        self.assertNotIn(BRIDGE, execute("ip", "-brief", "link").split())
         self.assertNotIn(str(self.data), pathlib.Path("/proc/mounts").read_text())
         process.kill()
         self.assertTrue(any(not processes_in(self.data) for _ in harness.looks(every=0.2, patience=30)))

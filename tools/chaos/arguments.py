@@ -147,6 +147,8 @@ def parse() -> argparse.Namespace:
         vars(arguments).update({name: value for name, value in MEASURING_DEFAULTS.items() if name not in given})
     elif arguments.time == 0 or (arguments.rate is not None and arguments.rate < 1):
         parser.error("--time and --rate must be positive")
+    elif any(key.startswith("listen.") or key in ("node.name", "node.data_dir") for key, _ in arguments.node or ()):
+        parser.error("--node cannot set listeners, names or directories: kvchaos chooses them for each node")
     return arguments
 
 

@@ -75,6 +75,10 @@ def main() -> int:
         return 128 + signal.SIGINT
     except ModuleNotFoundError as missing:
         message = f"Python lacks {missing.name}; on Debian, 'apt install python3-{missing.name}' brings it"
+    except SystemExit as exiting:
+        if not isinstance(exiting.code, str):
+            raise
+        message = exiting.code  # a program is missing
     except (OSError, ValueError) as error:
         message = str(error)
     print(f"kvchaos: {message}", file=sys.stderr)

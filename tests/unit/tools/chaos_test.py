@@ -95,6 +95,7 @@ class CommandLine(unittest.TestCase):
                               "--attach localhost:1 --faults kill": "--faults does not apply to --attach",
                               "disks --attach localhost:1": "--attach does not apply to disks",
                               "quick --faults kil": "'kil' is unknown", "quick disks": "name one recipe",
+                              "quick --node listen.http=": "cannot set listeners",
                               "check": "a history file", "quick --rate 0": "positive", "": "choose a recipe"}.items():
             with contextlib.redirect_stderr(io.StringIO()) as said, self.assertRaises(SystemExit):
                 self.parse(line)

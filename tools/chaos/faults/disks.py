@@ -13,7 +13,7 @@ from chaos.programs import execute, running
 from chaos.workloads.values import HEADER
 
 FLIPS = 8
-BALLAST: dict[str, object] = {"bucket": "ballast", "timeout_ms": 10_000}
+BALLAST = {"bucket": "ballast", "timeout_ms": 10_000}
 
 
 def use_up_preallocated_space(host: Host) -> list[str]:
@@ -22,7 +22,7 @@ def use_up_preallocated_space(host: Host) -> list[str]:
     for number in range(200):
         keys.append(str(number))
         try:
-            host.call("kv.put", keys[-1], bytes(1 << 19), {**BALLAST, "w": "all"})
+            host.call("kv.put", keys[-1], bytes(1 << 19), BALLAST | {"w": "all"})
         except (OSError, RpcError):
             break
     return keys
