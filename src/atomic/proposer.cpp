@@ -169,8 +169,8 @@ void Proposer::propose(Instance& instance, Step& step) {
     changed |= job.result.applied;
   }
   if (reads) return finish(instance, step);
-  if (planted(Bug::comparison_not_rewritten) && !changed && !instance.batch.empty() &&
-      is_write(instance.batch.back().operation))
+  if (planted(Bug::comparison_not_rewritten) && !changed &&
+      std::ranges::any_of(instance.batch, is_write, &Job::operation))
     return finish(instance, step);
 
   enter(instance, Phase::accept, step);

@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration resend_after = 200ms;
 /// How long a start waits for a neighbour. One that seems unreachable may be about to connect.
-constexpr Duration unreachable_timeout = 500ms;
+constexpr Duration unreachable_timeout = 300ms;
 constexpr Duration reachable_timeout = 3s;
 
 }  // namespace
@@ -31,9 +31,9 @@ void Sync::poll(Step& step) {
   for (const NodeId peer : step.view.ring.neighbours_of(step.self)) {
     const bool unheard = !heard_.contains(peer);
     const auto open = fetches_.find(peer);
-    waits |= (unheard || open != fetches_.end()) &&
-             now < *first_poll_ + (step.reachable(peer) ? reachable_timeout : unreachable_timeout);
+    waits |= unheard && now < *first_poll_ + unreachable_timeout;
     if (!step.reachable(peer)) continue;
+    waits |= (unheard || open != fetches_.end()) && now < *first_poll_ + reachable_timeout;
     if (open == fetches_.end() && unheard) fetch(peer, step);
     if (open != fetches_.end() && now >= open->second.sent + resend_after) ask(peer, open->second.request, step);
   }
