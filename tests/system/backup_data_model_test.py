@@ -73,7 +73,7 @@ class Copies(secured.SecuredTest):
         self.check_copy(["export", "saved"], ["import", "saved"], ["--existing", "replace"])
 
     def test_an_export_of_one_bucket_has_its_atomic_keys(self):
-        self.cli(self.old, "export", "-b", "locks", "saved")
+        self.cli(self.old, "export", "saved", "-b", "locks", "unused")
         self.cli(self.new, "import", "saved")
         self.assertEqual(list(self.content(self.new)), ["atomic locks/lock"])
 

@@ -53,7 +53,6 @@ void add_buckets(CLI::App* command, std::vector<std::string>& names) {
   command->add_option("-b,--bucket", names, "Only this bucket; repeatable, '' is the default bucket [all]")
       ->type_name("NAME")
       ->expected(1)
-      ->allow_extra_args(false)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
 }
 
