@@ -51,7 +51,7 @@ void Sync::ask(NodeId peer, wire::AtomicSync request, Step& step) {
 }
 
 void Sync::witness(NodeId peer, Epoch version, const wire::AtomicSyncReply::Vote& vote) {
-  if (!planted(Bug::vote_not_witnessed)) witnessed_[peer] = {version, vote};
+  if (!planted(Bug::vote_not_witnessed)) witnessed_.insert_or_assign(peer, std::pair(version, vote));
 }
 
 void Sync::on_message(NodeId from, const wire::AtomicSync& request, Step& step) {

@@ -5,8 +5,8 @@
 #include "port/event.hpp"
 #include "wire/request.hpp"
 
-/// Routes replies to modules by request number. Handoff, repair, transfer and atomic tag the top byte. All others belong
-/// to the coordinator, whose SlotTable needs over 10^12 requests to reach these tags.
+/// Routes replies to modules by request number. Handoff, repair, transfer and atomic tag the top byte. All others
+/// belong to the coordinator, whose SlotTable needs over 10^12 requests to reach these tags.
 namespace starling::port {
 
 constexpr std::uint64_t asker_mark(Room room) { return std::uint64_t{0xff} - static_cast<std::uint64_t>(room); }

@@ -62,7 +62,8 @@ std::pair<HostIndex, HostIndex> in_order(HostIndex a, HostIndex b) { return std:
 /// Returns the epoch in which a partition last moved. A change of users excuses no failed request.
 Epoch newest_version(const ring::Ring& ring) {
   Epoch newest;
-  for (std::uint16_t p = 0; p < ring.partitions(); ++p) newest = std::max(newest, ring.version({p}));
+  for (std::uint32_t p = 0; p < ring.partitions(); ++p)
+    newest = std::max(newest, ring.version({static_cast<std::uint16_t>(p)}));
   return newest;
 }
 

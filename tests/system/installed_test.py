@@ -63,7 +63,8 @@ class Installed(harness.SystemTest):
         self.run_it(str(self.program("kvbench")), "--help")
 
     def test_kvchaos_runs_the_programs_beside_it_and_leaves_nothing_there(self):
-        elsewhere = {"KVNODE": "", "KVBENCH": "", "KVCLI": "", "KVCHECK": "", "BUILD": "", "PYTHONDONTWRITEBYTECODE": ""}
+        elsewhere = {"KVNODE": "", "KVBENCH": "", "KVCLI": "", "KVCHECK": "", "BUILD": "",
+                     "PYTHONDONTWRITEBYTECODE": ""}
         kvchaos = str(self.program("kvchaos"))
         self.assertEqual(self.run_it(kvchaos, "--version", **elsewhere).split()[0], "kvchaos")
         self.run_it(kvchaos, "storm", "--keys", "300", "--rate", "50", "--time", "1", **elsewhere)

@@ -29,8 +29,9 @@ char take_char(BytesView& text) {
 char take_escaped(BytesView& text) {
   const char escaped = take_char(text);
   unsigned char byte = 0;
-  if (escaped == 'x' && text.size() >= 2 &&
-      std::from_chars(text.data(), text.data() + 2, byte, 16).ptr == text.data() + 2) {
+  const BytesView digits = text.substr(0, 2);
+  if (escaped == 'x' &&
+      std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16).ptr - digits.data() == 2) {
     text.remove_prefix(2);
     return static_cast<char>(byte);
   }
