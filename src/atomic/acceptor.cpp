@@ -56,6 +56,7 @@ void Acceptor::begin(Work work, Step& step) {
   storage::Command command;
   if (accept != nullptr) {
     cache(work.key, accept->receipts, step);
+    log_.append(partition, accept->receipts, step);
     command = storage::Merge{.partition = partition,
                              .key = work.key,
                              .object = std::move(accept->object),
@@ -72,7 +73,9 @@ bool Acceptor::accept_own(wire::RequestId request, const Register& proposal, sto
   const auto [epoch, round] = proposal.ballot;
   if (round < promised(put.key.token) && !planted(Bug::own_accept_unguarded)) return false;
   if (!sync_.may_vote(put.partition, step.view.ring)) return false;
-  cache(put.key, std::span(proposal.receipts).first(proposal.retiring), step);
+  const auto retiring = std::span(proposal.receipts).first(proposal.retiring);
+  cache(put.key, retiring, step);
+  log_.append(put.partition, retiring, step);
   Work work{{}, {.bytes = {}, .token = put.key.token}, wire::AtomicAccept{request, epoch, {}, round}};
   submit(request, std::move(work), std::move(put), step);
   return true;

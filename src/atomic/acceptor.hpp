@@ -6,19 +6,18 @@
 #include <vector>
 
 #include "atomic/ceiling.hpp"
-#include "atomic/receipt_cache.hpp"
+#include "atomic/receipt_log.hpp"
 #include "atomic/step.hpp"
 #include "atomic/sync.hpp"
 
 namespace starling::atomic {
 
 /// The Paxos acceptor of all keys on this node. Accepted proposals are siblings in ordinary rows. Promises are in
-/// memory, below the ceiling. Proposals that repair or transfer bring are never votes, because they do not pass through
-/// here.
+/// memory, below the ceiling. Proposals that repair or transfer bring are never votes.
 class Acceptor {
  public:
-  Acceptor(Ceiling& ceiling, ReceiptCache& receipts, const Sync& sync)
-      : ceiling_(ceiling), receipts_(receipts), sync_(sync) {}
+  Acceptor(Ceiling& ceiling, ReceiptCache& receipts, ReceiptLog& log, const Sync& sync)
+      : ceiling_(ceiling), receipts_(receipts), log_(log), sync_(sync) {}
 
   using Request = std::variant<wire::AtomicPrepare, wire::AtomicAccept>;
   void on_request(NodeId from, Request request, Step& step);
@@ -64,6 +63,7 @@ class Acceptor {
 
   Ceiling& ceiling_;
   ReceiptCache& receipts_;
+  ReceiptLog& log_;
   const Sync& sync_;
   Budget budget_;
   std::map<Token, Open> open_;

@@ -1,4 +1,4 @@
-atomic_sources = files('ceiling.cpp', 'receipt_cache.cpp', 'router.cpp', 'service.cpp')
+atomic_sources = files('ceiling.cpp', 'receipt_cache.cpp', 'receipt_log.cpp', 'router.cpp', 'service.cpp')
 atomic_planted = files('acceptor.cpp', 'handover.cpp', 'operations.cpp', 'proposer.cpp', 'register.cpp', 'round.cpp',
   'sync.cpp')
 atomic_sound = static_library('atomic_sound', atomic_sources, build_by_default: false,

@@ -116,7 +116,8 @@ wire::AtomicResult apply(Register& state, const Operation& operation, std::uint6
 
 void retire_receipts(Register& state, std::size_t kept) {
   state.receipts.erase(state.receipts.begin(), state.receipts.begin() + static_cast<std::ptrdiff_t>(state.retiring));
-  state.retiring = state.receipts.size() - std::min(kept, state.receipts.size());
+  state.retiring =
+      state.receipts.size() >= 2 * kept ? state.receipts.size() - kept : 0;  // in groups: each costs a record
 }
 
 }  // namespace starling::atomic

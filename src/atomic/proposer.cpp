@@ -18,6 +18,10 @@ constexpr std::size_t receipts_max = 4096;
 constexpr std::size_t reserve_bytes_max = 4096;
 /// An outbid proposer skips so many rounds. Otherwise a busy rival would always be ahead again.
 constexpr std::uint64_t outbid_margin = 1000;
+/// With clocks further apart, a lease could outlast its holder by as much.
+constexpr std::uint64_t clock_spread_ms_max = 60'000;
+constexpr const char* clocks_differ =
+    "no time to live can be set while the members' clocks differ by over a minute: see 'kvcli status'";
 
 constexpr Duration hedge_delay = 10ms;
 constexpr Duration phase_timeout = 1s;  ///< grows with each attempt
@@ -37,6 +41,7 @@ void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose,
   if (Operation& operation = job.operation; is_write(operation)) {
     // A write without an id needs a receipt too: a rival may complete the proposal that this node is about to retry.
     job.fingerprint = operation.request_id != 0 ? fingerprint_of(operation, key->token) : random_.nonzero();
+    if (operation.kind == Operation::Kind::remove || operation.expires != 0) operation.ttl_ms = 0;
     if (!operation.ttl_ms) operation.ttl_ms = step.view.ring.policy().defaults_of(key->bucket()).ttl_ms;
   }
   sweeps_ += purpose == Purpose::sweep ? 1 : 0;
@@ -151,6 +156,9 @@ void Proposer::propose(Instance& instance, Step& step) {
   if (!time.latest)
     reject(instance.batch, {ErrorCode::not_ready, unknown_time().message}, step,
            [&](const Job& job) { return job.operation.ttl_ms > 0U || (state->value && state->expires != 0); });
+  else if (time.latest->unix_ms > time.earliest.unix_ms + clock_spread_ms_max)
+    reject(instance.batch, {ErrorCode::unavailable, clocks_differ}, step,
+           [](const Job& job) { return job.operation.ttl_ms > 0U; });
   const bool expired = expire(*state, time) && !planted(Bug::expiry_not_written);
   const bool reads = round.ballot.round == 0;
   ceiling_.observe(std::max(state->ballot.round, round.sweep ? state->version : 0), step);

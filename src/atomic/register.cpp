@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/byte_stream.hpp"
+#include "atomic/receipt.hpp"
 #include "base/planted.hpp"
 
 namespace starling::atomic {
@@ -17,7 +17,7 @@ Result<Register> from_sibling(const causal::Sibling& sibling) {
   in.require(in.byte() == register_format);
   Register state{.ballot = {Epoch{in.varint()}, sibling.hlc}, .version = in.varint(), .expires = sibling.expires};
   state.receipts.resize(in.count(receipt_bytes_min));
-  for (Receipt& receipt : state.receipts) receipt = {in.fixed64(), in.varint(), static_cast<std::int64_t>(in.varint())};
+  for (Receipt& receipt : state.receipts) receipt = read_receipt(in);
   state.retiring = in.varint();
   in.require(state.retiring <= state.receipts.size());
   if (in.byte() != 0) state.value = in.sized_bytes();
@@ -35,11 +35,7 @@ causal::Sibling to_sibling(const Register& state) {
   out.varint(state.ballot.epoch.value);
   out.varint(state.version);
   out.varint(state.receipts.size());
-  for (const Receipt& receipt : state.receipts) {
-    out.fixed64(receipt.fingerprint);
-    out.varint(receipt.version);
-    out.varint(static_cast<std::uint64_t>(receipt.counter));
-  }
+  for (const Receipt& receipt : state.receipts) write_receipt(out, receipt);
   out.varint(state.retiring);
   out.byte(state.value ? 1 : 0);
   if (state.value) out.sized_bytes(*state.value);

@@ -26,12 +26,14 @@ struct Service::Roles {
       : self(boot.node),
         last_request(port::first_request(port::Room::atomic, boot.nonce)),
         ceiling(ceiling_record(boot)),
+        log(boot.records),
         sync(ceiling, receipts, !boot.damage.empty() || !boot.lost.empty(), recovering),
         proposer(ceiling, acceptor, sync, Random(boot.nonce)) {}
 
   /// Runs a reaction, and delivers the messages that the roles send to this node.
   void run(const port::View& view, port::Outbox& out, const auto& reaction) {
     Step step{view, self, last_request, loopback, out};
+    log.restore(receipts, view.now);
     reaction(step);
     for (; !loopback.empty(); loopback.pop_front()) deliver(self, loopback.front(), step);
     const bool starting = sync.starting() && view.ring.policy().upgrade_finished;
@@ -64,8 +66,9 @@ struct Service::Roles {
   bool armed{};
   Ceiling ceiling;
   ReceiptCache receipts;
+  ReceiptLog log;
   Sync sync;
-  Acceptor acceptor{ceiling, receipts, sync};
+  Acceptor acceptor{ceiling, receipts, log, sync};
   Proposer proposer;
   Router router;
   Handover handover{proposer};

@@ -143,14 +143,19 @@ bool adopted_increment(PaxosWorld& world) {
   return applied(first) && world.ask(a).value().value == "2";
 }
 
-bool retry_after(PaxosWorld& world, const std::vector<NodeId>& restarts) {
+bool retry_after(PaxosWorld& world, const std::vector<NodeId>& replaced) {
   for (std::uint64_t id = 1; id <= 40; ++id) world.ask(a, increment(id));
-  for (const NodeId node : restarts) world.restart(node);
+  for (const NodeId node : replaced) {
+    world.host(node).disk = {};
+    world.restart(node);
+    world.pull(a, node);
+    world.host(node).recovering.clear();
+  }
   return world.propose(c, b, increment(1)).value().value == "1" && world.ask(a).value().value == "40";
 }
 
 bool late_retry(PaxosWorld& world) { return retry_after(world, {}); }
-bool retry_after_restarts(PaxosWorld& world) { return retry_after(world, {a, b, c}); }
+bool retry_after_recoveries(PaxosWorld& world) { return retry_after(world, {b, c}); }
 
 template <bool (*is_linearizable)(PaxosWorld&)>
 constexpr sim::PlantedHistory history(Bug bug, std::string_view what) {
@@ -180,7 +185,7 @@ constexpr std::array histories{
     history<swept_key_returns>(Bug::version_restarted, "a swept key is created again"),
     history<adopted_increment>(Bug::receipt_ignored, "a rival completes an outbid increment"),
     history<late_retry>(Bug::receipt_not_cached, "a retry follows many other writes"),
-    history<retry_after_restarts>(Bug::receipts_not_fetched, "a retry follows a rolling restart"),
+    history<retry_after_recoveries>(Bug::receipts_not_fetched, "a retry follows the recovery of two disks in turn"),
 };
 
 }  // namespace

@@ -99,10 +99,31 @@ TEST_CASE_FIXTURE(PaxosWorld, "a read does not wait for a silent proposer") {
 
 TEST_CASE_FIXTURE(PaxosWorld, "a node fetches all pages of receipts") {
   host(a).disk_stalled = true;
-  for (std::uint64_t id = 1; id <= 5000; ++id) ask(a, increment(id));
+  for (std::uint64_t id = 1; id <= 14000; ++id) ask(a, increment(id));
   release();
   for (const NodeId node : {a, b, c}) restart(node);
   CHECK(ask(a, increment(4200)).value().value == "4200");
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "receipts outlive restarts of all replicas, also those of a swept key") {
+  for (std::uint64_t id = 1; id <= 200; ++id) {
+    ask(a, increment(id));
+    if (id % 100 != 0) continue;
+    ask(a, removal());
+    sweep(a, {b, c});
+    for (const NodeId node : {a, b, c}) restart(node, {});
+    host(a).reaches = {b, c};
+  }
+  for (std::uint64_t id = 1; id <= 200; ++id) CHECK(propose(c, b, increment(id)).value().applied);
+  CHECK_FALSE(ask(a).value().found());
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "clocks far apart grant no lease, but release one") {
+  key = *ring::Key::make_atomic("sessions", "key");
+  ask(a, put("x"));
+  time.latest = WallTime{60'001};
+  CHECK(fails_with(ask(a, put("y")), ErrorCode::unavailable));
+  CHECK(ask(a, removal()).value().applied);
 }
 
 TEST_CASE_FIXTURE(PaxosWorld, "a silent acceptor delays only one round") {
