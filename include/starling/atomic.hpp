@@ -97,7 +97,7 @@ class AtomicKeys {
     return Client::Later<AtomicCount>(tag, [&](auto then) { add(key, amount, options, std::move(then)); });
   }
 
-  /// Returns a page of a bucket's atomic keys. A listing is not linearizable. An `r` is `invalid`.
+  /// Returns a page of a bucket's atomic keys. A listing is not linearizable. `r` defaults to a majority.
   Result<AtomicPage> scan(const ScanOptions& options = {});
   void scan(const ScanOptions& options, Callback<AtomicPage> then);
   Client::Later<AtomicPage> scan(const ScanOptions& options, Client::LaterTag tag) {

@@ -75,16 +75,17 @@ struct AtomicBackup {
 
   bool done() const { return cursor && cursor->empty(); }
   void next(api::Callback<PartitionBackup::Block> then) {
-    scan_atomic(environment.client,
-                {.cursor = cursor.value_or(""), .timeout = environment.timeout, .all_buckets = true},
-                [this, then = std::move(then)](const api::Result<api::AtomicPage>& page) mutable {
-                  if (!page) return then(page.error());
-                  PartitionBackup::Block block;
-                  for (const api::AtomicItem& item : page->items) block.push_back(atomic_record(item));
-                  keys += block.size();
-                  cursor = page->cursor;
-                  then(std::move(block));
-                });
+    scan_atomic(
+        environment.client,
+        {.cursor = cursor.value_or(""), .timeout = environment.timeout, .r = environment.r, .all_buckets = true},
+        [this, then = std::move(then)](const api::Result<api::AtomicPage>& page) mutable {
+          if (!page) return then(page.error());
+          PartitionBackup::Block block;
+          for (const api::AtomicItem& item : page->items) block.push_back(atomic_record(item));
+          keys += block.size();
+          cursor = page->cursor;
+          then(std::move(block));
+        });
   }
 };
 

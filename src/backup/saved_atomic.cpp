@@ -6,8 +6,7 @@
 
 namespace starling::backup {
 
-void scan_atomic(api::Client& client, api::ScanOptions options, api::Callback<api::AtomicPage> then) {
-  options.r = {};
+void scan_atomic(api::Client& client, const api::ScanOptions& options, api::Callback<api::AtomicPage> then) {
   api::AtomicKeys(client).scan(
       options, [first = options.cursor.empty(), then = std::move(then)](api::Result<api::AtomicPage> page) mutable {
         if (first && !page && page.error().code == api::ErrorCode::unsupported) return then(api::AtomicPage());

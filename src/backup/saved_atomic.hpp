@@ -10,7 +10,7 @@
 namespace starling::backup {
 
 /// Lists a page of atomic keys. The listing is empty where the cluster does not support them yet.
-void scan_atomic(api::Client& client, api::ScanOptions options, api::Callback<api::AtomicPage> then);
+void scan_atomic(api::Client& client, const api::ScanOptions& options, api::Callback<api::AtomicPage> then);
 
 Record atomic_record(const api::AtomicItem& item);
 /// Returns nothing for a record that atomic_record() did not make.

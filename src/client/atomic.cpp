@@ -72,8 +72,6 @@ Result<AtomicCount> AtomicKeys::add(std::string_view key, std::int64_t amount, c
 }
 
 void AtomicKeys::scan(const ScanOptions& options, Callback<AtomicPage> then) {
-  if (options.r.kind != Level::Kind::standard)
-    return then(refuse(ErrorCode::invalid, "atomic keys always use a majority of their replicas: leave out r"));
   auto call =
       client_.impl_->new_call(options.all_buckets ? "atomic.scan_all" : "atomic.scan", Repeat::always, options.timeout);
   call->params = pack_scan(options, Client::Impl::terms_of(*call));

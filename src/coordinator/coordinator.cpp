@@ -221,7 +221,8 @@ void Coordinator::on_client(port::ClientToken client, port::ScanRequest request,
   if (!start) return refuse(client, start.error(), out);
   if (request.cursor.empty()) start->partition = view.ring.partition_of(request.first);
   if (start->partition.value >= view.ring.partitions()) return refuse(client, no_such_partition(view.ring), out);
-  if (!request.atomic) request.r = level_or(request.r, view.ring.policy().defaults_of(request.bucket).r);
+  constexpr QuorumLevel of_atomic_keys{QuorumLevel::Kind::quorum};
+  request.r = level_or(request.r, request.atomic ? of_atomic_keys : view.ring.policy().defaults_of(request.bucket).r);
   ScanRequest scan(client, std::move(request), std::move(*start), state_->requests.step_at(*deadline, view, out));
   state_->requests.start(std::move(scan), 0, *deadline, view, out);
 }

@@ -20,7 +20,7 @@ ScanRequest::ScanRequest(port::ClientToken client, port::ScanRequest request, Sc
     : client_(client),
       all_buckets_(request.bucket == port::every_bucket),
       atomic_(request.atomic),
-      level_(atomic_ ? port::QuorumLevel{port::QuorumLevel::Kind::quorum, 0} : request.r),
+      level_(request.r),
       rows_left_(step.config.scan_rows_max),
       bytes_left_(step.config.scan_bytes_max),
       half_time_(step.view.now + step.ttl() / 2),

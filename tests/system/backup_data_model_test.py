@@ -66,6 +66,16 @@ class Copies(secured.SecuredTest):
         self.cli(self.new, *load, *replace)
         self.assertEqual((self.content(self.new), self.lock_version()), (saved, VERSION + 2))
 
+    def test_the_last_node_of_three_can_still_be_saved(self):
+        last, *others = self.cluster(secured=False)
+        others[0].kill()
+        self.cli(last, "atomic", "put", "name", "ben")
+        others[1].kill()
+        self.assertIn('"ben"', self.cli(last, "-r", "one", "export").stdout)
+        self.cli(last, "-r", "one", "backup", "saved")
+        self.cli(self.new, "restore", "saved")
+        self.assertEqual(call(self.new, "atomic.get", "name")[b"value"], b"ben")
+
     def test_restore(self):
         self.check_copy(["backup", "saved"], ["restore", "saved"], ["--replace", "--yes"])
 
