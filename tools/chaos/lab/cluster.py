@@ -46,6 +46,10 @@ class Lab(Cluster):
     def addresses(self) -> str:
         return ",".join(map(str, self.endpoints("client")))
 
+    def leave(self, node: Host) -> None:
+        self.change("cluster.leave", node.node_id())  # after a wipe, two nodes have had its name
+        self.members.remove(node)
+
     def restart_exited(self) -> None:
         """Acts as the service manager. Only a node with a damaged disk has a reason to exit."""
         for host in self.members:
