@@ -32,7 +32,7 @@ void check_accepted(const Settings& settings) {
   runtime::Hosts hosts;
   for (const std::string& name : runtime::endpoint_host_names(settings)) hosts[name] = {host};
   if (const auto endpoints = runtime::resolve_endpoints(settings, hosts, std::array{host})) {
-    const auto& [client, peer, http, text] = *endpoints;
+    const auto& [client, peer, http, text, redis] = *endpoints;
     ensure(client.listens && peer.listens, "an address that nobody can listen at");
     ensure(client.announced && peer.announced, "an address that nobody can reach");
     ensure(!is_wildcard(client.announced) && !is_wildcard(peer.announced), "no address of one node");
