@@ -38,7 +38,7 @@ void check_accepted(const Settings& settings) {
     ensure(!is_wildcard(client.announced) && !is_wildcard(peer.announced), "no address of one node");
     ensure(settings.listen.insecure || !settings.security.cluster_key.empty() ||
                (is_loopback(client.listens) && is_loopback(peer.listens) && (!http || is_loopback(http)) &&
-                (!text || is_loopback(text))),
+                (!text || is_loopback(text)) && (!redis || is_loopback(redis))),
            "a listener beyond loopback without a key or listen.insecure");
   } else {
     ensure(!endpoints.error().message.empty(), "an error without words");

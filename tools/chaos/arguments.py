@@ -88,6 +88,19 @@ def output_file(text: str) -> pathlib.Path:
     return path
 
 
+def new_file(text: str) -> pathlib.Path:
+    path = output_file(text)
+    if path.exists() and path.stat().st_size > 0:
+        raise argparse.ArgumentTypeError(f"'{text}' exists, and may hold another run; delete it or name a new file")
+    return path
+
+
+def directory(text: str) -> pathlib.Path:
+    if not os.path.isdir(text):
+        raise argparse.ArgumentTypeError(f"'{text}' is not a directory; create it first")
+    return pathlib.Path(text)
+
+
 def executable(text: str) -> str:
     if not (found := shutil.which(text)):
         raise argparse.ArgumentTypeError(f"'{text}' is not an executable file")
@@ -107,7 +120,7 @@ def grammar() -> argparse.ArgumentParser:
     add("--time", type=duration, help="how long to run, like 90 or 10m; scales the phases of uploads, peak and costs")
     add("--rate", type=int, help="requests per second: 100 when checking, 1000 when measuring, or measured for peak")
     add("--report", type=output_file, metavar="FILE", help="write an HTML report")
-    add("--history", type=output_file, metavar="FILE", help="save the history, as JSON lines")
+    add("--history", type=new_file, metavar="FILE", help="save the history, as JSON lines")
     add("--cluster-size", type=int, choices=range(3, 16), metavar="N", help="number of nodes to begin with, 3 to 15")
     add("--upgrade-from", type=executable, metavar="KVNODE", help="the older program that the nodes begin with")
     add("--node", type=setting, action="append", metavar="KEY=VALUE",
@@ -120,7 +133,7 @@ def grammar() -> argparse.ArgumentParser:
     add("--bytes", type=int, help="value size when measuring")
     add("--missed", type=int, help="writes missed in outage")
     add("--size", type=int, help="size of a large value in upload and uploads, in MiB")
-    add("--dir", type=pathlib.Path, help="directory for the nodes' temporary data")
+    add("--dir", type=directory, help="directory for the nodes' temporary data")
     add("--keep", action="store_true", help="leave data and logs there; with --attach, leave the keys")
     add("--version", action=Version, nargs=0, help="print the version of kvnode")
     add("--inside", type=pathlib.Path, help=argparse.SUPPRESS)  # see sandbox.py
@@ -143,6 +156,11 @@ def parse() -> argparse.Namespace:
         parser.error(f"--{min(unused).replace('_', '-')} does not apply to {mode}")
     if (mode == "check") != ("saved" in given):
         parser.error("name one recipe, or 'check' and a history file")
+    history = arguments.saved or arguments.history
+    if history and arguments.report and history.resolve() == arguments.report.resolve():
+        parser.error("--report would overwrite the history; name another file")
+    if mode in RECIPES and "upgrade" in (arguments.faults or RECIPES[mode].faults) and not arguments.upgrade_from:
+        parser.error("an upgrade needs --upgrade-from, the kvnode of an older release")
     if mode in MEASURING:
         vars(arguments).update({name: value for name, value in MEASURING_DEFAULTS.items() if name not in given})
     elif arguments.time == 0 or (arguments.rate is not None and arguments.rate < 1):

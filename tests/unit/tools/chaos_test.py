@@ -79,6 +79,11 @@ class CommandLine(unittest.TestCase):
         with mock.patch.object(sys, "argv", ["kvchaos", *line.split()]):
             return arguments.parse()
 
+    def test_no_history_is_overwritten_and_no_upgrade_passes_untried(self):
+        for line in (f"quick --history {__file__}", "check a --report ./a", "upgrade", "quick --dir no/such"):
+            with self.assertRaises(SystemExit, msg=line):
+                self.parse(line)
+
     def test_flags_override_the_recipe(self):
         planned = arguments.plan_of(self.parse("network --faults bitflip,partition --time 2m --seed 0"))
         self.assertEqual((planned.faults, planned.seconds, planned.seed, planned.size),

@@ -37,6 +37,8 @@ def attached_target(plan: Plan, addresses: str) -> Target:
         if not url.hostname or not url.port or url.scheme not in ("", http):
             raise ValueError(f"--attach: '{address}' is neither HOST:PORT nor {http}://HOST:PORT")
         endpoints["http" if url.scheme else "client"].append(Endpoint(url.hostname, url.port, number))
+    if not endpoints["client"]:
+        raise ValueError("--attach needs a client port as HOST:PORT, besides any URLs")
     run = secrets.token_hex(4)
     return Target(endpoints.__getitem__, plan.bucket or f"kvchaos-{run}", plan.login, prefix=f"{run}-")
 
