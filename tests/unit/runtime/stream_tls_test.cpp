@@ -92,7 +92,8 @@ TEST_CASE("a TLS stream counts plaintext, also while the other side does not rea
   std::size_t sent = 0, arrived = 0;
   const auto is_consistent = [&] {
     const std::size_t unacknowledged = sender.stream.unacknowledged();
-    return sender.taken + sender.stream.unsent() == sent && unacknowledged <= sent &&
+    // As without TLS, a queued write is reported as taken only when all of it is.
+    return sender.taken + sender.stream.unsent() <= sent && unacknowledged <= sent &&
            std::exchange(arrived, sent - unacknowledged) <= sent - unacknowledged;
   };
   for (std::size_t i = 0; i < 300; ++i) {
@@ -101,6 +102,7 @@ TEST_CASE("a TLS stream counts plaintext, also while the other side does not rea
     sent += bytes;
     port.queue.flush();
     REQUIRE(is_consistent());
+    REQUIRE(sender.taken + sender.stream.unsent() == sent);
   }
   CHECK(sender.stream.unsent() > 0);
   reader.stream.resume();
