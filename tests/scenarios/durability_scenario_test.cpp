@@ -109,7 +109,7 @@ TEST_CASE("a put that is sent before its sync waits for one slow disk instead of
     Scene scene(17, 3);
     if (before_sync) scene.send_before_sync();
     for (HostIndex host = 0; host < 3; ++host) scene.world.host(host).disk().speed() = {10ms, 0ms};
-    scene.world.run_for(5s);
+    scene.world.run_for(5500ms);  // between two searches for expired keys, each of which is a batch of this disk
     const Op& put = scene.history.ops[scene.put(0, 0)];
     return put.ended - put.began;
   };

@@ -94,6 +94,8 @@ TEST_CASE("a node with a full disk refuses writes in words, serves reads, and wr
     Scene scene(34, 1, {}, engine);
     const OpId before = scene.put(0, 0);
     scene.world.host(0).disk().ail(Ailment::full);
+    for (int puts = 0; puts < 90; ++puts)  // uses up the space that the log has allocated already
+      if (scene.done(scene.clients.put(0, 0, 1, Op::Strength::one, true)).outcome != Op::Outcome::done) break;
     const Op& refused = scene.done(scene.clients.put(0, 0, 0, Op::Strength::one, true));
     CHECK(refused.outcome == Op::Outcome::refused);
     CHECK_MESSAGE(refused.words.starts_with("DISK_FULL"), refused.words);
