@@ -11,7 +11,8 @@ class ReadCheck {
   ReadCheck(const KeyHistory& key, const Promises& promises, std::size_t at, Verdict& verdict)
       : key_(key), promises_(promises), at_(at), read_(key.op(at)), verdict_(verdict) {}
 
-  void run() {
+  /// Returns whether the read broke a rule.
+  bool run() {
     for (const Bytes& bytes : read_.phantoms) report(fmt::format("returned {} bytes that nobody wrote", bytes.size()));
     if (read_.repeats) report("returned a value twice");
     OpSet values = key_.none();
@@ -19,6 +20,7 @@ class ReadCheck {
     for (std::size_t place : places_) check_value(place);
     const OpSet gone = key_.accounted_for(values, read_.ended);
     for (std::size_t write = 0; write < key_.size(); ++write) check_shown(write, gone);
+    return reported_;
   }
 
  private:
@@ -47,6 +49,7 @@ class ReadCheck {
   }
 
   void report(std::string_view what, std::set<OpId> ops = {}) {
+    reported_ = true;
     ops.insert(key_.id(at_));
     ops.insert(read_.values.begin(), read_.values.end());
     verdict_.report("reads", key_.key(), fmt::format("get #{} {}", key_.id(at_), what), std::move(ops));
@@ -58,6 +61,7 @@ class ReadCheck {
   const Op& read_;
   std::vector<std::size_t> places_;  ///< of the values that it returned
   Verdict& verdict_;
+  bool reported_{};
 };
 
 }  // namespace
@@ -65,7 +69,7 @@ class ReadCheck {
 void check_reads(const KeyHistory& key, const Promises& promises, Verdict& verdict) {
   for (std::size_t at = 0; at < key.size(); ++at)
     if (key.op(at).kind == Op::Kind::get && key.op(at).outcome == Outcome::done)
-      ReadCheck(key, promises, at, verdict).run();
+      if (ReadCheck(key, promises, at, verdict).run()) return;  // the verdict keeps only the first
 }
 
 }  // namespace starling::sim
