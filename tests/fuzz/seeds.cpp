@@ -286,7 +286,7 @@ Inputs answer_seeds() {
     client.session.reply(client.asked.back().id, port::InfoReply{});
     client.take_bytes();
     client.call(1, method, needs_key ? gateway::array("alice") : gateway::array());
-    client.session.reply(client.asked.back().id, reply);
+    client.session.reply(client.asked.back().id, port::ClientReply(reply));
     const Bytes answer = client.take_bytes();
     wire::Reader reader(answer);
     reader.array();

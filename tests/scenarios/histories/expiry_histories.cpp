@@ -37,9 +37,11 @@ std::vector<Violation> rewound_session() {
 }
 
 std::vector<Violation> expiry_after_clean_stop() {
-  ExpiryScene scene(1);
-  scene.write(0, {.value = "session", .ttl_ms = 10'000});
-  scene.world.run_for(3s);
+  node::Config node = ExpiryScene::unhealing_node();
+  node.partitions = 64;  // each start scrubs one, which rebuilds its tree
+  ExpiryScene scene(1, node);
+  scene.write(0, {.value = "session", .ttl_ms = 45'000});
+  scene.world.run_for(35s);  // the tree is built by then
   scene.world.host(0).ask_to_stop();
   REQUIRE(scene.world.run_until([&] { return !scene.world.host(0).up(); }, 6s));
   scene.start(0);

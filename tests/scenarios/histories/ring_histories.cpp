@@ -74,7 +74,7 @@ std::vector<Violation> newcomer_left_behind() {
 
 /// A copy of one replica is not all that a majority has acknowledged.
 std::vector<Violation> ignorant_source() {
-  HistoryScene scene(204);
+  HistoryScene scene(208);
   const HostIndex lacks_it = scene.owners[0], has_it = scene.owners[1], dead = scene.owners[2];
   scene.world.host(lacks_it).disk().stall(1s);
   scene.put(dead, 0);
