@@ -77,7 +77,7 @@ Outcome<File> open_export(const std::string& path, const ExportState& state) {
 }
 
 Outcome<> check_lists_all_buckets(api::Client& client) {
-  const auto page = client.scan({.limit = 1, .keys_only = true, .all_buckets = true});
+  const auto page = client.scan({.limit = 1, .keys_only = true, .r = api::Level::one(), .all_buckets = true});
   if (page) return {};
   api::Error error = page.error();
   if (error.code == api::ErrorCode::denied) error.message += "; to export single buckets, name them with --bucket";
