@@ -95,7 +95,7 @@ void read(FieldReader& reader, std::variant<T...>& one) {
 
 template <class T>
 void read(FieldReader& reader, std::optional<T>& value) {
-  if (!reader.nil()) read(reader, value.emplace());
+  if (!reader.nil()) read(reader, value.emplace(T{}));
 }
 
 template <class T>
