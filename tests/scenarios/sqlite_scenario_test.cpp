@@ -92,14 +92,17 @@ TEST_CASE("a disk that fails while nobody writes is noticed by the housekeeping"
 TEST_CASE("a node with a full disk refuses writes in words, serves reads, and writes again when there is room") {
   for (const EngineKind engine : engines) {
     Scene scene(34, 1, {}, engine);
-    const OpId before = scene.put(0, 0);
+    std::set<OpId> stored;
+    OpId last = scene.put(0, 0);
     scene.world.host(0).disk().ail(Ailment::full);
-    for (int puts = 0; puts < 90; ++puts)  // uses up the space that the log has allocated already
-      if (scene.done(scene.clients.put(0, 0, 1, Op::Strength::one, true)).outcome != Op::Outcome::done) break;
-    const Op& refused = scene.done(scene.clients.put(0, 0, 0, Op::Strength::one, true));
+    do {  // the log first uses up the space that it has allocated
+      stored.insert(last);
+      last = scene.clients.put(0, 0, 0, Op::Strength::one, true);
+    } while (scene.done(last).outcome == Op::Outcome::done && engine == EngineKind::log);
+    const Op& refused = scene.history.ops[last];
     CHECK(refused.outcome == Op::Outcome::refused);
     CHECK_MESSAGE(refused.words.starts_with("DISK_FULL"), refused.words);
-    CHECK(scene.get(0, 0).values == std::set<OpId>{before});
+    CHECK(scene.get(0, 0).values == stored);
     scene.world.host(0).disk().ail(Ailment::none);
     scene.put(0, 0);
     scene.check_promises();
