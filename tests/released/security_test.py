@@ -50,7 +50,7 @@ class Finishing(Case):
             node.go_on_with(TODAY)
 
         def is_refused_for_older():
-            return f": {older.name} must first" in self.run_kvcli(TODAY, upgraded[0], *FINISH, code=1).stderr
+            return f": node '{older.name}' must first" in self.run_kvcli(TODAY, upgraded[0], *FINISH, code=1).stderr
 
         self.wait_until(is_refused_for_older)
         older.stop()
@@ -75,22 +75,35 @@ class Finishing(Case):
         self.kvcli(TODAY, node, *add)
 
     def check_refuses_directory(self, node):
-        """The released program ends with an error, and changes neither files nor values."""
-        self.kvcli(TODAY, node, "put", "k", "v")
+        """The released program ends with an error, after recording its start. Values that it cannot read survive."""
+        self.kvcli(TODAY, node, "put", "k", "v", "--ttl", "1h")
+        self.kvcli(TODAY, node, "atomic", "put", "name", "ann")
         for end in node.stop, node.kill:
+            before = self.exported_keys(node)
+            self.assertEqual(len(before), 2)
             end()
-            before = contents(node.directory / "data")
             node.release = RELEASED
             node.launch()
             self.assertFalse(node.says("ready:"), node.log_text())
             self.assertGreater(node.process.returncode, 0, node.log_text())
-            if end == node.stop:  # after a kill, opening the engine completes its recovery
-                after = contents(node.directory / "data")
-                self.assertEqual([path.name for path in before if after.get(path) != before[path]], [])
             node.release = TODAY
             node.start("ready:")
-            self.assertEqual(self.kvcli(TODAY, node, "get", "k"), "v\n")
-            self.kvcli(TODAY, node, "put", "k", "v")
+            self.assertEqual(self.exported_keys(node), before)
+            self.kvcli(TODAY, node, "put", "k", "w", "--ttl", "1h")
+
+    def exported_keys(self, node):
+        return [line for line in self.kvcli(TODAY, node, "export").splitlines() if '"key":' in line]
+
+    def check_leaves_log_alone(self, node):
+        """The first release does not see a log, so it cannot refuse one. Today's then refuses the two engines."""
+        node.stop()
+        before = contents(node.directory / "data/starling.log")
+        node.release = RELEASED
+        node.start("ready:").stop()
+        self.assertTrue(before and contents(node.directory / "data/starling.log") == before)
+        node.release = TODAY
+        node.launch()
+        self.assertTrue(node.says("two storage engines"))
 
     def test_afterwards_the_released_node_refuses_the_directory(self):
         for number, settings in enumerate([{}] if programs.IS_FIRST else
@@ -119,7 +132,10 @@ class Finishing(Case):
                 self.assertTrue(self.is_finished(node))
                 if programs.IS_FIRST:
                     del node.settings["storage.engine"]  # it knows no engine "log"
-                self.check_refuses_directory(node)
+                if programs.IS_FIRST and engine == "log":
+                    self.check_leaves_log_alone(node)
+                else:
+                    self.check_refuses_directory(node)
 
     def test_a_cluster_with_an_older_founder_does_not(self):
         nodes = [self.node(f"node{i}", release=release, cluster__init="false").start()
@@ -170,7 +186,7 @@ class Clients(Case):
         secured, login = self.lone_node(security__cluster_key=self.key), self.root / "shop.login"
         self.kvcli(TODAY, secured, "--cluster-key", self.key, "user", "add", "shop", "--read-all", "-o", login)
         older = self.lone_node("older", release=RELEASED)
-        self.assertIn("TLS", self.run_kvcli(TODAY, older, "--login", login, "get", "k", code=1, timeout="3s").stderr)
+        self.assertIn("TLS", self.run_kvcli(TODAY, older, "--login", login, "get", "k", code=7, timeout="3s").stderr)
         done = self.python("-c", f"import sys; sys.path.insert(0, '{programs.ROOT}/src/python'); import starling; "
                            f"starling.Client('{older.settings['listen.client']}', login='{login}').get('k')")
         self.assertIn("does not speak TLS", done.stderr)
