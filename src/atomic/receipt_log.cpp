@@ -1,12 +1,12 @@
 #include "atomic/receipt_log.hpp"
 
 #include "atomic/receipt.hpp"
+#include "storage/receipt_records.hpp"
 
 namespace starling::atomic {
 
 namespace {
 
-constexpr const char* log_prefix = "atomic_receipts.";
 constexpr std::uint8_t log_format = 1;
 constexpr std::size_t log_pages = 128;
 constexpr std::size_t log_page_receipts = 64;
@@ -15,7 +15,7 @@ constexpr std::size_t log_page_receipts = 64;
 
 ReceiptLog::ReceiptLog(const std::map<std::string, Bytes>& records) {
   for (const auto& [name, bytes] : records) {
-    if (!name.starts_with(log_prefix)) continue;
+    if (!name.starts_with(storage::receipt_record_prefix)) continue;
     ByteReader in(bytes);
     in.require(in.byte() == log_format);
     const std::uint64_t number = in.varint();
@@ -54,7 +54,8 @@ void ReceiptLog::save_page(Step& step) const {
     write_receipt(out, receipt);
   }
   step.store(step.next_request(),
-             storage::SaveRecord{log_prefix + std::to_string(page_number_ % log_pages), std::move(out).take()});
+             storage::SaveRecord{storage::receipt_record_prefix + std::to_string(page_number_ % log_pages),
+                                 std::move(out).take()});
 }
 
 }  // namespace starling::atomic

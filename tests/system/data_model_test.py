@@ -56,6 +56,17 @@ class Applications(harness.SystemTest):
         time.sleep(0.2)
         self.assertEqual([(key, found, found.ttl) for key, found in client.items()], [(b"one", b"V", None)])
 
+    def test_receipts_survive_a_crash_without_filling_the_manifest(self):
+        node = self.lone_node(storage__engine="log")
+        client = self.enterContext(starling.Client(addresses([node]), timeout=60))
+        for number in range(1, 101):
+            client.atomic_add("n", request_id=number)
+        node.kill()
+        node.start("ready:")
+        self.assertEqual(client.atomic_add("n", request_id=1).value, 1)
+        node.stop()
+        self.assertFalse(b"atomic_receipts" in (node.directory / "data/starling.log/manifest").read_bytes())
+
     def test_asyncio_has_the_same_calls(self):
         async def use(nodes):
             async with starling.AsyncClient(nodes, timeout=60) as client:

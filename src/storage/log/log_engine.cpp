@@ -7,6 +7,7 @@
 #include "base/hash.hpp"
 #include "storage/log/free_space.hpp"
 #include "storage/log/store.hpp"
+#include "storage/receipt_records.hpp"
 #include "storage/records.hpp"
 
 namespace starling::storage {
@@ -257,7 +258,7 @@ Result<std::vector<Engine::Record>> LogEngine::load_records() {
 
 Result<> LogEngine::save_record(const std::string& name, BytesView bytes) {
   const ring::Key key{.bytes = name, .token = Token{hash64(name)}};
-  state_->manifest_end = {};
+  if (!name.starts_with(receipt_record_prefix)) state_->manifest_end = {};
   if (!bytes.empty()) return state_->put(records, key, bytes);
   const auto erased = state_->store->erase(records, key);
   return erased ? Result<>{} : std::unexpected(erased.error());
@@ -297,7 +298,9 @@ Result<> LogEngine::update_manifest(Pace pace) {
   state_->manifest_end = end;
   auto current = load_records();
   if (!current) return std::unexpected(std::move(current.error()));
-  std::erase_if(*current, [](const Record& record) { return record.first == clean_stop_record; });
+  std::erase_if(*current, [](const Record& record) {
+    return record.first == clean_stop_record || record.first.starts_with(receipt_record_prefix);
+  });
   auto saved = state_->store->save_manifest(*std::move(current));
   return saved || saved.error().code == ErrorCode::disk_full ? Result<>{} : saved;
 }
