@@ -125,7 +125,7 @@ Result<> Guard::check(const Operation& operation) {
   transfer_.reset();
   if (method.permission == Permission::none && !lacks_tls()) return {};
   if (auto verdict = check_login(method.name); !verdict) return verdict;
-  // Otherwise anybody could add an administrator who outlives the securing.
+  // Otherwise any client could add an administrator who outlives the securing.
   if (method.manages_users && (account_ == nullptr || !remote_.tls)) {
     const Error error =
         access_.mode() == SecurityMode::open
