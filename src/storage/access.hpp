@@ -15,8 +15,8 @@ bool is_any_of(const Command& command) {
 /// Returns whether the command changes nothing, and so needs no transaction.
 inline bool is_read(const Command& command) {
   return is_any_of<Get, GetDigest, Scan, CountHints, ListHints, CheckActors, ListActors, Survey, BuildTree, DropTree,
-                   SumLeaves, ScanUnseen, ListDigests, RefuseReads, ListPartitions, Measure, LookForRoom, FindExpired>(
-      command);
+                   SumLeaves, ScanUnseen, ListDigests, RefuseReads, ListPartitions, Measure, LookForRoom, FindExpired,
+                   MeasureBuckets>(command);
 }
 
 /// How a single-key command accesses its key. Refers into the command.

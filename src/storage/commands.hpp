@@ -12,6 +12,7 @@
 #include "causal/object.hpp"
 #include "ring/key.hpp"
 #include "storage/actor_claim.hpp"
+#include "storage/bucket_size.hpp"
 #include "storage/healing_commands.hpp"
 
 /// What the core asks of storage and what comes back: plain values. The core sends a command as
@@ -101,6 +102,9 @@ struct Scan {
   Bytes prefix;               ///< of ring::Key::bytes (bucket, 0, key prefix); rows that do not match are passed over
   std::uint32_t rows_max{};   ///< matching rows returned
   std::uint32_t bytes_max{};  ///< of returned objects; the first row always fits
+  /// Returns every value empty, also the one inside an atomic register. Touch records and all metadata are kept, so the
+  /// rows can be joined and their visibility decided. They must never be stored.
+  bool names_only{};
 };
 struct ScannedRow {
   ring::Key key;
@@ -111,6 +115,15 @@ struct ScanAnswer {
   /// How far this answer speaks for the partition: everything up to and including this key was
   /// looked at. Empty bytes: to its end.
   ring::Key complete_to;
+};
+
+/// Returns the sizes of the clients' buckets from counters, without reading rows. Counts as a read.
+struct MeasureBuckets {
+  /// Token ranges (first, last) to leave out, such as partitions that await cleanup. Their share is estimated.
+  std::vector<std::pair<Token, Token>> excluded{};
+};
+struct MeasureBucketsAnswer {
+  std::vector<BucketSize> buckets;  ///< ordered by (bucket, atomic); none without keys
 };
 
 /// Joins many rows of one partition with what is stored, as Merge does with one. Damaged rows are passed over; then
@@ -234,7 +247,7 @@ struct Command : std::variant<Get, GetDigest, Put, Merge, Scan, KeepHint, KeepPa
                               SettleHints, MoveHints, CheckActors, ListActors, DoubtActors, SaveRecord, Survey,
                               BuildTree, DropTree, SumLeaves, ScanUnseen, ListDigests, MergePage, Reap, Recover,
                               RefuseReads, ListPartitions, Measure, DropPartition, LookForRoom, MarkVerified,
-                              FindExpired> {
+                              FindExpired, MeasureBuckets> {
   using variant::variant;
   Command();
   Command(const Command&);
@@ -248,7 +261,7 @@ struct Answer : std::variant<Done, GetAnswer, DigestAnswer, PutAnswer, MergeAnsw
                              CountHintsAnswer, ListHintsAnswer, CheckActorsAnswer, ListActorsAnswer, SurveyAnswer,
                              BuildTreeAnswer, SumLeavesAnswer, ScanUnseenAnswer, ListDigestsAnswer, ReapAnswer,
                              RecoverAnswer, ListPartitionsAnswer, MeasureAnswer, DropPartitionAnswer, UnsyncedPut,
-                             FindExpiredAnswer> {
+                             FindExpiredAnswer, MeasureBucketsAnswer> {
   using variant::variant;
   Answer();
   Answer(const Answer&);

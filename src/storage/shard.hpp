@@ -142,6 +142,7 @@ class Shard {
   Outcome<Answer> execute(const RefuseReads& refuse);
   Outcome<Answer> execute(const ListPartitions& list);
   Outcome<Answer> execute(const Measure& measure);
+  Outcome<Answer> execute(const MeasureBuckets& measure);
   Outcome<Answer> execute(const LookForRoom& look);
   Outcome<Answer> execute(const DropPartition& drop);
 
