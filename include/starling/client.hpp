@@ -58,6 +58,9 @@ struct ClientOptions {
   std::string login_text{};
   /// The path of the cluster's key file, which logs in as an administrator.
   std::string cluster_key{};
+  /// The zone that this program runs in, as the nodes' `node.zone` names it. Calls prefer its nodes and fail over to
+  /// others. If unset, the environment variable STARLING_ZONE names it; if empty, no zone is preferred.
+  std::optional<std::string> zone{};
 };
 
 /// A connection to a cluster. One is enough for a whole program: every member may be called from

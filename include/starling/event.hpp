@@ -15,6 +15,7 @@ struct Event {
     ring_changed,    ///< `what` names the new epoch
     ended,           ///< a call ended, after `attempts` and `took`; `what` is its error, empty on success
     callback_threw,  ///< `what` is the exception's message
+    unknown_zone,    ///< no member is in ClientOptions::zone; `what` is a warning that lists the zones
   };
   Kind kind{};
   std::string_view node{};    ///< host:port

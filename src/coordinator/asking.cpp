@@ -16,6 +16,8 @@ std::optional<std::uint32_t> Asking::next(const Step& step) {
   return std::nullopt;
 }
 
+std::optional<std::uint32_t> Asking::peek(const Step& step) const { return Asking(*this).next(step); }
+
 bool Asking::enough_asked() const {
   std::uint32_t hopeful = 0;
   for (std::uint32_t place = 0; place < replicas_.size(); ++place)

@@ -19,6 +19,8 @@ class Asking {
   const ReplicaSet& replicas() const { return replicas_; }
   /// Which replica to ask next, if one is left.
   std::optional<std::uint32_t> next(const Step& step);
+  /// Returns the place that next() would return now.
+  std::optional<std::uint32_t> peek(const Step& step) const;
   /// So many are asked that they would do if none of them failed.
   bool enough_asked() const;
   bool anybody_left() const;

@@ -22,6 +22,7 @@ struct Config {
   bool may_issue = true;       ///< else the writes of this node's clients are handed to other replicas
   Duration hedge_floor = 2ms;  ///< the next replica is asked no earlier than this after the first ones
   Duration hedge_ceiling = 250ms;
+  Duration hedge_remote_floor = 100ms;  ///< a read that its own zone can answer waits this long before it asks another
   Duration ring_retry = 20ms;  ///< after a replica went by another ring than we do: one of us is just learning of it
   std::uint32_t scan_rows_max = 1'000;  ///< of one page
   std::uint32_t scan_bytes_max = 1024 * 1024;

@@ -8,6 +8,7 @@
 #include "base/ensure.hpp"
 #include "base/error_table.hpp"
 #include "base/planted.hpp"
+#include "coordinator/own_zone.hpp"
 #include "coordinator/reachability.hpp"
 
 namespace starling::coordinator {
@@ -33,6 +34,12 @@ Progress ForwardedWrite::begin(Step& step) {
     return Progress::finished;
   }
   replicas_ = set->replicas;
+  if (const OwnZone zone(step.view.ring, step.self); zone.named()) {
+    replicas_->put_last([&](NodeId node) { return zone.is_remote(node); });
+    // A replica that lacks rows would report too few siblings.
+    const auto pending = step.view.ring.newcomer(write_.partition);
+    replicas_->put_last([&](NodeId node) { return node == pending || step.view.is_behind(node); });
+  }
   replicas_->put_last([&](NodeId node) { return step.view.has_slow_disk(node); });
   if (!planted(Bug::suspect_asked_first))
     replicas_->put_last([&](NodeId node) { return step.view.peers.suspected(node); });

@@ -124,7 +124,7 @@ class InFlight {
   Config config_;
   NodeId self_;
   Secret secret_;
-  LatencyEstimate read_latency_;
+  ReadLatency read_latency_;
   std::map<NodeId, LastAck> last_acks_;
   SlotTable<Work> works_;
   std::size_t bytes_{};  ///< of those that are waited for

@@ -28,4 +28,13 @@ class LatencyEstimate {
   Duration estimate_;
 };
 
+/// Separate estimates for this node's zone and for the others: many local answers would make every remote one late.
+struct ReadLatency {
+  ReadLatency(Duration floor, Duration ceiling) : local(floor, ceiling), remote(floor, ceiling) {}
+  LatencyEstimate& of(bool is_remote) { return is_remote ? remote : local; }
+
+  LatencyEstimate local;
+  LatencyEstimate remote;
+};
+
 }  // namespace starling::coordinator

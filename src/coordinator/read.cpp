@@ -1,10 +1,12 @@
 #include "coordinator/read.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
+#include "coordinator/own_zone.hpp"
 #include "coordinator/peer_object.hpp"
 #include "coordinator/reachability.hpp"
 
@@ -25,6 +27,9 @@ Read::Outcome Read::begin(Step& step) {
   attempt_->partition = partition;
   attempt_->version = ring.version(partition);
   attempt_->began = step.view.now;
+  const OwnZone zone(ring, step.self);
+  for (std::uint32_t place = 0; place < replicas.size(); ++place)
+    if (zone.is_remote(replicas[place])) attempt_->remote |= Quorum::bit(place);
   if (auto enough = enough_reachable(replicas, attempt_->heard, step); !enough)
     return std::unexpected(std::move(enough.error()));
   for (std::uint32_t asked = 0; asked < attempt_->heard.needed(); ++asked)
@@ -54,7 +59,7 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
   const bool in_full = (attempt_->asked_in_full >> *place & 1) != 0;
   if (in_full && attempt_->joining && reply.object.empty()) return std::nullopt;  // its digest, a second time
   if (!attempt_->somebody_late && !attempt_->joining && key_.kind != ring::KeyKind::chunk)
-    step.read_latency.on_answer(step.view.now - attempt_->began);
+    step.read_latency.of(attempt_->is_remote(*place)).on_answer(step.view.now - attempt_->began);
   if (write_id_ != 0 && reply.write_replaced) {
     attempt_->found_write |= in_full;
     attempt_->agree = false;  // the state that replaced the write is needed in full
@@ -73,7 +78,7 @@ Read::Outcome Read::on_late(Step& step) {
     outdated_ = true;
     return std::nullopt;
   }
-  if (key_.kind != ring::KeyKind::chunk) step.read_latency.on_late();
+  if (key_.kind != ring::KeyKind::chunk) step.read_latency.of(attempt_->asked_remote).on_late();
   attempt_->somebody_late = true;
   if (const auto place = planted(Bug::silence_awaited) ? std::nullopt : attempt_->full.next(step)) {
     step.out.notice(port::NoticeKind::read_hedged);
@@ -97,6 +102,10 @@ std::optional<std::uint32_t> Read::awaited(NodeId from) const {
 
 void Read::ask(std::uint32_t place, bool full, Step& step) {
   if (full) attempt_->asked_in_full |= 1U << place;
+  if (attempt_->is_remote(place)) {
+    attempt_->asked_remote = true;
+    if (full) step.out.notice(port::NoticeKind::read_left_zone);
+  }
   const NodeId node = attempt_->full.replicas()[place];
   if (node == step.self) {
     step.out.store(step.ticket(), storage::Get{attempt_->partition, key_, write_id_});
@@ -170,11 +179,20 @@ Read::Outcome Read::compare_in_full(Step& step) {
   return std::nullopt;
 }
 
-/// By the measure of small values most chunks would be late, and read twice.
+Duration Read::hedge_delay(const Step& step) const {
+  // By the measure of small values most chunks would be late, and read twice.
+  if (key_.kind == ring::KeyKind::chunk) return step.config.hedge_ceiling;
+  const Duration p95 = step.read_latency.of(attempt_->asked_remote).p95();
+  if (attempt_->remote == 0 || attempt_->asked_remote) return p95;
+  // At the p95, one read in twenty would leave a healthy zone.
+  const auto next = attempt_->full.peek(step);
+  return next && attempt_->is_remote(*next) ? std::max(p95, step.config.hedge_remote_floor) : p95;
+}
+
 void Read::wake_when_late(Step& step) const {
   if (attempt_->stalled) return;
   if (attempt_->full.anybody_left())
-    step.wake_after(key_.kind == ring::KeyKind::chunk ? step.config.hedge_ceiling : step.read_latency.p95());
+    step.wake_after(hedge_delay(step));
   else
     step.wake = step.deadline;
 }

@@ -54,17 +54,21 @@ class Read {
   Outcome conclude(Step& step);
   causal::Object everything_heard(Step& step);
   Outcome compare_in_full(Step& step);
+  Duration hedge_delay(const Step& step) const;
   void wake_when_late(Step& step) const;
 
   /// One attempt, under one version of the partition.
   struct Attempt {
     Attempt(const ReplicaSet& replicas, std::uint32_t needed);
+    bool is_remote(std::uint32_t place) const { return (remote & Quorum::bit(place)) != 0; }
 
     PartitionId partition;
     Epoch version;
     Asking full;   ///< its votes are the states that we hold
     Quorum heard;  ///< the replicas that have told us a state or its digest
     std::uint32_t asked_in_full{};
+    std::uint32_t remote{};  ///< the places of the replicas in other zones, a bit for each
+    bool asked_remote{};
     bool joining{};  ///< they differ: only full answers count now
     bool agree{true};
     bool somebody_late{};

@@ -4,6 +4,7 @@
 
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
+#include "coordinator/own_zone.hpp"
 
 namespace starling::coordinator {
 
@@ -16,6 +17,10 @@ ReplicaSet ReplicaSet::of_reads(const View& view, PartitionId partition, NodeId 
   if (planted(Bug::newcomer_read)) return {view.ring.write_lists(partition)[1], self};
   ReplicaSet set(view.ring.preference_list(partition), self);
   if (const auto reader = view.reader()) set.move_up(*reader, 1);
+  if (const OwnZone zone(view.ring, self); zone.named()) {
+    set.put_last([&](NodeId node) { return zone.is_remote(node); });
+    set.put_last([&](NodeId node) { return view.peers.suspected(node); });
+  }
   if (view.owed != nullptr && !view.owed->empty()) set.put_last([&](NodeId node) { return view.is_behind(node); });
   if (view.slow_disks != nullptr && !view.slow_disks->empty())
     set.put_last([&](NodeId node) { return view.has_slow_disk(node); });

@@ -21,6 +21,7 @@ class ReplicaSet {
   ReplicaSet(std::span<const NodeId> list, NodeId self);
   /// Whom reads ask. A replica that reads here at present comes second: the requests to it then share packets with the
   /// answers to it. Those that have missed writes, as far as we know, come after the others, and slow disks last.
+  /// Among equally healthy replicas, those in this node's zone come first.
   static ReplicaSet of_reads(const View& view, PartitionId partition, NodeId self);
   /// Everybody who takes writes: of a partition that moves, those of both lists.
   static ReplicaSet of_writes(const ring::Ring& ring, PartitionId partition, NodeId self);

@@ -32,7 +32,7 @@ struct Step {
   const Config& config;
   NodeId self;
   const Secret& founders_secret;
-  LatencyEstimate& read_latency;
+  ReadLatency& read_latency;
   std::map<NodeId, LastAck>& last_acks;
   const View& view;
   port::Outbox& out;

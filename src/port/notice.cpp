@@ -37,6 +37,7 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::atomic_proposed: return "atomic_proposed";
     case NoticeKind::atomic_outbid: return "atomic_outbid";
     case NoticeKind::atomic_swept: return "atomic_swept";
+    case NoticeKind::read_left_zone: return "read_left_zone";
     case NoticeKind::actor_doubted: return "actor_doubted";
     case NoticeKind::message_malformed: return "message_malformed";
     case NoticeKind::work_expired: return "work_expired";

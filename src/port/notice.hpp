@@ -46,6 +46,7 @@ enum class NoticeKind : std::uint8_t {
   atomic_proposed,
   atomic_outbid,
   atomic_swept,
+  read_left_zone,  ///< a replica in another zone was asked for more than a digest
   // replica
   actor_doubted,
   message_malformed,

@@ -23,6 +23,7 @@ Address World::address_of(std::size_t host) {
 Host& World::add_host(std::vector<Address> seeds) {
   node::Config node = config_.node;
   node.name = fmt::format("n{}", hosts_.size());
+  if (config_.zones != 0) node.zone = fmt::format("z{}", hosts_.size() % config_.zones);
   node.peer = address_of(hosts_.size());
   node.client = node.peer;
   node.client.port = 4701;

@@ -19,9 +19,9 @@ inline const Workload many_keys{.keys = key_count};
 struct Scene {
   explicit Scene(std::uint64_t seed, std::size_t hosts, Workload workload = {}, EngineKind engine = EngineKind::log,
                  node::Config node = small_node(), std::size_t spare = 0)
-      : world({.seed = seed, .hosts = hosts, .spare = spare, .engine = engine, .node = std::move(node)}),
-        clients(world, workload, history) {
-    for (std::size_t host = 0; host < hosts; ++host) watch(world.host(host));
+      : Scene({.seed = seed, .hosts = hosts, .spare = spare, .engine = engine, .node = std::move(node)}, workload) {}
+  Scene(WorldConfig config, Workload workload) : world(std::move(config)), clients(world, workload, history) {
+    for (std::size_t host = 0; host < world.hosts(); ++host) watch(world.host(host));
     world.start_all();
     REQUIRE(world.found());
   }
