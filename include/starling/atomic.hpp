@@ -28,6 +28,8 @@ struct AtomicOptions {
   std::chrono::milliseconds timeout{};  ///< zero: the client's default
   std::uint64_t request_id{};           ///< shared by all attempts of a write; zero: a random one
   std::stop_token stop{};               ///< ends the call early, as its timeout would
+  /// To repeat a call that ended in doubt: the time since the first call with this `request_id` began.
+  std::optional<std::chrono::milliseconds> retry_age{};
 };
 
 /// The state of an atomic key.

@@ -55,8 +55,7 @@ void Acceptor::begin(Work work, Step& step) {
 
   storage::Command command;
   if (accept != nullptr) {
-    cache(work.key, accept->receipts, step);
-    log_.append(partition, accept->receipts, step);
+    remember(partition, accept->receipts, step);
     command = storage::Merge{.partition = partition,
                              .key = work.key,
                              .object = std::move(accept->object),
@@ -73,9 +72,7 @@ bool Acceptor::accept_own(wire::RequestId request, const Register& proposal, sto
   const auto [epoch, round] = proposal.ballot;
   if (round < promised(put.key.token) && !planted(Bug::own_accept_unguarded)) return false;
   if (!sync_.may_vote(put.partition, step.view.ring)) return false;
-  const auto retiring = std::span(proposal.receipts).first(proposal.retiring);
-  cache(put.key, retiring, step);
-  log_.append(put.partition, retiring, step);
+  remember(put.partition, std::span(proposal.receipts).first(proposal.retiring), step);
   Work work{{}, {.bytes = {}, .token = put.key.token}, wire::AtomicAccept{request, epoch, {}, round}};
   submit(request, std::move(work), std::move(put), step);
   return true;
@@ -121,7 +118,11 @@ void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Ste
   wire::AtomicPromise message{
       .request = prepare.request, .settled = round == 0 || (unchallenged && current), .verified = row.verified};
 
-  cache(work.key, std::span(top->receipts).first(top->retiring), step);  // repair may have brought the row
+  const auto retiring = std::span(top->receipts).first(top->retiring);
+  const auto is_new = [&](const Receipt& receipt) { return receipts_.find(receipt.fingerprint) == nullptr; };
+  if (prepare.round != 0 && std::ranges::any_of(retiring, is_new))  // repair may have brought the row
+    remember(step.partition_of(work.key), retiring, step);
+  message.remembered_ms = std::min(receipts_.remembered_ms(step.view.now), log_.remembered_ms(step.view.time));
   for (const std::uint64_t fingerprint : prepare.fingerprints)
     if (const Receipt* receipt = receipts_.find(fingerprint)) message.receipts.push_back(*receipt);
   if (causal::digest(row.object) == prepare.known)
@@ -146,8 +147,9 @@ void Acceptor::reply(const Work& work, std::optional<Error> error, std::uint64_t
   step.send(work.from, verdict(work.request, std::move(error), outbid));
 }
 
-void Acceptor::cache(const ring::Key& key, std::span<const Receipt> receipts, const Step& step) {
-  for (const Receipt& receipt : receipts) receipts_.add(step.partition_of(key), receipt, step.view.now);
+void Acceptor::remember(PartitionId partition, std::span<const Receipt> receipts, Step& step) {
+  for (const Receipt& receipt : receipts) receipts_.add(partition, receipt, step.view.now);
+  log_.append(partition, receipts, step);
 }
 
 std::uint64_t Acceptor::promised(Token key) const {

@@ -53,7 +53,7 @@ class Acceptor {
   void promise(const Work& work, Open& key, storage::GetAnswer& row, Step& step);
   /// Answers with nothing but the verdict.
   void reply(const Work& work, std::optional<Error> error, std::uint64_t outbid, Step& step);
-  void cache(const ring::Key& key, std::span<const Receipt> receipts, const Step& step);
+  void remember(PartitionId partition, std::span<const Receipt> receipts, Step& step);
 
   std::uint64_t floor() const { return std::max(abandoned_, sync_.floor()); }
   /// Returns an upper bound of the rounds promised for the key.

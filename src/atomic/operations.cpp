@@ -60,7 +60,7 @@ std::optional<Receipt> change(Register& state, const Operation& operation, const
   return receipt;
 }
 
-std::optional<Receipt> find_receipt(std::span<const Receipt> receipts, std::uint64_t fingerprint) {
+std::optional<Receipt> find_in(std::span<const Receipt> receipts, std::uint64_t fingerprint) {
   const auto found = std::ranges::find(receipts, fingerprint, &Receipt::fingerprint);
   if (found == receipts.end() || planted(Bug::receipt_ignored)) return std::nullopt;
   return *found;
@@ -91,11 +91,15 @@ bool expire(Register& state, const ClusterTime& time) {
   return true;
 }
 
+std::optional<Receipt> find_receipt(const Register& state, std::uint64_t fingerprint, std::span<const Receipt> cached) {
+  const auto in_row = find_in(state.receipts, fingerprint);
+  return in_row || planted(Bug::receipt_not_cached) ? in_row : find_in(cached, fingerprint);
+}
+
 wire::AtomicResult apply(Register& state, const Operation& operation, std::uint64_t fingerprint,
                          std::span<const Receipt> cached, const ClusterTime& time) {
   expire(state, time);
-  auto receipt = find_receipt(state.receipts, fingerprint);
-  if (!receipt && !planted(Bug::receipt_not_cached)) receipt = find_receipt(cached, fingerprint);
+  auto receipt = find_receipt(state, fingerprint, cached);
   if (!receipt) {
     receipt = change(state, operation, time);
     if (receipt) state.receipts.push_back({fingerprint, receipt->version, receipt->counter});

@@ -24,7 +24,10 @@ Register initial_register(std::uint64_t round, const ClusterTime& time);
 /// Removes the value if its deadline has passed. Returns whether it did.
 bool expire(Register& state, const ClusterTime& time);
 
-/// Applies the operation, unless its receipt is in the register or in `cached`. A time to live needs `time.latest`.
+/// Looks in the register and in `cached`.
+std::optional<Receipt> find_receipt(const Register& state, std::uint64_t fingerprint, std::span<const Receipt> cached);
+
+/// Applies the operation, unless its receipt is found. A time to live needs `time.latest`.
 wire::AtomicResult apply(Register& state, const Operation& operation, std::uint64_t fingerprint,
                          std::span<const Receipt> cached, const ClusterTime& time);
 

@@ -37,7 +37,8 @@ void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose,
   if (auto taken = key ? budget_.take(bytes, step.out) : std::unexpected(key.error()); !taken)
     return step.send(from, wire::AtomicOutcome{request.request, taken.error()});
 
-  Job job{from, request.request, std::move(request.operation), purpose, step.view.now + request.ttl, bytes};
+  const Instant now = step.view.now;
+  Job job{from, request.request, std::move(request.operation), purpose, now, now + request.ttl, bytes};
   if (Operation& operation = job.operation; is_write(operation)) {
     // A write without an id needs a receipt too: a rival may complete the proposal that this node is about to retry.
     job.fingerprint = operation.request_id != 0 ? fingerprint_of(operation, key->token) : random_.nonzero();
@@ -48,7 +49,7 @@ void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose,
   const auto [entry, is_new] = instances_.try_emplace(*key);
   Instance& instance = entry->second;
   instance.queue.push_back(std::move(job));
-  if (instance.round.sweep) instance.timeout = std::min(instance.timeout, step.view.now + short_timeout);
+  if (instance.round.sweep) instance.timeout = std::min(instance.timeout, now + short_timeout);
   if (!is_new) return;
   instance.key = *key;
   begin(instance, step);
@@ -59,6 +60,18 @@ void Proposer::reject(std::list<Job>& jobs, const Error& error, Step& step, cons
     if (!selected(job)) return false;
     answer(job, Error{job.proposals > 0 ? ErrorCode::in_doubt : error.code, error.message}, step);
     return true;
+  });
+}
+
+void Proposer::reject_forgotten(Instance& instance, const Register& state, Step& step) {
+  static const Error forgotten{ErrorCode::in_doubt, "the replicas do not remember writes as old as its first attempt"};
+  const Promises& promises = instance.round.promises;
+  reject(instance.batch, forgotten, step, [&](const Job& job) {
+    const Operation& operation = job.operation;
+    if ((!operation.retry_age_ms && job.proposals == 0) || planted(Bug::forgotten_retry_applied)) return false;
+    if (state.value && operation.if_version == state.version) return false;  // it would have changed the version
+    const std::uint64_t age_ms = operation.retry_age_ms.value_or(0) + (step.view.now - job.arrived) / 1ms;
+    return age_ms >= promises.remembered_ms() && !find_receipt(state, job.fingerprint, promises.receipts());
   });
 }
 
@@ -167,6 +180,7 @@ void Proposer::propose(Instance& instance, Step& step) {
 
   if (state->ballot.round == 0) state = initial_register(round.ballot.round, time);
   state->ballot = round.ballot;
+  reject_forgotten(instance, *state, step);
   if (round.promises.settled()) retire_receipts(*state, round.sweep && !state->value ? 0 : receipts_kept);
   if (state->receipts.size() >= receipts_max)
     reject(instance.batch, {ErrorCode::overloaded, "several nodes compete for the key; try again"}, step,

@@ -43,6 +43,7 @@ class Proposer {
     wire::RequestId request;
     Operation operation;
     Purpose purpose{};
+    Instant arrived;
     Instant deadline;
     std::size_t bytes{};
     std::uint64_t fingerprint{};
@@ -89,6 +90,8 @@ class Proposer {
   void send_accepts(Instance& instance, Bytes object, Step& step);
   /// Answers and removes the selected jobs. One that was proposed is in doubt.
   void reject(std::list<Job>& jobs, const Error& error, Step& step, const auto& selected);
+  /// Answers in doubt the retries that the promises cannot tell from new writes.
+  void reject_forgotten(Instance& instance, const Register& state, Step& step);
   void answer(Job& job, std::optional<Error> error, Step& step);
   Instance* find(wire::RequestId request);
 

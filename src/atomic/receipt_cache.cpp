@@ -11,7 +11,7 @@ void ReceiptCache::add(PartitionId partition, const Receipt& receipt, Instant no
   const std::uint64_t number = first_ + entries_.size();
   entries_.push_back({receipt, now, static_cast<std::uint32_t>(number - std::max(newest, first_ - 1)), partition});
   newest = number;
-  for (; entries_.size() > capacity_; ++first_) entries_.pop_front();
+  if (entries_.size() > capacity_) evict_oldest();
 }
 
 const Receipt* ReceiptCache::find(std::uint64_t fingerprint) const {
@@ -25,7 +25,17 @@ const Receipt* ReceiptCache::find(std::uint64_t fingerprint) const {
 }
 
 void ReceiptCache::expire(Instant now) {
-  for (; !entries_.empty() && entries_.front().added + lifetime < now; ++first_) entries_.pop_front();
+  while (!entries_.empty() && entries_.front().added + lifetime < now) evict_oldest();
+}
+
+void ReceiptCache::evict_oldest() {
+  evicted_ = entries_.front().added;
+  entries_.pop_front();
+  ++first_;
+}
+
+std::uint64_t ReceiptCache::remembered_ms(Instant now) const {
+  return evicted_ ? static_cast<std::uint64_t>((now - *evicted_) / 1ms) : UINT64_MAX;
 }
 
 void ReceiptCache::copy_page(std::uint64_t cursor, NodeId owner, const ring::Ring& ring,

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <vector>
 
 #include "atomic/register.hpp"
@@ -22,6 +23,8 @@ class ReceiptCache {
   /// Returns null if the receipt is unknown.
   const Receipt* find(std::uint64_t fingerprint) const;
   void expire(Instant now);
+  /// Returns the age below which no receipt has been evicted.
+  std::uint64_t remembered_ms(Instant now) const;
   /// Fills the reply's receipts and cursor with one page of the partitions that `owner` has.
   void copy_page(std::uint64_t cursor, NodeId owner, const ring::Ring& ring, wire::AtomicSyncReply& reply) const;
 
@@ -35,7 +38,10 @@ class ReceiptCache {
     PartitionId partition;
   };
 
+  void evict_oldest();
+
   std::size_t capacity_;
+  std::optional<Instant> evicted_;  ///< when the last evicted entry was added
   std::deque<Entry> entries_;
   std::uint64_t first_{1};
   std::vector<std::uint64_t> chains_;  ///< the newest entry of each; allocated on first use

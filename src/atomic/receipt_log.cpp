@@ -1,5 +1,7 @@
 #include "atomic/receipt_log.hpp"
 
+#include <algorithm>
+
 #include "atomic/receipt.hpp"
 #include "storage/receipt_records.hpp"
 
@@ -7,26 +9,34 @@ namespace starling::atomic {
 
 namespace {
 
-constexpr std::uint8_t log_format = 1;
+constexpr std::uint8_t log_format = 2;  ///< 1 has no times
+constexpr std::uint64_t unknown_ms = UINT64_MAX;
 constexpr std::size_t log_pages = 128;
 constexpr std::size_t log_page_receipts = 64;
 
 }  // namespace
 
 ReceiptLog::ReceiptLog(const std::map<std::string, Bytes>& records) {
+  std::uint64_t oldest_save = unknown_ms;
   for (const auto& [name, bytes] : records) {
     if (!name.starts_with(storage::receipt_record_prefix)) continue;
     ByteReader in(bytes);
-    in.require(in.byte() == log_format);
+    const std::uint8_t format = in.byte();
+    in.require(format == 1 || format == log_format);
+    const std::uint64_t saved = format == 1 ? unknown_ms : in.varint();
+    const std::uint64_t horizon = format == 1 ? unknown_ms : in.varint();
     const std::uint64_t number = in.varint();
     Entries page(in.count(sizeof(Receipt::fingerprint)));
     for (auto& entry : page) entry = {PartitionId{static_cast<std::uint16_t>(in.varint())}, read_receipt(in)};
     if (!in.finished()) continue;
     loaded_.insert(loaded_.end(), page.begin(), page.end());
+    oldest_save = std::min(oldest_save, saved);
     if (number < page_number_) continue;
+    horizon_ = horizon;
     page_number_ = number;
     page_ = std::move(page);
   }
+  if (page_number_ >= log_pages) horizon_ = std::max(horizon_, oldest_save);  // older pages were overwritten
 }
 
 void ReceiptLog::restore(ReceiptCache& cache, Instant now) {
@@ -44,9 +54,26 @@ void ReceiptLog::append(PartitionId partition, std::span<const Receipt> receipts
   }
 }
 
+void ReceiptLog::mark_gap() {
+  horizon_ = unknown_ms;
+  gap_unsaved_ = true;
+}
+
+void ReceiptLog::settle_horizon(Step& step) {
+  if (!step.view.time.latest) return;
+  horizon_ = std::min(horizon_, step.view.time.latest->unix_ms);
+  if (step.view.ring.policy().upgrade_finished && std::exchange(gap_unsaved_, false)) save_page(step);
+}
+
+std::uint64_t ReceiptLog::remembered_ms(const ClusterTime& time) const {
+  return horizon_ == 0 ? UINT64_MAX : time.earliest.unix_ms - std::min(horizon_, time.earliest.unix_ms);
+}
+
 void ReceiptLog::save_page(Step& step) const {
-  ByteWriter out(varint_bytes_max * (3 + 4 * page_.size()));
+  ByteWriter out(varint_bytes_max * (5 + 4 * page_.size()));
   out.byte(log_format);
+  out.varint(step.view.time.latest.value_or(WallTime{unknown_ms}).unix_ms);
+  out.varint(horizon_);
   out.varint(page_number_);
   out.varint(page_.size());
   for (const auto& [partition, receipt] : page_) {

@@ -38,6 +38,7 @@ Result<> Promises::add(const wire::AtomicPromise& promise) {
   if (!own_digest_) own_digest_ = digest;
   settled_ &= promise.settled && digest == *own_digest_;
   receipts_.insert(receipts_.end(), promise.receipts.begin(), promise.receipts.end());
+  remembered_ms_ = std::min(remembered_ms_, promise.remembered_ms);
 
   // A sweep needs every replica's vote. So a row that covers a verified replica's value with nothing was lost.
   const auto lost_by = [](const causal::Object& other, const causal::Object& intact) {

@@ -58,6 +58,8 @@ class Promises {
   const causal::VersionVector& context() const { return joined_.context; }
   std::uint64_t own_digest() const { return own_digest_.value_or(0); }
   const std::vector<Receipt>& receipts() const { return receipts_; }
+  /// Returns the age below which a receipt is in top() or receipts(), given that a majority has answered.
+  std::uint64_t remembered_ms() const { return remembered_ms_; }
 
  private:
   causal::Object joined_;
@@ -65,6 +67,7 @@ class Promises {
   bool settled_{true};
   bool verified_{};  ///< `joined_` has a verified replica's values
   std::vector<Receipt> receipts_;
+  std::uint64_t remembered_ms_{UINT64_MAX};
 };
 
 }  // namespace starling::atomic

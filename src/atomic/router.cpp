@@ -14,6 +14,8 @@ namespace {
 constexpr Duration timeout_max = 60s;
 constexpr Duration retry_pause = 20ms;
 constexpr Duration failover_delay = 250ms;
+/// Added to the age that a client reports, for the time that its retry was in transit.
+constexpr Duration transit_allowance = 1s;
 constexpr const char* no_answer = "a replica that had the request has stopped answering";
 
 std::size_t bytes_of(const port::AtomicRequest& request) {
@@ -32,6 +34,8 @@ Result<> check_request(const port::AtomicRequest& request, const ring::Policy& p
     return fail(ErrorCode::invalid, fmt::format("ttl_ms is at most {}", ring::ttl_ms_max));
   if (operation.version_min > wire::atomic_version_min_max)
     return fail(ErrorCode::invalid, fmt::format("a restored version is at most {}", wire::atomic_version_min_max));
+  if (operation.retry_age_ms && operation.request_id == 0)
+    return fail(ErrorCode::invalid, "a retry age needs the request_id of the first attempt");
   return ring::check_upgraded(policy, "atomic keys");
 }
 
@@ -76,9 +80,15 @@ void Router::forward(Route route, Step& step) {
   route.proposer = choose_proposer(key, route.tried, step);
   if (route.proposer) {
     if (route.proposer != step.self) step.out.notice(port::NoticeKind::request_forwarded);
+    Operation operation = route.request.operation;
+    const Duration waited = *route.request.timeout - left;
+    if (operation.retry_age_ms)
+      *operation.retry_age_ms += (transit_allowance + waited) / 1ms;
+    else if (route.in_doubt)
+      operation.retry_age_ms = waited / 1ms;
     // The proposer gives up first, since only it can tell that a write had no effect.
     step.send(route.proposer,
-              wire::AtomicForward{request, step.version_of(key), key.bytes, route.request.operation, left * 9 / 10});
+              wire::AtomicForward{request, step.version_of(key), key.bytes, std::move(operation), left * 9 / 10});
   } else if (route.error && is_transient(route.error->code) && left > 3 * retry_pause) {
     route.tried.clear();
     route.error.reset();

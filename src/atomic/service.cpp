@@ -34,6 +34,8 @@ struct Service::Roles {
   void run(const port::View& view, port::Outbox& out, const auto& reaction) {
     Step step{view, self, last_request, loopback, out};
     log.restore(receipts, view.now);
+    if (sync.has_lost_data() && !std::exchange(loss_marked, true)) log.mark_gap();
+    log.settle_horizon(step);
     reaction(step);
     for (; !loopback.empty(); loopback.pop_front()) deliver(self, loopback.front(), step);
     const bool starting = sync.starting() && view.ring.policy().upgrade_finished;
@@ -64,6 +66,7 @@ struct Service::Roles {
   std::uint64_t last_request;
   std::deque<wire::Message> loopback;
   bool armed{};
+  bool loss_marked{};
   Ceiling ceiling;
   ReceiptCache receipts;
   ReceiptLog log;
@@ -115,8 +118,11 @@ void Service::on_ready(const port::View& view, port::Outbox& out) {
 void Service::on_ring(const port::View& view, port::Outbox& out) {
   roles_->run(view, out, [&](Step& step) {
     const auto is_gained = [&](PartitionId partition) { return view.ring.newcomer(partition) == step.self; };
-    if (std::ranges::any_of(view.ring.moving_partitions(), is_gained))
+    if (std::ranges::any_of(view.ring.moving_partitions(), is_gained)) {
+      if (view.ring.stage() == ring::Stage::read_old) roles_->log.mark_gap();  // from here on it is sent every accept
+      roles_->log.settle_horizon(step);
       for (const NodeId peer : view.ring.neighbours_of(step.self)) roles_->sync.fetch(peer, step);
+    }
     roles_->sync.poll(step);
     roles_->proposer.poll(step);
   });

@@ -33,6 +33,7 @@ class Sync {
   void on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step);
 
   bool starting() const { return ready_ && !started_; }
+  bool has_lost_data() const { return damaged_ || !recovering_.empty(); }
   /// Fails with `not_ready` while the node must not vote on the partition's keys.
   Result<> may_vote(PartitionId partition, const ring::Ring& ring) const;
   /// Returns the highest round that this node may have promised before its start.

@@ -82,6 +82,7 @@ enum class Bug : std::uint8_t {
   receipt_ignored,
   receipt_not_cached,
   receipts_not_fetched,
+  forgotten_retry_applied,
 
   // membership
   suspicion_not_refuted,

@@ -21,11 +21,14 @@ template <class T>
 void submit_atomic(auto& impl, std::string_view method, Result<T> (*decode)(wire::Reader), Callback<T> then,
                    const AtomicOptions& options, std::string_view key, auto... operand) {
   const bool writes = method != "atomic.get";
+  if (options.retry_age && (!writes || options.request_id == 0 || options.retry_age < 0ms))
+    return then(refuse(ErrorCode::invalid, "retry_age is for a write with a request_id, and is not negative"));
   auto call = impl.call_on_token(method, atomic_token_of(options.bucket, key),
                                  writes ? Repeat::by_request_id : Repeat::always, options.timeout);
   const std::uint64_t request_id = writes ? request_id_of({.request_id = options.request_id}) : 0;
   call->params = pack_atomic(key, operand..., options, impl.terms_of(*call, request_id));
   call->atomic = true;
+  call->retry_age = options.retry_age;
   call->stop = options.stop;
   if constexpr (std::same_as<T, AtomicWritten>) {
     if (options.if_version.value_or(0) == 0) then = keeping_doubt(*call, std::move(then));

@@ -55,6 +55,18 @@ Bytes pack_atomic(std::string_view key, std::int64_t amount, const api::AtomicOp
   return pack_operation(options, terms, key, amount);
 }
 
+Bytes with_retry_age(BytesView params, std::chrono::milliseconds age) {
+  wire::Reader reader(params);
+  for (std::size_t items = reader.array(); items > 1; --items) reader.skip();
+  Bytes extended(params.substr(0, params.size() - reader.rest().size()));
+  wire::BytesSink sink(extended);
+  wire::Packer packer(sink);
+  packer.pack_map(static_cast<std::uint32_t>(reader.map() + 1));
+  packer.pack("retry_age_ms").pack(age.count());
+  extended += reader.rest();
+  return extended;
+}
+
 api::Result<api::AtomicValue> decode_atomic_value(wire::Reader result) {
   api::AtomicValue state;
   read_fields(result, [&](BytesView name, wire::Reader& value) { read_state_field(state, name, value); });

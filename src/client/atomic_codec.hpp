@@ -18,6 +18,8 @@ Bytes pack_atomic(std::string_view key, std::string_view value, const api::Atomi
 /// Packs an add.
 Bytes pack_atomic(std::string_view key, std::int64_t amount, const api::AtomicOptions& options,
                   const RequestTerms& terms);
+/// Returns the parameters of a write with one more option.
+Bytes with_retry_age(BytesView params, std::chrono::milliseconds age);
 
 api::Result<api::AtomicValue> decode_atomic_value(wire::Reader result);
 api::Result<api::AtomicWritten> decode_atomic_written(wire::Reader result);

@@ -38,6 +38,7 @@ struct Call {
   bool has_begun{};  ///< it belongs to something that has: nodes that are gone are waited for until the deadline
   bool atomic{};     ///< goes to the first reachable replica, also after a lost connection
   bool needs_expiry{};  ///< has a ttl or replaces, which a node without expiry would ignore
+  std::optional<std::chrono::milliseconds> retry_age;  ///< as in api::AtomicOptions
   /// Given the reader of a result, or what ended it.
   std::move_only_function<void(api::Result<wire::Reader>)> finish;
 

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "client/answer.hpp"
+#include "client/atomic_codec.hpp"
 #include "client/error.hpp"
 #include "client/request.hpp"
 
@@ -105,7 +106,9 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
     return finish_failed(msgid, call, {api::ErrorCode::unsupported, {}, std::move(words), {}});
   }
   call.attempt_began = Loop::now();
-  call.asked->send(msgid, call.method, call.params);
+  if (!call.atomic || !(call.in_doubt || call.retry_age)) return call.asked->send(msgid, call.method, call.params);
+  const auto elapsed = std::chrono::ceil<std::chrono::milliseconds>(call.attempt_began - call.began);
+  call.asked->send(msgid, call.method, with_retry_age(call.params, call.retry_age.value_or(0ms) + elapsed));
 }
 
 void Dispatcher::dial_replica(const Call& call) {

@@ -17,6 +17,7 @@ op::Atomic read_atomic(Arguments& arguments, wire::AtomicOperation::Kind kind) {
   operation.keep_ttl = arguments.flag("keep_ttl");
   operation.version_min = arguments.number("version_min", 0, integer_max, 0);
   operation.request_id = arguments.request_id();
+  if (kind != Kind::get) operation.retry_age_ms = arguments.natural_option("retry_age_ms", ring::ttl_ms_max);
   operation.expires = arguments.deadline();
   if (arguments.flag("if_absent")) {
     if (operation.if_version.value_or(0) != 0)

@@ -43,6 +43,7 @@ std::vector<Method> data_methods() {
   const std::string writes = " w timeout_ms request_id sloppy trace";
   const std::string stores = " context content_type ttl_ms expires_ms replace" + writes;
   const std::string atomics = " bucket timeout_ms request_id";
+  const std::string atomic_writes = " retry_age_ms" + atomics;
   const std::string pages = " cursor limit keys_only" + reads;
   constexpr std::string_view key = "/v1/kv/{key}";
   constexpr std::string_view atomic_key = "/v1/atomic/{key}";
@@ -56,11 +57,11 @@ std::vector<Method> data_methods() {
        {{"DELETE", key, Format::value}}, {}, "del"},
       strict({"atomic.get", Permission::read, "key", atomics, decode_atomic<AtomicKind::get>,
               {{"GET HEAD", atomic_key, Format::atomic}}}),
-      strict({"atomic.put", Permission::write, "key value", "if_version if_absent ttl_ms keep_ttl" + atomics,
+      strict({"atomic.put", Permission::write, "key value", "if_version if_absent ttl_ms keep_ttl" + atomic_writes,
               decode_atomic<AtomicKind::put>, {{"PUT", atomic_key, Format::atomic}}, atomic_value}),
-      strict({"atomic.add", Permission::write, "key integer", "ttl_ms" + atomics, decode_atomic<AtomicKind::add>,
+      strict({"atomic.add", Permission::write, "key integer", "ttl_ms" + atomic_writes, decode_atomic<AtomicKind::add>,
               {{"POST", atomic_key, Format::atomic}}}),
-      strict({"atomic.delete", Permission::write, "key", "if_version" + atomics, decode_atomic<AtomicKind::remove>,
+      strict({"atomic.delete", Permission::write, "key", "if_version" + atomic_writes, decode_atomic<AtomicKind::remove>,
               {{"DELETE", atomic_key, Format::atomic}}}),
       strict({"kv.touch", Permission::write, "key ttl_ms", "bucket ttl_ms w timeout_ms request_id", decode_touch,
               {{"PATCH", key, Format::value}}}),
@@ -97,7 +98,7 @@ std::vector<Method> data_methods() {
       {"backup.get", Permission::backup, "key", reads, decode_backup_get},
       {"backup.put", Permission::backup, "key value", "context expires_ms w timeout_ms request_id", decode_backup_put},
       strict({"backup.atomic_put", Permission::backup, "key value",
-              "if_version version_min ttl_ms keep_ttl expires_ms" + atomics, decode_atomic<AtomicKind::put>, {},
+              "if_version version_min ttl_ms keep_ttl expires_ms" + atomic_writes, decode_atomic<AtomicKind::put>, {},
               atomic_value}),
   };
 }

@@ -1,6 +1,9 @@
 #include "sim/atomic_clients.hpp"
 
+#include <algorithm>
 #include <array>
+
+#include "base/ensure.hpp"
 
 namespace starling::sim {
 
@@ -42,6 +45,8 @@ gateway::Operation AtomicClients::request_of(OpId id) const {
   if (op.ttl) operation.ttl_ms = *op.ttl / 1ms;
   operation.keep_ttl = op.keep_ttl;
   operation.request_id = op.has_request_id ? id + 1 : 0;
+  if (op.has_request_id && std::ranges::count(op.attempts, Outcome::in_doubt, &Attempt::outcome) > 0)
+    operation.retry_age_ms = (world_.now() - op.began()) / 1ms;
   return {&gateway::method_named(method), {}, gateway::op::Atomic{key_numbered(op.key), std::move(operation)}};
 }
 

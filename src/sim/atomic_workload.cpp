@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/ensure.hpp"
 #include "sim/check/linearizability.hpp"
 #include "sim/rings.hpp"
 
@@ -24,19 +25,6 @@ constexpr std::size_t atomic_keys = 12;
 constexpr std::size_t atomic_client_count = 5;
 constexpr Duration atomic_retry_pause = 250ms;
 constexpr Duration atomic_hang_up = 5s;
-
-/// Returns whether the write's receipt can have left its row, by later writes or by a sweep, before its last attempt.
-bool may_have_left_row(const AtomicHistory& history, const AtomicOp& write) {
-  constexpr int receipts_in_row = 16;
-  int writes = 0;
-  for (const AtomicOp& op : history) {
-    if (op.key != write.key || op.kind == AtomicKind::get || op.began() > write.ended() || op.ended() < write.began())
-      continue;
-    writes += op.answer.applied || op.outcome() == Outcome::in_doubt ? 1 : 0;
-  }
-  const bool may_be_swept = write.key != counter_key && write.ended() - write.began() > 1s;
-  return writes > receipts_in_row || may_be_swept;
-}
 
 /// Returns a host and a key of which it stores a row, ignoring keys with a replica that is out of service.
 std::optional<std::pair<HostIndex, std::size_t>> find_atomic_row(World& world) {
@@ -210,25 +198,9 @@ void AtomicWorkload::verify(Duration within) {
   if (verify_listing(within)) verify_removal(within);
 }
 
-AtomicHistory AtomicWorkload::with_forgotten_retries() const {
-  AtomicHistory all = history();
-  for (const AtomicOp& op : history()) {
-    const auto start = starts_.lower_bound(op.began());
-    if (start == starts_.end() || *start > op.ended() || op.attempts.size() == 1 || !may_have_left_row(history(), op))
-      continue;
-    for (const Attempt& attempt : op.attempts)
-      if (attempt.outcome == Outcome::in_doubt) all.emplace_back(op).attempts = {attempt};
-  }
-  return all;
-}
-
 /// A listing is not linearizable, but it is never older than an answer given before it began.
 std::vector<Violation> AtomicWorkload::check(const AtomicTolerance& tolerance) {
-  if (auto violations = check_linearizable(with_forgotten_retries(), tolerance); !violations.empty()) {
-    for (Violation& violation : violations)
-      std::erase_if(violation.ops, [&](OpId id) { return id >= history().size(); });
-    return violations;
-  }
+  if (auto violations = check_linearizable(history(), tolerance); !violations.empty()) return violations;
   for (const auto& [began, ended, items] : listings_) {
     for (OpId id = 0; id < history().size() && ended <= tolerance.judged_until; ++id) {
       const AtomicOp& op = history()[id];

@@ -14,8 +14,6 @@ class AtomicWorkload {
   AtomicWorkload(World& world, std::uint64_t seed) : world_(world), random_(~seed * 29), clients_(world) {}
 
   void start(Instant until);
-  /// Reports the start of a node, which has lost the receipts in its memory.
-  void on_node_started() { starts_.insert(world_.now()); }
   /// Lets the last retries end.
   void drain();
   /// Call it once the cluster has recovered: every key must be served and listed, and leave no row once deleted.
@@ -49,8 +47,6 @@ class AtomicWorkload {
   bool insist(AtomicOp op, Duration within);
   bool verify_listing(Duration within);
   void verify_removal(Duration within);
-  /// Returns the history, plus a write in doubt for each attempt that the replicas were allowed to forget.
-  AtomicHistory with_forgotten_retries() const;
 
   World& world_;
   Random random_;
@@ -62,7 +58,6 @@ class AtomicWorkload {
   std::size_t active_{};          ///< clients
   std::map<std::pair<std::size_t, std::size_t>, AtomicAnswer> known_;  ///< the last answers, by client and key
   std::vector<Listed> listings_;
-  std::set<Instant> starts_;
   Verdict verdict_;
 };
 

@@ -92,7 +92,6 @@ class Trial {
       disk.on_opened = [this](Disk& opened) { ledger_.on_opened(opened); };
       world_.host(host).on_started = [this, host](const auto& boot) {
         moves_.on_started(host, boot, world_.now());
-        atomics_.on_node_started();
       };
       world_.host(host).on_ring_adopted = [this, host] { moves_.on_adopted(host, world_.now()); };
     }

@@ -55,6 +55,7 @@ struct AtomicPromise {
   bool settled{};                         ///< nothing above the row's highest ballot was promised before
   bool verified{};                        ///< as in storage::GetAnswer
   std::vector<AtomicReceipt> receipts{};  ///< those with the requested fingerprints
+  std::uint64_t remembered_ms{};          ///< the sender has lost no receipt that is younger
   friend bool operator==(const AtomicPromise&, const AtomicPromise&) = default;
 };
 

@@ -30,6 +30,8 @@ struct AtomicOperation {
   std::uint64_t version_min{};  ///< put: the new version is at least this, so that a restore keeps fencing tokens valid
   std::uint64_t request_id{};   ///< 0: none
   std::uint64_t expires{};      ///< put: if not 0, the deadline itself, in place of `ttl_ms`
+  /// Set if an earlier attempt may have been applied: the time since the first one was sent.
+  std::optional<std::uint64_t> retry_age_ms{};
 
   friend bool operator==(const AtomicOperation&, const AtomicOperation&) = default;
 };

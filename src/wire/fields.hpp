@@ -226,7 +226,7 @@ auto fields(Of<LeftoverReply> auto& m) { return std::tie(m.request, m.error, m.c
 
 auto fields(Of<AtomicOperation> auto& m) {
   return std::tie(m.kind, m.value, m.addend, m.if_version, m.ttl_ms, m.keep_ttl, m.version_min, m.request_id,
-                  m.expires);
+                  m.expires, m.retry_age_ms);
 }
 auto fields(Of<AtomicResult> auto& m) {
   return std::tie(m.applied, m.version, m.value, m.ttl_ms, m.expires, m.now_ms);
@@ -242,7 +242,7 @@ auto fields(Of<AtomicPrepare> auto& m) {
 }
 constexpr MessageKind kind(Type<AtomicPromise>) { return {52, "atomic_promise", 4}; }
 auto fields(Of<AtomicPromise> auto& m) {
-  return std::tie(m.request, m.error, m.outbid, m.object, m.settled, m.verified, m.receipts);
+  return std::tie(m.request, m.error, m.outbid, m.object, m.settled, m.verified, m.receipts, m.remembered_ms);
 }
 constexpr MessageKind kind(Type<AtomicAccept>) { return {53, "atomic_accept", 4}; }
 auto fields(Of<AtomicAccept> auto& m) {

@@ -23,8 +23,6 @@ class Storm {
   std::string run() {
     world_.start_all();
     REQUIRE(world_.found());
-    for (HostIndex host = 0; host < world_.hosts(); ++host)
-      world_.host(host).on_started = [this](const auto&) { workload_.on_node_started(); };
     world_.host(0).disk().announce_restores();
     world_.run_for(2s);
     const Instant end = world_.now() + 4s;

@@ -105,6 +105,19 @@ void PaxosWorld::release() {
   run_for(100ms);
 }
 
+void PaxosWorld::skip(Duration span) {
+  now_ = now_ + span;
+  time.earliest.unix_ms += span / 1ms;
+  time.latest = time.earliest;
+  for (const NodeId node : {a, b, c, d}) act(node, &Service::poll);
+  settle();
+}
+
+void PaxosWorld::announce_ring(NodeId node) {
+  act(node, &Service::on_ring);
+  settle();
+}
+
 void PaxosWorld::run_for(Duration length) {
   for (const Instant end = now_ + length; now_ < end; now_ = now_ + 10ms) settle();
 }

@@ -24,6 +24,10 @@ inline wire::AtomicOperation create(Bytes value) {
 inline wire::AtomicOperation increment(std::uint64_t id = 0) {
   return {.kind = Kind::add, .addend = 1, .request_id = id};
 }
+inline wire::AtomicOperation retry_of(wire::AtomicOperation operation, Duration age) {
+  operation.retry_age_ms = age / 1ms;
+  return operation;
+}
 inline wire::AtomicOperation removal() { return {.kind = Kind::remove}; }
 
 /// Four services on real shards, with one partition on a, b and c. The test decides which messages arrive.
@@ -68,6 +72,10 @@ class PaxosWorld {
   }
   void release();
   void run_for(Duration time);
+  /// Advances both clocks at once, and polls each node.
+  void skip(Duration span);
+  /// Tells the node of the present ring.
+  void announce_ring(NodeId node);
 
   ring::Key key = *ring::Key::make_atomic("bucket", "key");
   ClusterTime time{.earliest = {}, .latest = WallTime{}};  ///< stands still, so versions owe nothing to it

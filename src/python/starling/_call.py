@@ -6,7 +6,7 @@ from typing import Any, Callable, List, Optional
 
 from ._errors import Error, InDoubt, Refused
 from ._node import Node
-from ._protocol import Request, Retry
+from ._protocol import Request, Retry, SentId
 
 
 class Call:
@@ -31,6 +31,18 @@ class Call:
     def deadline(self) -> float:
         return self.started + self.timeout
 
+    @property
+    def first_sent(self) -> float:
+        request_id = self.request.request_id
+        return request_id.first_sent if isinstance(request_id, SentId) else self.started
+
+    def message(self, msgid: int, now: float) -> bytes:
+        """Encodes the next attempt. With its age, replicas can tell if they may have forgotten an atomic write."""
+        request = self.request
+        if (self.in_doubt or isinstance(request.request_id, SentId)) and request.method.startswith("atomic."):
+            request = request.with_retry_age(now - self.first_sent)
+        return request.message(msgid)
+
     def outcome(self) -> Any:
         """Returns the result of a finished call, or raises its error."""
         if self.error:
@@ -51,6 +63,9 @@ class Call:
                 message = f"an earlier attempt may have been applied; the last one ended with: {message}"
             error = InDoubt("IN_DOUBT", message, error.acked or self.in_doubt.acked)
             error.request_id, error.context = self.request.request_id, self.request.context
+            if isinstance(error.request_id, int):
+                error.request_id = SentId(error.request_id)
+                error.request_id.first_sent = self.first_sent
         self.result, self.error, self.elapsed = result, error, now - self.started
         self.done = True
         if self.on_done:

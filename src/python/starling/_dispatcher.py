@@ -147,7 +147,7 @@ class Dispatcher:
             call.node, call.attempt_started = node, now
             if call.request.retry is Retry.BY_REQUEST_ID and len(call.request.params) <= _TIMED_WRITE_BYTES_MAX:
                 node.write_latency.begin(msgid, now)
-            self._effects.append(Send(node, call.request.message(msgid)))
+            self._effects.append(Send(node, call.message(msgid, now)))
 
     def _choose(self, call: Call, now: float) -> Optional[Node]:
         """Returns the best connected node that the call has tried least, and dials a better one if there is any."""

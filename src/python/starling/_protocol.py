@@ -46,6 +46,12 @@ class Retry(enum.Enum):
     NEVER = enum.auto()  # sent at most once
 
 
+class SentId(int):
+    """The request id of a write in doubt. It lets a repeated call report its age."""
+
+    first_sent = 0.0
+
+
 class Request(NamedTuple):
     """A method and its parameters, encoded once for all attempts."""
 
@@ -62,6 +68,10 @@ class Request(NamedTuple):
 
     def message(self, msgid: int) -> bytes:
         return b"\x94\x00" + pack(msgid) + pack(self.method) + self.params
+
+    def with_retry_age(self, seconds: float) -> Request:
+        *items, options = msgpack.unpackb(self.params, raw=False)
+        return self._replace(params=_params(*items, **options, retry_age_ms=max(round(seconds * 1000), 0)))
 
 
 def pack(value: object) -> bytes:

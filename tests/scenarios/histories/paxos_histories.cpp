@@ -157,6 +157,13 @@ bool retry_after(PaxosWorld& world, const std::vector<NodeId>& replaced) {
 bool late_retry(PaxosWorld& world) { return retry_after(world, {}); }
 bool retry_after_recoveries(PaxosWorld& world) { return retry_after(world, {b, c}); }
 
+bool forgotten_retry(PaxosWorld& world) {
+  for (std::uint64_t id = 1; id <= 40; ++id) world.ask(a, increment(id));
+  world.skip(11min);
+  world.ask(a, retry_of(increment(1), 11min));
+  return world.ask(a).value().value == "40";
+}
+
 template <bool (*is_linearizable)(PaxosWorld&)>
 constexpr sim::PlantedHistory history(Bug bug, std::string_view what) {
   return {bug, "linearizability", what, []() -> std::vector<sim::Violation> {
@@ -186,6 +193,7 @@ constexpr std::array histories{
     history<adopted_increment>(Bug::receipt_ignored, "a rival completes an outbid increment"),
     history<late_retry>(Bug::receipt_not_cached, "a retry follows many other writes"),
     history<retry_after_recoveries>(Bug::receipts_not_fetched, "a retry follows the recovery of two disks in turn"),
+    history<forgotten_retry>(Bug::forgotten_retry_applied, "a retry comes after its receipt has expired"),
 };
 
 }  // namespace

@@ -54,6 +54,7 @@ TEST_CASE("the receipt cache forgets the oldest, by count and by age") {
   ReceiptCache cache(10);
   for (std::uint64_t i = 1; i <= 100; ++i) cache.add({}, {i * 3, i}, Instant{1s * i});
   for (std::uint64_t i = 1; i <= 100; ++i) CHECK((cache.find(i * 3) != nullptr) == (i > 90));
+  CHECK(cache.remembered_ms(Instant{100s}) == 10'000);
   cache.expire(Instant{96s} + ReceiptCache::lifetime);
   CHECK(cache.find(95 * 3) == nullptr);
   CHECK(cache.find(96 * 3)->version == 96);

@@ -87,6 +87,7 @@ constexpr std::array spellings{
     Spelling{"bucket"},
     Spelling{"prefix"},
     Spelling{"request_id"},
+    Spelling{"retry_age", pack_duration<ring::ttl_ms_max>, "a time, as in 500ms or 30s", "retry_age_ms"},
     Spelling{"r", pack_level},
     Spelling{"w", pack_level},
     Spelling{"timeout", pack_duration<timeout_ms_max>, "a time of at most 60 s, as in 500ms or 2s", "timeout_ms"},

@@ -1,0 +1,81 @@
+// A retry whose receipt the replicas may have lost is in doubt, and is never applied again.
+#include <doctest/doctest.h>
+
+#include <string>
+
+#include "../../support/paxos_world.hpp"
+
+namespace starling::atomic::test {
+namespace {
+
+struct RetryWorld : PaxosWorld {
+  RetryWorld() { skip(1h); }
+
+  void count_to(std::uint64_t last) {
+    host(a).disk_stalled = last - counted > 1000;  // so that they share rounds
+    while (counted < last) ask(a, increment(++counted));
+    release();
+  }
+  /// Retries the first write, and then one that began after the loss and never arrived.
+  void check_retries(NodeId proposer, NodeId peer) {
+    skip(1min);
+    const Outcome& old = propose(proposer, peer, retry_of(increment(1), 1h));
+    REQUIRE_FALSE(old);
+    CHECK(old.error().code == ErrorCode::in_doubt);
+    CHECK(propose(proposer, peer, retry_of(increment(counted + 1), 30s)).value().value == std::to_string(counted + 1));
+  }
+
+  std::uint64_t counted{};
+};
+
+TEST_CASE_FIXTURE(RetryWorld, "a retry of any age is exact while nothing is forgotten") {
+  count_to(40);
+  for (const NodeId node : {a, b, c}) restart(node);
+  CHECK(ask(a, retry_of(increment(1), 1h)).value().value == "1");
+  CHECK(ask(a, retry_of(increment(41), 1h)).value().value == "41");
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a retry is in doubt after its receipt has expired") {
+  count_to(40);
+  skip(10min);
+  check_retries(a, b);
+  CHECK(ask(a, retry_of(increment(40), 1h)).value().value == "40");
+  const wire::AtomicOperation swap{.kind = Kind::put, .if_version = ask(a).value().version, .request_id = 99};
+  CHECK(ask(a, retry_of(swap, 1h)).value().applied);
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a retry is in doubt after a restart that follows more writes than the disk remembers") {
+  count_to(10'000);
+  for (const NodeId node : {a, b, c}) restart(node, {});
+  check_retries(a, b);
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a retry is in doubt after two disks were replaced, also past a restart") {
+  count_to(40);
+  for (const NodeId node : {b, c}) {
+    host(node).disk = {};
+    restart(node);
+    pull(a, node);
+    host(node).recovering.clear();
+  }
+  for (const NodeId node : {a, b, c}) restart(node, {});
+  check_retries(b, c);
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a retry is in doubt at a new replica and one that missed the write") {
+  while (counted < 40) propose(a, b, increment(++counted));
+  set_replicas({a, b, c}, {d, b, c});
+  host(d).reaches = {};
+  announce_ring(d);
+  pull(a, d);
+  set_replicas({d, b, c});
+  for (const NodeId node : {a, b, c, d}) restart(node, {});
+  check_retries(d, c);
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a retry age without a request id is refused") {
+  CHECK(ask(a, retry_of(increment(), 1s)).error().code == ErrorCode::invalid);
+}
+
+}  // namespace
+}  // namespace starling::atomic::test
