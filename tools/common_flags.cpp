@@ -89,6 +89,12 @@ void add_login(CLI::App& app, std::string& login, std::string& cluster_key) {
       ->excludes(file);
 }
 
+void add_zone(CLI::App& app, std::string& zone) {
+  app.add_option("--zone", zone, "Prefer the nodes of this zone; or STARLING_ZONE")
+      ->option_text("NAME")
+      ->envname("STARLING_ZONE");
+}
+
 CLI::Validator one_of(const std::vector<std::string>& words) {
   return check([words](const std::string& word) { return std::ranges::find(words, word) != words.end(); },
                "none of " + CLI::detail::join(words, ", "));

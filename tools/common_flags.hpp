@@ -31,6 +31,9 @@ CLI::Option* add_duration(CLI::App& app, const std::string& names, std::chrono::
 /// STARLING_LOGIN: Client::open() does.
 void add_login(CLI::App& app, std::string& login, std::string& cluster_key);
 
+/// Adds --zone, whose default is STARLING_ZONE.
+void add_zone(CLI::App& app, std::string& zone);
+
 /// Checks whose messages say what would be right.
 CLI::Validator one_of(const std::vector<std::string>& words);
 CLI::Validator whole_number(std::uint64_t least);

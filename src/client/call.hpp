@@ -24,6 +24,9 @@ enum class Audience : std::uint8_t {
   configured_first,  ///< where none of these can be asked any other will do: the question is about the cluster
 };
 
+/// Whether a call prefers the client's zone. With `ring_order`, the clients of all zones ask the same replica.
+enum class Routing : std::uint8_t { zone_first, ring_order };
+
 /// One call of the API from its submission to its end, which is told exactly once.
 struct Call {
   std::string_view method;  ///< of the protocol; a literal
@@ -31,6 +34,7 @@ struct Call {
   Bytes fallback_params;  ///< if not empty, they replace `params` once too few replicas have answered
   Repeat repeat{Repeat::always};
   Audience audience{Audience::anyone};
+  Routing routing{Routing::zone_first};
   std::optional<Token> token;  ///< where its key lives
   Duration attempt_timeout{};
   Instant deadline;

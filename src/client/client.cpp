@@ -1,5 +1,6 @@
 #include "starling/client.hpp"
 
+#include <cstdlib>
 #include <random>
 #include <system_error>
 
@@ -36,6 +37,7 @@ void fill_in(ClientOptions& options) {
     options.*member = std::min(options.*member, longest_wait);
   }
   if (options.calls_max == 0) options.calls_max = standard.calls_max;
+  if (const char* zone = secure_getenv("STARLING_ZONE"); zone != nullptr && !options.zone) options.zone = zone;
 }
 
 }  // namespace

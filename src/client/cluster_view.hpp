@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -14,6 +15,9 @@ namespace starling::client {
 /// token. It is only a hint: any node takes any request, a wrong one costs one hop.
 class ClusterView {
  public:
+  /// Takes the client's zone, or an empty name.
+  explicit ClusterView(std::string zone = {}) : zone_(std::move(zone)) {}
+
   bool known() const { return ring_.epoch > 0 && !ring_.assignment.empty(); }
   std::uint64_t epoch() const { return ring_.epoch; }
   /// An older ring than the one known is passed over. Replicas with a slow disk go to the end of their lists. Returns
@@ -24,9 +28,19 @@ class ClusterView {
   /// The replicas of the key that lives there, the preferred coordinator first, as indices into
   /// members(). Empty while no ring is known.
   std::span<const std::uint32_t> replicas_of(Token token) const;
+  /// Returns the same replicas with the near ones first.
+  std::span<const std::uint32_t> near_replicas_of(Token token) const;
+
+  bool has_zone() const { return !zone_.empty(); }
+  /// Returns whether the member is in the client's zone and has no slow disk.
+  bool is_near(std::uint32_t member) const;
+  /// Returns a warning if no member is in the client's zone, and else an empty string.
+  std::string zone_warning() const;
 
  private:
+  std::string zone_;
   api::RingInfo ring_;
+  std::vector<std::vector<std::uint32_t>> near_first_;  ///< the ring's assignment, reordered; empty without a zone
 };
 
 /// Where a key of a bucket (empty: the default one) lives. Whether the two are within bounds is for

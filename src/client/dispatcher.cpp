@@ -15,17 +15,10 @@ constexpr Duration ring_refresh_period = 30s;
 constexpr Duration ring_refresh_pause = 1s;                  ///< after a failure, and while there is no ring yet
 constexpr Duration settled_after = 2 * ring_refresh_period;  ///< others have heard of it by then
 constexpr Duration search_period = 2s;                       ///< while a member is not found at its address
-constexpr Duration time_of_the_first = 200ms;
-constexpr Duration dial_stagger = 200ms;
 constexpr Duration slow_write = 250ms;         ///< the ring may name a slow disk by now
-constexpr std::ptrdiff_t connections_min = 2;  ///< the second one finds the first node again if that moves
 constexpr std::size_t spare_max = 1024;
 constexpr std::chrono::milliseconds busy_tick = 20ms;
 constexpr std::chrono::milliseconds idle_tick = 100ms;
-
-std::string to_string(const HostPort& at) {
-  return (at.host.find(':') == std::string::npos ? at.host : "[" + at.host + "]") + ":" + std::to_string(at.port);
-}
 
 /// Whether an error hints that the ring or the members are not what we think.
 bool hints_at_change(api::ErrorCode code) {
@@ -37,22 +30,9 @@ bool hints_at_change(api::ErrorCode code) {
 
 Dispatcher::Dispatcher(Loop& loop, const api::ClientOptions& options, Credentials credentials,
                        std::vector<HostPort> configured, Random random)
-    : loop_(loop),
-      options_(options),
-      credentials_(std::move(credentials)),
+    : options_(options),
       random_(random),
-      cluster_(options.cluster),
-      began_(Loop::now()) {
-  for (HostPort& address : configured) add_endpoint(std::move(address), true);
-}
-
-Endpoint* Dispatcher::add_endpoint(HostPort address, bool configured) {
-  Endpoint::Listener& listener = *this;
-  endpoints_.push_back(std::make_unique<Endpoint>(loop_, listener, credentials_, std::move(address), configured,
-                                                  options_.name, Duration(options_.attempt_timeout)));
-  endpoints_.back()->set_dormant(true);
-  return endpoints_.back().get();
-}
+      router_(loop, *this, options, std::move(credentials), std::move(configured), random_.next()) {}
 
 void Dispatcher::start(std::unique_ptr<Call> call) {
   if (stopped_) return hand_over(*call, refuse(api::ErrorCode::connection_lost, "the client was closed"));
@@ -84,23 +64,17 @@ std::unique_ptr<Call> Dispatcher::take_out(std::uint32_t msgid) {
 }
 
 void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
-  dial_replica(call);
-  call.asked = choose(call);
+  if (router_.dial_for(call)) disturbed_ = Loop::now();
+  call.asked = router_.choose(call);
   if (!call.asked) {
-    if (is_locked_out(call)) return finish_failed(msgid, call, no_node_error(true));
-    // An earlier refusal does not count: the login file or the cluster's users may have changed since.
-    bool refused_earlier = false;
-    for (const auto& endpoint : endpoints_) {
-      if (!endpoint->refused() || endpoint->failed_at() >= call.began) continue;
-      refused_earlier = true;
-      endpoint->retry_soon();
-    }
-    if (options_.fail_fast && !call.has_begun && !refused_earlier && nobody_can_be_reached())
-      finish_failed(msgid, call, no_node_error());
+    if (router_.is_locked_out(call)) return finish_failed(msgid, call, router_.no_node_error(true));
+    const bool refused_earlier = router_.retry_logins_refused_before(call.began);
+    if (options_.fail_fast && !call.has_begun && !refused_earlier && router_.nobody_can_be_reached())
+      finish_failed(msgid, call, router_.no_node_error());
     return;
   }
   if (call.needs_expiry && !call.asked->has_expiry()) {
-    std::string words = to_string(call.asked->address()) +
+    std::string words = call.asked->name() +
                         " runs a release without ttl and replace: upgrade every member, then run "
                         "'kvcli cluster upgrade finish'";
     return finish_failed(msgid, call, {api::ErrorCode::unsupported, {}, std::move(words), {}});
@@ -109,56 +83,6 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
   if (!call.atomic || !(call.in_doubt || call.retry_age)) return call.asked->send(msgid, call.method, call.params);
   const auto elapsed = std::chrono::ceil<std::chrono::milliseconds>(call.attempt_began - call.began);
   call.asked->send(msgid, call.method, with_retry_age(call.params, call.retry_age.value_or(0ms) + elapsed));
-}
-
-void Dispatcher::dial_replica(const Call& call) {
-  if (!call.token) return;
-  std::uint32_t wanted = call.attempts + 1;
-  for (const std::uint32_t member : view_.replicas_of(*call.token)) {
-    Endpoint* endpoint = endpoint_of_member_[member];
-    if (!endpoint || endpoint->failed()) continue;
-    if (endpoint->dormant()) disturbed_ = Loop::now();
-    endpoint->set_dormant(false);
-    if (--wanted == 0) return;
-  }
-}
-
-void Dispatcher::dial_spares(Instant now) {
-  const auto is_live = [](const auto& endpoint) { return !endpoint->dormant() && !endpoint->failed(); };
-  std::ptrdiff_t wanted = connections_min - std::ranges::count_if(endpoints_, is_live);
-  if (std::exchange(out_of_nodes_, false) && now >= next_dial_ && wanted < 1) wanted = 1;
-  for (const auto& endpoint : endpoints_) {
-    if (!endpoint->dormant() || wanted-- <= 0) continue;
-    endpoint->set_dormant(false);
-    next_dial_ = now + dial_stagger;
-  }
-}
-
-Endpoint* Dispatcher::choose(const Call& call) {
-  candidates_.clear();
-  auto add = [&](Endpoint* endpoint) {
-    if (endpoint && endpoint->usable() && is_of_cluster(*endpoint) &&
-        std::ranges::find(candidates_, endpoint) == candidates_.end())
-      candidates_.push_back(endpoint);
-  };
-  if (call.token)
-    for (std::uint32_t member : view_.replicas_of(*call.token)) add(endpoint_of_member_[member]);
-  if (candidates_.size() <= call.attempts) {
-    // No replica is left to ask: any node will do, each in its turn so that none gets all of it.
-    bool anyone = call.audience == Audience::anyone;
-    std::size_t first = anyone ? next_endpoint_++ : 0;
-    for (std::size_t i = 0; i < endpoints_.size(); ++i) {
-      Endpoint* endpoint = endpoints_[(first + i) % endpoints_.size()].get();
-      if (anyone || endpoint->configured()) add(endpoint);
-    }
-    if (candidates_.empty() && call.audience == Audience::configured_first)
-      for (const auto& endpoint : endpoints_) add(endpoint.get());
-  }
-  if (candidates_.size() <= call.attempts) out_of_nodes_ = true;
-  const auto is_doubted = [](const Endpoint* endpoint) { return endpoint->is_doubted(); };
-  if (!std::ranges::all_of(candidates_, is_doubted)) std::erase_if(candidates_, is_doubted);
-  const std::uint32_t turn = call.attempts - (call.atomic ? call.lost : 0);
-  return candidates_.empty() ? nullptr : candidates_[turn % candidates_.size()];
 }
 
 void Dispatcher::on_answer(Endpoint& endpoint, const Connection::Answer& answer) {
@@ -236,7 +160,7 @@ void Dispatcher::tell(api::Client::Event event, const Endpoint* where) {
   using enum api::Client::Event::Kind;
   if (event.kind != ended && event.kind != callback_threw) disturbed_ = Loop::now();
   if (!options_.on_event) return;
-  const std::string node = where ? to_string(where->address()) : "";
+  const std::string node = where ? where->name() : "";
   event.node = node;
   try {
     options_.on_event(event);
@@ -253,29 +177,14 @@ void Dispatcher::for_calls(auto matches, auto act) {
     if (const auto found = calls_.find(msgid); found != calls_.end()) act(msgid, *found->second);
 }
 
-bool Dispatcher::is_of_cluster(const Endpoint& endpoint) const {
-  return endpoint.cluster_id().empty() || endpoint.cluster_id() == cluster_;
-}
-
-void Dispatcher::find_cluster() {
-  if (cluster_.empty()) {
-    for (const auto& endpoint : endpoints_) {
-      cluster_ = endpoint->usable() ? endpoint->cluster_id() : "";
-      const bool may_yet_answer = !endpoint->usable() && !endpoint->failed();
-      if (!cluster_.empty() || (may_yet_answer && Loop::now() < began_ + time_of_the_first)) break;
-    }
-  }
-  if (cluster_.empty()) return;
-  for (const auto& endpoint : endpoints_)
-    if (endpoint->usable() && !is_of_cluster(*endpoint))
-      endpoint->give_up("it belongs to cluster " + endpoint->cluster_id() + ", and this client to " + cluster_);
-}
-
 void Dispatcher::on_usable(Endpoint& endpoint) {
   tell({.kind = api::Client::Event::Kind::connected}, &endpoint);
-  find_cluster();
-  map_members();
-  if (!view_.known()) refresh_ring();
+  router_.on_usable();
+  if (!router_.view().known()) refresh_ring();
+  attempt_unsent();
+}
+
+void Dispatcher::attempt_unsent() {
   for_calls([](const Call& call) { return !call.asked && call.attempts == 0; },
             [&](std::uint32_t msgid, Call& call) { attempt(msgid, call); });
 }
@@ -288,20 +197,20 @@ void Dispatcher::on_unusable(Endpoint& endpoint, const std::string& why) {
     ++call.lost;
     // The node may have done all of it before it broke.
     auto outcome = call.repeat == Repeat::always ? api::Outcome::refused : api::Outcome::in_doubt;
-    std::string words = "lost " + to_string(endpoint.address()) + ": " + why;
+    std::string words = "lost " + endpoint.name() + ": " + why;
     on_attempt_failed(msgid, call, {api::ErrorCode::connection_lost, outcome, std::move(words), {}});
   });
-  if (!options_.fail_fast || !nobody_can_be_reached()) return;
+  if (!options_.fail_fast || !router_.nobody_can_be_reached()) return;
   for_calls([](const Call& call) { return !call.asked && !call.has_begun; },
             [&](std::uint32_t msgid, Call& call) { attempt(msgid, call); });
 }
 
 void Dispatcher::tick() {
   Instant now = Loop::now();
-  forget_old_addresses();
-  dial_spares(now);
-  for (const auto& endpoint : endpoints_) endpoint->tick(now);
-  if (cluster_.empty()) find_cluster();
+  router_.forget_old_addresses([this](const Endpoint& endpoint) {
+    return std::ranges::any_of(calls_, [&](const auto& entry) { return entry.second->asked == &endpoint; });
+  });
+  router_.tick(now);
   if (now >= next_refresh_) refresh_ring();
   auto due = [&](const Call& call) {
     if (call.stop.stop_requested()) return true;
@@ -318,7 +227,7 @@ void Dispatcher::tick_call(std::uint32_t msgid, Call& call, Instant now) {
     return finish_failed(msgid, call, {api::ErrorCode::timed_out, {}, "its caller has stopped it", {}});
   }
   if (!call.asked && now < call.deadline) return attempt(msgid, call);
-  if (!call.asked) return finish_failed(msgid, call, call.last_error ? *std::move(call.last_error) : no_node_error());
+  if (!call.asked) return finish_failed(msgid, call, call.last_error ? *std::move(call.last_error) : router_.no_node_error());
   // Others are asked first for a while. The calls of others there have their own time.
   if (call.asked->last_progress() < call.attempt_began) call.asked->doubt();
   auto outcome = call.repeat == Repeat::always ? api::Outcome::refused : api::Outcome::in_doubt;
@@ -339,13 +248,14 @@ void Dispatcher::stop() {
 }
 
 void Dispatcher::refresh_ring() {
-  next_refresh_ = Loop::now() + (!view_.known()          ? ring_refresh_pause
-                                 : reaches_all_members() ? ring_refresh_period
+  next_refresh_ = Loop::now() + (!router_.view().known()          ? ring_refresh_pause
+                                 : router_.reaches_all_members() ? ring_refresh_period
                                                          : search_period);
   if (std::exchange(refreshing_, true)) return;
   auto call = std::make_unique<Call>();
   call->method = "cluster.ring";
   call->params = pack_nothing();
+  call->routing = Routing::ring_order;
   call->attempt_timeout = options_.attempt_timeout;
   call->began = Loop::now();
   call->deadline = call->began + options_.timeout;
@@ -358,65 +268,21 @@ void Dispatcher::refresh_ring() {
 }
 
 void Dispatcher::on_ring(api::RingInfo ring) {
-  if (cluster_.empty()) cluster_ = ring.cluster_id;
-  if (!ring.cluster_id.empty() && ring.cluster_id != cluster_) return;
-  const std::uint64_t epoch = ring.epoch, known = view_.epoch();
-  if (view_.learn(std::move(ring))) disturbed_ = Loop::now();
+  if (!router_.accepts_cluster(ring.cluster_id)) return;
+  const std::uint64_t epoch = ring.epoch, known = router_.view().epoch();
+  if (router_.learn(std::move(ring))) disturbed_ = Loop::now();
   if (epoch > known) tell({.kind = api::Client::Event::Kind::ring_changed, .what = std::to_string(epoch)});
-  map_members();
-  if (view_.known()) next_refresh_ = Loop::now() + (reaches_all_members() ? ring_refresh_period : search_period);
+  if (router_.view().known()) next_refresh_ = Loop::now() + (router_.reaches_all_members() ? ring_refresh_period : search_period);
+  warn_of_unknown_zone();
+  if (known == 0) attempt_unsent();
 }
 
-void Dispatcher::map_members() {
-  endpoint_of_member_.clear();
-  for (const api::Member& member : view_.members()) endpoint_of_member_.push_back(endpoint_of(member));
-}
-
-Endpoint* Dispatcher::endpoint_of(const api::Member& member) {
-  auto is_it = [&](const auto& endpoint) { return endpoint->usable() && endpoint->node_id() == member.id; };
-  if (auto known = std::ranges::find_if(endpoints_, is_it); known != endpoints_.end()) return known->get();
-  Result<HostPort> address = parse_host_port(member.client_address);
-  if (!address || !member.in_ring) return nullptr;
-  auto there = std::ranges::find(endpoints_, *address, [](const auto& endpoint) { return endpoint->address(); });
-  if (there == endpoints_.end()) return add_endpoint(*std::move(address), false);
-  const bool is_another = (*there)->usable() && !(*there)->node_id().empty() && !member.id.empty();
-  return is_another ? nullptr : there->get();
-}
-
-bool Dispatcher::reaches_all_members() const {
-  return std::ranges::all_of(endpoint_of_member_,
-                             [](const Endpoint* there) { return there && (there->usable() || there->dormant()); });
-}
-
-void Dispatcher::forget_old_addresses() {
-  std::erase_if(endpoints_, [&](const auto& endpoint) {
-    if (endpoint->configured() || std::ranges::count(endpoint_of_member_, endpoint.get()) > 0) return false;
-    return std::ranges::none_of(calls_, [&](const auto& entry) { return entry.second->asked == endpoint.get(); });
-  });
-}
-
-bool Dispatcher::nobody_can_be_reached() const {
-  return std::ranges::all_of(endpoints_, [](const auto& endpoint) { return endpoint->failed(); });
-}
-
-bool Dispatcher::is_locked_out(const Call& call) const {
-  bool refused = false;
-  for (const auto& endpoint : endpoints_) {
-    if (call.audience == Audience::configured && !endpoint->configured()) continue;
-    if (!endpoint->failed() || (endpoint->refused() && endpoint->failed_at() < call.began)) return false;
-    refused = refused || endpoint->refused();
-  }
-  return refused;
-}
-
-api::Error Dispatcher::no_node_error(bool locked_out) const {
-  std::string words = locked_out ? "cannot log in:" : "no node can be reached:";
-  for (const auto& endpoint : endpoints_) {
-    if (endpoint->dormant()) continue;
-    words += ' ' + to_string(endpoint->address()) + " (" +
-             (endpoint->why().empty() ? "no answer yet" : endpoint->why()) + ")";
-  }
-  return {locked_out ? api::ErrorCode::unauthenticated : api::ErrorCode::connection_lost, {}, std::move(words), {}};
+/// Only warns, because a program must survive the removal of its zone's nodes.
+void Dispatcher::warn_of_unknown_zone() {
+  const std::string warning = router_.view().zone_warning();
+  if (std::exchange(zone_is_unknown_, !warning.empty()) || warning.empty()) return;
+  if (options_.on_event) return tell({.kind = api::Client::Event::Kind::unknown_zone, .what = warning});
+  std::fprintf(stderr, "starling: %s\n", warning.c_str());
 }
 
 }  // namespace starling::client

@@ -9,14 +9,14 @@
 #include "base/random.hpp"
 #include "client/call.hpp"
 #include "client/call_pool.hpp"
-#include "client/cluster_view.hpp"
 #include "client/endpoint.hpp"
 #include "client/loop.hpp"
+#include "client/router.hpp"
 #include "starling/client.hpp"
 
 namespace starling::client {
 
-/// Carries calls to nodes, on one loop: chooses whom to ask, matches answers, tries again what is
+/// Carries calls to nodes, on one loop: matches answers, tries again what is
 /// worth it, and ends every call by its deadline. It keeps the view of the ring fresh with calls
 /// of its own.
 class Dispatcher final : private Endpoint::Listener {
@@ -48,28 +48,8 @@ class Dispatcher final : private Endpoint::Listener {
   /// Does it for each of the calls that are under way as it begins, if it still is in its turn: what one is told may
   /// end others, or the client.
   void for_calls(auto matches, auto act);
-  /// A client belongs to one cluster: the one that it was told, or that of the first node it was given, or of the next
-  /// one where that is not heard.
-  void find_cluster();
-  bool is_of_cluster(const Endpoint& endpoint) const;
-  /// The best of those who can be asked now; each attempt of a call takes the next best.
-  Endpoint* choose(const Call& call);
-  /// Has the next tick connect to the replica that the call prefers. Until then any connected node serves it.
-  void dial_replica(const Call& call);
-  /// Connects to more nodes while there is no spare connection, or a call has run out of nodes to try.
-  void dial_spares(Instant now);
-  /// Finds who is who again, after a greeting or a new ring; makes the endpoints that are missing.
-  void map_members();
-  Endpoint* add_endpoint(HostPort address, bool configured);
-  Endpoint* endpoint_of(const api::Member& member);
-  /// Where a member was, any process may listen by now.
-  void forget_old_addresses();
-  bool reaches_all_members() const;
-  bool nobody_can_be_reached() const;
-  /// Returns whether every node that the call may ask has failed, some by refusing the login since the call began.
-  bool is_locked_out(const Call& call) const;
-  /// Returns why no node could be asked, with each node's cause.
-  api::Error no_node_error(bool locked_out = false) const;
+  /// Attempts the calls that have not been sent to any node yet.
+  void attempt_unsent();
 
   void tick_call(std::uint32_t msgid, Call& call, Instant now);
   void on_attempt_failed(std::uint32_t msgid, Call& call, api::Error error);
@@ -83,26 +63,18 @@ class Dispatcher final : private Endpoint::Listener {
 
   void refresh_ring();
   void on_ring(api::RingInfo ring);
+  void warn_of_unknown_zone();
 
-  Loop& loop_;
   const api::ClientOptions& options_;
-  Credentials credentials_;
   Random random_;
-  std::vector<std::unique_ptr<Endpoint>> endpoints_;
-  std::string cluster_;  ///< its id; empty: not known yet
-  Instant began_;
-  ClusterView view_;
-  std::vector<Endpoint*> endpoint_of_member_;  ///< as view_ numbers them; null: no address known
-  std::vector<Endpoint*> candidates_;          ///< scratch of choose()
+  Router router_;
   using Calls = std::unordered_map<std::uint32_t, std::unique_ptr<Call>>;
   Calls calls_;                          ///< by msgid
   std::vector<Calls::node_type> spare_;  ///< entries of calls that have ended, for the next ones
   CallPool call_pool_;
   std::uint32_t last_msgid_{};
-  std::size_t next_endpoint_{};  ///< who is first asked where it does not matter
   std::atomic<Instant> disturbed_{};
-  bool out_of_nodes_{};  ///< a call has tried all connected nodes
-  Instant next_dial_;    ///< the earliest time to connect to another one for that reason
+  bool zone_is_unknown_{};
   bool stopped_{};
   bool refreshing_{};
   Instant next_refresh_;

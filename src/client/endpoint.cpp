@@ -26,6 +26,11 @@ Endpoint::Endpoint(Loop& loop, Listener& listener, Credentials& credentials, Hos
       patience_(patience),
       connection_(loop, *this) {}
 
+std::string Endpoint::name() const {
+  const std::string& host = address_.host;
+  return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + std::to_string(address_.port);
+}
+
 void Endpoint::tick(Instant now) {
   if (trying_ && connection_.is_looking_up()) return tell_of_look_up(now);
   if (trying_ && now >= give_up_at_) return give_up("no answer to the greeting");

@@ -33,6 +33,8 @@ class Endpoint final : private Connection::Listener {
            std::string client_name, Duration patience);
 
   const HostPort& address() const { return address_; }
+  /// Returns the address as HOST:PORT.
+  std::string name() const;
   /// One of those that the caller named, not learnt from the ring.
   bool configured() const { return configured_; }
   bool usable() const { return usable_; }

@@ -121,8 +121,9 @@ struct Client::Impl {
   }
 
   void put(std::string_view key, std::string_view value, const WriteOptions& options, std::uint64_t request_id,
-           Callback<Written> then) {
+           Callback<Written> then, Routing routing = Routing::zone_first) {
     auto call = call_on_key("kv.put", options.bucket, key, Repeat::by_request_id, options.timeout);
+    call->routing = routing;
     call->params = pack_put(key, value, options, terms_of(*call, request_id), std::move(call->params));
     call->needs_expiry = needs_expiry(options);
     call->stop = options.stop;

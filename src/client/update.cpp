@@ -165,6 +165,12 @@ struct AsyncUpdate {
   }
 };
 
+/// Writes through the key's first replica in whichever zone, so that concurrent updates report each other as siblings.
+void write_update(auto& impl, Update& update, Callback<Written> then) {
+  const WriteOptions& options = update.write_options();
+  impl.put(update.key(), update.value(), options, request_id_of(options), std::move(then), Routing::ring_order);
+}
+
 template <class Impl>
 void advance_update(Impl& impl, std::unique_ptr<AsyncUpdate> pending, Update::Next next) {
   if (next == Update::Next::end) return pending->end();
@@ -178,12 +184,11 @@ void advance_update(Impl& impl, std::unique_ptr<AsyncUpdate> pending, Update::Ne
     return impl.read("kv.get", update.key(), update.read_options(), decode_reading,
                      Callback<Reading>(std::move(on_read)), Large::refused, pause);
   }
-  const WriteOptions& options = update.write_options();
   auto on_written = [&impl, pending = std::move(pending)](Result<Written> written) mutable {
     const Update::Next then = pending->update.on_written(written, impl.background.was_disturbed());
     advance_update(impl, std::move(pending), then);
   };
-  impl.put(update.key(), update.value(), options, request_id_of(options), std::move(on_written));
+  write_update(impl, update, std::move(on_written));
 }
 
 }  // namespace
@@ -193,7 +198,8 @@ Result<std::string> Client::update(std::string_view key, const Merge& merge, con
   Update update(key, merge, change, options, impl_->timeout_of(options.timeout));
   for (Update::Next next = Update::Next::read; next != Update::Next::end;) {
     if (next == Update::Next::write) {
-      const Result<Written> written = put(update.key(), update.value(), update.write_options());
+      const Result<Written> written = wait_for<Written>(
+          impl_->background, [&](Callback<Written> then) { write_update(*impl_, update, std::move(then)); });
       next = update.on_written(written, impl_->background.was_disturbed());
     } else {
       std::this_thread::sleep_for(update.pause());

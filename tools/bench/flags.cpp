@@ -51,6 +51,7 @@ void add_what(CLI::App& app, Plan& plan) {
       ->delimiter(',')
       ->envname("STARLING_NODE")
       ->option_text("HOST:PORT,... [127.0.0.1:4701]");
+  tools::add_zone(app, plan.zone);
   tools::add_login(app, plan.login, plan.cluster_key);
   app.add_option("--workload", plan.workload_name, "The workload; see below")
       ->check(CLI::IsMember(workloads))

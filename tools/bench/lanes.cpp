@@ -9,8 +9,8 @@ namespace starling::bench {
 
 Lanes::Lanes(client::Loop& loop, client::Endpoint::Listener& listener, client::Credentials credentials,
              const std::vector<client::HostPort>& nodes, std::uint32_t connections, std::uint32_t pipeline,
-             api::RingInfo ring)
-    : credentials_(std::move(credentials)), pipeline_(pipeline), all_(pipeline) {
+             api::RingInfo ring, std::string zone)
+    : credentials_(std::move(credentials)), pipeline_(pipeline), all_(pipeline), view_(std::move(zone)) {
   for (std::uint32_t i = 0; i < connections; ++i) {
     all_.add(lanes_.emplace_back(loop, listener, credentials_, nodes[i % nodes.size()]));
   }
@@ -50,7 +50,10 @@ void Lanes::map_members() {
 }
 
 Lane* Lanes::choose(Token token) {
-  Lane* lane = lane_to_replica(view_.replicas_of(token), of_member_);
+  const auto replicas = view_.near_replicas_of(token);
+  const auto far = std::ranges::find_if_not(replicas, [this](std::uint32_t member) { return view_.is_near(member); });
+  Lane* lane = lane_to_replica({replicas.begin(), far}, of_member_);
+  if (lane == nullptr) lane = lane_to_replica({far, replicas.end()}, of_member_);
   return lane != nullptr ? lane : all_.next();
 }
 

@@ -28,11 +28,12 @@ struct Lane {
 
 /// The connections of a run, spread evenly over the nodes, and the choice among them: like the client library, a
 /// request goes to the first replica of its key. It goes to the next one while all pipelines to the first are full.
+/// With a zone, it leaves that zone only while no replica there is connected.
 class Lanes {
  public:
   Lanes(client::Loop& loop, client::Endpoint::Listener& listener, client::Credentials credentials,
         const std::vector<client::HostPort>& nodes, std::uint32_t connections, std::uint32_t pipeline,
-        api::RingInfo ring);
+        api::RingInfo ring, std::string zone);
 
   /// Opens what is not open.
   void tick(Instant now);

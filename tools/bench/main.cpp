@@ -39,12 +39,26 @@ Result<tools::FloorReport> floor_in_scratch(tools::FloorPlan plan) {
 
 api::ClientOptions client_options(const Plan& plan) {
   return {
-      .nodes = plan.nodes, .fail_fast = true, .name = "kvbench", .login = plan.login, .cluster_key = plan.cluster_key};
+      .nodes = plan.nodes, .fail_fast = true, .name = "kvbench", .login = plan.login, .cluster_key = plan.cluster_key, .zone = plan.zone};
+}
+
+/// Returns the live members of the plan's zone, followed by the other nodes that the plan names.
+std::vector<client::HostPort> nodes_to_use(const Plan& plan, const api::RingInfo& ring) {
+  std::vector<client::HostPort> near;
+  for (const api::Member& member : ring.members) {
+    if (plan.zone.empty() || member.zone != plan.zone || member.state != "alive") continue;
+    if (const auto address = client::parse_host_port(member.client_address)) near.push_back(*address);
+  }
+  std::vector<client::HostPort> nodes = near;
+  for (const std::string& node : plan.nodes) {
+    const client::HostPort address = client::parse_host_port(node).value();
+    if (std::ranges::find(near, address) == near.end()) nodes.push_back(address);
+  }
+  return nodes;
 }
 
 Result<Tally> run(const Plan& plan, api::Client& client, api::RingInfo ring) {
-  std::vector<client::HostPort> nodes;
-  for (const std::string& node : plan.nodes) nodes.push_back(client::parse_host_port(node).value());
+  std::vector<client::HostPort> nodes = nodes_to_use(plan, ring);
   Result<client::Credentials> credentials = client::Credentials::load(client_options(plan), nodes);
   if (!credentials) return std::unexpected(credentials.error());
   Ledger ledger(plan.keys, plan.value_bytes);

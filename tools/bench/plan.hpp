@@ -33,7 +33,7 @@ enum class Workload {
 /// What is to be done.
 struct Plan {
   std::vector<std::string> nodes{"127.0.0.1:4701"};
-  std::string login, cluster_key;  ///< see ClientOptions
+  std::string login, cluster_key, zone;  ///< see ClientOptions
   Workload workload{};
   std::string workload_name;
   std::uint64_t operations{};        ///< 0: as many as `time` holds

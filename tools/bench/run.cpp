@@ -32,7 +32,7 @@ Run::Run(const Plan& plan, client::Credentials credentials, std::vector<client::
       next_(mix_.draw()),
       after_next_(mix_.draw()),
       request_ids_(ledger.next_version()),
-      lanes_(loop_, *this, std::move(credentials), nodes, plan.connections, plan.pipeline, std::move(ring)),
+      lanes_(loop_, *this, std::move(credentials), nodes, plan.connections, plan.pipeline, std::move(ring), plan.atomic() ? "" : plan.zone),
       operations_(plan.in_flight_max()),
       stretches_(plan.stretch, plan.json),
       ticker_(loop_, [this] { on_tick(); }) {

@@ -19,7 +19,8 @@ api::ClientOptions Session::client_options(std::vector<std::string> nodes) const
           .fail_fast = true,
           .name = "kvcli",
           .login = settings.login,
-          .cluster_key = settings.cluster_key};
+          .cluster_key = settings.cluster_key,
+          .zone = settings.zone};
 }
 
 backup::Outcome<security::Login> Session::login() const {

@@ -26,6 +26,7 @@ struct Settings {
   api::Level r, w;
   std::string login;  ///< paths; at most one of the two is set
   std::string cluster_key;
+  std::string zone;
 };
 
 /// The settings and the one client that all commands of this process share, opened by the first

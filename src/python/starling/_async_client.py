@@ -200,13 +200,14 @@ class AsyncClient(AsyncBucket):
     """A client of a cluster, and its default bucket. Tasks, event loops and forks may share it."""
 
     def __init__(self, *nodes: Addresses, timeout: float = TIMEOUT, attempt_timeout: float = ATTEMPT_TIMEOUT,
-                 name: str = "starling-python", login: LoginOption = None) -> None:
+                 name: str = "starling-python", login: LoginOption = None, zone: Optional[str] = None) -> None:
         """Takes HOST:PORT addresses, singly or as a list; the default is 127.0.0.1:4701. Connects on first use.
 
         `attempt_timeout` is how long a call waits for one node before it tries another. `login` is the path of a login
-        file or a Login; the default is the path in STARLING_LOGIN, and False means none.
+        file or a Login; the default is the path in STARLING_LOGIN, and False means none. Calls prefer the nodes of
+        `zone`; the default is STARLING_ZONE, and "" means none.
         """
-        super().__init__(Sessions(Cluster(nodes, name, login_source(login)), LoopSession),
+        super().__init__(Sessions(Cluster(nodes, name, login_source(login), zone), LoopSession),
                          Operations(Options(), attempt_timeout).with_options(timeout=timeout))
 
     async def call(self, method: str, *params: Any, timeout: Optional[float] = None) -> Any:

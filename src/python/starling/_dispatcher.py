@@ -18,6 +18,7 @@ from ._router import Cluster, Router
 TICK = 0.02  # the longest interval between calls of tick() while a caller waits
 _CONNECT_TIMEOUT = 2.0
 _HEAD_START = 0.1  # of a connection attempt, before the next node is dialed too
+_RING_WAIT = 0.2  # for the first ring, without which a client cannot find its zone
 _LOCKED_OUT_BACKOFF = 0.25  # the longest pause between dials while the login works nowhere
 _RING_REFRESH, _RING_REFRESH_SOON = 30.0, 1.0
 _RING_MAY_HAVE_CHANGED = ("CONNECTION_LOST", "UNAVAILABLE", "NOT_READY", "TIMED_OUT")
@@ -51,6 +52,7 @@ class Dispatcher:
         self._calls: Dict[int, Call] = {}
         self._last_msgid = 0
         self._refreshing = False
+        self._ring_requested = 0.0
         self._effects: List[Effect] = []
 
     def take_effects(self) -> List[Effect]:
@@ -154,10 +156,13 @@ class Dispatcher:
         replicas = self._router.replicas(call.request, now)
         if replicas and replicas[0].usable and not call.tried:
             return replicas[0]
+        waits_for_zone = self._cluster.prefers_zone(call.request) and now < call.started + call.timeout / 2
+        if waits_for_zone and self._awaits_first_ring(now):
+            return None
         better_is_connecting = False
-        for node in sorted(self._router.candidates(call.request, replicas), key=call.tried.count):
+        for node in sorted(self._router.candidates(call.request, replicas, len(call.tried)), key=call.tried.count):
             if node.usable:
-                should_wait = better_is_connecting and (node in call.tried or call.request.prefers_seed)
+                should_wait = better_is_connecting and (node in call.tried or call.request.prefers_seed or waits_for_zone)
                 return None if should_wait else node
             if not better_is_connecting:
                 self._dial_if_due(node, now)
@@ -250,13 +255,16 @@ class Dispatcher:
 
     # The ring.
 
+    def _awaits_first_ring(self, now: float) -> bool:
+        return self._refreshing and not self._cluster.ring.known and now < self._ring_requested + _RING_WAIT
+
     def _refresh_ring_soon(self, now: float) -> None:
         self._cluster.refresh_at = min(self._cluster.refresh_at, now + _RING_REFRESH_SOON)
 
     def _refresh_ring_if_due(self, now: float) -> None:
         if now < self._cluster.refresh_at or self._refreshing or not self._is_connected():
             return
-        self._refreshing = True
+        self._refreshing, self._ring_requested = True, now
         self._cluster.refresh_at = now + _RING_REFRESH_SOON
         call = Call(protocol.ring(), timeout=5.0, attempt_timeout=1.5)
         call.on_done = self._on_ring
@@ -270,6 +278,8 @@ class Dispatcher:
             return
         if ring.known:
             self._cluster.refresh_at = call.started + _RING_REFRESH
+            self._cluster.check_zone()
+            self._advance_waiting(call.started + call.elapsed)
 
 
 def _backoff(error: Error, attempts: int) -> float:

@@ -197,7 +197,9 @@ class Operations:
     def _rewrite(self, key: bytes, value: bytes, reading: Reading, budget: _Budget) -> Steps[Written]:
         """Replaces what was read, and keeps its time to live unless the caller has set one."""
         ops = self.with_options(ttl=reading.ttl or math.inf) if reading.values and self.options.ttl is None else self
-        return ops._write(key, value, reading.context, budget)
+        # Concurrent updates report each other as siblings only if they share a coordinator.
+        request = ops._write_request(key, value, reading.context, budget)._replace(ignores_zone=True)
+        return protocol.written_of((yield from self._request(request, budget)))
 
     def _resolve(self, key: bytes, value: bytes, written: Written, merge: Merge, budget: _Budget,
                  write_latency: float) -> Steps[Value]:

@@ -23,6 +23,8 @@ class Member(NamedTuple):
     id: str
     address: str  # for clients, host:port; may be empty
     in_ring: bool
+    zone: str = ""
+    slow_disk: bool = False
 
 
 class Ring(NamedTuple):
@@ -39,7 +41,8 @@ class Ring(NamedTuple):
 
     def updated(self, result: Mapping[str, Any]) -> Ring:
         """Returns the ring in a result of cluster.ring, or this one if that is older or uses another hash."""
-        members = [Member(str(member["id"]), str(member.get("client", "")), bool(member.get("in_ring", True)))
+        members = [Member(str(member["id"]), str(member.get("client", "")), bool(member.get("in_ring", True)),
+                          str(member.get("zone", "")), bool(member.get("slow_disk")))
                    for member in result["members"]]
         assignment = result["assignment"]
         if any(not 0 <= member < len(members) for replicas in assignment for member in replicas):

@@ -65,6 +65,7 @@ class Request(NamedTuple):
     fallback_params: bytes = b""  # replace `params` after an attempt found too few replicas
     feature: str = ""  # the node must list it in hello, since older releases ignore unknown options
     may_apply_late: bool = False  # a delayed attempt could meet the condition that its retry has failed
+    ignores_zone: bool = False  # the clients of all zones ask the same replica
 
     def message(self, msgid: int) -> bytes:
         return b"\x94\x00" + pack(msgid) + pack(self.method) + self.params
@@ -151,7 +152,7 @@ def atomic(method: str, key: bytes, options: Options, node_ms: int, request_id: 
     params = _params(key, *items, bucket=options.bucket, timeout_ms=node_ms, request_id=request_id or None, **others)
     return Request(method, params, Retry.BY_REQUEST_ID if request_id else Retry.ALWAYS,
                    atomic_token_of(options.bucket, key), False, request_id,
-                   may_apply_late=not others.get("if_version"))
+                   may_apply_late=not others.get("if_version"), ignores_zone=True)
 
 
 def scan(prefix: bytes, cursor: bytes, limit: int, keys_only: bool, options: Options, node_ms: int,
@@ -162,7 +163,7 @@ def scan(prefix: bytes, cursor: bytes, limit: int, keys_only: bool, options: Opt
 
 
 def ring() -> Request:
-    return Request("cluster.ring", _params())
+    return Request("cluster.ring", _params(), ignores_zone=True)
 
 
 _READ_ONLY = {"ping", "hello", "cluster.members", "cluster.ring", "cluster.status", "cluster.plan", "node.info",

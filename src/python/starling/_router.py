@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import logging
+import os
 from typing import Dict, Iterable, List, Optional, Set, Union
 
 from ._arguments import TEXT, to_bytes
@@ -19,16 +21,31 @@ _SLOW_FACTOR, _SLOW_MARGIN = 3, 0.05
 class Cluster:
     """The configuration and the routing hints that all sessions of a client share. Every change is atomic."""
 
-    def __init__(self, nodes: Iterable[Addresses], client_name: str, login: Optional[LoginSource] = None) -> None:
+    def __init__(self, nodes: Iterable[Addresses], client_name: str, login: Optional[LoginSource] = None,
+                 zone: Optional[str] = None) -> None:
         groups = [node if isinstance(node, Iterable) and not isinstance(node, TEXT) else [node] for node in nodes]
         self.seeds = [parse_address(text) for group in groups or [["127.0.0.1:4701"]] for text in group]
         if not self.seeds:
             raise ValueError("the list of nodes is empty: give at least one HOST:PORT")
         self.client_name = to_bytes(client_name, "name").decode()
         self.login = login
+        self.zone = os.environ.get("STARLING_ZONE", "") if zone is None else to_bytes(zone, "zone").decode()
+        self._zone_is_unknown = False
         self.ring = Ring()
         self.refresh_at = 0.0
         self.unresponsive: Set[Address] = set()  # dialed, and no response to hello since
+
+    def prefers_zone(self, request: Request) -> bool:
+        return bool(self.zone) and not request.ignores_zone and not request.prefers_seed
+
+    def check_zone(self) -> None:
+        """Warns once if no member is in the client's zone. A program must survive the removal of those nodes."""
+        zones = {member.zone for member in self.ring.members}
+        has_warned, self._zone_is_unknown = self._zone_is_unknown, self.zone not in zones | {""}
+        if self._zone_is_unknown and not has_warned:
+            names = ", ".join(sorted(zones - {""}))
+            logging.getLogger("starling").warning("no node is in the zone %r, so no node is preferred: %s", self.zone,
+                                                  f"name one of {names}" if names else "the nodes have no node.zone")
 
 
 class Router:
@@ -47,17 +64,20 @@ class Router:
                       if node.is_seed or node.state is not State.CLOSED or str(node) in addresses}
 
     def replicas(self, request: Request, now: float) -> List[Node]:
-        """Returns the preference list of the request's key, with slow replicas last."""
+        """Returns the preference list of the request's key, with near replicas first and slow ones last."""
         if request.token is None:
             return []
-        nodes = self._nodes_of(self._cluster.ring.replicas_of(request.token))
+        members = self._cluster.ring.replicas_of(request.token)
+        if self._cluster.prefers_zone(request):  # between distant zones, a slow write is no sign of a slow disk
+            return self._nodes_of(sorted(members, key=lambda member: (member.slow_disk, not self._is_near(member))))
+        nodes = self._nodes_of(members)
         if nodes and nodes[0].usable and nodes[0].write_latency.estimate(now) <= _SLOW_MARGIN:
             return nodes
         fastest = min((node.write_latency.estimate(now) for node in nodes if not node.failures), default=0.0)
         limit = fastest * _SLOW_FACTOR + _SLOW_MARGIN
         return sorted(nodes, key=lambda node: node.write_latency.estimate(now) > limit)
 
-    def candidates(self, request: Request, replicas: List[Node]) -> List[Node]:
+    def candidates(self, request: Request, replicas: List[Node], attempts: int = 0) -> List[Node]:
         """Returns every node that may take the request, the best first."""
         if request.prefers_seed and not all(node.failures for node in self._seeds):
             return self._seeds
@@ -66,8 +86,16 @@ class Router:
         first = self._round_robin % max(len(connected), 1)
         # Behind NAT a replica is reachable only as a seed, and is recognized when that seed says its id.
         seeds_first = self._seeds if request.prefers_seed else [n for n in self._seeds if replicas and not n.id]
-        return list(dict.fromkeys([*replicas, *seeds_first, *connected[first:], *connected[:first], *self._seeds,
-                                   *self._nodes_of(self._cluster.ring.members)]))
+        members = self._cluster.ring.members
+        others = [*connected[first:], *connected[:first], *self._seeds, *self._nodes_of(members)]
+        if self._cluster.prefers_zone(request):
+            near = set(self._nodes_of(filter(self._is_near, members)))
+            # Every second attempt leaves the zone, which may be cut off from the others.
+            others.sort(key=lambda node: node in near, reverse=attempts % 2 == 0)
+        return list(dict.fromkeys([*replicas, *seeds_first, *others]))
+
+    def _is_near(self, member: Member) -> bool:
+        return member.zone == self._cluster.zone and not member.slow_disk
 
     def _nodes_of(self, members: Iterable[Member]) -> List[Node]:
         nodes = []

@@ -154,6 +154,7 @@ void add_settings(CLI::App& app, Settings& settings) {
       ->type_name("BUCKET");
   tools::add_level(app, "-r", settings.r, "How many replicas must answer a read");
   tools::add_level(app, "-w", settings.w, "How many replicas must have a write");
+  tools::add_zone(app, settings.zone);
   tools::add_login(app, settings.login, settings.cluster_key);
 }
 
