@@ -36,6 +36,18 @@ TEST_CASE("all attempts of an atomic write have one request id") {
   CHECK((id(0) == id(1) && id(1) == id(2) && id(2) != id(3)));
 }
 
+TEST_CASE("an attempt states its age once an earlier one is in doubt") {
+  ScriptedNode script({"OVERLOADED", "IN_DOUBT", applied_as_7});
+  api::Client client = client_of({script.node.address()});
+  api::AtomicKeys atomic(client);
+  REQUIRE(atomic.put("k", "v"));
+  CHECK_FALSE(script.params(1).back().contains("retry_age_ms"));
+  CHECK(script.params(2).back().at("retry_age_ms").get<int>() > 0);
+  REQUIRE(atomic.put("k", "v", {.request_id = 1, .retry_age = 1min}));
+  CHECK(script.params(3).back().at("retry_age_ms").get<int>() >= 60'000);
+  CHECK(atomic.put("k", "v", {.retry_age = 1min}).error().code == api::ErrorCode::invalid);
+}
+
 TEST_CASE("an atomic write stays in doubt when its retry is refused") {
   ScriptedNode script({"IN_DOUBT", "DENIED"});
   api::Client client = client_of({script.node.address()});

@@ -69,6 +69,16 @@ class AtomicKeys(unittest.TestCase):
         first, second = (params[-1]["request_id"] for _, _, params in cluster.requests)
         self.assertEqual(first, second)
 
+    def test_a_retry_states_its_age_also_in_a_later_call(self):
+        replies = [{"value": 1, "version": 5}, error("DENIED"), LOST]
+        cluster = FakeCluster(lambda *_: replies.pop())
+        with self.assertRaises(starling.InDoubt) as caught:
+            cluster.run(_atomic.add(cluster.ops, "k", 1))
+        cluster.now += 60
+        cluster.run(_atomic.add(cluster.ops, "k", 1, caught.exception.request_id))
+        first, second, third = (params[-1].get("retry_age_ms") for _, _, params in cluster.requests)
+        self.assertEqual((first, second // 1000, third // 1000), (None, 0, 60))
+
     def test_only_an_outdated_version_settles_a_doubt_without_applying(self):
         replies = [{"applied": False, "version": 5, "value": b"theirs"}, LOST] * 2
         cluster = FakeCluster(lambda *_: replies.pop())
