@@ -122,7 +122,7 @@ void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Ste
   const auto is_new = [&](const Receipt& receipt) { return receipts_.find(receipt.fingerprint) == nullptr; };
   if (prepare.round != 0 && std::ranges::any_of(retiring, is_new))  // repair may have brought the row
     remember(step.partition_of(work.key), retiring, step);
-  message.remembered_ms = std::min(receipts_.remembered_ms(step.view.now), log_.remembered_ms(step.view.time));
+  message.remembered_ms = sync_.remembered_ms(step.view);
   for (const std::uint64_t fingerprint : prepare.fingerprints)
     if (const Receipt* receipt = receipts_.find(fingerprint)) message.receipts.push_back(*receipt);
   if (causal::digest(row.object) == prepare.known)

@@ -25,6 +25,8 @@ class ReceiptCache {
   void expire(Instant now);
   /// Returns the age below which no receipt has been evicted.
   std::uint64_t remembered_ms(Instant now) const;
+  /// Takes over the limit of a cache that this one has copied.
+  void inherit(std::uint64_t remembered_ms, Instant now);
   /// Fills the reply's receipts and cursor with one page of the partitions that `owner` has.
   void copy_page(std::uint64_t cursor, NodeId owner, const ring::Ring& ring, wire::AtomicSyncReply& reply) const;
 
@@ -41,7 +43,7 @@ class ReceiptCache {
   void evict_oldest();
 
   std::size_t capacity_;
-  std::optional<Instant> evicted_;  ///< when the last evicted entry was added
+  std::optional<Instant> evicted_;  ///< when the youngest evicted entry was added
   std::deque<Entry> entries_;
   std::uint64_t first_{1};
   std::vector<std::uint64_t> chains_;  ///< the newest entry of each; allocated on first use

@@ -14,6 +14,10 @@ constexpr std::uint64_t unknown_ms = UINT64_MAX;
 constexpr std::size_t log_pages = 128;
 constexpr std::size_t log_page_receipts = 64;
 
+std::uint64_t age_of(std::uint64_t mark, const ClusterTime& time) {
+  return mark == 0 ? UINT64_MAX : time.earliest.unix_ms - std::min(mark, time.earliest.unix_ms);
+}
+
 }  // namespace
 
 ReceiptLog::ReceiptLog(const std::map<std::string, Bytes>& records) {
@@ -24,7 +28,7 @@ ReceiptLog::ReceiptLog(const std::map<std::string, Bytes>& records) {
     const std::uint8_t format = in.byte();
     in.require(format == 1 || format == log_format);
     const std::uint64_t saved = format == 1 ? unknown_ms : in.varint();
-    const std::uint64_t horizon = format == 1 ? unknown_ms : in.varint();
+    const std::uint64_t loss = format == 1 ? unknown_ms : in.varint();
     const std::uint64_t number = in.varint();
     Entries page(in.count(sizeof(Receipt::fingerprint)));
     for (auto& entry : page) entry = {PartitionId{static_cast<std::uint16_t>(in.varint())}, read_receipt(in)};
@@ -32,11 +36,11 @@ ReceiptLog::ReceiptLog(const std::map<std::string, Bytes>& records) {
     loaded_.insert(loaded_.end(), page.begin(), page.end());
     oldest_save = std::min(oldest_save, saved);
     if (number < page_number_) continue;
-    horizon_ = horizon;
+    loss_ = loss;
     page_number_ = number;
     page_ = std::move(page);
   }
-  if (page_number_ >= log_pages) horizon_ = std::max(horizon_, oldest_save);  // older pages were overwritten
+  if (page_number_ >= log_pages) loss_ = std::max(loss_, oldest_save);  // older pages were overwritten
 }
 
 void ReceiptLog::restore(ReceiptCache& cache, Instant now) {
@@ -54,26 +58,30 @@ void ReceiptLog::append(PartitionId partition, std::span<const Receipt> receipts
   }
 }
 
-void ReceiptLog::mark_gap() {
-  horizon_ = unknown_ms;
-  gap_unsaved_ = true;
+void ReceiptLog::mark_loss() {
+  loss_ = unknown_ms;
+  marks_unsaved_ = true;
 }
 
-void ReceiptLog::settle_horizon(Step& step) {
+void ReceiptLog::mark_gain() {
+  gain_ = unknown_ms;
+  marks_unsaved_ = true;
+}
+
+void ReceiptLog::date_marks(Step& step) {
   if (!step.view.time.latest) return;
-  horizon_ = std::min(horizon_, step.view.time.latest->unix_ms);
-  if (step.view.ring.policy().upgrade_finished && std::exchange(gap_unsaved_, false)) save_page(step);
+  for (std::uint64_t* mark : {&loss_, &gain_}) *mark = std::min(*mark, step.view.time.latest->unix_ms);
+  if (step.view.ring.policy().upgrade_finished && std::exchange(marks_unsaved_, false)) save_page(step);
 }
 
-std::uint64_t ReceiptLog::remembered_ms(const ClusterTime& time) const {
-  return horizon_ == 0 ? UINT64_MAX : time.earliest.unix_ms - std::min(horizon_, time.earliest.unix_ms);
-}
+std::uint64_t ReceiptLog::ms_since_loss(const ClusterTime& time) const { return age_of(loss_, time); }
+std::uint64_t ReceiptLog::ms_since_gain(const ClusterTime& time) const { return age_of(gain_, time); }
 
 void ReceiptLog::save_page(Step& step) const {
   ByteWriter out(varint_bytes_max * (5 + 4 * page_.size()));
   out.byte(log_format);
   out.varint(step.view.time.latest.value_or(WallTime{unknown_ms}).unix_ms);
-  out.varint(horizon_);
+  out.varint(std::max(loss_, gain_));  // receipts copied from peers are not stored
   out.varint(page_number_);
   out.varint(page_.size());
   for (const auto& [partition, receipt] : page_) {

@@ -13,8 +13,7 @@ namespace starling::atomic {
 /// Stores the newest retired receipts in a ring of records, so that they outlive a restart of all replicas. The ring is
 /// much smaller than the cache, because engines load and copy all records at once.
 ///
-/// The log also keeps the *horizon*: the cluster time up to which this node may lack receipts, apart from those that
-/// its cache has evicted.
+/// The log also records since when it is complete.
 class ReceiptLog {
  public:
   explicit ReceiptLog(const std::map<std::string, Bytes>& records);
@@ -23,12 +22,15 @@ class ReceiptLog {
   void restore(ReceiptCache& cache, Instant now);
   /// Saves the receipts. Storage keeps the order, so they are durable before any write that is submitted later.
   void append(PartitionId partition, std::span<const Receipt> receipts, Step& step);
-  /// Moves the horizon to the present, because the node has lost data or gained a partition.
-  void mark_gap();
-  /// Lowers the horizon to the present once the time is known, and saves it if mark_gap() has moved it.
-  void settle_horizon(Step& step);
-  /// Returns a lower bound of the time since the horizon.
-  std::uint64_t remembered_ms(const ClusterTime& time) const;
+
+  /// Both record that receipts up to the present may be missing: the node has lost data, or gained a partition.
+  void mark_loss();
+  void mark_gain();
+  /// Gives the marks a time once it is known, and saves them.
+  void date_marks(Step& step);
+  /// Both return a lower bound of the mark's age. What a restart forgets counts as a loss.
+  std::uint64_t ms_since_loss(const ClusterTime& time) const;
+  std::uint64_t ms_since_gain(const ClusterTime& time) const;
 
  private:
   using Entries = std::vector<wire::AtomicSyncReply::Cached>;
@@ -37,8 +39,9 @@ class ReceiptLog {
   Entries loaded_;
   Entries page_;  ///< the newest
   std::uint64_t page_number_{};
-  std::uint64_t horizon_{};  ///< ms since 1970; 0: none
-  bool gap_unsaved_{};
+  std::uint64_t loss_{};  ///< ms since 1970; 0: none
+  std::uint64_t gain_{};
+  bool marks_unsaved_{};
 };
 
 }  // namespace starling::atomic

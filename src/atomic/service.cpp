@@ -1,7 +1,5 @@
 #include "atomic/service.hpp"
 
-#include <algorithm>
-
 #include "atomic/handover.hpp"
 #include "atomic/router.hpp"
 #include "port/asker.hpp"
@@ -27,15 +25,15 @@ struct Service::Roles {
         last_request(port::first_request(port::Room::atomic, boot.nonce)),
         ceiling(ceiling_record(boot)),
         log(boot.records),
-        sync(ceiling, receipts, !boot.damage.empty() || !boot.lost.empty(), recovering),
+        sync(ceiling, receipts, log, !boot.damage.empty() || !boot.lost.empty(), recovering),
         proposer(ceiling, acceptor, sync, Random(boot.nonce)) {}
 
   /// Runs a reaction, and delivers the messages that the roles send to this node.
   void run(const port::View& view, port::Outbox& out, const auto& reaction) {
     Step step{view, self, last_request, loopback, out};
     log.restore(receipts, view.now);
-    if (sync.has_lost_data() && !std::exchange(loss_marked, true)) log.mark_gap();
-    log.settle_horizon(step);
+    if (sync.has_lost_data() && !std::exchange(loss_marked, true)) log.mark_loss();
+    log.date_marks(step);
     reaction(step);
     for (; !loopback.empty(); loopback.pop_front()) deliver(self, loopback.front(), step);
     const bool starting = sync.starting() && view.ring.policy().upgrade_finished;
@@ -117,12 +115,7 @@ void Service::on_ready(const port::View& view, port::Outbox& out) {
 
 void Service::on_ring(const port::View& view, port::Outbox& out) {
   roles_->run(view, out, [&](Step& step) {
-    const auto is_gained = [&](PartitionId partition) { return view.ring.newcomer(partition) == step.self; };
-    if (std::ranges::any_of(view.ring.moving_partitions(), is_gained)) {
-      if (view.ring.stage() == ring::Stage::read_old) roles_->log.mark_gap();  // from here on it is sent every accept
-      roles_->log.settle_horizon(step);
-      for (const NodeId peer : view.ring.neighbours_of(step.self)) roles_->sync.fetch(peer, step);
-    }
+    roles_->sync.on_ring(step);
     roles_->sync.poll(step);
     roles_->proposer.poll(step);
   });

@@ -1,6 +1,7 @@
 #include "atomic/sync.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/planted.hpp"
 #include "port/step.hpp"
@@ -16,9 +17,11 @@ constexpr Duration reachable_timeout = 3s;
 
 }  // namespace
 
-Sync::Sync(Ceiling& ceiling, ReceiptCache& receipts, bool damaged, const std::set<PartitionId>& recovering)
+Sync::Sync(Ceiling& ceiling, ReceiptCache& receipts, ReceiptLog& log, bool damaged,
+           const std::set<PartitionId>& recovering)
     : ceiling_(ceiling),
       receipts_(receipts),
+      log_(log),
       damaged_(damaged),
       recovering_(recovering),
       floor_(planted(Bug::ceiling_forgotten) ? 0 : ceiling.durable()) {}
@@ -40,12 +43,31 @@ void Sync::poll(Step& step) {
   started_ |= !waits;
 }
 
+void Sync::on_ring(Step& step) {
+  const ring::Ring& ring = step.view.ring;
+  if (!ring.policy().upgrade_finished) return;
+  std::erase_if(uncopied_, [&](NodeId peer) { return ring.find(peer) == nullptr; });
+  std::set<NodeId> sources;
+  for (const PartitionId partition : ring.moving_partitions())
+    if (ring.newcomer(partition) == step.self)
+      std::ranges::copy(ring.owners(partition), std::inserter(sources, sources.end()));
+  sources.erase(step.self);
+  if (ring.stage() == ring::Stage::read_old && !sources.empty()) {  // from here on the node is sent every accept
+    gained_ = ring.epoch();
+    uncopied_.insert(sources.begin(), sources.end());
+    log_.mark_gain();
+    log_.date_marks(step);
+  }
+  for (const NodeId peer : sources) fetch(peer, step);
+}
+
 void Sync::fetch(NodeId peer, Step& step) {
   if (step.view.ring.policy().upgrade_finished && step.view.ring.find(peer) != nullptr)
     ask(peer, {step.next_request()}, step);
 }
 
 void Sync::ask(NodeId peer, wire::AtomicSync request, Step& step) {
+  request.gained = gained_;
   fetches_[peer] = {request, step.view.now};
   step.send(peer, request);
 }
@@ -55,7 +77,9 @@ void Sync::witness(NodeId peer, Epoch version, const wire::AtomicSyncReply::Vote
 }
 
 void Sync::on_message(NodeId from, const wire::AtomicSync& request, Step& step) {
-  wire::AtomicSyncReply reply{.request = request.request, .round = ceiling_.highest_round()};
+  if (step.view.ring.epoch() < request.gained) return;  // it asks again
+  wire::AtomicSyncReply reply{
+      .request = request.request, .round = ceiling_.highest_round(), .remembered_ms = own_remembered_ms(step.view)};
   if (const auto found = witnessed_.find(from); found != witnessed_.end()) {
     const auto& [version, vote] = found->second;
     if (version == step.view.ring.version(vote.partition)) reply.last_vote = vote;
@@ -74,6 +98,7 @@ void Sync::on_message(NodeId from, const wire::AtomicSyncReply& reply, Step& ste
   for (const auto& [partition, receipt] : reply.receipts)
     if (owns(partition) && !planted(Bug::receipts_not_fetched)) receipts_.add(partition, receipt, step.view.now);
   if (reply.cursor != 0) ask(from, {step.next_request(), reply.cursor}, step);
+  if (reply.cursor == 0 && uncopied_.erase(from) != 0) receipts_.inherit(reply.remembered_ms, step.view.now);
 
   if (!heard_.insert(from).second) return;
   if (!planted(Bug::ceiling_not_fetched) && !planted(Bug::ceiling_forgotten)) floor_ = std::max(floor_, reply.round);
@@ -97,6 +122,14 @@ Result<> Sync::may_vote(PartitionId partition, const ring::Ring& ring) const {
   const bool recovers = recovering_.contains(partition) && !planted(Bug::voted_while_recovering);
   if (!rolled_back_ && !may_lack_promises && !recovers) return {};
   return fail(ErrorCode::not_ready, "a replica of the key has lost data, and needs the other replicas to recover");
+}
+
+std::uint64_t Sync::own_remembered_ms(const port::View& view) const {
+  return std::min(receipts_.remembered_ms(view.now), log_.ms_since_loss(view.time));
+}
+
+std::uint64_t Sync::remembered_ms(const port::View& view) const {
+  return std::min(own_remembered_ms(view), uncopied_.empty() ? UINT64_MAX : log_.ms_since_gain(view.time));
 }
 
 std::size_t Sync::heard(PartitionId partition, const ring::Ring& ring) const {

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "atomic/ceiling.hpp"
-#include "atomic/receipt_cache.hpp"
+#include "atomic/receipt_log.hpp"
 #include "atomic/step.hpp"
 
 namespace starling::atomic {
@@ -17,12 +17,15 @@ namespace starling::atomic {
 class Sync {
  public:
   /// `damaged`: the stored ceiling may be too low. `recovering`: the partitions that may lack rows; kept by reference.
-  Sync(Ceiling& ceiling, ReceiptCache& receipts, bool damaged, const std::set<PartitionId>& recovering);
+  Sync(Ceiling& ceiling, ReceiptCache& receipts, ReceiptLog& log, bool damaged,
+       const std::set<PartitionId>& recovering);
 
   /// Reports that the node has confirmed its actors.
   void on_ready() { ready_ = true; }
   /// Asks the neighbours that have not answered, and ends the start when enough have.
   void poll(Step& step);
+  /// Copies the neighbours' receipts if the ring gives this node new partitions.
+  void on_ring(Step& step);
   /// Fetches the peer's receipts from the beginning.
   void fetch(NodeId peer, Step& step);
   /// Records a vote of the peer that a proposer has counted.
@@ -41,6 +44,8 @@ class Sync {
   /// Returns how many other replicas of the partition floor() accounts for.
   std::size_t heard(PartitionId partition, const ring::Ring& ring) const;
   std::size_t heard() const { return heard_.size(); }
+  /// Returns the age below which this node has every receipt that it, or a replica that it replaced, was sent.
+  std::uint64_t remembered_ms(const port::View& view) const;
   /// Returns, once, whether a vote is missing from the disk.
   bool take_rollback() { return std::exchange(rolled_back_, false); }
 
@@ -50,9 +55,12 @@ class Sync {
     Instant sent;
   };
   void ask(NodeId peer, wire::AtomicSync request, Step& step);
+  /// Like remembered_ms(), but for the partitions that the node already had.
+  std::uint64_t own_remembered_ms(const port::View& view) const;
 
   Ceiling& ceiling_;
   ReceiptCache& receipts_;
+  ReceiptLog& log_;
   bool damaged_;
   const std::set<PartitionId>& recovering_;
   std::uint64_t floor_;
@@ -61,6 +69,8 @@ class Sync {
   bool rolled_back_{};
   std::optional<Instant> first_poll_;
   std::set<NodeId> heard_;
+  Epoch gained_;
+  std::set<NodeId> uncopied_;  ///< members whose receipts have not been fetched since `gained_`
   std::map<NodeId, Fetch> fetches_;
   std::set<wire::RequestId> lookups_;  ///< of our last votes
   std::map<NodeId, std::pair<Epoch, wire::AtomicSyncReply::Vote>> witnessed_;

@@ -80,6 +80,7 @@ struct AtomicAccepted {
 struct AtomicSync {
   RequestId request;
   std::uint64_t cursor{};  ///< 0: from the oldest receipt
+  Epoch gained{};          ///< the last ring that gave the sender partitions; a peer with an older one does not answer
   friend bool operator==(const AtomicSync&, const AtomicSync&) = default;
 };
 struct AtomicSyncReply {
@@ -99,7 +100,8 @@ struct AtomicSyncReply {
   std::uint64_t round{};            ///< the highest that the sender knows
   std::optional<Vote> last_vote{};  ///< of the receiver, as counted by the sender
   std::vector<Cached> receipts{};
-  std::uint64_t cursor{};  ///< 0: that was the last page
+  std::uint64_t cursor{};         ///< 0: that was the last page
+  std::uint64_t remembered_ms{};  ///< as in AtomicPromise
   friend bool operator==(const AtomicSyncReply&, const AtomicSyncReply&) = default;
 };
 

@@ -251,11 +251,13 @@ auto fields(Of<AtomicAccept> auto& m) {
 constexpr MessageKind kind(Type<AtomicAccepted>) { return {54, "atomic_accepted", 4}; }
 auto fields(Of<AtomicAccepted> auto& m) { return std::tie(m.request, m.error, m.outbid); }
 constexpr MessageKind kind(Type<AtomicSync>) { return {55, "atomic_sync", 4}; }
-auto fields(Of<AtomicSync> auto& m) { return std::tie(m.request, m.cursor); }
+auto fields(Of<AtomicSync> auto& m) { return std::tie(m.request, m.cursor, m.gained); }
 auto fields(Of<AtomicSyncReply::Vote> auto& m) { return std::tie(m.partition, m.actor, m.counter); }
 auto fields(Of<AtomicSyncReply::Cached> auto& m) { return std::tie(m.partition, m.receipt); }
 constexpr MessageKind kind(Type<AtomicSyncReply>) { return {56, "atomic_sync_reply", 4}; }
-auto fields(Of<AtomicSyncReply> auto& m) { return std::tie(m.request, m.round, m.last_vote, m.receipts, m.cursor); }
+auto fields(Of<AtomicSyncReply> auto& m) {
+  return std::tie(m.request, m.round, m.last_vote, m.receipts, m.cursor, m.remembered_ms);
+}
 
 auto fields(Of<Error> auto& m) { return std::tie(m.code, m.message); }
 

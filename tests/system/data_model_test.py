@@ -67,6 +67,25 @@ class Applications(harness.SystemTest):
         node.stop()
         self.assertFalse(b"atomic_receipts" in (node.directory / "data/starling.log/manifest").read_bytes())
 
+    def test_a_retry_that_a_crash_has_made_the_node_forget_is_in_doubt(self):
+        node = self.lone_node()
+
+        async def count():
+            async with starling.AsyncClient(addresses([node]), timeout=60) as client:
+                for first in range(1, 10_000, 500):
+                    await asyncio.gather(*(client.atomic_add("n", request_id=first + i) for i in range(500)))
+
+        began = time.monotonic()
+        asyncio.run(count())
+        node.kill()
+        node.start("ready:")
+        client = self.enterContext(starling.Client(addresses([node]), timeout=60))
+        age = {"retry_age_ms": round((time.monotonic() - began) * 1000)}
+        with self.assertRaisesRegex(starling.InDoubt, "do not remember"):
+            client.call("atomic.add", "n", 1, {"request_id": 1, **age})
+        client.call("atomic.add", "n", 1, {"request_id": 9000, **age})
+        self.assertEqual(client.atomic_get("n").value, b"10000")
+
     def test_asyncio_has_the_same_calls(self):
         async def use(nodes):
             async with starling.AsyncClient(nodes, timeout=60) as client:

@@ -73,6 +73,19 @@ TEST_CASE_FIXTURE(RetryWorld, "a retry is in doubt at a new replica and one that
   check_retries(d, c);
 }
 
+TEST_CASE_FIXTURE(RetryWorld, "a new replica ends the doubt by copying the receipts of the old ones") {
+  while (counted < 40) propose(a, b, increment(++counted));
+  set_replicas({a, b, c}, {d, b, c});
+  delay<wire::AtomicSyncReply>(a);
+  announce_ring(d);
+  pull(a, d);
+  set_replicas({d, b, c});
+  CHECK(propose(d, c, retry_of(increment(41), 1min)).error().code == ErrorCode::in_doubt);
+  release();
+  CHECK(propose(d, c, retry_of(increment(41), 1min)).value().value == "41");
+  CHECK(propose(d, c, retry_of(increment(1), 1min)).value().value == "1");
+}
+
 TEST_CASE_FIXTURE(RetryWorld, "a retry age without a request id is refused") {
   CHECK(ask(a, retry_of(increment(), 1s)).error().code == ErrorCode::invalid);
 }
