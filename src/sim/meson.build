@@ -17,7 +17,7 @@ endforeach
 planted_core_lib = static_library('planted_core',
   causal_planted, storage_planted, links_planted, membership_planted, topology_planted, coordinator_planted,
   atomic_planted, replica_planted, handoff_planted, transfer_planted, repair_planted, recovery_planted, node_planted,
-  objects: core_objects,
+  objects: core_objects, link_with: hash_libs,
   include_directories: src_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
 
 sim_lib = static_library('sim',
