@@ -82,7 +82,7 @@ Read::Outcome Read::on_late(Step& step) {
   attempt_->somebody_late = true;
   if (const auto place = planted(Bug::silence_awaited) ? std::nullopt : attempt_->full.next(step)) {
     step.out.notice(port::NoticeKind::read_hedged);
-    ask(*place, true, step);
+    ask(*place, hedges_in_full(), step);
   }
   wake_when_late(step);
   return std::nullopt;
@@ -140,6 +140,7 @@ Read::Outcome Read::give_up(Step& step) {
 Read::Outcome Read::take_digest(std::uint32_t place, std::uint64_t digest, Step& step) {
   attempt_->heard.yes(place);
   compare(digest);
+  if (attempt_->joining) ask(place, true, step);  // a hedge overtook it, and may yet fail
   return conclude(step);
 }
 
@@ -177,6 +178,16 @@ Read::Outcome Read::compare_in_full(Step& step) {
     if (attempt_->heard.said_yes(place) && !attempt_->full.has_answered(place)) ask(place, true, step);
   wake_when_late(step);
   return std::nullopt;
+}
+
+/// Returns false if a large object is here and only lacks confirmation. A small one is worth fetching again, because
+/// that saves a round trip if the replicas differ.
+bool Read::hedges_in_full() const {
+  constexpr std::size_t small_bytes_max = 16 * 1024;
+  if (attempt_->answers.empty() || !attempt_->agree) return true;
+  std::size_t bytes = 0;
+  for (const causal::Sibling& sibling : attempt_->answers.front().object.siblings) bytes += sibling.value.size();
+  return bytes <= small_bytes_max;
 }
 
 Duration Read::hedge_delay(const Step& step) const {

@@ -19,8 +19,8 @@ namespace starling::coordinator {
 /// the others for a digest of what lives. If all agree, the full answer stands for them; if not,
 /// **all** of them are asked in full and their states joined, also one whose digest agreed with
 /// the first: it may know of a delete that the first has not heard of. A replica that is asked
-/// because another failed or is late is asked in full at once. Those that turn out to be behind are
-/// repaired on the way. Dynamo §4.5, §5.
+/// because another failed or is late is asked in full at once, except that a hedge does not fetch a
+/// large object a second time. Those that turn out to be behind are repaired on the way. Dynamo §4.5, §5.
 class Read {
  public:
   /// Nothing while under way. An error says that too few replicas could answer.
@@ -54,6 +54,7 @@ class Read {
   Outcome conclude(Step& step);
   causal::Object everything_heard(Step& step);
   Outcome compare_in_full(Step& step);
+  bool hedges_in_full() const;
   Duration hedge_delay(const Step& step) const;
   void wake_when_late(Step& step) const;
 

@@ -306,6 +306,38 @@ TEST_CASE("a late answer sends the read to the next replica, and whoever comes f
   CHECK(world.answers.size() == 1);
 }
 
+TEST_CASE("a hedge asks only for the digest of a large object that is already here") {
+  const Bytes value(64 * 1024, 'v');
+  const causal::Object large = object({sibling(a1, value)});
+  World world;
+  world.get("k");
+  world.storage_answers(got(large));
+  world.pass(250ms);
+  const auto late = world.sent_to<wire::ReadRequest>(second);
+  const auto hedge = world.sent_to<wire::ReadRequest>(third);
+  CHECK_FALSE(hedge.full);
+  world.messages.clear();
+
+  SUBCASE("an equal digest ends the read") {
+    world.reply(third, digest(hedge, large));
+    CHECK(values(world) == std::vector<Bytes>{value});
+  }
+  SUBCASE("a different one is followed by its object") {
+    world.reply(third, digest(hedge, new_value));
+    REQUIRE(world.sent_to<wire::ReadRequest>(third).full);
+    world.reply(third, full(hedge, new_value));
+    CHECK(values(world) == std::vector<Bytes>{"new"});
+  }
+  SUBCASE("the late replica still counts if the hedged one differs and then fails") {
+    world.reply(third, digest(hedge, new_value));
+    world.lose(third);
+    world.reply(second, digest(late, new_value));
+    REQUIRE(world.sent_to<wire::ReadRequest>(second).full);
+    world.reply(second, full(late, new_value));
+    CHECK(values(world) == std::vector<Bytes>{"new"});
+  }
+}
+
 TEST_CASE("a late local read is hedged as well") {
   World world;
   world.get("k");
