@@ -28,6 +28,7 @@ void ReplacedWrites::look_at(std::uint64_t generation, const ring::Key& key, con
       if (names_single_write(sibling.request))
         candidates_.push_back(
             {sibling.dot, write_fingerprint(generation, key, sibling.request), !causal::reads_first(sibling.flags)});
+  for (const Candidate& candidate : candidates_) replaced_.expect(candidate.write);
 }
 
 bool ReplacedWrites::settle(causal::Object& result) {

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/ensure.hpp"
 #include "base/release.hpp"
 #include "wire/msgpack_head.hpp"
@@ -14,6 +16,8 @@ namespace {
 constexpr std::size_t length_bytes = 4;
 /// A buffer that once held a large frame is given back; below, it is kept for the next frames.
 constexpr std::size_t kept_bytes = 256 * 1024;
+/// Bytes reserved per byte received, so that a frame's length alone claims no memory.
+constexpr std::size_t reserve_factor = 8;
 
 Error no_frame(BytesView first_bytes, std::uint32_t length, std::uint32_t limit) {
   const BytesView words = words_at_peer_port(recognise(first_bytes));
@@ -52,7 +56,11 @@ Result<std::optional<BytesView>> FrameReader::next() {
   if (waiting.size() < length_bytes) return std::nullopt;
   const auto length = detail::load_big_endian<std::uint32_t>(waiting.data());
   if (length == 0 || length > limit_) return std::unexpected(no_frame(waiting, length, limit_));
-  if (waiting.size() - length_bytes < length) return std::nullopt;
+  if (waiting.size() - length_bytes < length) {
+    // Growing early moves few bytes. The frame's last piece may bring the start of the next one.
+    if (length > kept_bytes) buffer_.reserve(at_ + std::min(length + kept_bytes, reserve_factor * waiting.size()));
+    return std::nullopt;
+  }
   at_ += length_bytes + length;
   return waiting.substr(length_bytes, length);
 }

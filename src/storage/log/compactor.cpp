@@ -80,9 +80,10 @@ Result<bool> Compactor::compact(std::uint64_t bytes) {
 Result<std::uint32_t> Compactor::move_piece(std::uint32_t segment, std::uint64_t bytes) {
   Log& log = store_.log();
   std::uint32_t at = offset_;
+  Bytes buffer;
   auto done = store_.begin();
   while (done && at < log.end_of(segment) && at - offset_ < bytes) {
-    const auto frame = log.read_frame(segment, at);
+    const auto frame = log.read_frame(segment, at, buffer);
     // A large frame is copied on its own. Otherwise it would grow with every pass.
     if (frame && at != offset_ && frame->next - at > piece_bytes(log)) break;
     done = frame ? move(*frame, segment, at) : std::unexpected(frame.error());

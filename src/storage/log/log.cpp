@@ -300,9 +300,8 @@ Result<File*> Log::open_file(Segment& segment) {
   return segment.file.get();
 }
 
-Result<Log::FrameAt> Log::read_frame(std::uint32_t number, std::uint32_t offset) {
+Result<Log::FrameAt> Log::read_frame(std::uint32_t number, std::uint32_t offset, Bytes& bytes) {
   Segment& segment = segments_.at(number);
-  Bytes bytes;
   auto done = read({number, offset, frame_header_bytes}, bytes);
   const std::uint32_t size = done ? frame_size(bytes) : 0;
   if (done && size <= segment.end - offset) done = read({number, offset, size}, bytes);
@@ -311,14 +310,15 @@ Result<Log::FrameAt> Log::read_frame(std::uint32_t number, std::uint32_t offset)
   if (!frame)
     return fail(ErrorCode::storage_failed,
                 fmt::format("{} is damaged at byte {}", name_of(segment_prefix, number), offset));
-  return FrameAt{Bytes(frame->entries), offset + frame->bytes};
+  return FrameAt{frame->entries, offset + frame->bytes};
 }
 
 Result<> Log::check() {
+  Bytes bytes;
   for (auto& [number, segment] : segments_) {
     cache_.forget(number);
     for (std::uint32_t at = head_bytes; at < segment.end;) {
-      const auto frame = read_frame(number, at);
+      const auto frame = read_frame(number, at, bytes);
       if (!frame) return std::unexpected(frame.error());
       at = frame->next;
     }

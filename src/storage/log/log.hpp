@@ -86,10 +86,11 @@ class Log {
   void fetch(std::span<const Place> places);
   /// The entries of a frame, and the offset of the next one.
   struct FrameAt {
-    Bytes entries;
+    BytesView entries;
     std::uint32_t next{};
   };
-  Result<FrameAt> read_frame(std::uint32_t segment, std::uint32_t offset);
+  /// Reads and verifies a frame. The result points into `bytes`.
+  Result<FrameAt> read_frame(std::uint32_t segment, std::uint32_t offset, Bytes& bytes);
   /// Reads every frame from the files and verifies its checksum.
   Result<> check();
 
