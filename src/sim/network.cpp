@@ -44,6 +44,7 @@ std::optional<HostIndex> Network::listener(Address address) const {
 void Network::send_datagram(HostIndex from, Address to, Bytes bytes) {
   ++counts_.datagrams;
   counts_.bytes += bytes.size();
+  count_sent(from, bytes.size());
   if (random_.chance(weather_.loss_per_mille, 1000)) return;
   if (random_.chance(weather_.corrupt_per_mille, 1000)) damage(bytes);
   const Address source = desks_[from].endpoint.hello().peer;

@@ -58,6 +58,8 @@ class Network final : private Machines {
     std::uint64_t bytes{};
   };
   const Counts& counts() const { return counts_; }
+  /// Returns the payload of all datagrams and connections of a host, including hellos and pings.
+  std::uint64_t bytes_sent_by(HostIndex host) const { return desks_[host].bytes_sent; }
 
  private:
   /// The links of one process, and what they have to tell it.
@@ -80,6 +82,7 @@ class Network final : private Machines {
     std::unique_ptr<links::Links> links;  ///< while its process runs
     ClusterId cluster;                    ///< that they know of
     std::uint64_t life{};
+    std::uint64_t bytes_sent{};
     std::deque<port::Event> events;                  ///< to be told at once, but never from within a step of the node
     std::map<NodeId, std::deque<port::Event>> held;  ///< of nodes from which the way is clogged
   };
@@ -90,6 +93,7 @@ class Network final : private Machines {
   void accept(HostIndex host, std::unique_ptr<links::Socket> socket, HostIndex from) override;
   Duration delay(HostIndex from, HostIndex to) override;
   Duration delay();
+  void count_sent(HostIndex host, std::size_t bytes) override { desks_[host].bytes_sent += bytes; }
 
   links::Links& links_of(HostIndex host);
   void tick_later(HostIndex host, Duration after);

@@ -117,6 +117,7 @@ void Tcp::write(ConnectionId id, int side, Bytes bytes) {
   Direction& way = connection.ways[side];
   Instant due = agenda_.now() + machines_.delay(connection.hosts[side], connection.hosts[1 - side]);
   if (!way.packets.empty()) due = std::max(due, way.packets.back().due);
+  machines_.count_sent(connection.hosts[side], bytes.size());
   way.bytes += bytes.size();
   way.packets.push_back({due, std::move(bytes)});
   pump_later(id, side, way.packets.front().due);

@@ -26,6 +26,7 @@ class Machines {
   virtual bool awake(HostIndex host) const = 0;
   virtual void accept(HostIndex host, std::unique_ptr<links::Socket> socket, HostIndex from) = 0;
   virtual Duration delay(HostIndex from, HostIndex to) = 0;
+  virtual void count_sent(HostIndex host, std::size_t bytes) = 0;
 };
 
 /// Models TCP as processes see it: ordered delivery, retransmission with exponential backoff, stalls without

@@ -4,6 +4,7 @@
 
 #include <charconv>
 
+#include "ring/ring.hpp"
 #include "version.hpp"
 
 namespace starling::kvsim {
@@ -80,6 +81,11 @@ std::unique_ptr<CLI::App> program_flags(Plan& plan) {
       ->excludes(jobs);
   app->add_flag("--list-mutants", plan.list_mutants, "The bugs that can be planted");
   app->add_flag("--json", plan.json, "One JSON object for each seed, and one for all");
+  auto* scale = app->add_option("--scale", plan.scale, "Measure founding, idling, a join and a crash with this many nodes")
+     ->check(CLI::Range(std::size_t{3}, std::size_t{ring::members_max - 1}))->option_text("NODES");
+  const std::set<std::string> with_scale{"--scale", "--seed", "--json", "--help", "--version"};
+  for (CLI::Option* other : app->get_options())
+    if (!with_scale.contains(other->get_name())) scale->excludes(other);
   app->footer(footer);
   return app;
 }

@@ -9,6 +9,7 @@
 #include "kvsim/minimize.hpp"
 #include "kvsim/progress.hpp"
 #include "kvsim/report.hpp"
+#include "kvsim/scale.hpp"
 #include "kvsim/seeds.hpp"
 
 namespace {
@@ -66,6 +67,7 @@ int main(int argc, char** argv) {
     print_mutants();
     return 0;
   }
+  if (plan.scale > 0) return measure_scale(plan) ? 0 : broken;
   if (plan.mutant) sim::plant(plan.mutant->bug);
   return plan.minimize ? run_shortest(plan) : run_all(plan);
 }
