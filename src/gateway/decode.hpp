@@ -62,6 +62,8 @@ Action decode_direct(Arguments&) {
   return op::Direct{Request{}};
 }
 
+inline Action decode_ready(Arguments&) { return op::Direct{port::StatusRequest{.ask_members = false}}; }
+
 template <port::ChangeRequest::Kind kind>
 Action decode_change(Arguments& arguments) {
   return op::Direct{read_change_of_nodes(arguments, kind)};

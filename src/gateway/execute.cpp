@@ -179,7 +179,7 @@ struct Start {
   }
 
   void operator()(op::Metrics&) const {
-    emit_each(task, {port::StatsRequest{}, port::StatusRequest{}, port::RepairStatusRequest{}});
+    emit_each(task, {port::StatsRequest{}, port::StatusRequest{.ask_members = false}, port::RepairStatusRequest{}});
   }
 };
 

@@ -145,7 +145,7 @@ std::vector<Method> control_methods() {
       {"uploads.list", monitor, "", "recent", decode_uploads_list},
       {"uploads.abort", admin, "id", "", decode_uploads_abort},
       without_rpc({"node.health", none, "", "", decode_as<op::Ping>, {{"GET HEAD", "/healthz", Format::probe}}}),
-      without_rpc({"node.ready", none, "", "", decode_direct<port::StatusRequest>,
+      without_rpc({"node.ready", none, "", "", decode_ready,
                    {{"GET HEAD", "/readyz", Format::probe}}}),
       without_rpc({"node.metrics", monitor, "", "", decode_as<op::Metrics>,
                    {{"GET HEAD", "/metrics", Format::metrics}}}),

@@ -64,7 +64,7 @@ void ClusterClock::update(WallTime wall, const port::View& view, port::Outbox& o
   const Interval bounds{lows[clocks / 2], highs[clocks / 2]};
   time_ = {{static_cast<std::uint64_t>(bounds.low)}, WallTime{static_cast<std::uint64_t>(bounds.high)}};
 
-  if (clocks < 3) probe_all(view, out);
+  if (clocks < 3) probe_next(2 * clocks_max, view, out);
   if (clocks == 1 && view.ring.voters() != std::vector{self_}) time_ = {};
   // If two clocks disagree, waiting for a third is better than giving values the longer life.
   if (clocks == 2 && bounds.width() > clock_tolerance_ms &&
@@ -86,10 +86,17 @@ void ClusterClock::probe(NodeId node, Instant now, port::Outbox& out) {
   out.send(node, wire::ClockProbe{boot_nonce_, now.since_start, wall_.unix_ms});
 }
 
-void ClusterClock::probe_all(const port::View& view, port::Outbox& out) {
-  for (const ring::Member& member : view.ring.members())
-    if (can_probe(member.id, view)) probe(member.id, view.now, out);
+void ClusterClock::probe_next(std::size_t count, const port::View& view, port::Outbox& out) {
+  const auto members = view.ring.members();
+  for (std::size_t i = 0; i < members.size() && count > 0; ++i) {
+    const NodeId node = members[(turn_ % members.size() + i) % members.size()].id;
+    if (!can_probe(node, view)) continue;
+    probe(node, view.now, out);
+    --count;
+  }
 }
+
+void ClusterClock::probe_all(const port::View& view, port::Outbox& out) { probe_next(ring::members_max, view, out); }
 
 void ClusterClock::tick(const port::View& view, port::Outbox& out) {
   std::erase_if(samples_, [&](const Sample& sample) { return view.ring.find(sample.node) == nullptr; });

@@ -55,6 +55,8 @@ class ClusterClock {
   /// Returns false if a local clock has jumped since the sample was taken.
   bool is_usable(const Sample& sample, Instant now) const;
   bool can_probe(NodeId node, const port::View& view) const;
+  /// Probes the next `count` reachable members, except those probed in the last second.
+  void probe_next(std::size_t count, const port::View& view, port::Outbox& out);
   void probe(NodeId node, Instant now, port::Outbox& out);
 
   NodeId self_;

@@ -102,7 +102,7 @@ void InquiryDispatch::operator()(port::RingRequest&&) {
   out.answer(client, port::RingReply{.ring = ring ? encode_for_clients(*ring) : Bytes{}, .members = members()});
 }
 
-void InquiryDispatch::operator()(port::StatusRequest&&) {
+void InquiryDispatch::operator()(port::StatusRequest&& request) {
   auto known = members();
   for (port::MemberInfo& member : known) {
     if (member.self)
@@ -116,9 +116,12 @@ void InquiryDispatch::operator()(port::StatusRequest&&) {
   if (rooms.cluster) {
     add_change(*rooms.cluster, now, status);
     if (auto problem = rooms.stranger.handover_problem(*rooms.cluster)) status.problems.push_back(*std::move(problem));
-    rooms.cluster->changes.ask_around(*rooms.cluster, now, out);
+    if (request.ask_members) {
+      rooms.cluster->changes.ask_around(*rooms.cluster, now, out);
+      rooms.cluster->reaches.ask(rooms.cluster->view(now), rooms.boot.node, out);
+      rooms.cluster->clock.probe_all(rooms.cluster->view(now), out);
+    }
     status.others = rooms.cluster->reaches.told(rooms.cluster->view(now));
-    rooms.cluster->reaches.ask(rooms.cluster->view(now), rooms.boot.node, out);
     for (auto& problem : repair_problems(report_repair(*rooms.cluster, now)))
       status.problems.push_back(std::move(problem));
     for (const auto& [node, latency] : rooms.cluster->slow_disks.members())
@@ -126,7 +129,6 @@ void InquiryDispatch::operator()(port::StatusRequest&&) {
     const auto name = [this](NodeId node) { return full_name_of(rooms.membership, node); };
     for (auto& problem : rooms.cluster->clock.problems(rooms.cluster->view(now), name))
       status.problems.push_back(std::move(problem));
-    rooms.cluster->clock.probe_all(rooms.cluster->view(now), out);
     for (auto& problem : loss_problems(*rooms.cluster, now)) status.problems.push_back(std::move(problem));
     if (auto problem = still_alone_problem(rooms.boot.records, *rooms.ring(), rooms.config))
       status.problems.push_back(*std::move(problem));

@@ -15,6 +15,7 @@ constexpr Duration outlier_floor = 20ms;  ///< a faster disk is never slow
 constexpr int outlier_factor = 4;         ///< times the median of the other members
 constexpr int strikes_until_slow = 3;
 constexpr Duration latency_report_lifetime = 5s;
+constexpr std::size_t compared_members_max = 8;
 
 }  // namespace
 
@@ -48,6 +49,7 @@ void SlowDisks::tick(const port::View& view, port::Tickets& tickets, port::Outbo
   std::erase_if(slow_, [&](const auto& entry) { return entry.first != self_ && !reports_.contains(entry.first); });
   if (!measure(view.now) || (strikes_ == 0 && latency_ < outlier_floor)) return;
 
+  const bool was_slow = slow_.contains(self_);
   const bool outlier = latency_ >= std::max(outlier_floor, outlier_factor * peer_median());
   strikes_ = std::clamp(strikes_ + (outlier ? 1 : -1), 0, strikes_until_slow);
   if (strikes_ == strikes_until_slow && reports_.empty()) strikes_ = 0;  // no peer to compare with
@@ -56,8 +58,14 @@ void SlowDisks::tick(const port::View& view, port::Tickets& tickets, port::Outbo
 
   const bool slow = slow_.contains(self_);
   const wire::CommitLatency report{.mean = slow ? slow_[self_] : latency_, .slow = slow, .reply_wanted = true};
+  std::vector<NodeId> recipients;
   for (const ring::Member& member : view.ring.members())
-    if (member.id != self_ && view.peers.reachable(member.id)) out.send(member.id, report);
+    if (member.id != self_ && view.peers.reachable(member.id)) recipients.push_back(member.id);
+  if (!slow && !was_slow && recipients.size() > compared_members_max) {
+    std::ranges::rotate(recipients, std::ranges::upper_bound(recipients, self_));
+    recipients.resize(compared_members_max);
+  }
+  for (const NodeId node : recipients) out.send(node, report);
 
   // Without a probe an idle node would neither confirm the suspicion nor notice a recovery.
   if (strikes_ == 0 || pending_) return;

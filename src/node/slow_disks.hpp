@@ -14,8 +14,8 @@ namespace starling::node {
 
 /// Finds the members whose disk commits much more slowly than those of the others, so that requests can avoid them.
 ///
-/// Each node times its own commits, one at a time. While they take long it exchanges latencies with the other members.
-/// If it stays an outlier for a few seconds it declares itself slow. A cluster of fast disks sends no messages.
+/// Each node times its own commits, one at a time. While they take long it exchanges latencies with a few members.
+/// If it stays an outlier for a few seconds it declares itself slow to all. A cluster of fast disks sends no messages.
 class SlowDisks {
  public:
   explicit SlowDisks(NodeId self) : self_(self) {}

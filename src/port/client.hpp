@@ -71,7 +71,10 @@ struct ScanRequest {
 };
 struct MembersRequest {};
 struct RingRequest {};
-struct StatusRequest {};
+struct StatusRequest {
+  /// Whether to query every member for the next status. Off for monitoring, which polls all nodes anyway.
+  bool ask_members = true;
+};
 struct InfoRequest {};
 struct StatsRequest {};
 /// Founds a cluster of this node and the named peers (peer addresses; this node's own may be among them).
