@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "port/outbox.hpp"
 #include "wire/codec.hpp"
 
 namespace starling::links {
@@ -30,6 +31,18 @@ constexpr Duration frame_timeout = 30s;
 constexpr Duration close_timeout = 2s;
 /// Two of the largest frames.
 constexpr std::size_t output_bytes_max = 128 * 1024 * 1024;
+
+/// Returns whether the message is part of a client's request.
+bool is_for_client(const wire::Message& message) {
+  return std::visit(
+      []<class T>(const T&) {
+        return port::OneOf<T, wire::ReadRequest, wire::ReadReply, wire::MergeRequest, wire::MergeReply,
+                           wire::StandInRequest, wire::ForwardWrite, wire::ForwardReply, wire::ScanRequest,
+                           wire::ScanReply, wire::AtomicForward, wire::AtomicOutcome, wire::AtomicPrepare,
+                           wire::AtomicPromise, wire::AtomicAccept, wire::AtomicAccepted>;
+      },
+      message);
+}
 
 }  // namespace
 
@@ -57,13 +70,22 @@ std::size_t Link::append_frame(const wire::Message& message, Bytes& out, wire::V
 
 std::optional<std::size_t> Link::send(const wire::Message& message) {
   if (!wire::is_known(message, version_)) return 0;
-  const std::size_t bytes = append_frame(message, socket_->output(), version_);
-  sent_ += static_cast<std::int64_t>(bytes);
-  socket_->touch();
+  const bool for_client = is_for_client(message);
+  served_client_ |= for_client;
+  keepalive_.on_sent(for_client);
+  const std::size_t bytes = write(message);
   return socket_->unsent() <= output_bytes_max ? std::optional(bytes) : std::nullopt;
 }
 
+std::size_t Link::write(const wire::Message& message) {
+  const std::size_t bytes = append_frame(message, socket_->output(), version_);
+  sent_ += static_cast<std::int64_t>(bytes);
+  socket_->touch();
+  return bytes;
+}
+
 void Link::send_frames(BytesView frames) {
+  keepalive_.on_sent(false);
   const std::size_t before = socket_->output().size();
   if (version_ == wire::newest_version)
     socket_->output().append(frames);
@@ -95,7 +117,7 @@ void Link::close() {
 void Link::retire() {
   awaits_drain_ = true;
   retire_by_ = driver_.now() + retire_timeout;
-  send(wire::StreamPing{.sequence = retire_sequence});
+  write_keepalive(wire::StreamPing{.sequence = retire_sequence});
 }
 
 bool Link::could_use_tls() const {
@@ -110,7 +132,14 @@ std::optional<std::string> Link::key_mismatch() const {
   return fmt::format("it has the cluster key {} and this node has {}", their_keys_, fmt::join(our_keys, " "));
 }
 
+void Link::add_overhead_to(Overhead& total) const {
+  total.hello += hello_bytes_;
+  total.keepalive += keepalive_bytes_;
+  total.transport += socket_->transport_bytes();
+}
+
 Packets Link::take_packets() {
+  if (std::exchange(sent_when_counted_, sent_) == sent_ && !keepalive_.in_use()) return {};  // saves a system call
   const Packets all = socket_->packets();
   const Packets before = std::exchange(counted_, all);
   return {
@@ -128,20 +157,32 @@ std::optional<std::string_view> Link::overdue(Instant now) {
 }
 
 bool Link::is_silent(Instant now) {
-  const auto verdict = keepalive_.poll(now, sent_, sent_ - static_cast<std::int64_t>(socket_->unacknowledged()));
-  if (verdict == Keepalive::Verdict::ask || now >= next_full_packet_) send_ping(now);
+  const std::size_t in_flight = keepalive_.in_use() ? socket_->unacknowledged() : 0;
+  const auto verdict = keepalive_.poll(now, sent_, sent_ - static_cast<std::int64_t>(in_flight));
+  if (served_client_ && now >= next_full_packet_)
+    ping_full_size(now);
+  else if (verdict == Keepalive::Verdict::ask)
+    ping();
   return verdict == Keepalive::Verdict::give_up;
 }
 
-/// Sends a ping. Busy links need one too, because small requests do not reveal that large packets are lost.
-void Link::send_ping(Instant now) {
-  wire::StreamPing question{.sequence = keepalive_sequence};
-  if (now >= next_full_packet_) {
-    question.padding = fmt::format("{}", fmt::join(socket_->unused_keys(), " "));
-    question.padding.resize(full_packet_bytes, '.');
-    next_full_packet_ = now + full_packet_period;
-  }
-  send(question);
+void Link::ping() {
+  keepalive_.on_ping(sent_);
+  write_keepalive(wire::StreamPing{.sequence = keepalive_sequence});
+}
+
+void Link::ping_full_size(Instant now) {
+  wire::StreamPing question{keepalive_sequence, fmt::format("{}", fmt::join(socket_->unused_keys(), " "))};
+  question.padding.resize(full_packet_bytes, '.');
+  next_full_packet_ = now + full_packet_period;
+  served_client_ = false;
+  keepalive_.on_ping(sent_);
+  write_keepalive(std::move(question));
+}
+
+void Link::on_broken(std::string_view why) {
+  broken_ = true;
+  owner_.on_lost(*this, why);
 }
 
 void Link::on_connected() {
@@ -155,6 +196,7 @@ void Link::send_hello(wire::Version newest) {
   const std::size_t at = wire::begin_frame(socket_->output());
   socket_->output() += wire::encode(ours);
   wire::finish_frame(socket_->output(), at);
+  hello_bytes_ += socket_->output().size() - at;
   socket_->touch();
 }
 
@@ -179,6 +221,7 @@ void Link::on_bytes(BytesView bytes) {
 
 void Link::on_frame(BytesView body, Instant now) {
   waiting_since_ = now;
+  received_ = true;
   auto message = wire::decode_message(body, version_);
   if (!message) return refuse(message.error());
   if (const auto* ping = std::get_if<wire::StreamPing>(&*message); ping != nullptr && on_ping(*ping)) return;
@@ -188,7 +231,7 @@ void Link::on_frame(BytesView body, Instant now) {
 
 bool Link::on_ping(const wire::StreamPing& ping) {
   if (ping.sequence != keepalive_sequence && ping.sequence != retire_sequence) return false;
-  send(wire::StreamAck{ping.sequence});
+  write_keepalive(wire::StreamAck{ping.sequence});
   if (ping.sequence == retire_sequence && !retiring()) {
     retire_by_ = driver_.now() + retire_timeout;
     owner_.on_retiring(*this);

@@ -16,6 +16,13 @@ namespace starling::links {
 
 class Link;
 
+/// Bytes sent besides the frames of the node's messages.
+struct Overhead {
+  std::uint64_t hello{};
+  std::uint64_t keepalive{};
+  std::uint64_t transport{};  ///< as in Socket::transport_bytes()
+};
+
 /// Receives a link's events. Callbacks must not destroy the link.
 class LinkOwner {
  public:
@@ -58,11 +65,15 @@ class Link final {
   void close();
   /// Asks the peer to stop using this established link. Nothing may be sent on it afterwards.
   void retire();
+  /// Sends a ping, which the peer must answer in time.
+  void ping();
+  /// Sends a ping that fills a packet, because small messages do not reveal that large packets are lost.
+  void ping_full_size(Instant now);
 
   /// Handle the socket's events.
   void on_connected();
   void on_bytes(BytesView bytes);
-  void on_broken(std::string_view why) { owner_.on_lost(*this, why); }
+  void on_broken(std::string_view why);
   /// Reports the error to the owner and closes. The socket calls it when TLS fails.
   void refuse(const Error& error);
 
@@ -70,6 +81,8 @@ class Link final {
   bool up() const { return up_; }
   /// Returns whether the peer closed without a hello, preferring another link.
   bool unwanted() const { return connected_ && !up_ && !refused_; }
+  /// Returns whether the peer had given up its dial by the time this node answered it.
+  bool abandoned() const { return !dialled_ && broken_ && !received_; }
   bool dialled() const { return dialled_.has_value(); }
   /// Returns whether this is an unanswered dial that offers `newest`.
   bool is_dialling(wire::Version newest) const { return dialled_ == newest && !up_ && !refused_; }
@@ -89,6 +102,10 @@ class Link final {
   Instant up_since() const { return up_since_; }
   /// Returns when the link was dialled or accepted.
   Instant begun() const { return begun_; }
+  /// Returns when the next full-size ping may be sent.
+  Instant next_full_packet() const { return next_full_packet_; }
+  Duration unchecked_for() const { return keepalive_.unchecked_for(); }
+  void add_overhead_to(Overhead& total) const;
   /// Returns the packet counts since the last call.
   Packets take_packets();
   /// Returns the reason if the handshake, a frame, the close or a ping has timed out. Call several times a second.
@@ -97,7 +114,8 @@ class Link final {
  private:
   void send_hello(wire::Version newest);
   void write_again(BytesView frames);
-  void send_ping(Instant now);
+  std::size_t write(const wire::Message& message);
+  void write_keepalive(const wire::Message& message) { keepalive_bytes_ += write(message); }
   bool is_silent(Instant now);
   /// Handle the link's own pings and answers, and return false for those of membership.
   bool on_ping(const wire::StreamPing& ping);
@@ -118,7 +136,10 @@ class Link final {
   bool refused_ = false;
   bool up_ = false;
   bool closing_ = false;
-  bool awaits_drain_ = false;  ///< this end has called retire()
+  bool broken_ = false;
+  bool received_ = false;       ///< a frame after the hello
+  bool served_client_ = false;  ///< since the last full-size ping
+  bool awaits_drain_ = false;   ///< this end has called retire()
   std::optional<Instant> retire_by_;
   std::string their_keys_;  ///< fingerprints that the peer announced on a plain link
   Instant up_since_;
@@ -126,6 +147,9 @@ class Link final {
   Instant next_full_packet_;
   Instant waiting_since_;  ///< start of the pending handshake, frame or close
   std::int64_t sent_{};    ///< bytes of frames
+  std::int64_t sent_when_counted_{};
+  std::uint64_t hello_bytes_{};
+  std::uint64_t keepalive_bytes_{};
   Keepalive keepalive_;
   Packets counted_;
   std::unique_ptr<Socket> socket_;

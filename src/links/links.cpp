@@ -26,6 +26,7 @@ constexpr std::size_t pending_max = 256;
 /// Longer than the pause between attempts to reach a seed.
 constexpr Duration rejection_shown_for = 1min;
 constexpr std::size_t links_max = 8192;
+constexpr int small_pings_per_tick = 2;
 
 }  // namespace
 
@@ -143,7 +144,20 @@ void Links::tick() {
     const bool missed = peer.reported_disconnected || !peer.waiting.empty();
     if (idle && missed && peer.address && now >= peer.next_dial) dial(peer, ours_.newest);
   }
+  ping_in_turn(now);
   destroy_lost();
+}
+
+/// Sends one full-size ping and a few small ones, on the links that have gone longest without.
+void Links::ping_in_turn(Instant now) {
+  std::vector<Link*> established;
+  for (const Peer& peer : peers_)
+    if (peer.link != nullptr) established.push_back(peer.link);
+  if (established.empty()) return;
+  if (Link* link = std::ranges::min(established, {}, &Link::next_full_packet); now >= link->next_full_packet())
+    link->ping_full_size(now);
+  for (int i = 0; i < small_pings_per_tick; ++i)
+    if (Link* link = std::ranges::max(established, {}, &Link::unchecked_for); link->unchecked_for() > 0s) link->ping();
 }
 
 void Links::retire_if_outdated(Link& link) {
@@ -169,42 +183,6 @@ void Links::on_drained(Link& link) {
   if (peer.retiring != &link) return;
   peer.retiring = nullptr;
   dial(peer, ours_.newest);
-}
-
-std::size_t Links::plain() const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(links_, [](const auto& link) { return link->up() && !link->is_authenticated(); }));
-}
-
-std::size_t Links::up() const {
-  return static_cast<std::size_t>(std::ranges::count_if(peers_, [](const Peer& peer) { return peer.link != nullptr; }));
-}
-
-std::vector<port::Problem> Links::problems() const {
-  std::vector<port::Problem> found;
-  const Instant now = driver_.now();
-  for (const auto& [address, rejection] : rejections_)
-    found.push_back({fmt::format("cannot connect to the node at {}: {}", to_string(address), rejection.why),
-                     "give both nodes the same file in security.cluster_key"});
-  for (const Peer& peer : peers_) {
-    if (peer.link == nullptr) continue;
-    if (const auto mismatch = peer.link->key_mismatch())
-      found.push_back({fmt::format("the connection to {} stays plain: {}", to_string(peer.address), *mismatch),
-                       "give both nodes the same file in security.cluster_key"});
-    if (peer.loss.is_black_hole(now))
-      found.push_back(
-          {fmt::format("part of what is sent to {} never arrives, though the connection is there: requests fail by it",
-                       to_string(peer.address)),
-           "often large packets are lost and small ones pass: compare the MTU of the network cards, tunnels and "
-           "switches between this machine and that one"});
-    else if (const auto percent = peer.loss.percent(now))
-      found.push_back(
-          {fmt::format(
-               "the network to {} loses packets: {} of 100 were retransmitted, so requests are slower and may fail",
-               to_string(peer.address), *percent),
-           "check the cables, switches and network cards between this machine and that one"});
-  }
-  return found;
 }
 
 bool Links::wants(Link& link) {
@@ -316,8 +294,10 @@ void Links::on_lost(Link& link, std::string_view why) {
     } else if (peer.link == &link || peer.retiring == &link) {
       peer.link = peer.retiring = nullptr;
       peer.next_dial = driver_.now() + backoff_min;
-      driver_.log(port::Severity::info, fmt::format("connection to node {} at {} lost: {}", to_string(peer.node),
-                                                    to_string(link.theirs().peer), why));
+      driver_.notice({port::NoticeKind::connection_lost,
+                      link.abandoned() ? port::Severity::debug : port::Severity::info, peer.node,
+                      fmt::format("connection to node {} at {} lost: {}", to_string(peer.node),
+                                  to_string(link.theirs().peer), why)});
       report_disconnected(peer);
     }
   }
@@ -372,6 +352,8 @@ bool Links::is_lost(const Link& link) const { return std::ranges::find(lost_, &l
 
 /// Destroys dropped links, closing their sockets. Must not run inside a link's callback.
 void Links::destroy_lost() {
+  if (lost_.empty()) return;
+  for (const Link* link : lost_) link->add_overhead_to(past_overhead_);
   std::erase_if(links_, [this](const auto& link) { return is_lost(*link); });
   lost_.clear();
 }

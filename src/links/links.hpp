@@ -22,6 +22,9 @@ namespace starling::links {
 /// replies of undelivered.hpp and then PeerDisconnected. The peer is then redialled with backoff, because the node
 /// sends nothing to unreachable peers.
 ///
+/// Links in use ping for themselves. Idle links share a fixed number of pings per tick, so idle traffic does not grow
+/// with the cluster.
+///
 /// After simultaneous dials, both ends keep the connection from the smaller id and drain the other.
 ///
 /// A link that is no longer allowed, or is plain although both ends have the key, is retired: both ends queue their
@@ -39,7 +42,7 @@ class Links final : private LinkOwner {
   std::size_t send(const Address& to, const wire::Message& message);
   /// Adopts an incoming connection. If too many have not sent their hello, drops the oldest of the busiest host.
   void accept(std::unique_ptr<Socket> socket, const Address& remote);
-  /// Runs timeouts and redials. Call several times a second.
+  /// Runs timeouts, pings and redials. Call four times a second.
   void tick();
 
   std::size_t up() const;
@@ -47,6 +50,8 @@ class Links final : private LinkOwner {
   std::size_t plain() const;
   /// Returns how many connections either end has refused.
   std::uint64_t refused() const { return refused_; }
+  /// Returns the overhead of all links, past and present.
+  Overhead overhead() const;
   /// Returns network problems on established links, and recent dials that failed to authenticate.
   std::vector<port::Problem> problems() const;
 
@@ -85,6 +90,7 @@ class Links final : private LinkOwner {
   void on_lost(Link& link, std::string_view why) override;
 
   Peer& peer_of(NodeId node);
+  void ping_in_turn(Instant now);
   void limit_pending();
   void drop_surplus(Link& link);
   void retire_if_outdated(Link& link);
@@ -110,6 +116,7 @@ class Links final : private LinkOwner {
   std::map<std::pair<NodeId, std::array<std::uint8_t, 16>>, Instant> refusal_logs_;  ///< earliest next log line
   std::map<Address, Rejection> rejections_;
   std::uint64_t refused_ = 0;
+  Overhead past_overhead_;
   std::vector<Link*> lost_;  ///< destroyed outside their callbacks
 };
 

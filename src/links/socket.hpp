@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,6 +30,8 @@ class Socket {
   virtual std::size_t unacknowledged() const = 0;
   /// Returns cumulative packet counts, or zeros if unavailable.
   virtual Packets packets() const { return {}; }
+  /// Returns the bytes that TLS, packet headers and retransmissions have added to the output, or zero if unavailable.
+  virtual std::uint64_t transport_bytes() { return 0; }
   /// Flushes, closes the sending side, and reads until the peer closes.
   virtual void close_when_sent() = 0;
 

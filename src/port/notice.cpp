@@ -19,6 +19,7 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::datagram_malformed: return "datagram_malformed";
     case NoticeKind::probe_failed: return "probe_failed";
     case NoticeKind::stalled: return "stalled";
+    case NoticeKind::connection_lost: return "connection_lost";
     case NoticeKind::cluster_founded: return "cluster_founded";
     case NoticeKind::founding_refused: return "founding_refused";
     case NoticeKind::ring_adopted: return "ring_adopted";

@@ -26,6 +26,7 @@ enum class NoticeKind : std::uint8_t {
   datagram_malformed,
   probe_failed,
   stalled,
+  connection_lost,
   // topology
   cluster_founded,
   founding_refused,

@@ -29,6 +29,12 @@ ClientLimits client_limits() {
 constexpr auto tick_period = 250ms;
 /// How long a node may take to say goodbye.
 constexpr std::uint64_t goodbye_ms = 10'000;
+
+PeerTraffic::Others other_traffic(const PeerLinks& links, const Datagrams& datagrams) {
+  const auto [hello, keepalive, transport] = links.overhead();
+  return {{"gossip", datagrams.sent_bytes()}, {"hello", hello}, {"keepalive", keepalive}, {"transport", transport}};
+}
+
 }  // namespace
 
 Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, NodeSecurity& security,
@@ -160,6 +166,7 @@ void Driver::tick() {
   const Instant now = loop_.now();
   lateness_.add(std::chrono::duration<double>(std::max(now - next_tick_, Duration::zero())).count());
   next_tick_ = now + tick_period;
+  log_.tick(now);
   security_.tick();
   datagrams_.tick();
   links_.tick();
@@ -221,7 +228,7 @@ void Driver::add_counters(port::StatsReply& reply) const {
   reply.counters.emplace_back("clients_evicted", clients_.evicted());
   reply.counters.emplace_back("peer_links", links_.links_up());
   reply.counters.emplace_back("datagrams_unsent", datagrams_.dropped());
-  for (auto& counted : links_.traffic().counters()) reply.counters.push_back(std::move(counted));
+  for (auto& counted : links_.traffic().counters(other_traffic(links_, datagrams_))) reply.counters.push_back(std::move(counted));
   for (auto& counted : log_.counts()) reply.counters.push_back(std::move(counted));
   reply.metrics = metrics();
 }
@@ -252,7 +259,8 @@ std::vector<port::Metric> Driver::metrics() const {
        {sample("kind", "client_tls", clients_.tls_failures()), sample("kind", "client_evicted", clients_.evicted()),
         sample("kind", "peer", links_.refused()), sample("kind", "datagram", datagrams_.refused()),
         sample("kind", "datagram_replayed", datagrams_.replayed())}});
-  links_.traffic().append_to(metrics);
+  links_.traffic().append_to(metrics, other_traffic(links_, datagrams_));
+  metrics.push_back(port::counter("starling_client_sent_bytes_total", "Bytes sent to clients, without packet headers.", static_cast<double>(streams_.client_bytes())));
   links_.answer_times().append_to(metrics, [this](NodeId node) { return node_.name_of(node); });
   port::Metric late{"starling_loop_lateness_seconds",
                     "Event loop lag, sampled four times a second.",

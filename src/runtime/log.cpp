@@ -52,7 +52,12 @@ void Log::notice(const port::Notice& notice) {
   ensure(index < counts_.size(), "more kinds of notices than the log has counters");
   counts_[index] += notice.times;
   if (notice.severity == port::Severity::count || notice.severity < level_) return;
+  if (level_ > port::Severity::debug && !peer_lines_.admit(notice)) return;
   write(notice.severity, port::name_of(notice.kind), sentence_of(notice), notice.about);
+}
+
+void Log::tick(Instant now) {
+  if (const auto summary = peer_lines_.take_summary(now)) info(*summary);
 }
 
 std::vector<std::pair<std::string, std::uint64_t>> Log::counts() const {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "port/notice.hpp"
+#include "runtime/peer_log_limit.hpp"
 #include "runtime/sentences.hpp"
 
 namespace spdlog {
@@ -31,6 +32,8 @@ class Log {
   void warning(std::string_view sentence) { write(port::Severity::warning, {}, sentence); }
   void error(std::string_view sentence) { write(port::Severity::error, {}, sentence); }
   void notice(const port::Notice& notice);
+  /// Writes the summary of omitted notices when it is due. Call it periodically.
+  void tick(Instant now);
   /// Written whatever the level is: what programs and people wait for.
   void announce(std::string_view sentence) { write_line(port::Severity::info, {}, sentence); }
   /// Writes a JSON object whatever the level: after "audit: " in text, as the member `audit` in JSON.
@@ -52,6 +55,7 @@ class Log {
   LogFormat format_;
   std::string node_;
   NameOf name_of_;
+  PeerLogLimit peer_lines_;
   std::unique_ptr<spdlog::logger> logger_;
   std::array<std::uint64_t, 64> counts_{};
 };

@@ -6,7 +6,7 @@
 
 namespace starling::runtime {
 
-std::vector<std::pair<std::string, std::uint64_t>> PeerTraffic::counters() const {
+std::vector<std::pair<std::string, std::uint64_t>> PeerTraffic::counters(const Others& others) const {
   std::vector<std::pair<std::string, std::uint64_t>> counters;
   for (std::size_t kind = 0; kind < sent_.size(); ++kind) {
     if (sent_[kind].messages == 0) continue;
@@ -14,18 +14,20 @@ std::vector<std::pair<std::string, std::uint64_t>> PeerTraffic::counters() const
     counters.emplace_back(fmt::format("peer_sent.{}.messages", name), sent_[kind].messages);
     counters.emplace_back(fmt::format("peer_sent.{}.bytes", name), sent_[kind].bytes);
   }
+  for (const auto& [name, bytes] : others) counters.emplace_back(fmt::format("peer_sent.{}.bytes", name), bytes);
   return counters;
 }
 
-void PeerTraffic::append_to(std::vector<port::Metric>& metrics) const {
+void PeerTraffic::append_to(std::vector<port::Metric>& metrics, const Others& others) const {
   port::Metric bytes{"starling_peer_sent_bytes_total",
-                     "Sent to other nodes over connections, by kind of message.",
+                     "All bytes sent to other nodes, by kind of message or overhead.",
                      port::Metric::Type::counter,
                      {}};
   for (std::size_t kind = 0; kind < sent_.size(); ++kind)
     if (sent_[kind].messages > 0)
       bytes.samples.push_back(
           {{{"message", std::string(wire::message_kinds[kind].name)}}, static_cast<double>(sent_[kind].bytes)});
+  for (const auto& [name, sent] : others) bytes.samples.push_back({{{"message", name}}, static_cast<double>(sent)});
   metrics.push_back(std::move(bytes));
 }
 

@@ -22,9 +22,12 @@ class PeerTraffic {
     sent.bytes += bytes;
   }
 
+  /// Bytes that belong to no message, by label.
+  using Others = std::vector<std::pair<std::string, std::uint64_t>>;
+
   /// "peer_sent.merge_request.bytes" and ".messages", of the kinds that were sent at all.
-  std::vector<std::pair<std::string, std::uint64_t>> counters() const;
-  void append_to(std::vector<port::Metric>& metrics) const;
+  std::vector<std::pair<std::string, std::uint64_t>> counters(const Others& others = {}) const;
+  void append_to(std::vector<port::Metric>& metrics, const Others& others = {}) const;
 
  private:
   struct Sent {

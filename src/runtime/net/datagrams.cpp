@@ -4,7 +4,9 @@
 
 #include <utility>
 
+#include "base/address_kind.hpp"
 #include "runtime/net/listen_error.hpp"
+#include "runtime/net/packets.hpp"
 #include "runtime/net/sockaddr.hpp"
 
 namespace starling::runtime {
@@ -60,6 +62,7 @@ void Datagrams::transmit(const Address& to, BytesView bytes) {
   const uv_buf_t buffer = uv_buf_init(const_cast<char*>(bytes.data()), static_cast<unsigned>(bytes.size()));
   const SockAddr address = ipv6_ ? SockAddr::of_ipv6(to) : SockAddr(to);
   if (uv_udp_try_send(udp_.get(), &buffer, 1, address.get()) < 0) ++dropped_;
+ else sent_bytes_ += ip_header_bytes(is_v4(to)) + udp_header_bytes + bytes.size();
 }
 
 void Datagrams::arrived(const Address& from, BytesView bytes) {

@@ -29,6 +29,8 @@ class Datagrams {
   /// Logs refusals. Call it a few times per second.
   void tick();
 
+  /// Returns the bytes sent, with encryption and UDP and IP headers.
+  std::uint64_t sent_bytes() const { return sent_bytes_; }
   std::uint64_t dropped() const { return dropped_; }
   /// Returns how many datagrams a secured node has refused as plain, damaged or under another key.
   std::uint64_t refused() const { return refused_; }
@@ -54,6 +56,7 @@ class Datagrams {
   LogLimit warnings_{2, 1min};
   bool ipv6_ = false;
   Handle<uv_udp_t> udp_;
+  std::uint64_t sent_bytes_ = 0;
   std::uint64_t dropped_ = 0;
   std::uint64_t refused_ = 0;
   std::uint64_t replayed_ = 0;

@@ -39,6 +39,7 @@ class PeerLinks final : private links::Driver {
   std::uint64_t refused() const { return links_.refused(); }
   std::vector<port::Problem> problems() const { return links_.problems(); }
   const PeerTraffic& traffic() const { return traffic_; }
+  links::Overhead overhead() const { return links_.overhead(); }
   const PeerLatencies& answer_times() const { return answer_times_; }
 
  private:

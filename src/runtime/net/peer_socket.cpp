@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "base/address_kind.hpp"
 #include "wire/stranger.hpp"
 
 namespace starling::runtime {
@@ -14,11 +17,19 @@ PeerSocket::PeerSocket(Loop& loop, StreamQueue& queue, const Credentials& creden
 void PeerSocket::open_stream() {
   StreamOwner& owner = *this;
   stream_.emplace(loop_, queue_, owner);
+  network_bytes_ = {};
 }
 
 Result<> PeerSocket::dial(const Address& to) {
   plain_ = !credentials_.for_peers();
   return stream_->connect(to, credentials_.for_peers());
+}
+
+std::uint64_t PeerSocket::transport_bytes() {
+  // The difference is too small while output waits in the kernel, and a counter must not fall.
+  const std::uint64_t sent = network_bytes_.read(stream_->descriptor(), is_v4(link_->remote()));
+  transport_bytes_ = std::max(transport_bytes_, sent - std::min(sent, taken_bytes_));
+  return transport_bytes_;
 }
 
 std::optional<NodeId> PeerSocket::proven_id() const {

@@ -4,6 +4,7 @@
 
 #include "links/link.hpp"
 #include "runtime/auth/credentials.hpp"
+#include "runtime/net/packets.hpp"
 #include "runtime/net/stream.hpp"
 
 namespace starling::runtime {
@@ -24,6 +25,7 @@ class PeerSocket final : public links::Socket, private StreamOwner {
   std::size_t unsent() const override { return stream_->unsent(); }
   std::size_t unacknowledged() const override { return stream_->unacknowledged(); }
   links::Packets packets() const override { return stream_->packets(); }
+  std::uint64_t transport_bytes() override;
   void close_when_sent() override { stream_->close_when_sent(); }
   std::optional<NodeId> proven_id() const override;
   bool is_allowed() const override;
@@ -34,6 +36,7 @@ class PeerSocket final : public links::Socket, private StreamOwner {
   bool is_peer() const override { return true; }
   void on_connected() override { link_->on_connected(); }
   void on_bytes(BytesView bytes) override;
+  void on_taken(std::size_t bytes) override { taken_bytes_ += bytes; }
   /// One loop iteration may produce hundreds of messages for a peer.
   std::size_t kept_output_bytes() const override { return 128 * 1024; }
   /// About one Ethernet packet.
@@ -49,6 +52,9 @@ class PeerSocket final : public links::Socket, private StreamOwner {
   const Credentials& credentials_;
   links::Link* link_ = nullptr;
   bool plain_ = false;  ///< admitted without TLS
+  NetworkBytes network_bytes_;
+  std::uint64_t taken_bytes_{};  ///< of plaintext
+  std::uint64_t transport_bytes_{};
   std::optional<Stream> stream_;
 };
 

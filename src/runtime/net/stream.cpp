@@ -71,7 +71,7 @@ void Stream::configure() {
   open_ = true;
   last_progress_ = loop_.now();
   uv_tcp_nodelay(tcp_.get(), 1);
-  uv_tcp_keepalive(tcp_.get(), 1, keepalive_s);
+  if (!owner_.is_peer()) uv_tcp_keepalive(tcp_.get(), 1, keepalive_s);  // links send their own pings
   if (uv_fileno(tcp_.as_handle(), &socket_) == 0)
     setsockopt(socket_, IPPROTO_TCP, TCP_USER_TIMEOUT, &user_timeout_ms, sizeof user_timeout_ms);
   if (!output_.empty()) touch();
@@ -217,6 +217,7 @@ void Stream::on_written(std::ptrdiff_t result) {
   if (result < 0 && result != UV_EAGAIN) return broke(describe(static_cast<int>(result)));
   const auto taken = static_cast<std::size_t>(std::max<std::ptrdiff_t>(result, 0));
   Bytes& written = wire();
+  if (!owner_.is_peer()) queue_.count_client_bytes(written.size());
   if (taken < written.size()) return wait_for_socket(taken);
   written.clear();
   if (written.capacity() > owner_.kept_output_bytes()) release(written);

@@ -83,6 +83,8 @@ class Stream {
   /// Those, and what the kernel has sent without hearing that it arrived.
   std::size_t unacknowledged() const;
   links::Packets packets() const;
+  /// Returns the socket, or -1 before it is connected.
+  int descriptor() const { return socket_; }
   /// For how long the other side has taken nothing although something waits. To be asked now and then.
   Duration stalled(Instant now);
   /// Sends what is there, then says that nothing follows, and reads on until the other side closes

@@ -33,6 +33,9 @@ class StreamQueue {
   /// Writes immediately.
   void write(Stream* stream);
   bool has_to_write() const { return !writable_.empty(); }
+  void count_client_bytes(std::size_t bytes) { client_bytes_ += bytes; }
+  /// Returns the bytes written to clients' sockets, including TLS.
+  std::uint64_t client_bytes() const { return client_bytes_; }
   HandshakePacer& handshakes() { return handshakes_; }
   /// Returns the buffer into which every stream decrypts.
   Bytes& plaintext() { return plaintext_; }
@@ -55,6 +58,7 @@ class StreamQueue {
   Handle<uv_check_t> after_poll_;
   HandshakePacer handshakes_;
   Bytes plaintext_;
+  std::uint64_t client_bytes_{};
 
   std::vector<Stream*> gathering_;     ///< streams with deferred output
   std::optional<Instant> busy_since_;  ///< start of the first iteration with deferred output
