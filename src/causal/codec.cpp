@@ -164,19 +164,7 @@ void write(ByteWriter& out, const Sibling& sibling) {
 
 /// Its value stays where it is.
 Sibling read_sibling(ByteReader& in, BytesView& value) {
-  Sibling sibling;
-  sibling.dot = read_dot(in);
-  const std::uint8_t kind = in.byte();
-  const std::uint64_t flags = in.varint();
-  in.require(kind <= kind_expiring_value && flags <= UINT32_MAX);
-  sibling.tombstone = kind == kind_tombstone;
-  sibling.flags = static_cast<std::uint32_t>(flags);
-  sibling.hlc = in.varint();
-  sibling.request = in.varint();
-  if (kind == kind_expiring_value) {
-    sibling.expires = in.varint();
-    in.require(sibling.expires != 0);
-  }
+  Sibling sibling = read_sibling_head(in);
   value = sibling.tombstone ? BytesView{} : in.sized_bytes();
   return sibling;
 }
@@ -290,6 +278,29 @@ Result<PartitionState> decode_partition_state(BytesView bytes) {
     in.require(state.actor().value_or(ActorId{}) == actor);
     return state;
   });
+}
+
+std::uint64_t skip_to_siblings(ByteReader& in) {
+  in.require(in.byte() == format_version);
+  for (std::size_t left = in.count(dot_bytes_min); left > 0; --left) read_dot(in);
+  return in.varint();
+}
+
+Sibling read_sibling_head(ByteReader& in) {
+  Sibling sibling;
+  sibling.dot = read_dot(in);
+  const std::uint8_t kind = in.byte();
+  const std::uint64_t flags = in.varint();
+  in.require(kind <= kind_expiring_value && flags <= UINT32_MAX);
+  sibling.tombstone = kind == kind_tombstone;
+  sibling.flags = static_cast<std::uint32_t>(flags);
+  sibling.hlc = in.varint();
+  sibling.request = in.varint();
+  if (kind == kind_expiring_value) {
+    sibling.expires = in.varint();
+    in.require(sibling.expires != 0);
+  }
+  return sibling;
 }
 
 }  // namespace starling::causal

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/byte_stream.hpp"
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "causal/object.hpp"
@@ -35,5 +36,10 @@ Result<bool> holds_unseen(BytesView object, const Seen& seen);
 /// As it travels and as apply_merge() takes it: `malformed` too where the context does not cover a sibling.
 Result<Object> decode_filled_object(BytesView bytes);
 Result<PartitionState> decode_partition_state(BytesView bytes);
+
+/// Reads an encoded object up to its first sibling. Returns the number of siblings, unchecked.
+std::uint64_t skip_to_siblings(ByteReader& in);
+/// Reads a sibling without its value, which follows with its length unless the sibling is a tombstone.
+Sibling read_sibling_head(ByteReader& in);
 
 }  // namespace starling::causal

@@ -14,6 +14,8 @@
 
 namespace starling::storage {
 
+class BucketIndex;
+
 /// Whether an acknowledged write survives the loss of power ("full"), or only the loss of the
 /// process ("normal": after an unclean stop all our actors are in doubt).
 enum class Durability : std::uint8_t { full, normal };
@@ -29,7 +31,7 @@ struct EngineStats {
 /// The size of an engine's in-memory index. All zeros if it has none.
 struct IndexUsage {
   std::uint64_t rows{};
-  std::uint64_t entries{};   ///< rows, hints, states and records
+  std::uint64_t entries{};   ///< rows, hints, states and records, and the bucket index in the same unit
   std::uint64_t capacity{};  ///< entries at which clients' new keys are refused; 0: unlimited
 
   bool admits_put() const { return capacity == 0 || entries < capacity; }
@@ -38,8 +40,18 @@ struct IndexUsage {
   bool admits_replication() const { return capacity == 0 || entries < capacity + capacity / 8; }
 };
 
+/// Tells a scan which rows its caller needs.
+struct RowFilter {
+  BytesView prefix{};  ///< of their keys
+  bool names_only{};   ///< their outlines suffice (outline.hpp)
+  /// Asked just before a large row is read: whether the caller can still take it. Unset: always.
+  std::function<bool(std::size_t row_bytes)> fits{};
+
+  bool wants(BytesView key, std::size_t row_bytes) const { return key.starts_with(prefix) && (!fits || fits(row_bytes)); }
+};
+
 /// Ordered rows, partition states and small named records, with transactions: all that a shard
-/// needs of a disk. An engine knows no siblings and no contexts; it keeps bytes.
+/// needs of a disk. An engine keeps bytes, and looks into rows only through outline.hpp.
 ///
 /// Synchronous and used by one thread. Changes happen between begin() and commit(), are seen by
 /// the reads that follow them, and are durable when commit() has returned well. Reads need no
@@ -94,12 +106,12 @@ class Engine {
   /// visitor says stop. Empty bytes in `after` stand before every row of its token. The visitor
   /// must not call the engine.
   virtual Result<> scan(const ring::Key& after, Token last, const RowVisitor& visit) = 0;
-  /// The same for a caller who wants rows of keys that begin with `prefix`: others may come without their bytes, which
-  /// an engine need not read then.
-  virtual Result<> scan_beginning(BytesView prefix, const ring::Key& after, Token last, const RowVisitor& visit) {
-    static_cast<void>(prefix);
-    return scan(after, last, visit);
-  }
+  /// The same, but a row that the filter does not want may come without its bytes, or not at all if it is outside the
+  /// prefix's key space.
+  virtual Result<> scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
+                                  const RowVisitor& visit) = 0;
+  /// Returns the index of the key spaces. Its totals may lack the open transaction.
+  virtual Result<const BucketIndex*> buckets() const = 0;
 
   using StateRow = std::pair<PartitionId, Bytes>;
   struct States {

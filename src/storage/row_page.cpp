@@ -3,12 +3,16 @@
 #include <optional>
 #include <utility>
 
+#include "storage/outline.hpp"
 #include "storage/row.hpp"
 
 namespace starling::storage {
 
 Result<Result<ring::Key>> RowPage::read(Engine& engine, const Visitor& visit) const {
   return read_rows(engine, [&](const ring::Key& key, BytesView row) -> Result<Verdict> {
+    std::optional<Bytes> outline;
+    if (names_only && open_row(key.token, key.bytes, row)) outline = outline_of(key.token, key.bytes, row);
+    if (outline) row = *outline;
     auto object = decode_row(key.token, key.bytes, row);
     if (!object) return std::unexpected(std::move(object.error()));
     return visit(key, *object, row.size());
@@ -22,14 +26,23 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
   std::size_t visited = 0;
   std::size_t visited_bytes = 0;
   std::size_t taken = 0;
+  std::size_t taken_bytes = 0;
+  bool too_large = false;
   bool ended_early = false;
   std::optional<Error> broken;
   const auto ends = [&] {
     ended_early = true;
     return Engine::Visit::stop;
   };
-  auto scanned = engine.scan_beginning(prefix, start, last, [&](Token token, BytesView bytes, BytesView row) {
-    if (taken == rows_max || visited == visits_max || visited_bytes >= visited_bytes_max) return ends();
+  const auto is_full = [&] {
+    return too_large || taken == rows_max || visited == visits_max || visited_bytes >= visited_bytes_max;
+  };
+  const auto fits = [&](std::size_t row_bytes) {
+    too_large = !names_only && taken > 0 && taken_bytes + row_bytes > bytes_max;
+    return !is_full();
+  };
+  const auto each = [&](Token token, BytesView bytes, BytesView row) {
+    if (is_full()) return ends();
     visited_bytes += row.size();
     key.bytes.assign(bytes);
     key.token = token;
@@ -43,12 +56,17 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
       }
       if (!verdict && damage_met) *damage_met = true;
       if (verdict == Verdict::no_room) return ends();
-      if (verdict == Verdict::taken) ++taken;
+      if (verdict == Verdict::taken) {
+        ++taken;
+        taken_bytes += row.size();
+      }
     }
     ++visited;
     std::swap(looked_at, key);
     return Engine::Visit::go_on;
-  });
+  };
+  auto scanned = prefix.empty() && !names_only ? engine.scan(start, last, each)
+                                               : engine.scan_beginning({prefix, names_only, fits}, start, last, each);
   if (!scanned) return std::unexpected(std::move(scanned.error()));
   if (broken) return Result<ring::Key>(std::unexpected(*std::move(broken)));
   return ended_early ? std::move(looked_at) : ring::Key{};

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 
 #include "base/bytes.hpp"
@@ -25,6 +26,9 @@ struct RowPage {
   std::size_t rows_max{};  ///< at least 1
   Damage damage = Damage::fails;
   bool* damage_met{};  ///< set where a damaged row was passed over
+  bool names_only{};   ///< read() shows the rows' outlines
+  /// Where the visitor has room for only so many bytes: a large row beyond them is not read.
+  std::size_t bytes_max = SIZE_MAX;
 
   enum class Verdict { taken, passed_over, no_room };
   /// `no_room`: the page ends before this row. Must not call the engine.

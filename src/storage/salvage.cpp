@@ -23,7 +23,8 @@ class Salvaging {
     if (done) done = copy_rows();
     if (done) done = copy_states();
     if (done) done = copy_hints();
-    if (done && salvage_.lost.empty()) done = fail(ErrorCode::invalid, "everything could be read: nothing is damaged");
+    if (done && salvage_.lost.empty() && damaged_.buckets())
+      done = fail(ErrorCode::invalid, "everything could be read: nothing is damaged");
     if (done)
       done = write([&] { return save_sealed_record(fresh_, lost_ranges_record, encode_ranges(salvage_.lost)); });
     if (!done) return std::unexpected(std::move(done.error()));

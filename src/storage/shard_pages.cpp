@@ -30,8 +30,13 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
   const causal::Seen& seen = slot(scan.partition).state.seen();
   ScanAnswer answer;
   std::size_t bytes = 0;
-  const RowPage page{
-      .first = scan.first, .last = scan.last, .after = scan.after, .prefix = scan.prefix, .rows_max = scan.rows_max};
+  const RowPage page{.first = scan.first,
+                     .last = scan.last,
+                     .after = scan.after,
+                     .prefix = scan.prefix,
+                     .rows_max = scan.rows_max,
+                     .names_only = scan.names_only,
+                     .bytes_max = scan.bytes_max};
   auto complete_to = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
     bytes += row_bytes;
     if (bytes > scan.bytes_max && !answer.rows.empty()) return Verdict::no_room;

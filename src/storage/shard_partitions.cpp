@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/bucket_index.hpp"
 #include "storage/shard.hpp"
 
 /// Whole partitions: which there are, how much they hold, and how one goes.
@@ -35,6 +36,12 @@ Shard::Outcome<Answer> Shard::execute(const ListPartitions&) {
 Shard::Outcome<Answer> Shard::execute(const Measure&) {
   return MeasureAnswer{.partitions = static_cast<std::uint64_t>(std::ranges::count_if(slots_, &Slot::is_kept)),
                        .bytes = engine_->stats().stored_bytes};
+}
+
+Shard::Outcome<Answer> Shard::execute(const MeasureBuckets& measure) {
+  const auto buckets = engine_->buckets();
+  if (!buckets) return std::unexpected(buckets.error());
+  return MeasureBucketsAnswer{(*buckets)->sizes(measure.excluded)};
 }
 
 /// Rows that are gone while `seen` still covers them would count as deleted, so `seen` goes with the first of them.

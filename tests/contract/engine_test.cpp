@@ -67,7 +67,7 @@ FOR_EACH_DISK("a scan for keys that begin alike passes all rows, and has the byt
   for (const Bytes& prefix : {"a"s, "b"s, "a\xff"s, ""s}) {
     std::size_t seen = 0;
     const auto scanned =
-        engine.scan_beginning(prefix, key(0, ""), Token{top}, [&](Token, BytesView bytes, BytesView row) {
+        engine.scan_beginning({prefix}, key(0, ""), Token{top}, [&](Token, BytesView bytes, BytesView row) {
           ++seen;
           if (bytes.starts_with(prefix)) CHECK(row == rows.at(Bytes(bytes)));
           return Engine::Visit::go_on;

@@ -71,7 +71,7 @@ FOR_EACH_DISK("a scan among large rows that do not match is answered a part at a
     read += row.size();
     return Engine::Visit::go_on;
   };
-  REQUIRE(store.disk().engine().scan_beginning(scan.prefix, {}, scan.last, count));
+  REQUIRE(store.disk().engine().scan_beginning({scan.prefix}, {}, scan.last, count));
   const bool at_once = std::get<ScanAnswer>(store.shard().read(scan).value()).complete_to.bytes.empty();
   CHECK(at_once == (read <= RowPage::visited_bytes_max));
   scan.prefix = named("small").bytes;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "gateway/large/checksum.hpp"
+#include "ring/reserved_bucket.hpp"
 #include "wire/msgpack_packer.hpp"
 #include "wire/msgpack_reader.hpp"
 
@@ -13,7 +14,7 @@ namespace starling::gateway::large {
 namespace {
 
 /// Random once, and the same for ever. What follows it: [type, manifest or nil], and then the bytes of a plain value.
-constexpr BytesView magic{"\xff\x08\x9d\x65\x2a\xfa\x1d\x50\x12\x37\xe1\x68\x66\x05\x8d\x5d", 16};
+constexpr BytesView magic = ring::envelope_magic;
 
 void pack(wire::Packer& packer, const Manifest& manifest) {
   packer.pack_array(3);

@@ -24,6 +24,7 @@ struct TableId {
 
   friend auto operator<=>(const TableId&, const TableId&) = default;
 };
+inline constexpr TableId rows_table{.kind = TableId::Kind::rows};
 
 /// A key's new row, or its erasure.
 struct Entry {
@@ -32,6 +33,7 @@ struct Entry {
   bool erased{};  ///< then without key and row
   BytesView key;
   BytesView row;
+  std::uint32_t outline_checksum{};  ///< as read; 0 for a small row, or one that an older release wrote
 };
 
 /// Adds the entry to `to`; returns its size.
@@ -43,5 +45,10 @@ std::size_t entry_size(BytesView bytes);
 /// Decodes the entry at the start of `bytes` and advances past it. Key and row are views. Returns nothing if the entry
 /// is missing or damaged.
 std::optional<Entry> take_entry(BytesView& bytes);
+/// Decodes an entry from its first bytes, unverified. Its row ends with them. Returns nothing if they lack the key.
+std::optional<Entry> peek_entry(BytesView bytes);
+
+/// Returns a checksum that is never 0.
+std::uint32_t checksum_of_outline(BytesView outline);
 
 }  // namespace starling::storage::log

@@ -38,7 +38,7 @@ Index::Index() : branches_(1) { branches_.front().children.resize(1); }
 template <class Child>
 std::size_t Index::first_from(const std::vector<Child>& children, SlotId id, std::size_t guess) {
   if (children.empty()) return 0;
-  const auto is_before = [&](std::size_t at) { return comes_before(children[at].id, id); };
+  const auto is_before = [&](std::size_t at) { return comes_before(id_of(children[at]), id); };
   std::size_t low = guess;  // the answer is one of low..high
   std::size_t high = guess;
   std::size_t stride = 4;
@@ -79,7 +79,7 @@ Index::Position Index::guess_slot(Position guess, SlotId id) const {
   const auto& leaves = branches_[guess.branch].children;
   const std::size_t leaf = last_up_to(leaves, id, guess.leaf);
   const auto& [lowest, slots] = leaves[leaf];
-  const SlotId highest = leaf + 1 < leaves.size() ? leaves[leaf + 1].id : slots.empty() ? lowest : slots.back().id;
+  const SlotId highest = leaf + 1 < leaves.size() ? leaves[leaf + 1].id : slots.empty() ? lowest : id_of(slots.back());
   return {guess.branch, static_cast<std::uint16_t>(leaf),
           static_cast<std::uint16_t>(guess_place(id.token, lowest.token, highest.token, slots.size()))};
 }
@@ -97,7 +97,7 @@ Index::Position Index::position_of(SlotId id) const {
 
 bool Index::holds(const Position& at, SlotId id) const {
   return at.leaf < branches_[at.branch].children.size() && at.slot < leaf_at(at).size() &&
-         leaf_at(at)[at.slot].id == id;
+         id_of(leaf_at(at)[at.slot]) == id;
 }
 
 Place Index::find(SlotId id) const {
@@ -122,22 +122,28 @@ void Index::find_all(std::span<const SlotId> ids, std::span<Place> places) const
   }
 }
 
-Place Index::set(SlotId id, Place place) {
+Index::Slot Index::exchange(const Slot& next) {
+  const auto& [id, place, tag] = next;
   const Position at = position_of(id);
   auto& leaves = branches_[at.branch].children;
   auto& slots = leaves[at.leaf].children;
   const auto slot = slots.begin() + static_cast<std::ptrdiff_t>(at.slot);
-  if (slot != slots.end() && slot->id == id) {
-    const Place before = slot->place;
+  const Slot before = slot != slots.end() && id_of(*slot) == id ? unpack(*slot) : Slot{};
+  const Packed packed{id.token, id.ordinal == 0 ? tag : Packed::has_ordinal | id.ordinal, place};
+  if (id.ordinal != 0) {
+    displaced_tags_.erase(id);
+    if (place) displaced_tags_.emplace(id, tag);
+  }
+  if (before.place) {
     if (place)
-      slot->place = place;
+      *slot = packed;
     else
       erase(at);
     return before;
   }
   if (!place) return {};
   ++size_;
-  slots.insert(slot, {id, place});
+  slots.insert(slot, packed);
   if (slots.size() < slots_max) return {};
   split(leaves, at.leaf);
   if (leaves.size() == leaves_max) split(branches_, at.branch);
@@ -162,7 +168,7 @@ void Index::split(std::vector<Node<Child>>& nodes, std::size_t at) {
   Node<Child> upper;
   upper.children.reserve(lower.capacity());
   upper.children.assign(std::make_move_iterator(middle), std::make_move_iterator(lower.end()));
-  upper.id = upper.children.front().id;
+  upper.id = id_of(upper.children.front());
   lower.erase(middle, lower.end());
   nodes.insert(nodes.begin() + static_cast<std::ptrdiff_t>(at) + 1, std::move(upper));
 }

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <span>
 #include <vector>
 
@@ -15,8 +17,9 @@ namespace starling::storage::log {
 class Index {
  public:
   struct Slot {
-    [[no_unique_address]] SlotId id;  ///< `place` begins in its padding
+    SlotId id;
     Place place;
+    std::uint32_t tag{};  ///< 31 bits for the caller
   };
 
   Index();
@@ -26,7 +29,9 @@ class Index {
   /// Looks up many ids, overlapping their cache misses.
   void find_all(std::span<const SlotId> ids, std::span<Place> places) const;
   /// Returns the previous place. An empty `place` removes the id.
-  Place set(SlotId id, Place place);
+  Place set(SlotId id, Place place) { return exchange({id, place}).place; }
+  /// The same with a tag. Returns the previous slot.
+  Slot exchange(const Slot& next);
   std::size_t size() const { return size_; }
 
   /// Visits the slots from `first` on until `visit` returns false. `visit` must not change the index.
@@ -36,18 +41,26 @@ class Index {
       const auto& leaves = branches_[at.branch].children;
       for (; at.leaf < leaves.size(); ++at.leaf, at.slot = 0)
         for (const auto& slots = leaves[at.leaf].children; at.slot < slots.size(); ++at.slot)
-          if (!visit(slots[at.slot])) return;
+          if (!visit(unpack(slots[at.slot]))) return;
     }
   }
 
  private:
+  /// The ordinal is almost always 0, so the tag takes its place.
+  struct Packed {
+    static constexpr std::uint32_t has_ordinal = 1U << 31;
+    Token token;
+    std::uint32_t tag_or_ordinal{};
+    Place place;
+  };
+  static_assert(sizeof(Packed) == 24);
   /// `id` is a lower bound of the children's ids.
   template <class Child>
   struct Node {
     SlotId id;
     std::vector<Child> children;
   };
-  using Leaf = Node<Slot>;
+  using Leaf = Node<Packed>;
   using Branch = Node<Leaf>;
 
   /// The position of an id, or its insertion point.
@@ -60,6 +73,18 @@ class Index {
     Token token;
     Position position;
   };
+
+  static SlotId id_of(const Packed& slot) {
+    return {slot.token, std::max(slot.tag_or_ordinal, Packed::has_ordinal) - Packed::has_ordinal};
+  }
+  template <class Child>
+  static SlotId id_of(const Node<Child>& node) {
+    return node.id;
+  }
+  Slot unpack(const Packed& slot) const {
+    const SlotId id = id_of(slot);
+    return {id, slot.place, id.ordinal == 0 ? slot.tag_or_ordinal : displaced_tags_.at(id)};
+  }
 
   template <class Child>
   static std::size_t first_from(const std::vector<Child>& children, SlotId id, std::size_t guess);
@@ -75,11 +100,14 @@ class Index {
   Position position_of(SlotId id) const;
   bool holds(const Position& at, SlotId id) const;
   Found& cached(SlotId id) const { return found_[id.token.value % found_.size()]; }
-  const std::vector<Slot>& leaf_at(const Position& at) const { return branches_[at.branch].children[at.leaf].children; }
+  const std::vector<Packed>& leaf_at(const Position& at) const {
+    return branches_[at.branch].children[at.leaf].children;
+  }
   void erase(const Position& at);
 
   std::vector<Branch> branches_;  ///< the first branch and its first leaf are never removed
   std::size_t size_{};
+  std::map<SlotId, std::uint32_t> displaced_tags_;  ///< of the slots with an ordinal
   /// Recent lookups, possibly stale. A write looks up its key several times.
   mutable std::array<Found, 256> found_{};
 };

@@ -233,6 +233,11 @@ Result<> Log::read(const Place& place, Bytes& to) {
   return read_file(place, to);
 }
 
+Result<> Log::read_piece(const Place& piece, Bytes& to) {
+  to = cache_.find(piece);
+  return to.empty() ? read_file(piece, to) : Result<>{};
+}
+
 Result<> Log::read_cold(const Place& place, Bytes& to) {
   if (place.size < large_bytes) return read(place, to);
   Segment& segment = segments_.at(place.segment);

@@ -82,6 +82,8 @@ class Log {
   Result<> read(const Place& place, Bytes& to);
   /// Reads an entry through wait_for(), without caching it. Other reads may use `to` meanwhile.
   Result<> read_cold(const Place& place, Bytes& to);
+  /// Reads a part of an entry. Unlike read(), never loads its segment into the cache.
+  Result<> read_piece(const Place& piece, Bytes& to);
   /// Prefetches entries that are about to be read.
   void fetch(std::span<const Place> places);
   /// The entries of a frame, and the offset of the next one.

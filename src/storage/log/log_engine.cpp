@@ -17,7 +17,7 @@ namespace {
 using log::Entry;
 using log::TableId;
 
-constexpr TableId rows{.kind = TableId::Kind::rows};
+constexpr TableId rows = log::rows_table;
 constexpr TableId states{.kind = TableId::Kind::states};
 constexpr TableId records{.kind = TableId::Kind::records};
 constexpr Token highest_token{~std::uint64_t{0}};
@@ -73,10 +73,15 @@ struct LogEngine::State {
   /// Returns whether a saved index would leave at least half of the free space.
   bool has_space_for_index() const { return space.free_bytes() / 2 >= store->count_slots() * saved_slot_bytes; }
 
+  /// Returns the memory of all indexes, in slots.
+  std::uint64_t index_entries() const {
+    return store->count_slots() + store->buckets().memory_bytes() / slot_memory_bytes;
+  }
+
   /// Limits the cache to the memory that the index leaves.
   void fit_cache() {
     if (options.memory_bytes == 0) return;
-    const std::uint64_t index_bytes = std::min(options.memory_bytes, store->count_slots() * slot_memory_bytes);
+    const std::uint64_t index_bytes = std::min(options.memory_bytes, index_entries() * slot_memory_bytes);
     store->log().set_cache_bytes(std::min(options.cache_bytes, options.memory_bytes - index_bytes));
   }
 
@@ -185,6 +190,15 @@ Result<> LogEngine::scan(const ring::Key& after, Token last, const RowVisitor& v
     return visit(entry.id.token, entry.key, entry.row) == Visit::go_on;
   });
 }
+
+Result<> LogEngine::scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
+                                   const RowVisitor& visit) {
+  return state_->store->scan_rows(filter, after, last, [&](const Entry& entry) {
+    return visit(entry.id.token, entry.key, entry.row) == Visit::go_on;
+  });
+}
+
+Result<const BucketIndex*> LogEngine::buckets() const { return &state_->store->buckets(); }
 
 // --- States, hints, records -------------------------------------------------------------------
 
@@ -311,7 +325,7 @@ Result<> LogEngine::check() { return state_->store->log().check(); }
 
 IndexUsage LogEngine::index_usage() const {
   return {.rows = state_->store->index(rows).size(),
-          .entries = state_->store->count_slots(),
+          .entries = state_->index_entries(),
           .capacity = state_->options.memory_bytes / slot_memory_bytes};
 }
 

@@ -41,6 +41,9 @@ class LogEngine final : public Engine {
   Result<> erase(const ring::Key& key) override;
   Result<> erase_range(Token first, Token last) override;
   Result<> scan(const ring::Key& after, Token last, const RowVisitor& visit) override;
+  Result<> scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
+                          const RowVisitor& visit) override;
+  Result<const BucketIndex*> buckets() const override;
 
   Result<States> load_states() override;
   Result<> save_states(std::span<const StateRow> states) override;

@@ -1,6 +1,7 @@
 #include "storage/log/saved_index.hpp"
 
 #include <algorithm>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -13,8 +14,14 @@ namespace starling::storage::log {
 
 namespace {
 
-/// A fixed frame mark suffices, since an index holds no client data.
-constexpr std::uint64_t index_mark = 0x31'7865'646e'69ULL;  // "index1"
+/// A fixed frame mark suffices, since an index is never searched for frames.
+constexpr std::uint64_t index_mark = 0x32'7865'646e'69ULL;       // "index2"
+constexpr std::uint64_t unlabelled_mark = 0x31'7865'646e'69ULL;  // "index1"
+/// A row's label is the id of its key space, followed by these bits.
+constexpr unsigned label_bits = 3;
+constexpr std::uint64_t label_is_live = 1;
+constexpr std::uint64_t prefix_follows = 2;
+constexpr std::uint64_t chunk_bytes_follow = 4;
 /// Bytes synced or freed per step. Writes wait for each step.
 constexpr std::uint64_t step_bytes = 512 * 1024;
 constexpr std::size_t slot_bytes_max = 16 + 2 * varint_bytes_max;
@@ -56,7 +63,7 @@ Result<IndexWriter> IndexWriter::begin(Files& files, Log& log) {
 }
 
 /// Each frame holds slots of one table. An empty frame ends the file.
-Result<bool> IndexWriter::step(const Indexes& indexes, std::size_t slots) {
+Result<bool> IndexWriter::step(const Indexes& indexes, const RowLabels& labels, std::size_t slots) {
   const auto at = next_ ? indexes.find(table_) : indexes.upper_bound(table_);
   if (is_whole_ || at == indexes.end()) {
     auto done = is_whole_ ? Result<>{} : finish();
@@ -76,11 +83,22 @@ Result<bool> IndexWriter::step(const Indexes& indexes, std::size_t slots) {
     out.fixed64(slot.place.segment | std::uint64_t{slot.place.offset} << 32);
     out.varint(slot.place.size);
     out.varint(slot.id.ordinal);
+    if (table_ == rows_table) write_label(out, labels.label_of(slot), labels.buckets());
     ++saved_slots_;
     return true;
   });
   auto written = write(std::move(out).take());
   return written ? Result<bool>(false) : std::unexpected(std::move(written.error()));
+}
+
+void IndexWriter::write_label(ByteWriter& out, const RowLabel& label, const BucketIndex& buckets) {
+  if (label.space >= named_.size()) named_.resize(buckets.spaces().size());
+  const auto [live, chunk_bytes] = label.content;
+  out.varint(std::uint64_t{label.space} << label_bits | (live ? label_is_live : 0) |
+             (named_[label.space] ? 0 : prefix_follows) | (chunk_bytes != 0 ? chunk_bytes_follow : 0));
+  if (!named_[label.space]) out.sized_bytes(buckets.spaces()[label.space].prefix);
+  if (chunk_bytes != 0) out.varint(chunk_bytes);
+  named_[label.space] = true;
 }
 
 /// Syncs incrementally, to keep the final sync short.
@@ -134,6 +152,7 @@ class IndexReader {
     SavedIndex saved;
     auto frame = next();
     if (!frame || !read_start(frame->entries, saved.start.emplace())) return std::nullopt;
+    saved.has_labels = mark_in(bytes_) == index_mark;
     saved.proven = {saved.start->segment, saved.start->offset};
     while ((frame = next())) {
       if (frame->entries.empty()) return saved;
@@ -146,9 +165,10 @@ class IndexReader {
   std::optional<Frame> next() {
     bytes_.resize(frame_header_bytes);
     if (!file_.read(offset_, bytes_) || offset_ + frame_size(bytes_) > size_) return std::nullopt;
+    const std::uint64_t mark = mark_in(bytes_) == unlabelled_mark ? unlabelled_mark : index_mark;
     bytes_.resize(frame_size(bytes_));
     if (!file_.read(offset_, bytes_)) return std::nullopt;
-    const auto frame = open_frame(bytes_, index_mark);
+    const auto frame = open_frame(bytes_, mark);
     if (!frame || frame->previous != last_checksum_) return std::nullopt;
     last_checksum_ = frame->checksum;
     offset_ += frame->bytes;
@@ -168,19 +188,33 @@ class IndexReader {
     return in.finished();
   }
 
-  static bool read_slots(BytesView bytes, SavedIndex& saved) {
+  RowLabel read_label(ByteReader& in, BucketIndex& buckets) {
+    const std::uint64_t label = in.varint();
+    if ((label & prefix_follows) != 0) spaces_[label >> label_bits] = buckets.add(in.sized_bytes());
+    const auto space = spaces_.find(label >> label_bits);
+    in.require(space != spaces_.end());
+    if (in.failed()) return {};
+    return {space->second, {(label & label_is_live) != 0, (label & chunk_bytes_follow) != 0 ? in.varint() : 0}};
+  }
+
+  bool read_slots(BytesView bytes, SavedIndex& saved) {
     ByteReader in(bytes);
     TableId table{.kind = static_cast<TableId::Kind>(in.byte())};
     table.target = NodeId{in.fixed64()};
     Index& index = saved.indexes[table];
+    const bool labelled = saved.has_labels && table == rows_table;
     while (!in.failed() && !in.finished()) {
       SlotId id{Token{in.fixed64()}};
       const std::uint64_t at = in.fixed64();
       const auto size = static_cast<std::uint32_t>(in.varint());
       id.ordinal = static_cast<std::uint32_t>(in.varint());
+      const RowLabel label = labelled ? read_label(in, saved.labels.buckets()) : RowLabel{};
       if (in.failed()) break;
       const Place place{static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(at >> 32), size};
-      index.set(id, place);
+      if (labelled)
+        saved.labels.set(index, id, place, label);
+      else
+        index.set(id, place);
       saved.proven = std::max(saved.proven, place.begin());
       saved.live_bytes += size;
     }
@@ -190,7 +224,8 @@ class IndexReader {
   File& file_;
   std::uint64_t size_;
   std::uint64_t offset_{};
-  Bytes bytes_;  ///< the current frame
+  Bytes bytes_;                                                ///< the current frame
+  std::unordered_map<std::uint64_t, BucketIndex::Id> spaces_;  ///< by their ids in the file
   std::uint64_t last_checksum_{};
 };
 

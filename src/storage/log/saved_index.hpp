@@ -7,8 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "base/byte_stream.hpp"
 #include "storage/log/index.hpp"
 #include "storage/log/log.hpp"
+#include "storage/log/row_labels.hpp"
 
 namespace starling::storage::log {
 
@@ -24,7 +26,7 @@ class IndexWriter {
   static Result<IndexWriter> begin(Files& files, Log& log);
 
   /// Saves up to `slots` more slots, or afterwards deletes part of the older files. Returns true when both are done.
-  Result<bool> step(const Indexes& indexes, std::size_t slots);
+  Result<bool> step(const Indexes& indexes, const RowLabels& labels, std::size_t slots);
   std::uint64_t saved_slots() const { return saved_slots_; }
   /// Stops at once, and removes the new file if it is incomplete or else the older ones.
   Result<> give_up();
@@ -32,6 +34,7 @@ class IndexWriter {
  private:
   IndexWriter(Files& files, Log& log, std::vector<std::uint32_t> older);
   Result<> write(Bytes frame);
+  void write_label(ByteWriter& out, const RowLabel& label, const BucketIndex& buckets);
   Result<> finish();
   Result<> shorten_older();
 
@@ -45,12 +48,15 @@ class IndexWriter {
   std::uint64_t synced_{};
   std::uint64_t last_checksum_{};
   std::uint64_t saved_slots_{};
+  std::vector<bool> named_;     ///< by id: the key spaces whose prefix is in the file
   TableId table_;               ///< being saved
   std::optional<SlotId> next_;  ///< of that table; nothing: all of it is saved
 };
 
 struct SavedIndex {
   Indexes indexes;
+  RowLabels labels;
+  bool has_labels{};              ///< false in the files of older releases
   std::uint64_t live_bytes{};     ///< of the entries in them
   std::optional<LogStart> start;  ///< where replay begins; nothing if there is no usable index
   Position proven;                ///< the log was durable up to here, even if it no longer matches the index

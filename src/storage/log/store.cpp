@@ -40,11 +40,13 @@ Result<std::unique_ptr<Store>> Store::open(std::unique_ptr<Files> files, const L
   if (!segments) return std::unexpected(segments.error());
   auto saved = load_index(*store->files_, segments->empty() ? 0 : segments->front());
   if (!saved) return std::unexpected(std::move(saved.error()));
+  if (!saved->has_labels) *saved = SavedIndex{.proven = saved->proven};
+  store->labels_ = std::move(saved->labels);
   store->indexes_ = std::move(saved->indexes);
   store->live_bytes_ = saved->live_bytes;
   const Position proven = std::max(saved->proven, read_manifest(*store->files_).value_or(Manifest{}).end);
   auto log = Log::open(*store->files_, options, saved->start, proven, [&](const Place& place, const Entry& entry) {
-    store->set(entry.table, entry.id, entry.erased ? Place{} : place);
+    store->set(entry.table, entry.id, entry.erased ? Place{} : place, store->labels_.label_of(entry));
   });
   if (!log) return std::unexpected(std::move(log.error()));
   store->log_.emplace(*std::move(log));
@@ -60,6 +62,7 @@ Result<> Store::begin() {
   frame_.assign(frame_header_bytes, '\0');
   changes_.clear();
   chunks_.clear();
+  if (!saves_index()) labels_.buckets().prune();  // A saved index names each id once.
   in_transaction_ = true;
   return {};
 }
@@ -80,8 +83,8 @@ Result<> Store::commit() {
 void Store::rollback() {
   in_transaction_ = false;
   for (; !changes_.empty(); changes_.pop_back()) {
-    const auto& [table, id, before] = changes_.back();
-    set(table, id, before);
+    const auto& [table, id, before, label] = changes_.back();
+    set(table, id, before, label);
   }
 }
 
@@ -96,7 +99,7 @@ Result<> Store::save_index(std::size_t slots) {
     may_have_saved_index_ = true;
     unsaved_chunk_bytes_ = 0;
   }
-  const auto whole = index_writer_->step(indexes_, slots);
+  const auto whole = index_writer_->step(indexes_, labels_, slots);
   if (whole && !*whole) return {};
   if (!whole && whole.error().code == ErrorCode::disk_full) return give_up_saving();
   index_writer_.reset();
@@ -156,7 +159,7 @@ Result<> Store::write(const Entry& entry) {
   place.size = append_entry(frame_, entry);
   if (entry.table.kind == TableId::Kind::rows && ring::classify(entry.key) == ring::KeyKind::chunk)
     chunks_.push_back(place);
-  set(entry.table, entry.id, entry.erased ? Place{} : place);
+  set(entry.table, entry.id, entry.erased ? Place{} : place, labels_.label_of(entry));
   return {};
 }
 
@@ -172,11 +175,13 @@ Result<> Store::erase_range(TableId table, Token first, Token last) {
   return {};
 }
 
-void Store::set(TableId table, SlotId id, Place place) {
-  const Place before = indexes_[table].set(id, place);
+void Store::set(TableId table, SlotId id, Place place, const RowLabel& label) {
+  Index& slots = indexes_[table];
+  const auto [before, label_before] =
+      table == rows_table ? labels_.set(slots, id, place, label) : std::pair(slots.set(id, place), RowLabel{});
   live_bytes_ += place.size;
   live_bytes_ -= before.size;
-  if (in_transaction_) changes_.push_back({table, id, before});
+  if (in_transaction_) changes_.push_back({table, id, before, label_before});
 }
 
 /// Returns the token's lowest unused ordinal.
@@ -250,63 +255,6 @@ Result<Entry> Store::read(const Place& place, Bytes& bytes, Heat heat) {
   if (const auto entry = take_entry(rest)) return *entry;
   return fail(ErrorCode::storage_failed,
               fmt::format("{} is damaged at byte {}", name_of(segment_prefix, place.segment), place.offset));
-}
-
-Result<> Store::scan(TableId table, const ring::Key* after, Token last, const EntryVisitor& visit) {
-  std::vector<Place> places;  ///< of the keys of one token
-  Token token = after != nullptr ? after->token : Token{};
-  Result<bool> more = true;
-  std::size_t fetched = 0;
-  std::size_t passed = 0;
-  index(table).visit_from({token}, [&](const Index::Slot& slot) {
-    if (slot.id.token > last) return false;
-    if (passed++ == fetched) {
-      // Few at first: most scans are short.
-      const std::size_t count = std::clamp<std::size_t>(fetched, 8, 128);
-      fetch(index(table), slot.id, last, count);
-      fetched += count;
-    }
-    if (slot.id.token != token) more = show(places, after, visit);
-    token = slot.id.token;
-    places.push_back(slot.place);
-    return more && *more;
-  });
-  if (more && *more) more = show(places, after, visit);
-  return more ? Result<>{} : std::unexpected(std::move(more.error()));
-}
-
-/// Prefetches the next `count` rows of a scan, which are scattered over the log.
-void Store::fetch(const Index& index, SlotId first, Token last, std::size_t count) {
-  std::vector<Place> places;
-  places.reserve(count);
-  index.visit_from(first, [&](const Index::Slot& slot) {
-    if (slot.id.token > last || places.size() == count) return false;
-    if (!is_in_frame(slot.place)) places.push_back(slot.place);
-    return true;
-  });
-  log_->fetch(places);
-}
-
-/// Visits the entries of one token in key order. Returns false if the visitor stopped.
-Result<bool> Store::show(std::vector<Place>& places, const ring::Key* after, const EntryVisitor& visit) {
-  if (places.size() > 1) {
-    std::map<Bytes, Place> ordered;
-    for (const Place& place : places) {
-      const auto entry = read(place, shown_);
-      if (!entry) return std::unexpected(entry.error());
-      ordered.emplace(entry->key, place);
-    }
-    places.clear();
-    for (const auto& [key, place] : ordered) places.push_back(place);
-  }
-  for (const Place& place : places) {
-    const auto entry = read(place, shown_);
-    if (!entry) return std::unexpected(entry.error());
-    if (after != nullptr && entry->id.token == after->token && entry->key <= after->bytes) continue;
-    if (!visit(*entry)) return false;
-  }
-  places.clear();
-  return true;
 }
 
 }  // namespace starling::storage::log

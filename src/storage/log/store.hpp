@@ -49,13 +49,11 @@ class Store {
   Result<Entry> read(const Place& place, Bytes& bytes, Heat heat = Heat::warm);
   using EntryVisitor = std::function<bool(const Entry& entry)>;
   /// Visits a table in (token, key) order until `visit` returns false. `visit` must not write.
-  Result<> scan(TableId table, const EntryVisitor& visit) {
-    return scan(table, nullptr, Token{~std::uint64_t{0}}, visit);
-  }
+  Result<> scan(TableId table, const EntryVisitor& visit);
   /// Visits only the keys after `after`, up to token `last`.
-  Result<> scan(TableId table, const ring::Key& after, Token last, const EntryVisitor& visit) {
-    return scan(table, &after, last, visit);
-  }
+  Result<> scan(TableId table, const ring::Key& after, Token last, const EntryVisitor& visit);
+  /// Visits rows as Engine::scan_beginning() does.
+  Result<> scan_rows(const RowFilter& filter, const ring::Key& after, Token last, const EntryVisitor& visit);
 
   /// Syncs the log and writes the manifest.
   Result<> save_manifest(std::vector<Engine::Record> records);
@@ -76,6 +74,7 @@ class Store {
 
   const Index& index(TableId table) const;
   const Indexes& indexes() const { return indexes_; }
+  const BucketIndex& buckets() const { return labels_.buckets(); }
   std::uint64_t count_slots() const;
   Log& log() { return *log_; }
   /// Returns the total size of the entries in the indexes.
@@ -86,22 +85,22 @@ class Store {
     TableId table;
     SlotId id;
     Place before;
+    RowLabel label;
   };
+  struct Scanner;
   Store() = default;
 
   /// Returns where the current transaction's frame will be written.
   Place frame_place() const { return log_->next(); }
   std::optional<SlotId> only_id(TableId table, Token token) const;
   SlotId free_id(TableId table, Token token) const;
-  Result<> scan(TableId table, const ring::Key* after, Token last, const EntryVisitor& visit);
   bool is_in_frame(const Place& place) const;
-  void fetch(const Index& index, SlotId first, Token last, std::size_t count);
-  Result<bool> show(std::vector<Place>& places, const ring::Key* after, const EntryVisitor& visit);
-  void set(TableId table, SlotId id, Place place);
+  void set(TableId table, SlotId id, Place place, const RowLabel& label);
 
   std::unique_ptr<Files> files_;
   std::optional<Log> log_;
   Indexes indexes_;
+  RowLabels labels_;
   std::optional<IndexWriter> index_writer_;
   std::uint64_t saved_{};  ///< of what the log has written
   std::uint64_t unsaved_chunk_bytes_{};

@@ -11,18 +11,32 @@ namespace starling::storage {
 template <class Key>
 void MemoryEngine::set(std::map<Key, Bytes>& table, const Key& key, std::optional<Bytes> bytes) {
   ensure(in_transaction_, "a change outside of a transaction");
-  const auto it = table.find(key);
-  if (it == table.end()) {
-    if (!bytes) return;
-    undo_.emplace_back(Before<Key>{key, std::nullopt});
-    table.emplace(key, *std::move(bytes));
-  } else {
-    undo_.emplace_back(Before<Key>{key, std::move(it->second)});
-    if (bytes)
-      it->second = *std::move(bytes);
-    else
-      table.erase(it);
-  }
+  undo_.emplace_back(Before<Key>{key, exchange(table, key, std::move(bytes))});
+}
+
+template <class Key>
+std::optional<Bytes> MemoryEngine::exchange(std::map<Key, Bytes>& table, const Key& key, std::optional<Bytes> bytes) {
+  const auto [it, is_new] = table.try_emplace(key);
+  std::optional<Bytes> before;
+  if (!is_new) before = std::move(it->second);
+  const Bytes* after = bytes ? &(it->second = *std::move(bytes)) : nullptr;
+  if (after == nullptr) table.erase(it);
+  if constexpr (std::is_same_v<Key, ring::Key>) index_row(key, before ? &*before : nullptr, after);
+  return before;
+}
+
+void MemoryEngine::index_row(const ring::Key& key, const Bytes* before, const Bytes* after) {
+  const BytesView prefix = key_space_of(key.bytes);
+  const BucketIndex::Id space = buckets_.add(prefix);
+  const Cell cell = Cell::of(key.token);
+  if (after != nullptr) buckets_.count(space, RowTotals::of(key.bytes, *after));
+  if (before != nullptr) buckets_.count(space, -RowTotals::of(key.bytes, *before));
+  if (after != nullptr) return buckets_.mark(space, cell);
+  auto it = rows_.lower_bound({.bytes = {}, .token = cell.first()});
+  for (; it != rows_.end() && it->first.token <= cell.last(); ++it)
+    if (key_space_of(it->first.bytes) == prefix) return;
+  buckets_.unmark(space, cell);
+  buckets_.prune();
 }
 
 Result<> MemoryEngine::begin() {
@@ -66,24 +80,18 @@ Result<> MemoryEngine::sync() {
 
 void MemoryEngine::rollback() {
   for (; !undo_.empty(); undo_.pop_back()) {
-    std::visit(
-        [this](auto& before) {
-          auto& table = table_of(before.key);
-          if (before.bytes)
-            table[before.key] = *std::move(before.bytes);
-          else
-            table.erase(before.key);
-        },
-        undo_.back());
+    std::visit([this](auto& before) { this->exchange(table_of(before.key), before.key, std::move(before.bytes)); },
+               undo_.back());
   }
   in_transaction_ = false;
 }
 
 void MemoryEngine::turn_bit(std::uint64_t choice) {
   if (rows_.empty()) return;
-  Bytes& row = std::next(rows_.begin(), static_cast<std::ptrdiff_t>(choice % rows_.size()))->second;
+  auto [key, row] = *std::next(rows_.begin(), static_cast<std::ptrdiff_t>(choice % rows_.size()));
   const std::uint64_t bit = choice / rows_.size() % (8 * row.size());
   row[bit / 8] = static_cast<char>(row[bit / 8] ^ (1 << bit % 8));
+  exchange(rows_, key, std::move(row));
 }
 
 Result<bool> MemoryEngine::get(const ring::Key& key, Bytes& row) {
@@ -130,6 +138,15 @@ Result<> MemoryEngine::scan(const ring::Key& after, Token last, const RowVisitor
     if (visit(it->first.token, it->first.bytes, it->second) == Visit::stop) break;
   return {};
 }
+
+Result<> MemoryEngine::scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
+                                      const RowVisitor& visit) {
+  if (read_failure_) return std::unexpected(*read_failure_);
+  return buckets_.scan(filter.prefix, after, last, visit,
+                       [&](const ring::Key& from, const RowVisitor& each) { return scan(from, last, each); });
+}
+
+Result<const BucketIndex*> MemoryEngine::buckets() const { return &buckets_; }
 
 Result<Engine::States> MemoryEngine::load_states() {
   if (read_failure_) return std::unexpected(*read_failure_);

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "storage/bucket_index.hpp"
 #include "storage/engine.hpp"
 
 namespace starling::storage {
@@ -31,6 +32,9 @@ class MemoryEngine final : public Engine {
   Result<> erase(const ring::Key& key) override;
   Result<> erase_range(Token first, Token last) override;
   Result<> scan(const ring::Key& after, Token last, const RowVisitor& visit) override;
+  Result<> scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
+                          const RowVisitor& visit) override;
+  Result<const BucketIndex*> buckets() const override;
 
   Result<States> load_states() override;
   Result<> save_states(std::span<const StateRow> states) override;
@@ -70,12 +74,17 @@ class MemoryEngine final : public Engine {
 
   template <class Key>
   void set(std::map<Key, Bytes>& table, const Key& key, std::optional<Bytes> bytes);
+  /// Stores or removes an entry. Returns the previous one.
+  template <class Key>
+  std::optional<Bytes> exchange(std::map<Key, Bytes>& table, const Key& key, std::optional<Bytes> bytes);
+  void index_row(const ring::Key& key, const Bytes* before, const Bytes* after);
   std::map<ring::Key, Bytes>& table_of(const ring::Key&) { return rows_; }
   std::map<PartitionId, Bytes>& table_of(PartitionId) { return states_; }
   std::map<Hint, Bytes>& table_of(const Hint&) { return hints_; }
   std::map<std::string, Bytes>& table_of(const std::string&) { return records_; }
 
   std::map<ring::Key, Bytes> rows_;
+  BucketIndex buckets_;
   std::map<PartitionId, Bytes> states_;
   std::map<Hint, Bytes> hints_;  ///< with their payloads
   std::map<std::string, Bytes> records_;

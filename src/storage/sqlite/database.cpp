@@ -78,6 +78,7 @@ Result<> Database::connect(const std::string& vfs) {
   const int code = sqlite3_open_v2(path_.c_str(), &connection, flags, vfs.c_str());
   connection_.reset(connection);
   if (code != SQLITE_OK) return std::unexpected(error(code));
+  sqlite3_db_config(connection, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);  // see bucket_table.hpp
   if (sqlite3_db_readonly(connection, "main") == 1) return std::unexpected(error(SQLITE_READONLY));
   return {};
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "storage/outline.hpp"
 #include "storage/sqlite/row_id.hpp"
 
 namespace starling::storage {
@@ -19,8 +20,9 @@ Result<RowTable> RowTable::open(Database& database) {
       {&table.erase_range_, "DELETE FROM rows WHERE token BETWEEN ?1 AND ?2"},
       {&table.scan_, "SELECT token, key, row FROM rows WHERE token BETWEEN ?1 AND ?2 ORDER BY token"},
       {&table.scan_beginning_,
-       "SELECT token, key, CASE WHEN key >= ?3 AND key < ?4 THEN row END FROM rows WHERE token BETWEEN ?1 AND ?2 "
-       "ORDER BY token"},
+       "SELECT token, key, CASE WHEN length(row) <= ?3 THEN row END, length(row) FROM rows "
+       "WHERE token BETWEEN ?1 AND ?2 UNION ALL "
+       "SELECT token, key, row, length(row) FROM rows_beside WHERE token BETWEEN ?1 AND ?2 ORDER BY token, key"},
       {&table.get_beside_, "SELECT row, key FROM rows_beside WHERE token = ?1 AND key = ?2"},
       {&table.insert_beside_, "INSERT INTO rows_beside VALUES (?1, ?2, ?3)"},
       {&table.update_beside_, "UPDATE rows_beside SET row = ?3 WHERE token = ?1 AND key = ?2"},
@@ -135,14 +137,40 @@ Result<> RowTable::scan(const Database& database, const ring::Key& after, Token 
 }
 
 /// A large row stands on pages of its own, which SQLite reads only if it is asked for the row.
-Result<> RowTable::scan_beginning(const Database& database, BytesView prefix, const ring::Key& after, Token last,
+Result<> RowTable::scan_beginning(const Database& database, const RowFilter& filter, const ring::Key& after, Token last,
                                   const Engine::RowVisitor& visit) {
-  if (beside_used_ || prefix.empty() || prefix.back() == '\xff') return scan(database, after, last, visit);
-  Bytes behind(prefix);  // what comes right after all that begins so
-  behind.back() = static_cast<char>(static_cast<unsigned char>(behind.back()) + 1);
-  scan_beginning_.bind(3, prefix);
-  scan_beginning_.bind(4, behind);
-  return scan_with(scan_beginning_, database, after, last, visit);
+  scan_beginning_.bind(3, std::int64_t{small_row_bytes});
+  Bytes large;
+  Result<> read;
+  auto scanned = scan_with(scan_beginning_, database, after, last, [&](Token token, BytesView key, BytesView row) {
+    const auto size = static_cast<std::size_t>(scan_beginning_.integer(3));
+    if (row.size() == size || !filter.wants(key, size)) return visit(token, key, row);
+    read = read_large(database, token, key, filter.names_only, large);
+    return read ? visit(token, key, large) : Engine::Visit::stop;
+  });
+  return read ? scanned : read;
+}
+
+/// The pages' checksums protect an outline. If none can be made, the full read shows why.
+Result<> RowTable::read_large(const Database& database, Token token, BytesView key, bool names_only, Bytes& row) {
+  sqlite3_blob* blob = nullptr;
+  if (names_only) {
+    const int opened = sqlite3_blob_open(database.handle(), "main", "rows", "row", to_row_id(token), 0, &blob);
+    if (opened != SQLITE_OK) return std::unexpected(database.error(opened));
+    const auto read_piece = [&](std::size_t offset, std::size_t size) {
+      row.resize(size);
+      const int code = sqlite3_blob_read(blob, row.data(), static_cast<int>(size), static_cast<int>(offset));
+      return code == SQLITE_OK ? BytesView(row) : BytesView();
+    };
+    auto outline = outline_of(token, key, static_cast<std::size_t>(sqlite3_blob_bytes(blob)), read_piece);
+    if (const int code = sqlite3_blob_close(blob); code != SQLITE_OK) return std::unexpected(database.error(code));
+    if (outline) {
+      row = *std::move(outline);
+      return {};
+    }
+  }
+  const auto found = get(database, {.bytes = Bytes(key), .token = token}, row);
+  return found ? Result<>{} : std::unexpected(found.error());
 }
 
 Result<> RowTable::scan_with(Statement& statement, const Database& database, const ring::Key& after, Token last,

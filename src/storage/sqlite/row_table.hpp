@@ -25,7 +25,7 @@ class RowTable {
   Result<> erase(const Database& database, const ring::Key& key);
   Result<> erase_range(const Database& database, Token first, Token last);
   Result<> scan(const Database& database, const ring::Key& after, Token last, const Engine::RowVisitor& visit);
-  Result<> scan_beginning(const Database& database, BytesView prefix, const ring::Key& after, Token last,
+  Result<> scan_beginning(const Database& database, const RowFilter& filter, const ring::Key& after, Token last,
                           const Engine::RowVisitor& visit);
 
  private:
@@ -35,6 +35,8 @@ class RowTable {
   /// With a statement of three columns whose first parameters are the first and the last token.
   static Result<> scan_with(Statement& statement, const Database& database, const ring::Key& after, Token last,
                             const Engine::RowVisitor& visit);
+  /// Reads a large row of the main table, or only its outline.
+  Result<> read_large(const Database& database, Token token, BytesView key, bool names_only, Bytes& row);
   Result<> insert_eight(const Database& database, std::span<const Engine::NewRow, 8> rows);
 
   Statement get_, insert_, insert_eight_, update_, erase_, erase_range_, scan_, scan_beginning_;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "storage/sqlite/bucket_table.hpp"
 #include "storage/sqlite/database.hpp"
 #include "storage/sqlite/free_space.hpp"
 #include "storage/sqlite/hint_table.hpp"
@@ -25,6 +26,26 @@ struct SqliteEngine::State {
   std::uint64_t commits{};
   std::optional<Wal> log;
   std::optional<FreeSpace> space;
+  std::optional<BucketTable> buckets;
+  /// The row that was read last, unless anything has changed since. A write usually replaces it next.
+  ring::Key read_key;
+  std::optional<RowTotals> read_totals;
+
+  Result<bool> get(const ring::Key& key, Bytes& row) {
+    auto found = rows.get(database, key, row);
+    read_key = key;
+    read_totals = found && *found ? std::optional(RowTotals::of(key.bytes, row)) : std::nullopt;
+    return found;
+  }
+
+  /// Tells the bucket index that a row is about to be replaced or erased.
+  Result<> note_change(const ring::Key& key, const RowTotals& after) {
+    if (Bytes row; !read_totals || read_key != key)
+      if (auto found = get(key, row); !found) return std::unexpected(std::move(found.error()));
+    if (const auto before = std::exchange(read_totals, std::nullopt))
+      buckets->change(key.token, key.bytes, *before, after);
+    return {};
+  }
 };
 
 // --- Opening and closing ----------------------------------------------------------------------
@@ -52,6 +73,7 @@ Result<std::unique_ptr<SqliteEngine>> SqliteEngine::open(const SqliteOptions& op
   };
   if (auto prepared = state->database.prepare_all(statements); !prepared)
     return std::unexpected(std::move(prepared.error()));
+  state->buckets.emplace(state->database, state->rows);
   state->space.emplace(state->database, *state->log, options);
   return std::unique_ptr<SqliteEngine>(new SqliteEngine(std::move(state)));
 }
@@ -73,8 +95,10 @@ Result<> SqliteEngine::begin_on_reserve() {
 }
 
 Result<> SqliteEngine::commit() {
-  auto committed = state_->space->cover_growth();
+  auto committed = state_->buckets->save(!state_->space->on_reserve());
+  if (committed) committed = state_->space->cover_growth();
   if (committed) committed = state_->commit.run(state_->database);
+  if (committed) state_->buckets->on_commit();
   if (committed) ++state_->commits;
   return committed;
 }
@@ -82,44 +106,63 @@ Result<> SqliteEngine::commit() {
 void SqliteEngine::rollback() {
   const bool full = state_->database.was_full();
   state_->database.rollback();
+  state_->buckets->on_rollback();
+  state_->read_totals.reset();
   if (full) state_->space->on_full();
 }
 
 // --- Rows, states, hints, records --------------------------------------------------------------------
 
-Result<bool> SqliteEngine::get(const ring::Key& key, Bytes& row) {
-  return state_->rows.get(state_->database, key, row);
-}
+Result<bool> SqliteEngine::get(const ring::Key& key, Bytes& row) { return state_->get(key, row); }
 
 Result<> SqliteEngine::insert(const ring::Key& key, BytesView row) {
+  state_->buckets->change(key.token, key.bytes, {}, RowTotals::of(key.bytes, row));
   return state_->rows.insert(state_->database, key, row);
 }
 
 /// SQLite joins pages that have little left on them where a row goes, and not where one becomes smaller. On a full disk
 /// deletes are to leave whole pages free.
 Result<> SqliteEngine::update(const ring::Key& key, BytesView row) {
+  if (auto noted = state_->note_change(key, RowTotals::of(key.bytes, row)); !noted) return noted;
   if (!state_->space->on_reserve()) return state_->rows.update(state_->database, key, row);
   auto erased = state_->rows.erase(state_->database, key);
   return erased ? state_->rows.insert(state_->database, key, row) : erased;
 }
 
 Result<> SqliteEngine::insert_all(std::span<const NewRow> rows) {
+  for (const auto& [key, row] : rows)
+    state_->buckets->change(key->token, key->bytes, {}, RowTotals::of(key->bytes, row));
   return state_->rows.insert_all(state_->database, rows);
 }
 
-Result<> SqliteEngine::erase(const ring::Key& key) { return state_->rows.erase(state_->database, key); }
+Result<> SqliteEngine::erase(const ring::Key& key) {
+  auto noted = state_->note_change(key, {});
+  return noted ? state_->rows.erase(state_->database, key) : noted;
+}
 
 Result<> SqliteEngine::erase_range(Token first, Token last) {
-  return state_->rows.erase_range(state_->database, first, last);
+  state_->read_totals.reset();
+  auto noted = scan({.bytes = {}, .token = first}, last, [&](Token token, BytesView key, BytesView row) {
+    state_->buckets->change(token, key, RowTotals::of(key, row), {});
+    return Visit::go_on;
+  });
+  return noted ? state_->rows.erase_range(state_->database, first, last) : noted;
 }
 
 Result<> SqliteEngine::scan(const ring::Key& after, Token last, const RowVisitor& visit) {
   return state_->rows.scan(state_->database, after, last, visit);
 }
 
-Result<> SqliteEngine::scan_beginning(BytesView prefix, const ring::Key& after, Token last, const RowVisitor& visit) {
-  return state_->rows.scan_beginning(state_->database, prefix, after, last, visit);
+Result<> SqliteEngine::scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
+                                      const RowVisitor& visit) {
+  const auto index = buckets();
+  if (!index) return std::unexpected(index.error());
+  return (*index)->scan(filter.prefix, after, last, visit, [&](const ring::Key& from, const RowVisitor& each) {
+    return state_->rows.scan_beginning(state_->database, filter, from, last, each);
+  });
 }
+
+Result<const BucketIndex*> SqliteEngine::buckets() const { return state_->buckets->index(); }
 
 Result<Engine::States> SqliteEngine::load_states() { return state_->states.load(state_->database); }
 

@@ -115,7 +115,7 @@ TEST_CASE("large rows that a scan passes over are not read") {
   for (const auto& [prefix, bytes] : {std::pair<BytesView, std::size_t>{"ke", 300'000}, {"other", 0}}) {
     std::size_t read = 1;
     const auto scanned =
-        engine.scan_beginning(prefix, {}, Token{~std::uint64_t{0}}, [&](Token, BytesView, BytesView row) {
+        engine.scan_beginning({prefix}, {}, Token{~std::uint64_t{0}}, [&](Token, BytesView, BytesView row) {
           read = row.size();
           return Engine::Visit::go_on;
         });

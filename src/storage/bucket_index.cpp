@@ -1,0 +1,116 @@
+#include "storage/bucket_index.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "ring/key.hpp"
+
+namespace starling::storage {
+
+namespace {
+
+/// A bitmap has up to 16 containers, each an array of 2-byte numbers with spare capacity, or 8 KiB of bits.
+std::uint64_t memory_of(const BucketIndex::Space& space) {
+  const std::uint64_t rows = space.totals.rows;
+  if (rows == 0) return 0;
+  return 256 + 2 * space.prefix.size() + 64 * std::min<std::uint64_t>(rows, 16) +
+         std::min<std::uint64_t>(3 * rows, 16 * 8192);
+}
+
+}  // namespace
+
+BytesView key_space_of(BytesView key) {
+  constexpr std::size_t kind_end = ring::reserved_bucket.size() + 2;
+  const ring::KeyKind kind = ring::classify(key);
+  if (kind != ring::KeyKind::client && kind != ring::KeyKind::atomic)
+    return key.substr(0, key.size() < kind_end ? 0 : kind_end);
+  const std::size_t separator = key.find('\0', kind == ring::KeyKind::atomic ? kind_end : 0);
+  return key.substr(0, separator == BytesView::npos ? 0 : separator + 1);
+}
+
+BucketIndex::Id BucketIndex::add(BytesView prefix) {
+  if (const auto known = find(prefix)) return *known;
+  if (unused_.empty()) {
+    unused_.push_back(static_cast<Id>(spaces_.size()));
+    spaces_.emplace_back();
+  }
+  const Id id = unused_.back();
+  unused_.pop_back();
+  spaces_[id].prefix = prefix;
+  ids_.emplace(prefix, id);
+  maybe_empty_.push_back(id);
+  return id;
+}
+
+std::optional<BucketIndex::Id> BucketIndex::find(BytesView prefix) const {
+  const auto found = ids_.find(prefix);
+  return found == ids_.end() ? std::nullopt : std::optional(found->second);
+}
+
+void BucketIndex::prune() {
+  for (const Id id : std::exchange(maybe_empty_, {})) {
+    Space& space = spaces_[id];
+    if (space.totals.rows != 0 || find(space.prefix) != id) continue;
+    ids_.erase(space.prefix);
+    space = Space();
+    unused_.push_back(id);
+  }
+}
+
+void BucketIndex::count(Id id, const RowTotals& change) {
+  Space& space = spaces_[id];
+  memory_bytes_ -= memory_of(space);
+  space.totals = space.totals + change;
+  memory_bytes_ += memory_of(space);
+  if (space.totals.rows == 0) maybe_empty_.push_back(id);
+}
+
+std::optional<Token> BucketIndex::next_token(Id id, Token first, Token last) const {
+  const causal::Bitmap& cells = spaces_[id].cells;
+  if (const std::uint32_t cell = Cell::of(first).number; !cells.contains(cell)) {
+    if (cells.isEmpty() || cells.maximum() < cell) return std::nullopt;
+    auto next = cells.begin();
+    causal::skip_to(next, cell);
+    first = Cell{*next}.first();
+  }
+  return first <= last ? std::optional(first) : std::nullopt;
+}
+
+Result<> BucketIndex::scan(BytesView prefix, ring::Key after, Token last, const Engine::RowVisitor& visit,
+                           const ScanFrom& scan_from) const {
+  if (key_space_of(prefix).empty()) return scan_from(after, visit);
+  const auto id = find(key_space_of(prefix));
+  if (!id) return {};
+  for (auto resume = next_token(*id, after.token, last); resume;) {
+    if (*resume != after.token) after = {.bytes = {}, .token = *resume};
+    resume.reset();
+    auto scanned = scan_from(after, [&](Token token, BytesView key, BytesView row) {
+      const auto next = next_token(*id, token, last);
+      if (next == token) return visit(token, key, row);
+      resume = next;
+      return Engine::Visit::stop;
+    });
+    if (!scanned) return scanned;
+  }
+  return {};
+}
+
+std::vector<BucketSize> BucketIndex::sizes(std::span<const std::pair<Token, Token>> excluded) const {
+  causal::Bitmap excluded_cells;
+  for (const auto& [first, last] : excluded) excluded_cells.addRange(Cell::of(first).number, Cell::of(last).number + 1);
+  std::vector<BucketSize> sizes;
+  for (const auto& [prefix, totals, cells] : spaces_) {
+    const ring::Key start{.bytes = prefix, .token = {}};
+    const bool atomic = start.kind == ring::KeyKind::atomic;
+    if (totals.keys == 0 || (!atomic && start.kind != ring::KeyKind::client)) continue;
+    const std::uint64_t all = cells.cardinality();
+    const std::uint64_t included = all - cells.and_cardinality(excluded_cells);
+    if (included == 0) continue;
+    const auto share = [&](std::uint64_t sum) { return sum / all * included + (sum % all * included + all - 1) / all; };
+    sizes.push_back({Bytes(start.bucket()), atomic, share(totals.keys), share(totals.bytes)});
+  }
+  std::ranges::sort(sizes, {}, [](const BucketSize& size) { return std::tie(size.bucket, size.atomic); });
+  return sizes;
+}
+
+}  // namespace starling::storage

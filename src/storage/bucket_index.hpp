@@ -1,0 +1,92 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "causal/bitmap.hpp"
+#include "storage/bucket_size.hpp"
+#include "storage/engine.hpp"
+#include "storage/outline.hpp"
+
+namespace starling::storage {
+
+/// Returns the prefix that all keys of this key's space share. A key space holds a bucket's ordinary keys, its atomic
+/// keys, or one other kind of reserved key. Returns nothing for a prefix too short to name one.
+BytesView key_space_of(BytesView key);
+
+/// One of 2^20 equal token ranges. With a billion keys in the cluster it holds a thousand rows.
+struct Cell {
+  static constexpr unsigned shift = 44;
+  std::uint32_t number{};
+
+  static Cell of(Token token) { return {static_cast<std::uint32_t>(token.value >> shift)}; }
+  Token first() const { return {std::uint64_t{number} << shift}; }
+  Token last() const { return {first().value + ((std::uint64_t{1} << shift) - 1)}; }
+};
+
+/// Sums over rows, or the difference of two such sums modulo 2^64.
+struct RowTotals {
+  std::uint64_t rows{};
+  std::uint64_t keys{};   ///< live rows
+  std::uint64_t bytes{};  ///< of live rows and their chunks
+
+  static RowTotals of(const RowContent& content, std::uint64_t stored_bytes) {
+    return content.live ? RowTotals{1, 1, stored_bytes + content.chunk_bytes} : RowTotals{1, 0, 0};
+  }
+  static RowTotals of(BytesView key, BytesView row) { return of(content_of(key, row), key.size() + row.size()); }
+  RowTotals operator+(const RowTotals& other) const {
+    return {rows + other.rows, keys + other.keys, bytes + other.bytes};
+  }
+  RowTotals operator-() const { return {-rows, -keys, -bytes}; }
+  friend bool operator==(const RowTotals&, const RowTotals&) = default;
+};
+
+/// Knows the size of each key space and the cells that hold its rows, so that a scan can skip all other cells. Every
+/// engine keeps one in memory.
+class BucketIndex {
+ public:
+  using Id = std::uint32_t;
+  struct Space {
+    Bytes prefix;
+    RowTotals totals;
+    causal::Bitmap cells;  ///< may include empty ones
+  };
+
+  /// Returns the id of a key space, and adds it if it is new.
+  Id add(BytesView prefix);
+  std::optional<Id> find(BytesView prefix) const;
+  /// Frees the ids of spaces without rows for reuse.
+  void prune();
+
+  void count(Id id, const RowTotals& change);
+  void mark(Id id, Cell cell) { spaces_[id].cells.add(cell.number); }
+  void unmark(Id id, Cell cell) { spaces_[id].cells.remove(cell.number); }
+
+  /// Returns the lowest token in [first, last] that a row of the space may have.
+  std::optional<Token> next_token(Id id, Token first, Token last) const;
+  using ScanFrom = std::function<Result<>(const ring::Key& after, const Engine::RowVisitor& visit)>;
+  /// Runs an engine's scan, and restarts it to skip the cells that have no key with this prefix.
+  Result<> scan(BytesView prefix, ring::Key after, Token last, const Engine::RowVisitor& visit,
+                const ScanFrom& scan_from) const;
+  /// Answers MeasureBuckets.
+  std::vector<BucketSize> sizes(std::span<const std::pair<Token, Token>> excluded) const;
+  /// Returns the spaces by id. Unused ones have no rows.
+  const std::vector<Space>& spaces() const { return spaces_; }
+  /// Estimates the memory in use.
+  std::uint64_t memory_bytes() const { return memory_bytes_; }
+
+ private:
+  std::vector<Space> spaces_;
+  std::map<Bytes, Id, std::less<>> ids_;
+  std::vector<Id> maybe_empty_;
+  std::vector<Id> unused_;
+  std::uint64_t memory_bytes_{};
+};
+
+}  // namespace starling::storage

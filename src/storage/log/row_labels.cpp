@@ -1,0 +1,53 @@
+#include "storage/log/row_labels.hpp"
+
+namespace starling::storage::log {
+
+namespace {
+
+constexpr std::uint32_t live_flag = 1;
+constexpr std::uint32_t manifest_flag = 2;
+
+bool has_row_in(const Index& rows, BucketIndex::Id space, Cell cell) {
+  bool found = false;
+  rows.visit_from({cell.first()}, [&](const Index::Slot& slot) {
+    if (slot.id.token > cell.last()) return false;
+    found = RowLabels::space_of(slot) == space;
+    return !found;
+  });
+  return found;
+}
+
+}  // namespace
+
+RowLabel RowLabels::label_of(const Entry& entry) {
+  if (entry.erased || entry.table != rows_table) return {};
+  return {buckets_.add(key_space_of(entry.key)), content_of(entry.key, entry.row)};
+}
+
+RowLabel RowLabels::label_of(const Index::Slot& slot) const {
+  const std::uint64_t chunk_bytes = (slot.tag & manifest_flag) != 0 ? chunk_bytes_.at(slot.id) : 0;
+  return {space_of(slot), {.live = (slot.tag & live_flag) != 0, .chunk_bytes = chunk_bytes}};
+}
+
+std::pair<Place, RowLabel> RowLabels::set(Index& rows, SlotId id, Place place, const RowLabel& label) {
+  const auto [live, chunk_bytes] = label.content;
+  const std::uint32_t tag = label.space << flag_bits | (live ? live_flag : 0) | (chunk_bytes != 0 ? manifest_flag : 0);
+  const Index::Slot old = rows.exchange({id, place, tag});
+  const RowLabel old_label = label_of(old);
+  if (old_label.content.chunk_bytes != 0) chunk_bytes_.erase(id);
+  if (chunk_bytes != 0) chunk_bytes_.emplace(id, chunk_bytes);
+
+  const Cell cell = Cell::of(id.token);
+  const bool stays = place && old.place && label.space == old_label.space;
+  if (place) {
+    buckets_.count(label.space, RowTotals::of(label.content, place.size));
+    if (!stays) buckets_.mark(label.space, cell);
+  }
+  if (old.place) {
+    buckets_.count(old_label.space, -RowTotals::of(old_label.content, old.place.size));
+    if (!stays && !has_row_in(rows, old_label.space, cell)) buckets_.unmark(old_label.space, cell);
+  }
+  return {old.place, old_label};
+}
+
+}  // namespace starling::storage::log

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "storage/bucket_index.hpp"
+#include "storage/log/entry.hpp"
+#include "storage/log/index.hpp"
+
+namespace starling::storage::log {
+
+/// Enough about a row to subtract it from its bucket without reading it.
+struct RowLabel {
+  BucketIndex::Id space{};
+  RowContent content{};
+};
+
+/// Keeps the rows' labels in the tags of their slots, and a BucketIndex in step with them.
+class RowLabels {
+ public:
+  /// Returns an empty label for an erasure, or an entry of another table.
+  RowLabel label_of(const Entry& entry);
+  RowLabel label_of(const Index::Slot& slot) const;
+  static BucketIndex::Id space_of(const Index::Slot& slot) { return slot.tag >> flag_bits; }
+
+  /// Acts as Index::set() on the index of the rows. Returns the previous place and label.
+  std::pair<Place, RowLabel> set(Index& rows, SlotId id, Place place, const RowLabel& label);
+
+  BucketIndex& buckets() { return buckets_; }
+  const BucketIndex& buckets() const { return buckets_; }
+
+ private:
+  static constexpr unsigned flag_bits = 2;
+
+  BucketIndex buckets_;
+  std::map<SlotId, std::uint64_t> chunk_bytes_;  ///< of the rows that hold manifests
+};
+
+}  // namespace starling::storage::log
