@@ -1,14 +1,16 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "starling/client.hpp"
 
-/// The defaults of buckets, for requests that do not name these options. `kvcli bucket` uses it.
+/// The sizes of buckets, and their defaults for requests that do not name these options. `kvcli bucket` uses it.
 namespace starling::api {
 
 struct BucketDefaults {
@@ -18,6 +20,19 @@ struct BucketDefaults {
   std::optional<Level> w{};
 };
 
+/// Sizes are approximate, include atomic keys, and count each key once for all its replicas.
+struct BucketInfo {
+  std::string name{};
+  std::uint64_t keys{};
+  std::uint64_t bytes{};
+  BucketDefaults defaults{};
+};
+
+struct BucketList {
+  std::vector<BucketInfo> buckets{};  ///< ordered by name
+  std::string warning{};              ///< says why the list is incomplete; empty if it is complete
+};
+
 /// Thread-safe. The client must outlive it.
 class Buckets {
  public:
@@ -25,6 +40,9 @@ class Buckets {
 
   /// Returns the buckets that have defaults, by name, as one node knows them.
   Result<std::map<std::string, BucketDefaults>> list(std::chrono::milliseconds timeout = {});
+
+  /// Returns the buckets that have data or defaults, and that the user may read.
+  Result<BucketList> sizes(std::chrono::milliseconds timeout = {});
 
   /// Changes the defaults that are set in `defaults`. Stored values keep their deadlines. Needs the role admin and a
   /// majority of the members. It is sent once, can end in doubt, and is safe to repeat.

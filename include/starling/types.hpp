@@ -138,6 +138,8 @@ struct ScanOptions {
   /// 0.2 answers `unsupported`.
   bool all_buckets{};
   std::stop_token stop{};  ///< ends the call early, as its timeout would
+  /// With `keys_only`, still returns each key's context, or an atomic key's version and ttl. Older nodes ignore it.
+  bool versions{};
 };
 
 struct ScanItem {

@@ -15,25 +15,37 @@ Level level_of(wire::Reader& value) {
   return word == "one" ? Level::one() : word == "quorum" ? Level::quorum() : word == "all" ? Level::all() : Level();
 }
 
-std::pair<std::string, BucketDefaults> bucket_of(wire::Reader& map) {
-  std::string bucket;
-  BucketDefaults defaults;
+BucketInfo bucket_of(wire::Reader& map) {
+  BucketInfo bucket;
+  BucketDefaults& defaults = bucket.defaults;
   read_fields(map, [&](BytesView name, wire::Reader& value) {
-    if (name == "name") bucket = value.bytes();
+    if (name == "name") bucket.name = value.bytes();
+    if (name == "keys") bucket.keys = value.natural();
+    if (name == "bytes") bucket.bytes = value.natural();
     if (name == "conflicts") defaults.replace = value.bytes() == "latest";
     if (name == "ttl_ms") defaults.ttl = time_to_live(value);
     if (name == "r") defaults.r = level_of(value);
     if (name == "w") defaults.w = level_of(value);
   });
-  return {std::move(bucket), defaults};
+  return bucket;
 }
 
-Result<DefaultsByBucket> decode_buckets(wire::Reader result) {
-  DefaultsByBucket buckets;
+Result<BucketList> decode_buckets(wire::Reader result) {
+  BucketList list;
   read_fields(result, [&](BytesView name, wire::Reader& value) {
-    if (name == "buckets") read_items(value, [&](wire::Reader& item) { buckets.insert(bucket_of(item)); });
+    if (name == "buckets") read_items(value, [&](wire::Reader& item) { list.buckets.push_back(bucket_of(item)); });
+    if (name == "warning") list.warning = value.bytes();
   });
-  return checked(result, std::move(buckets));
+  return checked(result, std::move(list));
+}
+
+Result<BucketList> list_buckets(auto& impl, bool defaults_only, std::chrono::milliseconds timeout) {
+  auto call = impl.new_call("bucket.list", Repeat::always, timeout);
+  OptionsMap map;
+  if (defaults_only) map.add_flag("defaults_only");
+  map.add_terms(impl.terms_of(*call));
+  call->params = pack_params(map);
+  return ask_cluster(impl, std::move(call), decode_buckets);
 }
 
 Bytes pack_bucket_set(std::string_view bucket, const BucketDefaults& defaults, const RequestTerms& terms) {
@@ -49,9 +61,15 @@ Bytes pack_bucket_set(std::string_view bucket, const BucketDefaults& defaults, c
 }  // namespace
 
 Result<DefaultsByBucket> Buckets::list(std::chrono::milliseconds timeout) {
-  auto call = client_.impl_->new_call("bucket.list", Repeat::always, timeout);
-  call->params = pack_nothing();
-  return ask_cluster(*client_.impl_, std::move(call), decode_buckets);
+  const auto listed = list_buckets(*client_.impl_, true, timeout);
+  if (!listed) return listed.error();
+  DefaultsByBucket defaults;
+  for (const BucketInfo& bucket : listed->buckets) defaults.emplace(bucket.name, bucket.defaults);
+  return defaults;
+}
+
+Result<BucketList> Buckets::sizes(std::chrono::milliseconds timeout) {
+  return list_buckets(*client_.impl_, false, timeout);
 }
 
 Result<PolicyReport> Buckets::set(std::string_view name, const BucketDefaults& defaults) {

@@ -138,6 +138,7 @@ Bytes pack_scan(const api::ScanOptions& options, const RequestTerms& terms) {
   map.add_number("limit", std::min(options.limit, page_items_max));
   map.add_level("r", options.r);
   if (options.keys_only) map.add_flag("keys_only");
+  if (options.versions) map.add_flag("versions");
   map.add_terms(terms);
   return pack_params(map);
 }

@@ -227,6 +227,13 @@ void Coordinator::on_client(port::ClientToken client, port::ScanRequest request,
   state_->requests.start(std::move(scan), 0, *deadline, view, out);
 }
 
+void Coordinator::on_client(port::ClientToken client, port::BucketsRequest request, const View& view,
+                            port::Outbox& out) {
+  if (request.defaults_only) return out.answer(client, port::BucketsReply{view.ring.policy().buckets});
+  if (const auto deadline = state_->admit(client, 0, request.timeout, view.now, out))
+    state_->requests.start(BucketsRequest(client), 0, *deadline, view, out);
+}
+
 void Coordinator::on_client(port::ClientToken client, port::BackupScanRequest request, const View& view,
                             port::Outbox& out) {
   const auto deadline = state_->admit(client, 0, request.timeout, view.now, out);
@@ -330,6 +337,9 @@ void Coordinator::on_message(NodeId from, wire::MergeReply reply, const View& vi
   state_->requests.on_message(from, reply, view, out);
 }
 void Coordinator::on_message(NodeId from, wire::ScanReply reply, const View& view, port::Outbox& out) {
+  state_->requests.on_message(from, reply, view, out);
+}
+void Coordinator::on_message(NodeId from, wire::BucketSizesReply reply, const View& view, port::Outbox& out) {
   state_->requests.on_message(from, reply, view, out);
 }
 void Coordinator::on_message(NodeId from, wire::AtomicOutcome reply, const View& view, port::Outbox& out) {

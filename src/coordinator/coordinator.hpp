@@ -37,6 +37,7 @@ class Coordinator {
                  port::Outbox& out);
   void on_client(port::ClientToken client, port::TouchRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::ScanRequest request, const View& view, port::Outbox& out);
+  void on_client(port::ClientToken client, port::BucketsRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::BackupScanRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::BackupGetRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::RestoreRequest request, const View& view, port::Outbox& out);
@@ -54,6 +55,7 @@ class Coordinator {
   void on_message(NodeId from, wire::ReadReply reply, const View& view, port::Outbox& out);
   void on_message(NodeId from, wire::MergeReply reply, const View& view, port::Outbox& out);
   void on_message(NodeId from, wire::ScanReply reply, const View& view, port::Outbox& out);
+  void on_message(NodeId from, wire::BucketSizesReply reply, const View& view, port::Outbox& out);
   void on_message(NodeId from, wire::AtomicOutcome reply, const View& view, port::Outbox& out);
   void on_message(NodeId from, wire::ForwardReply reply, const View& view, port::Outbox& out);
 

@@ -9,6 +9,7 @@
 
 #include "base/random.hpp"
 #include "base/slot_table.hpp"
+#include "coordinator/buckets_request.hpp"
 #include "coordinator/forwarded_write.hpp"
 #include "coordinator/get_request.hpp"
 #include "coordinator/informed_write.hpp"
@@ -21,7 +22,8 @@
 
 namespace starling::coordinator {
 
-using Request = std::variant<GetRequest, PutRequest, InformedWrite, ForwardedWrite, JoinRequest, ScanRequest>;
+using Request =
+    std::variant<GetRequest, PutRequest, InformedWrite, ForwardedWrite, JoinRequest, ScanRequest, BucketsRequest>;
 
 /// A write by a replica of its key: ourselves if we are one and our disk is not slow, else another.
 /// `issuer`: this node, if it may issue dots.

@@ -20,6 +20,7 @@ ScanRequest::ScanRequest(port::ClientToken client, port::ScanRequest request, Sc
     : client_(client),
       all_buckets_(request.bucket == port::every_bucket),
       atomic_(request.atomic),
+      names_only_(request.names_only),
       level_(request.r),
       rows_left_(step.config.scan_rows_max),
       bytes_left_(step.config.scan_bytes_max),
@@ -79,7 +80,8 @@ void ScanRequest::ask(std::uint32_t place, Step& step) {
                                                 .after = at_.after,
                                                 .prefix = prefix_,
                                                 .rows_max = rows_left_,
-                                                .bytes_max = bytes_left_});
+                                                .bytes_max = bytes_left_,
+                                                .names_only = names_only_});
     return;
   }
   step.out.send(node, wire::ScanRequest{.request = step.request(),
@@ -90,7 +92,8 @@ void ScanRequest::ask(std::uint32_t place, Step& step) {
                                         .rows_max = rows_left_,
                                         .bytes_max = bytes_left_,
                                         .ttl = step.ttl(),
-                                        .first = first_});
+                                        .first = first_,
+                                        .names_only = names_only_});
 }
 
 Progress ScanRequest::on_storage(Result<storage::Answer> answer, Step& step) {
@@ -194,10 +197,11 @@ Progress ScanRequest::advance(Step& step) {
 }
 
 Result<> ScanRequest::show(storage::ScannedRow row, Step& step) {
-  row.object = causal::first_part(std::move(row.object), shown_bytes_max);
+  if (!names_only_) row.object = causal::first_part(std::move(row.object), shown_bytes_max);
   auto shown = show_values(row.object, row.key, step.view);
   if (!shown) return std::unexpected(std::move(shown.error()));
   if (shown->values.empty()) return {};
+  if (names_only_) shown->values.clear();
   items_.push_back({.key = all_buckets_ ? row.key.bytes : Bytes(row.key.key()),
                     .values = std::move(shown->values),
                     .context = causal::seal_context(step.signing_secret(), row.key.token, row.object.context),
@@ -223,7 +227,7 @@ Result<> ScanRequest::show_register(const storage::ScannedRow& row, Step& step) 
 void ScanRequest::show_atomic(const ring::Key& key, wire::AtomicResult state) {
   port::ScanReply::Item& item = items_.emplace_back();
   item.key = all_buckets_ ? key.bytes.substr(prefix_.size()) : Bytes(key.key());
-  item.values.push_back(std::move(state.value));
+  if (!names_only_) item.values.push_back(std::move(state.value));
   item.version = state.version;
   if (state.expires != 0) {
     item.ttls_ms = {state.ttl_ms};

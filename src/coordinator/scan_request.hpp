@@ -16,7 +16,7 @@ namespace starling::coordinator {
 /// when half of its time is gone, or with the store; its cursor says where the next one begins.
 ///
 /// Atomic keys are listed from a majority. Where its rows differ, the highest proposal may never be chosen, so a replica
-/// is asked for a linearizable read of that key.
+/// is asked for a linearizable read of that key. A scan repairs nothing, so rows without values go no further.
 class ScanRequest {
  public:
   /// `start` is what the request's cursor means.
@@ -53,6 +53,7 @@ class ScanRequest {
   bool all_buckets_{};  ///< see port::every_bucket
   bool copies_{};       ///< one partition, as it is stored
   bool atomic_{};
+  bool names_only_{};
   Bytes prefix_;        ///< of ring::Key::bytes
   port::QuorumLevel level_;
   std::uint32_t rows_left_{};

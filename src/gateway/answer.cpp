@@ -260,15 +260,16 @@ class ResultPacker {
 
   void pack_scanned_atomic(const port::ScanReply::Item& item) {
     const Expiry expiry(item, 0);
-    Fields fields = pack_scanned_key(item.key, 2 + expiry.field_count());
-    fields.bytes("value", item.values.front());
+    Fields fields = pack_scanned_key(item.key, (call_.options.keys_only ? 1 : 2) + expiry.field_count());
+    if (!call_.options.keys_only) fields.bytes("value", item.values.front());
     fields.natural("version", item.version);
     expiry.pack(fields);
   }
 
   void pack_scanned(const port::ScanReply::Item& item) {
-    if (call_.options.keys_only) return void(pack_scanned_key(item.key, 0));
+    if (call_.options.keys_only && !call_.options.versions) return void(pack_scanned_key(item.key, 0));
     if (item.version != 0) return pack_scanned_atomic(item);
+    if (call_.options.keys_only) return pack_scanned_key(item.key, 1).bytes("context", item.context);
     std::vector<std::size_t> large;
     for (std::size_t i = 0; i < item.values.size(); ++i)
       if (large::manifest_in(item.values[i])) large.push_back(i);

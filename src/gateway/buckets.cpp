@@ -1,6 +1,7 @@
 #include "gateway/buckets.hpp"
 
 #include <array>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -31,7 +32,23 @@ void pack_default_level(Fields& fields, std::string_view name, QuorumLevel level
   if (level != QuorumLevel()) fields.text(name, level_name(level));
 }
 
+/// Returns why the list is incomplete, or nothing.
+std::string warning_of(const port::BucketsReply& reply) {
+  if (reply.partitions_missing > 0)
+    return fmt::format(
+        "buckets may be missing, because no replica has reported {} of the partitions: start or upgrade the other "
+        "nodes",
+        reply.partitions_missing);
+  if (!reply.truncated) return {};
+  return fmt::format("only the {} largest buckets are measured: 'kvcli count BUCKET' counts any other",
+                     wire::listed_buckets_max);
+}
+
 }  // namespace
+
+Action decode_bucket_list(Arguments& arguments) {
+  return op::Direct{port::BucketsRequest{arguments.flag("defaults_only"), arguments.timeout()}};
+}
 
 Action decode_bucket_set(Arguments& arguments) {
   port::PolicyRequest request;
@@ -52,10 +69,23 @@ Action decode_bucket_set(Arguments& arguments) {
 }
 
 void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply) {
-  Fields(packer, 1).array("buckets", reply.defaults.size());
-  for (const auto& [name, defaults] : reply.defaults) {
-    Fields fields(packer, 2 + (defaults.ttl_ms != 0) + (defaults.r != QuorumLevel()) + (defaults.w != QuorumLevel()));
+  std::map<BytesView, std::pair<ring::BucketDefaults, wire::BucketSize>> buckets;
+  for (const auto& [name, defaults] : reply.defaults) buckets[name].first = defaults;
+  if (reply.sizes)
+    for (const wire::BucketSize& size : *reply.sizes) buckets[size.name].second = size;
+  const std::string warning = warning_of(reply);
+  Fields list(packer, warning.empty() ? 1 : 2);
+  if (!warning.empty()) list.text("warning", warning);
+  list.array("buckets", buckets.size());
+  for (const auto& [name, bucket] : buckets) {
+    const auto& [defaults, size] = bucket;
+    Fields fields(packer, (reply.sizes ? 4 : 2) + (defaults.ttl_ms != 0) + (defaults.r != QuorumLevel()) +
+                              (defaults.w != QuorumLevel()));
     fields.bytes("name", name);
+    if (reply.sizes) {
+      fields.natural("keys", size.keys);
+      fields.natural("bytes", size.bytes);
+    }
     fields.text("conflicts", conflicts_name(defaults.replace));
     if (defaults.ttl_ms != 0) fields.natural("ttl_ms", defaults.ttl_ms);
     pack_default_level(fields, "r", defaults.r);

@@ -8,6 +8,7 @@
 /// The parameters and results of the bucket.* methods.
 namespace starling::gateway {
 
+Action decode_bucket_list(Arguments& arguments);
 Action decode_bucket_set(Arguments& arguments);
 void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply);
 

@@ -33,7 +33,7 @@ std::size_t payload_of(const port::ClientReply& reply) {
   if (const auto* atomic = std::get_if<port::AtomicReply>(&reply)) return atomic->applied ? 0 : atomic->value.size();
   std::size_t size = 0;
   if (const auto* scan = std::get_if<port::ScanReply>(&reply))
-    for (const auto& item : scan->items) size += payload_of(item.values);
+    for (const auto& item : scan->items) size += item.key.size() + payload_of(item.values);
   if (const auto* backup = std::get_if<port::BackupReply>(&reply))
     for (const auto& item : backup->items) size += payload_of(item.states);
   return size;

@@ -25,8 +25,9 @@ void conceal(const Gateway& gateway, Guard& guard, const Method& method, Outcome
     for (UploadList::Item& item : list->uploads)
       if (ring::Key& key = item.end.key; !guard.may_read(key.bucket())) key.bytes.resize(key.bucket().size() + 1);
   } else if (auto* buckets = std::get_if<port::BucketsReply>(&outcome)) {
-    if (!guard.may_monitor())
-      std::erase_if(buckets->defaults, [&](const auto& bucket) { return !guard.may_read(bucket.first); });
+    if (guard.may_monitor()) return;
+    std::erase_if(buckets->defaults, [&](const auto& bucket) { return !guard.may_read(bucket.first); });
+    if (buckets->sizes) std::erase_if(*buckets->sizes, [&](const auto& size) { return !guard.may_read(size.name); });
   } else if (method.permission == Permission::none && gateway.access.mode() == SecurityMode::secured) {
     if (auto* status = std::get_if<port::StatusReply>(&outcome)) status->problems.clear();
     if (auto* failure = std::get_if<port::Failure>(&outcome)) failure->error.message = "not ready";

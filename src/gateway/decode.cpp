@@ -41,6 +41,7 @@ Options decode_options(Arguments& arguments, Permission permission) {
     if (name == "trace") options.trace = arguments.flag(name);
     if (name == "large") options.large = arguments.flag(name);
     if (name == "keys_only") options.keys_only = arguments.flag(name);
+    if (name == "versions") options.versions = arguments.flag(name);
     if (name == "errors") options.errors = error_shape(arguments);
     if (name == "ttl_ms") options.ttl_ms = arguments.ttl_ms();
     if (name == "replace") options.replace = arguments.flag(name);

@@ -19,7 +19,7 @@ large_format_lib = static_library('large_format',
 fs = import('fs')
 scripts = ''
 hashes = []
-foreach name : ['elements', 'placement', 'measures', 'ring', 'nodes', 'verdict', 'healing', 'key', 'page']
+foreach name : ['elements', 'placement', 'measures', 'ring', 'nodes', 'verdict', 'healing', 'buckets', 'key', 'page']
   script = 'http/page' / name + '.js'
   scripts += '<script>' + fs.read(script) + '</script>\n'
   hashes += '"' + fs.hash(script, 'sha256') + '"'

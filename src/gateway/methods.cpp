@@ -44,7 +44,7 @@ std::vector<Method> data_methods() {
   const std::string stores = " context content_type ttl_ms expires_ms replace" + writes;
   const std::string atomics = " bucket timeout_ms request_id";
   const std::string atomic_writes = " retry_age_ms" + atomics;
-  const std::string pages = " cursor limit keys_only" + reads;
+  const std::string pages = " cursor limit keys_only versions" + reads;
   constexpr std::string_view key = "/v1/kv/{key}";
   constexpr std::string_view atomic_key = "/v1/atomic/{key}";
   constexpr std::string_view upload = "/v1/uploads/{upload}";
@@ -76,9 +76,9 @@ std::vector<Method> data_methods() {
       {"kv.scan", Permission::read, "", "bucket prefix" + pages, decode_scan,
        {{"GET HEAD", "/v1/kv", Format::listing}, {"GET", "/fetch", Format::pairs, true}}, many_values},
       {"kv.scan_all", Permission::read, "", pages, decode_scan_all, {}, many_values},
-      strict({"atomic.scan", Permission::read, "", "prefix cursor limit keys_only r" + atomics,
+      strict({"atomic.scan", Permission::read, "", "prefix cursor limit keys_only versions r" + atomics,
               decode_atomic_scan<decode_scan>, {{"GET HEAD", "/v1/atomic", Format::listing}}, many_values}),
-      strict({"atomic.scan_all", Permission::read, "", "cursor limit keys_only r timeout_ms",
+      strict({"atomic.scan_all", Permission::read, "", "cursor limit keys_only versions r timeout_ms",
               decode_atomic_scan<decode_scan_all>, {}, many_values}),
       {"kv.read", Permission::read, "handle offset length", reads, decode_read,
        {{"GET HEAD", "/v1/large/{value}", Format::value}}, one_value},
@@ -124,7 +124,7 @@ std::vector<Method> control_methods() {
        {json_post("/v1/cluster/plan")}},
       {"cluster.finish_upgrade", admin, "", "timeout_ms", decode_policy_change<PolicyEdit::finish_upgrade>,
        {json_post("/v1/cluster/finish_upgrade")}},
-      strict({"bucket.list", login, "", "", decode_direct<port::BucketsRequest>, {json_get("/v1/bucket/list")}}),
+      strict({"bucket.list", login, "", "defaults_only timeout_ms", decode_bucket_list, {json_get("/v1/bucket/list")}}),
       strict({"bucket.set", admin, "name", "conflicts ttl_ms r w timeout_ms", decode_bucket_set,
               {json_post("/v1/bucket/set")}}),
       user_method({"user.list", backup, "", "", decode_direct<port::UsersRequest>, {json_get("/v1/user/list")}}),

@@ -34,6 +34,7 @@ struct Options {
   bool trace{};
   bool large{};  ///< the client can read large values
   bool keys_only{};
+  bool versions{};  ///< with `keys_only`, items keep their context or version
   std::optional<ErrorShape> errors{};
   bool legacy_backup{};                   ///< the client saves neither atomic keys nor bucket defaults
   std::optional<bool> replace{};          ///< as in port::PutRequest

@@ -178,8 +178,9 @@ void InquiryDispatch::operator()(port::UsersRequest&&) {
   if (!in_no_cluster()) out.answer(client, port::UsersReply{rooms.cluster->ring().policy().users});
 }
 
-void InquiryDispatch::operator()(port::BucketsRequest&&) {
-  if (!in_no_cluster()) out.answer(client, port::BucketsReply{rooms.cluster->ring().policy().buckets});
+void InquiryDispatch::operator()(port::BucketsRequest&& request) {
+  if (request.defaults_only ? !in_no_cluster() : serves())
+    rooms.cluster->coordinator.on_client(client, request, rooms.cluster->view(now), out);
 }
 
 void InquiryDispatch::operator()(port::InfoRequest&&) {

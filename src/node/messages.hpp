@@ -51,6 +51,7 @@ struct MessagesWithoutRing : CommonMessages {
   void operator()(const wire::MergeRequest& message) const { refuse<wire::MergeReply>(message.request); }
   void operator()(const wire::StandInRequest& message) const { refuse<wire::MergeReply>(message.request); }
   void operator()(const wire::ScanRequest& message) const { refuse<wire::ScanReply>(message.request); }
+  void operator()(const wire::BucketSizesRequest& message) const { refuse<wire::BucketSizesReply>(message.request); }
   void operator()(const wire::ForwardWrite& message) const { refuse(message); }
   void operator()(const wire::AtomicForward& message) const { refuse<wire::AtomicOutcome>(message.request); }
   void operator()(const wire::AtomicPrepare& message) const { refuse<wire::AtomicPromise>(message.request); }
@@ -72,11 +73,15 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::MergeRequest&& message) { serve(std::move(message)); }
   void operator()(wire::StandInRequest&& message) { serve(std::move(message)); }
   void operator()(wire::ScanRequest&& message) { serve(std::move(message)); }
+  void operator()(wire::BucketSizesRequest&& message) {
+    cluster.replica.on_message(from, message, cluster.ring(), now, out);
+  }
   void operator()(wire::ForwardWrite&& message);
 
   void operator()(wire::ReadReply&& message);
   void operator()(wire::MergeReply&& message);
   void operator()(wire::ScanReply&& message);
+  void operator()(wire::BucketSizesReply&& message) { coordinate(std::move(message)); }
   void operator()(wire::ForwardReply&& message);
 
   template <atomic::Message Message>

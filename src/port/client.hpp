@@ -68,6 +68,7 @@ struct ScanRequest {
   std::optional<Duration> timeout;
   bool atomic{};  ///< lists atomic keys instead of plain ones; a listing is not linearizable
   Token first{};  ///< without a cursor, starts at this token; only after the upgrade is finished
+  bool names_only{};  ///< the items have no values
 };
 struct MembersRequest {};
 struct RingRequest {};

@@ -7,6 +7,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "ring/policy.hpp"
+#include "wire/bucket_messages.hpp"
 
 /// Requests about users, bucket defaults and the upgrade (part of port/client.hpp).
 namespace starling::port {
@@ -28,10 +29,16 @@ struct UsersReply {
   std::vector<ring::User> users;
 };
 
-/// Lists the bucket defaults in this node's ring.
-struct BucketsRequest {};
+/// Lists the bucket defaults in this node's ring, and the approximate sizes of the buckets that have data.
+struct BucketsRequest {
+  bool defaults_only{};  ///< asks no other node
+  std::optional<Duration> timeout{};
+};
 struct BucketsReply {
   decltype(ring::Policy::buckets) defaults;
+  std::optional<std::vector<wire::BucketSize>> sizes{};  ///< of one copy of the data; unset with `defaults_only`
+  std::uint32_t partitions_missing{};  ///< no replica has reported them, so the sizes are extrapolated
+  bool truncated{};                    ///< as in wire::BucketSizesReply
 };
 
 }  // namespace starling::port

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/planted.hpp"
+#include "port/bucket_sizes.hpp"
 #include "replica/replies.hpp"
 #include "wire/object_bytes.hpp"
 #include "wire/reply_to.hpp"
@@ -127,7 +128,8 @@ SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const rin
                      .last = last,
                      .prefix = std::move(request.prefix),
                      .rows_max = std::clamp(request.rows_max, 1U, config_.scan_rows_max),
-                     .bytes_max = std::min(request.bytes_max, config_.scan_bytes_max)};
+                     .bytes_max = std::min(request.bytes_max, config_.scan_bytes_max),
+                     .names_only = request.names_only};
   if (!request.after.empty()) {
     auto after = key_of(request.after, request.partition, ring);
     if (!after) return refuse(from, request, std::move(after.error()), ring, out);
@@ -135,6 +137,15 @@ SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const rin
   }
   out.store(wait_for_storage({Kind::scan, from, request.request, now + request.ttl, bytes}), std::move(scan));
   return SenderRing::known;
+}
+
+void Replica::on_message(NodeId from, wire::BucketSizesRequest request, const ring::Ring& ring, Instant now,
+                         port::Outbox& out) {
+  if (expired(request, out)) return;
+  if (auto admitted = admit(0, out); !admitted)
+    return out.send(from, wire::BucketSizesReply{request.request, std::move(admitted.error())});
+  out.store(wait_for_storage({Kind::bucket_sizes, from, request.request, now + request.ttl}),
+            port::measure_buckets(ring, self_));
 }
 
 port::Ticket Replica::wait_for_storage(const Waiting& waiting) {
@@ -177,6 +188,8 @@ void Replica::on_storage(std::uint64_t number, Result<storage::Answer>&& answer,
     case Kind::merge: return out.send(waiting.from, merge_reply(waiting.request, std::move(answer)));
     case Kind::payload: return out.send(waiting.from, payload_reply(waiting.request, std::move(answer)));
     case Kind::scan: return out.send(waiting.from, scan_reply(waiting.request, std::move(answer)));
+    case Kind::bucket_sizes:
+      return out.send(waiting.from, port::bucket_sizes_reply(waiting.request, std::move(answer)));
   }
 }
 

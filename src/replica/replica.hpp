@@ -42,6 +42,8 @@ class Replica {
   SenderRing on_message(NodeId from, wire::StandInRequest request, const ring::Ring& ring, Instant now,
                         port::Outbox& out);
   SenderRing on_message(NodeId from, wire::ScanRequest request, const ring::Ring& ring, Instant now, port::Outbox& out);
+  void on_message(NodeId from, wire::BucketSizesRequest request, const ring::Ring& ring, Instant now,
+                  port::Outbox& out);
   void on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const ring::Ring& ring, Instant now,
                   port::Outbox& out);
 
@@ -50,7 +52,7 @@ class Replica {
   void show_to_others(const storage::Answer& answer, const ring::Ring& ring, port::Outbox& out) const;
 
  private:
-  enum class Kind : std::uint8_t { read_in_full, read_digest, merge, payload, scan };
+  enum class Kind : std::uint8_t { read_in_full, read_digest, merge, payload, scan, bucket_sizes };
   /// What storage is working on, and for whom.
   struct Waiting {
     Kind kind{};

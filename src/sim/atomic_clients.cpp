@@ -70,18 +70,20 @@ void AtomicClients::attempt(OpId id, HostIndex host, Duration hang_up, std::func
   world_.agenda().after(listens ? hang_up : 100us, [finish] { finish(std::nullopt); });
 }
 
-void AtomicClients::list(HostIndex host, std::function<void(std::optional<Listing>)> then) {
+void AtomicClients::list(HostIndex host, bool keys_only, std::function<void(std::optional<Listing>)> then) {
   const gateway::op::Scan scan{.limit = 5, .all_pages = true, .atomic = true};
-  call(world_.host(host), {&gateway::method_named("atomic.scan"), {}, scan},
-       [then = std::move(then)](const std::optional<Results>& results) {
+  call(world_.host(host), {&gateway::method_named("atomic.scan"), {.keys_only = keys_only}, scan},
+       [keys_only, then = std::move(then)](const std::optional<Results>& results) {
          if (!results || !std::holds_alternative<gateway::Done>(results->outcome)) return then(std::nullopt);
          Listing listing;
          for (const auto& [index, page] : results->parts) {
            if (std::holds_alternative<port::Failure>(page)) return then(std::nullopt);
            for (const auto& item : std::get<port::ScanReply>(page).items) {
              const auto key = History::key_of(item.key);
-             ensure(key && !listing.contains(*key) && item.values.size() == 1, "a listing has each atomic key once");
-             listing[*key] = {.found = true, .value = item.values[0], .version = item.version};
+             ensure(key && !listing.contains(*key) && item.values.size() == (keys_only ? 0 : 1),
+                    "a listing has each atomic key once");
+             listing[*key] = {.found = true, .version = item.version};
+             if (!keys_only) listing[*key].value = item.values[0];
            }
          }
          then(std::move(listing));

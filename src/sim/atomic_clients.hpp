@@ -27,7 +27,7 @@ class AtomicClients {
   /// A request may still apply after its client has hung up.
   void attempt(OpId id, HostIndex host, Duration hang_up, std::function<void()> then = {});
   /// Lists all atomic keys in small pages. Passes nothing on failure.
-  void list(HostIndex host, std::function<void(std::optional<Listing>)> then);
+  void list(HostIndex host, bool keys_only, std::function<void(std::optional<Listing>)> then);
 
   const AtomicHistory& history() const { return history_; }
 

@@ -65,7 +65,7 @@ void AtomicWorkload::schedule(std::size_t client) {
       --active_;
       return;
     }
-    if (random_.chance(1, 200)) list(draw_host(client));
+    if (random_.chance(1, 200)) list(draw_host(client), client % 2 == 0);
     AtomicOp op = draw(client);
     op.client = client;
     op.has_request_id = op.kind != AtomicKind::get && random_.chance(3, 4);
@@ -88,8 +88,8 @@ void AtomicWorkload::pursue(OpId id, std::size_t attempts_left) {
   });
 }
 
-void AtomicWorkload::list(HostIndex host) {
-  clients_.list(host, [this, began = world_.now()](std::optional<AtomicClients::Listing> items) {
+void AtomicWorkload::list(HostIndex host, bool keys_only) {
+  clients_.list(host, keys_only, [this, began = world_.now()](std::optional<AtomicClients::Listing> items) {
     if (items) listings_.push_back({began, world_.now(), *std::move(items)});
   });
 }
@@ -164,7 +164,7 @@ bool AtomicWorkload::verify_listing(Duration within) {
       verdict_.report("liveness", 0, "atomic keys cannot be listed long after the last fault");
       return false;
     }
-    list(draw_host(atomic_client_count));
+    list(draw_host(atomic_client_count), false);
     world_.run_for(atomic_retry_pause);
   }
   AtomicClients::Listing items = listings_.back().items;

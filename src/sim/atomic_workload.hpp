@@ -35,7 +35,7 @@ class AtomicWorkload {
 
   void schedule(std::size_t client);
   void pursue(OpId id, std::size_t attempts_left);
-  void list(HostIndex host);
+  void list(HostIndex host, bool keys_only);
   HostIndex draw_host(std::size_t client);
   AtomicOp draw(std::size_t client);
   AtomicOp draw_lock(std::size_t client);

@@ -88,7 +88,8 @@ constexpr MessageKind kind(Type<ForwardReply>) { return {5, "forward_reply"}; }
 auto fields(Of<ForwardReply> auto& m) { return std::tie(m.request, m.result); }
 constexpr MessageKind kind(Type<ScanRequest>) { return {6, "scan_request"}; }
 auto fields(Of<ScanRequest> auto& m) {
-  return list(m.request, m.epoch, m.partition, m.after, m.prefix, m.rows_max, m.bytes_max, m.ttl, since(4, m.first));
+  return list(m.request, m.epoch, m.partition, m.after, m.prefix, m.rows_max, m.bytes_max, m.ttl, since(4, m.first),
+              since(4, m.names_only));
 }
 auto fields(Of<Row> auto& m) { return std::tie(m.key, m.object); }
 constexpr MessageKind kind(Type<ScanReply>) { return {7, "scan_reply"}; }
@@ -258,6 +259,12 @@ constexpr MessageKind kind(Type<AtomicSyncReply>) { return {56, "atomic_sync_rep
 auto fields(Of<AtomicSyncReply> auto& m) {
   return std::tie(m.request, m.round, m.last_vote, m.receipts, m.cursor, m.remembered_ms);
 }
+
+constexpr MessageKind kind(Type<BucketSizesRequest>) { return {57, "bucket_sizes_request", 4}; }
+auto fields(Of<BucketSizesRequest> auto& m) { return std::tie(m.request, m.ttl); }
+auto fields(Of<BucketSize> auto& m) { return std::tie(m.name, m.keys, m.bytes); }
+constexpr MessageKind kind(Type<BucketSizesReply>) { return {58, "bucket_sizes_reply", 4}; }
+auto fields(Of<BucketSizesReply> auto& m) { return std::tie(m.request, m.error, m.buckets, m.truncated); }
 
 auto fields(Of<Error> auto& m) { return std::tie(m.code, m.message); }
 

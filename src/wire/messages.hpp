@@ -14,6 +14,7 @@
 #include "base/quorum_level.hpp"
 #include "base/time.hpp"
 #include "wire/atomic_messages.hpp"
+#include "wire/bucket_messages.hpp"
 #include "wire/repair_messages.hpp"
 #include "wire/request.hpp"
 #include "wire/topology_messages.hpp"
@@ -128,6 +129,7 @@ struct ScanRequest {
   std::uint32_t bytes_max{};
   Duration ttl{};
   Token first{};  ///< without `after`, smaller tokens are skipped
+  bool names_only{};  ///< an older replica sends the values all the same
   friend bool operator==(const ScanRequest&, const ScanRequest&) = default;
 };
 struct ScanReply {
@@ -296,7 +298,7 @@ struct Message
                    JoinAsk, JoinInvite, JoinWelcome, ChangeReport, LeftoverOffer, LeftoverReply, LineageAsk,
                    LineageReply, Reach, CommitLatency, EpochReport, ClockProbe, ClockReply, AtomicForward,
                    AtomicOutcome, AtomicPrepare, AtomicPromise, AtomicAccept, AtomicAccepted, AtomicSync,
-                   AtomicSyncReply> {
+                   AtomicSyncReply, BucketSizesRequest, BucketSizesReply> {
   using variant::variant;
   Message();
   Message(const Message&);

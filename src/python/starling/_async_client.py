@@ -18,7 +18,7 @@ from ._protocol import Level, Options
 from ._router import Addresses, Cluster
 from ._sessions import LoopSession, Sessions
 from ._sources import Source, async_pieces_of, check_source
-from ._values import Atomic, Counter, Found, Large, MaybeSeen, Replace, Reading, Value, Written
+from ._values import Atomic, BucketSizes, Counter, Found, Large, MaybeSeen, Replace, Reading, Value, Written
 
 T = TypeVar("T")
 
@@ -209,6 +209,10 @@ class AsyncClient(AsyncBucket):
         """
         super().__init__(Sessions(Cluster(nodes, name, login_source(login), zone), LoopSession),
                          Operations(Options(), attempt_timeout).with_options(timeout=timeout))
+
+    async def buckets(self, *, timeout: Optional[float] = None) -> BucketSizes:
+        """Returns the sizes of the buckets that have data or defaults, and that the user may read."""
+        return await self._run(self._ops.with_options(timeout=timeout).buckets())
 
     async def call(self, method: str, *params: Any, timeout: Optional[float] = None) -> Any:
         """Calls any method of the client protocol, on a configured node if one is reachable."""

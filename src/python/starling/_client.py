@@ -18,7 +18,7 @@ from ._protocol import Level, Options
 from ._router import Addresses, Cluster
 from ._sessions import Sessions, ThreadSession
 from ._sources import Source, check_source, pieces_of
-from ._values import Atomic, Counter, Found, Large, MaybeSeen, Replace, Reading, Value, Written
+from ._values import Atomic, BucketSizes, Counter, Found, Large, MaybeSeen, Replace, Reading, Value, Written
 
 T = TypeVar("T")
 
@@ -222,6 +222,10 @@ class Client(Bucket):
         """
         super().__init__(Sessions(Cluster(nodes, name, login_source(login), zone), ThreadSession),
                          Operations(Options(), attempt_timeout).with_options(timeout=timeout))
+
+    def buckets(self, *, timeout: Optional[float] = None) -> BucketSizes:
+        """Returns the sizes of the buckets that have data or defaults, and that the user may read."""
+        return self._run(self._ops.with_options(timeout=timeout).buckets())
 
     def call(self, method: str, *params: Any, timeout: Optional[float] = None) -> Any:
         """Calls any method of the client protocol, on a configured node if one is reachable."""

@@ -17,8 +17,8 @@ from ._arguments import (Ttl, check_function, check_keys, check_option, check_re
 from ._call import Call
 from ._errors import BatchFailed, Error, Refused
 from ._protocol import Item, Options, Request
-from ._values import (Atomic, Found, Large, MaybeSeen, Replace, Reading, Seen, Siblings, Value, Written, context_of,
-                      found_of)
+from ._values import (Atomic, BucketSizes, Found, Large, MaybeSeen, Replace, Reading, Seen, Siblings, Value, Written,
+                      context_of, found_of)
 
 Text = Union[str, bytes]
 K = TypeVar("K", str, bytes, Text)
@@ -291,6 +291,10 @@ class Operations:
         return protocol.page_of((yield from self._request(request, budget)))
 
     # Other methods.
+
+    def buckets(self) -> Steps[BucketSizes]:
+        budget = self._budget()
+        return protocol.buckets_of((yield from self._request(protocol.buckets(budget.node_ms), budget)))
 
     def call(self, method: str, params: Tuple[Any, ...]) -> Steps[Any]:
         """Calls any method. One attempt may use the whole timeout."""

@@ -11,7 +11,7 @@ import msgpack  # type: ignore[import]
 from ._arguments import to_bytes
 from ._errors import malformed
 from ._placement import atomic_token_of, token_of
-from ._values import Atomic, Counter, Large, Reading, Written, found_of
+from ._values import Atomic, BucketSize, BucketSizes, Counter, Large, Reading, Written, found_of
 
 Level = Union[int, str]
 T = TypeVar("T")
@@ -162,6 +162,10 @@ def scan(prefix: bytes, cursor: bytes, limit: int, keys_only: bool, options: Opt
     return Request("atomic.scan" if atomic_keys else "kv.scan", params)
 
 
+def buckets(node_ms: int) -> Request:
+    return Request("bucket.list", _params(timeout_ms=node_ms))
+
+
 def ring() -> Request:
     return Request("cluster.ring", _params(), ignores_zone=True)
 
@@ -274,6 +278,14 @@ def bool_of(result: Any) -> bool:
     if not isinstance(result, bool):
         raise ValueError
     return result
+
+
+@checked
+def buckets_of(result: Dict[str, Any]) -> BucketSizes:
+    sizes = BucketSizes((to_bytes(item["name"]), BucketSize(int(item["keys"]), int(item["bytes"])))
+                        for item in result["buckets"])
+    sizes.warning = str(result.get("warning", ""))
+    return sizes
 
 
 class Item(NamedTuple):

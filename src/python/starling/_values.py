@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from typing import Any, Iterable, NamedTuple, Optional, Tuple, Union, cast
+from typing import Any, Dict, Iterable, NamedTuple, Optional, Tuple, Union, cast
 
 from ._arguments import BINARY, wrong_type
 
@@ -103,6 +103,19 @@ class Counter(NamedTuple):
     value: int
     version: int
     ttl: Optional[float]  #: seconds until the key expires
+
+
+class BucketSize(NamedTuple):
+    """Approximate, with atomic keys, and counted once for all replicas."""
+
+    keys: int
+    bytes: int
+
+
+class BucketSizes(Dict[bytes, BucketSize]):
+    """The result of buckets(), by name."""
+
+    warning = ""  #: why the list is incomplete; empty if it is complete
 
 
 Found = Union[Value, Siblings, Large]

@@ -105,8 +105,10 @@ ExitCode atomic_add(Session& session, api::Client& client, const AtomicArguments
 
 ExitCode atomic_list(Session& session, api::Client& client, const ListArguments& arguments) {
   const Format format = session.settings.format;
-  const bool keys_only = !arguments.values && format != Format::json;  // versions come only with values
-  api::ScanOptions options{.bucket = session.settings.bucket, .prefix = arguments.prefix, .keys_only = keys_only};
+  api::ScanOptions options{.bucket = session.settings.bucket,
+                           .prefix = arguments.prefix,
+                           .keys_only = !arguments.values,
+                           .versions = format == Format::json};
   std::uint64_t left = arguments.limit > 0 ? arguments.limit : UINT64_MAX;
   do {
     options.limit = static_cast<std::uint32_t>(std::min<std::uint64_t>(options.limit, left));

@@ -94,9 +94,9 @@ std::vector<Candidate> bucket_names(Session& session) {
   api::Client* client = client_of(session);
   if (client == nullptr) return {};
   std::vector<Candidate> found;
-  if (const auto buckets = api::Buckets(*client).list())
-    for (const auto& [name, defaults] : *buckets)
-      if (!name.empty()) found.push_back({name, ""});
+  if (const auto listed = api::Buckets(*client).sizes())
+    for (const api::BucketInfo& bucket : listed->buckets)
+      if (!bucket.name.empty()) found.push_back({bucket.name, ""});
   return found;
 }
 

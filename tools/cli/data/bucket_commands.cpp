@@ -1,12 +1,14 @@
 #include <fmt/format.h>
 
+#include "base/words.hpp"
 #include "cli/data/expiry.hpp"
+#include "cli/data/prefix_commands.hpp"
 #include "cli/parsing/grammar_builder.hpp"
 #include "cli/security/policy_report.hpp"
 #include "common_flags.hpp"
 #include "starling/buckets.hpp"
 
-/// bucket set and bucket list.
+/// The commands of `bucket`.
 namespace starling::cli {
 namespace {
 
@@ -49,29 +51,33 @@ ExitCode set_bucket(Session& session, const BucketArguments& arguments) {
 ExitCode list_buckets(Session& session) {
   const auto client = session.client();
   if (!client) return report(client.error());
-  const auto buckets = api::Buckets(**client).list();
-  if (!buckets) return report(buckets.error());
-  Table table({"BUCKET", "CONFLICTS", "TTL", "R", "W"});
-  for (const auto& [name, defaults] : *buckets) {
+  const auto listed = api::Buckets(**client).sizes();
+  if (!listed) return report(listed.error());
+  Table table({"BUCKET", "KEYS", "SIZE", "CONFLICTS", "TTL", "R", "W"});
+  for (const auto& [name, keys, bytes, defaults] : listed->buckets) {
     const std::string conflicts = defaults.replace.value_or(false) ? "latest" : "siblings";
     const std::string r = level_text(defaults.r), w = level_text(defaults.w);
     const auto ttl = defaults.ttl.value_or(std::chrono::milliseconds());
     if (session.settings.format == Format::json)
-      print_json(with_ttl({{"name", json_bytes(name)}, {"conflicts", conflicts}, {"r", r}, {"w", w}}, ttl));
+      print_json(with_ttl(
+          {{"name", json_bytes(name)}, {"keys", keys}, {"bytes", bytes}, {"conflicts", conflicts}, {"r", r}, {"w", w}},
+          ttl));
     else
-      table.add({name.empty() ? "''" : name, conflicts, ttl_text(ttl), r, w});
+      table.add(
+          {name.empty() ? "''" : name, fmt::to_string(keys), bytes_in_words(bytes), conflicts, ttl_text(ttl), r, w});
   }
-  if (buckets->empty())
-    say("no bucket has defaults; 'kvcli bucket set' sets them");
+  if (listed->buckets.empty())
+    say("no bucket with data or defaults was found");
   else if (session.settings.format != Format::json)
     table.print();
+  if (!listed->warning.empty()) say(listed->warning);
   return ExitCode::ok;
 }
 
 }  // namespace
 
 void add_bucket_commands(const Builder& build) {
-  CLI::App* bucket = build.app.add_subcommand("bucket", "Manage the defaults of buckets")->fallthrough();
+  CLI::App* bucket = build.app.add_subcommand("bucket", "List or clear buckets, and set their defaults")->fallthrough();
   require_command(*bucket);
   auto arguments = std::make_shared<BucketArguments>();
   api::BucketDefaults& defaults = arguments->defaults;
@@ -85,8 +91,14 @@ void add_bucket_commands(const Builder& build) {
   tools::add_ttl(*set, defaults.ttl, "The time to live of new values, like 1h");
   tools::add_level(*set, "-r", defaults.r, "How many replicas must answer a read");
   tools::add_level(*set, "-w", defaults.w, "How many replicas must have a write");
-  build.command(*bucket, "list", "List the buckets that have defaults",
+  build.command(*bucket, "list", "List the buckets with their approximate sizes and defaults",
                 [build] { return list_buckets(build.session); });
+  auto cleared = std::make_shared<PrefixArguments>();
+  cleared->atomic = true;
+  CLI::App* clear =
+      build.command(*bucket, "clear", "Delete all keys of a bucket, atomic ones too", cleared, delete_matching);
+  clear->add_option("bucket", cleared->bucket.emplace(), "The bucket; '' is the default bucket")->required();
+  add_confirmation_flags(clear, *cleared);
 }
 
 }  // namespace starling::cli

@@ -3,6 +3,7 @@
 #include "cli/commands.hpp"
 #include "cli/completion/completion.hpp"
 #include "cli/data/line_commands.hpp"
+#include "cli/data/prefix_commands.hpp"
 #include "cli/data/upload_commands.hpp"
 #include "cli/output.hpp"
 #include "cli/parsing/grammar_builder.hpp"
@@ -34,6 +35,29 @@ void add_sloppy_flag(CLI::App* command, WriteArguments& arguments) {
 
 void add_trace_flag(CLI::App* command, bool& trace) {
   command->add_flag("--trace", trace, "Show each node's steps and their timing");
+}
+
+void add_delete_command(const Builder& build) {
+  auto one = std::make_shared<WriteArguments>();
+  auto many = std::make_shared<PrefixArguments>();
+  CLI::App* command =
+      build.command(build.app, "delete", "Delete a key, or all keys with a prefix", [&session = build.session, one, many] {
+        many->sloppy = one->sloppy;
+        return many->prefix.empty() ? remove(session, *one) : delete_matching(session, *many);
+      });
+  CLI::Option* key = command->add_option("key", one->key, "The key");
+  command->add_option("--context", one->context, "Delete only the values that this context covers (base64)");
+  add_sloppy_flag(command, *one);
+  CLI::Option* prefix = command->add_option("--prefix", many->prefix, "Delete all keys with this prefix");
+  prefix->excludes(key)->excludes("--context");
+  command->add_flag("--atomic", many->atomic, "Delete atomic keys too");
+  add_confirmation_flags(command, *many);
+  for (const char* flag : {"--atomic", "--dry-run", "--yes"}) command->get_option(flag)->needs(prefix);
+  command->parse_complete_callback([key, prefix, many] {
+    if (key->count() + prefix->count() == 0) throw CLI::RequiredError("key");
+    if (prefix->count() > 0 && many->prefix.empty())
+      throw CLI::ValidationError("--prefix is empty: 'kvcli bucket clear BUCKET' deletes all keys");
+  });
 }
 
 void add_key_commands(const Builder& build) {
@@ -68,10 +92,7 @@ void add_key_commands(const Builder& build) {
   add_write_flags(add_put, *written);
   add_sloppy_flag(add_put, *written);
   add_trace_flag(add_put, written->trace);
-  CLI::App* add_remove = build.command<WriteArguments>(build.app, "delete", "Delete a key", written, remove);
-  add_remove->add_option("key", written->key, "The key")->required();
-  add_remove->add_option("--context", written->context, "Delete only the values that this context covers (base64)");
-  add_sloppy_flag(add_remove, *written);
+  add_delete_command(build);
   CLI::App* add_touch = build.command<WriteArguments>(build.app, "touch", "Change when a key expires", written, touch);
   add_touch->add_option("key", written->key, "The key")->required();
   tools::add_ttl(*add_touch, written->ttl, "Expire after this time, like 10m")->required();
@@ -93,6 +114,12 @@ void add_many_key_commands(const Builder& build) {
   auto listed = std::make_shared<ListArguments>();
   CLI::App* add_list = build.command<ListArguments>(build.app, "list", "List the keys of a bucket", listed, list);
   add_list_flags(add_list, *listed);
+  auto counted = std::make_shared<PrefixArguments>();
+  CLI::App* add_count = build.command(build.app, "count", "Count the keys of a bucket", counted, count_matching);
+  add_count->add_option_function<std::string>(
+      "bucket", [counted](const std::string& name) { counted->bucket = name; }, "The bucket, instead of --bucket");
+  add_count->add_option("--prefix", counted->prefix, "Only keys with this prefix");
+  add_count->add_flag("--atomic", counted->atomic, "Count atomic keys too");
 
   auto words = std::make_shared<std::vector<std::string>>();
   auto mode = std::make_shared<WriteMode>();
@@ -185,6 +212,7 @@ Examples:
   kvcli put film --file film.mp4 && kvcli get film -o copy.mp4
   echo -n "$BYTES" | kvcli put picture -
   kvcli list --prefix user: --values
+  kvcli delete --prefix tmp: --dry-run
   kvcli put session:7 ann --ttl 30m --replace
   kvcli bucket set cache --conflicts latest --ttl 1h
   kvcli atomic put name:ann 7 --if-absent

@@ -41,6 +41,9 @@ async function look() {
   const [ring, repair, metrics] = await Promise.all([askJson("/v1/cluster/ring"),
     isRepairDue ? askJson("/v1/repair/status") : known.repair, ask("/metrics").then(response => response.text())]);
   if (isRepairDue) known.repairAt = performance.now();
+  // Not awaited: the list needs other nodes, which may be slow.
+  if (isRepairDue) askJson("/v1/bucket/list").then(showBuckets, () => showBuckets());
+  if (!status.ready) showBuckets();
   measures.take(metrics, performance.now());
   Object.assign(known, { status, ring, repair, nodes: nodesOf(status, ring, repair), answered: new Date() });
 }

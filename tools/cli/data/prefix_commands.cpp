@@ -1,0 +1,199 @@
+#include "cli/data/prefix_commands.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <deque>
+#include <utility>
+#include <vector>
+
+#include "backup/environment.hpp"
+#include "cli/agreement.hpp"
+#include "cli/output.hpp"
+#include "cli/progress.hpp"
+#include "interrupt.hpp"
+#include "starling/atomic.hpp"
+
+namespace starling::cli {
+namespace {
+
+using backup::count_keys;
+using backup::quote_key;
+
+constexpr std::size_t examples_max = 5;
+constexpr std::size_t deletes_in_flight_max = 256;
+
+struct KeyCounts {
+  std::uint64_t plain{};
+  std::uint64_t atomic{};
+  std::vector<std::string> examples;  ///< quoted
+};
+
+/// One walk over the matching keys, with progress. It ends at the first error or at Ctrl-C.
+class KeyWalk {
+ public:
+  KeyWalk(Session& session, api::Client& client, const PrefixArguments& arguments)
+      : settings_(session.settings),
+        arguments_(arguments),
+        bucket_(arguments.bucket.value_or(settings_.bucket)),
+        client_(client),
+        atomic_(client) {}
+
+  ExitCode count(KeyCounts& found) {
+    const auto add_to = [&](std::uint64_t& counter, bool selected) {
+      return [&, selected](const auto& items) {
+        counter += items.size();
+        for (const auto& item : items)
+          if (selected && found.examples.size() < examples_max) found.examples.push_back(quote_key(item.key));
+        progress_.show_share(std::nullopt, count_keys(found.plain + found.atomic) + " counted");
+      };
+    };
+    for_each_page(client_, false, add_to(found.plain, true));
+    for_each_page(atomic_, false, add_to(found.atomic, arguments_.atomic));
+    return finish();
+  }
+
+  /// Deletes the keys. `changed` counts those that another client wrote after they were listed.
+  ExitCode remove(std::uint64_t expected, std::uint64_t& deleted, std::uint64_t& changed) {
+    writes_ = true;
+    const auto remove_page = [&](const auto& items) {
+      std::deque<decltype(start_delete(items.front()))> pending;
+      for (auto next = items.begin();; pending.pop_front()) {
+        while (next != items.end() && pending.size() < deletes_in_flight_max && !stopped())
+          pending.push_back(start_delete(*next++));
+        if (pending.empty()) return;
+        if (const auto written = pending.front().get())
+          ++(is_gone(*written) ? deleted : changed);
+        else if (!error_)
+          error_ = written.error();
+        progress_.show_share(static_cast<double>(deleted) / static_cast<double>(std::max(expected, deleted)),
+                             count_keys(deleted) + " deleted");
+      }
+    };
+    for_each_page(client_, true, remove_page);
+    if (arguments_.atomic) for_each_page(atomic_, true, remove_page);
+    return finish();
+  }
+
+ private:
+  template <class KeySpace>
+  void for_each_page(KeySpace& space, bool versions, const auto& visit) {
+    api::ScanOptions options{
+        .bucket = bucket_, .prefix = arguments_.prefix, .keys_only = true, .r = settings_.r, .versions = versions};
+    while (!stopped()) {
+      const auto page = space.scan(options);
+      if (!page) {
+        // A cluster has no atomic keys until its upgrade is finished.
+        if (std::same_as<KeySpace, api::Client> || page.error().code != api::ErrorCode::unsupported)
+          error_ = page.error();
+        return;
+      }
+      visit(page->items);
+      if (page->cursor.empty()) return;
+      options.cursor = page->cursor;
+    }
+  }
+
+  /// A node of an older release lists no context, and the client then reads the key first.
+  api::Client::Later<api::Written> start_delete(const api::ScanItem& item) {
+    return client_.remove(item.key,
+                          {.bucket = bucket_, .context = item.context, .w = settings_.w, .sloppy = arguments_.sloppy},
+                          api::Client::later);
+  }
+  api::Client::Later<api::AtomicWritten> start_delete(const api::AtomicItem& item) {
+    return atomic_.remove(item.key, {.bucket = bucket_, .if_version = item.version}, api::Client::later);
+  }
+  static bool is_gone(const api::Written& written) { return written.siblings == 0; }
+  static bool is_gone(const api::AtomicWritten& written) { return written.applied; }
+
+  bool stopped() const { return error_ || interrupt_.came(); }
+
+  ExitCode finish() {
+    progress_.clear();
+    if (!stopped()) return ExitCode::ok;
+    if (error_ && !writes_) return report(*error_);
+    // The usual advice, such as "Nothing was changed", is about a single request.
+    say(error_ ? fmt::format("kvcli: {} ({})", error_->message, api::name_of(error_->code)) : "kvcli: interrupted");
+    return error_ ? exit_code_of(*error_) : ExitCode::error;
+  }
+
+  const Settings& settings_;
+  const PrefixArguments& arguments_;
+  std::string bucket_;
+  api::Client& client_;
+  api::AtomicKeys atomic_;
+  tools::Interrupt interrupt_;
+  Progress progress_{"keys", std::chrono::seconds(1)};
+  std::optional<api::Error> error_;
+  bool writes_{};
+};
+
+/// Returns how many keys the arguments select, and reports the atomic keys that they leave out.
+std::uint64_t selected_of(const KeyCounts& found, const PrefixArguments& arguments) {
+  if (arguments.atomic) return found.plain + found.atomic;
+  if (found.atomic > 0)
+    say(fmt::format("Matching atomic keys are left out ({}): --atomic includes them.", found.atomic));
+  return found.plain;
+}
+
+std::string describe_selection(const Session& session, const PrefixArguments& arguments) {
+  const std::string bucket = arguments.bucket.value_or(session.settings.bucket);
+  return (arguments.prefix.empty() ? "in " : "with prefix " + quote_key(arguments.prefix) + " in ") +
+         (bucket.empty() ? "the default bucket" : "bucket " + quote_key(bucket));
+}
+
+}  // namespace
+
+ExitCode count_matching(Session& session, const PrefixArguments& arguments) {
+  const auto client = session.client();
+  if (!client) return report(client.error());
+  KeyCounts found;
+  if (const auto code = KeyWalk(session, **client, arguments).count(found); code != ExitCode::ok) return code;
+  const std::uint64_t keys = selected_of(found, arguments);
+  if (session.settings.format == Format::json)
+    print_json({{"keys", keys}, {"atomic_keys", found.atomic}});
+  else
+    print_line(fmt::to_string(keys));
+  return ExitCode::ok;
+}
+
+ExitCode delete_matching(Session& session, const PrefixArguments& arguments) {
+  const bool asks = !arguments.yes && !arguments.dry_run;
+  if (asks && isatty(STDIN_FILENO) == 0) return ask_to_go_on();  // refuses, before a long count
+  const auto client = session.client();
+  if (!client) return report(client.error());
+  KeyCounts found;
+  ExitCode code = KeyWalk(session, **client, arguments).count(found);
+  if (code != ExitCode::ok) return code;
+
+  const std::uint64_t keys = selected_of(found, arguments);
+  const std::string selection = describe_selection(session, arguments);
+  std::string plan = fmt::format("{} {}", count_keys(keys), selection);
+  if (keys > found.plain) plan += fmt::format(", {} of them atomic", found.atomic);
+  if (keys > 0) plan += fmt::format(": {}{}", fmt::join(found.examples, ", "), keys > examples_max ? ", ..." : "");
+  std::uint64_t deleted = 0, changed = 0;
+  if (keys > 0 && !arguments.dry_run) {
+    if (asks) {
+      say("This permanently deletes " + plan);
+      if (code = ask_to_go_on(); code != ExitCode::ok) return code;
+    }
+    code = KeyWalk(session, **client, arguments).remove(keys, deleted, changed);
+  }
+
+  if (session.settings.format == Format::json)
+    print_json({{"keys", keys}, {"atomic_keys", found.atomic}, {"deleted", deleted}, {"changed", changed}});
+  else
+    print_line(arguments.dry_run ? "Would delete " + plan
+                                 : fmt::format("Deleted {} {}", count_keys(deleted), selection));
+  if (changed > 0) say(fmt::format("Other clients changed {} meanwhile, and their writes stay.", count_keys(changed)));
+  if (code != ExitCode::ok) say("The deletion is incomplete: repeat the command to delete the rest.");
+  return code;
+}
+
+void add_confirmation_flags(CLI::App* command, PrefixArguments& arguments) {
+  command->add_flag("--dry-run", arguments.dry_run, "Only show what would be deleted");
+  command->add_flag("--yes", arguments.yes, "Do not ask for confirmation");
+}
+
+}  // namespace starling::cli
