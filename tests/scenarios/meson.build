@@ -18,6 +18,10 @@ test('atomic storms', executable('atomic_storms', 'atomic_storm_test.cpp', '../s
 test('users', executable('users_scenarios', 'users_scenario_test.cpp', dependencies: [sim, fmt, test_main]),
   suite: 'scenarios', timeout: 600)
 
+test('idle clusters', executable('idle_scenarios', 'idle_scenario_test.cpp', dependencies: [sim, test_main]),
+  suite: 'scenarios', timeout: 600)
+test('scale', kvsim, args: ['--scale', '40'], suite: 'scenarios', timeout: 300)
+
 test('damaged files', executable('damaged_files', 'file_damage_scenario_test.cpp', dependencies: [sim, test_main]),
   suite: 'scenarios', timeout: 600)
 

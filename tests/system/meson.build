@@ -48,7 +48,7 @@ test('system cli', python,
 
 foreach name : ['backup', 'completion', 'credentials', 'expiry', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page',
                  'backup_data_model', 'openapi', 'recipes',
-                 'peer_security', 'redis', 'redis_differential', 'security', 'terminal', 'users']
+                 'peer_security', 'redis', 'redis_differential', 'security', 'terminal', 'traffic', 'users']
   browser = name == 'page'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),

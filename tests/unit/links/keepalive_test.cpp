@@ -11,6 +11,7 @@ namespace {
 /// A connection that is polled every 250 ms.
 struct Watch {
   Verdict poll(std::int64_t sent = 0, std::int64_t arrived = 0) {
+    if (has_requests) silence.on_sent(true);
     return silence.poll(now = now + 250ms, sent, arrived);
   }
   /// Returns the time until the connection is declared dead, capped at a minute.
@@ -21,6 +22,7 @@ struct Watch {
     return now - since;
   }
 
+  bool has_requests = true;
   Instant now{1s};
   Keepalive silence{now};
 };
@@ -65,4 +67,38 @@ TEST_CASE_FIXTURE(Watch, "a pause of the process counts as one poll interval") {
   poll();
   now = now + 1h;
   CHECK(poll() != Verdict::give_up);
+}
+
+TEST_CASE_FIXTURE(Watch, "an idle connection is not pinged, and its silence counts only from its next use") {
+  has_requests = false;
+  silence.on_answer();
+  for (int i = 0; i < 100; ++i) CHECK(poll() == Verdict::none);
+  CHECK(silence.unchecked_for() == 25s);
+  SUBCASE("by a message") {
+    silence.on_sent(false);
+    CHECK(poll() == Verdict::ask);
+  }
+  SUBCASE("by a ping") { silence.on_ping(0); }
+  CHECK(silence.unchecked_for() == 0s);
+  CHECK(until_given_up() == 1250ms);
+}
+
+TEST_CASE_FIXTURE(Watch, "other input does not stand in for the answer to a ping") {
+  has_requests = false;
+  silence.on_answer();
+  silence.on_ping(0);
+  silence.on_bytes();
+  CHECK(until_given_up() == 1750ms);
+}
+
+TEST_CASE_FIXTURE(Watch, "a connection stays in use for ten seconds after a client's request") {
+  has_requests = false;
+  silence.on_answer();
+  silence.on_sent(true);
+  for (int quarter = 0; quarter < 40; ++quarter) {
+    silence.on_bytes();
+    CHECK(silence.in_use());
+    poll();
+  }
+  CHECK_FALSE(silence.in_use());
 }

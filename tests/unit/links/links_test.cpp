@@ -53,7 +53,7 @@ struct Node : Driver {
   std::unique_ptr<Socket> dial(const Address& to) override { return make(to); }
   void deliver(NodeId from, wire::Message&& message) override { tell(port::MessageArrived{from, std::move(message)}); }
   void tell(port::Event&& event) override { told.push_back(std::move(event)); }
-  void notice(const port::Notice&) override {}
+  void notice(const port::Notice& notice) override { notices.push_back(notice); }
   void log(port::Severity, std::string_view) override {}
 
   std::unique_ptr<Socket> make(const Address& to) {
@@ -94,6 +94,7 @@ struct Node : Driver {
   Instant time{1s};
   std::deque<Made> made;
   std::vector<port::Event> told;
+  std::vector<port::Notice> notices;
   Links links{*this, {.node = NodeId{5}, .generation = Generation{1}, .peer = ours}};
 };
 
@@ -429,4 +430,24 @@ TEST_CASE_FIXTURE(Node, "connections without a hello are bounded and do not keep
   CHECK(open() == 257);
   CHECK_FALSE(early.gone);
   CHECK(links.up() == 1);
+}
+
+TEST_CASE_FIXTURE(Node, "a lost connection is logged, unless the peer only gave up its dial") {
+  send_hello(connect(theirs), 6);
+  port::Severity expected = port::Severity::info;
+  SUBCASE("abandoned") { expected = port::Severity::debug; }
+  SUBCASE("used") { receive(made[0], wire::StreamPing{1}); }
+  SUBCASE("silent") { pass(1750ms); }
+  if (!made[0].gone) made[0].link->on_broken("connection reset");
+  REQUIRE(notices.size() == 1);
+  CHECK(notices[0].severity == expected);
+}
+
+TEST_CASE_FIXTURE(Node, "messages and overhead add up to all output, also of links that are gone") {
+  send_hello(connect(theirs), 6);
+  const std::size_t message = links.send(NodeId{6}, wire::StreamPing{1});
+  receive(made[0], wire::StreamPing{keepalive_ping});
+  pass(3s);
+  REQUIRE(made[0].gone);
+  CHECK(message + links.overhead().hello + links.overhead().keepalive == made[0].output.size());
 }

@@ -35,3 +35,18 @@ TEST_CASE("a line is a sentence with the node that it is about, which is called 
   CHECK(line(member_joined, other, "") == "node 'db-2': member joined");
   CHECK(line(storage_poisoned, {}, "") == "this node: storage poisoned");
 }
+
+TEST_CASE("eight peers keep all their lines, and the others share a summary") {
+  using enum port::NoticeKind;
+  using enum port::Severity;
+  PeerLogLimit limit;
+  CHECK_FALSE(limit.take_summary(Instant{1h}));
+  for (const auto kind : {connection_lost, member_joined, connection_lost})
+    for (std::uint64_t node = 1; node <= 100; ++node) CHECK(limit.admit({kind, info, NodeId{node}}) == (node <= 8));
+  CHECK(limit.admit({member_died, warning, NodeId{50}}));
+  CHECK(limit.admit({node_ready, info}));
+  CHECK_FALSE(limit.take_summary(Instant{1h + 29s}));
+  CHECK(limit.take_summary(Instant{1h + 30s}).value().contains("92 member_joined, 184 connection_lost"));
+  CHECK(limit.admit({member_alive, info, NodeId{50}}));
+  CHECK_FALSE(limit.take_summary(Instant{2h}));
+}
