@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <span>
 #include <utility>
 
 #include "base/planted.hpp"
@@ -49,18 +51,18 @@ void ClusterClock::update(WallTime wall, const port::View& view, port::Outbox& o
   const WallTime before = std::exchange(wall_, wall);
   if (elapsed(std::exchange(updated_, view.now), before, view.now).width() > clock_tolerance_ms) probed_.clear();
   outdated_ = false;
-  std::vector lows{signed_ms(wall.unix_ms)};
-  std::vector highs = lows;
+  std::array<std::int64_t, clocks_max> lows{signed_ms(wall.unix_ms)};
+  std::array highs = lows;
+  std::size_t clocks = 1;
   for (const Sample& sample : samples_) {
-    if (lows.size() == clocks_max) break;
+    if (clocks == clocks_max) break;
     if (!is_usable(sample, view.now)) continue;
     const Interval clock = project(sample, view.now);
-    lows.push_back(clock.low);
-    highs.push_back(clock.high);
+    lows[clocks] = clock.low;
+    highs[clocks++] = clock.high;
   }
-  std::ranges::sort(lows, std::greater{});
-  std::ranges::sort(highs);
-  const std::size_t clocks = lows.size();
+  std::ranges::sort(std::span(lows).first(clocks), std::greater{});
+  std::ranges::sort(std::span(highs).first(clocks));
   const Interval bounds{lows[clocks / 2], highs[clocks / 2]};
   time_ = {{static_cast<std::uint64_t>(bounds.low)}, WallTime{static_cast<std::uint64_t>(bounds.high)}};
 
