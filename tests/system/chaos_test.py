@@ -46,6 +46,8 @@ class Chaos(unittest.TestCase):
     def test_costs_are_told(self):
         done = self.run_recipe("costs", "--time", "3", "--bytes", "10", "--node", "storage.engine=sqlite")
         self.assertRegex(done.stdout, r"get: [1-9][\d.]* µs of CPU(.|\n)*a fourth node joins: ")
+        self.assertRegex(done.stdout, r"put: .* a second, [1-9]\d+ bytes between nodes")
+        self.assertRegex(done.stdout, r"a dead node is replaced: .* s of CPU, [1-9][\d,]+ bytes between nodes")
 
     def test_a_setting_reaches_the_nodes(self):
         done = self.run_recipe("costs", "--node", "storage.engine=paper", status=1)

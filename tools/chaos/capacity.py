@@ -3,7 +3,9 @@
 import argparse
 import json
 import time
+from collections import Counter
 from collections.abc import Callable
+from fnmatch import fnmatch
 from typing import Any
 
 from chaos.cluster import Cluster
@@ -44,11 +46,27 @@ def tell_share(cluster: Cluster, plan: argparse.Namespace, offered: int) -> None
           f"{offered:,} were offered, {offered / highest:.0%} of that")
 
 
-def timed(name: str, *steps: Callable[[], object]) -> None:
-    begun = time.monotonic()
+def cpu_by_process(cluster: Cluster) -> Counter[int]:
+    return Counter({node.process.pid: node.cpu_seconds() for node in cluster.nodes if node.runs()})
+
+
+def peer_bytes(cluster: Cluster, kind: str = "") -> Counter[int]:
+    """Returns the bytes that each process has sent in peer messages whose name begins with `kind`."""
+    sent: Counter[int] = Counter()
+    for node in cluster.nodes:
+        if node.runs():
+            with node.connect() as client:
+                sent[node.process.pid] = sum(count for name, count in client.call("node.stats").items()
+                                             if fnmatch(name.decode(), f"peer_sent.{kind}*.bytes"))
+    return sent
+
+
+def timed(cluster: Cluster, name: str, *steps: Callable[[], object]) -> None:
+    sent, cpu, begun = peer_bytes(cluster), cpu_by_process(cluster), time.monotonic()
     for step in steps:
         step()
-    print(f"{name}: {time.monotonic() - begun:.1f} s", flush=True)
+    print(f"{name}: {time.monotonic() - begun:.1f} s, {(cpu_by_process(cluster) - cpu).total():.2f} s of CPU, "
+          f"{(peer_bytes(cluster) - sent).total():,} bytes between nodes", flush=True)
 
 
 def rest(cluster: Cluster) -> None:
@@ -61,22 +79,35 @@ def rest(cluster: Cluster) -> None:
     cluster.wait_until(is_idle, "the nodes come to rest")
 
 
-def tell(report: dict[str, Any]) -> None:
-    print(f"{report['workload']}: {report['cpu_us_per_operation']:.1f} µs of CPU, {report['per_second']:,.0f} a second")
+def tell(report: dict[str, Any], sent: Counter[int]) -> None:
+    print(f"{report['workload']}: {report['cpu_us_per_operation']:.1f} µs of CPU, "
+          f"{report['per_second']:,.0f} a second, {sent.total() / report['done']:,.0f} bytes between nodes")
+
+
+def request_costs(cluster: Cluster, plan: argparse.Namespace) -> None:
+    sent, begun = peer_bytes(cluster, "merge"), time.monotonic()
+    puts = closed_loop(cluster, plan, "put", "--value-size", plan.bytes)  # which scans for contexts first
+    print(f"a scan of all keys: {time.monotonic() - begun - puts['seconds']:.1f} s")
+    tell(puts, peer_bytes(cluster, "merge") - sent)
+    rest(cluster)
+    sent = peer_bytes(cluster, "read")
+    tell(closed_loop(cluster, plan, "get"), peer_bytes(cluster, "read") - sent)
 
 
 def costs(cluster: Cluster, plan: argparse.Namespace) -> None:
-    begun = time.monotonic()
-    puts = closed_loop(cluster, plan, "put", "--value-size", plan.bytes)  # which scans for contexts first
-    print(f"a scan of all keys: {time.monotonic() - begun - puts['seconds']:.1f} s")
-    tell(puts)
-    rest(cluster)
-    tell(closed_loop(cluster, plan, "get"))
     node = cluster.members[-1]
+    rest(cluster)
+    files = [file for file in (node.directory / "data").rglob("*") if not file.name.endswith("reserve")]
+    print(f"files of a node, without its reserve: {sum(file.stat().st_size for file in files) >> 20} MiB")
+    request_costs(cluster, plan)
     print(f"memory of a node: {node.resident_bytes() >> 20} MiB")
     node.kill()
-    timed("a start after kill -9", lambda: node.start("ready:"))
-    timed("its Merkle trees, and 2 s of rest", lambda: rest(cluster))
+    timed(cluster, "a start after kill -9", lambda: node.start("ready:"))
+    timed(cluster, "its Merkle trees, and 2 s of rest", lambda: rest(cluster))
     node.stop()
-    timed("a start after a clean stop", lambda: node.start("ready:"))
-    timed("a fourth node joins", cluster.join, cluster.wait_until_settled)
+    timed(cluster, "a start after a clean stop", lambda: node.start("ready:"))
+    print(f"its memory with an empty cache: {node.resident_bytes() >> 20} MiB")
+    node.kill()
+    timed(cluster, "a dead node is replaced", lambda: cluster.replace(node), cluster.wait_until_settled)
+    rest(cluster)
+    timed(cluster, "a fourth node joins", cluster.join, cluster.wait_until_settled)
