@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -87,6 +88,12 @@ class Engine {
   virtual void expect(std::span<const Token>) {}
   /// False when there is no such row; `row` is then empty.
   virtual Result<bool> get(const ring::Key& key, Bytes& row) = 0;
+  /// Returns the row as a view into `buffer`, which saves a copy if the engine reads more than the row.
+  virtual Result<std::optional<BytesView>> view(const ring::Key& key, Bytes& buffer) {
+    const auto found = get(key, buffer);
+    if (!found) return std::unexpected(found.error());
+    return *found ? std::optional<BytesView>(buffer) : std::nullopt;
+  }
   /// The caller has read before it writes, and says what it found: an engine need not look again.
   virtual Result<> insert(const ring::Key& key, BytesView row) = 0;  ///< there is none yet
   virtual Result<> update(const ring::Key& key, BytesView row) = 0;  ///< there is one

@@ -214,10 +214,10 @@ void Shard::touch(PartitionId partition) {
 
 Shard::Outcome<Shard::Stored> Shard::load(PartitionId partition, const ring::Key& key) {
   if (is_going(partition)) return Stored{};
-  const auto exists = engine_->get(key, row_);
-  if (!exists) return std::unexpected(exists.error());
-  if (!*exists) return Stored{};
-  auto object = decode_row(key.token, key.bytes, row_);
+  const auto row = engine_->view(key, row_);
+  if (!row) return std::unexpected(row.error());
+  if (!*row) return Stored{};
+  auto object = decode_row(key.token, key.bytes, **row);
   if (!object) {
     slot(partition).damaged = true;
     return Result<Stored>(std::unexpected(std::move(object.error())));
@@ -244,8 +244,8 @@ Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
     new_rows_[partition].push_back({&key, encode_row(key.token, stripped)});
     return {};
   }
-  row_ = encode_row(key.token, stripped);
-  return exists ? engine_->update(key, row_) : engine_->insert(key, row_);
+  const Bytes row = encode_row(key.token, stripped);
+  return exists ? engine_->update(key, row) : engine_->insert(key, row);
 }
 
 }  // namespace starling::storage

@@ -87,6 +87,11 @@ std::optional<Manifest> manifest_in(BytesView stored) {
   return opened ? opened->manifest : std::nullopt;
 }
 
+BytesView value_in(BytesView stored) {
+  const auto opened = open(stored);
+  return opened ? opened->rest : stored;
+}
+
 BytesView type_in(BytesView stored) {
   const auto opened = open(stored);
   return opened ? opened->type : BytesView();

@@ -39,6 +39,8 @@ Content unwrap(Bytes stored);
 std::optional<Manifest> manifest_in(BytesView stored);
 /// Returns whether stored bytes are an envelope.
 bool is_wrapped(BytesView stored);
+/// Returns the bytes that the client stored; empty for a manifest.
+BytesView value_in(BytesView stored);
 /// Returns the content type of a stored value; empty if it has none.
 BytesView type_in(BytesView stored);
 /// Returns whether a content type can be sent as an HTTP header.

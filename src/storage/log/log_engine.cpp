@@ -159,12 +159,18 @@ void LogEngine::wait_by(const WaitForDisk& wait) { state_->store->log().wait_by(
 
 void LogEngine::expect(std::span<const Token> tokens) { state_->store->expect(rows, tokens); }
 
-Result<bool> LogEngine::get(const ring::Key& key, Bytes& row) {
+Result<std::optional<BytesView>> LogEngine::view(const ring::Key& key, Bytes& buffer) {
   using enum log::Store::Heat;
-  const auto found = state_->store->find(rows, key, state_->entry, key.kind == ring::KeyKind::chunk ? cold : warm);
+  const auto found = state_->store->find(rows, key, buffer, key.kind == ring::KeyKind::chunk ? cold : warm);
+  if (!found) return std::unexpected(found.error());
+  return *found ? std::optional((*found)->row) : std::nullopt;
+}
+
+Result<bool> LogEngine::get(const ring::Key& key, Bytes& row) {
+  const auto found = view(key, state_->entry);
   row.clear();
   if (!found) return std::unexpected(found.error());
-  if (*found) row = (*found)->row;
+  if (*found) row = **found;
   return found->has_value();
 }
 

@@ -35,6 +35,7 @@ class LogEngine final : public Engine {
 
   void expect(std::span<const Token> tokens) override;
   Result<bool> get(const ring::Key& key, Bytes& row) override;
+  Result<std::optional<BytesView>> view(const ring::Key& key, Bytes& buffer) override;
   Result<> insert(const ring::Key& key, BytesView row) override;
   Result<> update(const ring::Key& key, BytesView row) override;
   Result<> insert_all(std::span<const NewRow> rows) override;
