@@ -18,3 +18,6 @@ test('contract conversion',
   executable('contract_conversion', 'conversion_test.cpp',
     dependencies: [storage_conversion, sim_vfs, fmt, test_main]),
   suite: 'contract', timeout: 900)
+test('contract buckets',
+  executable('contract_buckets', 'buckets_test.cpp', dependencies: [storage, atomic, gateway, fmt, test_main]),
+  suite: 'contract', timeout: 900)

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "contract/script.hpp"
+#include "storage/bucket_index.hpp"
 
 namespace starling::test {
 
@@ -30,8 +31,8 @@ class Survivor {
 
   std::string look() {
     if (auto opened = machine_.open(); !opened) return "does not open: " + opened.error().message;
-    for (auto step : {&Survivor::compare, &Survivor::check_integrity, &Survivor::boot, &Survivor::finish_drops,
-                      &Survivor::look_at_dots, &Survivor::write_on})
+    for (auto step : {&Survivor::compare, &Survivor::check_integrity, &Survivor::check_buckets, &Survivor::boot,
+                      &Survivor::finish_drops, &Survivor::look_at_dots, &Survivor::write_on})
       if (std::string fault = (this->*step)(); !fault.empty()) return fault;
     return "";
   }
@@ -49,6 +50,20 @@ class Survivor {
   std::string check_integrity() {
     const auto checked = machine_.engine().check();
     return checked ? "" : checked.error().message;
+  }
+
+  std::string check_buckets() {
+    const auto buckets = machine_.engine().buckets();
+    if (!buckets) return buckets.error().message;
+    RowTotals excess;
+    for (const auto& space : (*buckets)->spaces()) excess = excess + space.totals;
+    const Dump dump = machine_.dump().value();
+    for (const auto& [token, key, row] : dump.rows) {
+      const auto space = (*buckets)->find(key_space_of(key));
+      if (!space || !(*buckets)->next_token(*space, token, token)) return "the bucket index lacks a row";
+      excess = excess + -RowTotals::of(key, row);
+    }
+    return excess.rows == 0 && excess.keys == 0 ? "" : "the bucket index has wrong counts";
   }
 
   std::string boot() {
