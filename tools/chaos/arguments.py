@@ -7,7 +7,8 @@ Checked recipes:
     kvchaos disks      full, slow, damaged, wiped and rolled-back disks
     kvchaos members    joins, leaves, key rotation, backup and restore, with kills and partitions
     kvchaos upgrade    a rolling upgrade from --upgrade-from, with kills and partitions
-    kvchaos soak       all faults but the upgrade, for 30 minutes
+    kvchaos zones      three zones, 20 ms apart: local reads, one round trip per write, and the loss of a zone
+    kvchaos soak       all faults but the upgrade and the loss of a zone, for 30 minutes
     kvchaos --attach ADDRESSES    no faults, on an existing cluster
     kvchaos check HISTORY         checks a saved history
 
@@ -33,6 +34,7 @@ import os
 import pathlib
 import shlex
 import shutil
+import string
 import sys
 from collections.abc import Callable
 
@@ -47,7 +49,8 @@ OF_CHECKED_RUNS = OF_EVERY_RUN | {"workloads", "history", "report"}
 FLAGS = {
     "check": {"report"},
     "--attach": OF_CHECKED_RUNS | {"attach", "bucket", "login"},
-    **dict.fromkeys(RECIPES, OF_CHECKED_RUNS | {"node", "secured", "faults", "cluster_size", "upgrade_from"}),
+    **dict.fromkeys(RECIPES, OF_CHECKED_RUNS | {"node", "secured", "faults", "cluster_size", "upgrade_from",
+                                                "zones", "zone_delay"}),
     **dict.fromkeys(MEASURING, OF_EVERY_RUN | {"secured", *MEASURING_DEFAULTS}),
 }
 
@@ -122,6 +125,8 @@ def grammar() -> argparse.ArgumentParser:
     add("--report", type=output_file, metavar="FILE", help="write an HTML report")
     add("--history", type=new_file, metavar="FILE", help="save the history, as JSON lines")
     add("--cluster-size", type=int, choices=range(3, 16), metavar="N", help="number of nodes to begin with, 3 to 15")
+    add("--zones", type=int, choices=range(2, 16), metavar="N", help="spread the nodes over this many zones")
+    add("--zone-delay", type=int, metavar="MS", help="round-trip time between two zones, 0 to 300 milliseconds")
     add("--upgrade-from", type=executable, metavar="KVNODE", help="the older program that the nodes begin with")
     add("--node", type=setting, action="append", metavar="KEY=VALUE",
         help="a setting for all nodes, such as storage.engine=sqlite")
@@ -143,6 +148,18 @@ def grammar() -> argparse.ArgumentParser:
     return parser
 
 
+def zones_error(arguments: argparse.Namespace) -> str | None:
+    recipe = RECIPES[arguments.recipe]
+    zones = arguments.zones or recipe.zones
+    if zones > (arguments.cluster_size or recipe.size):
+        return "--zones exceeds the number of nodes; raise --cluster-size"
+    if arguments.zone_delay is not None and not (zones and 0 <= arguments.zone_delay <= 300):
+        return "--zone-delay takes 0 to 300 milliseconds, and needs --zones"
+    if zones and "node.zone" in dict(arguments.node or ()):
+        return "--node cannot set node.zone in a run with zones: kvchaos chooses it for each node"
+    return None
+
+
 def parse() -> argparse.Namespace:
     parser = grammar()
     arguments = parser.parse_intermixed_args()
@@ -161,6 +178,8 @@ def parse() -> argparse.Namespace:
         parser.error("--report would overwrite the history; name another file")
     if mode in RECIPES and "upgrade" in (arguments.faults or RECIPES[mode].faults) and not arguments.upgrade_from:
         parser.error("an upgrade needs --upgrade-from, the kvnode of an older release")
+    if mode in RECIPES and (error := zones_error(arguments)):
+        parser.error(error)
     if mode in MEASURING:
         vars(arguments).update({name: value for name, value in MEASURING_DEFAULTS.items() if name not in given})
     elif arguments.time == 0 or (arguments.rate is not None and arguments.rate < 1):
@@ -180,5 +199,7 @@ def plan_of(arguments: argparse.Namespace) -> Plan:
         faults=recipe.faults if arguments.faults is None else arguments.faults,
         workloads=arguments.workloads or WORKLOADS, size=arguments.cluster_size or recipe.size,
         seconds=arguments.time or recipe.seconds, every_fault=arguments.time is None, rate=arguments.rate or 100,
+        zones=tuple(f"zone-{letter}" for letter in string.ascii_lowercase[:arguments.zones or recipe.zones]),
+        zone_delay=recipe.zone_delay if arguments.zone_delay is None else arguments.zone_delay,
         secured=arguments.secured, keep=arguments.keep, settings=dict(arguments.node or ()),
         upgrade_from=arguments.upgrade_from, attach=arguments.attach, bucket=arguments.bucket, login=arguments.login)

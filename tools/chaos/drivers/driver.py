@@ -2,9 +2,10 @@
 
 import abc
 import base64
+import itertools
 import pathlib
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -32,6 +33,7 @@ class Target:
     bucket: str
     login: pathlib.Path | None
     prefix: str = ""  # of every key
+    zones: Iterator[str | None] = itertools.repeat(None)  # each new client of a library takes the next
     calm: threading.Event = field(default_factory=threading.Event)  # set while it is certain that no fault is active
 
     def addresses(self) -> list[str]:

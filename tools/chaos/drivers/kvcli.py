@@ -29,8 +29,10 @@ class Kvcli(PlainDriver):
     def run(self, *words: object, stdin: bytes = b"", output: str = "json") -> bytes:
         addresses = self.target.addresses()
         random.shuffle(addresses)
-        login = ["--login", str(self.target.login)] if self.target.login else []
-        done = subprocess.run([program("kvcli"), "--node", ",".join(addresses), *login, "--bucket", self.target.bucket,
+        flags = ["--login", str(self.target.login)] if self.target.login else []
+        if zone := next(self.target.zones):
+            flags += ["--zone", zone]
+        done = subprocess.run([program("kvcli"), "--node", ",".join(addresses), *flags, "--bucket", self.target.bucket,
                                "--format", output, *map(str, words)], input=stdin, capture_output=True, check=False)
         message = done.stderr.decode(errors="replace")
         if done.returncode < 0 or (done.returncode == USAGE_ERROR and "--pick" not in words):

@@ -4,13 +4,19 @@ import contextlib
 from collections.abc import Iterator
 
 import starling
+from starling._placement import Ring
 
 from chaos.drivers.driver import (REQUEST_BYTES_MAX, TIMEOUT, Failure, Fields, PlainDriver, Reading, Target,
                                   atomic_result)
 
 
-def connect(target: Target, *addresses: str) -> starling.Client:
-    return starling.Client(addresses or target.addresses(), login=target.login or False, timeout=TIMEOUT)
+def connect(target: Target, *addresses: str, zone: str | None = None) -> starling.Client:
+    return starling.Client(addresses or target.addresses(), login=target.login or False, timeout=TIMEOUT, zone=zone)
+
+
+def ring_of(target: Target) -> Ring:
+    with connect(target) as client:
+        return Ring().updated(client.call("cluster.ring"))
 
 
 @contextlib.contextmanager
@@ -26,7 +32,7 @@ class Python(PlainDriver):
 
     def __init__(self, target: Target):
         super().__init__(target)
-        self.bucket = connect(target).bucket(target.bucket)
+        self.bucket = connect(target, zone=next(target.zones)).bucket(target.bucket)
 
     @failures()
     def content(self, value: bytes | starling.Large) -> bytes:

@@ -9,9 +9,9 @@ from chaos.lab.host import Host
 from chaos.programs import execute
 
 
-def dropping(lab: Lab, *matches: str) -> contextlib.AbstractContextManager[None]:
+def dropping(lab: Lab, *matches: str, clients_too: bool = False) -> contextlib.AbstractContextManager[None]:
     assert lab.machine.network
-    return lab.machine.network.dropping(matches)
+    return lab.machine.network.dropping(matches, clients_too)
 
 
 def packets(senders: list[Host], receivers: list[Host]) -> str:
@@ -46,14 +46,14 @@ def bridge(lab: Lab, chance: random.Random) -> Injection:
 
 def loss(lab: Lab, chance: random.Random) -> Injection:
     percent = chance.choice([5, 10, 30])
-    with dropping(lab, f"ether type ip numgen random mod 100 < {percent}"):
+    with dropping(lab, f'iifname "n*" ether type ip numgen random mod 100 < {percent}'):  # at the first bridge only
         yield Effect(f"{percent} % of the packets between nodes are lost", list(lab.members))
 
 
 def delay(lab: Lab, chance: random.Random) -> Injection:
     assert lab.machine.delay
     host, milliseconds = chance.choice(lab.members), chance.choice([20, 100, 300])
-    with lab.machine.delay(host.link, milliseconds, lab.directory):
+    with lab.machine.delay(host.link, milliseconds, milliseconds / 5, lab.directory):
         yield Effect(f"round trips to {host.name} take {milliseconds} ms", [host])
 
 

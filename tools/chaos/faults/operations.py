@@ -24,10 +24,10 @@ def join(lab: Lab, _: random.Random) -> Injection:
 
 
 def leave(lab: Lab, chance: random.Random) -> Injection:
-    if len(lab.members) <= 3:
+    if len(lab.members) <= max(3, len(lab.zones)):
         lab.join()
         lab.wait_until_settled()
-    host = chance.choice(lab.members)
+    host = chance.choice(max((lab.members_in(host.zone) for host in lab.members), key=len))  # of the largest zone
     lab.leave(host)
     yield Effect(f"{host.name} leaves", [host])
     lab.wait_until(lambda: not host.runs(), f"{host.name} has left", lab.problems)

@@ -7,9 +7,10 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from chaos.faults import disks, network, operations, processes
+from chaos.faults import disks, network, operations, processes, zones
 from chaos.faults.fault import Inject
 from chaos.lab.cluster import Lab
+from chaos.lab.delay import DELAY_NEEDS
 from chaos.lab.machine import Machine
 from chaos.programs import has_flag
 from chaos.trial import plan as plans
@@ -17,7 +18,8 @@ from chaos.trial.progress import Progress
 
 INJECTORS: dict[str, Inject] = {
     name: getattr(module, name) for module, group in ((network, plans.NETWORK), (disks, plans.DISKS),
-                                                      (processes, plans.PROCESSES), (operations, plans.OPERATIONS))
+                                                      (processes, plans.PROCESSES), (operations, plans.OPERATIONS),
+                                                      (zones, plans.ZONES))
     for name in group}
 RING_CHANGES = ("join", "leave", "wipe")
 
@@ -27,7 +29,10 @@ def obstacle(fault: str, plan: plans.Plan, machine: Machine) -> str | None:
     requirements = [
         (plans.NETWORK, machine.network, "network namespaces and iproute2"),
         (set(plans.NETWORK) - {"delay"}, machine.can_filter, "nftables"),
-        (["delay"], machine.delay, "netem, or vde-switch, vde-wirefilter and access to /dev/net/tun"),
+        (["delay"], machine.delay, DELAY_NEEDS),
+        (["zonecut", "zonesplit"], machine.can_filter, "network namespaces and nftables"),
+        (plans.ZONES, len(plan.zones) >= 3, "--zones 3 or more"),
+        (plans.ZONES, plan.settings.get("cluster.replicas") not in ("1", "2", "4"), "a quorum outside each zone"),
         (["full"], machine.isolated, "a mount namespace"),
         (["slow"], machine.can_trace, "strace and the permission to attach it"),
         (["clock"], machine.faketime, "libfaketime"),
@@ -78,7 +83,7 @@ def play(turn: Round, lab: Lab, progress: Progress) -> None:
     with contextlib.ExitStack() as active:
         for fault in turn.faults:
             active.enter_context(injected(fault, lab, turn.seed, progress))
-        if "kill" in turn.faults:
+        if {"kill", "zonekill"} & set(turn.faults):
             time.sleep(turn.seconds)
         else:
             lab.idle(turn.seconds)

@@ -28,17 +28,26 @@ class Lab(Cluster):
         self.faults = faults
         self.history = history
         self.kvnode = plan.first_kvnode  # for new hosts
+        self.zones = plan.zones
+        self.members = []
         super().__init__(directory, 0, plan.size, plan.secured or "rotate" in faults, (BUCKET, "redis0"),
                          **(SETTINGS | plan.settings))
 
     def node(self, **settings: object) -> Host:
-        host = Host(self.directory, next(self.numbers), self.kvnode, self.machine.network, **self.settings, **settings)
+        number = next(self.numbers)
+        # A new node joins the smallest zone. The founders, which are no members yet, take turns.
+        zones = itertools.islice(itertools.cycle(self.zones or [""]), number - 1, number + len(self.zones))
+        zone = min(zones, key=lambda zone: len(self.members_in(zone)))
+        host = Host(self.directory, number, self.kvnode, self.machine.network, zone, **self.settings, **settings)
         host.login = self.admin
         if "full" in self.faults:
             host.mount_disk()
         if "clock" in self.faults and self.machine.faketime:
             host.fake_clock(self.machine.faketime)
         return host
+
+    def members_in(self, zone: str) -> list[Host]:
+        return [host for host in self.members if host.zone == zone]
 
     def endpoints(self, listener: str) -> list[Endpoint]:
         return [endpoint for host in list(self.members) if (endpoint := host.endpoints().get(listener))]

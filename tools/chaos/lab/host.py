@@ -15,10 +15,12 @@ DISK_BYTES = 1 << 30
 
 
 class Host(Node):
-    def __init__(self, root: pathlib.Path, number: int, kvnode: str, network: Network | None, **settings: object):
+    def __init__(self, root: pathlib.Path, number: int, kvnode: str, network: Network | None, zone: str,
+                 **settings: object):
         super().__init__(root, f"n{number}", kvnode, **settings)
         self.number = number
-        self.link = network.add_host(self.name, self.directory / "namespace") if network else Link()
+        self.zone = zone
+        self.link = network.add_host(self.name, self.directory / "namespace", zone) if network else Link()
         address = self.link.address
         self.client = (address, self.client[1])
         self.peer = f"{address}:{next(PORTS)}"
@@ -28,6 +30,8 @@ class Host(Node):
         self.data = self.disk / "data"
         self.settings |= {"listen.client": f"{address}:{self.client[1]}", "listen.peer": self.peer,
                           "node.data_dir": str(self.data)}
+        if zone:
+            self.settings["node.zone"] = zone
         if network and "security.cluster_key" not in self.settings:
             self.settings["listen.insecure"] = "true"
         self.environment: list[str] = []

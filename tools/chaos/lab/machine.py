@@ -1,8 +1,10 @@
 """Finds out which means of injecting faults this machine offers."""
 
+import contextlib
 import glob
 import pathlib
 import shutil
+from collections.abc import Iterable, Iterator
 
 from chaos.lab.delay import find_delay
 from chaos.lab.network import Network, ip
@@ -26,3 +28,12 @@ class Machine:
         self.can_trace = may_trace_siblings() and succeeds("strace", "true")
         libraries = (glob.glob(f"/usr/{folder}/faketime/libfaketimeMT.so.1") for folder in ("lib*", "lib/*"))
         self.faketime = next((found[0] for found in libraries if found), None)
+
+    @contextlib.contextmanager
+    def zoned(self, zones: Iterable[str], round_trip_ms: int, directory: pathlib.Path) -> Iterator[None]:
+        """Divides the network, if there is one. A round trip between two zones passes both their uplinks."""
+        with contextlib.ExitStack() as delays:
+            for uplink in map(self.network.add_zone, zones) if self.network else ():
+                if self.delay and round_trip_ms:
+                    delays.enter_context(self.delay(uplink, round_trip_ms / 2, 0, directory))
+            yield

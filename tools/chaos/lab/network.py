@@ -1,4 +1,7 @@
-"""A bridge in the sandbox's network namespace, with a namespace per host and no route to anywhere else."""
+"""A bridge in the sandbox's network namespace, with a namespace per host and no route to anywhere else.
+
+Each zone has a further bridge, with an uplink to the first. The clients are attached to all bridges.
+"""
 
 import contextlib
 import ipaddress
@@ -17,10 +20,12 @@ def ip(*commands: str, enter: Iterable[str] = ()) -> None:
     execute(*enter, "ip", "-batch", "-", stdin="\n".join(commands) + "\n")
 
 
-def filter_table(name: str, matches: Iterable[str]) -> str:
-    """Only packets between hosts are forwarded, so the clients still reach every node."""
+def filter_table(name: str, matches: Iterable[str], clients_too: bool = False) -> str:
+    """Packets between hosts are forwarded; those of the clients are the bridge's input and output."""
     rules = "".join(f"{match} drop\n" for match in matches)
-    return f"table bridge {name} {{\nchain forward {{\ntype filter hook forward priority 0;\n{rules}}}\n}}\n"
+    hooks = ("forward", "input", "output") if clients_too else ("forward",)
+    chains = "".join(f"chain {hook} {{\ntype filter hook {hook} priority 0;\n{rules}}}\n" for hook in hooks)
+    return f"table bridge {name} {{\n{chains}}}\n"
 
 
 @dataclass(frozen=True)
@@ -30,15 +35,18 @@ class Link:
     address: str = "127.0.0.1"
     port: str = ""  # the device on the bridge
     enter: tuple[str, ...] = ()  # the prefix that runs a command on the host
+    bridge: str = BRIDGE
 
 
 class Network:
     def __init__(self) -> None:
         self.addresses = iter(SUBNET.hosts())
+        self.clients = next(self.addresses)
         self.tables = itertools.count()
+        self.zone_macs: dict[str, str] = {}
         # Without a MAC address of its own, a bridge changes it as ports come and go.
         ip(f"link add {BRIDGE} address 02:00:00:00:00:01 type bridge", f"link set {BRIDGE} up",
-           f"address add {next(self.addresses)}/{SUBNET.prefixlen} dev {BRIDGE}")
+           f"address add {self.clients}/{SUBNET.prefixlen} dev {BRIDGE}")
 
     @staticmethod
     def is_possible() -> bool:
@@ -48,20 +56,31 @@ class Network:
     def can_filter() -> bool:
         return succeeds("nft", "--check", "-f", "-", stdin=filter_table("probe", ["numgen random mod 2 0"]))
 
-    def add_host(self, name: str, namespace: pathlib.Path) -> Link:
+    def add_zone(self, zone: str) -> Link:
+        """Returns the zone's uplink."""
+        mac = self.zone_macs[zone] = f"02:00:00:00:01:{len(self.zone_macs):02x}"
+        ip(f"link add {zone} address {mac} up type bridge", f"link add to-{zone} type veth peer name from-{zone}",
+           f"link set from-{zone} master {zone} up", f"link set to-{zone} master {BRIDGE} up")
+        return Link(port=f"to-{zone}")
+
+    def add_host(self, name: str, namespace: pathlib.Path, zone: str = "") -> Link:
         namespace.touch()
         execute("unshare", f"--net={namespace}", "true")
-        link = Link(str(next(self.addresses)), name, ("nsenter", f"--net={namespace}"))
-        ip(f'link add {name} type veth peer name eth0 netns "{namespace}"', f"link set {name} master {BRIDGE} up")
+        link = Link(str(next(self.addresses)), name, ("nsenter", f"--net={namespace}"), zone or BRIDGE)
+        ip(f'link add {name} type veth peer name eth0 netns "{namespace}"',
+           f"link set {name} master {link.bridge} up")
         ip(f"address add {link.address}/{SUBNET.prefixlen} dev eth0", "link set eth0 up", "link set lo up",
            enter=link.enter)
+        if zone:  # the clients bypass the uplink
+            ip(f"route add {link.address} dev {zone} src {self.clients}")
+            ip(f"neighbour add {self.clients} lladdr {self.zone_macs[zone]} dev eth0", enter=link.enter)
         return link
 
     @contextlib.contextmanager
-    def dropping(self, matches: Iterable[str]) -> Iterator[None]:
+    def dropping(self, matches: Iterable[str], clients_too: bool = False) -> Iterator[None]:
         """Drops the packets between hosts that match any of these nftables expressions."""
         name = f"fault{next(self.tables)}"
-        execute("nft", "-f", "-", stdin=filter_table(name, matches))
+        execute("nft", "-f", "-", stdin=filter_table(name, matches, clients_too))
         try:
             yield
         finally:

@@ -13,7 +13,8 @@ from chaos.trial.history import Record
 POINTS_MAX = 300
 OUTCOME_COLORS = {"done": "#4c9a6a", "in_doubt": "#e69f00", "refused": "#c62828"}
 FAULT_COLORS = {fault: color for group, color in ((plan.NETWORK, "#0072b2"), (plan.DISKS, "#d55e00"),
-                                                  (plan.PROCESSES, "#9b59b6"), (plan.OPERATIONS, "#009e73"))
+                                                  (plan.PROCESSES, "#9b59b6"), (plan.OPERATIONS, "#009e73"),
+                                                  (plan.ZONES, "#8c564b"))
                 for fault in group}
 STYLE = {"svg.fonttype": "none", "font.size": 9, "axes.spines.top": False, "axes.spines.right": False}
 

@@ -4,9 +4,9 @@ import functools
 import time
 
 import starling
-from starling._placement import Ring, token_of
+from starling._placement import token_of
 
-from chaos.drivers.python import Python, connect
+from chaos.drivers.python import Python, connect, ring_of
 from chaos.lab.cluster import Lab
 from chaos.lab.host import Host
 from chaos.nodes import looks
@@ -30,8 +30,7 @@ def read_replicas(lab: Lab, load: Load) -> None:
     if "expiry" in load.keys:
         time.sleep(max(steps.SHORT_TTLS_MS) / 1000 + CLOCK_ERROR)  # nothing may expire between two of the reads
     bucket, driver = load.target.bucket, Python(load.target)
-    with connect(load.target) as client:
-        ring = Ring().updated(client.call("cluster.ring"))
+    ring = ring_of(load.target)
     keys = [key for keys in load.keys.values() if not keys.workload.is_atomic for key in sorted(keys.used)]
 
     @functools.cache

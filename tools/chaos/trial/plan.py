@@ -10,14 +10,18 @@ NETWORK = ("partition", "oneway", "bridge", "loss", "delay", "silent")
 DISKS = ("full", "slow", "bitflip", "truncate", "wipe", "rollback")
 PROCESSES = ("kill", "blackout", "freeze", "clock")
 OPERATIONS = ("join", "leave", "restart", "upgrade", "rotate", "backup")
-FAULTS = NETWORK + DISKS + PROCESSES + OPERATIONS
+ZONES = ("zonekill", "zonecut", "zonesplit")
+FAULTS = NETWORK + DISKS + PROCESSES + OPERATIONS + ZONES
 WORKLOADS = ("plain", "overwrite", "expiry", "large", "atomic", "redis")
+GRACE = 5  # seconds that the cluster has to notice a fault or its end
 
 
 class Recipe(NamedTuple):
     faults: tuple[str, ...]
     size: int
     seconds: float
+    zones: int = 0
+    zone_delay: int = 0
 
 
 RECIPES = {
@@ -26,7 +30,8 @@ RECIPES = {
     "disks": Recipe(DISKS, 3, 120),
     "members": Recipe(("join", "leave", "rotate", "backup", "kill", "partition"), 4, 120),
     "upgrade": Recipe(("upgrade", "restart", "kill", "partition"), 3, 120),
-    "soak": Recipe(tuple(fault for fault in FAULTS if fault != "upgrade"), 5, 1800),
+    "zones": Recipe(ZONES, 6, 60, zones=3, zone_delay=20),
+    "soak": Recipe(tuple(fault for fault in FAULTS if fault not in ("upgrade", *ZONES)), 5, 1800),
 }
 
 
@@ -40,6 +45,8 @@ class Plan:
     seconds: float
     every_fault: bool  # run for longer, if necessary, to inject each fault once
     rate: int
+    zones: tuple[str, ...] = ()
+    zone_delay: int = 0  # milliseconds for a round trip between two zones
     secured: bool = False
     keep: bool = False
     settings: dict[str, str] = field(default_factory=dict)

@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import itertools
 import os
 import pathlib
 import secrets
@@ -11,20 +12,21 @@ from collections.abc import Iterator
 import starling
 
 from chaos.drivers.driver import Endpoint, Failure, Target
-from chaos.drivers.python import connect
+from chaos.drivers.python import connect, ring_of
 from chaos.faults import schedule
 from chaos.lab.cluster import BUCKET, Lab
+from chaos.lab.delay import DELAY_NEEDS
 from chaos.lab.machine import Machine
-from chaos.nodes import RpcError
+from chaos.nodes import KVNODE, RpcError
 from chaos.sandbox import stop_request
-from chaos.trial import final
+from chaos.trial import final, locality
 from chaos.trial.history import History
 from chaos.trial.monitor import monitored
-from chaos.trial.plan import Plan
+from chaos.trial.plan import GRACE, Plan
 from chaos.trial.progress import Progress
 from chaos.workloads.load import Load
 
-LIMITS = {"grace": 5, "served_min": 0.95, "gap_max": 10, "clock_error": final.CLOCK_ERROR}
+LIMITS = {"grace": GRACE, "served_min": 0.95, "gap_max": 10, "clock_error": final.CLOCK_ERROR}
 PAUSE = 6  # seconds between rounds; longer than the grace period, so that the recovered cluster is judged
 CLUSTER_ERRORS = (AssertionError, OSError, RpcError, Failure, starling.Error)
 
@@ -101,14 +103,26 @@ class Trial:
         self.left_out |= {f"fault {fault}": "a longer --time" for fault in sorted(unused)}
         self.await_end()
 
+    def check_locality(self, lab: Lab, target: Target) -> None:
+        if any(host.program != KVNODE for host in lab.members):
+            self.left_out["the locality check"] = "a completed upgrade"
+            return
+        self.progress.say("tracing requests through every node")
+        locality.check(lab, ring_of(target), self.plan.zone_delay if lab.machine.delay else 0)
+
     def run_in_lab(self, directory: pathlib.Path) -> None:
         os.environ["SSL_CERT_FILE"] = os.devnull  # redis-py would parse the system's trust store for each connection
+        os.environ.pop("STARLING_ZONE", None)  # it belongs to another cluster
         machine = Machine()
         obstacles = {fault: schedule.obstacle(fault, self.plan, machine) for fault in self.plan.faults}
         self.left_out = {f"fault {fault}": needed for fault, needed in obstacles.items() if needed}
+        if self.plan.zone_delay and not machine.delay:
+            self.left_out["the delay between zones"] = f"network namespaces and {DELAY_NEEDS}"
         faults = [fault for fault, needed in obstacles.items() if not needed]
-        with contextlib.closing(Lab(directory, self.plan, machine, faults, self.history)) as lab:
-            target = Target(lab.endpoints, BUCKET, lab.user and lab.user.path)
+        with (machine.zoned(self.plan.zones, self.plan.zone_delay, directory),
+              contextlib.closing(Lab(directory, self.plan, machine, faults, self.history)) as lab):
+            target = Target(lab.endpoints, BUCKET, lab.user and lab.user.path,
+                            zones=itertools.cycle([*self.plan.zones, None]))
             observer = dataclasses.replace(target, login=lab.admin and lab.admin.path)
             lab.await_recovery()
             with self.recording(target, "in network namespaces" if machine.network else "on loopback") as load:
@@ -119,6 +133,8 @@ class Trial:
                     with self.noting_errors():  # the reads then show which keys differ
                         lab.await_convergence()
                     final.read_replicas(lab, load)
+                    if lab.zones:
+                        self.check_locality(lab, target)
                 final.read_keys(load)
         if self.plan.keep:
             for host in lab.nodes:

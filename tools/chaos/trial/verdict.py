@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from chaos.programs import program
 from chaos.trial.history import Record, records
+from chaos.trial.plan import GRACE, ZONES
 
 EXIT_STATUS = {"passed": 0, "failed": 1, "undecided": 3}
 HISTORIES_PRINTED = 3
@@ -50,6 +51,28 @@ def figures(checked: Record) -> dict[str, str]:
     }
 
 
+def judge_zone_losses(history: pathlib.Path, losses: list[Record]) -> tuple[str, list[Violation]]:
+    """Requires that no request fails while a zone is known to be lost. Returns a figure and the violations.
+
+    Requests to that zone's nodes are excused, and so are those that met another fault.
+    """
+    others = [record for record in records(history) if record["type"] == "fault" and record["kind"] not in ZONES]
+    total = 0
+    failed = collections.defaultdict(list)
+    for op in (record for record in records(history) if record["type"] == "op"):
+        attempt = op["attempts"][0]
+        loss = next((loss for loss in losses if loss["began"] <= attempt["began"] <= loss["ended"]), None)
+        if not loss or attempt.get("node") in loss["nodes"] or any(
+                fault["began"] <= attempt["ended"] and attempt["began"] <= fault["ended"] + GRACE for fault in others):
+            continue
+        total += 1
+        error = attempt.get("error", "")
+        if attempt["outcome"] != "done" and not error.startswith("CHANGED"):  # a race of the kvcli driver
+            failed[loss["zone_loss"]].append(f"{attempt['began']:.1f} s, {op['via']} {op['op']} {op['key']}: {error}")
+    return (f"{sum(map(len, failed.values())):,} of {total:,} requests failed after detection",
+            [Violation(f"requests fail while {what}", "\n".join(lines[:10])) for what, lines in failed.items()])
+
+
 def judge(history: pathlib.Path) -> Verdict:
     """Raises ValueError if the history cannot be read."""
     done = subprocess.run([program("kvcheck"), "--json", history.absolute()], capture_output=True, text=True,
@@ -68,7 +91,11 @@ def judge(history: pathlib.Path) -> Verdict:
             problems.setdefault(summary, Violation(f"at {note['at']:.1f} s: {summary}", details))
         elif "left_out" in note:
             lacking[note["needs"]].append(note["left_out"])
-    return Verdict("failed" if problems else checked["verdict"], figures(checked), [*problems.values(), *violations],
+    shown = figures(checked) | {note["figure"]: note["text"] for note in notes if "figure" in note}
+    if losses := [note for note in notes if "zone_loss" in note]:
+        shown["Loss of a zone"], failures = judge_zone_losses(history, losses)
+        problems |= {failure.title: failure for failure in failures}
+    return Verdict("failed" if problems else checked["verdict"], shown, [*problems.values(), *violations],
                    ["{at:.1f} s, {key}: {error}".format(**each) for each in checked["unreported_failures"]["first"]],
                    [f"{', '.join(names)} (needs {needed})" for needed, names in lacking.items()],
                    start.get("command", ""), start.get("cluster", ""))
