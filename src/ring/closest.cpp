@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <deque>
 #include <limits>
+#include <map>
 #include <numeric>
 #include <optional>
+#include <utility>
 
 #include "base/ensure.hpp"
 
@@ -15,21 +17,24 @@ namespace {
 /// Any constant will do.
 constexpr std::uint64_t shuffling_seed = 2;
 
-/// The numbers below `width` for each row, shuffled within each of the ranges.
+/// The numbers below `width` for each row, shuffled within each of the ranges. In a large table, rows repeat.
 class ShuffledRows {
  public:
-  ShuffledRows(std::size_t rows, std::size_t width, std::span<const Zone> ranges, Random& random)
-      : width_(width), numbers_(rows * width) {
-    for (std::size_t row = 0; row < rows; ++row) {
+  ShuffledRows(std::size_t rows, std::size_t width, std::span<const Domain> ranges, Random& random)
+      : width_(width), rows_(std::min(rows, numbers_max / width)), numbers_(rows_ * width) {
+    for (std::size_t row = 0; row < rows_; ++row) {
       const auto numbers = std::span(numbers_).subspan(row * width, width);
       std::iota(numbers.begin(), numbers.end(), std::uint16_t{0});
-      for (const Zone& range : ranges) random.shuffle(numbers.subspan(range.first, range.end - range.first));
+      for (const Domain& range : ranges) random.shuffle(numbers.subspan(range.first, range.end - range.first));
     }
   }
-  std::size_t at(std::size_t row, std::size_t i) const { return numbers_[row * width_ + i]; }
+  std::size_t at(std::size_t row, std::size_t i) const { return numbers_[row % rows_ * width_ + i]; }
 
  private:
+  static constexpr std::size_t numbers_max = 1 << 18;
+
   std::size_t width_;
+  std::size_t rows_;
   std::vector<std::uint16_t> numbers_;
 };
 
@@ -37,42 +42,56 @@ class ShuffledRows {
 struct Arc {
   std::size_t to{};
   std::int64_t cost{};
+  std::size_t list{};  ///< that a member enters or leaves by this arc
 };
 
 /// The lists while they fill up, seen as a graph. Its nodes: each list; each slot (the places that
-/// a list has for one zone); each member.
+/// a list has for one zone); each member. A list's one place for a machine needs no node: while it is free, the slot has
+/// arcs to the machine's members, and while it is taken, its holder has.
 class Filling {
  public:
-  Filling(const Lists& present, std::span<const Zone> zones, const FairBounds& fair, std::uint32_t length,
+  Filling(const Lists& present, const Domains& domains, const FairBounds& fair, std::uint32_t length,
           Random random)
-      : lists_(present.size()),
-        zones_(zones),
+      : present_(present),
+ lists_(present.size()),
+        domains_(domains),
         fair_(fair),
         optional_cost_(static_cast<std::int64_t>(lists_ * length + 1)),
-        zone_order_(lists_, zones.size(), std::vector{Zone{.first = 0, .end = zones.size()}}, random),
-        member_order_(lists_, fair.loads.size(), zones, random),
-        zone_of_(fair.loads.size()),
-        cells_(lists_ * fair.loads.size()),
-        places_(lists_ * zones.size()),
-        loads_(fair.loads.size()) {
-    for (std::size_t z = 0; z < zones.size(); ++z)
-      for (std::size_t m = zones[z].first; m < zones[z].end; ++m) zone_of_[m] = z;
+        zone_order_(lists_, domains.zones.size(), std::vector{Domain{.first = 0, .end = domains.zones.size()}}, random),
+        member_order_(lists_, fair.loads.size(), domains.zones, random),
+        held_(lists_),
+        lists_of_(fair.loads.size()),
+        places_(lists_ * domains.zones.size()),
+        loads_(fair.loads.size()) {}
+
+  /// Numbers the members' arcs anew. An arc that appears later is not seen until the next call.
+  void index_arcs() {
+    for (auto& lists : lists_of_) lists.clear();
     for (std::size_t p = 0; p < lists_; ++p)
-      for (const std::uint32_t m : present[p]) cell(p, m).present = true;
+      for (const std::uint32_t member : held_[p]) lists_of_[member].push_back(p);
   }
 
   std::size_t nodes() const { return first_member() + loads_.size(); }
-  std::size_t degree(std::size_t node) const {
-    if (is_list(node)) return zones_.size();
-    if (is_member(node)) return lists_;
-    const Zone& zone = zones_[zone_of_slot(node)];
-    return zone.end - zone.first + 1;
+  std::size_t first_member() const { return lists_ + places_.size(); }
+  bool is_member(std::size_t node) const { return node >= first_member(); }
+  bool is_slot(std::size_t node) const { return !is_list(node) && !is_member(node); }
+  /// Returns the zone of a slot or member.
+  std::size_t zone_of(std::size_t node) const {
+    return is_member(node) ? domains_.zone_of[node - first_member()] : zone_of_slot(node);
+  }
+  std::span<const Domain> zones() const { return domains_.zones; }
+
+  /// Counts a node's arcs. The last ones of a slot lead to members that are new in its list and cost 1; they are
+  /// nearly all arcs of the graph, and count only if `with_new`.
+  std::size_t degree(std::size_t node, bool with_new) const {
+    if (is_list(node)) return domains_.zones.size();
+    if (is_member(node)) return lists_of_[node - first_member()].size() * machine_of(node - first_member()).size();
+    return 1 + present_[list_of_slot(node)].size() + (with_new ? domains_.zones[zone_of_slot(node)].size() : 0);
   }
   std::optional<Arc> arc(std::size_t node, std::size_t i) const {
     if (is_list(node)) return list_to_slot(node, zone_order_.at(node, i));
-    if (is_member(node)) return member_to_slot(node - first_member(), i);
-    if (i == 0) return slot_to_list(node);
-    return slot_to_member(node, member_order_.at(list_of_slot(node), zones_[zone_of_slot(node)].first + i - 1));
+    if (is_member(node)) return from_member(node - first_member(), i);
+    return i == 0 ? slot_to_list(node) : slot_to_member(node, i - 1);
   }
   /// What it costs if one more unit ends here, where it may.
   std::optional<std::int64_t> end_cost(std::size_t node) const {
@@ -80,41 +99,23 @@ class Filling {
     return one_more(fair_.loads[node - first_member()], loads_[node - first_member()]);
   }
 
-  void pass(std::size_t from, std::size_t to) {
-    if (is_list(from))
-      ++places_[to - lists_];
-    else if (is_list(to))
-      --places_[from - lists_];
-    else if (is_member(to))
-      cell(list_of_slot(from), to - first_member()).held = true;
-    else
-      cell(list_of_slot(to), from - first_member()).held = false;
+  void pass(std::size_t from, const Arc& arc) {
+    if (is_list(from)) ++places_[arc.to - lists_];
+    if (is_list(arc.to)) --places_[from - lists_];
+    if (is_member(from)) std::erase(held_[arc.list], from - first_member());
+    if (is_member(arc.to)) held_[arc.list].push_back(static_cast<std::uint32_t>(arc.to - first_member()));
   }
   void end_at(std::size_t node) { ++loads_[node - first_member()]; }
 
-  Lists lists() const {
-    Lists lists(lists_);
-    for (std::size_t p = 0; p < lists_; ++p)
-      for (std::size_t i = 0; i < loads_.size(); ++i)
-        if (const std::size_t m = member_order_.at(p, i); cell(p, m).held)
-          lists[p].push_back(static_cast<std::uint32_t>(m));
-    return lists;
-  }
+  const Lists& lists() const { return held_; }
 
  private:
-  struct Cell {
-    bool present : 1 {};
-    bool held : 1 {};
-  };
-
   bool is_list(std::size_t node) const { return node < lists_; }
-  bool is_member(std::size_t node) const { return node >= first_member(); }
-  std::size_t first_member() const { return lists_ + places_.size(); }
-  std::size_t slot(std::size_t list, std::size_t zone) const { return lists_ + list * zones_.size() + zone; }
-  std::size_t list_of_slot(std::size_t node) const { return (node - lists_) / zones_.size(); }
-  std::size_t zone_of_slot(std::size_t node) const { return (node - lists_) % zones_.size(); }
-  Cell& cell(std::size_t list, std::size_t member) { return cells_[list * loads_.size() + member]; }
-  const Cell& cell(std::size_t list, std::size_t member) const { return cells_[list * loads_.size() + member]; }
+  std::size_t slot(std::size_t list, std::size_t zone) const { return lists_ + list * domains_.zones.size() + zone; }
+  std::size_t list_of_slot(std::size_t node) const { return (node - lists_) / domains_.zones.size(); }
+  std::size_t zone_of_slot(std::size_t node) const { return (node - lists_) % domains_.zones.size(); }
+  const Domain& machine_of(std::size_t member) const { return domains_.machines[domains_.machine_of[member]]; }
+  std::int64_t cost_of(std::size_t list, std::size_t member) const { return 1 - std::ranges::count(present_[list], member); }
 
   /// Up to the lower bound it costs nothing, and beyond it more than all places together.
   std::optional<std::int64_t> one_more(const Bounds& bounds, std::uint32_t now) const {
@@ -134,25 +135,35 @@ class Filling {
     const bool spare = places > fair_.spread[zone_of_slot(node)].least;
     return Arc{.to = list_of_slot(node), .cost = spare ? -optional_cost_ : 0};
   }
-  std::optional<Arc> slot_to_member(std::size_t node, std::size_t member) const {
-    const Cell now = cell(list_of_slot(node), member);
-    if (now.held) return std::nullopt;
-    return Arc{.to = first_member() + member, .cost = now.present ? 0 : 1};
+  std::optional<Arc> slot_to_member(std::size_t node, std::size_t i) const {
+    const std::size_t list = list_of_slot(node);
+    const std::size_t zone = zone_of_slot(node);
+    const auto& present = present_[list];
+    const std::size_t member = i < present.size() ? present[i] : member_order_.at(list, domains_.zones[zone].first + i - present.size());
+    const auto on_its_machine = [&](std::uint32_t other) { return domains_.machine_of[other] == domains_.machine_of[member]; };
+    if (domains_.zone_of[member] != zone || std::ranges::any_of(held_[list], on_its_machine)) return std::nullopt;
+    return Arc{.to = first_member() + member, .cost = cost_of(list, member), .list = list};
   }
-  std::optional<Arc> member_to_slot(std::size_t member, std::size_t list) const {
-    const Cell now = cell(list, member);
-    if (!now.held) return std::nullopt;
-    return Arc{.to = slot(list, zone_of_[member]), .cost = now.present ? 0 : -1};
+  /// A member gives its place in a list back to the slot, or to another member of its machine.
+  std::optional<Arc> from_member(std::size_t member, std::size_t i) const {
+    const Domain& machine = machine_of(member);
+    const std::size_t list = lists_of_[member][i / machine.size()];
+    const std::size_t other = machine.first + i % machine.size();
+    if (std::ranges::count(held_[list], member) == 0) return std::nullopt;
+    const std::int64_t refund = cost_of(list, member);
+    if (other == member) return Arc{.to = slot(list, domains_.zone_of[member]), .cost = -refund, .list = list};
+    return Arc{.to = first_member() + other, .cost = cost_of(list, other) - refund, .list = list};
   }
 
+  const Lists& present_;
   std::size_t lists_;
-  std::span<const Zone> zones_;
+  const Domains& domains_;
   const FairBounds& fair_;
   std::int64_t optional_cost_;
   ShuffledRows zone_order_;
   ShuffledRows member_order_;
-  std::vector<std::size_t> zone_of_;
-  std::vector<Cell> cells_;            ///< by list and member
+  Lists held_;
+  std::vector<std::vector<std::size_t>> lists_of_;  ///< by member, as of index_arcs()
   std::vector<std::uint32_t> places_;  ///< by slot: how many of them are filled
   std::vector<std::uint32_t> loads_;   ///< by member: in how many lists it is
 };
@@ -172,9 +183,13 @@ class Filler {
 
   void run() {
     while (std::ranges::any_of(missing_, [](std::uint32_t places) { return places != 0; })) {
+      filling_.index_arcs();
       measure();
       ensure(shortest_ != unreached, "lists within the bounds exist");
       std::ranges::fill(tried_, 0);
+      untried_.clear();
+      for (std::size_t node = filling_.first_member(); node < filling_.nodes(); ++node)
+        ++untried_[{filling_.zone_of(node), distances_[node]}];
       // One place of each list in turn, so that what must be given up is spread over the lists.
       while (fill_one_each()) continue;
     }
@@ -182,6 +197,7 @@ class Filler {
 
  private:
   static constexpr std::int64_t unreached = std::numeric_limits<std::int64_t>::max();
+  static constexpr std::size_t dead_end = std::numeric_limits<std::size_t>::max();
   /// An arc is as long as its cost and, far behind that, 1: so no cycle is free, and the arcs of shortest paths make
   /// none.
   static constexpr std::int64_t cost_factor = std::int64_t{1} << 30;
@@ -193,6 +209,7 @@ class Filler {
     shortest_ = unreached;
     std::vector<bool> waiting(distances_.size());
     std::deque<std::size_t> open;
+    std::vector<std::int64_t> farthest(filling_.zones().size(), unreached);  // by zone: no member is farther
     const auto reach = [&](std::size_t node, std::int64_t distance) {
       if (distance >= distances_[node]) return;
       distances_[node] = distance;
@@ -205,12 +222,19 @@ class Filler {
       const std::size_t node = open.front();
       open.pop_front();
       waiting[node] = false;
-      for (std::size_t i = 0; i < filling_.degree(node); ++i)
+      const bool with_new = filling_.is_slot(node) && distances_[node] + length_of(1) < farthest[filling_.zone_of(node)];
+      const std::size_t degree = filling_.degree(node, with_new);
+      for (std::size_t i = 0; i < degree; ++i)
         if (const auto arc = filling_.arc(node, i)) reach(arc->to, distances_[node] + length_of(arc->cost));
+      if (with_new) farthest[filling_.zone_of(node)] = farthest_in(filling_.zones()[filling_.zone_of(node)]);
     }
     for (std::size_t node = 0; node < distances_.size(); ++node)
       if (const auto cost = filling_.end_cost(node); cost && distances_[node] != unreached)
         shortest_ = std::min(shortest_, distances_[node] + length_of(*cost));
+  }
+
+  std::int64_t farthest_in(const Domain& zone) const {
+    return std::ranges::max(std::span(distances_).subspan(filling_.first_member() + zone.first, zone.size()));
   }
 
   bool fill_one_each() {
@@ -225,16 +249,21 @@ class Filler {
 
   /// Takes one unit from here along a shortest path. What leads nowhere is not tried again.
   bool push(std::size_t node) {
+    if (tried_[node] == dead_end) return false;
     if (const auto cost = filling_.end_cost(node); cost && distances_[node] + length_of(*cost) == shortest_) {
       filling_.end_at(node);
       return true;
     }
-    for (std::size_t& i = tried_[node]; i < filling_.degree(node); ++i) {
+    const bool with_new = filling_.is_slot(node) && untried_[{filling_.zone_of(node), distances_[node] + length_of(1)}] > 0;
+    const std::size_t degree = filling_.degree(node, with_new);
+    for (std::size_t& i = tried_[node]; i < degree; ++i) {
       const auto arc = filling_.arc(node, i);
       if (!arc || distances_[arc->to] != distances_[node] + length_of(arc->cost) || !push(arc->to)) continue;
-      filling_.pass(node, arc->to);
+      filling_.pass(node, *arc);
       return true;
     }
+    tried_[node] = dead_end;
+    if (filling_.is_member(node)) --untried_[{filling_.zone_of(node), distances_[node]}];
     return false;
   }
 
@@ -244,13 +273,32 @@ class Filler {
   std::vector<std::int64_t> distances_;  ///< by node
   std::int64_t shortest_{};              ///< to where a unit may end
   std::vector<std::size_t> tried_;       ///< by node: its arcs before this one are of no use
+  /// By zone and distance: the number of members that are not known as dead ends.
+  std::map<std::pair<std::size_t, std::int64_t>, std::size_t> untried_;
 };
+
+bool within_bounds(const Lists& lists, const Domains& domains, const FairBounds& fair, std::uint32_t length) {
+  std::vector<std::size_t> loads(fair.loads.size());
+  std::vector<std::size_t> places(fair.spread.size());
+  const auto machine_of = [&](std::uint32_t member) { return domains.machine_of[member]; };
+  for (const auto& list : lists) {
+    std::ranges::fill(places, 0);
+    for (const std::uint32_t member : list) {
+      if (std::ranges::count(list, machine_of(member), machine_of) > 1) return false;
+      ++loads[member];
+      ++places[domains.zone_of[member]];
+    }
+    if (list.size() != length || !std::ranges::equal(fair.spread, places, &Bounds::contain)) return false;
+  }
+  return std::ranges::equal(fair.loads, loads, &Bounds::contain);
+}
 
 }  // namespace
 
-Lists closest_lists(const Lists& present, std::span<const Zone> zones, const FairBounds& fair, std::uint32_t length) {
+Lists closest_lists(const Lists& present, const Domains& domains, const FairBounds& fair, std::uint32_t length) {
+  if (within_bounds(present, domains, fair, length)) return present;
   Random random(shuffling_seed);
-  Filling filling(present, zones, fair, length, random.fork());
+  Filling filling(present, domains, fair, length, random.fork());
   Filler(filling, present.size(), length, random.fork()).run();
   return filling.lists();
 }

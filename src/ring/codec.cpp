@@ -10,6 +10,7 @@ namespace starling::ring {
 namespace {
 
 /// Format 3 appends the policy. It is used only for a policy that is not empty, because older releases refuse it.
+/// The machine of each member follows, if any member names one.
 constexpr std::uint8_t format_without_policy = 2;
 constexpr std::uint8_t format_with_policy = 3;
 constexpr std::size_t member_bytes_min = 8 + 1 + 1 + 1;
@@ -80,7 +81,9 @@ std::vector<LineageId> read_lineages(ByteReader& in, Epoch epoch) {
 Bytes encode(const Ring& ring) {
   const RingParts parts = ring.parts();
   const Bytes policy = parts.policy == Policy{} ? Bytes() : encode(parts.policy);
-  ByteWriter out(64 + parts.members.size() * 32 + parts.present.size() * (2 * ring.replicas() + 1) * 2 + policy.size());
+  std::size_t member_bytes = 0;
+  for (const Member& member : parts.members) member_bytes += 32 + member.zone.size() + member.machine.size();
+  ByteWriter out(64 + member_bytes + parts.present.size() * (2 * ring.replicas() + 1) * 2 + policy.size());
   out.byte(policy.empty() ? format_without_policy : format_with_policy);
   out.fixed64(parts.cluster.value);
   out.varint(parts.epoch.value);
@@ -99,6 +102,8 @@ Bytes encode(const Ring& ring) {
   if (!ring.settled()) write_assignment(out, ring, parts.next);
   for (const LineageId lineage : parts.lineages) out.fixed64(lineage.value);
   if (!policy.empty()) out.sized_bytes(policy);
+  if (names_machines(parts.members))
+    for (const Member& member : parts.members) out.sized_bytes(member.machine);
   return std::move(out).take();
 }
 
@@ -124,6 +129,10 @@ Result<Ring> decode_ring(BytesView bytes) {
   if (format == format_with_policy) {
     parts.policy = decode_policy(in.sized_bytes()).value_or(Policy{});
     in.require(parts.policy != Policy{});
+    if (!in.finished()) {
+      for (Member& member : parts.members) member.machine = in.sized_bytes();
+      in.require(names_machines(parts.members));
+    }
   }
   if (!in.finished()) return fail(ErrorCode::malformed, "malformed ring");
   auto ring = Ring::make(std::move(parts));

@@ -9,14 +9,11 @@ namespace {
 
 class Mixer {
  public:
-  Mixer(Lists& lists, std::span<const Zone> zones, std::span<const std::uint32_t> loads)
-      : lists_(lists), zone_of_(loads.size()) {
-    for (std::size_t z = 0; z < zones.size(); ++z) {
+  Mixer(Lists& lists, const Domains& domains, std::span<const std::uint32_t> loads)
+      : lists_(lists), domains_(domains) {
+    for (const Domain& zone : domains.zones) {
       std::uint32_t load = 0;
-      for (std::size_t i = zones[z].first; i < zones[z].end; ++i) {
-        zone_of_[i] = z;
-        load += loads[i];
-      }
+      for (std::size_t i = zone.first; i < zone.end; ++i) load += loads[i];
       const auto count = static_cast<std::uint32_t>(lists.size());
       bounds_.push_back({.least = load / count, .most = (load + count - 1) / count});
     }
@@ -27,22 +24,26 @@ class Mixer {
     std::uint32_t& a = lists_[p][at_p];
     std::uint32_t& b = lists_[q][at_q];
     if (std::ranges::count(lists_[p], b) != 0 || std::ranges::count(lists_[q], a) != 0) return;
-    if (zone_of_[a] != zone_of_[b] && !(may_replace(p, a, b) && may_replace(q, b, a))) return;
+    if (domains_.machine_of[a] != domains_.machine_of[b] && (has_machine_of(p, b) || has_machine_of(q, a))) return;
+    if (domains_.zone_of[a] != domains_.zone_of[b] && !(may_replace(p, a, b) && may_replace(q, b, a))) return;
     std::swap(a, b);
   }
 
  private:
+  bool has_machine_of(std::size_t list, std::uint32_t member) const {
+    return std::ranges::any_of(lists_[list], [&](std::uint32_t other) { return domains_.machine_of[other] == domains_.machine_of[member]; });
+  }
   bool may_replace(std::size_t list, std::uint32_t gone, std::uint32_t come) const {
-    return count(list, zone_of_[gone]) > bounds_[zone_of_[gone]].least &&
-           count(list, zone_of_[come]) < bounds_[zone_of_[come]].most;
+    return count(list, domains_.zone_of[gone]) > bounds_[domains_.zone_of[gone]].least &&
+           count(list, domains_.zone_of[come]) < bounds_[domains_.zone_of[come]].most;
   }
   std::size_t count(std::size_t list, std::size_t zone) const {
     return static_cast<std::size_t>(
-        std::ranges::count_if(lists_[list], [&](std::uint32_t member) { return zone_of_[member] == zone; }));
+        std::ranges::count_if(lists_[list], [&](std::uint32_t member) { return domains_.zone_of[member] == zone; }));
   }
 
   Lists& lists_;
-  std::vector<std::size_t> zone_of_;
+  const Domains& domains_;
   std::vector<Bounds> bounds_;  ///< by zone: how often every list must have it
 };
 
@@ -56,8 +57,8 @@ Lists lay_out(std::span<const std::uint32_t> loads, std::uint32_t partitions) {
   return lists;
 }
 
-void mix(Lists& lists, std::span<const Zone> zones, std::span<const std::uint32_t> loads, Random& random) {
-  Mixer mixer(lists, zones, loads);
+void mix(Lists& lists, const Domains& domains, std::span<const std::uint32_t> loads, Random& random) {
+  Mixer mixer(lists, domains, loads);
   const std::size_t length = lists.front().size();
   // Each place is offered an exchange about 20 times; a third or so succeeds where zones are tight.
   const std::size_t attempts = 10 * lists.size() * length;

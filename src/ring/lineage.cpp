@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <tuple>
 #include <utility>
 
@@ -21,7 +20,7 @@ Epoch first_epoch(const Ring& before, LineageId id) {
 
 bool holds(std::span<const NodeId> nodes, NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); }
 
-/// Gives free places to those that have least, and to other zones than the list is in already, if there are any.
+/// Gives free places to those that have least, and to other machines and zones than the list is in already, if there are any.
 class PlaceFiller {
  public:
   PlaceFiller(std::span<const Member> members, const Assignment& kept) : members_(members) {
@@ -30,16 +29,18 @@ class PlaceFiller {
   }
 
   void fill(PreferenceList& list, std::size_t length) {
-    std::set<std::string> zones;
+    std::vector<const Member*> owners;
     for (const Member& member : members_)
-      if (holds(list, member.id)) zones.insert(member.zone);
+      if (holds(list, member.id)) owners.push_back(&member);
     while (list.size() < length) {
       const auto cost = [&](const Member& member) {
-        return std::tuple(holds(list, member.id), zones.contains(member.zone), loads_[member.id]);
+        const auto same_machine = [&](const Member* owner) { return share_machine(*owner, member); };
+        const auto same_zone = [&](const Member* owner) { return owner->zone == member.zone; };
+        return std::tuple(holds(list, member.id), std::ranges::any_of(owners, same_machine), std::ranges::any_of(owners, same_zone), loads_[member.id]);
       };
       const Member& chosen = *std::ranges::min_element(members_, {}, cost);
       list.push_back(chosen.id);
-      zones.insert(chosen.zone);
+      owners.push_back(&chosen);
       ++loads_[chosen.id];
     }
   }

@@ -15,12 +15,12 @@ namespace {
 /// lower the level, the more places are earned; the right one earns `length` of each list.
 class WaterLevel {
  public:
-  WaterLevel(std::span<const Member> members, std::span<const Zone> zones, std::uint32_t length)
-      : members_(members), zones_(zones), one_each_(zones.size() >= length) {
+  WaterLevel(const Domains& domains, std::uint32_t length)
+      : domains_(domains), one_each_(domains.zones.size() >= length) {
     std::vector<std::uint64_t> levels;
-    for (const Zone& zone : zones) levels.push_back(zone.weight);
+    for (const Domain& zone : domains.zones) levels.push_back(zone.weight);
     if (!one_each_)
-      for (const Member& member : members) levels.push_back(member.weight);
+      for (const Domain& machine : domains.machines) levels.push_back(machine.weight);
     std::ranges::sort(levels);
     // The bounds bite at these levels only. Between the one found and the next none begins to.
     const auto too_high = [&](std::uint64_t level) { return earned(level) < length * level; };
@@ -29,27 +29,26 @@ class WaterLevel {
     level_ = *std::prev(next);
   }
 
-  bool pins(const Zone& zone) const { return one_each_ ? zone.weight > level_ : zone.weight <= level_; }
-  bool pins(const Member& member) const { return !one_each_ && member.weight > level_; }
+  bool pins_zone(const Domain& zone) const { return one_each_ ? zone.weight > level_ : zone.weight <= level_; }
+  bool pins_machine(const Domain& machine) const { return !one_each_ && machine.weight > level_; }
 
  private:
   /// What all earn of each list at this level, times the level.
   std::uint64_t earned(std::uint64_t level) const {
     std::uint64_t sum = 0;
-    for (const Zone& zone : zones_) {
+    for (const Domain& zone : domains_.zones) {
       if (one_each_) {
         sum += std::min(level, zone.weight);
         continue;
       }
       std::uint64_t of_zone = 0;
-      for (std::size_t i = zone.first; i < zone.end; ++i) of_zone += std::min<std::uint64_t>(level, members_[i].weight);
+      for (const Domain& machine : domains_.machines_in(zone)) of_zone += std::min(level, machine.weight);
       sum += std::max(level, of_zone);
     }
     return sum;
   }
 
-  std::span<const Member> members_;
-  std::span<const Zone> zones_;
+  const Domains& domains_;
   bool one_each_;  ///< a list has at most one member of each zone; else at least one
   std::uint64_t level_{};
 };
@@ -60,9 +59,9 @@ struct Sharers {
   std::uint64_t weight{};
   std::vector<std::size_t> members;
 
-  void add(std::size_t member, std::uint32_t its_weight) {
-    members.push_back(member);
-    weight += its_weight;
+  void add(const Domain& machine) {
+    for (std::size_t member = machine.first; member < machine.end; ++member) members.push_back(member);
+    weight += machine.weight;
   }
   /// What falls to a part of the weight, in `whole` equal shares, rounded down and up.
   Bounds bounds(std::uint64_t part, std::uint64_t whole) const {
@@ -73,22 +72,23 @@ struct Sharers {
   }
 };
 
-/// Each member is in exactly one group: a pinned zone, a pinned member by itself, or with all others.
-std::vector<Sharers> groups_of(std::span<const Member> members, std::span<const Zone> zones, std::uint32_t partitions,
+/// Each member is in exactly one group: a pinned zone, a pinned machine by itself, or with all others.
+std::vector<Sharers> groups_of(const Domains& domains, std::uint32_t partitions,
                                std::uint32_t length) {
-  const WaterLevel level(members, zones, length);
+  const WaterLevel level(domains, length);
   std::vector<Sharers> groups;
   Sharers others{.places = std::uint64_t{partitions} * length, .members = {}};
-  for (const Zone& zone : zones) {
+  for (const Domain& zone : domains.zones) {
     Sharers within{.places = partitions, .members = {}};
-    for (std::size_t i = zone.first; i < zone.end; ++i) {
-      if (level.pins(zone)) {
-        within.add(i, members[i].weight);
-      } else if (level.pins(members[i])) {
-        groups.push_back({.places = partitions, .weight = members[i].weight, .members = {i}});
+    for (const Domain& machine : domains.machines_in(zone)) {
+      if (level.pins_zone(zone)) {
+        within.add(machine);
+      } else if (level.pins_machine(machine)) {
+        groups.push_back({.places = partitions, .members = {}});
+        groups.back().add(machine);
         others.places -= partitions;
       } else {
-        others.add(i, members[i].weight);
+        others.add(machine);
       }
     }
     if (within.members.empty()) continue;
@@ -113,27 +113,16 @@ void share_out(const Sharers& sharers, std::span<const Member> members, std::vec
 
 }  // namespace
 
-std::vector<Zone> zones_of(std::span<const Member> members) {
-  std::vector<Zone> zones;
-  for (std::size_t i = 0; i < members.size(); ++i) {
-    if (i == 0 || members[i].zone != members[i - 1].zone) zones.push_back({.first = i});
-    zones.back().end = i + 1;
-    zones.back().weight += members[i].weight;
-  }
-  return zones;
-}
-
-FairBounds fair_bounds(std::span<const Member> members, std::span<const Zone> zones, std::uint32_t partitions,
+FairBounds fair_bounds(std::span<const Member> members, const Domains& domains, std::uint32_t partitions,
                        std::uint32_t length) {
-  FairBounds fair{.loads = std::vector<Bounds>(members.size()), .spread = std::vector<Bounds>(zones.size())};
-  for (const Sharers& sharers : groups_of(members, zones, partitions, length)) {
+  FairBounds fair{.loads = std::vector<Bounds>(members.size()), .spread = std::vector<Bounds>(domains.zones.size())};
+  for (const Sharers& sharers : groups_of(domains, partitions, length)) {
     for (const std::size_t sharer : sharers.members) fair.loads[sharer] = sharers.bounds(members[sharer].weight, 1);
-    for (std::size_t z = 0; z < zones.size(); ++z) {
-      std::uint64_t weight = 0;
-      for (const std::size_t sharer : sharers.members)
-        if (zones[z].first <= sharer && sharer < zones[z].end) weight += members[sharer].weight;
+    std::vector<std::uint64_t> weights(domains.zones.size());
+    for (const std::size_t sharer : sharers.members) weights[domains.zone_of[sharer]] += members[sharer].weight;
+    for (std::size_t z = 0; z < weights.size(); ++z) {
       // All groups of a zone but one fill whole places, so their bounds add up.
-      const Bounds places = sharers.bounds(weight, partitions);
+      const Bounds places = sharers.bounds(weights[z], partitions);
       fair.spread[z].least += places.least;
       fair.spread[z].most += places.most;
     }
@@ -141,10 +130,10 @@ FairBounds fair_bounds(std::span<const Member> members, std::span<const Zone> zo
   return fair;
 }
 
-std::vector<std::uint32_t> fair_loads(std::span<const Member> members, std::span<const Zone> zones,
+std::vector<std::uint32_t> fair_loads(std::span<const Member> members, const Domains& domains,
                                       std::uint32_t partitions, std::uint32_t length) {
   std::vector<std::uint32_t> loads(members.size());
-  for (const Sharers& sharers : groups_of(members, zones, partitions, length)) share_out(sharers, members, loads);
+  for (const Sharers& sharers : groups_of(domains, partitions, length)) share_out(sharers, members, loads);
   return loads;
 }
 

@@ -6,6 +6,10 @@
 
 namespace starling::ring {
 
+bool names_machines(std::span<const Member> members) {
+  return std::ranges::any_of(members, [](const Member& member) { return !member.machine.empty(); });
+}
+
 Result<std::vector<Member>> checked_members(std::vector<Member> members) {
   if (members.empty() || members.size() > members_max)
     return fail(ErrorCode::invalid, fmt::format("a ring has 1 to {} members, not {}", members_max, members.size()));
@@ -18,6 +22,9 @@ Result<std::vector<Member>> checked_members(std::vector<Member> members) {
     if (member.zone.size() > zone_bytes_max)
       return fail(ErrorCode::invalid, fmt::format("node {} has a zone of {} bytes: at most {} are allowed",
                                                   to_string(member.id), member.zone.size(), zone_bytes_max));
+    if (member.machine.size() > machine_bytes_max)
+      return fail(ErrorCode::invalid, fmt::format("node {} has a machine name of {} bytes: at most {} are allowed",
+                                                  to_string(member.id), member.machine.size(), machine_bytes_max));
   }
   const auto twice = std::ranges::adjacent_find(members, {}, &Member::id);
   if (twice != members.end())

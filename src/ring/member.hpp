@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@ namespace starling::ring {
 inline constexpr std::size_t members_max = 1024;
 inline constexpr std::uint32_t weight_max = 1'000'000;
 inline constexpr std::size_t zone_bytes_max = 255;
+inline constexpr std::size_t machine_bytes_max = 64;
 
 /// joining: is to get partitions by the change that is under way, and decides nothing yet.
 /// leaving: is to have none any more, and stays a member until it has none.
@@ -24,11 +26,20 @@ struct Member {
   std::string zone;
   std::uint32_t weight{1};  ///< its share of the partitions, relative to the others'
   Standing standing{Standing::active};
+  std::string machine{};  ///< empty: it has a machine to itself
   friend bool operator==(const Member&, const Member&) = default;
 };
 
+/// Returns whether both name the same machine in the same zone.
+inline bool share_machine(const Member& a, const Member& b) {
+  return !a.machine.empty() && a.machine == b.machine && a.zone == b.zone;
+}
+
+/// Returns whether any member names its machine.
+bool names_machines(std::span<const Member> members);
+
 /// The same members sorted by id. `invalid` for none or too many, repeated or zero ids, a weight
-/// of 0 or above its bound, a zone that is too long.
+/// of 0 or above its bound, a zone or machine that is too long.
 Result<std::vector<Member>> checked_members(std::vector<Member> members);
 
 }  // namespace starling::ring

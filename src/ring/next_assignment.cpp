@@ -6,8 +6,6 @@
 #include <set>
 #include <span>
 #include <string>
-#include <string_view>
-#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -43,8 +41,8 @@ class Goal {
                     fmt::format("node {} owns partitions: name it as leaving", to_string(member.id)));
     const auto staying = std::span(goal.members_).first(goal.staying_);
     goal.length_ = static_cast<std::uint32_t>(std::min<std::size_t>(ring.replicas(), goal.staying_));
-    goal.zones_ = zones_of(staying);
-    goal.fair_ = fair_bounds(staying, goal.zones_, ring.partitions(), goal.length_);
+    goal.domains_ = Domains(staying, goal.length_);
+    goal.fair_ = fair_bounds(staying, goal.domains_, ring.partitions(), goal.length_);
     return goal;
   }
 
@@ -64,10 +62,14 @@ class Goal {
   std::uint64_t burden(std::uint32_t member, std::uint32_t places) const {
     return std::uint64_t{places} * weight_max / members_[member].weight;
   }
-  /// How many of a list are in this one's zone.
+  /// Counts the other members of a list that are on this one's machine.
+  auto on_machine(std::uint32_t member, const List& list) const {
+    return std::ranges::count_if(list, [&](std::uint32_t other) { return other != member && share_machine(members_[member], members_[other]); });
+  }
+  /// How many of a list are on this one's machine, and in its zone.
   auto neighbours(std::uint32_t member, const List& list) const {
     const std::string& zone = members_[member].zone;
-    return std::ranges::count_if(list, [&](std::uint32_t other) { return members_[other].zone == zone; });
+    return std::pair(on_machine(member, list), std::ranges::count_if(list, [&](std::uint32_t other) { return members_[other].zone == zone; }));
   }
 
   Lists numbered(const Ring& ring) const {
@@ -88,16 +90,14 @@ class Goal {
   }
   Lists closest(Lists lists) const {
     for (List& list : lists) std::erase_if(list, [this](std::uint32_t member) { return !stays(member); });
-    return closest_lists(lists, zones_, fair_, length_);
+    return closest_lists(lists, domains_, fair_, length_);
   }
 
  private:
   explicit Goal(std::vector<Member> members) : members_(std::move(members)) {
-    const auto leaves = [](const Member& member) { return member.standing == Standing::leaving; };
-    std::ranges::sort(members_, {}, [&](const Member& member) {
-      return std::tuple(leaves(member), std::string_view(member.zone), member.id);
-    });
-    staying_ = members_.size() - static_cast<std::size_t>(std::ranges::count_if(members_, leaves));
+    sort_by_domain(members_);
+    const auto leaving = std::ranges::stable_partition(members_, [](const Member& member) { return member.standing != Standing::leaving; });
+    staying_ = members_.size() - leaving.size();
     for (const Member& member : members_) numbers_.emplace(member.id, static_cast<std::uint32_t>(numbers_.size()));
   }
 
@@ -105,7 +105,7 @@ class Goal {
   std::map<NodeId, std::uint32_t> numbers_;
   std::size_t staying_{};
   std::uint32_t length_{};
-  std::vector<Zone> zones_;
+  Domains domains_;
   FairBounds fair_;
 };
 
@@ -141,9 +141,9 @@ class Step {
       const List comes = missing_in(lists_[p], to_[p]);
       if (comes.empty()) continue;
       const auto gone = std::ranges::find(lists_[p], leaver(lists_[p], missing_in(to_[p], lists_[p])));
-      if (goal_.stays(*gone) && able(comes).empty()) continue;
       List others = lists_[p];
       std::erase(others, *gone);
+      if (goal_.stays(*gone) && able(comes, others).empty()) continue;
       *gone = newcomer(others, comes);
       replaced = true;
     }
@@ -156,10 +156,10 @@ class Step {
       std::erase(lists_[p], leaver(lists_[p], missing_in(to_[p], lists_[p])));
   }
 
-  /// Zones first: what is on the way should be spread too.
+  /// Machines and zones first: what is on the way should be spread too.
   std::uint32_t newcomer(const List& list, const List& comes) {
     const auto neighbours = [&](std::uint32_t m) { return goal_.neighbours(m, list); };
-    if (const List now = able(comes); !now.empty()) return *std::ranges::min_element(now, {}, neighbours);
+    if (const List now = able(comes, list); !now.empty()) return *std::ranges::min_element(now, {}, neighbours);
     const List others = missing_in(list, there_);
     if (others.empty()) return *std::ranges::min_element(comes, {}, neighbours);
     const std::uint32_t instead = *std::ranges::min_element(
@@ -167,10 +167,13 @@ class Step {
     ++loads_[instead];
     return instead;
   }
-  List able(const List& members) const {
+  /// Returns the members that can enter the list now: they are there, and none of the others has a less used machine.
+  List able(const List& members, const List& list) const {
+    const auto on_machine = [&](std::uint32_t member) { return goal_.on_machine(member, list); };
+    const auto fewest = on_machine(std::ranges::min(members, {}, on_machine));
     List able;
     std::ranges::copy_if(members, std::back_inserter(able),
-                         [&](std::uint32_t member) { return std::ranges::binary_search(there_, member); });
+                         [&](std::uint32_t member) { return std::ranges::binary_search(there_, member) && on_machine(member) == fewest; });
     return able;
   }
   std::uint32_t leaver(const List& list, const List& goes) const {

@@ -1,7 +1,6 @@
 #include "ring/plan.hpp"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -27,13 +26,13 @@ Result<std::vector<PreferenceList>> plan(std::vector<Member> members, std::uint3
   if (!checked) return std::unexpected(checked.error());
 
   std::vector<Member>& sorted = *checked;
-  std::ranges::sort(sorted, {}, [](const Member& member) { return std::tie(member.zone, member.id); });
-  const std::vector<Zone> zones = zones_of(sorted);
+  sort_by_domain(sorted);
   const auto length = static_cast<std::uint32_t>(std::min<std::size_t>(replicas, sorted.size()));
-  const std::vector<std::uint32_t> loads = fair_loads(sorted, zones, partitions, length);
+  const Domains domains(sorted, length);
+  const std::vector<std::uint32_t> loads = fair_loads(sorted, domains, partitions, length);
   Lists lists = lay_out(loads, partitions);
   Random random(plan_seed);
-  mix(lists, zones, loads, random);
+  mix(lists, domains, loads, random);
   balance_places(lists, sorted.size());
 
   std::vector<PreferenceList> assignment;

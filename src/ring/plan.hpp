@@ -12,12 +12,12 @@ namespace starling::ring {
 /// plan. What is guaranteed, the first before the second and so on:
 ///
 /// 1. Each list covers min(N, zones) zones, and a zone's places are spread evenly: two lists
-///    differ by at most one in how many of them it has.
+///    differ by at most one in how many of them it has. It also covers min(N, machines) machines (ring/domains.hpp).
 /// 2. A member's load (the lists it is in) is its share by weight of all the places, rounded up or
 ///    down. Where that asks for more than it can have, the shares give way as little as they must:
 ///    with at least N zones none can have more than one place of a list, so a zone too heavy gets
 ///    one of every list, shared out within it by weight; with fewer zones than N every zone needs
-///    one of every list, so a zone too light gets exactly that, and a member too heavy is in every
+///    one of every list, so a zone too light gets exactly that, and a machine too heavy is in every
 ///    list. The others share the rest by weight.
 /// 3. A member is first in one N-th of its lists, rounded up or down, and so for every other place.
 ///    (First places are who coordinates, second places who takes over.)

@@ -72,6 +72,8 @@ Result<Ring> Ring::make(RingParts parts) {
   if (auto fine = check_policy(parts.policy); !fine) return std::unexpected(fine.error());
   auto members = checked_members(std::move(parts.members));
   if (!members) return std::unexpected(members.error());
+  if (!parts.policy.upgrade_finished && names_machines(*members))
+    return fail(ErrorCode::invalid, "a ring names no machines until the upgrade is finished");
 
   Ring ring;
   ring.cluster_ = parts.cluster;
