@@ -19,6 +19,7 @@ struct Change {
     replace,    ///< the second of two nodes takes the place of the first
     abort,      ///< what has begun and is not read yet goes back to where it was
     rebalance,  ///< nobody comes or goes; always a dry run
+    relabel,    ///< placement adopts the members' configured zones, machines and weights
   };
   Kind kind{};
   std::vector<std::string> nodes{};  ///< each by its name, its id, or the host:port of its peer address
@@ -26,6 +27,8 @@ struct Change {
   /// Of a remove, after a majority of the members is lost: those that are left go on as a cluster of
   /// their own. ChangeReport::may_be_lost of a dry run says at what price.
   bool force{};
+  /// Lets a node join or replace another although its zone or machine gives it over twice the load of the members.
+  bool allow_skew{};
 };
 
 /// What a change moves.

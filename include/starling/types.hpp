@@ -215,6 +215,7 @@ struct Member {
   /// Only in a Status. Each status request polls the other members, so theirs appear from the second request on.
   std::optional<Usage> usage{};
   std::optional<Security> security{};  ///< arrives with `usage`; absent before release 0.4.0
+  std::string machine{};               ///< empty if it names none
 };
 
 /// Who owns what. `assignment[p]` lists the replicas of partition p, the preferred coordinator
@@ -255,6 +256,7 @@ struct Status {
   std::vector<Problem> problems{};
   bool upgrade_finished{};             ///< see Client::finish_upgrade()
   std::optional<Security> security{};  ///< of the node that answered; absent before release 0.4.0
+  std::vector<std::string> warnings{};  ///< worth knowing, though all may be well
 };
 
 struct NodeInfo {
@@ -312,6 +314,8 @@ struct RepairStatus {
 struct Founded {
   std::string cluster_id{};
   std::uint32_t members{};
+  std::uint32_t partitions{};           ///< zero before release 0.4.0
+  std::vector<std::string> warnings{};  ///< about uneven placement
 };
 
 }  // namespace starling::api

@@ -37,6 +37,7 @@ api::Member member_of(wire::Reader& map) {
     if (name == "id") member.id = value.bytes();
     if (name == "name") member.name = value.bytes();
     if (name == "zone") member.zone = value.bytes();
+    if (name == "machine") member.machine = value.bytes();
     if (name == "state") member.state = value.bytes();
     if (name == "peer") member.peer_address = value.bytes();
     if (name == "client") member.client_address = value.bytes();
@@ -307,6 +308,7 @@ api::Result<api::Status> decode_status(wire::Reader result) {
     if (name == "partitions_below_quorum") status.partitions_below_quorum = small(value);
     if (name == "partitions_degraded") status.partitions_degraded = small(value);
     if (name == "members") status.members = members_of(value);
+    if (name == "warnings") status.warnings = byte_strings(value);
     if (name == "upgrade_finished") status.upgrade_finished = value.boolean();
     if (name == "security") status.security = security_of(value);
     if (name == "change") status.change = change_status_of(value);
@@ -346,6 +348,8 @@ api::Result<api::Founded> decode_founded(wire::Reader result) {
   read_fields(result, [&](BytesView name, wire::Reader& value) {
     if (name == "cluster_id") founded.cluster_id = value.bytes();
     if (name == "members") founded.members = small(value);
+    if (name == "partitions") founded.partitions = small(value);
+    if (name == "warnings") founded.warnings = byte_strings(value);
   });
   return checked(result, std::move(founded));
 }

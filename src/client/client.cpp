@@ -140,8 +140,13 @@ Result<RepairStatus> Client::repair_status() { return impl_->ask("repair.status"
 Result<std::uint32_t> Client::repair_now(std::optional<std::uint32_t> partition) {
   return impl_->ask("repair.now", decode_repairing, Repeat::always, pack_repair_now(partition));
 }
-Result<Founded> Client::init(std::span<const std::string> peer_addresses) {
-  return impl_->ask("cluster.init", decode_founded, Repeat::never, pack_init(peer_addresses));
+Result<Founded> Client::init(std::span<const std::string> peer_addresses, std::optional<std::uint32_t> expected_nodes) {
+  auto founded = impl_->ask("cluster.init", decode_founded, Repeat::never, pack_init(peer_addresses, expected_nodes));
+  if (founded && expected_nodes && founded->partitions == 0)
+    founded->warnings.emplace_back(
+        "the node runs a release before 0.4.0: it ignored the expected number of nodes and used its "
+        "cluster.partitions");
+  return founded;
 }
 Result<ChangeReport> Client::change(const Change& change) {
   const bool moves_nothing = change.dry_run || change.kind == Change::Kind::rebalance;

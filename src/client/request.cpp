@@ -175,12 +175,17 @@ Bytes pack_write_stored(std::string_view key, std::string_view state, const api:
   return pack_params(map, key, state);
 }
 
-Bytes pack_init(std::span<const std::string> peer_addresses) {
+Bytes pack_init(std::span<const std::string> peer_addresses, std::optional<std::uint32_t> expected_nodes) {
   Bytes params;
   wire::BytesSink sink(params);
   wire::Packer packer(sink);
-  packer.pack_array(1).pack_array(static_cast<std::uint32_t>(peer_addresses.size()));
+  packer.pack_array(expected_nodes ? 2 : 1).pack_array(static_cast<std::uint32_t>(peer_addresses.size()));
   for (const std::string& address : peer_addresses) wire::pack_str(packer, address);
+  if (expected_nodes) {
+    OptionsMap map;
+    map.add_number("expected_nodes", *expected_nodes);
+    map.finish(packer, params);
+  }
   return params;
 }
 
@@ -198,6 +203,7 @@ std::string_view change_method(api::Change::Kind kind) {
     case api::Change::Kind::replace: return "cluster.replace";
     case api::Change::Kind::abort: return "cluster.abort";
     case api::Change::Kind::rebalance: return "cluster.plan";
+    case api::Change::Kind::relabel: return "cluster.relabel";
   }
   ensure(false, "a kind of change outside its enumeration");
   return "";
@@ -211,6 +217,7 @@ Bytes pack_change(const api::Change& change, const RequestTerms& terms) {
   OptionsMap map;
   if (change.dry_run) map.add_flag("dry_run");
   if (change.force) map.add_flag("force");
+  if (change.allow_skew) map.add_flag("allow_skew");
   map.add_terms(terms);
   Bytes params;
   wire::BytesSink sink(params);

@@ -52,7 +52,7 @@ Bytes pack_read_stored(std::uint32_t partition, std::string_view cursor, const a
                        const RequestTerms& terms);
 Bytes pack_write_stored(std::string_view key, std::string_view state, const api::Backup::Rewind* which,
                         const api::Level& w, const RequestTerms& terms);
-Bytes pack_init(std::span<const std::string> peer_addresses);
+Bytes pack_init(std::span<const std::string> peer_addresses, std::optional<std::uint32_t> expected_nodes = {});
 Bytes pack_repair_now(std::optional<std::uint32_t> partition);
 /// The method for a kind of change, and its parameters.
 std::string_view change_method(api::Change::Kind kind);

@@ -179,9 +179,11 @@ class ResultPacker {
   }
   void operator()(const port::StatsReply& reply) { pack_stats(packer_, reply); }
   void operator()(const port::InitReply& reply) {
-    Fields fields(packer_, 2);
+    Fields fields(packer_, 3 + !reply.warnings.empty());
     fields.id("cluster_id", reply.cluster.value);
     fields.natural("members", reply.members);
+    fields.natural("partitions", reply.partitions);
+    pack_texts(fields, packer_, "warnings", reply.warnings);
   }
 
   void operator()(const port::RepairStatusReply& reply) { pack_repair_status(packer_, reply); }

@@ -247,6 +247,8 @@ Action decode_init(Arguments& arguments) {
   port::InitRequest init;
   for (const BytesView peer : arguments.items(arguments.positional(0), "the founding peers", ring::members_max))
     init.peers.push_back(arguments.address(peer));
+  if (!arguments.option("expected_nodes").empty())
+    init.expected_nodes = static_cast<std::uint32_t>(arguments.number("expected_nodes", 1, ring::members_max, 1));
   return op::Direct{std::move(init)};
 }
 

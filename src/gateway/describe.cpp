@@ -97,7 +97,8 @@ void pack_info(Packer& packer, const port::InfoReply& info) {
 void pack_member(Packer& packer, const port::MemberInfo& member, std::optional<ring::Standing> standing) {
   const wire::MemberUpdate& update = member.update;
   const bool has_security = member.usage && member.usage->security;
-  Fields fields(packer, 12 + standing.has_value() + member.slow_disk + member.usage.has_value() + has_security);
+  Fields fields(packer, 12 + standing.has_value() + member.slow_disk + member.usage.has_value() + has_security +
+                            !update.machine.empty());
   fields.id("id", update.node.value);
   fields.text("name", update.name);
   fields.text("zone", update.zone);
@@ -110,6 +111,7 @@ void pack_member(Packer& packer, const port::MemberInfo& member, std::optional<r
   fields.boolean("in_ring", member.in_ring);
   fields.boolean("self", member.self);
   fields.text("release", release_of(update));
+  if (!update.machine.empty()) fields.text("machine", update.machine);
   if (standing) fields.text("standing", word_for(*standing));
   if (member.slow_disk) fields.boolean("slow_disk", true);
   if (member.usage) pack_usage(packer, *member.usage);
@@ -122,7 +124,7 @@ void pack_members(Packer& packer, const std::vector<port::MemberInfo>& members) 
 }
 
 void pack_status(Packer& packer, const port::StatusReply& status) {
-  Fields fields(packer, 14);
+  Fields fields(packer, 14 + !status.warnings.empty());
   fields.boolean("ready", status.ready);
   fields.id("cluster_id", status.cluster.value);
   fields.natural("epoch", status.epoch.value);
@@ -159,6 +161,7 @@ void pack_status(Packer& packer, const port::StatusReply& status) {
   }
   fields.boolean("upgrade_finished", status.upgrade_finished);
   pack_security(packer, status.security);
+  pack_texts(fields, packer, "warnings", status.warnings);
 }
 
 void pack_stats(Packer& packer, const port::StatsReply& stats) {

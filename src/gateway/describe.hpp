@@ -70,4 +70,7 @@ void pack_change_status(wire::Packer& packer, const port::ChangeStatus& change);
 std::string_view name_of(ring::Stage stage);
 std::string_view name_of(wire::MemberState state);
 
+/// Packs a field with an array of strings, or nothing if there are none.
+void pack_texts(Fields& fields, wire::Packer& packer, std::string_view name, const std::vector<std::string>& texts);
+
 }  // namespace starling::gateway

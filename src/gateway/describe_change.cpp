@@ -31,12 +31,6 @@ void pack_move(Packer& packer, const port::ChangeReply::Move& move) {
   if (move.bytes) fields.natural("bytes", *move.bytes);
 }
 
-void pack_texts(Fields& fields, Packer& packer, std::string_view name, const std::vector<std::string>& texts) {
-  if (texts.empty()) return;
-  fields.array(name, texts.size());
-  for (const std::string& text : texts) wire::pack_str(packer, text);
-}
-
 void pack_load(Packer& packer, const port::ChangeReply::Load& load) {
   Fields fields(packer, 5);
   fields.id("node", load.node.value);
@@ -47,6 +41,12 @@ void pack_load(Packer& packer, const port::ChangeReply::Load& load) {
 }
 
 }  // namespace
+
+void pack_texts(Fields& fields, Packer& packer, std::string_view name, const std::vector<std::string>& texts) {
+  if (texts.empty()) return;
+  fields.array(name, texts.size());
+  for (const std::string& text : texts) wire::pack_str(packer, text);
+}
 
 std::string_view name_of(ring::Stage stage) {
   switch (stage) {

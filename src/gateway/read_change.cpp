@@ -43,7 +43,8 @@ port::ChangeRequest with_options(Arguments& arguments, Kind kind, std::vector<po
           .nodes = std::move(nodes),
           .dry_run = arguments.flag("dry_run"),
           .force = kind == Kind::remove && arguments.flag("force"),
-          .timeout = arguments.timeout()};
+          .timeout = arguments.timeout(),
+          .allow_skew = arguments.flag("allow_skew")};
 }
 
 struct Planned {
@@ -64,6 +65,8 @@ port::ChangeRequest read_replace(Arguments& arguments) {
   auto young = read_node(arguments, arguments.positional(1));
   return with_options(arguments, Kind::replace, {std::move(old), std::move(young)});
 }
+
+port::ChangeRequest read_relabel(Arguments& arguments) { return with_options(arguments, Kind::relabel, {}); }
 
 port::ChangeRequest read_abort(Arguments& arguments) { return with_options(arguments, Kind::abort, {}); }
 

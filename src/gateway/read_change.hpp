@@ -10,6 +10,8 @@ namespace starling::gateway {
 port::ChangeRequest read_change_of_nodes(Arguments& arguments, port::ChangeRequest::Kind kind);
 /// cluster.replace: the old node, then the new one.
 port::ChangeRequest read_replace(Arguments& arguments);
+/// cluster.relabel.
+port::ChangeRequest read_relabel(Arguments& arguments);
 /// cluster.abort.
 port::ChangeRequest read_abort(Arguments& arguments);
 /// cluster.plan: a dry run of the change that its options name; of a rebalance if they name none.

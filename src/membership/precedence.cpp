@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "membership/config.hpp"
+#include "ring/member.hpp"
 
 namespace starling::membership {
 
@@ -23,12 +24,14 @@ bool are_same_words(const MemberUpdate& a, const MemberUpdate& b) {
   return a.generation == b.generation && a.nonce == b.nonce && a.incarnation == b.incarnation;
 }
 
-/// What a member runs stays the same for one boot, and is not among what members of an older release pass on.
+/// What a member runs, and where, stays the same for one boot. Members of an older release do not pass it on.
 bool learn_release(MemberUpdate& held, const MemberUpdate& said) {
   if (said.generation != held.generation || said.nonce != held.nonce) return false;
-  if (std::tie(said.speaks, said.release) <= std::tie(held.speaks, held.release)) return false;
+  if (std::tie(said.speaks, said.release, said.machine) <= std::tie(held.speaks, held.release, held.machine))
+    return false;
   held.speaks = said.speaks;
   held.release = said.release;
+  held.machine = said.machine;
   return true;
 }
 
@@ -36,7 +39,7 @@ bool learn_release(MemberUpdate& held, const MemberUpdate& said) {
 
 bool is_well_formed(const MemberUpdate& said) {
   return said.node && said.name.size() <= name_bytes_max && said.zone.size() <= zone_bytes_max &&
-         said.release.size() <= release_bytes_max && said.speaks > 0;
+         said.release.size() <= release_bytes_max && said.machine.size() <= ring::machine_bytes_max && said.speaks > 0;
 }
 
 MemberUpdate canonical(MemberUpdate said) {

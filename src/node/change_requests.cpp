@@ -7,6 +7,7 @@
 
 #include "node/cluster.hpp"
 #include "node/forced_removal.hpp"
+#include "node/placement.hpp"
 #include "node/report/change_reply.hpp"
 #include "node/report/change_status.hpp"
 #include "node/report/change_warnings.hpp"
@@ -68,6 +69,8 @@ Result<std::optional<topology::Intent>> intent_of(const Cluster& cluster, const 
                       "the members as a seed, or name it by the host:port of its peer address",
                       name.words));
   }
+  if (request.kind == Kind::relabel) intent.relabelled = changed_labels(cluster);
+  if (!request.nodes.empty()) intent.relabelled = new_machines(cluster);
   return intent;
 }
 
@@ -83,6 +86,18 @@ Result<> check_presence(const Cluster& cluster, const port::ChangeRequest& reque
   return {};
 }
 
+/// Returns why the request is refused without `allow_skew`, if it is.
+std::optional<std::string> hold_on(const Cluster& cluster, const port::ChangeRequest& request,
+                                   const topology::Intent& intent, Instant now) {
+  const auto held = held_joins(cluster, intent, now);
+  if (held.empty() || request.allow_skew) return std::nullopt;
+  return topology::as_message(held.front().problem);
+}
+
+void prepend_warnings(port::ChangeReply& reply, const std::vector<std::string>& warnings) {
+  reply.warnings.insert(reply.warnings.begin(), warnings.begin(), warnings.end());
+}
+
 }  // namespace
 
 void ChangeRequests::dry_run(const Cluster& cluster, const Asked& asked, const topology::Intent& intent, Instant now,
@@ -93,13 +108,14 @@ void ChangeRequests::dry_run(const Cluster& cluster, const Asked& asked, const t
                   {ErrorCode::unavailable, "a change is under way: wait until it ends to preview another"}, out);
   const auto away = topology::away(cluster.view(now));
   // A plan that names no nodes shows the change that begins without a command, which includes automatic joins.
-  const auto next = intent.empty() ? topology::Intent{.come = eager_joiners(cluster, now), .go = {}} : intent;
+  const auto next = intent.empty() ? automatic_join(cluster, now) : intent;
   auto begun = next.empty() ? topology::rebalance(ring, away).value_or(ring) : topology::begin(ring, next, away);
   if (!begun) return refuse(asked.client, std::move(begun.error()), out);
   auto reply =
       change_reply(ring, topology::forecast(ring, *begun, away), nameable(cluster, ring, now), partition_bytes_);
   reply.epoch = ring.epoch();
-  reply.warnings = warnings_on(cluster, asked.request.kind, intent);
+  prepend_warnings(reply, warnings_on(cluster, asked.request.kind, intent));
+  if (const auto hold = hold_on(cluster, asked.request, intent, now)) prepend_warnings(reply, {*hold});
   out.answer(asked.client, std::move(reply));
 }
 
@@ -158,16 +174,17 @@ bool ChangeRequests::attend(Cluster& cluster, const Asked& asked, Instant now, p
   auto possible = intent ? check_presence(cluster, asked.request, **intent) : std::unexpected(intent.error());
   if (!possible) {
     refuse(asked.client, std::move(possible.error()), out);
-  } else if (asked.request.dry_run) {
+  } else if (asked.request.dry_run || (asked.request.kind == Kind::relabel && (*intent)->empty())) {
     dry_run(cluster, asked, **intent, now, out);
   } else if ((*intent)->empty()) {
     refuse(asked.client, {ErrorCode::invalid, "an unbalanced ring is rebalanced automatically"}, out);
+  } else if (auto hold = hold_on(cluster, asked.request, **intent, now)) {
+    refuse(asked.client, {ErrorCode::invalid, *std::move(hold)}, out);
   } else {
     if (auto warnings = warnings_on(cluster, asked.request.kind, **intent); !warnings.empty())
       warnings_[asked.client] = std::move(warnings);
     const port::View view = cluster.view(now);
-    const topology::Situation situation{view, report_change(cluster, view), eager_joiners(cluster, now)};
-    cluster.conductor.change(asked.client, **std::move(intent), asked.deadline, situation, out);
+    cluster.conductor.change(asked.client, **std::move(intent), asked.deadline, situation_of(cluster, view), out);
   }
   return true;
 }
@@ -223,7 +240,7 @@ void ChangeRequests::after_step(Cluster& cluster, Instant now, port::Outbox& out
             ? topology::forecast(result->before, result->ring, topology::away(cluster.view(now)))
             : topology::Forecast{.begun = result->ring, .last = result->ring, .further_changes = 0, .moves_least = 0};
     auto reply = change_reply(result->before, forecast, nameable(cluster, result->before, now), partition_bytes_);
-    if (!warnings.empty()) reply.warnings = std::move(warnings.mapped());
+    if (!warnings.empty()) prepend_warnings(reply, warnings.mapped());
     out.answer(client, std::move(reply));
   }
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ enum class InitMode : std::uint8_t { automatic, always, never };
 struct Config {
   std::string name;
   std::string zone;
+  std::string machine{};
   std::uint32_t weight = 1;
   wire::Version speaks = wire::newest_version;  ///< of the peer protocol
   std::string release;                          ///< of this program, for people
@@ -32,7 +34,8 @@ struct Config {
   std::vector<Address> seeds;
   bool seeds_named{};              ///< there are others, of which only the names are known yet: SeedsResolved follows
   std::uint32_t replicas = 3;      ///< N, for a cluster founded here
-  std::uint32_t partitions = 256;  ///< Q, likewise
+  std::optional<std::uint32_t> partitions{};  ///< Q, likewise; none: chosen for the expected nodes
+  std::optional<std::uint32_t> expected_nodes{};
   port::QuorumLevel read;          ///< what `standard` means
   port::QuorumLevel write;
   Duration timeout = 2s;

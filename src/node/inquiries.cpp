@@ -7,6 +7,7 @@
 #include "node/report/levels_problem.hpp"
 #include "node/report/loss_problems.hpp"
 #include "node/report/node_names.hpp"
+#include "node/report/placement_status.hpp"
 #include "node/report/repair_report.hpp"
 #include "node/report/repair_words.hpp"
 #include "node/report/status.hpp"
@@ -18,6 +19,7 @@ namespace {
 Bytes encode_for_clients(const ring::Ring& ring) {
   ring::RingParts parts = ring.parts();
   parts.policy = {};
+  for (ring::Member& member : parts.members) member.machine.clear();  // RingReply::members has them
   const auto stripped = ring::Ring::make(std::move(parts));
   return stripped ? encode(*stripped) : Bytes{};
 }
@@ -115,6 +117,7 @@ void InquiryDispatch::operator()(port::StatusRequest&& request) {
   if (const auto usage = rooms.disk.usage(); usage && usage->security) status.security = *usage->security;
   if (rooms.cluster) {
     add_change(*rooms.cluster, now, status);
+    add_placement(*rooms.cluster, now, status);
     if (auto problem = rooms.stranger.handover_problem(*rooms.cluster)) status.problems.push_back(*std::move(problem));
     if (request.ask_members) {
       rooms.cluster->changes.ask_around(*rooms.cluster, now, out);

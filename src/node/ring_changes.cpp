@@ -5,6 +5,7 @@
 
 #include "node/cluster.hpp"
 #include "node/memory_of_cluster.hpp"
+#include "node/placement.hpp"
 #include "ring/change.hpp"
 
 namespace starling::node {
@@ -19,7 +20,7 @@ bool is_new_lineage(const ring::Ring& before, const ring::Ring& ring) {
 template <class Call>
 void conduct(Cluster& cluster, Instant now, Call call) {
   const port::View view = cluster.view(now);
-  call(topology::Situation{view, report_change(cluster, view), eager_joiners(cluster, now)});
+  call(situation_of(cluster, view));
 }
 
 /// Tells the modules that move or serve partitions. A new policy alone must not restart their work.
@@ -48,6 +49,14 @@ void announce(const Cluster& cluster, const ring::Ring& before, port::Outbox& ou
   for (const NodeId other : others) out.send(other, message);
 }
 
+/// Returns an empty string for the first request, also after a restart with other settings.
+std::string why_held(const Cluster& cluster, const wire::JoinAsk& ask, Instant now) {
+  if (std::ranges::count(cluster.joiners.waiting(cluster.ring(), now), ask) == 0) return {};
+  const auto held = held_joins(cluster, now);
+  const auto found = std::ranges::find(held, ask.node, &topology::HeldJoin::node);
+  return found == held.end() ? std::string() : topology::as_message(found->problem);
+}
+
 }  // namespace
 
 std::vector<wire::FoundingPropose::Contact> contacts_of_members(const Cluster& cluster) {
@@ -70,11 +79,9 @@ wire::ChangeReport report_change(const Cluster& cluster, const port::View& view)
           .waits_for = arrivals.waits_for(view)};
 }
 
-std::vector<ring::Member> eager_joiners(const Cluster& cluster, Instant now) {
-  std::vector<ring::Member> joiners;
-  for (const auto& ask : cluster.joiners.waiting(cluster.ring(), now))
-    if (ask.at_once && topology::may_join(ask, cluster.ring())) joiners.push_back(member_of(ask));
-  return joiners;
+topology::Situation situation_of(const Cluster& cluster, const port::View& view) {
+  auto join = automatic_join(cluster, view.now);
+  return {view, report_change(cluster, view), std::move(join.come), std::move(join.relabelled)};
 }
 
 std::set<NodeId> member_ids(const ring::Ring& ring) {
@@ -84,7 +91,11 @@ std::set<NodeId> member_ids(const ring::Ring& ring) {
 }
 
 ring::Member member_of(const wire::JoinAsk& ask) {
-  return {.id = ask.node, .zone = ask.zone, .weight = ask.weight, .standing = ring::Standing::joining};
+  return {.id = ask.node,
+          .zone = ask.zone,
+          .weight = ask.weight,
+          .standing = ring::Standing::joining,
+          .machine = ask.machine};
 }
 
 void RingChanges::start(Cluster& cluster, Instant now, port::Outbox& out) {
@@ -131,7 +142,8 @@ void RingChanges::adopt(Cluster& cluster, const ring::Ring& before, Instant now,
 
 void RingChanges::on_join_ask(Cluster& cluster, NodeId from, const wire::JoinAsk& ask, Instant now, port::Outbox& out) {
   if (cluster.stranger()) return;
-  cluster.joiners.on_message(from, ask, cluster.ring(), cluster.record, contacts_of_members(cluster), now, out);
+  cluster.joiners.on_message(from, ask, cluster.ring(), cluster.record, contacts_of_members(cluster), now, out,
+                             why_held(cluster, ask, now));
   cluster.change_requests.on_join_ask(cluster, now, out);
   conduct(cluster, now, [&](const auto& situation) { cluster.conductor.look(situation, out); });
 }

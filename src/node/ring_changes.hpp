@@ -43,8 +43,8 @@ class RingChanges {
 std::set<NodeId> member_ids(const ring::Ring& ring);
 /// Of this node's part of the change that is under way.
 wire::ChangeReport report_change(const Cluster& cluster, const port::View& view);
-/// Those who would like to join, and need no operator's word.
-std::vector<ring::Member> eager_joiners(const Cluster& cluster, Instant now);
+/// Returns what the conductor has to know.
+topology::Situation situation_of(const Cluster& cluster, const port::View& view);
 ring::Member member_of(const wire::JoinAsk& ask);
 /// Where they may be found.
 std::vector<wire::FoundingPropose::Contact> contacts_of_members(const Cluster& cluster);

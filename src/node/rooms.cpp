@@ -16,10 +16,12 @@ topology::FoundingConfig founding_config(const Config& config, const storage::Bo
   return {.node = boot.node,
           .name = config.name,
           .zone = config.zone,
+          .machine = config.machine,
           .weight = config.weight,
           .peer = config.peer,
           .replicas = config.replicas,
           .partitions = config.partitions,
+          .expected_nodes = config.expected_nodes,
           .speaks = config.speaks,
           .secrets = std::ref(secrets)};
 }
@@ -34,7 +36,8 @@ wire::MemberUpdate self_update(const Config& config, const storage::BootRecord& 
           .peer = config.peer,
           .client = config.client,
           .speaks = config.speaks,
-          .release = config.release};
+          .release = config.release,
+          .machine = config.machine};
 }
 
 /// Of the command that asks for it, not of its answer: by then the request may have been given up, and

@@ -81,6 +81,7 @@ struct StatsRequest {};
 /// Founds a cluster of this node and the named peers (peer addresses; this node's own may be among them).
 struct InitRequest {
   std::vector<Address> peers;
+  std::optional<std::uint32_t> expected_nodes{};  ///< overrides the setting
 };
 
 using ClientRequest = std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest,
@@ -165,6 +166,7 @@ struct StatusReply {
   bool upgrade_finished{};
   /// This node's, as the driver last set it in wire::Usage::security. Other members' is in MemberInfo::usage.
   wire::Security security{};
+  std::vector<std::string> warnings{};  ///< worth knowing, though all may be well
 };
 struct InfoReply {
   NodeId node;
@@ -183,6 +185,8 @@ struct StatsReply {
 struct InitReply {
   ClusterId cluster;
   std::uint32_t members{};
+  std::uint32_t partitions{};
+  std::vector<std::string> warnings{};
 };
 
 /// The request failed. For a write: `in_doubt` if some replica may have it; every other code says

@@ -25,14 +25,16 @@ struct NodeName {
 /// join: these nodes, in no cluster yet, become members. leave: these members hand over what they
 /// own and stop. remove: the same for members that are dead for good. replace: the second takes the place of the first.
 /// abort: what has begun and is not read yet goes back to where it was. rebalance: nobody comes or goes.
+/// relabel: the ring records the zones, machines and weights that its members are configured with now.
 struct ChangeRequest {
-  enum class Kind : std::uint8_t { join, leave, remove, replace, abort, rebalance };
+  enum class Kind : std::uint8_t { join, leave, remove, replace, abort, rebalance, relabel };
   Kind kind{};
   std::vector<NodeName> nodes;
   bool dry_run{};
   /// After a majority of the members is lost: a new lineage of rings of those that are left. Only for `remove`.
   bool force{};
   std::optional<Duration> timeout;
+  bool allow_skew{};  ///< admits a node whose join would be held
 };
 struct ChangeReply {
   /// Partitions for which `to` takes the place of `from`; zero: nobody comes, or nobody goes.

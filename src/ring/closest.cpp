@@ -46,14 +46,13 @@ struct Arc {
 };
 
 /// The lists while they fill up, seen as a graph. Its nodes: each list; each slot (the places that
-/// a list has for one zone); each member. A list's one place for a machine needs no node: while it is free, the slot has
-/// arcs to the machine's members, and while it is taken, its holder has.
+/// a list has for one zone); each member. A list's one place for a machine needs no node: while it is free, the slot
+/// has arcs to the machine's members, and while it is taken, its holder has.
 class Filling {
  public:
-  Filling(const Lists& present, const Domains& domains, const FairBounds& fair, std::uint32_t length,
-          Random random)
+  Filling(const Lists& present, const Domains& domains, const FairBounds& fair, std::uint32_t length, Random random)
       : present_(present),
- lists_(present.size()),
+        lists_(present.size()),
         domains_(domains),
         fair_(fair),
         optional_cost_(static_cast<std::int64_t>(lists_ * length + 1)),
@@ -115,7 +114,9 @@ class Filling {
   std::size_t list_of_slot(std::size_t node) const { return (node - lists_) / domains_.zones.size(); }
   std::size_t zone_of_slot(std::size_t node) const { return (node - lists_) % domains_.zones.size(); }
   const Domain& machine_of(std::size_t member) const { return domains_.machines[domains_.machine_of[member]]; }
-  std::int64_t cost_of(std::size_t list, std::size_t member) const { return 1 - std::ranges::count(present_[list], member); }
+  std::int64_t cost_of(std::size_t list, std::size_t member) const {
+    return 1 - std::ranges::count(present_[list], member);
+  }
 
   /// Up to the lower bound it costs nothing, and beyond it more than all places together.
   std::optional<std::int64_t> one_more(const Bounds& bounds, std::uint32_t now) const {
@@ -139,8 +140,11 @@ class Filling {
     const std::size_t list = list_of_slot(node);
     const std::size_t zone = zone_of_slot(node);
     const auto& present = present_[list];
-    const std::size_t member = i < present.size() ? present[i] : member_order_.at(list, domains_.zones[zone].first + i - present.size());
-    const auto on_its_machine = [&](std::uint32_t other) { return domains_.machine_of[other] == domains_.machine_of[member]; };
+    const std::size_t member =
+        i < present.size() ? present[i] : member_order_.at(list, domains_.zones[zone].first + i - present.size());
+    const auto on_its_machine = [&](std::uint32_t other) {
+      return domains_.machine_of[other] == domains_.machine_of[member];
+    };
     if (domains_.zone_of[member] != zone || std::ranges::any_of(held_[list], on_its_machine)) return std::nullopt;
     return Arc{.to = first_member() + member, .cost = cost_of(list, member), .list = list};
   }
@@ -222,7 +226,8 @@ class Filler {
       const std::size_t node = open.front();
       open.pop_front();
       waiting[node] = false;
-      const bool with_new = filling_.is_slot(node) && distances_[node] + length_of(1) < farthest[filling_.zone_of(node)];
+      const bool with_new =
+          filling_.is_slot(node) && distances_[node] + length_of(1) < farthest[filling_.zone_of(node)];
       const std::size_t degree = filling_.degree(node, with_new);
       for (std::size_t i = 0; i < degree; ++i)
         if (const auto arc = filling_.arc(node, i)) reach(arc->to, distances_[node] + length_of(arc->cost));
@@ -254,7 +259,8 @@ class Filler {
       filling_.end_at(node);
       return true;
     }
-    const bool with_new = filling_.is_slot(node) && untried_[{filling_.zone_of(node), distances_[node] + length_of(1)}] > 0;
+    const bool with_new =
+        filling_.is_slot(node) && untried_[{filling_.zone_of(node), distances_[node] + length_of(1)}] > 0;
     const std::size_t degree = filling_.degree(node, with_new);
     for (std::size_t& i = tried_[node]; i < degree; ++i) {
       const auto arc = filling_.arc(node, i);

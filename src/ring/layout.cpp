@@ -9,8 +9,7 @@ namespace {
 
 class Mixer {
  public:
-  Mixer(Lists& lists, const Domains& domains, std::span<const std::uint32_t> loads)
-      : lists_(lists), domains_(domains) {
+  Mixer(Lists& lists, const Domains& domains, std::span<const std::uint32_t> loads) : lists_(lists), domains_(domains) {
     for (const Domain& zone : domains.zones) {
       std::uint32_t load = 0;
       for (std::size_t i = zone.first; i < zone.end; ++i) load += loads[i];
@@ -31,7 +30,8 @@ class Mixer {
 
  private:
   bool has_machine_of(std::size_t list, std::uint32_t member) const {
-    return std::ranges::any_of(lists_[list], [&](std::uint32_t other) { return domains_.machine_of[other] == domains_.machine_of[member]; });
+    return std::ranges::any_of(
+        lists_[list], [&](std::uint32_t other) { return domains_.machine_of[other] == domains_.machine_of[member]; });
   }
   bool may_replace(std::size_t list, std::uint32_t gone, std::uint32_t come) const {
     return count(list, domains_.zone_of[gone]) > bounds_[domains_.zone_of[gone]].least &&

@@ -20,7 +20,8 @@ Epoch first_epoch(const Ring& before, LineageId id) {
 
 bool holds(std::span<const NodeId> nodes, NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); }
 
-/// Gives free places to those that have least, and to other machines and zones than the list is in already, if there are any.
+/// Gives free places to those that have least, and to other machines and zones than the list is in already, if there
+/// are any.
 class PlaceFiller {
  public:
   PlaceFiller(std::span<const Member> members, const Assignment& kept) : members_(members) {
@@ -36,7 +37,8 @@ class PlaceFiller {
       const auto cost = [&](const Member& member) {
         const auto same_machine = [&](const Member* owner) { return share_machine(*owner, member); };
         const auto same_zone = [&](const Member* owner) { return owner->zone == member.zone; };
-        return std::tuple(holds(list, member.id), std::ranges::any_of(owners, same_machine), std::ranges::any_of(owners, same_zone), loads_[member.id]);
+        return std::tuple(holds(list, member.id), std::ranges::any_of(owners, same_machine),
+                          std::ranges::any_of(owners, same_zone), loads_[member.id]);
       };
       const Member& chosen = *std::ranges::min_element(members_, {}, cost);
       list.push_back(chosen.id);

@@ -73,8 +73,7 @@ struct Sharers {
 };
 
 /// Each member is in exactly one group: a pinned zone, a pinned machine by itself, or with all others.
-std::vector<Sharers> groups_of(const Domains& domains, std::uint32_t partitions,
-                               std::uint32_t length) {
+std::vector<Sharers> groups_of(const Domains& domains, std::uint32_t partitions, std::uint32_t length) {
   const WaterLevel level(domains, length);
   std::vector<Sharers> groups;
   Sharers others{.places = std::uint64_t{partitions} * length, .members = {}};
@@ -130,8 +129,8 @@ FairBounds fair_bounds(std::span<const Member> members, const Domains& domains, 
   return fair;
 }
 
-std::vector<std::uint32_t> fair_loads(std::span<const Member> members, const Domains& domains,
-                                      std::uint32_t partitions, std::uint32_t length) {
+std::vector<std::uint32_t> fair_loads(std::span<const Member> members, const Domains& domains, std::uint32_t partitions,
+                                      std::uint32_t length) {
   std::vector<std::uint32_t> loads(members.size());
   for (const Sharers& sharers : groups_of(domains, partitions, length)) share_out(sharers, members, loads);
   return loads;

@@ -26,7 +26,7 @@ FairBounds fair_bounds(std::span<const Member> members, const Domains& domains, 
 
 /// How many of `partitions` lists of `length` members each member is in, within those bounds.
 /// Exact: whole numbers all the way, so that every machine and compiler gets the same.
-std::vector<std::uint32_t> fair_loads(std::span<const Member> members, const Domains& domains,
-                                      std::uint32_t partitions, std::uint32_t length);
+std::vector<std::uint32_t> fair_loads(std::span<const Member> members, const Domains& domains, std::uint32_t partitions,
+                                      std::uint32_t length);
 
 }  // namespace starling::ring

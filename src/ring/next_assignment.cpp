@@ -64,12 +64,14 @@ class Goal {
   }
   /// Counts the other members of a list that are on this one's machine.
   auto on_machine(std::uint32_t member, const List& list) const {
-    return std::ranges::count_if(list, [&](std::uint32_t other) { return other != member && share_machine(members_[member], members_[other]); });
+    return std::ranges::count_if(
+        list, [&](std::uint32_t other) { return other != member && share_machine(members_[member], members_[other]); });
   }
   /// How many of a list are on this one's machine, and in its zone.
   auto neighbours(std::uint32_t member, const List& list) const {
     const std::string& zone = members_[member].zone;
-    return std::pair(on_machine(member, list), std::ranges::count_if(list, [&](std::uint32_t other) { return members_[other].zone == zone; }));
+    return std::pair(on_machine(member, list),
+                     std::ranges::count_if(list, [&](std::uint32_t other) { return members_[other].zone == zone; }));
   }
 
   Lists numbered(const Ring& ring) const {
@@ -96,7 +98,8 @@ class Goal {
  private:
   explicit Goal(std::vector<Member> members) : members_(std::move(members)) {
     sort_by_domain(members_);
-    const auto leaving = std::ranges::stable_partition(members_, [](const Member& member) { return member.standing != Standing::leaving; });
+    const auto leaving = std::ranges::stable_partition(
+        members_, [](const Member& member) { return member.standing != Standing::leaving; });
     staying_ = members_.size() - leaving.size();
     for (const Member& member : members_) numbers_.emplace(member.id, static_cast<std::uint32_t>(numbers_.size()));
   }
@@ -172,8 +175,9 @@ class Step {
     const auto on_machine = [&](std::uint32_t member) { return goal_.on_machine(member, list); };
     const auto fewest = on_machine(std::ranges::min(members, {}, on_machine));
     List able;
-    std::ranges::copy_if(members, std::back_inserter(able),
-                         [&](std::uint32_t member) { return std::ranges::binary_search(there_, member) && on_machine(member) == fewest; });
+    std::ranges::copy_if(members, std::back_inserter(able), [&](std::uint32_t member) {
+      return std::ranges::binary_search(there_, member) && on_machine(member) == fewest;
+    });
     return able;
   }
   std::uint32_t leaver(const List& list, const List& goes) const {

@@ -11,6 +11,7 @@
 #include "gateway/redis/session.hpp"
 #include "gateway/text/session.hpp"
 #include "port/own_request.hpp"
+#include "runtime/memory_limit.hpp"
 #include "runtime/metrics/machine_metrics.hpp"
 #include "runtime/net/descriptors.hpp"
 #include "wire/object_bytes.hpp"
@@ -38,14 +39,15 @@ PeerTraffic::Others other_traffic(const PeerLinks& links, const Datagrams& datag
 }  // namespace
 
 Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, NodeSecurity& security,
-               const wire::Hello& hello, Random random, std::filesystem::path data_dir)
+               const wire::Hello& hello, Random random, std::filesystem::path data_dir,
+               std::optional<std::uint32_t> nodes_per_machine)
     : loop_(loop),
       log_(log),
       node_(node),
       security_(security),
       usage_(
           std::move(data_dir), [&lane] { return lane.counts(); },
-          [&log](const std::string& warning) { log.warning(warning); }, loop.now()),
+          [&log](const std::string& warning) { log.warning(warning); }, loop.now(), nodes_per_machine),
       streams_(loop),
       timers_(loop, *this),
       datagrams_(loop, *this, log, security.credentials()),
@@ -57,6 +59,7 @@ Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, NodeSecu
       disk_(loop, *this, lane, [this](Error error) {
         outbox_.add(port::Halt{true, std::move(error.message)});
       }) {
+  gateway_.budget.limit = std::min(gateway_.budget.limit, memory_max(nodes_per_machine) / 8 * 3);
   ticking_->data = this;
   patience_->data = this;
   gateway_.access.audit = [this](const gateway::AuditEvent& event) { security_.audit(event); };

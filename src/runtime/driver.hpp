@@ -10,7 +10,6 @@
 #include "runtime/auth/node_security.hpp"
 #include "runtime/disk/disk_thread.hpp"
 #include "runtime/housekeeping.hpp"
-#include "runtime/memory_limit.hpp"
 #include "runtime/metrics/usage_monitor.hpp"
 #include "runtime/net/clients.hpp"
 #include "runtime/net/datagrams.hpp"
@@ -31,7 +30,7 @@ class Driver final : public EventSink {
  public:
   /// `data_dir`: whose disk is measured.
   Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, NodeSecurity& security, const wire::Hello& hello,
-         Random random, std::filesystem::path data_dir);
+         Random random, std::filesystem::path data_dir, std::optional<std::uint32_t> nodes_per_machine);
 
   Result<> listen(const Address& peers, const Address& clients);
   /// `own_names`: host names that stand for this node.
@@ -91,8 +90,7 @@ class Driver final : public EventSink {
   bool stopping_ = false;
   gateway::Gateway gateway_{.wall_time = wall_time,
                             .random = system_random,
-                            .older_member = [this](wire::Version version) { return node_.older_member(version); },
-                            .budget = {.limit = std::min(gateway::Budget{}.limit, memory_max() / 8 * 3)}};
+                            .older_member = [this](wire::Version version) { return node_.older_member(version); }};
   UsageMonitor usage_;
   Histogram lateness_{bounds_of_times()};  ///< of ticks
   Instant next_tick_;

@@ -7,10 +7,16 @@
 /// A container or a service may have less memory than its machine.
 namespace starling::runtime {
 
-/// Returns the lowest of physical memory, the cgroup limits and `ulimit`, in bytes.
-std::uint64_t memory_max();
+/// Returns the bytes that this node may use: its equal part of physical memory and of the cgroup limits, at most its
+/// `ulimit`. The number of nodes defaults to memory_sharers() at the first call.
+std::uint64_t memory_max(std::optional<std::uint32_t> nodes_per_machine = {});
+
+/// Returns the number of enabled or running kvnode services, if this process is one and has no memory limit of its
+/// own; otherwise 1. `root` contains /etc, /proc and /sys.
+std::uint32_t memory_sharers(const std::filesystem::path& root);
 
 /// Returns the lowest limit of the process's cgroup (v1 or v2) and its ancestors. `root` contains /proc and /sys.
-std::optional<std::uint64_t> cgroup_memory_max(const std::filesystem::path& root);
+/// Limits are divided among `nodes`, except that of a kvnode service itself.
+std::optional<std::uint64_t> cgroup_memory_max(const std::filesystem::path& root, std::uint32_t nodes = 1);
 
 }  // namespace starling::runtime

@@ -6,6 +6,7 @@
 #include <array>
 #include <csignal>
 
+#include "base/words.hpp"
 #include "runtime/auth/secured_mark.hpp"
 #include "runtime/config/units.hpp"
 #include "runtime/disk/open_storage.hpp"
@@ -45,6 +46,7 @@ node::Config node_config(const Settings& settings, const Endpoints& endpoints, s
   const bool seeds_named = seeds.size() < settings.cluster.seeds.size();
   return {.name = name_for(settings, endpoints.client.listens.port),
           .zone = settings.node.zone,
+          .machine = settings.node.machine,
           .weight = settings.node.weight,
           .release = STARLING_VERSION,
           .peer = endpoints.peer.announced,
@@ -55,6 +57,7 @@ node::Config node_config(const Settings& settings, const Endpoints& endpoints, s
           .seeds_named = seeds_named,
           .replicas = settings.cluster.replicas,
           .partitions = settings.cluster.partitions,
+          .expected_nodes = settings.cluster.expected_nodes,
           .read = settings.quorum.read,
           .write = settings.quorum.write,
           .timeout = settings.quorum.timeout,
@@ -83,6 +86,14 @@ void report_boot(const storage::BootRecord& boot, bool left_alone, Log& log) {
         "the last process of this node did not end cleanly: it was killed, or the machine lost power. "
         "Nothing has to be done");
   for (const std::string& damage : boot.damage) log.warning(damage);
+}
+
+void report_memory_share(const Settings& settings, Log& log) {
+  if (const std::uint32_t nodes = settings.node.per_machine.value_or(memory_sharers("/")); nodes > 1)
+    log.info(
+        fmt::format("{} nodes share this machine's memory, and this one uses up to {}. Restart any that started when "
+                    "there were fewer",
+                    nodes, bytes_in_words(memory_max(settings.node.per_machine))));
 }
 
 /// Where others reach the node, if that is not where it listens.
@@ -158,7 +169,7 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   if (auto started = security.start(settings, endpoints, boot.node, this_host()); !started) return started;
   Driver driver(loop, log, node, lane, security,
                 {.node = boot.node, .generation = boot.generation, .peer = config.peer}, random.fork(),
-                settings.node.data_dir);
+                settings.node.data_dir, settings.node.per_machine);
   if (auto listening = driver.listen(endpoints.peer.listens, endpoints.client.listens); !listening)
     return std::unexpected(std::move(listening.error()));
   if (auto listening = listen_http(settings, endpoints, driver, log); !listening)
@@ -194,6 +205,7 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   log.announce(fmt::format("node {} ({}) listens for clients on {} and peers on {}", config.name, to_string(boot.node),
                            to_string(endpoints.client.listens), to_string(endpoints.peer.listens)));
   report_endpoints(endpoints, log);
+  report_memory_share(settings, log);
   driver.start();
   resolver.start();
   const WaitForOperator waiting(loop, start, [&driver] { return driver.in_cluster(); });

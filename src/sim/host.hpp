@@ -37,6 +37,11 @@ class Host final : public Endpoint {
   void thaw();
   /// Listens elsewhere from the next start on.
   void move_to(Address peer) { config_.peer = peer; }
+  /// Names this zone and machine from the next start on.
+  void label(std::string zone, std::string machine) {
+    config_.zone = std::move(zone);
+    config_.machine = std::move(machine);
+  }
   /// Runs another release from the next start on, which speaks the peer protocol up to this version.
   void install(wire::Version newest) {
     if (!release_pinned_) config_.speaks = newest;

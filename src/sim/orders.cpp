@@ -26,7 +26,7 @@ constexpr Duration patience = 10s;
 
 /// Nobody reads the answer.
 void order(World& world, HostIndex at, Kind kind, std::vector<port::NodeName> nodes) {
-  port::ChangeRequest request{.kind = kind, .nodes = std::move(nodes), .timeout = patience};
+  port::ChangeRequest request{.kind = kind, .nodes = std::move(nodes), .timeout = patience, .allow_skew = true};
   world.host(at).ask(std::move(request), [](const auto&) {});
 }
 

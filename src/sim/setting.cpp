@@ -65,7 +65,7 @@ Workload Setting::draw_workload(Random& random) const {
   load.think_max *= slowness;
   load.loyal_percent = loyal_percent;
   load.settled_percent = std::max(load.settled_percent, loyal_percent);
-  if (ring_changes) load.keys = std::max<std::size_t>(load.keys, node.partitions);
+  if (ring_changes) load.keys = std::max<std::size_t>(load.keys, *node.partitions);
   if (ring_changes) load.large_per_mille = 0;  // its transfers are made for keys of a hundred bytes
   return load;
 }

@@ -25,6 +25,17 @@ bool nothing_to_do(const ring::Ring& ring) {
   return next && *next == ring.parts().present;
 }
 
+/// Follows the advice of the status for joins that are held.
+void admit_held_joiners(World& world, HostIndex host, const port::StatusReply& status) {
+  for (const auto& joiner : status.waiting)
+    for (const auto& problem : status.problems)
+      if (problem.advice.contains(fmt::format("join {} --allow-skew", joiner.name)))
+        world.ask(host, port::ChangeRequest{.kind = port::ChangeRequest::Kind::join,
+                                            .nodes = {{to_string(joiner.node), {}}},
+                                            .timeout = {},
+                                            .allow_skew = true});
+}
+
 }  // namespace
 
 std::optional<Violation> Settling::run() {
@@ -114,6 +125,7 @@ std::set<NodeId> Settling::waiting_to_join(const ring::Ring& ring) {
     const auto status = status_of(host);
     if (!status) continue;
     for (const auto& joiner : status->waiting) waiting.insert(joiner.node);
+    admit_held_joiners(world_, host, *status);
   }
   return waiting;
 }

@@ -41,6 +41,7 @@ class Trial {
         setting_(setting_of(config)),
         world_({.seed = config.seed,
                 .hosts = setting_.hosts,
+                .machines = Random(~config.seed * 37).chance(1, 4) ? 2 + config.seed % 3 : 0,
                 .engine = config.engine,
                 .sending = setting_.sending,
                 .node = setting_.node}),

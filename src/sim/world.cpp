@@ -24,6 +24,7 @@ Host& World::add_host(std::vector<Address> seeds) {
   node::Config node = config_.node;
   node.name = fmt::format("n{}", hosts_.size());
   if (config_.zones != 0) node.zone = fmt::format("z{}", hosts_.size() % config_.zones);
+  if (config_.machines != 0) node.machine = fmt::format("m{}", hosts_.size() % config_.machines);
   node.peer = address_of(hosts_.size());
   node.client = node.peer;
   node.client.port = 4701;

@@ -16,6 +16,7 @@ struct WorldConfig {
   std::size_t hosts = 3;
   std::size_t spare = 0;  ///< of these hosts, the last ones: switched off until they are put to use
   std::size_t zones = 0;  ///< if not 0, the hosts are in the zones "z0", "z1", ... in turn
+  std::size_t machines = 0;  ///< if not 0, the nodes name the machines "m0", "m1", ... in turn
   EngineKind engine = EngineKind::log;
   storage::Sending sending{};
   node::Config node;  ///< names and addresses are filled in

@@ -160,9 +160,9 @@ std::optional<ring::Ring> Conductor::next_ring(const Situation& now) {
 std::optional<ring::Ring> Conductor::beginning(const Situation& now) {
   joiner_since_ = now.joiners.empty() ? std::nullopt : std::optional(joiner_since_.value_or(now.view.now));
   if (!orders_.empty()) return begin_ordered(now);
-  Intent intent{.come = now.joiners, .go = {}};
+  Intent intent{.come = now.joiners, .go = {}, .relabelled = now.relabelled};
   std::erase_if(intent.come, [&](const ring::Member& joiner) { return now.view.ring.find(joiner.id) != nullptr; });
-  if (!intent.empty()) {
+  if (!intent.come.empty()) {
     if (now.view.now < *joiner_since_ + config_.gather) return std::nullopt;
     auto begun = begin(now.view.ring, intent, away(now.view));
     return begun && may_begin(*begun, now) ? std::optional(*std::move(begun)) : std::nullopt;

@@ -29,6 +29,7 @@ struct Situation {
   const port::View& view;
   wire::ChangeReport own;             ///< of this node's part of the change
   std::vector<ring::Member> joiners;  ///< they ask to join, and need no operator's word
+  std::vector<ring::Member> relabelled{};  ///< recorded with their join
 };
 
 /// Carries changes of the ring through their stages. Any member may: each proposes the next ring to the

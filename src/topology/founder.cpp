@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "ring/plan.hpp"
+#include "ring/skew.hpp"
+#include "topology/imbalance.hpp"
 
 namespace starling::topology {
 
@@ -23,8 +25,9 @@ Founder::Founder(const FoundingConfig& config, std::optional<port::ClientToken> 
   proposal_.request = {random.nonzero()};
 }
 
-void Founder::begin(const std::vector<Address>& addresses, Instant now, port::Outbox& out) {
-  for (const Address& address : addresses) {
+void Founder::begin(const port::InitRequest& request, Instant now, port::Outbox& out) {
+  expected_nodes_ = request.expected_nodes.value_or(config_.expected_nodes.value_or(0));
+  for (const Address& address : request.peers) {
     const bool known =
         address == config_.peer || std::ranges::any_of(peers_, [&](const Peer& p) { return p.asked == address; });
     if (!known) peers_.push_back({.asked = address, .request = {proposal_.request.value + peers_.size() + 1}});
@@ -88,19 +91,40 @@ bool Founder::merge_duplicates(port::Outbox& out) {
 }
 
 Result<ring::Ring> Founder::plan_ring() const {
-  std::vector<ring::Member> members{{config_.node, config_.zone, config_.weight}};
-  for (const Peer& peer : peers_) members.push_back({peer.probed->node, peer.probed->zone, peer.probed->weight});
-  std::ranges::sort(members, {}, &ring::Member::id);
-  auto assignment = ring::plan(members, config_.partitions, config_.replicas);
-  if (!assignment) return std::unexpected(std::move(assignment.error()));
+  std::vector<ring::Member> members{
+      {.id = config_.node, .zone = config_.zone, .weight = config_.weight, .machine = config_.machine}};
   wire::Version oldest = config_.speaks;
-  for (const Peer& peer : peers_) oldest = std::min(oldest, peer.probed->speaks);
+  for (const Peer& peer : peers_) {
+    const wire::FoundingProbeReply& probed = *peer.probed;
+    members.push_back({.id = probed.node, .zone = probed.zone, .weight = probed.weight, .machine = probed.machine});
+    oldest = std::min(oldest, probed.speaks);
+  }
+  if (oldest < wire::policy_version)  // The status reports machines that the ring lacks.
+    for (ring::Member& member : members) member.machine.clear();
+  const auto suitable = ring::partitions_for(std::max(expected_nodes_, members.size()), config_.replicas);
+  auto assignment = ring::plan(members, config_.partitions.value_or(suitable), config_.replicas);
+  if (!assignment) return std::unexpected(std::move(assignment.error()));
   return ring::Ring::make({.cluster = cluster_.cluster,
                            .epoch = Epoch{1},
                            .replicas = config_.replicas,
                            .members = std::move(members),
                            .present = std::move(*assignment),
                            .policy = {.upgrade_finished = oldest >= wire::policy_version}});
+}
+
+std::vector<std::string> Founder::warnings() const {
+  const auto name_of = [this](NodeId node) {
+    const auto peer = std::ranges::find(peers_, node, [](const Peer& p) { return p.probed->node; });
+    return peer == peers_.end() ? config_.name : peer->probed->name;
+  };
+  auto warnings = imbalance_of(*ring_, name_of).messages();
+  const std::uint32_t suitable = ring::partitions_for(expected_nodes_, config_.replicas);
+  if (expected_nodes_ != 0 && ring_->partitions() < suitable)
+    warnings.push_back(fmt::format(
+        "cluster.partitions = {} overrides the {} partitions that suit {} expected nodes; to get those, remove the "
+        "setting and create the cluster again with empty data directories",
+        ring_->partitions(), suitable, expected_nodes_));
+  return warnings;
 }
 
 void Founder::on_vote(NodeId from, const wire::FoundingVote& vote, port::Outbox& out) {
@@ -133,7 +157,13 @@ std::optional<Founded> Founder::on_stored(port::Ticket ticket, const Result<stor
   stage_ = peers_.empty() ? Stage::finished : Stage::announcing;
   if (client_) {
     const auto members = static_cast<std::uint32_t>(ring_->members().size());
-    out.answer(*client_, port::InitReply{.cluster = cluster_.cluster, .members = members});
+    out.answer(*client_, port::InitReply{.cluster = cluster_.cluster,
+                                         .members = members,
+                                         .partitions = ring_->partitions(),
+                                         .warnings = warnings()});
+  } else {
+    for (auto& warning : warnings())
+      out.notice(port::NoticeKind::cluster_founded, port::Severity::warning, {}, std::move(warning));
   }
   if (!peers_.empty()) send_round(out);
   return Founded{cluster_, *ring_};

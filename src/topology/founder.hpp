@@ -20,7 +20,7 @@ class Founder {
   Founder(const FoundingConfig& config, std::optional<port::ClientToken> client, Random& random,
           port::Tickets& tickets);
 
-  void begin(const std::vector<Address>& addresses, Instant now, port::Outbox& out);
+  void begin(const port::InitRequest& request, Instant now, port::Outbox& out);
   void on_probe_reply(NodeId from, const wire::FoundingProbeReply& reply, Instant now, port::Outbox& out);
   void on_vote(NodeId from, const wire::FoundingVote& vote, port::Outbox& out);
   void on_acknowledged(NodeId from);
@@ -47,6 +47,7 @@ class Founder {
   void propose(Instant now, port::Outbox& out);
   bool merge_duplicates(port::Outbox& out);
   Result<ring::Ring> plan_ring() const;
+  std::vector<std::string> warnings() const;
   void commit(port::Outbox& out);
   void give_up(Error error, port::Outbox& out);
   void give_up_on_silent(port::Outbox& out);
@@ -56,6 +57,7 @@ class Founder {
   const FoundingConfig& config_;
   port::Tickets& tickets_;
   std::optional<port::ClientToken> client_;
+  std::size_t expected_nodes_{};
   ClusterRecord cluster_;
   Stage stage_{Stage::probing};
   Instant deadline_;

@@ -31,7 +31,7 @@ void Founding::found_alone(Instant now, port::Outbox& out) {
 void Founding::on_init(port::ClientToken client, const port::InitRequest& request, Instant now, port::Outbox& out) {
   if (auto refusal = refusal_of_init()) return out.answer(client, port::Failure{std::move(*refusal), {}});
   founder_.emplace(config_, client, random_, tickets_);
-  founder_->begin(request.peers, now, out);
+  founder_->begin(request, now, out);
 }
 
 void Founding::ask_to_join(std::vector<Address> seeds, bool at_once, Instant now, port::Outbox& out) {
@@ -68,7 +68,8 @@ wire::FoundingProbeReply Founding::introduction(wire::RequestId request) const {
           .weight = config_.weight,
           .cluster = cluster_ ? cluster_->cluster : ClusterId{},
           .peer = config_.peer,
-          .speaks = config_.speaks};
+          .speaks = config_.speaks,
+          .machine = config_.machine};
 }
 
 void Founding::on_message(NodeId from, const wire::FoundingProbe& probe, Instant, port::Outbox& out) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/address.hpp"
@@ -17,10 +18,12 @@ struct FoundingConfig {
   NodeId node;
   std::string name;
   std::string zone;
+  std::string machine{};
   std::uint32_t weight{1};
   Address peer;
   std::uint32_t replicas{3};
-  std::uint32_t partitions{256};
+  std::optional<std::uint32_t> partitions{};      ///< none: chosen for the expected nodes
+  std::optional<std::uint32_t> expected_nodes{};  ///< none: the founding members
   wire::Version speaks{wire::newest_version};
   port::SecretSource secrets;
 

@@ -25,8 +25,26 @@ ring::Ring finished(const ring::Ring& changing) {
   return changing;
 }
 
+ring::Member with_labels(const ring::Member& member, ring::Member labels) {
+  labels.standing = member.standing;
+  return labels;
+}
+
+/// Returns whether a replacement can take over exactly the old node's partitions without any having two replicas on its
+/// machine.
+bool can_swap(const std::vector<ring::Member>& members, NodeId gone, NodeId come) {
+  const ring::Member& replacement = *std::ranges::find(members, come, &ring::Member::id);
+  const auto beside = [&](const ring::Member& other) { return other.id != come && share_machine(other, replacement); };
+  return beside(*std::ranges::find(members, gone, &ring::Member::id)) || std::ranges::none_of(members, beside);
+}
+
+}  // namespace
+
 Result<std::vector<ring::Member>> members_after(const ring::Ring& ring, const Intent& intent) {
   std::vector<ring::Member> members(ring.members().begin(), ring.members().end());
+  for (const ring::Member& labels : intent.relabelled)
+    if (const auto member = std::ranges::find(members, labels.id, &ring::Member::id); member != members.end())
+      *member = with_labels(*member, labels);
   for (const ring::Member& newcomer : intent.come) {
     if (ring.find(newcomer.id)) return fail(ErrorCode::invalid, "that node is a member already");
     members.push_back(newcomer);
@@ -40,10 +58,10 @@ Result<std::vector<ring::Member>> members_after(const ring::Ring& ring, const In
   const auto stays = [](const ring::Member& member) { return member.standing != ring::Standing::leaving; };
   if (std::ranges::none_of(members, stays))
     return fail(ErrorCode::invalid, "that would leave no member: the last one must keep the data");
+  if (!ring.policy().upgrade_finished)
+    for (ring::Member& member : members) member.machine.clear();
   return members;
 }
-
-}  // namespace
 
 std::string too_old_to_join(std::string_view name) {
   return fmt::format(
@@ -64,8 +82,9 @@ Result<ring::Ring> begin(const ring::Ring& settled, const Intent& intent, const 
     return fail(ErrorCode::invalid, too_old_to_join(intent.older));
   auto members = members_after(settled, intent);
   if (!members) return std::unexpected(std::move(members.error()));
-  auto next = intent.swap ? ring::replace_member(settled, intent.go.front(), intent.come.front().id)
-                          : ring::next_assignment(settled, *members, away);
+  auto next = intent.swap && can_swap(*members, intent.go.front(), intent.come.front().id)
+                  ? ring::replace_member(settled, intent.go.front(), intent.come.front().id)
+                  : ring::next_assignment(settled, *members, away);
   if (!next) return std::unexpected(std::move(next.error()));
   return ring::begin_change(settled, *std::move(members), *next);
 }
@@ -84,6 +103,11 @@ bool fulfils(const ring::Ring& ring, const Intent& intent) {
     const ring::Member* member = ring.find(node);
     return member == nullptr || member->standing == ring::Standing::leaving;
   };
+  const auto is_recorded = [&](const ring::Member& labels) {
+    const ring::Member* member = ring.find(labels.id);
+    return member == nullptr || *member == with_labels(*member, labels);
+  };
+  if (intent.come.empty() && intent.go.empty()) return std::ranges::all_of(intent.relabelled, is_recorded);
   return std::ranges::all_of(intent.come, has_come) && std::ranges::all_of(intent.go, has_gone);
 }
 

@@ -17,8 +17,9 @@ struct Intent {
   std::vector<NodeId> go;
   bool swap{};          ///< the one that comes takes exactly the places of the one that goes
   std::string older{};  ///< the name of one that comes and cannot decode a policy; empty if there is none
+  std::vector<ring::Member> relabelled{};  ///< members with their new zone, machine and weight
 
-  bool empty() const { return come.empty() && go.empty(); }
+  bool empty() const { return come.empty() && go.empty() && relabelled.empty(); }
 };
 
 /// Returns why a node of an older release cannot join, and the remedy.
@@ -26,6 +27,8 @@ std::string too_old_to_join(std::string_view name);
 
 /// Members that a change is not to count on: they cannot be reached, or do not answer.
 std::set<NodeId> away(const port::View& view);
+/// Returns the members while the intent is carried out. They have no machines until the upgrade is finished.
+Result<std::vector<ring::Member>> members_after(const ring::Ring& ring, const Intent& intent);
 /// The ring that begins it, planned without those that are `away` as far as that goes (ring::next_assignment()).
 /// `invalid` for one that comes and is a member already, or goes and is none, and for an older node
 /// after the upgrade is finished.
@@ -34,6 +37,7 @@ Result<ring::Ring> begin(const ring::Ring& settled, const Intent& intent, const 
 /// that, if there is one.
 std::optional<ring::Ring> rebalance(const ring::Ring& settled, const std::set<NodeId>& away);
 /// A ring in which each node that came is a member and each that went is none any more, or is leaving.
+/// New labels count only if no node comes or goes.
 bool fulfils(const ring::Ring& ring, const Intent& intent);
 
 /// What a change would lead to, or has begun to.

@@ -35,6 +35,8 @@ void Joiner::stop() {
   members_.clear();
   unfounded_.clear();
   unfounded_told_ = 0;
+  held_.clear();
+  held_logged_.clear();
   at_once_ = false;
 }
 
@@ -71,7 +73,8 @@ void Joiner::ask_everybody(Instant now, port::Outbox& out) {
                           .weight = config_.weight,
                           .peer = config_.peer,
                           .at_once = at_once_,
-                          .speaks = config_.speaks};
+                          .speaks = config_.speaks,
+                          .machine = config_.machine};
   for (const Address& seed : seeds_)
     if (seed != config_.peer) out.send(seed, ask);
   for (const Address& member : next_members())
@@ -119,6 +122,9 @@ void Joiner::tell_unfounded(Instant now, port::Outbox& out) {
 
 void Joiner::on_welcome(NodeId from, const wire::JoinWelcome& welcome, port::Outbox& out) {
   if (!asking()) return;
+  held_ = welcome.held;
+  if (!held_.empty() && std::exchange(held_logged_, held_) != held_)
+    out.notice(port::NoticeKind::join_refused, port::Severity::warning, {}, held_);
   if (welcome.ring.empty()) return learn(welcome.contacts);
   auto ring = ring::decode_ring(welcome.ring);
   if (!ring) {
@@ -162,6 +168,7 @@ std::optional<Founded> Joiner::on_stored(port::Ticket ticket, const Result<stora
 }
 
 std::string Joiner::waiting_for() const {
+  if (!held_.empty()) return held_;
   if (nobody_is_in_a_cluster()) {
     std::string others;
     for (const Address& peer : unfounded_) others += " " + to_string(peer);

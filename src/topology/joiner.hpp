@@ -73,6 +73,8 @@ class Joiner {
   std::set<Address> unfounded_;   ///< where nodes are that are in no cluster either
   Instant unfounded_since_;       ///< it is known of all of them
   std::size_t unfounded_told_{};  ///< of so many
+  std::string held_;              ///< why the join is held, as a member said last
+  std::string held_logged_;
   bool at_once_{};
   port::Ticket timer_;
   port::Ticket save_;

@@ -14,7 +14,8 @@ wire::JoinWelcome welcome(const ring::Ring& ring, const ClusterRecord& cluster,
 }  // namespace
 
 void Joiners::on_message(NodeId from, const wire::JoinAsk& ask, const ring::Ring& ring, const ClusterRecord& cluster,
-                         const std::vector<wire::FoundingPropose::Contact>& contacts, Instant now, port::Outbox& out) {
+                         const std::vector<wire::FoundingPropose::Contact>& contacts, Instant now, port::Outbox& out,
+                         const std::string& held) {
   std::erase_if(asked_, [&](const auto& entry) { return now >= entry.second.at + forgotten_after; });
   if (ask.node != from) return;
   if (ring.find(from)) {
@@ -25,7 +26,7 @@ void Joiners::on_message(NodeId from, const wire::JoinAsk& ask, const ring::Ring
     if (asked_.insert_or_assign(from, Asked{ask, now}).second && !may_join(ask, ring))
       out.notice(port::NoticeKind::join_refused, port::Severity::warning, from, too_old_to_join(ask.name));
   }
-  out.send(from, wire::JoinWelcome{.ring = {}, .secret = {}, .founder = {}, .contacts = contacts});
+  out.send(from, wire::JoinWelcome{.ring = {}, .secret = {}, .founder = {}, .contacts = contacts, .held = held});
 }
 
 void Joiners::on_ring(const ring::Ring& ring, const ClusterRecord& cluster,

@@ -19,9 +19,10 @@ inline bool may_join(const wire::JoinAsk& ask, const ring::Ring& ring) {
 /// joiner asks again. Until then it is told of other members, so that it depends on nobody.
 class Joiners {
  public:
-  /// `contacts`: where members may be found.
+  /// `contacts`: where members may be found. `held`: why this join is held, if it is.
   void on_message(NodeId from, const wire::JoinAsk& ask, const ring::Ring& ring, const ClusterRecord& cluster,
-                  const std::vector<wire::FoundingPropose::Contact>& contacts, Instant now, port::Outbox& out);
+                  const std::vector<wire::FoundingPropose::Contact>& contacts, Instant now, port::Outbox& out,
+                  const std::string& held = {});
 
   /// We go by another ring: whom it has, is welcomed without asking again.
   void on_ring(const ring::Ring& ring, const ClusterRecord& cluster,

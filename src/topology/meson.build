@@ -1,5 +1,5 @@
 topology_sources = files(
-  'cluster_record.cpp', 'epoch_watch.cpp', 'founder.cpp', 'founding.cpp', 'intent.cpp', 'joiner.cpp', 'joiners.cpp', 'new_lineage.cpp', 'participant.cpp', 'proposer.cpp',
+  'cluster_record.cpp', 'epoch_watch.cpp', 'founder.cpp', 'founding.cpp', 'imbalance.cpp', 'intent.cpp', 'joiner.cpp', 'joiners.cpp', 'new_lineage.cpp', 'participant.cpp', 'proposer.cpp',
   'register.cpp', 'ring_book.cpp', 'secret_rollover.cpp')
 topology_planted = files('acceptor.cpp', 'conductor.cpp')
 topology_sound = static_library('topology_sound', topology_sources, build_by_default: false,

@@ -111,7 +111,7 @@ constexpr MessageKind kind(Type<FoundingProbe>) { return {12, "founding_probe"};
 auto fields(Of<FoundingProbe> auto& m) { return std::tie(m.request); }
 constexpr MessageKind kind(Type<FoundingProbeReply>) { return {13, "founding_reply"}; }
 auto fields(Of<FoundingProbeReply> auto& m) {
-  return list(m.request, m.node, m.name, m.zone, m.weight, m.cluster, m.peer, since(4, m.speaks));
+  return list(m.request, m.node, m.name, m.zone, m.weight, m.cluster, m.peer, since(4, m.speaks), since(4, m.machine));
 }
 auto fields(Of<FoundingPropose::Contact> auto& m) { return std::tie(m.node, m.peer); }
 constexpr MessageKind kind(Type<FoundingPropose>) { return {14, "founding_propose"}; }
@@ -134,12 +134,12 @@ constexpr MessageKind kind(Type<PaxosAccepted>) { return {35, "paxos_accepted"};
 auto fields(Of<PaxosAccepted> auto& m) { return std::tie(m.epoch, m.ballot, m.promised); }
 constexpr MessageKind kind(Type<JoinAsk>) { return {36, "join_ask"}; }
 auto fields(Of<JoinAsk> auto& m) {
-  return list(m.node, m.name, m.zone, m.weight, m.peer, m.at_once, since(4, m.speaks));
+  return list(m.node, m.name, m.zone, m.weight, m.peer, m.at_once, since(4, m.speaks), since(4, m.machine));
 }
 constexpr MessageKind kind(Type<JoinInvite>) { return {37, "join_invite"}; }
 auto fields(Of<JoinInvite> auto& m) { return std::tie(m.contacts); }
 constexpr MessageKind kind(Type<JoinWelcome>) { return {38, "join_welcome"}; }
-auto fields(Of<JoinWelcome> auto& m) { return std::tie(m.ring, m.secret, m.founder, m.contacts); }
+auto fields(Of<JoinWelcome> auto& m) { return list(m.ring, m.secret, m.founder, m.contacts, since(4, m.held)); }
 constexpr MessageKind kind(Type<ChangeReport>) { return {39, "change_report"}; }
 auto fields(Of<ChangeReport> auto& m) {
   return std::tie(m.epoch, m.arriving, m.arrived, m.rows, m.bytes, m.leftovers, m.reply_wanted, m.waits_for);
@@ -152,7 +152,7 @@ auto fields(Of<LineageReply> auto& m) { return std::tie(m.request, m.refusal); }
 
 auto fields(Of<MemberUpdate> auto& m) {
   return list(m.node, m.generation, m.nonce, m.incarnation, m.state, m.accusers, m.name, m.zone, m.weight, m.peer,
-              m.client, since(2, m.speaks), since(2, m.release));
+              m.client, since(2, m.speaks), since(2, m.release), since(4, m.machine));
 }
 constexpr MessageKind kind(Type<Ping>) { return {0, "ping"}; }
 auto fields(Of<Ping> auto& m) { return std::tie(m.sequence, m.target); }

@@ -198,6 +198,7 @@ struct MemberUpdate {
   Address client;
   Version speaks{oldest_version};  ///< the newest version of the peer protocol that it knows, as far as was heard
   std::string release;             ///< of the program that it runs; empty: one that does not say it
+  std::string machine{};
   friend bool operator==(const MemberUpdate&, const MemberUpdate&) = default;
 };
 

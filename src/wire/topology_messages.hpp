@@ -47,6 +47,7 @@ struct FoundingProbeReply {
   ClusterId cluster;  ///< zero: free
   Address peer;
   Version speaks{oldest_version};
+  std::string machine{};
   friend bool operator==(const FoundingProbeReply&, const FoundingProbeReply&) = default;
 };
 struct FoundingPropose {
@@ -129,6 +130,7 @@ struct JoinAsk {
   Address peer;
   bool at_once{};  ///< without waiting for an operator's word
   Version speaks{oldest_version};
+  std::string machine{};
   friend bool operator==(const JoinAsk&, const JoinAsk&) = default;
 };
 /// "Ask to join": to an address that an operator has named. With members who may be asked.
@@ -142,6 +144,7 @@ struct JoinWelcome {
   Secret secret{};
   NodeId founder;
   std::vector<FoundingPropose::Contact> contacts;
+  std::string held{};  ///< why the join is held and what to do; empty if it is not
   friend bool operator==(const JoinWelcome&, const JoinWelcome&) = default;
 };
 /// Tells the others, while a change is under way, how far its sender has come with its part of it.

@@ -95,7 +95,8 @@ ExitCode ring(Session& session, const RingArguments& arguments);
 ExitCode repair_status(Session& session, const RepairStatusArguments& arguments);
 /// On all nodes, until all copies that can be reached are verified.
 ExitCode repair_now(Session& session, const RepairNowArguments& arguments);
-ExitCode cluster_init(Session& session, const std::vector<std::string>& peers);
+ExitCode cluster_init(Session& session, const std::vector<std::string>& peers,
+                      std::optional<std::uint32_t> expected_nodes);
 /// cluster plan, join, leave, remove, replace, abort.
 ExitCode change_ring(Session& session, const ChangeArguments& arguments);
 /// Shows how far the change has come that is under way, if there is one, until the ring is settled.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "ring/balance.hpp"
+#include "topology/imbalance.hpp"
 
 namespace starling::node {
 
@@ -75,6 +76,11 @@ port::ChangeReply change_reply(const ring::Ring& before, const topology::Forecas
                           .moves = moves_between(before, forecast.last, partition_bytes),
                           .loads = loads_of(before, forecast.begun, forecast.last, known)};
   for (const auto& move : reply.moves) reply.moving += move.partitions;
+  const auto name = [&](NodeId node) {
+    const auto named = std::ranges::find(known, node, &Named::node);
+    return named == known.end() || named->name.empty() ? to_string(node) : named->name;
+  };
+  reply.warnings = topology::imbalance_of(forecast.last, name).messages();
   return reply;
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "node/report/node_names.hpp"
+#include "node/report/placement_status.hpp"
 
 namespace starling::node {
 
@@ -37,6 +38,7 @@ std::vector<std::string> warnings_on(const Cluster& cluster, Kind kind, const to
       ring.members().size() + intent.come.size() - std::min(intent.go.size(), ring.members().size());
   if (left > 0 && left < ring.members().size() && left < ring.replicas())
     warnings.push_back(on_few_members(left, ring.replicas()));
+  if (auto warning = deferred_machine_warning(cluster, intent.come)) warnings.push_back(*std::move(warning));
   return warnings;
 }
 

@@ -8,7 +8,8 @@
 
 namespace starling::node {
 
-/// Returns warnings for a ring change that removes a live member or leaves fewer members than replicas.
+/// Returns warnings for a ring change that removes a live member, leaves fewer members than replicas or ignores
+/// machines.
 std::vector<std::string> warnings_on(const Cluster& cluster, port::ChangeRequest::Kind kind,
                                      const topology::Intent& intent);
 

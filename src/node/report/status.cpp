@@ -137,9 +137,10 @@ std::vector<port::MemberInfo> list_members(const std::vector<wire::MemberUpdate>
     for (const auto& member : ring->members()) {
       auto [entry, unheard] = members.try_emplace(member.id);
       entry->second.in_ring = true;
-      if (!unheard) continue;
-      entry->second.update = {.node = member.id, .state = wire::MemberState::dead, .zone = member.zone};
-      entry->second.update.weight = member.weight;
+      wire::MemberUpdate& update = entry->second.update;
+      if (unheard)
+        update = {.node = member.id, .state = wire::MemberState::dead, .zone = member.zone, .weight = member.weight};
+      if (update.machine.empty()) update.machine = member.machine;
     }
   }
   std::vector<port::MemberInfo> list;

@@ -162,6 +162,9 @@ Result<> check(const Settings& settings) {
 
 Result<Settings> load_settings(const std::optional<std::string>& file, std::span<const std::string> flags) {
   Settings settings;
+  if (const char* machine = std::getenv("STARLING_MACHINE"))
+    if (auto set = find_key("node.machine")->set(settings, machine); !set)
+      return fail(ErrorCode::invalid, "STARLING_MACHINE: " + set.error().message);
   if (file) {
     if (std::error_code ignored; std::filesystem::is_directory(*file, ignored))
       return fail(ErrorCode::invalid,

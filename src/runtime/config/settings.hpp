@@ -22,6 +22,8 @@ struct Settings {
     std::string name;  ///< empty: the host's name and the client port
     std::filesystem::path data_dir = "starling-data";
     std::string zone;
+    std::string machine;
+    std::optional<std::uint32_t> per_machine;  ///< none: the kvnode services are counted
     std::uint32_t weight = 1;
   } node;
   struct {
@@ -55,7 +57,8 @@ struct Settings {
     bool join_at_once = true;        ///< else an operator says `kvcli cluster join`
     std::vector<std::string> seeds;  ///< HOST:PORT; names are resolved again and again
     std::uint32_t replicas = 3;
-    std::uint32_t partitions = 256;
+    std::optional<std::uint32_t> partitions;
+    std::optional<std::uint32_t> expected_nodes;
     std::string fork;  ///< copies of all directories of a cluster become one of their own, by this name
   } cluster;
   struct {

@@ -53,6 +53,17 @@ std::vector<Key> node_keys() {
           "The node's failure domain, such as a rack or region. A key's replicas are spread over as many zones as "
           "possible."),
       key(
+          "node.machine", TextForm{.word = "NAME", .bytes_max = ring::machine_bytes_max},
+          [](auto& s) -> auto& { return s.node.machine; },
+          "The machine that the node runs on. A key's replicas are placed on different machines. If unset, the "
+          "environment variable STARLING_MACHINE, which the systemd services set to the host name.",
+          "db-1"),
+      key(
+          "node.per_machine", NumberForm{1, ring::members_max}, [](auto& s) -> auto& { return s.node.per_machine; },
+          "The number of nodes that share the memory of this machine or cgroup; each uses an equal part. If unset, a "
+          "systemd service counts the enabled and running kvnode services, and other nodes assume 1.",
+          "4"),
+      key(
           "node.weight", NumberForm{1, 1000}, [](auto& s) -> auto& { return s.node.weight; },
           "This node's share of the partitions, relative to the others'."),
   };
@@ -171,7 +182,15 @@ std::vector<Key> cluster_keys() {
       key(
           "cluster.partitions", NumberForm{1, ring::partitions_max},
           [](auto& s) -> auto& { return s.cluster.partitions; },
-          "The number of partitions of a cluster created on this node. It cannot be changed later."),
+          "The number of partitions of a cluster created on this node, up to 4096. It cannot be changed later. If "
+          "unset, it follows cluster.expected_nodes: with three replicas, 256 for up to 64 nodes.",
+          "256"),
+      key(
+          "cluster.expected_nodes", NumberForm{1, ring::members_max},
+          [](auto& s) -> auto& { return s.cluster.expected_nodes; },
+          "The number of nodes that a cluster created on this node may grow to, up to 1024. It decides the number of "
+          "partitions. If unset, the number of founding members.",
+          "100"),
       key(
           "cluster.fork", TextForm{.word = "NAME", .bytes_max = 64}, [](auto& s) -> auto& { return s.cluster.fork; },
           "Turns copies of all data directories of a cluster into an independent cluster, for example for staging. Set "

@@ -34,6 +34,13 @@ Result<> NumberForm::read(std::uint32_t& into, const std::string& value) const {
   return {};
 }
 
+Result<> NumberForm::read(std::optional<std::uint32_t>& into, const std::string& value) const {
+  std::uint32_t number{};
+  auto parsed = read(number, value);
+  if (parsed) into = number;
+  return parsed;
+}
+
 std::string NumberForm::bounds() const { return fmt::format("from {} to {}", min, max); }
 
 Result<> DurationForm::read(Duration& into, const std::string& value) const {

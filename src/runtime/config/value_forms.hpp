@@ -39,7 +39,8 @@ struct NumberForm {
   std::string word = "NUMBER";
 
   Result<> read(std::uint32_t& into, const std::string& value) const;
-  std::string write(std::uint32_t value) const { return std::to_string(value); }
+  Result<> read(std::optional<std::uint32_t>& into, const std::string& value) const;
+  std::string write(std::optional<std::uint32_t> value) const { return value ? std::to_string(*value) : std::string(); }
   std::string bounds() const;
 };
 

@@ -58,6 +58,8 @@ Cache cache_of(const Settings& settings, std::uint64_t memory) {
   return {settings.storage.cache_bytes.value_or(std::max(memory / 8 / mebibyte * mebibyte, mebibyte))};
 }
 
+Cache cache_of(const Settings& settings) { return cache_of(settings, memory_max(settings.node.per_machine)); }
+
 std::uint64_t log_memory_of(const Settings& settings, std::uint64_t memory) {
   const std::uint64_t rest = memory / 4 + (56ULL << 20) + cache_of(settings, memory).digest_bytes();
   return std::max(memory - std::min(memory, rest), memory / 8);
@@ -80,7 +82,7 @@ storage::LogEngineOptions log_options(const Settings& settings, std::uint64_t se
           .open_files_max = descriptors_for_log(descriptors_max(), ClientLimits{}.connections_max),
           .reserve_bytes = reserve_bytes,
           .seed = seed,
-          .memory_bytes = log_memory_of(settings)};
+          .memory_bytes = log_memory_of(settings, memory_max(settings.node.per_machine))};
 }
 
 }  // namespace starling::runtime

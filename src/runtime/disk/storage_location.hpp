@@ -28,9 +28,11 @@ struct Cache {
   std::uint64_t engine_bytes() const { return bytes - digest_bytes(); }
 };
 /// Returns the cache size for a node that may use `memory` bytes.
-Cache cache_of(const Settings& settings, std::uint64_t memory = memory_max());
+Cache cache_of(const Settings& settings, std::uint64_t memory);
+/// Returns the cache size for this node's share of the machine.
+Cache cache_of(const Settings& settings);
 /// Returns the memory for the log's index and cache. The rest is for digests, requests, stacks and the allocator.
-std::uint64_t log_memory_of(const Settings& settings, std::uint64_t memory = memory_max());
+std::uint64_t log_memory_of(const Settings& settings, std::uint64_t memory);
 
 storage::SqliteOptions sqlite_options(const Settings& settings);
 /// Returns the log engine's options. Clients must not be able to guess `seed`.

@@ -29,8 +29,8 @@ std::uint64_t bytes_below(const fs::path& directory) {
   return bytes;
 }
 
-wire::Usage sample_usage(const fs::path& directory) {
-  wire::Usage usage{.data_bytes = bytes_below(directory), .memory_limit_bytes = memory_max()};
+wire::Usage sample_usage(const fs::path& directory, std::optional<std::uint32_t> nodes_per_machine) {
+  wire::Usage usage{.data_bytes = bytes_below(directory), .memory_limit_bytes = memory_max(nodes_per_machine)};
   if (std::size_t resident = 0; uv_resident_set_memory(&resident) == 0) usage.memory_bytes = resident;
   if (const auto disk = storage::measure_disk(directory)) {
     usage.disk_free_bytes = disk->free_bytes;
@@ -42,20 +42,22 @@ wire::Usage sample_usage(const fs::path& directory) {
 }  // namespace
 
 UsageMonitor::UsageMonitor(fs::path directory, std::function<ShardLane::Counts()> count,
-                           std::function<void(const std::string&)> warn, Instant now)
+                           std::function<void(const std::string&)> warn, Instant now,
+                           std::optional<std::uint32_t> nodes_per_machine)
     : directory_(std::move(directory)),
+      nodes_per_machine_(nodes_per_machine),
       count_(std::move(count)),
       warn_(std::move(warn)),
       started_(now),
       next_sample_(now + sample_period),
-      usage_(sample_usage(directory_)) {}
+      usage_(sample_usage(directory_, nodes_per_machine_)) {}
 
 const wire::Usage& UsageMonitor::update(Instant now) {
   if (sample_.valid() && sample_.wait_for(0s) != std::future_status::timeout) usage_ = sample_.get();
   if (!sample_.valid() && now >= next_sample_) {
     next_sample_ = now + sample_period;
     // Runs deferred if there is no memory for a thread.
-    sample_ = std::async(std::launch::async | std::launch::deferred, sample_usage, directory_);
+    sample_ = std::async(std::launch::async | std::launch::deferred, sample_usage, directory_, nodes_per_machine_);
   }
   const ShardLane::Counts counts = count_();
   usage_.keys = counts.keys;

@@ -20,7 +20,8 @@ class UsageMonitor {
  public:
   /// Takes the first sample. `warn` is called when disk or memory becomes scarce.
   UsageMonitor(std::filesystem::path directory, std::function<ShardLane::Counts()> count,
-               std::function<void(const std::string&)> warn, Instant now);
+               std::function<void(const std::string&)> warn, Instant now,
+               std::optional<std::uint32_t> nodes_per_machine = {});
 
   /// Returns the current usage, and starts the next sample if it is due. Never blocks.
   const wire::Usage& update(Instant now);
@@ -31,6 +32,7 @@ class UsageMonitor {
   void warn_of_problems(Instant now);
 
   std::filesystem::path directory_;
+  std::optional<std::uint32_t> nodes_per_machine_;
   std::function<ShardLane::Counts()> count_;
   std::function<void(const std::string&)> warn_;
   Instant started_;

@@ -204,8 +204,8 @@ TEST_CASE("a cluster is founded with addresses") {
   const auto& init = client.newest<port::InitRequest>();
   REQUIRE(init.peers.size() == 2);
   CHECK(to_string(init.peers[1]) == "[::1]:4712");
-  CHECK(client.answer_with(port::InitReply{.cluster = ClusterId{0xfe}, .members = 2}) ==
-        R"([1,1,null,{"cluster_id":"00000000000000fe","members":2}])");
+  CHECK(client.answer_with(port::InitReply{.cluster = ClusterId{0xfe}, .members = 2, .partitions = 256}) ==
+        R"([1,1,null,{"cluster_id":"00000000000000fe","members":2,"partitions":256}])");
 }
 
 TEST_CASE("a dead member of unknown release is not taken for the first release") {

@@ -81,9 +81,10 @@ bool within(const Bounds& bounds, std::uint64_t number) { return bounds.least <=
 /// Which of plan()'s guarantees 1 and 2 the lists break that are to be those of this goal; empty if none.
 std::string unfairly_spread(const Ring& ring, const std::vector<Member>& goal) {
   const std::vector<Member> members = staying(goal);
-  const auto zones = zones_of(members);
   const auto length = static_cast<std::uint32_t>(std::min<std::size_t>(ring.replicas(), members.size()));
-  const FairBounds fair = fair_bounds(members, zones, ring.partitions(), length);
+  const Domains domains(members, length);
+  const auto& zones = domains.zones;
+  const FairBounds fair = fair_bounds(members, domains, ring.partitions(), length);
   const Assignment lists = ring.parts().present;
   if (ring.members().size() != members.size()) return "somebody is a member who should not be";
   if (lists.front().size() != length) return "the lists are too short or too long";

@@ -117,7 +117,8 @@ TEST_CASE("the bounds of a load are the fair share rounded down and up") {
     Planned p = arbitrary_plan();
     const auto fair = fair_shares(p);
     std::ranges::sort(p.members, {}, [](const Member& member) { return std::tie(member.zone, member.id); });
-    const auto bounds = fair_bounds(p.members, zones_of(p.members), p.partitions, static_cast<std::uint32_t>(p.length));
+    const auto length = static_cast<std::uint32_t>(p.length);
+    const auto bounds = fair_bounds(p.members, Domains(p.members, length), p.partitions, length);
     for (std::size_t m = 0; m < p.members.size(); ++m) {
       const double share = fair.at(p.members[m].id);
       RC_ASSERT(bounds.loads[m].least <= share + 1e-6);

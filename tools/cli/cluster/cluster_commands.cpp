@@ -48,7 +48,7 @@ void print_shares(const api::RingInfo& ring) {
   std::vector<std::uint32_t> first(ring.members.size());
   for (const std::vector<std::uint32_t>& list : ring.assignment)
     if (!list.empty() && list.front() < first.size()) ++first[list.front()];
-  Table table({"NAME", "ZONE", "WEIGHT", "PARTITIONS", "COORDINATES FIRST", "ID"});
+  Table table({"NAME", "ZONE", "WEIGHT", "PARTITIONS", "COORDINATES FIRST", "ID", machine_heading(ring.members)});
   std::vector<std::size_t> order(ring.members.size());
   std::iota(order.begin(), order.end(), std::size_t{0});
   std::ranges::sort(order, comes_before, [&](std::size_t i) -> const api::Member& { return ring.members[i]; });
@@ -56,7 +56,7 @@ void print_shares(const api::RingInfo& ring) {
     const api::Member& member = ring.members[i];
     if (!member.in_ring) continue;
     table.add({member.name, member.zone.empty() ? "-" : member.zone, fmt::to_string(member.weight), loads.in_words(i),
-               fmt::to_string(first[i]), member.id});
+               fmt::to_string(first[i]), member.id, member.machine});
   }
   table.print();
 }
@@ -113,7 +113,8 @@ ExitCode ring(Session& session, const RingArguments& arguments) {
   return ExitCode::ok;
 }
 
-ExitCode cluster_init(Session& session, const std::vector<std::string>& peers) {
+ExitCode cluster_init(Session& session, const std::vector<std::string>& peers,
+                      std::optional<std::uint32_t> expected_nodes) {
   api::Result<api::Client*> client = session.client();
   if (!client) return report(client.error());
   const auto numeric = numeric_peers(session, peers);
@@ -125,16 +126,22 @@ ExitCode cluster_init(Session& session, const std::vector<std::string>& peers) {
       return ExitCode::usage;
     }
   }
-  api::Result<api::Founded> founded = (*client)->init(*numeric);
+  api::Result<api::Founded> founded = (*client)->init(*numeric, expected_nodes);
   if (!founded) {
     const ExitCode code = report(founded.error());
     if (const auto words = client_address_advice(session, *numeric)) say(*words);
     return code;
   }
-  if (session.settings.format == Format::json)
-    print_json({{"cluster_id", founded->cluster_id}, {"members", founded->members}});
-  else
-    print_line(fmt::format("Founded cluster {} of {} members.", founded->cluster_id, founded->members));
+  if (session.settings.format == Format::json) {
+    print_json({{"cluster_id", founded->cluster_id},
+                {"members", founded->members},
+                {"partitions", founded->partitions},
+                {"warnings", founded->warnings}});
+    return ExitCode::ok;
+  }
+  print_line(fmt::format("Founded cluster {} of {} members.", founded->cluster_id, founded->members));
+  if (expected_nodes && founded->partitions != 0) print_line(fmt::format("It has {} partitions.", founded->partitions));
+  for (const std::string& warning : founded->warnings) print_line("! " + warning);
   return ExitCode::ok;
 }
 

@@ -31,6 +31,9 @@ CLI::App* add_change(const Builder& build, CLI::App& cluster, const std::string&
   if (arguments->change.kind != Kind::abort)
     command->add_flag("--dry-run", arguments->change.dry_run, "Only show what would move, from where to where")
         ->excludes(wait);
+  if (arguments->change.kind == Kind::join || arguments->change.kind == Kind::replace)
+    command->add_flag("--allow-skew", arguments->change.allow_skew,
+                      "Admit a node that its zone or machine would overload");
   return command;
 }
 
@@ -95,7 +98,18 @@ void add_changes(const Builder& build, CLI::App& cluster) {
       ->allow_extra_args(false);
   auto replaced = change_of(Kind::replace);
   add_replaced(add_change(build, cluster, "replace", "Replace a member with a new node", replaced), replaced);
+  add_change(build, cluster, "relabel", "Apply changed zones, machines and weights", change_of(Kind::relabel));
   add_change(build, cluster, "abort", "Undo the current change while it is in stage 1", change_of(Kind::abort));
+}
+
+void add_init(const Builder& build, CLI::App& cluster) {
+  auto peers = std::make_shared<std::vector<std::string>>();
+  auto expected = std::make_shared<std::optional<std::uint32_t>>();
+  CLI::App* init = build.command(cluster, "init", "Create a cluster of these nodes, atomically",
+                                 [build, peers, expected] { return cluster_init(build.session, *peers, *expected); });
+  init->add_option("node", *peers, "Peer addresses, HOST:PORT, of all first members")->required();
+  init->add_option("--expected-nodes", *expected, "The size it may grow to; decides the number of partitions")
+      ->type_name("NUMBER");
 }
 
 void add_upgrade(const Builder& build, CLI::App& cluster) {
@@ -111,7 +125,6 @@ void add_upgrade(const Builder& build, CLI::App& cluster) {
 }  // namespace
 
 void add_cluster_commands(const Builder& build) {
-  Session& session = build.session;
   add_status(build, build.app, "Show the cluster's health, problems and remedies");
   auto shown = std::make_shared<RingArguments>();
   CLI::App* add_ring = build.command<RingArguments>(build.app, "ring", "Show partition ownership", shown, ring);
@@ -121,12 +134,7 @@ void add_cluster_commands(const Builder& build) {
   CLI::App* cluster =
       build.app.add_subcommand("cluster", "Create a cluster, inspect it, change its members")->fallthrough();
   require_command(*cluster);
-  auto peers = std::make_shared<std::vector<std::string>>();
-  build
-      .command(*cluster, "init", "Create a cluster of these nodes, atomically",
-               [&session, peers] { return cluster_init(session, *peers); })
-      ->add_option("node", *peers, "Peer addresses, HOST:PORT, of all first members")
-      ->required();
+  add_init(build, *cluster);
   add_status(build, *cluster, "The same as 'status'");
   add_changes(build, *cluster);
   add_upgrade(build, *cluster);

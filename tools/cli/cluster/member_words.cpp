@@ -35,6 +35,7 @@ Json json_member(const api::Member& member) {
             {"in_ring", member.in_ring},
             {"self", member.self},
             {"release", member.release}};
+  if (!member.machine.empty()) json["machine"] = member.machine;
   if (!member.standing.empty()) json["standing"] = member.standing;
   if (member.usage) json["usage"] = json_usage(*member.usage);
   if (member.security) json["security"] = json_security(member.security);
@@ -102,6 +103,11 @@ Loads::Loads(const api::RingInfo& ring) : present(ring.members.size()), next(rin
 std::string Loads::in_words(std::size_t member) const {
   if (present[member] == next[member]) return fmt::to_string(present[member]);
   return fmt::format("{} → {}", present[member], next[member]);
+}
+
+std::string machine_heading(const std::vector<api::Member>& members) {
+  return std::ranges::all_of(members, [](const api::Member& member) { return member.machine.empty(); }) ? ""
+                                                                                                        : "MACHINE";
 }
 
 }  // namespace starling::cli

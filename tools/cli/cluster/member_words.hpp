@@ -34,4 +34,7 @@ struct Loads {
   std::string in_words(std::size_t member) const;
 };
 
+/// Returns the heading of a column of machines, which is empty if no member names one.
+std::string machine_heading(const std::vector<api::Member>& members);
+
 }  // namespace starling::cli

@@ -57,14 +57,14 @@ void print_members(const std::vector<api::Member>& members, const Places& places
 
 void print_usage(const std::vector<api::Member>& members) {
   if (std::ranges::none_of(members, [](const api::Member& member) { return member.usage.has_value(); })) return;
-  Table table({"NAME", "KEYS", "DISK USED", "DISK FREE", "MEMORY", "UPTIME"});
+  Table table({"NAME", "KEYS", "DISK USED", "DISK FREE", "MEMORY", "UPTIME", machine_heading(members)});
   for (const api::Member& member : members) {
     if (!member.usage) continue;
     const api::Usage& usage = *member.usage;
     table.add({member.name, std::to_string(usage.keys), bytes_in_words(usage.data_bytes),
                usage.disk_free_bytes ? bytes_in_words(*usage.disk_free_bytes) : "-",
                fmt::format("{} of {}", bytes_in_words(usage.memory_bytes), bytes_in_words(usage.memory_limit_bytes)),
-               in_words(std::chrono::seconds(usage.uptime_seconds))});
+               in_words(std::chrono::seconds(usage.uptime_seconds)), member.machine});
   }
   print_line("");
   table.print();
@@ -84,7 +84,8 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
   Json problems = Json::array();
   for (const api::Problem& problem : status.problems)
     problems.push_back({{"what", problem.what}, {"advice", problem.advice}});
-  const std::string warning = plain_warning(status);
+  Json warnings = status.warnings;
+  if (const std::string warning = plain_warning(status); !warning.empty()) warnings.push_back(warning);
   print_json({{"ready", status.ready},
               {"cluster_id", status.cluster_id},
               {"epoch", status.epoch},
@@ -98,7 +99,7 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
               {"uploads", json_uploads(uploads)},
               {"upgrade_finished", status.upgrade_finished},
               {"security", json_security(status.security)},
-              {"warnings", warning.empty() ? Json::array() : Json::array({warning})},
+              {"warnings", warnings},
               {"problems", problems}});
 }
 
@@ -154,6 +155,10 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   for (const std::string& paragraph : security_summary(status))
     print_bytes("\n" + escape_for(stdout, paragraph, "\n") + "\n");
   print_change(status);
+  for (const std::string& warning : status.warnings) {
+    print_line("");
+    print_line("Warning: " + warning);
+  }
   for (const api::Problem& problem : status.problems) {
     print_line("");
     print_line("! " + problem.what);

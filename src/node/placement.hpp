@@ -1,0 +1,32 @@
+#pragma once
+
+#include <vector>
+
+#include "ring/member.hpp"
+#include "topology/imbalance.hpp"
+#include "topology/intent.hpp"
+
+/// A member's labels are its zone, machine and weight. Gossip has the configured ones, and placement follows those that
+/// the ring has recorded, so a restart or an upgrade alone moves no data.
+namespace starling::node {
+
+struct Cluster;
+
+/// Returns the member with its configured labels, as far as gossip knows them.
+ring::Member as_configured(const Cluster& cluster, ring::Member member);
+/// Returns the members whose configured labels the ring lacks and can record now.
+std::vector<ring::Member> changed_labels(const Cluster& cluster);
+/// Returns the members that have no machine in the ring yet, with the configured one. Any change of members records it.
+std::vector<ring::Member> new_machines(const Cluster& cluster);
+
+/// Names members and nodes that ask to join. The result refers to `cluster`.
+topology::NameOf node_namer(const Cluster& cluster, Instant now);
+
+/// Returns the nodes of this intent whose join is held.
+std::vector<topology::HeldJoin> held_joins(const Cluster& cluster, const topology::Intent& intent, Instant now);
+/// Returns the waiting nodes whose join is held. Automatic joins cannot count on nodes that wait for an operator.
+std::vector<topology::HeldJoin> held_joins(const Cluster& cluster, Instant now);
+/// Returns the join that begins without a command; it is empty if there is none.
+topology::Intent automatic_join(const Cluster& cluster, Instant now);
+
+}  // namespace starling::node

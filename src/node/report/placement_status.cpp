@@ -1,0 +1,84 @@
+#include "node/report/placement_status.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "node/placement.hpp"
+#include "node/report/node_names.hpp"
+
+namespace starling::node {
+
+namespace {
+
+/// Counts the partitions that span fewer of the configured machines than they could.
+std::size_t colocated_partitions(const Cluster& cluster) {
+  std::map<std::string, NodeId> first_on;
+  std::map<NodeId, NodeId> machine_of;  // a machine is identified by its first member
+  for (const ring::Member& member : cluster.ring().members()) {
+    const std::string machine = as_configured(cluster, member).machine;
+    machine_of[member.id] = first_on.emplace(machine.empty() ? to_string(member.id) : machine, member.id).first->second;
+  }
+  return static_cast<std::size_t>(std::ranges::count_if(cluster.ring().parts().present, [&](const auto& list) {
+    std::set<NodeId> machines;
+    for (const NodeId owner : list) machines.insert(machine_of[owner]);
+    return machines.size() < std::min(list.size(), first_on.size());
+  }));
+}
+
+std::optional<port::Problem> colocation_problem(const Cluster& cluster) {
+  const ring::Ring& ring = cluster.ring();
+  const std::size_t count = ring.settled() && ring.policy().upgrade_finished ? colocated_partitions(cluster) : 0;
+  if (count == 0) return std::nullopt;
+  return port::Problem{
+      fmt::format("{} of {} partitions have several replicas on one machine, although there are other machines", count,
+                  ring.partitions()),
+      changed_labels(cluster).empty()
+          ? "start any nodes that are down. If the nodes of a machine differ in node.zone, correct that, restart them "
+            "and run 'kvcli cluster relabel'"
+          : "the ring has not recorded node.machine yet: run 'kvcli cluster relabel', which moves these replicas"};
+}
+
+std::optional<std::string> changed_labels_warning(const Cluster& cluster) {
+  std::vector<NodeId> nodes;
+  for (const ring::Member& configured : changed_labels(cluster)) {
+    ring::Member recorded = *cluster.ring().find(configured.id);
+    if (recorded.machine.empty()) recorded.machine = configured.machine;  // see new_machines()
+    if (recorded != configured) nodes.push_back(configured.id);
+  }
+  if (nodes.empty()) return std::nullopt;
+  return fmt::format(
+      "placement still uses the earlier node.zone, node.machine or node.weight of {}; apply the new "
+      "settings with 'kvcli cluster relabel'",
+      names_of(cluster.membership, nodes));
+}
+
+}  // namespace
+
+std::optional<std::string> deferred_machine_warning(const Cluster& cluster, std::vector<ring::Member> joiners) {
+  if (cluster.ring().policy().upgrade_finished) return std::nullopt;
+  std::vector<ring::Member> nodes = std::move(joiners);
+  for (const ring::Member& member : cluster.ring().members()) nodes.push_back(as_configured(cluster, member));
+  std::set<std::string_view> seen;
+  for (const ring::Member& node : nodes)
+    if (!node.machine.empty() && !seen.insert(node.machine).second)
+      return fmt::format(
+          "several nodes run on machine '{}', but placement ignores node.machine until the upgrade is finished; run "
+          "'kvcli cluster upgrade finish', then 'kvcli cluster relabel'",
+          node.machine);
+  return std::nullopt;
+}
+
+void add_placement(const Cluster& cluster, Instant now, port::StatusReply& status) {
+  for (auto& held : held_joins(cluster, now)) status.problems.push_back(std::move(held.problem));
+  const auto [skew, warnings] = topology::imbalance_of(cluster.ring(), node_namer(cluster, now));
+  for (const auto& problem : {skew, colocation_problem(cluster)})
+    if (problem) status.problems.push_back(*problem);
+  status.warnings.insert(status.warnings.end(), warnings.begin(), warnings.end());
+  for (const auto& warning : {deferred_machine_warning(cluster, {}), changed_labels_warning(cluster)})
+    if (warning) status.warnings.push_back(*warning);
+}
+
+}  // namespace starling::node
