@@ -21,6 +21,17 @@ class Kvcli(two_releases.TwoReleases):
         self.look_at_the_cluster()
         self.price_changes()
 
+    def test_count_and_clear_in_a_mixed_cluster(self) -> None:
+        members = self.cluster(3, release=RELEASED)
+        for upgraded in members:
+            self.kvcli(TODAY, members[0], "-b", "b", "mput", "k1", "v", "k2", "v", "other", "v")
+            self.assertEqual(self.kvcli(TODAY, members[0], "count", "b"), "3\n")
+            self.assertIn("Deleted 2", self.kvcli(TODAY, members[0], "-b", "b", "delete", "--prefix", "k", "--yes"))
+            upgraded.go_on_with(TODAY)
+            self.wait_until(lambda: '"keys":1,' in self.kvcli(TODAY, upgraded, "-f", "json", "bucket", "list"))
+            self.assertEqual(self.kvcli(RELEASED, upgraded, "-b", "b", "list"), "other\n")
+            self.assertIn("Deleted 1", self.kvcli(TODAY, upgraded, "bucket", "clear", "b", "--yes"))
+
     def is_waiting(self, node, name):
         """All is well, but for the newcomer that waits for an operator."""
         with node.connect() as client:

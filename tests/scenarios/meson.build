@@ -9,7 +9,7 @@ histories = files('histories/availability_histories.cpp', 'histories/healing_his
   'histories/expiry_histories.cpp', 'histories/unsynced_histories.cpp')
 test('mutants', executable('mutants', 'mutants_test.cpp', histories, link_with: paxos_histories, dependencies: [sim, fmt, optimised_test_main]), suite: ['scenarios', 'deep'], priority: 1, timeout: 1800)
 
-test('expiry', executable('expiry_scenarios', 'expiry_scenario_test.cpp', 'histories/expiry_histories.cpp',
+test('expiry', executable('expiry_scenarios', 'expiry_scenario_test.cpp', 'listing_scenario_test.cpp', 'histories/expiry_histories.cpp',
   dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
 
 test('atomic storms', executable('atomic_storms', 'atomic_storm_test.cpp', '../support/plant_from_environment.cpp',

@@ -113,21 +113,21 @@ class Copies(secured.SecuredTest):
     def test_partial_restores_and_bucket_defaults(self):
         call(self.old, "bucket.set", "locks", ttl_ms=HOUR, r=1, w="all")
         call(self.old, "bucket.set", b"\xfe", conflicts="latest")
-        defaults = call(self.old, "bucket.list")[b"buckets"]
+        defaults = call(self.old, "bucket.list", defaults_only=True)[b"buckets"]
         self.cli(self.old, "backup", "saved")
         self.cli(self.new, "restore", "saved", "--prefix", "na")
         self.assertEqual(list(self.content(self.new)), ["atomic /name"])
-        self.assertEqual(call(self.new, "bucket.list")[b"buckets"], [])
+        self.assertEqual(call(self.new, "bucket.list", defaults_only=True)[b"buckets"], [])
         call(self.new, "atomic.put", "lock", "you", bucket="locks")
         self.assertIn("keep another value: 1", self.cli(self.new, "restore", "saved", "--bucket", "locks").stderr)
         self.assertEqual(self.content(self.new),
                          {"atomic /name": [("ann", None)], "atomic locks/lock": [("you", None)]})
         self.assertGreater(self.lock_version(), VERSION)
-        self.assertEqual(call(self.new, "bucket.list")[b"buckets"], defaults[:1])
+        self.assertEqual(call(self.new, "bucket.list", defaults_only=True)[b"buckets"], defaults[:1])
         call(self.new, "bucket.set", "locks", conflicts="latest")
         self.assertIn('"locks" differ', self.cli(self.new, "restore", "saved").stderr)
         self.cli(self.new, "restore", "saved", "--replace", "--yes")
-        self.assertEqual(call(self.new, "bucket.list")[b"buckets"], defaults)
+        self.assertEqual(call(self.new, "bucket.list", defaults_only=True)[b"buckets"], defaults)
 
     def test_the_role_backup_suffices_for_atomic_keys_and_verify_checks_them(self):
         call(self.old, "bucket.set", "locks", ttl_ms=HOUR)

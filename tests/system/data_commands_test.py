@@ -66,10 +66,11 @@ class PlainKeys(CommandTest):
 
     def test_bucket_defaults_apply_unless_the_command_names_its_own(self):
         self.cli.text("bucket", "set", "cache", "--conflicts", "latest", "--ttl", "1h", "-r", "1", "-w", "all")
-        self.assertRegex(self.cli.text("bucket", "list"), "cache +latest +1h +1 +all")
+        self.assertRegex(self.cli.text("bucket", "list"), "cache +0 +0 B +latest +1h +1 +all")
         self.cli.text("bucket", "set", "cache", "-r", "default")
         self.assertEqual(self.lines("bucket", "list"),
-                         [{"name": "cache", "conflicts": "latest", "ttl_ms": HOUR, "r": "default", "w": "all"}])
+                         [{"name": "cache", "keys": 0, "bytes": 0, "conflicts": "latest", "ttl_ms": HOUR,
+                           "r": "default", "w": "all"}])
         self.assertEqual(self.cli.text("complete", "--", "bucket", "set", "c").split(), ["cache"])
         self.cli.text("-b", "cache", "put", "k", "v")
         self.assertEqual(self.hours_left("-b", "cache", "get", "k"), 1)

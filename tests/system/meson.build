@@ -109,6 +109,14 @@ test('system data commands', python,
   suite: 'system',
   timeout: patience)
 
+test('system listing', python,
+  args: files('listing_test.py'),
+  env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'KVBENCH': kvbench.full_path(),
+        'EXAMPLE': example.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+  depends: [kvnode, kvcli, kvbench],
+  suite: 'system',
+  timeout: patience)
+
 test('system chaos checked', python,
   args: files('chaos_checked_test.py'),
   env: {'KVNODE': kvnode.full_path(), 'KVNODE_PLANTED': kvnode_planted.full_path(), 'KVCLI': kvcli.full_path(),

@@ -56,6 +56,13 @@ class Page(harness.SystemTest):
         self.first.kill()
         self.wait_for_text("h1", "This node does not answer")
 
+    def test_it_lists_the_buckets_with_their_names_as_text(self) -> None:
+        self.start(1)
+        with self.first.connect() as client:
+            for bucket in ("", "<b>carts</b>", b"\xff"):
+                client.call("kv.put", "k", bytes(2 << 20), {"bucket": bucket})
+        self.wait_for_text("#buckets", "default", "<b>carts</b>\t1\t2 MiB", "/w==")
+
     def by_the_page(self):
         """How many members are alive and how many are down, and how many hints wait."""
         rows = self.page.run("""[...document.querySelectorAll('#members tbody tr')].map(row =>

@@ -174,6 +174,10 @@ TEST_CASE("a scan asks for a page") {
   client.asked.clear();
   client.call(3, "kv.scan", array(map("keys_only", true)));
   CHECK(client.answer_with(page) == R"([1,3,null,{"items":[{"key":"k"}],"cursor":"more"}])");
+  client.asked.clear();
+  client.call(4, "kv.scan", array(map("keys_only", true, "versions", true)));
+  CHECK(client.newest<port::ScanRequest>().names_only);
+  CHECK(client.answer_with(page) == R"([1,4,null,{"items":[{"key":"k","context":"c"}],"cursor":"more"}])");
 }
 
 TEST_CASE("a scan of all buckets names the bucket of each key") {

@@ -172,10 +172,10 @@ TEST_CASE("the cursor of an atomic listing hides the keys of other buckets") {
   CHECK_FALSE(output.contains("hidden-key"));
 }
 
-TEST_CASE("a bucket's defaults are shown to its readers and to monitors, and their change is audited") {
+TEST_CASE("a bucket's size and defaults are shown to its readers and to monitors, and their change is audited") {
   Secured store;
   for (const char* user : {"other", "monitor", "backup"})
-    CHECK(store.web(user, "GET /v1/bucket/list").contains("latest"));
+    CHECK(store.web(user, "GET /v1/bucket/list").contains(R"("keys":7,"bytes":90,"conflicts":"latest")"));
   CHECK(store.web("reader", "GET /v1/bucket/list").contains(R"({"buckets":[]})"));
   std::string log;
   store.gateway.access.audit = [&](const AuditEvent& event) {

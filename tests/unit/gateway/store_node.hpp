@@ -65,7 +65,9 @@ struct StoreNode {
   static port::BackupReply canned(const port::BackupGetRequest&) { return {}; }
   static port::PolicyReply canned(const port::PolicyRequest&) { return {}; }
   static port::UsersReply canned(const port::UsersRequest&) { return {}; }
-  static port::BucketsReply canned(const port::BucketsRequest&) { return {{{"other", {.replace = true}}}}; }
+  static port::BucketsReply canned(const port::BucketsRequest&) {
+    return {{{"other", {.replace = true}}}, std::vector<wire::BucketSize>{{"other", 7, 90}}};
+  }
   static port::PutReply canned(const port::TouchRequest&) { return {.siblings = 1}; }
   /// Every atomic key is the counter 1, at version 7.
   static port::AtomicReply canned(const port::AtomicRequest& request) {

@@ -40,11 +40,10 @@ void add_trace_flag(CLI::App* command, bool& trace) {
 void add_delete_command(const Builder& build) {
   auto one = std::make_shared<WriteArguments>();
   auto many = std::make_shared<PrefixArguments>();
-  CLI::App* command =
-      build.command(build.app, "delete", "Delete a key, or all keys with a prefix", [&session = build.session, one, many] {
-        many->sloppy = one->sloppy;
-        return many->prefix.empty() ? remove(session, *one) : delete_matching(session, *many);
-      });
+  CLI::App* command = build.command(build.app, "delete", "Delete a key, or all with a prefix", [build, one, many] {
+    many->sloppy = one->sloppy;
+    return many->prefix.empty() ? remove(build.session, *one) : delete_matching(build.session, *many);
+  });
   CLI::Option* key = command->add_option("key", one->key, "The key");
   command->add_option("--context", one->context, "Delete only the values that this context covers (base64)");
   add_sloppy_flag(command, *one);

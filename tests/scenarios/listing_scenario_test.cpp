@@ -1,0 +1,115 @@
+#include "changing.hpp"
+#include "histories/expiry_scene.hpp"
+
+using namespace starling;
+using namespace starling::sim;
+
+namespace {
+
+/// Lists the scene's key with and without values, checks that both agree, and returns its context if it is listed.
+std::optional<Bytes> listed_context(ExpiryScene& scene, HostIndex host) {
+  port::ScanRequest scan{.bucket = "bucket", .r = all_replicas};
+  const auto full = scene.ask<port::ScanReply>(host, scan).items;
+  scan.names_only = true;
+  const auto names = scene.ask<port::ScanReply>(host, scan).items;
+  REQUIRE(names.size() == full.size());
+  if (names.empty()) return std::nullopt;
+  CHECK(names[0].values.empty());
+  CHECK(names[0].context == full[0].context);
+  return names[0].context;
+}
+
+port::BucketsReply bucket_list(World& world) {
+  return std::get<port::BucketsReply>(world.ask(0, port::BucketsRequest{}).value());
+}
+
+double estimated_keys(World& world) { return static_cast<double>(bucket_list(world).sizes.value().at(0).keys); }
+
+std::size_t listed_keys(World& world) {
+  std::size_t keys = 0;
+  port::ScanRequest scan{.bucket = "b", .names_only = true};
+  do {
+    const auto page = std::get<port::ScanReply>(world.ask(0, scan).value());
+    keys += page.items.size();
+    scan.cursor = page.cursor;
+  } while (!scan.cursor.empty());
+  return keys;
+}
+
+void fill_bucket(World& world, int keys) {
+  for (int key = 0; key < keys; ++key) {
+    const port::PutRequest put{.key = *ring::Key::make("b", std::to_string(key)), .value = "v", .w = all_replicas};
+    REQUIRE(std::holds_alternative<port::PutReply>(world.ask(0, put).value()));
+  }
+}
+
+}  // namespace
+
+TEST_CASE("a listing of names joins diverged replicas, and its context deletes only what was listed") {
+  ExpiryScene scene;
+  scene.write_alone(0, {.value = "a"});
+  scene.write_alone(1, {.value = "b"});
+  scene.heal();
+  const auto context = listed_context(scene, 2);
+  REQUIRE(context);
+  scene.world.run_for(1s);
+  CHECK(scene.row(2).siblings.empty());
+  CHECK(scene.values(2, all_replicas) == Values{"a", "b"});
+
+  scene.write(1, {.value = "later"});
+  scene.write(0, {.tombstone = true, .context = context, .w = all_replicas});
+  CHECK(scene.values(0, all_replicas) == Values{"later"});
+  scene.write_alone(2, {.tombstone = true, .context = listed_context(scene, 0)});
+  scene.heal();
+  CHECK(scene.row(0).live());
+  CHECK_FALSE(listed_context(scene, 0));
+}
+
+TEST_CASE("a listing of names follows touches, and hides the loser of an expired overwrite") {
+  ExpiryScene scene;
+  scene.write(0, {.value = "v", .ttl_ms = 1000});
+  REQUIRE(scene.touch(1, 3000));
+  scene.world.run_for(2s);
+  CHECK(listed_context(scene, 2));
+  scene.world.run_for(2s);
+  CHECK_FALSE(listed_context(scene, 2));
+
+  scene.write_alone(0, {.value = "loser", .replace = true});
+  scene.world.host(0).kill();
+  scene.start(1);
+  scene.start(2);
+  const Instant written = scene.world.now();
+  scene.write(1, {.value = "winner", .ttl_ms = 40'000, .replace = true});
+  scene.heal();
+  CHECK(listed_context(scene, 0));
+  scene.world.agenda().run_to(written + 42s);
+  CHECK_FALSE(listed_context(scene, 0));
+}
+
+TEST_CASE("bucket sizes count each key once, with a frozen node and with partitions that are out of reach") {
+  Scene scene(1, 6);
+  World& world = scene.world;
+  fill_bucket(world, 400);
+  CHECK(estimated_keys(world) == 400);
+  world.host(1).freeze();
+  const Instant began = world.now();
+  CHECK(bucket_list(world).partitions_missing == 0);
+  CHECK(world.now() - began < 300ms);
+  CHECK(estimated_keys(world) == doctest::Approx(400).epsilon(0.1));
+  for (HostIndex host = 2; host < 6; ++host) world.host(host).kill();
+  CHECK(bucket_list(world).partitions_missing == 8);
+  CHECK(estimated_keys(world) == doctest::Approx(400).epsilon(0.2));
+}
+
+TEST_CASE("names and bucket sizes stay right while a node joins") {
+  Changing scene(WorldConfig{.seed = 2, .hosts = 4, .spare = 1, .node = Scene::small_node()}, {});
+  World& world = scene.world;
+  fill_bucket(world, 400);
+  scene.join(0, 3);
+  for (Duration pause = 1ms; pause < 60s; pause *= 2) {
+    CHECK(estimated_keys(world) == doctest::Approx(400).epsilon(0.2));
+    CHECK(listed_keys(world) == 400);
+    world.run_for(pause);
+  }
+  CHECK(estimated_keys(world) == 400);
+}
