@@ -90,11 +90,6 @@ bool any_typed(const std::vector<Bytes>& values) {
   return std::ranges::any_of(values, [](const Bytes& stored) { return !large::type_in(stored).empty(); });
 }
 
-void pack_plain(Packer& packer, const Bytes& stored) {
-  if (!large::is_wrapped(stored)) return pack_bin(packer, stored);
-  pack_bin(packer, std::get<Bytes>(large::unwrap(stored).value));
-}
-
 /// What a client is told that has not said that it can read large values.
 std::optional<Error> too_large(const Call& call, const Outcome& reply) {
   const auto* read = std::get_if<port::GetReply>(&reply);
@@ -136,7 +131,7 @@ class ResultPacker {
       if (large::manifest_in(value))
         pack_large(packer_, value, call_.signer());
       else
-        pack_plain(packer_, value);
+        pack_bin(packer_, large::value_in(value));
     }
     fields.bytes("context", reply.context);
     if (typed) {
@@ -284,7 +279,7 @@ class ResultPacker {
       for (std::size_t i = 0; i < item.values.size(); ++i)
         if (!std::ranges::binary_search(large, i)) pack(i);
     };
-    per_small_value("values", [&](std::size_t i) { pack_plain(packer_, item.values[i]); });
+    per_small_value("values", [&](std::size_t i) { pack_bin(packer_, large::value_in(item.values[i])); });
     fields.bytes("context", item.context);
     if (typed)
       per_small_value("content_types", [&](std::size_t i) { pack_bin(packer_, large::type_in(item.values[i])); });
