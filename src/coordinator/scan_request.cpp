@@ -10,6 +10,7 @@
 #include "causal/context_token.hpp"
 #include "causal/parts.hpp"
 #include "coordinator/get_request.hpp"
+#include "coordinator/own_zone.hpp"
 #include "coordinator/reachability.hpp"
 #include "coordinator/scan_page.hpp"
 #include "port/every_bucket.hpp"
@@ -84,6 +85,7 @@ void ScanRequest::ask(std::uint32_t place, Step& step) {
                                                 .names_only = names_only_});
     return;
   }
+  if (OwnZone(ring, step.self).is_remote(node)) step.out.notice(port::NoticeKind::read_left_zone);
   step.out.send(node, wire::ScanRequest{.request = step.request(),
                                         .epoch = version_,
                                         .partition = at_.partition,

@@ -22,6 +22,9 @@ test('idle clusters', executable('idle_scenarios', 'idle_scenario_test.cpp', dep
   suite: 'scenarios', timeout: 600)
 test('scale', kvsim, args: ['--scale', '40'], suite: 'scenarios', timeout: 300)
 
+test('zones', executable('zones_scenarios', 'zones_scenario_test.cpp', dependencies: [sim, test_main]),
+  suite: 'scenarios', timeout: 600)
+
 test('damaged files', executable('damaged_files', 'file_damage_scenario_test.cpp', dependencies: [sim, test_main]),
   suite: 'scenarios', timeout: 600)
 

@@ -1,6 +1,7 @@
 """The checked recipes of kvchaos: verdicts, the report, and what a run leaves behind."""
 
 import contextlib
+import json
 import os
 import pathlib
 import signal
@@ -92,6 +93,21 @@ class Checked(unittest.TestCase):
         page = self.open_report()
         self.assertRegex(page.run("document.body.innerText"), r"(?s)^kvchaos passed.*--seed 2.*Latency.*cut off from")
         self.assertEqual(page.run("document.querySelectorAll('svg [id^=fault-]').length"), len(self.recorded("fault")))
+
+    @unittest.skipUnless(isolation(), "namespaces are not permitted")
+    def test_requests_stay_in_their_zone_and_survive_the_loss_of_another(self):
+        process = self.start("zones --faults zonecut --workloads plain,atomic --rate 40 --seed 1")
+        self.await_line(process, "zonecut:")
+        process.send_signal(signal.SIGINT)
+        self.assertRegex(self.finish(process), r"(?s)R = 1:.* (9\d|100)% of 72 stayed.*Loss of a zone: +0 of")
+
+        # A single failure during the loss fails the run.
+        loss = next(note for note in self.recorded("note") if "zone_loss" in note)
+        attempt = {"began": loss["began"], "ended": loss["ended"], "outcome": "refused", "error": "UNAVAILABLE"}
+        edited = [record for record in records(self.history) if record.get("kind") != "stall"]
+        edited.insert(-1, {"type": "op", "op": "get", "client": 99, "key": "k", "via": "http", "attempts": [attempt]})
+        self.history.write_text("".join(json.dumps(record) + "\n" for record in edited))
+        self.assertRegex(self.check().stdout, r"(?s)requests fail while zone-.*http get k: UNAVAILABLE.*FAILED")
 
     def test_a_planted_bug_fails_with_the_history_of_a_key(self):
         output = self.finish(self.start(f"--faults none --workloads plain --time 5 --report {self.report}",

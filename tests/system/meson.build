@@ -92,6 +92,14 @@ test('system ring change', python,
   priority: 1,
   timeout: patience)
 
+test('system zone clients', python,
+  args: files('zone_clients_test.py'),
+  env: {'KVNODE': kvnode.full_path(), 'KVBENCH': kvbench.full_path(), 'KVCLI': kvcli.full_path(),
+        'PYTHONDONTWRITEBYTECODE': '1'},
+  depends: [kvnode, kvbench, kvcli],
+  suite: 'system',
+  timeout: patience)
+
 test('system chaos', python,
   args: files('chaos_test.py'),
   env: {'KVNODE': kvnode.full_path(), 'KVBENCH': kvbench.full_path(), 'KVCHAOS': meson.project_source_root() / 'tools/kvchaos',

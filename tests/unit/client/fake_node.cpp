@@ -169,7 +169,8 @@ Bytes ring_of(const std::vector<std::pair<std::string, std::string>>& ids_and_ad
   name("epoch").pack(ids_and_addresses.empty() ? 0 : 1);
   name("members").pack_array(static_cast<std::uint32_t>(ids_and_addresses.size()));
   for (const auto& [id, address] : ids_and_addresses) {
-    packer.pack_map(4);
+    packer.pack_map(5);
+    wire::pack_str(name("zone"), id);
     name("slow_disk").pack(id == id_with_slow_disk);
     wire::pack_str(name("id"), id);
     wire::pack_str(name("client"), address);

@@ -72,7 +72,7 @@ class FakeNode {
   std::thread acceptor_;
 };
 
-/// The cluster.ring of a cluster whose every partition has these nodes, in this order.
+/// The cluster.ring of a cluster whose every partition has these nodes, in this order. A node's zone is its id.
 Bytes ring_of(const std::vector<std::pair<std::string, std::string>>& ids_and_addresses,
               std::string_view id_with_slow_disk = {});
 

@@ -19,10 +19,10 @@ def error(name, message="", **more):
 class FakeCluster:
     """`script(address, method, params)` returns a result, error(...), LOST or SILENCE, and may advance `now`.
 
-    `members` is the preference list of every key.
+    `members` is the preference list of every key. A node's zone is its host name.
     """
 
-    def __init__(self, script, seeds=("a:1",), members=(), cluster="c0"):
+    def __init__(self, script, seeds=("a:1",), members=(), cluster="c0", zone=""):
         self.script = script
         self.members = members
         self.cluster = cluster
@@ -30,17 +30,19 @@ class FakeCluster:
         self.features = ["kv.touch"]
         self.dead = set()
         self.frozen = set()
+        self.slow_disks = set()
         self.rejecting = set()  # these refuse the login
         self.now = 1000.0
         self.requests = []  # (address, method, params)
         self.open = set()
         self.closed = []
-        self.dispatcher = _dispatcher.Dispatcher(_router.Cluster(seeds, "test"))
+        self.dispatcher = _dispatcher.Dispatcher(_router.Cluster(seeds, "test", zone=zone))
         self.ops = _operations.Operations(Options(), _operations.ATTEMPT_TIMEOUT)
 
     def ring(self):
         return {"cluster_id": self.cluster, "epoch": 1, "assignment": [list(range(len(self.members)))],
-                "members": [{"id": f"id of {member}", "client": member, "in_ring": True} for member in self.members]}
+                "members": [{"id": f"id of {member}", "client": member, "in_ring": True, "zone": member.split(":")[0],
+                             "slow_disk": member in self.slow_disks} for member in self.members]}
 
     def run(self, steps):
         """Runs an operation and returns its result."""

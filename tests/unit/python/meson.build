@@ -24,3 +24,7 @@ test('unit python data model', find_program('/usr/bin/python3', 'python3'),
   args: files('data_model_test.py'),
   env: {'PYTHONDONTWRITEBYTECODE': '1'},
   suite: 'unit')
+test('unit python zones', find_program('/usr/bin/python3', 'python3'),
+  args: files('zone_test.py'),
+  env: {'PYTHONDONTWRITEBYTECODE': '1'},
+  suite: 'unit')
