@@ -181,13 +181,13 @@ Read::Outcome Read::compare_in_full(Step& step) {
 }
 
 /// Returns false if a large object is here and only lacks confirmation. A small one is worth fetching again, because
-/// that saves a round trip if the replicas differ.
+/// that saves a round trip if the replicas differ, but not from another zone.
 bool Read::hedges_in_full() const {
   constexpr std::size_t small_bytes_max = 16 * 1024;
   if (attempt_->answers.empty() || !attempt_->agree) return true;
   std::size_t bytes = 0;
   for (const causal::Sibling& sibling : attempt_->answers.front().object.siblings) bytes += sibling.value.size();
-  return bytes <= small_bytes_max;
+  return bytes <= small_bytes_max && !attempt_->asked_remote;
 }
 
 Duration Read::hedge_delay(const Step& step) const {

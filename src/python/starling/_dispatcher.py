@@ -162,8 +162,8 @@ class Dispatcher:
         better_is_connecting = False
         for node in sorted(self._router.candidates(call.request, replicas, len(call.tried)), key=call.tried.count):
             if node.usable:
-                should_wait = better_is_connecting and (node in call.tried or call.request.prefers_seed or waits_for_zone)
-                return None if should_wait else node
+                should_wait = node in call.tried or call.request.prefers_seed or waits_for_zone
+                return None if better_is_connecting and should_wait else node
             if not better_is_connecting:
                 self._dial_if_due(node, now)
                 better_is_connecting = now < node.head_start_until

@@ -48,6 +48,9 @@ TEST_CASE_FIXTURE(ThreeZones, "zones: a quorum read takes only a digest from ano
   CHECK(asked() == std::vector{neighbour, second});
   CHECK(sent_to<wire::ReadRequest>(neighbour).full);
   CHECK_FALSE(sent_to<wire::ReadRequest>(second).full);
+  reply(neighbour, full(sent_to<wire::ReadRequest>(neighbour), {}));
+  pass(50ms);
+  CHECK_FALSE(sent_to<wire::ReadRequest>(third).full);
   CHECK(left_zone() == 0);
 }
 
