@@ -124,6 +124,8 @@ class Package(unittest.TestCase):
         for node in ("127.0.0.1", "127.0.0.2", "127.0.0.3"):
             self.assertEqual(self.does("kvcli", "-n", node + ":4701", "get", "greeting"), "hello\n")
         self.assertIn("All is well", self.does("kvcli", "status"))
+        self.assertIn("MACHINE", self.does("kvcli", "ring"))
+        self.assertIn("3 nodes share this machine's memory", self.does("journalctl", "-u", "kvnode"))
 
     def test_a_start_that_takes_longer_than_systemd_waits_is_no_failure(self):
         self.does("systemctl", "stop", "kvnode")

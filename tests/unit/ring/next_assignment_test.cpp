@@ -6,12 +6,12 @@
 #include <map>
 #include <set>
 #include <string>
-#include <tuple>
 
 #include "base/random.hpp"
 #include "members.hpp"
 #include "ring/balance.hpp"
 #include "ring/change.hpp"
+#include "ring/lineage.hpp"
 #include "ring/loads.hpp"
 #include "ring/plan.hpp"
 
@@ -20,10 +20,42 @@ using namespace starling::ring;
 
 namespace {
 
+Result<Ring> ring_of(std::uint32_t replicas, const std::vector<Member>& members, const Assignment& assignment) {
+  return Ring::make({.cluster = {77},
+                     .epoch = {1},
+                     .replicas = replicas,
+                     .members = members,
+                     .present = assignment,
+                     .policy = {.upgrade_finished = true}});
+}
+
+/// Returns the fewest machines that a list spans.
+std::size_t machines_spanned(const Ring& ring, const Assignment& lists) {
+  std::size_t fewest = SIZE_MAX;
+  for (const PreferenceList& list : lists) {
+    std::set<std::string> machines;
+    for (const NodeId owner : list) {
+      const Member& member = *ring.find(owner);
+      machines.insert(member.machine.empty() ? to_string(owner) : member.zone + "/" + member.machine);
+    }
+    fewest = std::min(fewest, machines.size());
+  }
+  return fewest;
+}
+
+bool shares_machines(const Ring& ring) {
+  return machines_spanned(ring, ring.parts().present) < ring.preference_list({0}).size();
+}
+
+bool spans_all_machines_it_can(const Ring& ring) {
+  return machines_spanned(ring, ring.parts().present) ==
+         std::min<std::size_t>(ring.replicas(), machines_spanned(ring, {ring.voters()}));
+}
+
 Ring founded(const std::vector<Member>& members, std::uint32_t partitions, std::uint32_t replicas) {
   const auto assignment = plan(members, partitions, replicas);
   REQUIRE(assignment.has_value());
-  auto ring = Ring::make({77}, {1}, replicas, members, *assignment);
+  auto ring = ring_of(replicas, members, *assignment);
   REQUIRE(ring.has_value());
   return *std::move(ring);
 }
@@ -42,6 +74,7 @@ struct Series {
   std::size_t steps{};
   std::size_t moves{};
   bool lists_kept_long{true};  ///< none was ever shorter than at the beginning and at the end
+  bool shared_machines{};      ///< after some step
 };
 
 /// All changes that lead to where `goal` belongs, each through its stages.
@@ -61,6 +94,7 @@ Series changed(const Ring& from, const std::vector<Member>& goal, const std::set
     }
     for (const PartitionId p : begun->moving_partitions()) series.moves += begun->newcomer(p).has_value();
     series.ring = settle(read_from_new(*begun));
+    series.shared_machines |= shares_machines(series.ring);
     ++series.steps;
     REQUIRE(series.steps <= 64);
   }
@@ -72,7 +106,7 @@ Series changed(const Ring& from, const std::vector<Member>& goal, const std::set
 
 std::vector<Member> staying(std::vector<Member> members) {
   std::erase_if(members, [](const Member& member) { return member.standing == Standing::leaving; });
-  std::ranges::sort(members, {}, [](const Member& member) { return std::tie(member.zone, member.id); });
+  sort_by_domain(members);
   return members;
 }
 
@@ -91,11 +125,14 @@ std::string unfairly_spread(const Ring& ring, const std::vector<Member>& goal) {
   auto loads = loads_of(lists);
   for (std::size_t m = 0; m < members.size(); ++m)
     if (!within(fair.loads[m], loads[members[m].id])) return to_string(members[m].id) + " has an unfair load";
-  if (zones_spanned(lists, members) != std::min<std::size_t>(zones.size(), length)) return "a list spans too few zones";
+  if (zones_spanned(lists, members) != std::min<std::size_t>(zones_spanned({ring.voters()}, members), length))
+    return "a list spans too few zones";
+  if (!spans_all_machines_it_can(ring)) return "a list spans too few machines";
   for (std::size_t z = 0; z < zones.size(); ++z)
     for (const PreferenceList& list : lists) {
-      const auto places = std::ranges::count_if(
-          list, [&](NodeId owner) { return ring.find(owner)->zone == members[zones[z].first].zone; });
+      const auto places =
+          std::ranges::count_if(std::span(members).subspan(zones[z].first, zones[z].size()),
+                                [&](const Member& member) { return std::ranges::count(list, member.id) != 0; });
       if (!within(fair.spread[z], static_cast<std::uint64_t>(places))) return "a list is spread unevenly";
     }
   return {};
@@ -160,7 +197,7 @@ std::size_t moves_of_closest(const Ring& ring, const std::vector<Member>& goal) 
           assignment.back(), [&](NodeId owner) { return std::ranges::count(before, owner) == 0; }));
     }
     if (moves >= fewest) continue;
-    const Ring there = *Ring::make(ring.cluster(), ring.epoch(), ring.replicas(), members, assignment);
+    const Ring there = *ring_of(ring.replicas(), members, assignment);
     if (unfairly_spread(there, goal).empty()) fewest = moves;
   }
   return fewest;
@@ -258,7 +295,8 @@ TEST_CASE("no series could move less: of all fair assignments it leads to the cl
       for (std::uint64_t i = 0; i < count; ++i)
         members.push_back({.id = {first_id + i},
                            .zone = *rc::gen::element<std::string>("a", "b", "c"),
-                           .weight = *rc::gen::element<std::uint32_t>(1, 1, 2)});
+                           .weight = *rc::gen::element<std::uint32_t>(1, 1, 2),
+                           .machine = *rc::gen::element<std::string>("", "m", "m")});
       return members;
     };
     std::vector<Member> goal = some_members(1, 1, 3);
@@ -267,6 +305,50 @@ TEST_CASE("no series could move less: of all fair assignments it leads to the cl
     for (const Member& member : some_members(10, 0, 2)) goal.push_back(member);
     RC_ASSERT(changed(ring, goal).moves == moves_of_closest(ring, goal));
   }));
+}
+
+TEST_CASE("replicas are on different machines at founding, at each step of a change, and after a forced removal") {
+  CHECK(rc::check([] {
+    const auto machines = *rc::gen::element<std::uint64_t>(1, 2, 3, 6);  // in each zone
+    Random random(*rc::gen::arbitrary<std::uint64_t>());
+    const auto on_machines = [&](std::vector<Member> members) {
+      for (Member& member : members)
+        if (member.machine.empty()) member.machine = std::to_string(random.below(machines));
+      return members;
+    };
+    const auto members = on_machines(arbitrary_members());
+    const Ring ring = founded(members, *rc::gen::inRange<std::uint32_t>(1, 65), *rc::gen::element(2U, 3U, 3U, 5U));
+    RC_ASSERT(unfair(ring, members) == "");
+    RC_ASSERT(decode_ring(encode(ring)).value() == ring);
+    if (members.size() > 1)
+      RC_ASSERT(spans_all_machines_it_can(begin_lineage(ring, std::vector{members.front().id}, {1}).value()));
+
+    std::uint64_t last_id = 1'000'000;
+    auto goal = on_machines(arbitrary_goal(ring, last_id));
+    for (Member& member : goal)
+      if (const Member* known = ring.find(member.id)) member.zone = known->zone;
+    const Series series = changed(ring, goal);
+    RC_ASSERT(unfair(series.ring, goal) == "");
+    const bool shrinks = staying(goal).size() < ring.preference_list({0}).size();
+    if (!shares_machines(ring) && !shares_machines(series.ring) && !shrinks) RC_ASSERT(!series.shared_machines);
+  }));
+}
+
+TEST_CASE("recording one machine for all nodes, or one for each, moves nothing") {
+  auto members = members_in_zones(7, 1);
+  const Ring ring = founded(members, 256, 3);
+  for (Member& member : members) member.machine = "all";
+  CHECK(changed(ring, members).moves == 0);
+  for (Member& member : members) member.machine = to_string(member.id);
+  CHECK(changed(ring, members).moves == 0);
+}
+
+TEST_CASE("a join of the thousandth node moves only its share") {
+  auto members = members_in_zones(1000, 5);
+  for (std::size_t i = 0; i < members.size(); ++i) members[i].machine = std::to_string(i % 125);
+  const Series series = changed(founded({members.begin(), members.end() - 1}, 4096, 3), members);
+  CHECK(series.moves == 12);
+  CHECK_FALSE(series.shared_machines);
 }
 
 TEST_CASE("what is fair already stays as it is") {

@@ -14,16 +14,43 @@ using namespace starling;
 
 namespace {
 
-/// Returns the limit given these `files` under /sys/fs/cgroup.
-std::optional<std::uint64_t> limit_with(const std::string& groups, std::map<std::string, std::string> files) {
-  const test::TempDirectory root;
+/// Creates `files` under /sys/fs/cgroup.
+void write_cgroups(const test::TempDirectory& root, const std::string& groups,
+                   std::map<std::string, std::string> files) {
   files["../../../proc/self/cgroup"] = groups;
   for (const auto& [name, text] : files) {
     const auto path = (root.path() / "sys/fs/cgroup" / name).lexically_normal();
     std::filesystem::create_directories(path.parent_path());
     std::ofstream(path) << text << '\n';
   }
+}
+
+std::optional<std::uint64_t> limit_with(const std::string& groups, std::map<std::string, std::string> files) {
+  const test::TempDirectory root;
+  write_cgroups(root, groups, std::move(files));
   return runtime::cgroup_memory_max(root.path());
+}
+
+TEST_CASE("enabled and running services divide the limit of their slice") {
+  const test::TempDirectory root;
+  const std::string own = "0::/k.slice/kvnode@a.service";
+  const std::string enabled = "../../../etc/systemd/system/multi-user.target.wants/";
+  write_cgroups(root, own,
+                {{"k.slice/memory.max", "9000"},
+                 {"k.slice/kvnode@a.service/memory.max", "max"},
+                 {"k.slice/kvnode.service/memory.max", "max"},
+                 {enabled + "kvnode@a.service", ""},
+                 {enabled + "kvnode@b.service", ""},
+                 {enabled + "ssh.service", ""}});
+  CHECK(runtime::memory_sharers(root.path()) == 3);
+  CHECK(runtime::cgroup_memory_max(root.path(), 3) == 3000);
+
+  write_cgroups(root, own, {{"k.slice/kvnode@a.service/memory.max", "2000"}});
+  CHECK(runtime::memory_sharers(root.path()) == 1);
+  CHECK(runtime::cgroup_memory_max(root.path(), 3) == 2000);
+
+  write_cgroups(root, "0::/user.slice", {});
+  CHECK(runtime::memory_sharers(root.path()) == 1);
 }
 
 TEST_CASE("a service has the lowest limit of its cgroup and of those above it") {
