@@ -11,7 +11,7 @@ import harness
 
 class Placement(harness.SystemTest):
     def cli(self, *words: str, succeeds: bool = True) -> str:
-        command = [os.environ["KVCLI"], "--node", self.first.client, "--timeout", "30s", *words]
+        command = [os.environ["KVCLI"], "--node", "{}:{}".format(*self.first.client), "--timeout", "30s", *words]
         done = subprocess.run(command, capture_output=True, text=True)
         self.assertEqual(done.returncode == 0, succeeds, done.stdout + done.stderr)
         return done.stdout if succeeds else done.stdout + done.stderr
@@ -19,11 +19,9 @@ class Placement(harness.SystemTest):
     def found(self, settings: list[dict[str, Any]], *flags: str) -> str:
         nodes = [self.node(f"n{i}", cluster__init="false", **one).start() for i, one in enumerate(settings)]
         self.first = nodes[0]
-        for node in nodes:
-            node.wait_listening()
         output = self.cli("cluster", "init", *flags, *(node.peer for node in nodes))
         for node in nodes:
-            node.wait_ready()
+            node.wait_for("ready:")
         return output
 
     def ring(self) -> Any:
@@ -33,7 +31,7 @@ class Placement(harness.SystemTest):
         self.found([{"node__zone": zone, "cluster__partitions": 32} for zone in "aaabb"])
         lone = self.node("lone", cluster__seeds=self.first.peer).start()
         held = "the join of node 'lone' (no zone) is held"
-        self.wait_until(lambda: held in lone.log())
+        self.wait_until(lambda: held in lone.log_text())
         self.assertIn(held, self.cli("status", succeeds=False))
         self.assertIn(held, self.cli("cluster", "join", "lone", "--dry-run"))
         self.assertIn(held, self.cli("cluster", "join", "lone", "--wait", succeeds=False))
@@ -42,7 +40,7 @@ class Placement(harness.SystemTest):
 
         lone.stop()
         lone.settings["node.zone"] = "b"
-        lone.start().wait_ready()
+        lone.start("ready:")
         self.wait_until(lambda: "still uses the earlier node.zone" in self.cli("status", succeeds=False))
         self.cli("cluster", "relabel", "--wait")
         self.assertIn("Partitions per node: 16 now", self.cli("cluster", "plan"))
