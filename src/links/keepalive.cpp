@@ -12,8 +12,6 @@ namespace {
 constexpr Duration ping_after = 500ms;
 constexpr Duration silent_after = 1750ms;
 constexpr Duration busy_after_request = 10s;
-/// A longer gap between polls means that this process was paused, which must not count against the peer.
-constexpr Duration poll_gap_max = 500ms;
 
 }  // namespace
 

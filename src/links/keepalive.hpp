@@ -6,6 +6,9 @@
 
 namespace starling::links {
 
+/// A longer gap between polls means that this process was paused, which must not count against the peer.
+inline constexpr Duration poll_gap_max = 500ms;
+
 /// Decides when to ping a connection that is in use, and declares it dead if no answer comes. The kernel would take
 /// half a minute to notice that a firewall dropped it. An idle connection is pinged only when its owner chooses.
 class Keepalive {

@@ -147,11 +147,11 @@ Packets Link::take_packets() {
 }
 
 std::optional<std::string_view> Link::overdue(Instant now) {
+  age_ += std::min(now - std::exchange(polled_, now), poll_gap_max);
   const Duration waited = now - waiting_since_;
   if (retire_by_) return now > *retire_by_ ? std::optional("timed out while being replaced") : std::nullopt;
   if (closing_) return waited > close_timeout ? std::optional("timed out while closing") : std::nullopt;
-  if (!up_)
-    return waited > (dialled_ ? dial_timeout : hello_timeout) ? std::optional("no hello in time") : std::nullopt;
+  if (!up_) return age_ > (dialled_ ? dial_timeout : hello_timeout) ? std::optional("no hello in time") : std::nullopt;
   if (reader_.buffered() > 0 && waited > frame_timeout) return "a frame was begun and not finished in time";
   return is_silent(now) ? std::optional("it does not answer") : std::nullopt;
 }

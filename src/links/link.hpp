@@ -144,8 +144,10 @@ class Link final {
   std::string their_keys_;  ///< fingerprints that the peer announced on a plain link
   Instant up_since_;
   const Instant begun_;
+  Instant polled_ = begun_;
+  Duration age_{};  ///< excluding pauses of this process
   Instant next_full_packet_;
-  Instant waiting_since_;  ///< start of the pending handshake, frame or close
+  Instant waiting_since_;  ///< start of the pending frame or close
   std::int64_t sent_{};    ///< bytes of frames
   std::int64_t sent_when_counted_{};
   std::uint64_t hello_bytes_{};

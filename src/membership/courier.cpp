@@ -42,6 +42,12 @@ void Courier::send_bare(const Letter& letter, port::Outbox& out) {
   if (bytes.size() <= letter.bytes_max) out.send_datagram(letter.to, std::move(bytes));
 }
 
+void Courier::introduce(Address to, wire::Version version, port::Outbox& out) const {
+  wire::Datagram datagram = envelope({.to = to, .reader = {}, .body = wire::Gossip{}});
+  datagram.updates.push_back(view_.self().statement());
+  out.send_datagram(to, wire::encode(datagram, version));
+}
+
 wire::Datagram Courier::envelope(const Letter& letter) const {
   return {.cluster = cluster_, .from = view_.self().id(), .epoch = epoch_, .body = letter.body, .updates = {}};
 }

@@ -36,6 +36,8 @@ class Courier {
   void send(const Letter& letter, port::Outbox& out);
   /// Without any update: to another cluster.
   void send_bare(const Letter& letter, port::Outbox& out);
+  /// Sends only this node's own statement, to a member that speaks `version`.
+  void introduce(Address to, wire::Version version, port::Outbox& out) const;
 
  private:
   wire::Datagram envelope(const Letter& letter) const;

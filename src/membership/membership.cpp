@@ -12,6 +12,7 @@ namespace {
 
 /// Also what it costs when a member's datagrams always come from another address than it names.
 constexpr Duration question_period = 5s;
+constexpr std::size_t connected_founders_max = 16;
 
 }  // namespace
 
@@ -40,14 +41,18 @@ void Membership::on_ring(Epoch epoch, std::set<NodeId> members) {
   outreach_.expect(std::move(members));
 }
 
-void Membership::introduce_ourselves(port::Outbox& out) const {
+void Membership::introduce_ourselves(port::Outbox& out, bool founding) const {
+  const bool by_datagram = founding && view_.size() > connected_founders_max;
   wire::PushPull introduction{.reply_wanted = false, .epoch = courier_.epoch(), .members = {self()}};
   // A member of which only the address is known has introduced itself before this node was there to hear it.
   std::size_t questions = 3;
   for (const NodeId node : view_.members().live()) {
     introduction.reply_wanted = questions > 0 && !view_.find(node)->generation;
     questions -= introduction.reply_wanted ? 1 : 0;
-    out.send(node, introduction);
+    if (by_datagram && !introduction.reply_wanted && !view_.find(node)->generation)
+      courier_.introduce(view_.find(node)->peer, wire::policy_version, out);
+    else
+      out.send(node, introduction);
   }
 }
 

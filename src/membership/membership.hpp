@@ -38,7 +38,9 @@ class Membership final : public port::Peers {
   void start(ClusterId cluster, std::vector<wire::MemberUpdate> known, Instant now, port::Outbox& out);
   /// Tells each that we know of who and where we are. Gossip would, but it passes some by until the next exchange of
   /// states, and the nodes that share a ring with us are to send us requests at once.
-  void introduce_ourselves(port::Outbox& out) const;
+  /// The founders of a large cluster use datagrams, or every pair would connect at the same moment. `founding` also
+  /// promises that all speak wire::policy_version.
+  void introduce_ourselves(port::Outbox& out, bool founding = false) const;
   /// Tells everybody that we go. We still answer until the node stops.
   void leave(Instant now, port::Outbox& out);
   /// True once the word of our leaving has been passed on often enough, or nobody is there to hear it.

@@ -51,7 +51,7 @@ void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port
   auto known = known_members(boot, record);
   if (before.generation) known.push_back({.node = boot.node, .generation = before.generation, .nonce = before.nonce});
   membership.start(record.cluster, std::move(known), now, out);
-  membership.introduce_ourselves(out);
+  membership.introduce_ourselves(out, book.epoch() == Epoch{1} && ring().policy().upgrade_finished);
   handoff.start(view(now), out);
   transfer.on_ring(view(now), out);
   repair.start(view(now), out);

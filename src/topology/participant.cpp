@@ -10,6 +10,8 @@ namespace starling::topology {
 
 namespace {
 
+constexpr std::ptrdiff_t queried_members_max = 6;
+
 wire::FoundingVote refusal(const wire::FoundingPropose& proposal, std::string reason) {
   return {.request = proposal.request, .accepted = false, .reason = std::move(reason)};
 }
@@ -115,9 +117,16 @@ void Participant::introduce_members(port::Outbox& out) const {
     if (contact.node != config_.node) out.add(port::Introduce{contact.node, contact.peer});
 }
 
+/// Asks the founder and the next few members. Asking all would overload a large founding that is merely slow, so that
+/// waits for the longest period.
 void Participant::ask(port::Outbox& out) const {
-  for (const auto& contact : proposal_.contacts)
-    if (contact.node != config_.node) out.send(contact.node, wire::FoundingQuery{cluster()});
+  const auto& contacts = proposal_.contacts;
+  const auto own = std::ranges::find(contacts, config_.node, &wire::FoundingPropose::Contact::node);
+  for (auto other = contacts.begin(); other != contacts.end(); ++other) {
+    const bool is_next = (other - own + std::ssize(contacts)) % std::ssize(contacts) <= queried_members_max;
+    if (other != own && (is_next || other->node == proposal_.founder || period_ == config_.query_period_max))
+      out.send(other->node, wire::FoundingQuery{cluster()});
+  }
 }
 
 void Participant::arm(Instant now, port::Outbox& out) {

@@ -43,7 +43,7 @@ class TrafficTest(secured.SecuredTest):
 
     def test_secured_nodes_count_all_bytes(self) -> None:
         nodes = self.cluster()
-        login = self.add_user(nodes[0], "operator", "--admin")
+        login = self.add_user(nodes[0], "operator", "--role", "monitor")
         self.compare_with_interface([node.log_in(login) for node in nodes])
 
     def test_monitoring_is_counted_and_asks_no_other_member(self) -> None:

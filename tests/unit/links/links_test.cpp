@@ -451,3 +451,16 @@ TEST_CASE_FIXTURE(Node, "messages and overhead add up to all output, also of lin
   REQUIRE(made[0].gone);
   CHECK(message + links.overhead().hello + links.overhead().keepalive == made[0].output.size());
 }
+
+TEST_CASE_FIXTURE(Node, "a pause of this process does not time out a handshake") {
+  links.introduce(NodeId{6}, theirs);
+  links.send(NodeId{6}, wire::StreamPing{1});
+  connect(elsewhere);
+  time = time + 10s;
+  links.tick();
+  REQUIRE_FALSE(made[0].gone);
+  CHECK_FALSE(made[1].gone);
+  made[0].link->on_connected();
+  send_hello(made[0], 6);
+  CHECK(has_sent(made[0], wire::StreamPing{1}));
+}

@@ -337,6 +337,23 @@ TEST_CASE("who introduces itself asks some of those of whom it knows the address
   CHECK(asked == std::set{LoneMember::peer(1), LoneMember::peer(2), LoneMember::peer(3)});
 }
 
+TEST_CASE("a founder of a large cluster connects to three members, and introduces itself to the others by datagram") {
+  port::Outbox out;
+  std::vector<wire::MemberUpdate> known(100);
+  for (std::size_t i = 0; i < known.size(); ++i)
+    known[i] = {.node = LoneMember::peer(i), .peer = LoneMember::address_of(LoneMember::peer(i))};
+  Membership founder(Profile::lan(), LoneMember::statement(LoneMember::us()), Random(1));
+  founder.start(ClusterId{9}, known, {}, out);
+  out.clear();
+  founder.introduce_ourselves(out, true);
+  REQUIRE(out.effects().size() == 100);
+  for (std::size_t i = 3; i < 100; ++i) {
+    const auto& sent = std::get<port::SendDatagram>(out.effects()[i]);
+    CHECK(sent.to == known[i].peer);
+    CHECK(wire::decode_datagram(sent.bytes).value().updates == std::vector{founder.self()});
+  }
+}
+
 TEST_CASE("strangers beyond the limit are not taken in") {
   LoneMember member(1);
   std::vector<wire::MemberUpdate> flood;
