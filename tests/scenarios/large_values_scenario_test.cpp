@@ -145,6 +145,20 @@ TEST_CASE("an upload goes on at another node when its node is killed in the midd
   }
 }
 
+TEST_CASE("the chunks of an expired value are deleted, and not before it expires") {
+  Scene scene(38, 3);
+  Viewer viewer{scene.world};
+  const Bytes bytes = film(1);
+  const gateway::op::UploadCommit commit{viewer.upload(bytes), {}};
+  REQUIRE(viewer.run<port::PutReply>("kv.upload_commit", commit, {.ttl_ms = 20'000}));
+  for (const std::uint64_t hours : {0, 2}) CHECK(viewer.sweep(hours) == 0);
+  CHECK(viewer.read(viewer.get().values.at(0)) == bytes);
+  scene.world.run_for(2min);
+  CHECK(viewer.sweep(0) == 0);
+  CHECK(viewer.sweep(2) == 1);
+  CHECK(viewer.keys_in(ring::reserved_bucket) == 0);
+}
+
 TEST_CASE("beside small requests an upload keeps its pace, and is whole although a replica is killed") {
   Scene scene(37, 3);
   Viewer viewer{scene.world};
