@@ -18,8 +18,7 @@ namespace {
 
 Bytes encode_for_clients(const ring::Ring& ring) {
   ring::RingParts parts = ring.parts();
-  parts.policy = {};
-  for (ring::Member& member : parts.members) member.machine.clear();  // RingReply::members has them
+  parts.policy = {.upgrade_finished = ring::names_machines(parts.members)};  // a ring with machines needs the flag
   const auto stripped = ring::Ring::make(std::move(parts));
   return stripped ? encode(*stripped) : Bytes{};
 }

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "ring/skew.hpp"
 
@@ -59,12 +61,41 @@ std::optional<std::string> partition_count_warning(const ring::Ring& ring, std::
                          : "allow for the larger share");
 }
 
+/// Returns the machines whose nodes name different zones. That is harmless if there is only one machine.
+std::set<std::string> split_machines(std::span<const ring::Member> members) {
+  std::map<std::string_view, std::string_view> zone_of;
+  std::set<std::string> split;
+  for (const ring::Member& member : members) {
+    if (member.machine.empty() || member.standing == ring::Standing::leaving) continue;
+    if (zone_of.emplace(member.machine, member.zone).first->second != member.zone) split.insert(member.machine);
+  }
+  if (zone_of.size() == 1) split.clear();
+  return split;
+}
+
+std::string split_fault(std::string_view machine) {
+  return fmt::format("the nodes of machine '{}' differ in node.zone, so it can get several replicas of a partition",
+                     machine);
+}
+
 }  // namespace
 
 std::string as_message(const port::Problem& problem) { return problem.what + "; " + problem.advice; }
 
 std::vector<HeldJoin> held_joins(const ring::Ring& ring, std::vector<ring::Member> members, const NameOf& name_of) {
   std::vector<HeldJoin> held;
+  const auto split = split_machines(members);
+  std::erase_if(members, [&](const ring::Member& node) {
+    const auto beside = [&](const ring::Member& member) { return share_machine(member, node); };
+    if (!split.contains(node.machine) || ring.find(node.id) != nullptr || std::ranges::any_of(ring.members(), beside))
+      return false;
+    held.push_back(
+        {node.id,
+         {fmt::format("the join of {} is held: {}", labelled(node, name_of), split_fault(node.machine)),
+          fmt::format("give them one zone and restart them, or accept that with 'kvcli cluster join {} --allow-skew'",
+                      name_of(node.id))}});
+    return true;
+  });
   // Holding some nodes raises the load of the others.
   for (;;) {
     const auto overloaded = ring::overloaded_joiners(ring.members(), members, ring.replicas());
@@ -97,6 +128,9 @@ Imbalance imbalance_of(const ring::Ring& ring, const NameOf& name_of) {
         "node '{}' has no zone while others have one, so it counts as a separate zone; set its node.zone, restart it "
         "and run 'kvcli cluster relabel'",
         name_of(shares.front().member.id)));
+  for (const std::string& machine : split_machines(ring.members()))
+    found.warnings.push_back(split_fault(machine) +
+                             "; give them one zone, restart them and run 'kvcli cluster relabel'");
   if (auto warning = partition_count_warning(ring, shares.size())) found.warnings.push_back(*std::move(warning));
   return found;
 }

@@ -34,10 +34,10 @@ struct Placed : Changing {
     return text;
   }
 
-  Host& start_joiner(const std::string& zone) {
+  Host& start_joiner(const std::string& zone, const std::string& machine = "") {
     Host& host = world.add_host({world.host(0).peer()});
     watch(host);
-    host.label(zone, "");
+    host.label(zone, machine);
     host.start();
     world.run_for(20s);
     return host;
@@ -108,6 +108,15 @@ TEST_CASE("an upgrade reports shared machines, and moves nothing until the opera
   CHECK_FALSE(scene.status().contains("on one machine"));
   for (std::size_t key = 0; key < key_count; ++key) CHECK(scene.get(0, key).outcome == Outcome::done);
   scene.check_promises();
+}
+
+TEST_CASE("a join that would put a machine into two zones is held") {
+  Placed scene({.hosts = 3, .zones = 3, .machines = 3, .node = Scene::small_node()});
+  scene.start_joiner("z1", "m0");
+  scene.start_joiner("z0", "m0");
+  CHECK(scene.status().contains("is held: the nodes of machine 'm0' differ in node.zone"));
+  CHECK(scene.load(3) == 0);
+  CHECK(scene.load(4) == 8);
 }
 
 TEST_CASE("an automatic join into a zone of its own is held") {
