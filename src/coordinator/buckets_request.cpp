@@ -68,9 +68,10 @@ Progress BucketsRequest::finish(Step& step) {
   const ring::Ring& ring = step.view.ring;
   const Coverage covered = coverage(ring);
   const std::uint64_t replicas = std::max<std::uint64_t>(covered.replicas, 1);
-  // Rounds up, so that a key on a single replica still shows.
+  // Rounds to the nearest number, but a key on a single replica still shows.
   const auto logical = [&](std::uint64_t sum) {
-    return sum / replicas * ring.partitions() + (sum % replicas * ring.partitions() + replicas - 1) / replicas;
+    const std::uint64_t rest = (sum % replicas * ring.partitions() + replicas / 2) / replicas;
+    return std::max<std::uint64_t>(sum / replicas * ring.partitions() + rest, 1);
   };
   std::vector<wire::BucketSize> sizes;
   sizes.reserve(sums_.size());

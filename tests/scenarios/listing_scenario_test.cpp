@@ -8,7 +8,7 @@ namespace {
 
 /// Lists the scene's key with and without values, checks that both agree, and returns its context if it is listed.
 std::optional<Bytes> listed_context(ExpiryScene& scene, HostIndex host) {
-  port::ScanRequest scan{.bucket = "bucket", .r = all_replicas};
+  port::ScanRequest scan{.bucket = "bucket"};
   const auto full = scene.ask<port::ScanReply>(host, scan).items;
   scan.names_only = true;
   const auto names = scene.ask<port::ScanReply>(host, scan).items;
@@ -47,22 +47,28 @@ void fill_bucket(World& world, int keys) {
 
 TEST_CASE("a listing of names joins diverged replicas, and its context deletes only what was listed") {
   ExpiryScene scene;
-  scene.write_alone(0, {.value = "a"});
-  scene.write_alone(1, {.value = "b"});
-  scene.heal();
+  // Node 0 has the hint, and stays down.
+  const auto write_past_node_2 = [&](port::PutRequest put) {
+    scene.heal();
+    scene.world.host(2).kill();
+    scene.write(0, std::move(put));
+    scene.world.host(0).kill();
+    scene.start(2);
+  };
+  scene.write(0, {.value = "a", .w = all_replicas});
+  write_past_node_2({.value = "b"});
   const auto context = listed_context(scene, 2);
   REQUIRE(context);
   scene.world.run_for(1s);
-  CHECK(scene.row(2).siblings.empty());
-  CHECK(scene.values(2, all_replicas) == Values{"a", "b"});
+  CHECK(scene.row(2).siblings.size() == 1);
+  CHECK(scene.values(2) == Values{"a", "b"});
 
   scene.write(1, {.value = "later"});
-  scene.write(0, {.tombstone = true, .context = context, .w = all_replicas});
-  CHECK(scene.values(0, all_replicas) == Values{"later"});
-  scene.write_alone(2, {.tombstone = true, .context = listed_context(scene, 0)});
-  scene.heal();
-  CHECK(scene.row(0).live());
-  CHECK_FALSE(listed_context(scene, 0));
+  scene.write(2, {.tombstone = true, .context = context});
+  CHECK(scene.values(1) == Values{"later"});
+  write_past_node_2({.tombstone = true, .context = listed_context(scene, 1)});
+  CHECK_FALSE(listed_context(scene, 2));
+  CHECK(scene.row(2).live());
 }
 
 TEST_CASE("a listing of names follows touches, and hides the loser of an expired overwrite") {

@@ -99,12 +99,26 @@ class Listing(harness.SystemTest):
         self.assertEqual(self.cli.json("bucket", "clear", "b", "--yes")["deleted"], 16)
         self.assertLess(sent() - before, 2_000_000)
 
+    def test_a_clear_finds_keys_that_only_one_replica_has(self) -> None:
+        nodes = self.cluster(3)
+        for node in nodes[:2]:
+            node.kill()
+        with nodes[2].connect() as client:
+            client.call("kv.mput", [[f"k{number}", "v"] for number in range(100)], {"bucket": "b", "w": 1})
+        nodes[2].kill()
+        for node in nodes:
+            node.start()
+        for node in nodes:
+            node.wait_for("ready:")
+        self.cli = Cli(nodes[0])
+        self.assertEqual(self.cli.json("bucket", "clear", "b", "--yes")["deleted"], 100)
+
     def test_a_clear_stops_at_ctrl_c_and_outlasts_a_node(self) -> None:
         nodes = self.cluster(3)
         self.cli = Cli(*nodes)
         self.fill(30_000)
         clear = self.start_clear(b"yes\n")
-        self.wait_until(lambda: self.sizes("keys")["b"] < 30_000, every=0)
+        self.wait_until(lambda: self.sizes("keys")["b"] < 30_000, every=0.01)
         clear.send_signal(signal.SIGINT)
         output, errors = clear.communicate()
         left = self.count("b")
@@ -112,7 +126,7 @@ class Listing(harness.SystemTest):
         self.assertIn(b"repeat the command", errors)
 
         clear = self.start_clear(b"yes\n")
-        self.wait_until(lambda: self.sizes("keys").get("b", 0) < left, every=0)
+        self.wait_until(lambda: self.sizes("keys").get("b", 0) < left, every=0.01)
         nodes[0].kill()
         self.assertEqual((clear.wait(), self.count("b")), (OK, 0))
         nodes[1].kill()

@@ -23,6 +23,7 @@ using backup::quote_key;
 
 constexpr std::size_t examples_max = 5;
 constexpr std::size_t deletes_in_flight_max = 256;
+constexpr std::chrono::milliseconds all_replicas_timeout{1500};
 
 struct KeyCounts {
   std::uint64_t plain{};
@@ -30,7 +31,7 @@ struct KeyCounts {
   std::vector<std::string> examples;  ///< quoted
 };
 
-/// One walk over the matching keys, with progress. It ends at the first error or at Ctrl-C.
+/// Walks over the matching keys, with progress. A walk ends at the first error or at Ctrl-C.
 class KeyWalk {
  public:
   KeyWalk(Session& session, api::Client& client, const PrefixArguments& arguments)
@@ -40,7 +41,12 @@ class KeyWalk {
         client_(client),
         atomic_(client) {}
 
+  /// Lists plain keys from all replicas until that fails, unless -r is given. A quorum can miss a write that was in
+  /// doubt, which repair would then spread after the deletion.
+  void prefer_all_replicas() { all_replicas_ = settings_.r.kind == api::Level::Kind::standard; }
+
   ExitCode count(KeyCounts& found) {
+    interrupt_.emplace();
     const auto add_to = [&](std::uint64_t& counter, bool selected) {
       return [&, selected](const auto& items) {
         counter += items.size();
@@ -56,6 +62,7 @@ class KeyWalk {
 
   /// Deletes the keys. `changed` counts those that another client wrote after they were listed.
   ExitCode remove(std::uint64_t expected, std::uint64_t& deleted, std::uint64_t& changed) {
+    interrupt_.emplace();
     writes_ = true;
     const auto remove_page = [&](const auto& items) {
       std::deque<decltype(start_delete(items.front()))> pending;
@@ -77,22 +84,36 @@ class KeyWalk {
   }
 
  private:
-  template <class KeySpace>
-  void for_each_page(KeySpace& space, bool versions, const auto& visit) {
+  void for_each_page(auto& space, bool versions, const auto& visit) {
     api::ScanOptions options{
         .bucket = bucket_, .prefix = arguments_.prefix, .keys_only = true, .r = settings_.r, .versions = versions};
     while (!stopped()) {
-      const auto page = space.scan(options);
+      const auto page = next_page(space, options);
       if (!page) {
-        // A cluster has no atomic keys until its upgrade is finished.
-        if (std::same_as<KeySpace, api::Client> || page.error().code != api::ErrorCode::unsupported)
-          error_ = page.error();
+        error_ = page.error();
         return;
       }
       visit(page->items);
       if (page->cursor.empty()) return;
       options.cursor = page->cursor;
     }
+  }
+
+  api::Result<api::ScanPage> next_page(api::Client& client, const api::ScanOptions& options) {
+    if (all_replicas_) {
+      api::ScanOptions from_all = options;
+      from_all.r = api::Level::all();
+      from_all.timeout = std::min(settings_.timeout, all_replicas_timeout);
+      if (auto page = client.scan(from_all)) return page;
+      all_replicas_ = false;
+    }
+    return client.scan(options);
+  }
+  /// A cluster has no atomic keys until its upgrade is finished.
+  static api::Result<api::AtomicPage> next_page(api::AtomicKeys& atomic, const api::ScanOptions& options) {
+    auto page = atomic.scan(options);
+    if (!page && options.cursor.empty() && page.error().code == api::ErrorCode::unsupported) return api::AtomicPage();
+    return page;
   }
 
   /// A node of an older release lists no context, and the client then reads the key first.
@@ -107,11 +128,13 @@ class KeyWalk {
   static bool is_gone(const api::Written& written) { return written.siblings == 0; }
   static bool is_gone(const api::AtomicWritten& written) { return written.applied; }
 
-  bool stopped() const { return error_ || interrupt_.came(); }
+  bool stopped() const { return error_ || interrupt_->came(); }
 
   ExitCode finish() {
     progress_.clear();
-    if (!stopped()) return ExitCode::ok;
+    const bool complete = !stopped();
+    interrupt_.reset();
+    if (complete) return ExitCode::ok;
     if (error_ && !writes_) return report(*error_);
     // The usual advice, such as "Nothing was changed", is about a single request.
     say(error_ ? fmt::format("kvcli: {} ({})", error_->message, api::name_of(error_->code)) : "kvcli: interrupted");
@@ -123,9 +146,10 @@ class KeyWalk {
   std::string bucket_;
   api::Client& client_;
   api::AtomicKeys atomic_;
-  tools::Interrupt interrupt_;
+  std::optional<tools::Interrupt> interrupt_;  ///< only during a walk, so that Ctrl-C ends the prompt
   Progress progress_{"keys", std::chrono::seconds(1)};
   std::optional<api::Error> error_;
+  bool all_replicas_{};
   bool writes_{};
 };
 
@@ -164,7 +188,9 @@ ExitCode delete_matching(Session& session, const PrefixArguments& arguments) {
   const auto client = session.client();
   if (!client) return report(client.error());
   KeyCounts found;
-  ExitCode code = KeyWalk(session, **client, arguments).count(found);
+  KeyWalk walk(session, **client, arguments);
+  walk.prefer_all_replicas();
+  ExitCode code = walk.count(found);
   if (code != ExitCode::ok) return code;
 
   const std::uint64_t keys = selected_of(found, arguments);
@@ -178,7 +204,7 @@ ExitCode delete_matching(Session& session, const PrefixArguments& arguments) {
       say("This permanently deletes " + plan);
       if (code = ask_to_go_on(); code != ExitCode::ok) return code;
     }
-    code = KeyWalk(session, **client, arguments).remove(keys, deleted, changed);
+    code = walk.remove(keys, deleted, changed);
   }
 
   if (session.settings.format == Format::json)
@@ -186,7 +212,9 @@ ExitCode delete_matching(Session& session, const PrefixArguments& arguments) {
   else
     print_line(arguments.dry_run ? "Would delete " + plan
                                  : fmt::format("Deleted {} {}", count_keys(deleted), selection));
-  if (changed > 0) say(fmt::format("Other clients changed {} meanwhile, and their writes stay.", count_keys(changed)));
+  if (changed > 0)
+    say(fmt::format("{} changed after being listed, and may remain: repeat the command to delete them.",
+                    count_keys(changed)));
   if (code != ExitCode::ok) say("The deletion is incomplete: repeat the command to delete the rest.");
   return code;
 }

@@ -4,7 +4,7 @@
 const EVERY_MS = 2000;
 const REPAIR_EVERY_MS = 6000;  // its answer is the longest
 const measures = new Measures();
-const known = { nodes: [], repairAt: -Infinity };
+const known = { nodes: [], repairAt: -Infinity, bucketsAt: -Infinity };
 
 /// fetch() refuses a relative path if the page's own address has a user and a password.
 const ownUrl = path => new URL(path, location.origin);
@@ -35,15 +35,21 @@ function showRingOfNodes() {
     marks.filter(([, , isThere]) => isThere).map(([mark, words]) => html("span", {}, html("i", { class: `mark ${mark}` }), words)));
 }
 
+/// The node asks every member, so large clusters are asked less often, and the rest of the page does not wait.
+function refreshBuckets(status) {
+  if (!status.ready) return showBuckets();
+  if (performance.now() < known.bucketsAt + EVERY_MS * status.members.length) return;
+  known.bucketsAt = performance.now();
+  askJson("/v1/bucket/list").then(showBuckets, () => showBuckets());
+}
+
 async function look() {
   const status = await askJson("/v1/cluster/status");
   const isRepairDue = status.ready && performance.now() >= known.repairAt + REPAIR_EVERY_MS;
   const [ring, repair, metrics] = await Promise.all([askJson("/v1/cluster/ring"),
     isRepairDue ? askJson("/v1/repair/status") : known.repair, ask("/metrics").then(response => response.text())]);
   if (isRepairDue) known.repairAt = performance.now();
-  // Not awaited: the list needs other nodes, which may be slow.
-  if (isRepairDue) askJson("/v1/bucket/list").then(showBuckets, () => showBuckets());
-  if (!status.ready) showBuckets();
+  refreshBuckets(status);
   measures.take(metrics, performance.now());
   Object.assign(known, { status, ring, repair, nodes: nodesOf(status, ring, repair), answered: new Date() });
 }
