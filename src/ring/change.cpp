@@ -127,6 +127,7 @@ Ring with_policy(const Ring& ring, Policy policy) {
 }
 
 bool same_placement(const Ring& a, const Ring& b) {
+  if (a.stage() != b.stage()) return false;  // spares most changes two copies of all lists
   const auto placement = [](const RingParts& p) {
     return std::tie(p.cluster, p.replicas, p.stage, p.members, p.present, p.next, p.versions, p.lineages);
   };
