@@ -45,6 +45,16 @@ class Compare(unittest.TestCase):
         self.assertEqual(list(self.directory.iterdir()), [])
         self.assertEqual(self.of_its_nodes(), [])
 
+    def test_only_the_named_loads_and_their_pacers_run(self):
+        with self.start("--only", "read, 70 %") as compare:
+            tables, words = compare.communicate()
+        self.assertEqual(compare.returncode, 0, words)
+        self.assertEqual([load.name for load in LOADS if load.name in tables],
+                         ["read, 64 connections", "read, 70 % of the rate of 64"])
+        with self.start("--only", "2 MiB") as compare:
+            self.assertIn("no load has '2 MiB'", compare.communicate()[1])
+        self.assertEqual(compare.returncode, 1)
+
     def test_atomic_keys_and_the_redis_port_are_set_against_their_baselines(self):
         with self.start("--atomic", "--keys", "500", "--against", os.environ["KVNODE"]) as compare:
             tables, words = compare.communicate()

@@ -33,6 +33,16 @@ class Load(NamedTuple):
         return max(min(most, STORED_MAX // self.value_bytes), 4 * self.connections)
 
 
+def select(loads: list[Load], texts: list[str]) -> list[Load]:
+    """Returns the loads whose name contains one of the texts, and those that pace them; all if there is no text."""
+    for text in texts:
+        if not any(text in load.name for load in loads):
+            raise AssertionError(f"no load has '{text}' in its name: choose from "
+                                 + "; ".join(load.name for load in loads))
+    named = [load for load in loads if not texts or any(text in load.name for text in texts)]
+    return [load for load in loads if any(load.name in (one.name, one.paced_by) for one in named)]
+
+
 FIRST = "write, 64 connections"
 
 LOADS = [

@@ -17,7 +17,7 @@ from chaos.programs import program
 from comparison import debian, redis_benchmark, table
 from comparison.counters import Background, Device, descendants, resident_bytes, watch_background
 from comparison.etcd import Etcd
-from comparison.loads import ATOMIC, CAS, LOADS, PUT, VALUES, Load
+from comparison.loads import ATOMIC, CAS, LOADS, PUT, VALUES, Load, select
 from comparison.measure import fill, measure
 from comparison.outage import longest_pause
 from comparison.redis import Redis
@@ -81,8 +81,9 @@ class Comparison:
         self.arguments = arguments
         self.directory = directory
         self.device = Device(directory)
-        self.main_loads = ATOMIC if arguments.atomic else LOADS
-        self.loads = self.main_loads + ([] if arguments.no_values or arguments.atomic else VALUES)
+        loads = ATOMIC if arguments.atomic else LOADS + ([] if arguments.no_values else VALUES)
+        self.loads = select(loads, arguments.only)
+        self.main_loads = [load for load in self.loads if load not in VALUES]
         self.stores: dict[str, table.Results] = {}
         self.backgrounds: list[Background] = []
         self.running: list[Store] = []
@@ -172,19 +173,22 @@ class Comparison:
         self.stores[store.title].resident = resident_bytes(store.processes()) / (1 << 20)
 
     def measure_outage(self, store: Store) -> None:
+        if self.arguments.only:
+            return
         pause = longest_pause(store)
         self.stores[store.title].pause = pause
         say(f"{store.title}: writes stopped for {pause:.2f} s")
 
     def report(self, synced: float) -> None:
         names = [load.name for load in self.loads]
-        print("\n".join(table.short(self.stores, [load.name for load in self.main_loads], clusters=True)), end="\n\n")
+        if self.main_loads:
+            print("\n".join(table.short(self.stores, names[:len(self.main_loads)], clusters=True)), end="\n\n")
         if len(self.loads) > len(self.main_loads):
-            print("\n".join(table.short(self.stores, names[len(LOADS):], clusters=False)), end="\n\n")
+            print("\n".join(table.short(self.stores, names[len(self.main_loads):], clusters=False)), end="\n\n")
         print("\n".join(table.whole(self.stores, names)), end="\n\n")
         staged = [load.name for load in self.main_loads if not load.is_redis()]
         for title, results in self.stores.items():
-            if results.threads and results.loads:
+            if staged and results.threads and results.loads:
                 print("\n".join(table.stages(title, results, staged)), end="\n\n")
                 if self.arguments.atomic and CAS.name in results.loads:
                     print("\n".join(table.ratios(title, self.stores)), end="\n\n")
