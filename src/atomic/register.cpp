@@ -9,7 +9,7 @@ namespace starling::atomic {
 
 namespace {
 
-constexpr std::uint8_t register_format = 1;
+constexpr std::uint8_t register_format = 1;  ///< storage/outline.cpp reads this format too
 constexpr std::size_t receipt_bytes_min = 10;
 
 Result<Register> from_sibling(const causal::Sibling& sibling) {

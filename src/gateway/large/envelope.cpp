@@ -16,6 +16,7 @@ namespace {
 /// Random once, and the same for ever. What follows it: [type, manifest or nil], and then the bytes of a plain value.
 constexpr BytesView magic = ring::envelope_magic;
 
+/// storage/outline.cpp reads the value's size from this encoding.
 void pack(wire::Packer& packer, const Manifest& manifest) {
   packer.pack_array(3);
   wire::pack_bin(packer, encode(manifest.upload));

@@ -74,9 +74,7 @@ struct LogEngine::State {
   bool has_space_for_index() const { return space.free_bytes() / 2 >= store->count_slots() * saved_slot_bytes; }
 
   /// Returns the memory of all indexes, in slots.
-  std::uint64_t index_entries() const {
-    return store->count_slots() + store->buckets().memory_bytes() / slot_memory_bytes;
-  }
+  std::uint64_t index_entries() const { return store->count_slots() + store->label_memory_bytes() / slot_memory_bytes; }
 
   /// Limits the cache to the memory that the index leaves.
   void fit_cache() {

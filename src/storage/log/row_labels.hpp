@@ -29,9 +29,12 @@ class RowLabels {
 
   BucketIndex& buckets() { return buckets_; }
   const BucketIndex& buckets() const { return buckets_; }
+  /// Estimates the memory in use outside the slots.
+  std::uint64_t memory_bytes() const { return buckets_.memory_bytes() + chunk_bytes_.size() * map_node_bytes; }
 
  private:
   static constexpr unsigned flag_bits = 2;
+  static constexpr std::uint64_t map_node_bytes = 64;
 
   BucketIndex buckets_;
   std::map<SlotId, std::uint64_t> chunk_bytes_;  ///< of the rows that hold manifests

@@ -75,6 +75,7 @@ class Store {
   const Index& index(TableId table) const;
   const Indexes& indexes() const { return indexes_; }
   const BucketIndex& buckets() const { return labels_.buckets(); }
+  std::uint64_t label_memory_bytes() const { return labels_.memory_bytes(); }
   std::uint64_t count_slots() const;
   Log& log() { return *log_; }
   /// Returns the total size of the entries in the indexes.
