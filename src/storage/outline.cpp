@@ -70,7 +70,7 @@ struct PieceReader {
       ByteReader in(piece);
       parse(in);
       if (!in.failed()) {
-        const BytesView taken(piece.data(), in.bytes(0).data());
+        const BytesView taken(piece.begin(), in.bytes(0).begin());
         skip(taken.size());
         return taken;
       }
