@@ -35,6 +35,8 @@ function verdictOf(status, nodes) {
     return { tone, headline: `${self} has no connection to ${names(cut)}. Check the network between them.`, lead: served(status) };
   if (first) return { tone, headline: sentence(first.what), lead: sentence(first.advice) };
   if (status.change) return { tone: "busy", ...changeInWords(status.change, nodes) };
+  if (status.warnings)
+    return { tone: "warn", headline: "All nodes serve. Check the placement.", lead: status.warnings.map(sentence).join(" ") };
   const copies = Math.min(status.replicas, nodes.length);
   return { tone: "good", headline: "All is well. There is nothing to do.",
     lead: nodes.length === 1 ? "This node is a cluster of its own: others can join it." :
