@@ -151,7 +151,8 @@ std::optional<std::string_view> Link::overdue(Instant now) {
   const Duration waited = now - waiting_since_;
   if (retire_by_) return now > *retire_by_ ? std::optional("timed out while being replaced") : std::nullopt;
   if (closing_) return waited > close_timeout ? std::optional("timed out while closing") : std::nullopt;
-  if (!up_) return age_ > (dialled_ ? dial_timeout : hello_timeout) ? std::optional("no hello in time") : std::nullopt;
+  const bool hurried = dialled_ && !(redial_ && socket_->has_begun_tls());
+  if (!up_) return age_ > (hurried ? dial_timeout : hello_timeout) ? std::optional("no hello in time") : std::nullopt;
   if (reader_.buffered() > 0 && waited > frame_timeout) return "a frame was begun and not finished in time";
   return is_silent(now) ? std::optional("it does not answer") : std::nullopt;
 }

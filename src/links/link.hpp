@@ -65,6 +65,9 @@ class Link final {
   void close();
   /// Asks the peer to stop using this established link. Nothing may be sent on it afterwards.
   void retire();
+  /// Marks a dial that no request waits for. Its TLS handshake may take longer, because repeating the handshakes of an
+  /// overloaded node keeps it overloaded.
+  void mark_as_redial() { redial_ = true; }
   /// Sends a ping, which the peer must answer in time.
   void ping();
   /// Sends a ping that fills a packet, because small messages do not reveal that large packets are lost.
@@ -136,6 +139,7 @@ class Link final {
   bool refused_ = false;
   bool up_ = false;
   bool closing_ = false;
+  bool redial_ = false;
   bool broken_ = false;
   bool received_ = false;       ///< a frame after the hello
   bool served_client_ = false;  ///< since the last full-size ping

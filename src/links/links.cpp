@@ -320,7 +320,8 @@ void Links::dial(Peer& peer, wire::Version newest) {
                           return &other != &peer && other.link != nullptr && other.link->theirs().peer == peer.address;
                         });
   peer.dialled = is_taken ? nullptr : dial(peer.address, newest);
-  if (peer.dialled == nullptr) dial_failed(peer, false);
+  if (peer.dialled == nullptr) return dial_failed(peer, false);
+  if (peer.reported_disconnected) peer.dialled->mark_as_redial();
 }
 
 void Links::dial_failed(Peer& peer, bool unwanted) {

@@ -35,6 +35,8 @@ class Socket {
   /// Flushes, closes the sending side, and reads until the peer closes.
   virtual void close_when_sent() = 0;
 
+  /// Returns whether TCP has connected and TLS has begun.
+  virtual bool has_begun_tls() const { return false; }
   /// Returns the node id in the other end's certificate, or nullopt on a plain connection.
   virtual std::optional<NodeId> proven_id() const { return std::nullopt; }
   /// Returns false if the connection is plain and the node has become secured, or if its key has been withdrawn.

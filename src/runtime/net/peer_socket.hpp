@@ -27,6 +27,7 @@ class PeerSocket final : public links::Socket, private StreamOwner {
   links::Packets packets() const override { return stream_->packets(); }
   std::uint64_t transport_bytes() override;
   void close_when_sent() override { stream_->close_when_sent(); }
+  bool has_begun_tls() const override { return stream_->uses_tls() && stream_->descriptor() >= 0; }
   std::optional<NodeId> proven_id() const override;
   bool is_allowed() const override;
   std::vector<std::string> unused_keys() const override;

@@ -25,6 +25,7 @@ struct Made {
   bool gone = false;
   std::optional<NodeId> proven_id{};
   bool allowed = true;
+  bool begun_tls = false;
   std::vector<std::string> unused_keys{};
 };
 
@@ -40,6 +41,7 @@ class FakeSocket final : public Socket {
   Packets packets() const override { return made_.packets; }
   void close_when_sent() override { made_.closing = true; }
   std::optional<NodeId> proven_id() const override { return made_.proven_id; }
+  bool has_begun_tls() const override { return made_.begun_tls; }
   bool is_allowed() const override { return made_.allowed; }
   std::vector<std::string> unused_keys() const override { return made_.unused_keys; }
 
@@ -463,4 +465,18 @@ TEST_CASE_FIXTURE(Node, "a pause of this process does not time out a handshake")
   made[0].link->on_connected();
   send_hello(made[0], 6);
   CHECK(has_sent(made[0], wire::StreamPing{1}));
+}
+
+TEST_CASE_FIXTURE(Node, "a slow TLS handshake is reported within two seconds, and the next one gets five") {
+  links.introduce(NodeId{6}, theirs);
+  links.send(NodeId{6}, wire::StreamPing{1});
+  made[0].begun_tls = true;
+  pass(2s);
+  CHECK(count<port::PeerDisconnected>() == 1);
+  REQUIRE(made.size() == 2);
+  made[1].begun_tls = true;
+  pass(5s);
+  CHECK_FALSE(made[1].gone);
+  pass(250ms);
+  CHECK(made[1].gone);
 }
