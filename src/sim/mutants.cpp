@@ -93,6 +93,8 @@ constexpr std::array all = std::to_array<Mutant>({
      "a receipt is forgotten when it leaves its row", needs_history},
     {Bug::receipts_not_fetched, "receipts_not_fetched",
      "a restarted node does not fetch the cached receipts", needs_history},
+    {Bug::forgotten_retry_applied, "forgotten_retry_applied",
+     "a retry older than the replicas' receipts counts as a new write", needs_history},
     {Bug::suspicion_not_refuted, "suspicion_not_refuted", "an accusation is heard and not answered"},
     {Bug::copy_not_noticed, "copy_not_noticed", "another process with our identity is taken for ourselves"},
     {Bug::dead_forgotten, "dead_forgotten", "nobody gossips to the dead"},
