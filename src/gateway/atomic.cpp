@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "base/request_name.hpp"
 #include "gateway/describe.hpp"
 
 namespace starling::gateway {
@@ -17,6 +18,8 @@ op::Atomic read_atomic(Arguments& arguments, wire::AtomicOperation::Kind kind) {
   operation.keep_ttl = arguments.flag("keep_ttl");
   operation.version_min = arguments.number("version_min", 0, integer_max, 0);
   operation.request_id = arguments.request_id();
+  if (operation.request_id == request_of_words(""))
+    arguments.fail(ErrorCode::invalid, "request_id is empty: give each write its own, or omit it");
   if (kind != Kind::get) operation.retry_age_ms = arguments.natural_option("retry_age_ms", ring::ttl_ms_max);
   operation.expires = arguments.deadline();
   if (arguments.flag("if_absent")) {

@@ -90,6 +90,7 @@ class DataModel(harness.SystemTest):
         self.curl("atomic/name", "-X", "DELETE", *seen, status=412)
         self.curl("atomic/name?add=1", "-X", "POST", status=400)
         self.curl("atomic/name", "-X", "DELETE")
+        self.curl("atomic/hits?add=1&request_id=", "-X", "POST", status=400)
         for request, total in (("first", -5), ("first", -5), ("first&retry_age=3s", -5), ("second", -10)):
             body, _ = self.curl(f"atomic/hits?add=-5&request_id={request}", "-X", "POST")
             self.assertEqual(json.loads(body)["value"], total)
