@@ -121,7 +121,7 @@ void Dispatcher::on_attempt_failed(std::uint32_t msgid, Call& call, api::Error e
 }
 
 void Dispatcher::finish_failed(std::uint32_t msgid, Call& call, api::Error error) {
-  finish(msgid, std::unexpected(final_error(std::move(error), call.in_doubt)));
+  finish(msgid, std::unexpected(final_error(std::move(error), call.in_doubt || call.retry_age)));
 }
 
 void Dispatcher::finish(std::uint32_t msgid, api::Result<wire::Reader> result) {

@@ -36,10 +36,16 @@ class Call:
         request_id = self.request.request_id
         return request_id.first_sent if isinstance(request_id, SentId) else self.started
 
+    @property
+    def retries_atomic_write(self) -> bool:
+        """Whether an earlier attempt of this atomic write is in doubt, in this call or an earlier one."""
+        in_doubt = self.in_doubt is not None or isinstance(self.request.request_id, SentId)
+        return in_doubt and self.request.method.startswith("atomic.")
+
     def message(self, msgid: int, now: float) -> bytes:
         """Encodes the next attempt. With its age, replicas can tell if they may have forgotten an atomic write."""
         request = self.request
-        if (self.in_doubt or isinstance(request.request_id, SentId)) and request.method.startswith("atomic."):
+        if self.retries_atomic_write:
             request = request.with_retry_age(now - self.first_sent)
         return request.message(msgid)
 
@@ -57,11 +63,11 @@ class Call:
         """Sets the outcome. A write that was in doubt once stays in doubt, unless a later attempt succeeded."""
         if self.request.may_apply_late and isinstance(result, dict) and result.get("applied") is False:
             error = self.in_doubt
-        if error and self.in_doubt:
+        if error and (self.in_doubt or self.retries_atomic_write):
             message = error.message
             if not isinstance(error, InDoubt):
                 message = f"an earlier attempt may have been applied; the last one ended with: {message}"
-            error = InDoubt("IN_DOUBT", message, error.acked or self.in_doubt.acked)
+            error = InDoubt("IN_DOUBT", message, error.acked or (self.in_doubt or error).acked)
             error.request_id, error.context = self.request.request_id, self.request.context
             if isinstance(error.request_id, int):
                 error.request_id = SentId(error.request_id)

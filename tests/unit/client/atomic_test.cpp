@@ -56,6 +56,8 @@ TEST_CASE("an atomic write stays in doubt when its retry is refused") {
     REQUIRE_FALSE(written);
     CHECK(written.error().outcome == outcome);
   }
+  const auto repeated = api::AtomicKeys(client).put("k", "v", {.request_id = 1, .retry_age = 1s});
+  CHECK(repeated.error().outcome == api::Outcome::in_doubt);
 }
 
 TEST_CASE("a failed condition settles a doubt only if it cannot become true again") {

@@ -79,6 +79,16 @@ class AtomicKeys(unittest.TestCase):
         first, second, third = (params[-1].get("retry_age_ms") for _, _, params in cluster.requests)
         self.assertEqual((first, second // 1000, third // 1000), (None, 0, 60))
 
+    def test_a_repeated_call_stays_in_doubt_when_it_is_refused(self):
+        replies = [error("DENIED"), error("DENIED"), LOST]
+        cluster = FakeCluster(lambda *_: replies.pop())
+        request_id = 7
+        for _ in range(2):
+            with self.assertRaises(starling.InDoubt) as caught:
+                cluster.run(_atomic.add(cluster.ops, "k", 1, request_id))
+            request_id = caught.exception.request_id
+        self.assertEqual((request_id, replies), (7, []))
+
     def test_only_an_outdated_version_settles_a_doubt_without_applying(self):
         replies = [{"applied": False, "version": 5, "value": b"theirs"}, LOST] * 2
         cluster = FakeCluster(lambda *_: replies.pop())
