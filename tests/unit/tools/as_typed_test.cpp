@@ -31,6 +31,7 @@ TEST_CASE("every value is what was typed, whatever brackets, commas and signs it
     CHECK(parse({"many", value}).many == Words{value});
     CHECK(parse({"one", value}).one == value);
     CHECK(parse({"many", "--flag", value}).flag == value);
+    CHECK(parse({"many", "--flag=" + value, "next"}).flag == value);
   }
   CHECK(parse({"many", "--flag=[a,b]", "one"}).flag == "[a,b]");
 }

@@ -5,7 +5,8 @@
 namespace starling::cli {
 namespace {
 
-/// Cannot occur in arguments. Appending it stops CLI11 from seeing a bracketed list or a command terminator.
+/// Cannot occur in arguments. Appending it stops CLI11 from seeing a bracketed list or a command terminator, and from
+/// taking the next word as the value of `--option=`.
 constexpr char guard = '\0';
 
 void take_guards_off(CLI::App& grammar) {
@@ -23,7 +24,7 @@ void take_guards_off(CLI::App& grammar) {
 void parse_as_typed(CLI::App& grammar, std::vector<std::string> words) {
   take_guards_off(grammar);
   for (std::string& word : words)
-    if (word.ends_with(']') || word == "++") word += guard;
+    if (word.ends_with(']') || word == "++" || (word.starts_with("--") && word.ends_with('='))) word += guard;
   std::ranges::reverse(words);  // CLI11 expects reverse order
   grammar.parse(std::move(words));
 }
