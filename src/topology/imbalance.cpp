@@ -89,11 +89,11 @@ std::vector<HeldJoin> held_joins(const ring::Ring& ring, std::vector<ring::Membe
     const auto beside = [&](const ring::Member& member) { return share_machine(member, node); };
     if (!split.contains(node.machine) || ring.find(node.id) != nullptr || std::ranges::any_of(ring.members(), beside))
       return false;
-    held.push_back(
-        {node.id,
-         {fmt::format("the join of {} is held: {}", labelled(node, name_of), split_fault(node.machine)),
-          fmt::format("give them one zone and restart them, or accept that with 'kvcli cluster join {} --allow-skew'",
-                      name_of(node.id))}});
+    held.push_back({node.id,
+                    {fmt::format("the join of {} is held: {}", labelled(node, name_of), split_fault(node.machine)),
+                     fmt::format("give them one zone, restart them and run 'kvcli cluster relabel', or accept that "
+                                 "with 'kvcli cluster join {} --allow-skew'",
+                                 name_of(node.id))}});
     return true;
   });
   // Holding some nodes raises the load of the others.

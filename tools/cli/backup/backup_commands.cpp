@@ -18,6 +18,7 @@ std::string format_counts(const backup::Metadata& metadata) {
 }
 
 ExitCode run_backup(Session& session, const backup::BackupOptions& options) {
+  if (!session.settings.bucket.empty()) say("A backup holds all buckets, despite --bucket: 'kvcli export' saves one.");
   return run_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
     const auto taken = backup::take_backup(environment, options);
     if (!taken) return std::unexpected(taken.error());
@@ -48,7 +49,8 @@ ExitCode announce_restore(const backup::Metadata& metadata, const std::string& c
   say(fmt::format("the backup of {} with {} keys, of {} cluster, {}", metadata.begun,
                   metadata.counts.keys + metadata.counts.atomic, same ? "this" : "another", metadata.cluster));
   if (!arguments.options.replace) {
-    say(same ? "Keys that were written or deleted since stay as they are."
+    say(same ? "Keys that were written or deleted since stay as they are. They are counted too, but only --replace "
+               "restores them."
              : fmt::format("Keys that also exist in cluster {} get the saved values as siblings.", cluster));
     if (metadata.counts.atomic > 0) say("Atomic keys keep their newer values, but deleted ones return.");
     return ExitCode::ok;

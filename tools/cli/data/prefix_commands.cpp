@@ -215,7 +215,7 @@ ExitCode delete_matching(Session& session, const PrefixArguments& arguments) {
   if (changed > 0)
     say(fmt::format("{} changed after being listed, and may remain: repeat the command to delete them.",
                     count_keys(changed)));
-  if (code != ExitCode::ok) say("The deletion is incomplete: repeat the command to delete the rest.");
+  if (code != ExitCode::ok) say("The deletion is incomplete: remove the cause, and repeat the command.");
   return code;
 }
 
