@@ -144,6 +144,7 @@ void Cluster::handle_data_loss(Instant now, port::Outbox& out) {
   if (actor_check.rolled_back() && !std::exchange(rolled_back_, true)) {
     const auto ours = ring().partitions_of(boot.node);
     recovering.add(ours, "was rolled back, according to its peers", tickets, out);
+    reviewed_.reset();  // an earlier recovery may have left no progress to make
     repair.repair_now(ours, view(now), out);
     votes.doubt_votes(out);
   }
