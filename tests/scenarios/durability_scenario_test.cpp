@@ -51,6 +51,28 @@ TEST_CASE("a node restored from an old copy of its directory issues no dot twice
   scene.check_promises();
 }
 
+TEST_CASE("a node that has recovered, and then hears that its generation has ended, recovers again") {
+  Scene scene(12, 3);
+  Host& host = scene.world.host(0);
+  wire::MemberUpdate ended{.node = host.id(), .state = wire::MemberState::left};
+  host.on_started = [&](const storage::BootRecord& boot) {
+    ended.generation = boot.generation;
+    ended.nonce = boot.nonce;
+  };
+  host.kill();
+  host.disk().announce_restores();
+  host.disk().restore(host.disk().copy());
+  host.start();
+  scene.world.run_for(10s);
+  REQUIRE(host.noticed(port::NoticeKind::recovered) == 1);
+
+  Endpoint& endpoint = host;
+  endpoint.receive(port::MessageArrived{scene.world.host(1).id(), wire::PushPull{.members = {ended}}});
+  scene.world.run_for(10s);
+  REQUIRE(host.noticed(port::NoticeKind::recovering) == 2);
+  CHECK(host.noticed(port::NoticeKind::recovered) == 2);
+}
+
 TEST_CASE("a restored directory that can ask nobody mints new actors rather than trust itself") {
   Scene scene(13, 3);
   scene.put(0, 0, Op::Strength::all);
