@@ -115,8 +115,11 @@ void Availability::judge(const Op& op, OpId id, const Attempt& attempt) {
 void Availability::judge(const AtomicOp& op, OpId id) {
   const Attempt& attempt = op.attempts.back();
   const Token token = AtomicClients::key_numbered(op.key).token;
-  const auto readers = able_replicas({.kind = Op::Kind::get, .strength = Op::Strength::majority}, token, attempt);
-  const auto writers = able_replicas({.kind = Op::Kind::put, .strength = Op::Strength::majority}, token, attempt);
+  // Replicas must remember a retried write only if they were able throughout since its first attempt.
+  Attempt span = attempt;
+  if (attempt.words.contains("do not remember")) span.began = op.began();
+  const auto readers = able_replicas({.kind = Op::Kind::get, .strength = Op::Strength::majority}, token, span);
+  const auto writers = able_replicas({.kind = Op::Kind::put, .strength = Op::Strength::majority}, token, span);
   if (!readers || !writers || !conditions_.ring_of(attempt.host, attempt.began)->policy().upgrade_finished) return;
   if (readers->size() != writers->size() || readers == writers)
     demand(op.key, id, attempt, readers->size() < writers->size() ? *readers : *writers);
