@@ -22,6 +22,18 @@ Epoch epoch_of(const Acceptor::Request& request) {
   return std::visit([](const auto& one) { return one.epoch; }, request);
 }
 
+/// Returns the dot under which the proposer has stored its proposal.
+std::optional<causal::Dot> dot_of(const wire::AtomicAccept& accept) {
+  ByteReader in(accept.object);
+  for (std::uint64_t left = causal::skip_to_siblings(in); left > 0 && !in.failed(); --left) {
+    const causal::Sibling sibling = causal::read_sibling_head(in);
+    if (sibling.tombstone) continue;
+    if (sibling.hlc == accept.round && !in.failed()) return sibling.dot;
+    in.sized_bytes();
+  }
+  return std::nullopt;
+}
+
 wire::Message verdict(const Acceptor::Request& request, std::optional<Error> error, std::uint64_t outbid) {
   if (const auto* prepare = std::get_if<wire::AtomicPrepare>(&request))
     return wire::AtomicPromise{prepare->request, std::move(error), outbid};
@@ -55,6 +67,7 @@ void Acceptor::begin(Work work, Step& step) {
 
   storage::Command command;
   if (accept != nullptr) {
+    if (const auto dot = dot_of(*accept)) sync_.witness(work.from, accept->epoch, {partition, dot->actor, dot->n});
     remember(partition, accept->receipts, step);
     command = storage::Merge{.partition = partition,
                              .key = work.key,
@@ -87,7 +100,6 @@ void Acceptor::submit(wire::RequestId request, Work work, storage::Command comma
 }
 
 void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step) {
-  if (answer && std::holds_alternative<storage::UnsyncedPut>(*answer)) return;
   const auto done = stored_.extract(request);
   if (!done) return;
   const Work& work = done.mapped();

@@ -16,7 +16,7 @@ namespace starling::atomic {
 /// memory, below the ceiling. Proposals that repair or transfer bring are never votes.
 class Acceptor {
  public:
-  Acceptor(Ceiling& ceiling, ReceiptCache& receipts, ReceiptLog& log, const Sync& sync)
+  Acceptor(Ceiling& ceiling, ReceiptCache& receipts, ReceiptLog& log, Sync& sync)
       : ceiling_(ceiling), receipts_(receipts), log_(log), sync_(sync) {}
 
   using Request = std::variant<wire::AtomicPrepare, wire::AtomicAccept>;
@@ -64,7 +64,7 @@ class Acceptor {
   Ceiling& ceiling_;
   ReceiptCache& receipts_;
   ReceiptLog& log_;
-  const Sync& sync_;
+  Sync& sync_;
   Budget budget_;
   std::map<Token, Open> open_;
   /// By hash of the key, the highest promise that its row has reached. A collision only costs a retry.

@@ -233,8 +233,6 @@ void Proposer::on_storage(wire::RequestId request, Result<storage::Answer>& answ
       for (Job& job : instance->batch) job.proposals -= job.result.applied ? 1 : 0;
     return give_up(*instance, answer.error(), step);
   }
-  if (auto* early = std::get_if<storage::UnsyncedPut>(&*answer))
-    return send_accepts(*instance, std::move(early->object), step);
   auto& put = port::expect<storage::PutAnswer>(*answer);
   if (instance->phase == Phase::erase) {  // anti-entropy makes up for a lost message
     const PartitionId partition = step.partition_of(instance->key);

@@ -28,7 +28,7 @@ class Sync {
   void on_ring(Step& step);
   /// Fetches the peer's receipts from the beginning.
   void fetch(NodeId peer, Step& step);
-  /// Records a vote of the peer that a proposer has counted.
+  /// Records a durable vote of the peer, for this node's proposal or for its own.
   void witness(NodeId peer, Epoch version, const wire::AtomicSyncReply::Vote& vote);
 
   void on_message(NodeId from, const wire::AtomicSync& request, Step& step);

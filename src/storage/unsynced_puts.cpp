@@ -13,7 +13,8 @@ UnsyncedPuts unsynced_puts(std::span<const Command> commands, std::span<const Re
     const auto* put = std::get_if<Put>(&commands[i]);
     if (put == nullptr || !answers[i] || has_issued.test(put->partition.value)) continue;
     has_issued.set(put->partition.value);
-    if (put->key.kind != ring::KeyKind::chunk)
+    // Peers take an atomic proposal as proof of its proposer's durable vote.
+    if (put->key.kind != ring::KeyKind::chunk && put->key.kind != ring::KeyKind::atomic)
       puts.emplace_back(i, UnsyncedPut{std::get<PutAnswer>(*answers[i]).object});
   }
   return puts;

@@ -97,6 +97,17 @@ TEST_CASE_FIXTURE(PaxosWorld, "a read does not wait for a silent proposer") {
   CHECK(read.value().value == "x");
 }
 
+TEST_CASE_FIXTURE(PaxosWorld, "a proposer learns that its disk has lost its last proposal, and only then") {
+  propose(a, b, put("x"));
+  restart(a);
+  CHECK_FALSE(host(a).service->take_rollback());
+  const storage::MemoryEngine older = host(a).disk;
+  REQUIRE(propose(a, b, put("y")));
+  host(a).disk = older;
+  restart(a);
+  CHECK_FALSE(propose(a, c));
+}
+
 TEST_CASE_FIXTURE(PaxosWorld, "a node fetches all pages of receipts") {
   host(a).disk_stalled = true;
   for (std::uint64_t id = 1; id <= 14000; ++id) ask(a, increment(id));
