@@ -100,12 +100,12 @@ TEST_CASE_FIXTURE(PaxosWorld, "a read does not wait for a silent proposer") {
 TEST_CASE_FIXTURE(PaxosWorld, "a proposer learns that its disk has lost its last proposal, and only then") {
   propose(a, b, put("x"));
   restart(a);
-  CHECK_FALSE(host(a).service->take_rollback());
+  CHECK(host(a).recovering.empty());
   const storage::MemoryEngine older = host(a).disk;
   REQUIRE(propose(a, b, put("y")));
   host(a).disk = older;
   restart(a);
-  CHECK_FALSE(propose(a, c));
+  CHECK_FALSE(host(a).recovering.empty());
 }
 
 TEST_CASE_FIXTURE(PaxosWorld, "a node fetches all pages of receipts") {
