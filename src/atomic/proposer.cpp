@@ -93,8 +93,7 @@ void Proposer::enter(Instance& instance, Phase phase, Step& step) {
   Round& round = instance.round;
   round.tally = {};
   if (phase != Phase::prepare && phase != Phase::accept) return;
-  auto quorum = phase == Phase::prepare ? Tally::Quorum::prepare : Tally::Quorum::accept;
-  if (round.sweep && !planted(Bug::swept_by_majority)) quorum = Tally::Quorum::all;
+  const auto quorum = round.sweep && !planted(Bug::swept_by_majority) ? Tally::Quorum::all : Tally::Quorum::majority;
   round.tally = Tally(step.view.ring, step.partition_of(instance.key), step.self, quorum);
   for (const NodeId node : round.tally.voters())
     if (!step.reachable(node)) round.tally.vote(node, false);

@@ -12,8 +12,7 @@ namespace starling::atomic {
 Tally::Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum quorum)
     : voters_(ring.owners(partition)) {
   const auto read = ring.preference_list(partition);
-  if (quorum == Quorum::prepare) voters_.resize(read.size());
-  const bool both = quorum != Quorum::prepare && !planted(Bug::accepted_by_one_list);
+  const bool both = !planted(Bug::accepted_by_one_list);
   const auto written = ring.write_lists(partition);
   for (std::size_t i = 0; i < lists_.size(); ++i)
     for (const NodeId node : both ? written[i] : read) lists_[i] |= bit(node);

@@ -14,8 +14,7 @@ namespace starling::atomic {
 class Tally {
  public:
   enum class Quorum : std::uint8_t {
-    prepare,  ///< a majority of the list that reads ask
-    accept,   ///< a majority of each write list
+    majority,  ///< of each write list; also for prepares, since what only one list holds may never be chosen
     all,
   };
 

@@ -108,6 +108,16 @@ TEST_CASE_FIXTURE(PaxosWorld, "a proposer learns that its disk has lost its last
   CHECK_FALSE(host(a).recovering.empty());
 }
 
+TEST_CASE_FIXTURE(PaxosWorld, "a read does not return a proposal that only the old list has accepted") {
+  ask(a, put("x"));
+  set_replicas({a, b, c}, {d, b, c});
+  pull(a, d);
+  host(d).disk_stalled = true;
+  host(a).reaches = {b, d};
+  CHECK_FALSE(ask(a, put("y")));
+  CHECK_FALSE(propose(b, a));
+}
+
 TEST_CASE_FIXTURE(PaxosWorld, "a node fetches all pages of receipts") {
   host(a).disk_stalled = true;
   for (std::uint64_t id = 1; id <= 14000; ++id) ask(a, increment(id));
