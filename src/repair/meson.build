@@ -1,5 +1,5 @@
 repair_sources = files('backoff.cpp', 'descent.cpp', 'exchange.cpp', 'hint_flows.cpp', 'look.cpp', 'looks.cpp', 'marks.cpp', 'peer_views.cpp', 'reaper.cpp', 'repair.cpp',
-  'responder.cpp', 'scrub.cpp', 'trees.cpp')
+  'repair_findings.cpp', 'responder.cpp', 'scrub.cpp', 'trees.cpp')
 repair_planted = files('gaps.cpp')
 repair_sound = static_library('repair_sound', repair_sources, build_by_default: false,
   include_directories: src_include, dependencies: [port, causal, transfer])
