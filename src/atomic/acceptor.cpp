@@ -67,7 +67,8 @@ void Acceptor::begin(Work work, Step& step) {
 
   storage::Command command;
   if (accept != nullptr) {
-    if (const auto dot = dot_of(*accept)) sync_.witness(work.from, accept->epoch, {partition, dot->actor, dot->n});
+    if (const auto dot = dot_of(*accept); dot && !planted(Bug::proposal_not_witnessed))
+      sync_.witness(work.from, accept->epoch, {partition, dot->actor, dot->n});
     remember(partition, accept->receipts, step);
     command = storage::Merge{.partition = partition,
                              .key = work.key,
@@ -134,7 +135,7 @@ void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Ste
   const auto is_new = [&](const Receipt& receipt) { return receipts_.find(receipt.fingerprint) == nullptr; };
   if (prepare.round != 0 && std::ranges::any_of(retiring, is_new))  // repair may have brought the row
     remember(step.partition_of(work.key), retiring, step);
-  message.remembered_ms = sync_.remembered_ms(step.view);
+  message.remembered_ms = sync_.remembered_ms(step.partition_of(work.key), step.view);
   for (const std::uint64_t fingerprint : prepare.fingerprints)
     if (const Receipt* receipt = receipts_.find(fingerprint)) message.receipts.push_back(*receipt);
   if (causal::digest(row.object) == prepare.known)

@@ -93,7 +93,9 @@ void Proposer::enter(Instance& instance, Phase phase, Step& step) {
   Round& round = instance.round;
   round.tally = {};
   if (phase != Phase::prepare && phase != Phase::accept) return;
-  const auto quorum = round.sweep && !planted(Bug::swept_by_majority) ? Tally::Quorum::all : Tally::Quorum::majority;
+  auto quorum = round.sweep && !planted(Bug::swept_by_majority) ? Tally::Quorum::all : Tally::Quorum::majority;
+  if (planted(Bug::accepted_by_one_list) || (planted(Bug::prepared_by_one_list) && phase == Phase::prepare))
+    quorum = Tally::Quorum::read_list;
   round.tally = Tally(step.view.ring, step.partition_of(instance.key), step.self, quorum);
   for (const NodeId node : round.tally.voters())
     if (!step.reachable(node)) round.tally.vote(node, false);
@@ -208,19 +210,18 @@ void Proposer::propose(Instance& instance, Step& step) {
   round.sweep &= !state->value;
   round.erases = round.sweep && state->retiring == state->receipts.size() && state->version <= round.ballot.round;
   state->receipts.resize(state->retiring);
-  round.unsent = {instance.request,           round.ballot.epoch, instance.key.bytes, round.ballot.round, {},
+  round.accept = {instance.request,           round.ballot.epoch, instance.key.bytes, round.ballot.round, {},
                   std::move(state->receipts), may_use_reserve};
 }
 
 void Proposer::send_accepts(Instance& instance, Bytes object, Step& step) {
-  auto accept = std::exchange(instance.round.unsent, std::nullopt);
-  if (!accept) return;
-  accept->object = std::move(object);
+  wire::AtomicAccept accept = std::move(instance.round.accept);
+  accept.object = std::move(object);
   Tally& tally = instance.round.tally;
   for (const NodeId node : tally.voters()) {
     if (node == step.self || !tally.unasked(node)) continue;
     tally.ask(node);
-    step.send(node, *accept);
+    step.send(node, accept);
   }
 }
 
@@ -228,7 +229,7 @@ void Proposer::on_storage(wire::RequestId request, Result<storage::Answer>& answ
   Instance* instance = find(request);
   if (instance == nullptr) return;
   if (!answer) {
-    if (instance->round.unsent && answer.error().code != ErrorCode::storage_failed)
+    if (instance->phase == Phase::accept && answer.error().code != ErrorCode::storage_failed)
       for (Job& job : instance->batch) job.proposals -= job.result.applied ? 1 : 0;
     return give_up(*instance, answer.error(), step);
   }

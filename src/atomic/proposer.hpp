@@ -57,7 +57,7 @@ class Proposer {
     bool erases{};  ///< the row may go once the proposal is chosen
     Tally tally{};
     Promises promises{};
-    std::optional<wire::AtomicAccept> unsent{};  ///< waits for the proposal's dot
+    wire::AtomicAccept accept{};  ///< is sent once this node has stored the proposal
     causal::Dot dot{};
     std::optional<Error> refusal{};
     bool outbid{};

@@ -29,19 +29,13 @@ void ReceiptCache::expire(Instant now) {
 }
 
 void ReceiptCache::evict_oldest() {
-  evicted_ = std::max(evicted_, std::optional(entries_.front().added));
+  evicted_ = entries_.front().added;
   entries_.pop_front();
   ++first_;
 }
 
 std::uint64_t ReceiptCache::remembered_ms(Instant now) const {
   return evicted_ ? static_cast<std::uint64_t>((now - *evicted_) / 1ms) : UINT64_MAX;
-}
-
-void ReceiptCache::inherit(std::uint64_t remembered_ms, Instant now) {
-  if (remembered_ms == UINT64_MAX) return;
-  const std::chrono::milliseconds age(std::min<std::uint64_t>(remembered_ms, lifetime / 1ms));
-  evicted_ = std::max(evicted_, std::optional(Instant{now.since_start - age}));
 }
 
 void ReceiptCache::copy_page(std::uint64_t cursor, NodeId owner, const ring::Ring& ring,

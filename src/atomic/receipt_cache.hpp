@@ -25,8 +25,6 @@ class ReceiptCache {
   void expire(Instant now);
   /// Returns the age below which no receipt has been evicted.
   std::uint64_t remembered_ms(Instant now) const;
-  /// Takes over the limit of a cache that this one has copied.
-  void inherit(std::uint64_t remembered_ms, Instant now);
   /// Fills the reply's receipts and cursor with one page of the partitions that `owner` has.
   void copy_page(std::uint64_t cursor, NodeId owner, const ring::Ring& ring, wire::AtomicSyncReply& reply) const;
 

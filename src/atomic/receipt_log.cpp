@@ -14,10 +14,6 @@ constexpr std::uint64_t unknown_ms = UINT64_MAX;
 constexpr std::size_t log_pages = 128;
 constexpr std::size_t log_page_receipts = 64;
 
-std::uint64_t age_of(std::uint64_t mark, const ClusterTime& time) {
-  return mark == 0 ? UINT64_MAX : time.earliest.unix_ms - std::min(mark, time.earliest.unix_ms);
-}
-
 }  // namespace
 
 ReceiptLog::ReceiptLog(const std::map<std::string, Bytes>& records) {
@@ -74,8 +70,9 @@ void ReceiptLog::date_marks(Step& step) {
   if (step.view.ring.policy().upgrade_finished && std::exchange(marks_unsaved_, false)) save_page(step);
 }
 
-std::uint64_t ReceiptLog::ms_since_loss(const ClusterTime& time) const { return age_of(loss_, time); }
-std::uint64_t ReceiptLog::ms_since_gain(const ClusterTime& time) const { return age_of(gain_, time); }
+std::uint64_t ReceiptLog::ms_since_loss(const ClusterTime& time) const {
+  return loss_ == 0 ? UINT64_MAX : time.earliest.unix_ms - std::min(loss_, time.earliest.unix_ms);
+}
 
 void ReceiptLog::save_page(Step& step) const {
   ByteWriter out(varint_bytes_max * (5 + 4 * page_.size()));

@@ -28,9 +28,8 @@ class ReceiptLog {
   void mark_gain();
   /// Gives the marks a time once it is known, and saves them.
   void date_marks(Step& step);
-  /// Both return a lower bound of the mark's age. What a restart forgets counts as a loss.
+  /// Returns a lower bound of the last loss's age. After a restart, a gain counts as a loss.
   std::uint64_t ms_since_loss(const ClusterTime& time) const;
-  std::uint64_t ms_since_gain(const ClusterTime& time) const;
 
  private:
   using Entries = std::vector<wire::AtomicSyncReply::Cached>;

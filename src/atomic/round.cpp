@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 
-#include "base/planted.hpp"
 #include "causal/codec.hpp"
 #include "causal/lost_row.hpp"
 
@@ -12,7 +11,7 @@ namespace starling::atomic {
 Tally::Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum quorum)
     : voters_(ring.owners(partition)) {
   const auto read = ring.preference_list(partition);
-  const bool both = !planted(Bug::accepted_by_one_list);
+  const bool both = quorum != Quorum::read_list;
   const auto written = ring.write_lists(partition);
   for (std::size_t i = 0; i < lists_.size(); ++i)
     for (const NodeId node : both ? written[i] : read) lists_[i] |= bit(node);

@@ -16,6 +16,7 @@ class Tally {
   enum class Quorum : std::uint8_t {
     majority,  ///< of each write list; also for prepares, since what only one list holds may never be chosen
     all,
+    read_list,  ///< a majority of it; only for planted bugs
   };
 
   Tally() = default;

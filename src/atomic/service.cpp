@@ -115,7 +115,6 @@ void Service::on_ready(const port::View& view, port::Outbox& out) {
 
 void Service::on_ring(const port::View& view, port::Outbox& out) {
   roles_->run(view, out, [&](Step& step) {
-    roles_->sync.on_ring(step);
     roles_->sync.poll(step);
     roles_->proposer.poll(step);
   });

@@ -28,6 +28,7 @@ Sync::Sync(Ceiling& ceiling, ReceiptCache& receipts, ReceiptLog& log, bool damag
 
 void Sync::poll(Step& step) {
   if (!step.view.ring.policy().upgrade_finished) return;
+  fetch_for_moves(step);
   const Instant now = step.view.now;
   if (!first_poll_) first_poll_ = now;
   bool waits = !ready_ || !lookups_.empty();
@@ -43,21 +44,20 @@ void Sync::poll(Step& step) {
   started_ |= !waits;
 }
 
-void Sync::on_ring(Step& step) {
+void Sync::fetch_for_moves(Step& step) {
   const ring::Ring& ring = step.view.ring;
-  if (!ring.policy().upgrade_finished) return;
-  std::erase_if(uncopied_, [&](NodeId peer) { return ring.find(peer) == nullptr; });
+  if (ring.stage() != ring::Stage::read_old) return;
   std::set<NodeId> sources;
-  for (const PartitionId partition : ring.moving_partitions())
-    if (ring.newcomer(partition) == step.self)
-      std::ranges::copy(ring.owners(partition), std::inserter(sources, sources.end()));
-  sources.erase(step.self);
-  if (ring.stage() == ring::Stage::read_old && !sources.empty()) {  // from here on the node is sent every accept
-    gained_ = ring.epoch();
-    uncopied_.insert(sources.begin(), sources.end());
-    log_.mark_gain();
-    log_.date_marks(step);
+  for (const PartitionId partition : ring.moving_partitions()) {
+    if (std::ranges::count(ring.fetchers(partition), step.self) == 0) continue;
+    if (planted(Bug::receipts_left_behind) || !gaps_.open(partition, ring, step.self, step.view.now)) continue;
+    gained_ = std::max(gained_, ring.version(partition));
+    std::ranges::copy(ring.preference_list(partition), std::inserter(sources, sources.end()));
   }
+  sources.erase(step.self);
+  if (sources.empty()) return;
+  log_.mark_gain();
+  log_.date_marks(step);
   for (const NodeId peer : sources) fetch(peer, step);
 }
 
@@ -78,8 +78,9 @@ void Sync::witness(NodeId peer, Epoch version, const wire::AtomicSyncReply::Vote
 
 void Sync::on_message(NodeId from, const wire::AtomicSync& request, Step& step) {
   if (step.view.ring.epoch() < request.gained) return;  // it asks again
-  wire::AtomicSyncReply reply{
-      .request = request.request, .round = ceiling_.highest_round(), .remembered_ms = own_remembered_ms(step.view)};
+  wire::AtomicSyncReply reply{.request = request.request, .round = ceiling_.highest_round()};
+  reply.remembered_ms =
+      std::min(own_remembered_ms(step.view), gaps_.remembered_ms(from, request.gained, step.view.ring, step.view.now));
   if (const auto found = witnessed_.find(from); found != witnessed_.end()) {
     const auto& [version, vote] = found->second;
     if (version == step.view.ring.version(vote.partition)) reply.last_vote = vote;
@@ -98,7 +99,7 @@ void Sync::on_message(NodeId from, const wire::AtomicSyncReply& reply, Step& ste
   for (const auto& [partition, receipt] : reply.receipts)
     if (owns(partition) && !planted(Bug::receipts_not_fetched)) receipts_.add(partition, receipt, step.view.now);
   if (reply.cursor != 0) ask(from, {step.next_request(), reply.cursor}, step);
-  if (reply.cursor == 0 && uncopied_.erase(from) != 0) receipts_.inherit(reply.remembered_ms, step.view.now);
+  if (reply.cursor == 0) gaps_.on_copied(from, reply.remembered_ms, step.view.now);
 
   if (!heard_.insert(from).second) return;
   if (!planted(Bug::ceiling_not_fetched) && !planted(Bug::ceiling_forgotten)) floor_ = std::max(floor_, reply.round);
@@ -128,8 +129,8 @@ std::uint64_t Sync::own_remembered_ms(const port::View& view) const {
   return std::min(receipts_.remembered_ms(view.now), log_.ms_since_loss(view.time));
 }
 
-std::uint64_t Sync::remembered_ms(const port::View& view) const {
-  return std::min(own_remembered_ms(view), uncopied_.empty() ? UINT64_MAX : log_.ms_since_gain(view.time));
+std::uint64_t Sync::remembered_ms(PartitionId partition, const port::View& view) const {
+  return std::min(own_remembered_ms(view), gaps_.remembered_ms(partition, view.now));
 }
 
 std::size_t Sync::heard(PartitionId partition, const ring::Ring& ring) const {

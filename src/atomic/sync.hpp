@@ -6,6 +6,7 @@
 #include <set>
 
 #include "atomic/ceiling.hpp"
+#include "atomic/receipt_gaps.hpp"
 #include "atomic/receipt_log.hpp"
 #include "atomic/step.hpp"
 
@@ -22,10 +23,8 @@ class Sync {
 
   /// Reports that the node has confirmed its actors.
   void on_ready() { ready_ = true; }
-  /// Asks the neighbours that have not answered, and ends the start when enough have.
+  /// Asks the neighbours that have not answered, and ends the start when enough have. Call it for each new ring too.
   void poll(Step& step);
-  /// Copies the neighbours' receipts if the ring gives this node new partitions.
-  void on_ring(Step& step);
   /// Fetches the peer's receipts from the beginning.
   void fetch(NodeId peer, Step& step);
   /// Records a durable vote of the peer, for this node's proposal or for its own.
@@ -45,7 +44,7 @@ class Sync {
   std::size_t heard(PartitionId partition, const ring::Ring& ring) const;
   std::size_t heard() const { return heard_.size(); }
   /// Returns the age below which this node has every receipt that it, or a replica that it replaced, was sent.
-  std::uint64_t remembered_ms(const port::View& view) const;
+  std::uint64_t remembered_ms(PartitionId partition, const port::View& view) const;
   /// Returns, once, whether a vote is missing from the disk.
   bool take_rollback() { return std::exchange(rolled_back_, false); }
 
@@ -54,8 +53,10 @@ class Sync {
     wire::AtomicSync request;
     Instant sent;
   };
+  /// Copies the receipts of the partitions that the ring has this node fetch.
+  void fetch_for_moves(Step& step);
   void ask(NodeId peer, wire::AtomicSync request, Step& step);
-  /// Like remembered_ms(), but for the partitions that the node already had.
+  /// Like remembered_ms(), but without the gaps of ring changes.
   std::uint64_t own_remembered_ms(const port::View& view) const;
 
   Ceiling& ceiling_;
@@ -69,8 +70,8 @@ class Sync {
   bool rolled_back_{};
   std::optional<Instant> first_poll_;
   std::set<NodeId> heard_;
-  Epoch gained_;
-  std::set<NodeId> uncopied_;  ///< members whose receipts have not been fetched since `gained_`
+  ReceiptGaps gaps_;
+  Epoch gained_;  ///< when the newest gap opened
   std::map<NodeId, Fetch> fetches_;
   std::set<wire::RequestId> lookups_;  ///< of our last votes
   std::map<NodeId, std::pair<Epoch, wire::AtomicSyncReply::Vote>> witnessed_;

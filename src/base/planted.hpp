@@ -69,10 +69,12 @@ enum class Bug : std::uint8_t {
   read_ignores_promise,
   read_ignores_version,
   ballot_without_version,
+  prepared_by_one_list,
   accepted_by_one_list,
   ceiling_forgotten,
   ceiling_not_fetched,
   vote_not_witnessed,
+  proposal_not_witnessed,
   voted_while_recovering,
   comparison_not_rewritten,
   expiry_not_written,
@@ -82,6 +84,7 @@ enum class Bug : std::uint8_t {
   receipt_ignored,
   receipt_not_cached,
   receipts_not_fetched,
+  receipts_left_behind,
   forgotten_retry_applied,
 
   // membership

@@ -40,13 +40,19 @@ void PaxosWorld::disconnect(NodeId node, NodeId peer) {
 }
 
 void PaxosWorld::set_replicas(const ring::PreferenceList& present, const ring::PreferenceList& next, bool upgraded) {
+  set_ring({present}, next.empty() ? ring::Assignment{} : ring::Assignment{next}, upgraded);
+}
+
+void PaxosWorld::move_other_partition(const ring::PreferenceList& present, const ring::PreferenceList& next) {
+  set_ring({{a, b, c}, present}, {{a, b, c}, next}, true);
+}
+
+void PaxosWorld::set_ring(ring::Assignment present, ring::Assignment next, bool upgraded) {
   ring::RingParts parts{.cluster = ClusterId{1}, .epoch = Epoch{ring_ ? ring_->epoch().value + 1 : 1}, .replicas = 3};
   for (const NodeId node : {a, b, c, d}) parts.members.push_back({.id = node, .weight = 1});
-  parts.present = {present};
-  if (!next.empty()) {
-    parts.next = {next};
-    parts.stage = ring::Stage::read_old;
-  }
+  if (!next.empty()) parts.stage = ring::Stage::read_old;
+  parts.present = std::move(present);
+  parts.next = std::move(next);
   parts.policy.upgrade_finished = upgraded;
   if (upgraded) parts.policy.buckets["sessions"].ttl_ms = 700;
   ring_ = ring::Ring::make(std::move(parts)).value();

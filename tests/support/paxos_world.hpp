@@ -51,6 +51,8 @@ class PaxosWorld {
   void disconnect(NodeId node, NodeId peer);
   /// Gives all nodes the next ring. With `next`, the partition is moving.
   void set_replicas(const ring::PreferenceList& present, const ring::PreferenceList& next = {}, bool upgraded = true);
+  /// Gives all nodes a ring with a second partition, which moves while the key's stays on a, b and c.
+  void move_other_partition(const ring::PreferenceList& present, const ring::PreferenceList& next);
 
   /// Sends a client's request. The outcome is `connection_lost` until it is answered.
   const Outcome& ask(NodeId node, wire::AtomicOperation operation = {});
@@ -63,11 +65,11 @@ class PaxosWorld {
   void pull(NodeId from, NodeId to);
   causal::Object row(NodeId node);
 
-  /// Delays the messages of one kind and sender, until release().
+  /// Delays the messages of one kind from these senders, until release().
   template <class Message>
-  void delay(NodeId sender) {
-    delayed_ = [sender](NodeId from, const wire::Message& message) {
-      return from == sender && std::holds_alternative<Message>(message);
+  void delay(auto... senders) {
+    delayed_ = [senders...](NodeId from, const wire::Message& message) {
+      return ((from == senders) || ...) && std::holds_alternative<Message>(message);
     };
   }
   void release();
@@ -83,6 +85,7 @@ class PaxosWorld {
   std::size_t writes{};
 
  private:
+  void set_ring(ring::Assignment present, ring::Assignment next, bool upgraded);
   void act(NodeId node, const std::function<void(Service&, const port::View&, port::Outbox&)>& action);
   void carry_out(NodeId node, port::Effect& effect);
   bool is_delayed(NodeId node, const port::Effect& effect);

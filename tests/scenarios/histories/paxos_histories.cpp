@@ -85,13 +85,31 @@ bool write_to_the_old_list(PaxosWorld& world) {
   return world.propose(c, d).value().found() == written;
 }
 
-bool forgotten_vote(PaxosWorld& world) {
-  const storage::MemoryEngine snapshot = world.host(b).disk;
-  const Outcome& first = world.propose(a, b, create("x"));
-  world.host(b).disk = snapshot;
-  world.restart(b);
-  return applied(first) && !applied(world.propose(c, b, create("y")));
+bool read_from_the_old_list(PaxosWorld& world) {
+  world.ask(a, put("x"));
+  world.set_replicas({a, b, c}, {d, b, c});
+  world.pull(a, d);
+  world.host(d).disk_stalled = true;
+  world.host(a).reaches = {b, d};
+  world.ask(a, put("y"));
+  const Outcome first = world.propose(b, a);
+  world.restart(a, {});
+  world.set_replicas({d, b, c});
+  world.host(d).disk_stalled = false;
+  world.restart(d, {c});
+  return world.propose(c, d).value().value == (first ? first->value : "x");
 }
+
+bool rollback_of(PaxosWorld& world, NodeId voter) {
+  const storage::MemoryEngine snapshot = world.host(voter).disk;
+  const Outcome& first = world.propose(a, b, create("x"));
+  world.host(voter).disk = snapshot;
+  world.restart(voter);
+  return applied(first) && !applied(world.propose(c, voter, create("y")));
+}
+
+bool forgotten_vote(PaxosWorld& world) { return rollback_of(world, b); }
+bool forgotten_proposal(PaxosWorld& world) { return rollback_of(world, a); }
 
 bool failed_comparison(PaxosWorld& world) {
   world.strand(a, b, create("x"));
@@ -157,6 +175,15 @@ bool retry_after(PaxosWorld& world, const std::vector<NodeId>& replaced) {
 bool late_retry(PaxosWorld& world) { return retry_after(world, {}); }
 bool retry_after_recoveries(PaxosWorld& world) { return retry_after(world, {b, c}); }
 
+bool retry_after_a_move(PaxosWorld& world) {
+  for (std::uint64_t id = 1; id <= 40; ++id) world.propose(a, b, increment(id));
+  world.set_replicas({a, b, c}, {d, b, c});
+  world.announce_ring(d);
+  world.pull(a, d);
+  world.set_replicas({d, b, c});
+  return world.propose(d, c, increment(1)).value().value == "1";
+}
+
 bool forgotten_retry(PaxosWorld& world) {
   for (std::uint64_t id = 1; id <= 40; ++id) world.ask(a, increment(id));
   world.skip(11min);
@@ -180,11 +207,13 @@ constexpr std::array histories{
     history<repaired_proposal>(Bug::read_ignores_promise, "repair brings an outbid proposal to a majority"),
     history<transferred_proposal>(Bug::read_ignores_version, "a new replica fetches an outbid proposal"),
     history<promise_left_behind>(Bug::ballot_without_version, "a replica leaves with the only other promise"),
+    history<read_from_the_old_list>(Bug::prepared_by_one_list, "a read meets a write that the next list never gets"),
     history<write_to_the_old_list>(Bug::accepted_by_one_list, "a write reaches one replica of the next list"),
     history<restarted_acceptor>(Bug::ceiling_forgotten, "an old accept arrives after a restart"),
     history<recovered_acceptor>(Bug::ceiling_not_fetched, "an old accept arrives after a recovery"),
     history<recovering_acceptor>(Bug::voted_while_recovering, "an old accept arrives during a recovery"),
     history<forgotten_vote>(Bug::vote_not_witnessed, "an acceptor returns to a snapshot"),
+    history<forgotten_proposal>(Bug::proposal_not_witnessed, "a proposer returns to a snapshot"),
     history<failed_comparison>(Bug::comparison_not_rewritten, "a comparison fails against an unfinished write"),
     history<clocks_go_back>(Bug::expiry_not_written, "the time goes back between two reads"),
     history<sweep_without_a_replica>(Bug::swept_by_majority, "an unreachable replica holds a failed proposal"),
@@ -193,6 +222,7 @@ constexpr std::array histories{
     history<adopted_increment>(Bug::receipt_ignored, "a rival completes an outbid increment"),
     history<late_retry>(Bug::receipt_not_cached, "a retry follows many other writes"),
     history<retry_after_recoveries>(Bug::receipts_not_fetched, "a retry follows the recovery of two disks in turn"),
+    history<retry_after_a_move>(Bug::receipts_left_behind, "a retry meets a new replica and one that missed the write"),
     history<forgotten_retry>(Bug::forgotten_retry_applied, "a retry comes after its receipt has expired"),
 };
 

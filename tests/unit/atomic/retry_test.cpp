@@ -76,7 +76,7 @@ TEST_CASE_FIXTURE(RetryWorld, "a retry is in doubt at a new replica and one that
 TEST_CASE_FIXTURE(RetryWorld, "a new replica ends the doubt by copying the receipts of the old ones") {
   while (counted < 40) propose(a, b, increment(++counted));
   set_replicas({a, b, c}, {d, b, c});
-  delay<wire::AtomicSyncReply>(a);
+  delay<wire::AtomicSyncReply>(a, b);
   announce_ring(d);
   pull(a, d);
   set_replicas({d, b, c});
@@ -84,6 +84,57 @@ TEST_CASE_FIXTURE(RetryWorld, "a new replica ends the doubt by copying the recei
   release();
   CHECK(propose(d, c, retry_of(increment(41), 1min)).value().value == "41");
   CHECK(propose(d, c, retry_of(increment(1), 1min)).value().value == "1");
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "the receipts of a majority of the old replicas are enough") {
+  while (counted < 40) propose(a, b, increment(++counted));
+  set_replicas({a, b, c}, {d, b, c});
+  delay<wire::AtomicSyncReply>(a);
+  announce_ring(d);
+  pull(b, d);
+  set_replicas({d, b, c});
+  CHECK(propose(d, c, retry_of(increment(41), 1min)).value().value == "41");
+  CHECK(propose(d, c, retry_of(increment(1), 1min)).value().value == "1");
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a node that starts during its join knows that it lacks receipts") {
+  while (counted < 40) propose(a, b, increment(++counted));
+  set_replicas({a, b, c}, {d, b, c});
+  delay<wire::AtomicSyncReply>(a, b);
+  restart(d, {});
+  pull(a, d);
+  set_replicas({d, b, c});
+  check_retries(d, c);
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a replica that gains one partition still vouches for its others") {
+  move_other_partition({d, b, c}, {a, b, c});
+  delay<wire::AtomicSyncReply>(c, d);
+  announce_ring(a);
+  CHECK(propose(a, b, retry_of(increment(1), 1min)).value().value == "1");
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a new replica does not vouch for receipts that the old ones had lost") {
+  count_to(40);
+  skip(11min);
+  set_replicas({a, b, c}, {d, b, c});
+  announce_ring(d);
+  pull(a, d);
+  set_replicas({d, b}, {d});
+  announce_ring(d);
+  set_replicas({d});
+  check_retries(d, d);
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a retry is exact after the cluster has shrunk to a replica that missed the write") {
+  while (counted < 40) propose(a, b, increment(++counted));
+  set_replicas({a, b, c}, {a, c});
+  announce_ring(c);
+  pull(a, c);
+  set_replicas({a, c}, {c});
+  announce_ring(c);
+  set_replicas({c});
+  CHECK(ask(c, retry_of(increment(1), 1min)).value().value == "1");
 }
 
 TEST_CASE_FIXTURE(RetryWorld, "a retry age without a request id is refused") {
