@@ -25,8 +25,8 @@ std::string_view advice(const api::Error& error) {
       return "If the node is starting, wait a moment. If its cluster has not been created yet, run\n"
              "kvcli cluster init HOST:PEER_PORT ... with the peer addresses of all initial members.";
     case Code::unavailable:
-      return "Nothing was changed. 'kvcli status' tells which nodes are missing. With fewer replicas, -r one or -w one "
-             "works.";
+      return "Nothing was changed. 'kvcli status' tells which nodes are missing. Plain keys work with fewer replicas, "
+             "given -r one or -w one.";
     case Code::timed_out:
       return "Try again, or allow more time with --timeout 10s. 'kvcli status' tells if nodes are missing.";
     case Code::too_many_siblings:

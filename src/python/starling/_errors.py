@@ -23,7 +23,7 @@ ERROR_KINDS = {
     "NOT_FOUND": ErrorKind(4),
     "NOT_READY": ErrorKind(5, retryable=True, elsewhere=True, advice=_LATER),
     "OVERLOADED": ErrorKind(6, retryable=True, elsewhere=True, advice=_LATER),
-    "UNAVAILABLE": ErrorKind(7, retryable=True, elsewhere=True, advice=_LATER + ", or ask fewer replicas with r or w"),
+    "UNAVAILABLE": ErrorKind(7, retryable=True, elsewhere=True, advice=_LATER + ", or lower r or w for a plain key"),
     "TIMED_OUT": ErrorKind(8, retryable=True, advice=_LATER + ", or with a longer timeout"),
     "IN_DOUBT": ErrorKind(9, may_have_happened=True),
     "BAD_CONTEXT": ErrorKind(10, advice="read the key again, and write with what that read gives"),
