@@ -1,5 +1,6 @@
 """Nodes that keep their data in a log."""
 
+import shutil
 import subprocess
 import time
 
@@ -32,6 +33,15 @@ class LogEngine(harness.SystemTest):
 
     def test_a_node_says_where_sending_before_the_sync_has_no_effect(self):
         self.lone_node(storage__engine="sqlite", storage__send_before_sync="true").wait_for("has no effect")
+
+    def test_a_node_stops_when_its_data_directory_is_deleted(self):
+        nodes = self.cluster(storage__engine="log")
+        shutil.rmtree(nodes[2].directory / "data")
+        with nodes[0].connect() as client:
+            client.put("key", "value")
+            self.wait_until(lambda: not nodes[2].runs())
+            self.assertEqual(client.value("key"), b"value")
+        self.assertIn(str(nodes[2].directory / "data"), nodes[2].log_text().splitlines()[-1])
 
     def test_the_status_shows_the_usage_of_every_node(self) -> None:
         with self.cluster(storage__engine="log")[0].connect() as client:

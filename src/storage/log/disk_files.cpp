@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include "storage/deleted_file.hpp"
 #include "storage/descriptor.hpp"
 
 namespace starling::storage::log {
@@ -93,9 +94,17 @@ class DiskFile final : public File {
 
   Result<> sync() override { return fdatasync(file_.number()) == 0 ? Result<>{} : lost(path_, errno); }
 
+  Result<> check_linked() override { return counts_links_ && is_unlinked() ? file_deleted(path_) : Result<>{}; }
+
  private:
+  bool is_unlinked() const {
+    struct statx known {};
+    return statx(file_.number(), "", AT_EMPTY_PATH, STATX_NLINK, &known) == 0 && known.stx_nlink == 0;
+  }
+
   Descriptor file_;
   fs::path path_;
+  bool counts_links_{!is_unlinked()};  ///< some file systems always report 0
 };
 
 class DiskFiles final : public Files {

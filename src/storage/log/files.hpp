@@ -26,6 +26,8 @@ class File : public ResizableFile {
   virtual void evict(std::uint64_t at, std::uint64_t size) = 0;
   /// Writes all bytes. After an error, part of them may have been written.
   virtual Result<> write(std::uint64_t at, BytesView bytes) = 0;
+  /// Fails if another process has deleted the file.
+  virtual Result<> check_linked() { return {}; }
 };
 
 /// The directory of a log: the system's (disk_files.hpp), or one that can fail (sim/vfs/log_files.hpp).

@@ -177,6 +177,7 @@ Result<> Log::sync() {
   if (proven_ == segment.end) return {};
   auto synced = wait_for([&] {
     auto done = segment.file->sync();
+    if (done) done = segment.file->check_linked();
     if (done)
       for (const Place& place : cold_) segment.file->evict(place.offset, place.size);
     return done;

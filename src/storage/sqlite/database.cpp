@@ -5,11 +5,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstring>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
+#include "storage/deleted_file.hpp"
 #include "storage/sqlite/configure.hpp"
 
 namespace starling::storage {
@@ -205,6 +207,14 @@ Result<> Database::sync_file() {
     failed = sync_file_range(synced_, at, sync_bytes, flags);
   if (failed == 0) failed = fdatasync(synced_);
   return failed == 0 ? Result<>{} : std::unexpected(error(SQLITE_IOERR_FSYNC));
+}
+
+Result<> Database::check_linked() const {
+  int moved = 0;
+  if (sqlite3_file_control(handle(), "main", SQLITE_FCNTL_HAS_MOVED, &moved) != SQLITE_OK) return {};  // simulated
+  if (moved != 0) return file_deleted(path_);
+  const char* wal = sqlite3_filename_wal(sqlite3_db_filename(handle(), "main"));
+  return access(wal, F_OK) != 0 && errno == ENOENT ? file_deleted(wal) : Result<>{};
 }
 
 Result<> Statement::run(const Database& database) {

@@ -47,6 +47,8 @@ class Database {
   /// What a checkpoint has moved is made durable, which SQLite itself does only when nothing is left in the log. Bit by
   /// bit, so that the syncs of commits find their way between. Of a connection that open_beside() made.
   Result<> sync_file();
+  /// Fails if another process has deleted or moved the database or its write-ahead log.
+  Result<> check_linked() const;
 
   /// What the last call's result code means, in words that name the file.
   Error error(int code) const;

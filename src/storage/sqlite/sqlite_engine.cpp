@@ -98,6 +98,7 @@ Result<> SqliteEngine::commit() {
   auto committed = state_->buckets->save(!state_->space->on_reserve());
   if (committed) committed = state_->space->cover_growth();
   if (committed) committed = state_->commit.run(state_->database);
+  if (committed) committed = state_->database.check_linked();
   if (committed) state_->buckets->on_commit();
   if (committed) ++state_->commits;
   return committed;

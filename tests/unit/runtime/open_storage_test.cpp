@@ -179,3 +179,23 @@ TEST_CASE("a directory whose SQLite file was removed or emptied does not start a
   REQUIRE_FALSE(opened);
   CHECK(opened.error().message.contains("missing or empty"));
 }
+
+TEST_CASE("a commit fails once the file that would hold it has been deleted") {
+  for (const auto& [kind, deleted] :
+       {std::pair{EngineKind::log, ""}, std::pair{EngineKind::log, "starling.log"}, std::pair{EngineKind::sqlite, ""},
+        std::pair{EngineKind::sqlite, "starling.db"}, std::pair{EngineKind::sqlite, "starling.db-wal"}}) {
+    const test::TempDirectory place;
+    Settings settings;
+    settings.node.data_dir = place.path() / "data";
+    settings.storage.engine = kind;
+    Random random{1};
+    const auto opened = open_storage(settings, random).value();
+    REQUIRE(std::filesystem::remove_all(settings.node.data_dir / deleted) > 0);
+    REQUIRE(opened.engine->begin());
+    REQUIRE(opened.engine->insert({.bytes = "key", .token = Token{1}}, "row"));
+    const auto committed = opened.engine->commit();
+    REQUIRE_FALSE(committed);
+    CHECK(committed.error().code == ErrorCode::storage_failed);
+    CHECK(committed.error().message.contains("while the node was running"));
+  }
+}

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <filesystem>
+
+#include "base/error.hpp"
+
+namespace starling::storage {
+
+/// Returns the error for an open file that has lost its name. The system still accepts writes to it, but the next start
+/// would not find them.
+inline std::unexpected<Error> file_deleted(const std::filesystem::path& path) {
+  return fail(ErrorCode::storage_failed, path.native() + " was deleted or replaced while the node was running");
+}
+
+}  // namespace starling::storage
