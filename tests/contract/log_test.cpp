@@ -9,6 +9,7 @@
 #include "base/random.hpp"
 #include "ring/reserved_bucket.hpp"
 #include "sim/vfs/log_files.hpp"
+#include "storage/bucket_index.hpp"
 #include "storage/log/disk_files.hpp"
 #include "storage/log/log_engine.hpp"
 #include "storage/log/salvage_log.hpp"
@@ -131,6 +132,28 @@ TEST_CASE("of a damaged log everything is saved but the frame that was hit, wher
     CHECK(log.whole_rows(40) == saved->rows);
   }
   CHECK(damaged > 50);
+}
+
+TEST_CASE("a bucket is listed whole after a salvage") {
+  Logged log;
+  log.write(0, 40);
+  const auto key = [](int number) { return ring::Key::make("bucket", std::to_string(number)).value(); };
+  REQUIRE(log.engine().begin());
+  for (int number = 0; number < 20; ++number) REQUIRE(log.engine().insert(key(number), "row"));
+  REQUIRE(log.engine().commit());
+  log.kill();
+  log.flip(log.files("segment-").front(), 800);
+  REQUIRE_FALSE(log.open());
+  REQUIRE(log.salvage());
+  REQUIRE(log.open());
+  int listed = 0;
+  const auto count = [&](Token, BytesView, BytesView) {
+    ++listed;
+    return Engine::Visit::go_on;
+  };
+  const Bytes prefix(storage::key_space_of(key(0).bytes));
+  REQUIRE(log.engine().scan_beginning({.prefix = prefix}, {}, Token{UINT64_MAX}, count));
+  CHECK(listed == 20);
 }
 
 TEST_CASE("a lost newest segment is noticed through the saved index, and through the manifest") {
