@@ -69,7 +69,7 @@ void Acceptor::begin(Work work, Step& step) {
   if (accept != nullptr) {
     if (const auto dot = dot_of(*accept); dot && !planted(Bug::proposal_not_witnessed))
       sync_.witness(work.from, accept->epoch, {partition, dot->actor, dot->n});
-    remember(partition, accept->receipts, step);
+    log_.append(partition, accept->receipts, step);
     command = storage::Merge{.partition = partition,
                              .key = work.key,
                              .object = std::move(accept->object),
@@ -86,7 +86,7 @@ bool Acceptor::accept_own(wire::RequestId request, const Register& proposal, sto
   const auto [epoch, round] = proposal.ballot;
   if (round < promised(put.key.token) && !planted(Bug::own_accept_unguarded)) return false;
   if (!sync_.may_vote(put.partition, step.view.ring)) return false;
-  remember(put.partition, std::span(proposal.receipts).first(proposal.retiring), step);
+  log_.append(put.partition, std::span(proposal.receipts).first(proposal.retiring), step);
   Work work{{}, {.bytes = {}, .token = put.key.token}, wire::AtomicAccept{request, epoch, {}, round}};
   submit(request, std::move(work), std::move(put), step);
   return true;
@@ -113,7 +113,10 @@ void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answ
     promise(work, key, port::expect<storage::GetAnswer>(*answer), step);
   } else {
     key.stored = std::max(key.stored, round_of(work.request));
-    reply(work, std::nullopt, 0, step);
+    if (has_stored(std::get<wire::AtomicAccept>(work.request).receipts))
+      reply(work, std::nullopt, 0, step);
+    else
+      reply(work, Error{ErrorCode::disk_full, "a replica of the key has no disk space left"}, 0, step);
   }
   if (key.writes == 0)
     for (Work& waiting : std::exchange(key.waiting, {})) begin(std::move(waiting), step);
@@ -131,10 +134,8 @@ void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Ste
   wire::AtomicPromise message{
       .request = prepare.request, .settled = round == 0 || (unchallenged && current), .verified = row.verified};
 
-  const auto retiring = std::span(top->receipts).first(top->retiring);
-  const auto is_new = [&](const Receipt& receipt) { return receipts_.find(receipt.fingerprint) == nullptr; };
-  if (prepare.round != 0 && std::ranges::any_of(retiring, is_new))  // repair may have brought the row
-    remember(step.partition_of(work.key), retiring, step);
+  if (prepare.round != 0)  // the next proposal drops the retiring receipts of a settled row
+    message.settled &= has_stored(std::span(top->receipts).first(top->retiring));
   message.remembered_ms = sync_.remembered_ms(step.partition_of(work.key), step.view);
   for (const std::uint64_t fingerprint : prepare.fingerprints)
     if (const Receipt* receipt = receipts_.find(fingerprint)) message.receipts.push_back(*receipt);
@@ -160,9 +161,8 @@ void Acceptor::reply(const Work& work, std::optional<Error> error, std::uint64_t
   step.send(work.from, verdict(work.request, std::move(error), outbid));
 }
 
-void Acceptor::remember(PartitionId partition, std::span<const Receipt> receipts, Step& step) {
-  for (const Receipt& receipt : receipts) receipts_.add(partition, receipt, step.view.now);
-  log_.append(partition, receipts, step);
+bool Acceptor::has_stored(std::span<const Receipt> receipts) const {
+  return receipts_.all_stored(receipts) || planted(Bug::receipt_not_stored);
 }
 
 std::uint64_t Acceptor::promised(Token key) const {

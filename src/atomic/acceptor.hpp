@@ -28,6 +28,8 @@ class Acceptor {
   /// Continues the requests that wait for a higher ceiling, or refuses them if it was not saved.
   void on_ceiling(const Result<storage::Answer>& answer, Step& step);
 
+  /// Returns whether the receipts are on this node's disk, apart from their row.
+  bool has_stored(std::span<const Receipt> receipts) const;
   bool idle() const { return budget_.requests() == 0; }
 
  private:
@@ -53,7 +55,6 @@ class Acceptor {
   void promise(const Work& work, Open& key, storage::GetAnswer& row, Step& step);
   /// Answers with nothing but the verdict.
   void reply(const Work& work, std::optional<Error> error, std::uint64_t outbid, Step& step);
-  void remember(PartitionId partition, std::span<const Receipt> receipts, Step& step);
 
   std::uint64_t floor() const { return std::max(abandoned_, sync_.floor()); }
   /// Returns an upper bound of the rounds promised for the key.

@@ -64,7 +64,7 @@ void Proposer::reject(std::list<Job>& jobs, const Error& error, Step& step, cons
 }
 
 void Proposer::reject_forgotten(Instance& instance, const Register& state, Step& step) {
-  static const Error forgotten{ErrorCode::in_doubt, "the replicas do not remember writes as old as its first attempt"};
+  static const Error forgotten{ErrorCode::in_doubt, forgotten_retry_message};
   const Promises& promises = instance.round.promises;
   reject(instance.batch, forgotten, step, [&](const Job& job) {
     const Operation& operation = job.operation;
@@ -215,7 +215,7 @@ void Proposer::propose(Instance& instance, Step& step) {
 }
 
 void Proposer::send_accepts(Instance& instance, Bytes object, Step& step) {
-  wire::AtomicAccept accept = std::move(instance.round.accept);
+  wire::AtomicAccept accept = instance.round.accept;
   accept.object = std::move(object);
   Tally& tally = instance.round.tally;
   for (const NodeId node : tally.voters()) {
@@ -266,7 +266,8 @@ void Proposer::on_chosen(Instance& instance, Step& step) {
   for (const NodeId node : round.tally.voters())
     if (node != step.self && round.tally.agreed(node))
       sync_.witness(node, round.ballot.epoch, {partition, round.dot.actor, round.dot.n});
-  if (!round.sweep || !instance.queue.empty()) return finish(instance, step);
+  if (!round.sweep || !instance.queue.empty() || !acceptor_.has_stored(round.accept.receipts))
+    return finish(instance, step);
   if (!round.erases) return retry(instance, step);  // the next round finds the row settled
   enter(instance, Phase::erase, step);
   storage::Put erase{.partition = partition,

@@ -12,6 +12,9 @@
 
 namespace starling::atomic {
 
+inline constexpr const char* forgotten_retry_message =
+    "the replicas do not remember writes as old as its first attempt";
+
 /// The CASPaxos proposer (Rystsov 2018). It runs one round per key at a time, for all operations that have queued.
 class Proposer {
  public:

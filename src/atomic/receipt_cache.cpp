@@ -14,14 +14,30 @@ void ReceiptCache::add(PartitionId partition, const Receipt& receipt, Instant no
   if (entries_.size() > capacity_) evict_oldest();
 }
 
-const Receipt* ReceiptCache::find(std::uint64_t fingerprint) const {
-  if (entries_.empty()) return nullptr;
+std::optional<std::size_t> ReceiptCache::index_of(std::uint64_t fingerprint) const {
+  if (entries_.empty()) return std::nullopt;
   for (std::uint64_t number = chains_[fingerprint % chains_.size()]; number >= first_;) {
     const Entry& entry = entries_[number - first_];
-    if (entry.receipt.fingerprint == fingerprint) return &entry.receipt;
+    if (entry.receipt.fingerprint == fingerprint) return number - first_;
     number -= entry.chain_gap;
   }
-  return nullptr;
+  return std::nullopt;
+}
+
+const Receipt* ReceiptCache::find(std::uint64_t fingerprint) const {
+  const auto index = index_of(fingerprint);
+  return index ? &entries_[*index].receipt : nullptr;
+}
+
+void ReceiptCache::mark_stored(const Receipt& receipt) {
+  if (const auto index = index_of(receipt.fingerprint)) entries_[*index].stored = true;
+}
+
+bool ReceiptCache::all_stored(std::span<const Receipt> receipts) const {
+  return std::ranges::all_of(receipts, [this](const Receipt& receipt) {
+    const auto index = index_of(receipt.fingerprint);
+    return index && entries_[*index].stored;
+  });
 }
 
 void ReceiptCache::expire(Instant now) {

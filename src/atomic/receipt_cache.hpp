@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "atomic/register.hpp"
@@ -22,6 +23,9 @@ class ReceiptCache {
   void add(PartitionId partition, const Receipt& receipt, Instant now);
   /// Returns null if the receipt is unknown.
   const Receipt* find(std::uint64_t fingerprint) const;
+  /// Records that the receipt has reached this node's disk.
+  void mark_stored(const Receipt& receipt);
+  bool all_stored(std::span<const Receipt> receipts) const;
   void expire(Instant now);
   /// Returns the age below which no receipt has been evicted.
   std::uint64_t remembered_ms(Instant now) const;
@@ -36,8 +40,10 @@ class ReceiptCache {
     Instant added;
     std::uint32_t chain_gap{};  ///< the distance to the next entry of the chain
     PartitionId partition;
+    bool stored{};
   };
 
+  std::optional<std::size_t> index_of(std::uint64_t fingerprint) const;
   void evict_oldest();
 
   std::size_t capacity_;

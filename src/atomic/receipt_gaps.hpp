@@ -13,25 +13,28 @@ namespace starling::atomic {
 class ReceiptGaps {
  public:
   /// Opens the gap of a partition that has begun to move. Returns false if that move is already known.
-  bool open(PartitionId partition, const ring::Ring& ring, NodeId self, Instant now);
+  bool open(PartitionId partition, const ring::Ring& ring, NodeId self);
+  /// Dates the gaps whose first stage is over; until then the old replicas may not know of the move. Returns whether
+  /// any gap is still undated.
+  bool date(const ring::Ring& ring, Instant now);
   /// Records a whole copy of the source's receipts, begun after the last open(). It had all that are younger than
   /// `remembered_ms`.
   void on_copied(NodeId source, std::uint64_t remembered_ms, Instant now);
 
   /// Returns the age below which the partition has no gap.
-  std::uint64_t remembered_ms(PartitionId partition, Instant now) const;
-  /// Returns the same for all partitions of `owner`, as they were before the moves that began in `epoch`.
-  std::uint64_t remembered_ms(NodeId owner, Epoch epoch, const ring::Ring& ring, Instant now) const;
+  std::uint64_t remembered_ms(PartitionId partition, const ring::Ring& ring, Instant now) const;
+  /// Returns the same for all partitions of `owner`.
+  std::uint64_t remembered_ms(NodeId owner, const ring::Ring& ring, Instant now) const;
 
  private:
   /// Each time is the latest at which a missing receipt can have been issued.
   struct Gap {
     Epoch version;
     Instant previous;  ///< of the gap that this one replaced
+    Instant moved;
     std::map<NodeId, Instant> sources{};
-
-    Instant end() const;
   };
+  Instant end_of(PartitionId partition, const ring::Ring& ring) const;
 
   std::map<PartitionId, Gap> gaps_;
 };

@@ -16,8 +16,8 @@ constexpr std::size_t log_page_receipts = 64;
 
 }  // namespace
 
-ReceiptLog::ReceiptLog(const std::map<std::string, Bytes>& records) {
-  std::uint64_t oldest_save = unknown_ms;
+ReceiptLog::ReceiptLog(const std::map<std::string, Bytes>& records, ReceiptCache& cache) : cache_(cache) {
+  std::map<std::uint64_t, std::uint64_t> save_times;  // by page
   for (const auto& [name, bytes] : records) {
     if (!name.starts_with(storage::receipt_record_prefix)) continue;
     ByteReader in(bytes);
@@ -30,17 +30,21 @@ ReceiptLog::ReceiptLog(const std::map<std::string, Bytes>& records) {
     for (auto& entry : page) entry = {PartitionId{static_cast<std::uint16_t>(in.varint())}, read_receipt(in)};
     if (!in.finished()) continue;
     loaded_.insert(loaded_.end(), page.begin(), page.end());
-    oldest_save = std::min(oldest_save, saved);
+    save_times[number] = saved;
     if (number < page_number_) continue;
     loss_ = loss;
     page_number_ = number;
     page_ = std::move(page);
   }
-  if (page_number_ >= log_pages) loss_ = std::max(loss_, oldest_save);  // older pages were overwritten
+  // Older pages were overwritten, except where a save failed.
+  if (page_number_ >= log_pages) loss_ = std::max(loss_, save_times.upper_bound(page_number_ - log_pages)->second);
 }
 
-void ReceiptLog::restore(ReceiptCache& cache, Instant now) {
-  for (const auto& [partition, receipt] : std::exchange(loaded_, {})) cache.add(partition, receipt, now);
+void ReceiptLog::restore(Instant now) {
+  for (const auto& [partition, receipt] : std::exchange(loaded_, {})) {
+    cache_.add(partition, receipt, now);
+    cache_.mark_stored(receipt);
+  }
 }
 
 void ReceiptLog::append(PartitionId partition, std::span<const Receipt> receipts, Step& step) {
@@ -49,9 +53,19 @@ void ReceiptLog::append(PartitionId partition, std::span<const Receipt> receipts
       page_.clear();
       ++page_number_;
     }
+    cache_.add(partition, receipt, step.view.now);
     page_.push_back({partition, receipt});
     if (page_.size() == log_page_receipts || &receipt == &receipts.back()) save_page(step);
   }
+}
+
+void ReceiptLog::on_storage(wire::RequestId request, bool saved) {
+  const auto page = saving_.extract(request);
+  if (!page) return;
+  if (saved)
+    for (const auto& entry : page.mapped()) cache_.mark_stored(entry.receipt);
+  else if (saving_.empty())  // every page carries the marks
+    marks_unsaved_ = true;
 }
 
 void ReceiptLog::mark_loss() {
@@ -59,14 +73,20 @@ void ReceiptLog::mark_loss() {
   marks_unsaved_ = true;
 }
 
-void ReceiptLog::mark_gain() {
+void ReceiptLog::set_gaining(bool gaining) {
+  if (std::exchange(gaining_, gaining) == gaining) return;
   gain_ = unknown_ms;
   marks_unsaved_ = true;
 }
 
 void ReceiptLog::date_marks(Step& step) {
-  if (!step.view.time.latest) return;
-  for (std::uint64_t* mark : {&loss_, &gain_}) *mark = std::min(*mark, step.view.time.latest->unix_ms);
+  const auto date = [&](std::uint64_t& mark) {
+    if (!step.view.time.latest) return;
+    marks_unsaved_ |= mark == unknown_ms;
+    mark = std::min(mark, step.view.time.latest->unix_ms);
+  };
+  date(loss_);
+  if (!gaining_) date(gain_);
   if (step.view.ring.policy().upgrade_finished && std::exchange(marks_unsaved_, false)) save_page(step);
 }
 
@@ -74,18 +94,18 @@ std::uint64_t ReceiptLog::ms_since_loss(const ClusterTime& time) const {
   return loss_ == 0 ? UINT64_MAX : time.earliest.unix_ms - std::min(loss_, time.earliest.unix_ms);
 }
 
-void ReceiptLog::save_page(Step& step) const {
+void ReceiptLog::save_page(Step& step) {
   ByteWriter out(varint_bytes_max * (5 + 4 * page_.size()));
   out.byte(log_format);
   out.varint(step.view.time.latest.value_or(WallTime{unknown_ms}).unix_ms);
-  out.varint(std::max(loss_, gain_));  // receipts copied from peers are not stored
+  out.varint(std::max(loss_, gain_));
   out.varint(page_number_);
   out.varint(page_.size());
   for (const auto& [partition, receipt] : page_) {
     out.varint(partition.value);
     write_receipt(out, receipt);
   }
-  step.store(step.next_request(),
+  step.store(saving_.emplace(step.next_request(), page_).first->first,
              storage::SaveRecord{storage::receipt_record_prefix + std::to_string(page_number_ % log_pages),
                                  std::move(out).take()});
 }

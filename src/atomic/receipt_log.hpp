@@ -16,16 +16,19 @@ namespace starling::atomic {
 /// The log also records since when it is complete.
 class ReceiptLog {
  public:
-  explicit ReceiptLog(const std::map<std::string, Bytes>& records);
+  ReceiptLog(const std::map<std::string, Bytes>& records, ReceiptCache& cache);
 
   /// Moves the receipts found at the start into the cache. Later calls do nothing.
-  void restore(ReceiptCache& cache, Instant now);
-  /// Saves the receipts. Storage keeps the order, so they are durable before any write that is submitted later.
+  void restore(Instant now);
+  /// Caches and saves the receipts. Storage keeps the order, so it answers before any write that is submitted later.
   void append(PartitionId partition, std::span<const Receipt> receipts, Step& step);
+  /// Ignores the answers to other commands.
+  void on_storage(wire::RequestId request, bool saved);
 
-  /// Both record that receipts up to the present may be missing: the node has lost data, or gained a partition.
+  /// Records that receipts up to the present may be missing, because the node has lost data.
   void mark_loss();
-  void mark_gain();
+  /// Records whether the node is gaining partitions. Their receipts up to the end of that time are copied, not stored.
+  void set_gaining(bool gaining);
   /// Gives the marks a time once it is known, and saves them.
   void date_marks(Step& step);
   /// Returns a lower bound of the last loss's age. After a restart, a gain counts as a loss.
@@ -33,13 +36,16 @@ class ReceiptLog {
 
  private:
   using Entries = std::vector<wire::AtomicSyncReply::Cached>;
-  void save_page(Step& step) const;
+  void save_page(Step& step);
 
+  ReceiptCache& cache_;
   Entries loaded_;
   Entries page_;  ///< the newest
   std::uint64_t page_number_{};
+  std::map<wire::RequestId, Entries> saving_;
   std::uint64_t loss_{};  ///< ms since 1970; 0: none
   std::uint64_t gain_{};
+  bool gaining_{};
   bool marks_unsaved_{};
 };
 

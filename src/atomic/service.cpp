@@ -24,14 +24,14 @@ struct Service::Roles {
       : self(boot.node),
         last_request(port::first_request(port::Room::atomic, boot.nonce)),
         ceiling(ceiling_record(boot)),
-        log(boot.records),
+        log(boot.records, receipts),
         sync(ceiling, receipts, log, !boot.damage.empty() || !boot.lost.empty(), recovering),
         proposer(ceiling, acceptor, sync, Random(boot.nonce)) {}
 
   /// Runs a reaction, and delivers the messages that the roles send to this node.
   void run(const port::View& view, port::Outbox& out, const auto& reaction) {
     Step step{view, self, last_request, loopback, out};
-    log.restore(receipts, view.now);
+    log.restore(view.now);
     if (sync.has_lost_data() && !std::exchange(loss_marked, true)) log.mark_loss();
     log.date_marks(step);
     reaction(step);
@@ -93,6 +93,7 @@ void Service::on_storage(std::uint64_t number, Result<storage::Answer> answer, c
   const wire::RequestId request{number};
   roles_->run(view, out, [&](Step& step) {
     if (roles_->ceiling.on_storage(request, answer.has_value())) return roles_->acceptor.on_ceiling(answer, step);
+    roles_->log.on_storage(request, answer.has_value());
     roles_->sync.on_storage(request, answer, step);
     roles_->acceptor.on_storage(request, answer, step);
     roles_->proposer.on_storage(request, answer, step);

@@ -46,17 +46,16 @@ void Sync::poll(Step& step) {
 
 void Sync::fetch_for_moves(Step& step) {
   const ring::Ring& ring = step.view.ring;
-  if (ring.stage() != ring::Stage::read_old) return;
+  const bool still_gaining = gaps_.date(ring, step.view.now);
   std::set<NodeId> sources;
   for (const PartitionId partition : ring.moving_partitions()) {
-    if (std::ranges::count(ring.fetchers(partition), step.self) == 0) continue;
-    if (planted(Bug::receipts_left_behind) || !gaps_.open(partition, ring, step.self, step.view.now)) continue;
+    if (ring.stage() != ring::Stage::read_old || std::ranges::count(ring.fetchers(partition), step.self) == 0) continue;
+    if (planted(Bug::receipts_left_behind) || !gaps_.open(partition, ring, step.self)) continue;
     gained_ = std::max(gained_, ring.version(partition));
     std::ranges::copy(ring.preference_list(partition), std::inserter(sources, sources.end()));
   }
   sources.erase(step.self);
-  if (sources.empty()) return;
-  log_.mark_gain();
+  log_.set_gaining(still_gaining || !sources.empty());
   log_.date_marks(step);
   for (const NodeId peer : sources) fetch(peer, step);
 }
@@ -80,7 +79,7 @@ void Sync::on_message(NodeId from, const wire::AtomicSync& request, Step& step) 
   if (step.view.ring.epoch() < request.gained) return;  // it asks again
   wire::AtomicSyncReply reply{.request = request.request, .round = ceiling_.highest_round()};
   reply.remembered_ms =
-      std::min(own_remembered_ms(step.view), gaps_.remembered_ms(from, request.gained, step.view.ring, step.view.now));
+      std::min(own_remembered_ms(step.view), gaps_.remembered_ms(from, step.view.ring, step.view.now));
   if (const auto found = witnessed_.find(from); found != witnessed_.end()) {
     const auto& [version, vote] = found->second;
     if (version == step.view.ring.version(vote.partition)) reply.last_vote = vote;
@@ -130,7 +129,7 @@ std::uint64_t Sync::own_remembered_ms(const port::View& view) const {
 }
 
 std::uint64_t Sync::remembered_ms(PartitionId partition, const port::View& view) const {
-  return std::min(own_remembered_ms(view), gaps_.remembered_ms(partition, view.now));
+  return std::min(own_remembered_ms(view), gaps_.remembered_ms(partition, view.ring, view.now));
 }
 
 std::size_t Sync::heard(PartitionId partition, const ring::Ring& ring) const {

@@ -83,6 +83,7 @@ enum class Bug : std::uint8_t {
   version_restarted,
   receipt_ignored,
   receipt_not_cached,
+  receipt_not_stored,
   receipts_not_fetched,
   receipts_left_behind,
   forgotten_retry_applied,

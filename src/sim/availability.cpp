@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "atomic/proposer.hpp"
 #include "ring/key.hpp"
 #include "sim/atomic_clients.hpp"
 
@@ -117,7 +118,7 @@ void Availability::judge(const AtomicOp& op, OpId id) {
   const Token token = AtomicClients::key_numbered(op.key).token;
   // Replicas must remember a retried write only if they were able throughout since its first attempt.
   Attempt span = attempt;
-  if (attempt.words.contains("do not remember")) span.began = op.began();
+  if (attempt.words.contains(atomic::forgotten_retry_message)) span.began = op.began();
   const auto readers = able_replicas({.kind = Op::Kind::get, .strength = Op::Strength::majority}, token, span);
   const auto writers = able_replicas({.kind = Op::Kind::put, .strength = Op::Strength::majority}, token, span);
   if (!readers || !writers || !conditions_.ring_of(attempt.host, attempt.began)->policy().upgrade_finished) return;

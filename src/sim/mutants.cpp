@@ -95,6 +95,8 @@ constexpr std::array all = std::to_array<Mutant>({
      "a retried atomic write is applied again", needs_history},
     {Bug::receipt_not_cached, "receipt_not_cached",
      "a receipt is forgotten when it leaves its row", needs_history},
+    {Bug::receipt_not_stored, "receipt_not_stored",
+     "a receipt leaves its row before a majority has it on disk", needs_history},
     {Bug::receipts_not_fetched, "receipts_not_fetched",
      "a restarted node does not fetch the cached receipts", needs_history},
     {Bug::receipts_left_behind, "receipts_left_behind",

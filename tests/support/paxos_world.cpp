@@ -4,6 +4,7 @@
 
 #include "causal/codec.hpp"
 #include "storage/boot.hpp"
+#include "storage/receipt_records.hpp"
 
 namespace starling::atomic::test {
 
@@ -180,6 +181,9 @@ void PaxosWorld::carry_out(NodeId node, port::Effect& effect) {
 }
 
 Result<storage::Answer> PaxosWorld::execute(NodeId node, storage::Command command) {
+  const auto* record = std::get_if<storage::SaveRecord>(&command);
+  if (host(node).records_fail && record != nullptr && record->name.starts_with(storage::receipt_record_prefix))
+    return fail(ErrorCode::disk_full, "no space");
   writes += storage::is_read(command) ? 0 : 1;
   return host(node).shard->run({&command, 1}).front();
 }

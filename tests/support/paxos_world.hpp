@@ -38,6 +38,7 @@ class PaxosWorld {
     std::set<NodeId> reaches;
     std::set<PartitionId> recovering;
     bool disk_stalled{};  ///< reads still pass
+    bool records_fail{};  ///< those of receipts, as on a full disk
     storage::MemoryEngine disk;
     std::optional<storage::Shard> shard;
     std::optional<Service> service;

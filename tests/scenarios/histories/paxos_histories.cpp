@@ -184,6 +184,16 @@ bool retry_after_a_move(PaxosWorld& world) {
   return world.propose(d, c, increment(1)).value().value == "1";
 }
 
+bool receipts_only_copied(PaxosWorld& world) {
+  for (std::uint64_t id = 1; id <= 32; ++id) world.propose(a, b, increment(id));
+  world.strand(a, b, increment(33));  // begins to retire the first receipts
+  world.restart(c);
+  world.pull(a, c);
+  world.propose(a, c, increment(34));
+  world.restart(c, {});
+  return world.propose(c, b, retry_of(increment(1), 1min)).value().value == "1";
+}
+
 bool forgotten_retry(PaxosWorld& world) {
   for (std::uint64_t id = 1; id <= 40; ++id) world.ask(a, increment(id));
   world.skip(11min);
@@ -223,6 +233,7 @@ constexpr std::array histories{
     history<late_retry>(Bug::receipt_not_cached, "a retry follows many other writes"),
     history<retry_after_recoveries>(Bug::receipts_not_fetched, "a retry follows the recovery of two disks in turn"),
     history<retry_after_a_move>(Bug::receipts_left_behind, "a retry meets a new replica and one that missed the write"),
+    history<receipts_only_copied>(Bug::receipt_not_stored, "a replica restarts with copied receipts"),
     history<forgotten_retry>(Bug::forgotten_retry_applied, "a retry comes after its receipt has expired"),
 };
 

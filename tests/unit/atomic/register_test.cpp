@@ -1,8 +1,9 @@
 #include <doctest/doctest.h>
 
 #include "../../support/paxos_world.hpp"
+#include "atomic/ceiling.hpp"
 #include "atomic/operations.hpp"
-#include "atomic/receipt_cache.hpp"
+#include "atomic/receipt_log.hpp"
 
 namespace starling::atomic::test {
 namespace {
@@ -19,6 +20,18 @@ TEST_CASE("a register is decoded whole or not at all") {
     bytes.pop_back();
     CHECK_FALSE(top_of(row));
   }
+}
+
+TEST_CASE("stored ceilings and pages of receipts keep their meaning") {
+  CHECK(Ceiling("\x01\xc0\x84\x3d").durable() == 1'000'000);
+  // Format 2, saved at 9 ms, a loss at 5 ms, page 1, one receipt: partition 3, the fingerprint, version 7, counter 6.
+  ReceiptCache cache;
+  ReceiptLog log({{"atomic_receipts.1", "\x02\x09\x05\x01\x01\x03\x01\x02\x03\x04\x05\x06\x07\x08\x07\x06"}}, cache);
+  log.restore({});
+  const Receipt receipt{0x0807060504030201, 7, 6};
+  REQUIRE(cache.all_stored({&receipt, 1}));
+  CHECK(*cache.find(receipt.fingerprint) == receipt);
+  CHECK(log.ms_since_loss({.earliest = {20}}) == 15);
 }
 
 TEST_CASE("an add leaves other values and overflows alone") {

@@ -104,6 +104,7 @@ TEST_CASE_FIXTURE(RetryWorld, "a node that starts during its join knows that it 
   restart(d, {});
   pull(a, d);
   set_replicas({d, b, c});
+  announce_ring(d);
   check_retries(d, c);
 }
 
@@ -135,6 +136,52 @@ TEST_CASE_FIXTURE(RetryWorld, "a retry is exact after the cluster has shrunk to 
   announce_ring(c);
   set_replicas({c});
   CHECK(ask(c, retry_of(increment(1), 1min)).value().value == "1");
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a new replica vouches only from the time when the old ones certainly knew of it") {
+  set_replicas({a, b, c}, {d, b, c});
+  delay<wire::AtomicSyncReply>(a, b);
+  announce_ring(d);
+  skip(1min);  // a and b could still be writing by the old ring
+  set_replicas({d, b, c});
+  SUBCASE("while it runs") { announce_ring(d); }
+  SUBCASE("after a restart") { restart(d, {}); }
+  skip(10s);
+  CHECK_FALSE(propose(d, c, retry_of(increment(1), 30s)));
+  CHECK(propose(d, c, retry_of(increment(2), 5s)));
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a new replica saves its gap again after a failure") {
+  while (counted < 40) propose(a, b, increment(++counted));
+  set_replicas({a, b, c}, {d, b, c});
+  host(d).records_fail = true;
+  announce_ring(d);
+  host(d).records_fail = false;
+  pull(a, d);
+  set_replicas({d, b, c});
+  for (const NodeId node : {c, d}) restart(node, {});
+  check_retries(d, c);
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "receipts stay in the row while a replica cannot store them") {
+  propose(a, b, increment(++counted));
+  host(b).records_fail = true;
+  while (counted < 40) propose(a, b, increment(++counted));
+  host(b).records_fail = false;
+  restart(b, {});
+  CHECK(propose(b, c, retry_of(increment(1), 1min)).value().value == "1");
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "a row is not swept while a replica cannot store its receipts") {
+  count_to(1);
+  ask(a, removal());
+  SUBCASE("the proposer") { host(a).records_fail = true; }
+  SUBCASE("an acceptor") { host(b).records_fail = true; }
+  sweep(a, {b, c});
+  CHECK(row(a).live());
+  for (const NodeId node : {a, b}) host(node).records_fail = false;
+  sweep(a, {b, c});
+  CHECK_FALSE(row(a).live());
 }
 
 TEST_CASE_FIXTURE(RetryWorld, "a retry age without a request id is refused") {
