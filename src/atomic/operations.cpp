@@ -86,6 +86,8 @@ Register initial_register(std::uint64_t round, const ClusterTime& time) {
 }
 
 bool expire(Register& state, const ClusterTime& time) {
+  if (!state.value && time.latest)  // the clock may have been ahead at the removal
+    state.expires = std::min(state.expires, time.latest->unix_ms + sweep_delay_ms);
   if (!state.value || !time.has_passed(state.expires)) return false;
   state.value.reset();
   return true;

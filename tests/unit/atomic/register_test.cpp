@@ -51,6 +51,13 @@ TEST_CASE("a counter's time to live starts when it is created") {
   CHECK(apply_at(1100, state, add) == wire::AtomicResult{true, 3, "2", 100, 1200, 1100});
 }
 
+TEST_CASE("a key deleted while the clock was ahead is swept soon after its next use") {
+  Register state{.value = "x"};
+  apply_at(1'000'000'000, state, removal());
+  apply_at(1000, state, removal());
+  CHECK(state.expires < 10'000);
+}
+
 TEST_CASE("put and touch set, keep or clear the deadline") {
   Register state;
   CHECK_FALSE(apply_at(0, state, {.kind = Kind::touch, .ttl_ms = 5}).applied);
