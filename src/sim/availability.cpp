@@ -121,7 +121,9 @@ void Availability::judge(const AtomicOp& op, OpId id) {
   if (attempt.words.contains(atomic::forgotten_retry_message)) span.began = op.began();
   const auto readers = able_replicas({.kind = Op::Kind::get, .strength = Op::Strength::majority}, token, span);
   const auto writers = able_replicas({.kind = Op::Kind::put, .strength = Op::Strength::majority}, token, span);
-  if (!readers || !writers || !conditions_.ring_of(attempt.host, attempt.began)->policy().upgrade_finished) return;
+  const ring::Ring* ring = conditions_.ring_of(attempt.host, attempt.began);
+  if (!readers || !writers || !ring->policy().upgrade_finished) return;
+  if (op.ttl && ring->members().size() == 2 && !conditions_.clocks_agree(attempt.began - grace_.settled)) return;
   if (readers->size() != writers->size() || readers == writers)
     demand(op.key, id, attempt, readers->size() < writers->size() ? *readers : *writers);
 }

@@ -28,7 +28,8 @@ struct Grace {
 /// - the contacted node and all live replicas are healthy and connected, on an undisturbed network;
 /// - they share one ring, in which the partition does not move;
 /// - all other replicas are down or cut off from them;
-/// - the live replicas meet R or W, excluding full disks for writes and recovering partitions for reads.
+/// - the live replicas meet R or W, excluding full disks for writes and recovering partitions for reads;
+/// - for an atomic write with a TTL in a cluster of two, the clocks are within a minute.
 ///
 /// Other requests are not judged. Also, a node must not exit while its disk works, even if full.
 class Availability {

@@ -92,6 +92,10 @@ void Conditions::watch() {
 void Conditions::poll() {
   const Instant now = world_.now();
   fair_.see(!unnoticed_ && hidden_ == 0 && world_.network().weather() == Weather{}, now);
+  std::vector<WallTime> walls(world_.hosts());
+  for (HostIndex host = 0; host < world_.hosts(); ++host) walls[host] = world_.host(host).clock().wall();
+  const auto [earliest, latest] = std::ranges::minmax(walls);
+  clocks_agree_.see(latest.unix_ms - earliest.unix_ms < 60'000, now);
   for (HostIndex host = 0; host < world_.hosts(); ++host) {
     machine(host).condition.see(condition_of(host), now);
     const Ailment ailment = world_.host(host).disk().ailment();

@@ -56,6 +56,8 @@ class Conditions {
   /// Returns whether both directions have been in this condition since then.
   bool are(HostIndex a, HostIndex b, Way condition, Instant since) const;
   bool fair(Instant since) const { return fair_.has_been(true, since); }
+  /// Returns whether all wall clocks have been within a minute of each other since then.
+  bool clocks_agree(Instant since) const { return clocks_agree_.has_been(true, since); }
   /// Returns the host's ring, or null if it has changed since then.
   const ring::Ring* ring_of(HostIndex host, Instant since) const;
   /// Returns whether the host has served reads of the partition since then.
@@ -82,6 +84,7 @@ class Conditions {
   std::vector<Seen> machines_;
   std::map<std::pair<HostIndex, HostIndex>, TimedState<Way>> ways_;  ///< keyed with the smaller index first
   TimedState<bool> fair_;
+  TimedState<bool> clocks_agree_;
   bool unnoticed_{};  ///< connections may stay silent for the whole run
   int hidden_{};      ///< active faults that polling cannot observe
 };
