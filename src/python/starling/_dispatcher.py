@@ -239,8 +239,8 @@ class Dispatcher:
             return self._disconnect(node, error.message, now)
         if not isinstance(result, dict) or "node" not in result:
             return self._disconnect(node, "its response to hello is not that of a Starling node", now)
-        cluster_id = result.get("cluster_id", "")
-        if not node.is_seed and cluster_id and self._cluster.ring.cluster_id not in ("", cluster_id):
+        node.cluster_id = str(result.get("cluster_id") or "")
+        if not self._router.admit(node):
             return self._disconnect(node, "it now belongs to another cluster", now)
         node.state, node.id, node.problem, node.failures = State.USABLE, str(result["node"]), "", 0
         node.rejected, node.features = False, tuple(result.get("features") or ())

@@ -49,6 +49,7 @@ class Node:
         self.is_seed = is_seed  # configured by the user, not learned from the ring
         self.state = State.CLOSED
         self.id = ""  # from its response to hello
+        self.cluster_id = ""  # from its response to hello
         self.features: Tuple[str, ...] = ()  # from its response to hello
         self.problem = ""  # why it is not connected
         self.rejected = False  # the problem is the login, or the node's certificate

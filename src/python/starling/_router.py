@@ -63,6 +63,26 @@ class Router:
         self.nodes = {address: node for address, node in self.nodes.items()
                       if node.is_seed or node.state is not State.CLOSED or str(node) in addresses}
 
+    def admit(self, node: Node) -> bool:
+        """Returns whether a node that has answered hello is in the client's cluster, which the first one decides.
+
+        The client moves to another cluster only if most seeds are in it, and no old member can be reached.
+        """
+        ring = self._cluster.ring
+        if node.cluster_id in ("", ring.cluster_id):
+            return True
+        if ring.cluster_id:
+            moved_seeds = sum(seed.cluster_id == node.cluster_id for seed in self._seeds)
+            others = [other for other in (*self._seeds, *self._nodes_of(ring.members))
+                      if other.cluster_id != node.cluster_id]
+            # A single failure may be just a broken connection.
+            if 2 * moved_seeds <= len(self._seeds) or any(other.failures < 2 for other in others):
+                return False
+            logging.getLogger("starling").warning("cluster %s is gone: the client now uses cluster %s at %s",
+                                                  ring.cluster_id, node.cluster_id, node)
+        self._cluster.ring, self._cluster.refresh_at = Ring(node.cluster_id), 0.0
+        return True
+
     def replicas(self, request: Request, now: float) -> List[Node]:
         """Returns the preference list of the request's key, with near replicas first and slow ones last."""
         if request.token is None:

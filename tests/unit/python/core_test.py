@@ -50,6 +50,38 @@ class Routing(unittest.TestCase):
             cluster.run(cluster.ops.get("k", None))
         self.assertEqual({address for address, *_ in cluster.requests}, {"a:1"})
 
+    def restarted_cluster(self, seeds):
+        """Returns a cluster of three that the client has used, with all connections broken."""
+        cluster = FakeCluster(lambda *_: FOUND, seeds=seeds, members=("a:1", "b:1", "c:1"))
+        cluster.run(cluster.ops.get("k", None))
+        while cluster.open:
+            cluster.dispatcher.disconnected(cluster.open.pop(), "it hung up", cluster.now)
+        cluster.now += 1
+        cluster.requests.clear()
+        return cluster
+
+    def test_seed_that_has_founded_another_cluster_is_skipped(self):
+        for seeds in ("a:1",), ("a:1", "b:1", "c:1"):
+            cluster = self.restarted_cluster(seeds)
+            cluster.clusters["a:1"] = "another"
+            for _ in range(5):
+                cluster.run(cluster.ops.get("k", None))
+                cluster.now += 5
+            self.assertNotIn("a:1", {address for address, *_ in cluster.requests})
+
+    def test_outage_does_not_move_the_client_to_the_cluster_of_one_seed(self):
+        cluster = self.restarted_cluster(("a:1", "b:1", "c:1"))
+        cluster.clusters["a:1"], cluster.dead = "another", {"b:1", "c:1"}
+        with self.assertRaisesRegex(starling.Refused, "another cluster"):
+            cluster.run(cluster.ops.get("k", None))
+
+    def test_client_follows_a_cluster_that_was_created_anew(self):
+        for seeds in ("a:1",), ("a:1", "b:1", "c:1"):
+            cluster = self.restarted_cluster(seeds)
+            cluster.cluster, cluster.dead = "new", {"c:1"}
+            with self.assertLogs("starling", "WARNING"):
+                self.assertEqual(cluster.run(cluster.ops.get("k", None)), b"v")
+
     def test_connects_only_to_the_nodes_it_needs(self):
         members = [f"n{i}:1" for i in range(30)]
         cluster = FakeCluster(lambda *_: FOUND, seeds=members[::-1], members=members)
