@@ -28,7 +28,13 @@ void count_partitions(const ring::Ring& ring, const port::Peers& peers, port::St
   }
 }
 
-std::optional<port::Problem> problem_of(const port::MemberInfo& member, const port::Peers& peers) {
+/// Returns the member's name if that is unique, and else its id.
+std::string name_in_commands(const wire::MemberUpdate& member, const std::vector<port::MemberInfo>& all) {
+  const auto has_name = [&](const port::MemberInfo& other) { return other.update.name == member.name; };
+  return member.name.empty() || std::ranges::count_if(all, has_name) > 1 ? to_string(member.node) : member.name;
+}
+
+std::optional<port::Problem> problem_of(const port::MemberInfo& member, const StatusSource& source) {
   const auto& update = member.update;
   if (!member.in_ring || member.self) return std::nullopt;
   switch (update.state) {
@@ -44,10 +50,10 @@ std::optional<port::Problem> problem_of(const port::MemberInfo& member, const po
       return port::Problem{title(update) + " is down",
                            fmt::format("start kvnode there again; it rejoins automatically. Check its log if it stops "
                                        "again. If it is lost for good: 'kvcli cluster remove {}'",
-                                       update.name.empty() ? to_string(update.node) : update.name)};
+                                       name_in_commands(update, source.members))};
     case wire::MemberState::alive: break;
   }
-  if (peers.reachable(update.node)) return std::nullopt;
+  if (source.peers.reachable(update.node)) return std::nullopt;
   return port::Problem{title(update) + " is alive but this node has no connection to it",
                        "check the network and firewalls between the two nodes' peer addresses, TCP as well as UDP"};
 }
@@ -55,7 +61,7 @@ std::optional<port::Problem> problem_of(const port::MemberInfo& member, const po
 /// It is back at most looks, so nothing else would be told.
 std::optional<port::Problem> unsteady_problem(const port::MemberInfo& member, const StatusSource& source) {
   const auto found = source.breaks.find(member.update.node);
-  const bool is_told = problem_of(member, source.peers).has_value();
+  const bool is_told = problem_of(member, source).has_value();
   if (found == source.breaks.end() || !member.in_ring || is_told) return std::nullopt;
   return port::Problem{
       fmt::format("the connection to {} broke {} times in the last half minute, and requests fail each time",
@@ -174,7 +180,7 @@ port::StatusReply make_status(StatusSource source) {
     if (auto cut = minority_problem(*source.ring, source.members, source.peers))
       status.problems.push_back(std::move(*cut));
     for (const auto& member : source.members)
-      if (auto problem = problem_of(member, source.peers)) status.problems.push_back(std::move(*problem));
+      if (auto problem = problem_of(member, source)) status.problems.push_back(std::move(*problem));
     for (const auto& member : source.members)
       if (auto problem = unsteady_problem(member, source)) status.problems.push_back(std::move(*problem));
     for (const auto& member : source.members)

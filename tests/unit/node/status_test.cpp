@@ -87,6 +87,12 @@ TEST_CASE_FIXTURE(Cluster, "one dead node is named, and degrades its partitions 
   CHECK(reply.partitions_below_quorum == 0);
 }
 
+TEST_CASE_FIXTURE(Cluster, "a dead node whose name was reused is to be removed by its id") {
+  lose(3, wire::MemberState::dead);
+  gossip[3].name = "n3";
+  CHECK(status().problems.front().advice.contains("remove " + to_string(NodeId{3})));
+}
+
 TEST_CASE_FIXTURE(Cluster, "two dead nodes break the quorum of the partitions that they share") {
   lose(3, wire::MemberState::dead);
   lose(4, wire::MemberState::left);
