@@ -9,7 +9,10 @@ namespace starling::storage {
 /// Returns the error for an open file that has lost its name. The system still accepts writes to it, but the next start
 /// would not find them.
 inline std::unexpected<Error> file_deleted(const std::filesystem::path& path) {
-  return fail(ErrorCode::storage_failed, path.native() + " was deleted or replaced while the node was running");
+  return fail(ErrorCode::storage_failed,
+              path.native() +
+                  " was deleted or replaced while the node was running. If the whole directory is gone, set "
+                  "cluster.seeds to the other members, or the node may start as a new, empty cluster");
 }
 
 }  // namespace starling::storage

@@ -7,6 +7,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <system_error>
 #include <utility>
@@ -109,7 +110,8 @@ class DiskFile final : public File {
 
 class DiskFiles final : public Files {
  public:
-  DiskFiles(Descriptor lock, fs::path directory) : lock_(std::move(lock)), directory_(std::move(directory)) {}
+  DiskFiles(std::array<Descriptor, 2> locks, fs::path directory)
+      : locks_(std::move(locks)), directory_(std::move(directory)) {}
 
   Result<std::vector<std::string>> names() override {
     std::vector<std::string> names;
@@ -143,7 +145,7 @@ class DiskFiles final : public Files {
   DiskSpace space() override { return measure_disk(directory_).value_or(unlimited_space); }
 
  private:
-  Descriptor lock_;  ///< of a file that is there for nothing else
+  std::array<Descriptor, 2> locks_;
   fs::path directory_;
 };
 
@@ -164,7 +166,11 @@ Result<std::unique_ptr<Files>> open_disk_files(const fs::path& directory) {
   const fs::path path = directory / "lock";
   Descriptor lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
   if (lock.number() < 0) return failed("cannot open", path, errno);
-  if (flock(lock.number(), LOCK_EX | LOCK_NB) == 0) return std::make_unique<DiskFiles>(std::move(lock), directory);
+  // The lock file can be deleted, so the directory is locked too. Older releases and NFS know only the file's lock.
+  Descriptor whole(open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const auto take = [](const Descriptor& one) { return flock(one.number(), LOCK_EX | LOCK_NB) == 0; };
+  if (take(lock) && (take(whole) || errno != EWOULDBLOCK))
+    return std::make_unique<DiskFiles>(std::array{std::move(lock), std::move(whole)}, directory);
   if (errno != EWOULDBLOCK) return failed("cannot lock", path, errno);
   return fail(ErrorCode::denied, fmt::format("{} is in use by another process: stop that one, or give this node a data "
                                              "directory of its own",

@@ -199,3 +199,15 @@ TEST_CASE("a commit fails once the file that would hold it has been deleted") {
     CHECK(committed.error().message.contains("while the node was running"));
   }
 }
+
+TEST_CASE("a log stays locked after its lock file has been deleted") {
+  const test::TempDirectory place;
+  Settings settings;
+  settings.node.data_dir = place.path();
+  Random random{1};
+  const auto first = open_storage(settings, random).value();
+  REQUIRE(std::filesystem::remove(place.path() / "starling.log/lock"));
+  const auto second = open_storage(settings, random);
+  REQUIRE_FALSE(second);
+  CHECK(second.error().message.contains("in use by another process"));
+}
