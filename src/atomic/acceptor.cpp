@@ -101,6 +101,11 @@ void Acceptor::submit(wire::RequestId request, Work work, storage::Command comma
 }
 
 void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step) {
+  if (auto held = held_.extract(request)) {
+    auto& [to, message, retiring] = held.mapped();
+    message.settled = has_stored(retiring);
+    return step.send(to, std::move(message));
+  }
   const auto done = stored_.extract(request);
   if (!done) return;
   const Work& work = done.mapped();
@@ -134,8 +139,6 @@ void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Ste
   wire::AtomicPromise message{
       .request = prepare.request, .settled = round == 0 || (unchallenged && current), .verified = row.verified};
 
-  if (prepare.round != 0)  // the next proposal drops the retiring receipts of a settled row
-    message.settled &= has_stored(std::span(top->receipts).first(top->retiring));
   message.remembered_ms = sync_.remembered_ms(step.partition_of(work.key), step.view);
   for (const std::uint64_t fingerprint : prepare.fingerprints)
     if (const Receipt* receipt = receipts_.find(fingerprint)) message.receipts.push_back(*receipt);
@@ -143,7 +146,11 @@ void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Ste
     for (causal::Sibling& sibling : row.object.siblings) sibling.value.clear();
   message.object = causal::encode(row.object);
   budget_.release(work.bytes);
-  step.send(work.from, std::move(message));
+
+  const auto retiring = std::span(top->receipts).first(top->retiring);
+  if (prepare.round == 0 || !message.settled || has_stored(retiring)) return step.send(work.from, std::move(message));
+  log_.append(step.partition_of(work.key), retiring, step);
+  held_[log_.last_save()] = {work.from, std::move(message), {retiring.begin(), retiring.end()}};
 }
 
 void Acceptor::on_ceiling(const Result<storage::Answer>& answer, Step& step) {

@@ -30,7 +30,7 @@ class Acceptor {
 
   /// Returns whether the receipts are on this node's disk, apart from their row.
   bool has_stored(std::span<const Receipt> receipts) const;
-  bool idle() const { return budget_.requests() == 0; }
+  bool idle() const { return budget_.requests() == 0 && held_.empty(); }
 
  private:
   struct Work {
@@ -39,6 +39,12 @@ class Acceptor {
     Request request;
     std::size_t bytes{};
     std::uint64_t promised_before{};
+  };
+  /// A promise that waits until its row's retiring receipts are stored, because the next proposal will drop them.
+  struct HeldPromise {
+    NodeId to;
+    wire::AtomicPromise message;
+    std::vector<Receipt> retiring;
   };
   /// The state of a key that has an open promise, or work in storage.
   struct Open {
@@ -72,6 +78,7 @@ class Acceptor {
   std::vector<std::uint64_t> closed_;
   std::uint64_t abandoned_{};  ///< the highest open promise that was dropped to bound `open_`
   std::map<wire::RequestId, Work> stored_;
+  std::map<wire::RequestId, HeldPromise> held_;
   std::vector<Work> above_ceiling_;
 };
 

@@ -22,6 +22,8 @@ class ReceiptLog {
   void restore(Instant now);
   /// Caches and saves the receipts. Storage keeps the order, so it answers before any write that is submitted later.
   void append(PartitionId partition, std::span<const Receipt> receipts, Step& step);
+  /// Returns the newest command in storage. There must be one.
+  wire::RequestId last_save() const { return saving_.rbegin()->first; }
   /// Ignores the answers to other commands.
   void on_storage(wire::RequestId request, bool saved);
 

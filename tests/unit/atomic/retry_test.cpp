@@ -4,6 +4,7 @@
 #include <string>
 
 #include "../../support/paxos_world.hpp"
+#include "atomic/register.hpp"
 
 namespace starling::atomic::test {
 namespace {
@@ -170,6 +171,11 @@ TEST_CASE_FIXTURE(RetryWorld, "receipts stay in the row while a replica cannot s
   host(b).records_fail = false;
   restart(b, {});
   CHECK(propose(b, c, retry_of(increment(1), 1min)).value().value == "1");
+}
+
+TEST_CASE_FIXTURE(RetryWorld, "receipts leave the row of a key that is seldom written") {
+  for (; counted < 100; skip(1h)) REQUIRE(ask(a, increment(++counted)));
+  CHECK(top_of(row(a)).value().receipts.size() <= 33);
 }
 
 TEST_CASE_FIXTURE(RetryWorld, "a row is not swept while a replica cannot store its receipts") {
