@@ -11,7 +11,7 @@ struct Event {
   enum class Kind {
     connected,       ///< to `node`
     disconnected,    ///< from `node`, or it could not be reached; `what` says why
-    repeated,        ///< a call failed at `node` and is retried; `what` is the reason
+    repeated,        ///< a call failed at `node` after `took` and is retried; `what` is the reason
     ring_changed,    ///< `what` names the new epoch
     ended,           ///< a call ended, after `attempts` and `took`; `what` is its error, empty on success
     callback_threw,  ///< `what` is the exception's message
@@ -23,6 +23,7 @@ struct Event {
   std::string_view what{};
   std::uint32_t attempts{};
   std::chrono::microseconds took{};
+  bool in_doubt{};  ///< of `repeated`: the failed attempt may have been applied
 };
 
 }  // namespace starling::api::of_client

@@ -114,7 +114,9 @@ void Dispatcher::on_attempt_failed(std::uint32_t msgid, Call& call, api::Error e
   tell({.kind = api::Client::Event::Kind::repeated,
         .method = call.method,
         .what = error.message,
-        .attempts = call.attempts},
+        .attempts = call.attempts,
+        .took = std::chrono::duration_cast<std::chrono::microseconds>(Loop::now() - call.began),
+        .in_doubt = error.outcome == api::Outcome::in_doubt},
        asked);
   call.last_error = std::move(error);
   if (call.retry_at <= Loop::now()) attempt(msgid, call);

@@ -340,6 +340,8 @@ class ThreeNodes(harness.SystemTest):
         self.assertIn("→", words)
         nodes[1].kill()
         survivors.text("--timeout", "5s", "put", "k0", "x", code=UNAVAILABLE)
+        self.assertRegex(survivors.run("--verbose", "--timeout", "1s", "get", "k0").stderr.decode(),
+                         r"(?s)connected to .*kv.get: attempt 1 refused after \d+ ms at .*kv.get: failed after")
         self.assertEqual(survivors.text("-r", "one", "get", "k0"), "after\n")
 
     def test_a_sloppy_write_succeeds_with_two_of_three_replicas_down_and_says_so(self):

@@ -1,8 +1,35 @@
 #include "cli/session.hpp"
 
+#include <fmt/format.h>
+
 #include <cstdlib>
 
+#include "cli/output.hpp"
+
 namespace starling::cli {
+namespace {
+
+/// Returns the line that --verbose prints for an event.
+std::string event_text(const api::Client::Event& event) {
+  using enum api::Client::Event::Kind;
+  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(event.took).count();
+  switch (event.kind) {
+    case connected: return fmt::format("connected to {}", event.node);
+    case disconnected: return fmt::format("no connection to {}: {}", event.node, event.what);
+    case ring_changed: return fmt::format("the ring has epoch {}", event.what);
+    case repeated:
+      return fmt::format("{}: attempt {} {} after {} ms at {}: {}", event.method, event.attempts,
+                         event.in_doubt ? "in doubt" : "refused", ms, event.node, event.what);
+    case ended:
+      return fmt::format("{}: {} after {} ms and {} attempt{}", event.method, event.what.empty() ? "done" : "failed",
+                         ms, event.attempts, event.attempts == 1 ? "" : "s");
+    case callback_threw:
+    case unknown_zone: break;
+  }
+  return fmt::format("starling: {}", event.what);
+}
+
+}  // namespace
 
 api::Result<api::Client*> Session::client() {
   if (!client_) {
@@ -14,13 +41,15 @@ api::Result<api::Client*> Session::client() {
 }
 
 api::ClientOptions Session::client_options(std::vector<std::string> nodes) const {
-  return {.nodes = std::move(nodes),
-          .timeout = settings.timeout,
-          .fail_fast = true,
-          .name = "kvcli",
-          .login = settings.login,
-          .cluster_key = settings.cluster_key,
-          .zone = settings.zone};
+  api::ClientOptions options{.nodes = std::move(nodes),
+                             .timeout = settings.timeout,
+                             .fail_fast = true,
+                             .name = "kvcli",
+                             .login = settings.login,
+                             .cluster_key = settings.cluster_key,
+                             .zone = settings.zone};
+  if (settings.verbose) options.on_event = [](const api::Client::Event& event) { say(event_text(event)); };
+  return options;
 }
 
 backup::Outcome<security::Login> Session::login() const {

@@ -27,6 +27,7 @@ struct Settings {
   std::string login;  ///< paths; at most one of the two is set
   std::string cluster_key;
   std::string zone;
+  bool verbose{};
 };
 
 /// The settings and the one client that all commands of this process share, opened by the first

@@ -5,6 +5,7 @@ The dispatcher does no I/O and has no clock: its driver reports events with thei
 
 from __future__ import annotations
 
+import logging
 import random
 from typing import Dict, List, NamedTuple, Optional, Union
 
@@ -146,6 +147,8 @@ class Dispatcher:
                 message = (f"{node} runs a release without ttl and replace: upgrade all nodes, then "
                            "run 'kvcli cluster upgrade finish'")
                 return self._calls.pop(msgid).finish(now, error=Refused("UNSUPPORTED", message))
+            if failure := call.error or call.in_doubt:
+                _log_retry(call.request.method, node, failure)
             call.node, call.attempt_started = node, now
             if call.request.retry is Retry.BY_REQUEST_ID and len(call.request.params) <= _TIMED_WRITE_BYTES_MAX:
                 node.write_latency.begin(msgid, now)
@@ -280,6 +283,12 @@ class Dispatcher:
             self._cluster.refresh_at = call.started + _RING_REFRESH
             self._cluster.check_zone()
             self._advance_waiting(call.started + call.elapsed)
+
+
+def _log_retry(method: str, node: Node, error: Error) -> None:
+    outcome = "is in doubt" if isinstance(error, InDoubt) else "was refused"
+    logging.getLogger("starling").debug("retrying %s at %s; the previous attempt %s: %s %s", method, node, outcome,
+                                        error.name, error.message, extra={"method": method, "error": error})
 
 
 def _backoff(error: Error, attempts: int) -> float:

@@ -296,7 +296,8 @@ TEST_CASE("keys may be any range of texts") {
 TEST_CASE("a listener hears of connections, repetitions, and how each call has ended") {
   std::atomic<int> calls = 0;
   FakeNode node("a", [&](std::string_view method, wire::Reader params) -> std::optional<FakeNode::Reply> {
-    return ++calls == 1 ? FakeNode::error("OVERLOADED", "wait") : one_sibling(method, params);
+    if (++calls > 2) return one_sibling(method, params);
+    return calls == 1 ? FakeNode::error("OVERLOADED", "wait") : FakeNode::error("IN_DOUBT", "maybe");
   });
   std::mutex mutex;
   std::vector<std::string> heard;
@@ -304,7 +305,8 @@ TEST_CASE("a listener hears of connections, repetitions, and how each call has e
     using Kind = api::Client::Event::Kind;
     const std::lock_guard lock(mutex);
     if (event.kind == Kind::connected) heard.push_back("connected to " + std::string(event.node));
-    if (event.kind == Kind::repeated) heard.push_back("repeated: " + std::string(event.what));
+    if (event.kind == Kind::repeated)
+      heard.push_back((event.in_doubt ? "in doubt: " : "refused: ") + std::string(event.what));
     if (event.kind == Kind::ended && event.method == "kv.put")
       heard.push_back("put ended after " + std::to_string(event.attempts) + " attempts");
   };
@@ -312,8 +314,8 @@ TEST_CASE("a listener hears of connections, repetitions, and how each call has e
     api::Client client = client_of({node.address()}, {.timeout = 60s, .attempt_timeout = 60s, .on_event = listen});
     CHECK(client.put("k", "v"));
   }
-  CHECK(heard ==
-        std::vector<std::string>{"connected to " + node.address(), "repeated: wait", "put ended after 2 attempts"});
+  CHECK(heard == std::vector<std::string>{"connected to " + node.address(), "refused: wait", "in doubt: maybe",
+                                          "put ended after 3 attempts"});
 }
 
 }  // namespace

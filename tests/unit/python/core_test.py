@@ -149,6 +149,14 @@ class Outcomes(unittest.TestCase):
         self.assertEqual(cluster.run(cluster.ops.put("k", "v", None)).siblings, 1)
         self.assertEqual(len({option(params, "request_id") for _, _, params in cluster.requests}), 1)
 
+    def test_each_retry_is_logged_with_the_error_before_it(self):
+        cluster = FakeCluster(scripted(WRITTEN, error("OVERLOADED"), error("IN_DOUBT"), WRITTEN))
+        with self.assertLogs("starling", "DEBUG") as logged:
+            for _ in range(2):
+                cluster.run(cluster.ops.put("k", "v", None))
+        self.assertEqual([(record.method, type(record.error)) for record in logged.records],
+                         [("kv.put", starling.Refused), ("kv.put", starling.InDoubt)])
+
     def test_write_in_doubt_stays_in_doubt(self):
         cluster = FakeCluster(scripted(error("IN_DOUBT", "1 of 2", acked=["x"]), error("DENIED", "no")))
         with self.assertRaises(starling.InDoubt) as failed:

@@ -180,6 +180,7 @@ void add_settings(CLI::App& app, Settings& settings) {
       ->type_name("BUCKET");
   tools::add_level(app, "-r", settings.r, "How many replicas must answer a read");
   tools::add_level(app, "-w", settings.w, "How many replicas must have a write");
+  app.add_flag("--verbose", settings.verbose, "Report connections, requests and retries on standard error");
   tools::add_zone(app, settings.zone);
   tools::add_login(app, settings.login, settings.cluster_key);
 }
