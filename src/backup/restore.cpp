@@ -7,6 +7,7 @@
 #include "backup/backup_reader.hpp"
 #include "backup/client_cluster.hpp"
 #include "backup/core/key_restore.hpp"
+#include "backup/find_origin.hpp"
 #include "backup/partition_file.hpp"
 
 namespace starling::backup {
@@ -37,6 +38,8 @@ struct RestoreCounts {
 Outcome<std::uint64_t> restore_backup(const Environment& environment, const Metadata& metadata,
                                       const RestoreOptions& options, const std::string& cluster_id) {
   Observer& observer = environment.observer;
+  const auto origin = find_origin(environment, options.directory, metadata, cluster_id);
+  if (!origin) return std::unexpected(origin.error());
   ClientCluster cluster(environment, metadata.partitions);
   const RecordSource source = [&](const Location& location) -> api::Result<Record> {
     auto record = observer.cancelled() ? local_error("interrupted") : read_record(options.directory, location);
@@ -56,8 +59,9 @@ Outcome<std::uint64_t> restore_backup(const Environment& environment, const Meta
     reader.read(partition, [&](SavedKey saved) {
       if (std::ranges::any_of(saved.state.siblings, causal::is_value))
         ++(saved.shown_at(cluster.now()) ? counts.restored : counts.expired);
-      writer.run(saved.key, weight_of(saved),
-                 [&](Completion done) { restore_key(cluster, source, std::move(saved), mode, std::move(done)); });
+      writer.run(saved.key, weight_of(saved), [&](Completion done) {
+        restore_key(cluster, source, std::move(saved), mode, std::move(done), *origin);
+      });
       return continues();
     });
   }

@@ -6,12 +6,11 @@
 #include "base/hash.hpp"
 #include "node/memory_of_cluster.hpp"
 #include "recovery/recovering.hpp"
+#include "storage/fork_records.hpp"
 
 namespace starling::node {
 
 namespace {
-
-constexpr const char* fork_record_name = "fork";
 
 /// Derives a non-zero id from the old id and the fork's name.
 std::uint64_t new_id(std::uint64_t id, std::string_view name) {
@@ -44,7 +43,7 @@ Result<std::optional<Records>> forked(const Records& records, std::string_view n
   const auto ring_record = records.find(topology::ring_record_name);
   const auto cluster_record = records.find(topology::cluster_record_name);
   if (ring_record == records.end() || cluster_record == records.end()) return std::nullopt;
-  if (const auto fork = records.find(fork_record_name); fork != records.end() && fork->second == name)
+  if (const auto fork = records.find(storage::fork_record); fork != records.end() && fork->second == name)
     return std::nullopt;
   const auto known = ring::decode_ring(ring_record->second);
   if (!known) return std::unexpected(known.error());
@@ -59,7 +58,8 @@ Result<std::optional<Records>> forked(const Records& records, std::string_view n
   cluster->contacts.clear();
   Records kept{{topology::ring_record_name, encode(*ring)},
                {topology::cluster_record_name, topology::encode(*cluster)},
-               {fork_record_name, Bytes(name)}};
+               {storage::fork_record, Bytes(name)}};
+  if (!storage::is_unmarked_fork(records)) kept.emplace(storage::own_actors_record, "1");
   for (const char* stays : {fence_record_name, recovery::Recovering::record_name, storage::lost_ranges_record})
     if (const auto record = records.find(stays); record != records.end()) kept.insert(*record);
   return kept;

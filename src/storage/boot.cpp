@@ -8,6 +8,8 @@
 
 #include "base/byte_stream.hpp"
 #include "base/planted.hpp"
+#include "causal/fork_mark.hpp"
+#include "storage/fork_records.hpp"
 #include "storage/identity.hpp"
 #include "storage/kept_state.hpp"
 #include "storage/records.hpp"
@@ -87,6 +89,7 @@ class Booting {
     find_unsynced_dots();
     find_place();
     find_losses();
+    marks_fork_ = is_unmarked_fork(boot_.records);
     if (!boot_.lost.empty()) boot_.trees.clear();
     return {};
   }
@@ -154,6 +157,7 @@ class Booting {
 
   Result<> write() {
     auto done = write_identity();
+    if (done && marks_fork_) done = save_sealed_record(engine_, own_actors_record, "1");
     return done && !changed_.empty() ? engine_.save_states(changed_) : done;
   }
 
@@ -180,7 +184,7 @@ class Booting {
     }
     for (auto& [partition, sealed] : states->rows) {
       auto kept = decode_kept(partition, sealed);
-      if (kept && !(doubt_all_ && kept->state.actor())) continue;
+      if (kept && !(doubt_all_ && kept->state.actor()) && !(marks_fork_ && !kept->going)) continue;
       if (!kept)
         boot_.damage.push_back(
             fmt::format("the causal state of partition {} was damaged and is reset", partition.value));
@@ -188,6 +192,7 @@ class Booting {
       if (lacks_one_dot_at_most_ && next.actor())
         boot_.retired.push_back({partition, *next.actor(), next.counter() + 1});
       next.doubt_actor();
+      if (marks_fork_) next.observe({.siblings = {{.dot = causal::fork_mark}}});
       changed_.emplace_back(partition, encode_kept(partition, next));
     }
     return {};
@@ -201,6 +206,7 @@ class Booting {
   BootRecord boot_;
   std::vector<Engine::StateRow> changed_;
   bool doubt_all_{};
+  bool marks_fork_{};
   bool lacks_one_dot_at_most_{};  ///< of each actor, unless the directory was rolled back
 };
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "storage/identity.hpp"
+#include "storage/kept_state.hpp"
 #include "storage/records.hpp"
 
 namespace starling::storage {
@@ -69,6 +70,20 @@ Result<> rename_targets(Engine& engine, const Renaming& renaming) {
   return {};
 }
 
+/// The original keeps issuing under these actors. Damaged states are left to the boot, which resets them.
+Result<> discard_actors(Engine& engine) {
+  const auto states = engine.load_states();
+  if (!states) return std::unexpected(states.error());
+  std::vector<Engine::StateRow> changed;
+  for (const auto& [partition, sealed] : states->rows) {
+    auto kept = decode_kept(partition, sealed);
+    if (!kept || !kept->state.actor()) continue;
+    kept->state.doubt_actor();
+    changed.emplace_back(partition, encode_kept(partition, kept->state));
+  }
+  return changed.empty() ? Result<>{} : engine.save_states(changed);
+}
+
 }  // namespace
 
 Result<> rename(Engine& engine, const Renaming& renaming) {
@@ -82,6 +97,7 @@ Result<> rename(Engine& engine, const Renaming& renaming) {
   identity.node = renaming.node(identity.node);
   Result<> done = engine.begin();
   if (done) done = save(engine, identity, records, **renamed);
+  if (done) done = discard_actors(engine);
   if (done) done = rename_targets(engine, renaming);
   if (done) done = engine.commit();
   if (!done) engine.rollback();

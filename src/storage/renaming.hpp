@@ -18,7 +18,8 @@ struct Renaming {
   std::function<Result<std::optional<Records>>(const Records&)> records;
 };
 
-/// Makes a directory that no process has open the directory of another node, in one transaction. Rows stay as they are.
+/// Makes a directory that no process has open the directory of another node, in one transaction. Rows stay as they are,
+/// and every partition issues its next dot under a new actor.
 Result<> rename(Engine& engine, const Renaming& renaming);
 
 }  // namespace starling::storage

@@ -11,8 +11,12 @@ namespace {
 
 class KeyRestore {
  public:
-  KeyRestore(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode)
-      : cluster_(cluster), source_(source), saved_(std::move(saved)), replaces_(mode == RestoreMode::replace) {}
+  KeyRestore(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode, Origin origin)
+      : cluster_(cluster),
+        source_(source),
+        saved_(std::move(saved)),
+        replaces_(mode == RestoreMode::replace),
+        origin_(origin) {}
 
   void run(Completion done) {
     using Self = KeyRestore;
@@ -24,7 +28,6 @@ class KeyRestore {
       values_ = shown_values(saved_.state, now_, saved_.latest);
       steps.insert(steps.end(), {&Self::read, &Self::replace});
     }
-    joined_ = std::move(saved_.state);
     run_in_order(this, std::move(steps), std::move(done));
   }
 
@@ -36,6 +39,7 @@ class KeyRestore {
                    context_ = std::move(stored.context);
                    referenced_ = manifests_of(*current);
                    differs_ = replaces_ && shown_values(*current, now_, saved_.latest) != values_;
+                   if (reads_++ == 0) joined_ = joinable(std::move(saved_.state), *current, origin_);
                    joined_ = causal::join(std::move(joined_), *std::move(current));
                    done({});
                  }));
@@ -83,6 +87,8 @@ class KeyRestore {
   const RecordSource& source_;
   SavedKey saved_;
   bool replaces_;
+  Origin origin_;
+  int reads_{};
   WallTime now_ = cluster_.now();
   std::vector<ShownValue> values_;  ///< the saved ones, for a replace
   causal::Object joined_;           ///< the saved state and all that were read
@@ -97,9 +103,10 @@ class KeyRestore {
 
 }  // namespace
 
-void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode, Completion done) {
+void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode, Completion done,
+                 Origin origin) {
   if (mode == RestoreMode::replace && !saved.shown_at(cluster.now())) return done({});
-  const auto restore = std::make_shared<KeyRestore>(cluster, source, std::move(saved), mode);
+  const auto restore = std::make_shared<KeyRestore>(cluster, source, std::move(saved), mode, origin);
   restore->run([restore, done = std::move(done)](api::Result<void> result) { done(std::move(result)); });
 }
 

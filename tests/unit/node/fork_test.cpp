@@ -4,6 +4,7 @@
 
 #include "node/memory_of_cluster.hpp"
 #include "ring/plan.hpp"
+#include "storage/fork_records.hpp"
 
 using namespace starling;
 using namespace starling::node;
@@ -51,6 +52,14 @@ TEST_CASE("a directory is forked once for each name, and never before it is in a
   CHECK(recalled(**again).ring->cluster() != recalled(once).ring->cluster());
   CHECK_FALSE(forked(Records{}, "copy")->has_value());
   CHECK_FALSE(forked({{"cluster", directory()["cluster"]}}, "copy")->has_value());
+}
+
+TEST_CASE("a fork has its own actors, unless it is a copy of an earlier release's fork") {
+  Records once = **forked(directory(), "copy");
+  CHECK_FALSE(storage::is_unmarked_fork(once));
+  CHECK_FALSE(storage::is_unmarked_fork(**forked(once, "copy of the copy")));
+  once.erase(storage::own_actors_record);
+  CHECK(storage::is_unmarked_fork(**forked(once, "copy of the copy")));
 }
 
 TEST_CASE("a directory that cannot be read is not forked") {

@@ -1,0 +1,62 @@
+#include "backup/find_origin.hpp"
+
+#include "backup/partition_file.hpp"
+#include "base/hash.hpp"
+
+namespace starling::backup {
+namespace {
+
+/// Damage is left to the restore, which reports it.
+SavedDots saved_dots(const std::string& directory, const Metadata& metadata, std::uint32_t partition) {
+  SavedDots dots;
+  (void)read_partition(directory, metadata.format, partition, [&](const Record& record, Location) {
+    if (is_client_key(record)) dots.add(record.key, decode_state(record.states).value_or(causal::Object()));
+    return true;
+  });
+  return dots;
+}
+
+Outcome<bool> partition_collides(const Environment& environment, const std::string& directory, const Metadata& metadata,
+                                 std::uint32_t partition) {
+  api::Backup backup(environment.client, metadata.partitions);
+  Bytes cursor;
+  // One replica suffices for a sample of the writes, and answers whenever the restore can write.
+  Prefetcher<api::StoredPage> pages(environment.observer, [&](api::Callback<api::StoredPage> then) {
+    backup.read(partition, cursor, {.r = api::Level::one(), .timeout = environment.timeout}, std::move(then));
+  });
+  std::optional<SavedDots> saved;
+  bool related = false;
+  do {
+    pages.start();
+    const auto page = pages.wait();
+    if (!page) return std::unexpected(page.error());
+    for (const Record& record : page->items) {
+      const auto state = decode_state(record.states);
+      if (!state || state->siblings.empty()) continue;
+      if (!saved) saved = saved_dots(directory, metadata, partition);
+      if (saved->collides(record.key, *state)) return true;
+      related = related || saved->shares_actor(*state);
+    }
+    cursor = page->cursor;
+  } while (!cursor.empty() && (related || !saved));  // every context lists the actors of its partition
+  return false;
+}
+
+}  // namespace
+
+Outcome<Origin> find_origin(const Environment& environment, const std::string& directory, const Metadata& metadata,
+                            const std::string& cluster_id) {
+  if (metadata.cluster == cluster_id) return Origin{};
+  Origin origin{.foreign_id = hash64(metadata.cluster) | 1};
+  const auto ring = environment.client.ring();
+  if (!ring) return cluster_error(ring.error());
+  if (ring->assignment.size() != metadata.partitions) return origin;  // a fork keeps the partitions
+  for (std::uint32_t partition = 0; partition < metadata.partitions && !origin.collides; ++partition) {
+    const auto collides = partition_collides(environment, directory, metadata, partition);
+    if (!collides) return std::unexpected(collides.error());
+    origin.collides = *collides;
+  }
+  return origin;
+}
+
+}  // namespace starling::backup

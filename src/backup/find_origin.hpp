@@ -1,0 +1,13 @@
+#pragma once
+
+#include "backup/core/foreign_dots.hpp"
+#include "backup/metadata.hpp"
+
+namespace starling::backup {
+
+/// Relates a backup to the cluster with this id. If it is of another one, scans the partitions that share actors with
+/// it for colliding dots.
+Outcome<Origin> find_origin(const Environment& environment, const std::string& directory, const Metadata& metadata,
+                            const std::string& cluster_id);
+
+}  // namespace starling::backup
