@@ -20,8 +20,6 @@ constexpr std::size_t reserve_bytes_max = 4096;
 constexpr std::uint64_t outbid_margin = 1000;
 /// With clocks further apart, a lease could outlast its holder by as much.
 constexpr std::uint64_t clock_spread_ms_max = 60'000;
-constexpr const char* clocks_differ =
-    "no time to live can be set while the members' clocks differ by over a minute: see 'kvcli status'";
 
 constexpr Duration hedge_delay = 10ms;
 constexpr Duration phase_timeout = 1s;  ///< grows with each attempt
@@ -171,7 +169,7 @@ void Proposer::propose(Instance& instance, Step& step) {
     reject(instance.batch, {ErrorCode::not_ready, unknown_time().message}, step,
            [&](const Job& job) { return job.operation.ttl_ms > 0U || (state->value && state->expires != 0); });
   else if (time.latest->unix_ms > time.earliest.unix_ms + clock_spread_ms_max)
-    reject(instance.batch, {ErrorCode::unavailable, clocks_differ}, step,
+    reject(instance.batch, {ErrorCode::unavailable, clocks_differ_message}, step,
            [](const Job& job) { return job.operation.ttl_ms > 0U; });
   const bool expired = expire(*state, time) && !planted(Bug::expiry_not_written);
   const bool reads = round.ballot.round == 0;

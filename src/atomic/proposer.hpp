@@ -14,6 +14,8 @@ namespace starling::atomic {
 
 inline constexpr const char* forgotten_retry_message =
     "the replicas do not remember writes as old as its first attempt";
+inline constexpr const char* clocks_differ_message =
+    "no time to live can be set while the members' clocks differ by over a minute: see 'kvcli status'";
 
 /// The CASPaxos proposer (Rystsov 2018). It runs one round per key at a time, for all operations that have queued.
 class Proposer {

@@ -1,6 +1,10 @@
 #include "sim/archivist.hpp"
 
+#include <algorithm>
+
 #include "causal/parts.hpp"
+#include "sim/clients.hpp"
+#include "sim/keys.hpp"
 #include "sim/rings.hpp"
 
 namespace starling::sim {
@@ -22,9 +26,10 @@ bool writes_file(const gateway::Operation& operation) {
 
 }  // namespace
 
-Archivist::Archivist(World& world, FileClients& files, std::uint64_t seed)
+Archivist::Archivist(World& world, FileClients& files, History& history, std::uint64_t seed)
     : world_(world),
       files_(files),
+      history_(history),
       random_(~seed * 3),
       cluster_([this](const auto& operation, const auto& then) { submit(operation, then, backup_attempts); },
                [this] { return files_.sweep_clock(); }) {}
@@ -50,23 +55,50 @@ void Archivist::act() {
 void Archivist::start_backup() {
   const auto ring = ring_of(world_);
   if (!ring) return;
-  const Token token = random_.chance(1, 2) ? FileClients::any_key(random_).token : Token{random_.next()};
-  continue_backup(std::make_shared<backup::PartitionBackup>(cluster_, ring->partition_of(token).value),
-                  std::make_shared<MemoryBackup>());
+  const std::set<std::size_t> keys = history_.keys();
+  const Token token = keys.empty() || random_.chance(1, 2)
+                          ? FileClients::any_key(random_).token
+                          : plain_key(history_.ops[random_.below(history_.ops.size())].key).token;
+  const PartitionId partition = ring->partition_of(token);
+  std::vector<Op> reads;
+  for (const std::size_t key : keys)
+    if (ring->partition_of(plain_key(key).token) == partition)
+      reads.push_back({.client = Clients::no_habits,
+                       .key = key,
+                       .strength = Op::Strength::majority,
+                       .began = world_.now(),
+                       .reader = Op::Reader::backup});
+  continue_backup(std::make_shared<backup::PartitionBackup>(cluster_, partition.value),
+                  std::make_shared<MemoryBackup>(), reads);
 }
 
-void Archivist::continue_backup(const std::shared_ptr<backup::PartitionBackup>& source, const Saved& saved) {
+void Archivist::record(const MemoryBackup& saved, std::vector<Op> reads) {
+  for (const Bytes& key : saved.unreadable)
+    files_.report_unreadable(ring::Key::from_bytes(key).value(), {}, "a backup lacks chunks of it");
+  for (Op& read : reads) {
+    read.ended = world_.now();
+    read.outcome = Outcome::done;
+    read.attempts = {{any_host, read.began, read.ended, read.outcome}};
+    const auto found = std::ranges::find(saved.keys, plain_key(read.key).bytes, &backup::SavedKey::key);
+    if (found != saved.keys.end()) history_.record_values(read, found->state);
+    history_.ops.push_back(std::move(read));
+  }
+}
+
+void Archivist::continue_backup(const std::shared_ptr<backup::PartitionBackup>& source, const Saved& saved,
+                                const std::vector<Op>& reads) {
   if (source->done()) {
-    if (!saved->unreadable.empty()) files_.report_unreadable("a backup lacks chunks of a value");
+    record(*saved, reads);
     if (saved->keys.empty()) return;
     (backups_.size() < backups_max ? backups_.emplace_back() : backups_[random_.below(backups_max)]) = saved;
     return;
   }
-  source->next([this, source, saved](const api::Result<backup::PartitionBackup::Block>& block) {
+  source->next([=, this](const api::Result<backup::PartitionBackup::Block>& block) {
     if (block) saved->add(*block);
     // Some pauses are long enough for a value to be replaced and swept.
     const Duration pause = 1ms * random_.below(!block || random_.chance(1, 4) ? 5000 : 10);
-    if (world_.now() + pause < until_) world_.agenda().after(pause, [=, this] { continue_backup(source, saved); });
+    if (world_.now() + pause < until_)
+      world_.agenda().after(pause, [=, this] { continue_backup(source, saved, reads); });
   });
 }
 
@@ -102,7 +134,7 @@ void Archivist::submit(const gateway::Operation& operation, const std::function<
   call(world_.host(hosts[random_.below(hosts.size())]), operation, [=, this](std::optional<Results> results) {
     if (!results) results = Results{lost};
     const bool failed = std::holds_alternative<port::Failure>(results->outcome);
-    if (failed && writes_file(operation)) files_.hold_clock();  // for good: the write may still arrive
+    if (failed && writes_file(operation)) files_.on_write_in_doubt();
     if (failed && attempts > 1) return submit(operation, then, attempts - 1);
     then(std::move(results->outcome));
   });

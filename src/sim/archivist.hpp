@@ -5,16 +5,17 @@
 
 #include "backup/core/partition_backup.hpp"
 #include "sim/backup_client.hpp"
+#include "sim/check/history.hpp"
 #include "sim/file_clients.hpp"
 
 namespace starling::sim {
 
 /// Runs the backup and restore logic of `kvcli` beside the clients. It saves partitions, and restores backups of any
 /// age, concurrently and with interruptions. Joins must be invisible to clients. The keys of FileClients are also
-/// replaced, and must stay readable.
+/// replaced, and must stay readable. Each finished backup is recorded as a read of its partition's keys.
 class Archivist {
  public:
-  Archivist(World& world, FileClients& files, std::uint64_t seed);
+  Archivist(World& world, FileClients& files, History& history, std::uint64_t seed);
 
   void start(Instant until);
   /// Returns the number of keys restored, and of large values among them.
@@ -26,12 +27,15 @@ class Archivist {
 
   void act();
   void start_backup();
-  void continue_backup(const std::shared_ptr<backup::PartitionBackup>& source, const Saved& saved);
+  void continue_backup(const std::shared_ptr<backup::PartitionBackup>& source, const Saved& saved,
+                       const std::vector<Op>& reads);
+  void record(const MemoryBackup& saved, std::vector<Op> reads);
   void restore(const Saved& saved, const backup::SavedKey& key);
   void submit(const gateway::Operation& operation, const std::function<void(gateway::Outcome)>& then, int attempts);
 
   World& world_;
   FileClients& files_;
+  History& history_;
   Random random_;
   Instant until_;
   BackupClient cluster_;

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/ensure.hpp"
+#include "sim/redis_client.hpp"
 
 namespace starling::sim {
 
@@ -16,16 +17,31 @@ AtomicAnswer answer_to(const AtomicOp& op, const port::AtomicReply& reply) {
   return answer;
 }
 
-void record_outcome(AtomicOp& op, const gateway::Outcome& outcome) {
+using AtomicOutcome = std::optional<Result<AtomicAnswer>>;  ///< nothing: there was no answer
+
+void record_outcome(AtomicOp& op, const Result<AtomicAnswer>& answer) {
   Attempt& attempt = op.attempts.back();
-  if (const auto* failure = std::get_if<port::Failure>(&outcome)) {
-    attempt.error = failure->error.code;
-    attempt.words = failure->error.message;
+  if (!answer) {
+    attempt.error = answer.error().code;
+    attempt.words = answer.error().message;
     attempt.outcome = attempt.error == ErrorCode::in_doubt ? Outcome::in_doubt : Outcome::refused;
     return;
   }
   attempt.outcome = Outcome::done;
-  op.answer = answer_to(op, std::get<port::AtomicReply>(outcome));
+  op.answer = *answer;
+}
+
+AtomicOutcome outcome_of(const AtomicOp& op, const std::optional<Results>& results) {
+  if (!results) return std::nullopt;
+  if (const auto* failure = std::get_if<port::Failure>(&results->outcome)) return std::unexpected(failure->error);
+  return answer_to(op, std::get<port::AtomicReply>(results->outcome));
+}
+
+AtomicOutcome outcome_of(const AtomicOp& op, const std::optional<RedisReply>& reply) {
+  if (!reply) return std::nullopt;
+  if (!reply->error) return redis_answer(op, *reply);
+  if (reply->error->message.contains("not an integer")) return AtomicAnswer{.found = true};
+  return std::unexpected(*reply->error);
 }
 
 }  // namespace
@@ -52,41 +68,54 @@ gateway::Operation AtomicClients::request_of(OpId id) const {
 
 void AtomicClients::attempt(OpId id, HostIndex host, Duration hang_up, std::function<void()> then) {
   const std::size_t number = history_[id].attempts.size();
-  history_[id].attempts.push_back({.host = host, .began = world_.now()});
+  history_[id].attempts.push_back({.host = host, .began = world_.now(), .hung_up = hang_up < 1s});
   const bool listens = world_.host(host).up();
-  const auto finish = [=, this, then = std::move(then)](const std::optional<Results>& results) {
+  const auto finish = [=, this, then = std::move(then)](const AtomicOutcome& answer) {
     Attempt& attempt = history_[id].attempts[number];
     if (attempt.outcome != Outcome::pending) return;
     attempt.ended = world_.now();
-    if (results) {
-      record_outcome(history_[id], results->outcome);
+    if (answer) {
+      record_outcome(history_[id], *answer);
     } else {
       attempt.outcome = listens ? Outcome::in_doubt : Outcome::refused;
       attempt.words = listens ? "no answer" : "connection refused";
     }
     if (then) then();
   };
-  if (listens) call(world_.host(host), request_of(id), finish);
+  const auto on_reply = [=, this](const auto& reply) { finish(outcome_of(history_[id], reply)); };
+  if (listens && uses_redis(history_[id].client))
+    call_redis(world_.host(host), redis_commands(history_[id]), on_reply);
+  else if (listens)
+    call(world_.host(host), request_of(id), on_reply);
   world_.agenda().after(listens ? hang_up : 100us, [finish] { finish(std::nullopt); });
 }
 
-void AtomicClients::list(HostIndex host, bool keys_only, std::function<void(std::optional<Listing>)> then) {
-  const gateway::op::Scan scan{.limit = 5, .all_pages = true, .atomic = true};
+void AtomicClients::list(std::size_t client, HostIndex host, bool keys_only) {
+  const auto add_item = [](AtomicListing& listing, BytesView name, AtomicAnswer item) {
+    const auto key = History::key_of(name);
+    ensure(key && listing.items.emplace(*key, std::move(item)).second, "a listing has each atomic key once");
+  };
+  const Instant began = world_.now();
+  if (uses_redis(client))
+    return call_redis(world_.host(host), {"KEYS *"}, [=, this](const std::optional<RedisReply>& reply) {
+      if (!reply || reply->error) return;
+      AtomicListing& listing = listings_.emplace_back(AtomicListing{began, world_.now()});
+      for (const auto& name : reply->items) add_item(listing, name.value_or(""), {.found = true});
+    });
+  const gateway::op::Scan scan{.bucket = bucket_, .limit = 5, .all_pages = true, .atomic = true};
   call(world_.host(host), {&gateway::method_named("atomic.scan"), {.keys_only = keys_only}, scan},
-       [keys_only, then = std::move(then)](const std::optional<Results>& results) {
-         if (!results || !std::holds_alternative<gateway::Done>(results->outcome)) return then(std::nullopt);
-         Listing listing;
+       [=, this](const std::optional<Results>& results) {
+         if (!results || !std::holds_alternative<gateway::Done>(results->outcome)) return;
+         AtomicListing listing{began, world_.now()};
          for (const auto& [index, page] : results->parts) {
-           if (std::holds_alternative<port::Failure>(page)) return then(std::nullopt);
+           if (std::holds_alternative<port::Failure>(page)) return;
            for (const auto& item : std::get<port::ScanReply>(page).items) {
-             const auto key = History::key_of(item.key);
-             ensure(key && !listing.contains(*key) && item.values.size() == (keys_only ? 0 : 1),
-                    "a listing has each atomic key once");
-             listing[*key] = {.found = true, .version = item.version};
-             if (!keys_only) listing[*key].value = item.values[0];
+             ensure(item.values.size() == (keys_only ? 0 : 1), "an atomic key has one value");
+             const auto value = keys_only ? std::nullopt : std::optional(item.values[0]);
+             add_item(listing, item.key, {.found = true, .value = value, .version = item.version});
            }
          }
-         then(std::move(listing));
+         listings_.push_back(std::move(listing));
        });
 }
 

@@ -1,11 +1,9 @@
 #pragma once
 
 #include <functional>
-#include <map>
-#include <optional>
 #include <vector>
 
-#include "sim/check/atomic_history.hpp"
+#include "sim/check/listing_rules.hpp"
 #include "sim/connection.hpp"
 #include "sim/world.hpp"
 
@@ -14,28 +12,33 @@ namespace starling::sim {
 /// Sends operations on atomic keys to gateways, and records the answers.
 class AtomicClients {
  public:
-  using Listing = std::map<std::size_t, AtomicAnswer>;  ///< by key
-
-  explicit AtomicClients(World& world) : world_(world) {}
+  /// The clients from `first_redis_client` on send Redis commands, which need the bucket `redis_bucket`.
+  AtomicClients(World& world, BytesView bucket, std::size_t first_redis_client)
+      : world_(world), bucket_(bucket), first_redis_client_(first_redis_client) {}
 
   /// Atomic keys have the names of the plain ones, whose key space they must not touch.
-  static ring::Key key_numbered(std::size_t key) { return *ring::Key::make_atomic("", History::key_name(key)); }
+  ring::Key key_numbered(std::size_t key) const { return *ring::Key::make_atomic(bucket_, History::key_name(key)); }
+  bool uses_redis(std::size_t client) const { return client >= first_redis_client_; }
 
   /// Records an operation. The caller must attempt it at once.
   OpId record(AtomicOp op);
   /// Sends the operation, always under the same request id, and calls `then` when the attempt is over.
   /// A request may still apply after its client has hung up.
   void attempt(OpId id, HostIndex host, Duration hang_up, std::function<void()> then = {});
-  /// Lists all atomic keys in small pages. Passes nothing on failure.
-  void list(HostIndex host, bool keys_only, std::function<void(std::optional<Listing>)> then);
+  /// Lists all atomic keys in small pages. Records the listing if it succeeds.
+  void list(std::size_t client, HostIndex host, bool keys_only);
 
   const AtomicHistory& history() const { return history_; }
+  const std::vector<AtomicListing>& listings() const { return listings_; }
 
  private:
   gateway::Operation request_of(OpId id) const;
 
   World& world_;
+  Bytes bucket_;
+  std::size_t first_redis_client_;
   AtomicHistory history_;
+  std::vector<AtomicListing> listings_;
 };
 
 }  // namespace starling::sim

@@ -6,6 +6,7 @@
 
 #include "base/ensure.hpp"
 #include "sim/check/linearizability.hpp"
+#include "sim/redis_client.hpp"
 #include "sim/rings.hpp"
 
 namespace starling::sim {
@@ -20,31 +21,42 @@ constexpr std::size_t lock_key = 2;
 constexpr std::size_t register_key = 3;
 /// The other keys take turns, and rest long enough to be swept in between.
 constexpr std::size_t first_name_key = 4;
-constexpr std::size_t atomic_keys = 12;
 
 constexpr std::size_t atomic_client_count = 5;
 constexpr Duration atomic_retry_pause = 250ms;
 constexpr Duration atomic_hang_up = 5s;
 
-/// Returns a host and a key of which it stores a row, ignoring keys with a replica that is out of service.
-std::optional<std::pair<HostIndex, std::size_t>> find_atomic_row(World& world) {
-  const auto ring = ring_of(world);
-  for (std::size_t number = 0; number < atomic_keys; ++number) {
-    const ring::Key key = AtomicClients::key_numbered(number);
+/// Reads and writes every key in the end. It never sends Redis commands, which cannot be retried.
+constexpr std::size_t last_client = 0;
+
+}  // namespace
+
+AtomicWorkload::AtomicWorkload(World& world, std::uint64_t seed, Verdict& verdict)
+    : world_(world),
+      random_(~seed * 29),
+      clients_(world, seed % 2 == 0 ? redis_bucket : "", atomic_client_count - (seed % 2 == 0 ? 2 : 0)),
+      verdict_(verdict) {}
+
+std::optional<std::pair<HostIndex, std::size_t>> AtomicWorkload::find_row(Coverage& coverage) {
+  const auto ring = ring_of(world_);
+  for (std::size_t number = 0; number < keys; ++number) {
+    const ring::Key key = clients_.key_numbered(number);
     const PartitionId partition = ring->partition_of(key.token);
     std::vector<HostIndex> owners;
-    for (HostIndex host = 0; host < world.hosts(); ++host)
-      if (world.in_service(host) && ring->owns(world.host(host).id(), partition)) owners.push_back(host);
-    if (owners.size() < ring->preference_list(partition).size()) continue;
+    for (HostIndex host = 0; host < world_.hosts(); ++host)
+      if (world_.in_service(host) && ring->owns(world_.host(host).id(), partition)) owners.push_back(host);
+    if (owners.size() < ring->preference_list(partition).size()) {
+      coverage.excuse("nothing left", Exemption::replica_down);
+      continue;
+    }
+    coverage.judge("nothing left");
     for (const HostIndex host : owners) {
-      const auto answer = world.host(host).disk().look(storage::Get{partition, key});
+      const auto answer = world_.host(host).disk().look(storage::Get{partition, key});
       if (!answer || !std::get<storage::GetAnswer>(*answer).object.siblings.empty()) return std::pair(host, number);
     }
   }
   return std::nullopt;
 }
-
-}  // namespace
 
 void AtomicWorkload::start(Instant until) {
   until_ = until;
@@ -65,10 +77,10 @@ void AtomicWorkload::schedule(std::size_t client) {
       --active_;
       return;
     }
-    if (random_.chance(1, 200)) list(draw_host(client), client % 2 == 0);
+    if (random_.chance(1, 100)) clients_.list(client, draw_host(client), client % 2 == 0);
     AtomicOp op = draw(client);
     op.client = client;
-    op.has_request_id = op.kind != AtomicKind::get && random_.chance(3, 4);
+    op.has_request_id = op.kind != AtomicKind::get && !clients_.uses_redis(client) && random_.chance(3, 4);
     const std::size_t attempts = op.has_request_id ? 1 + random_.below(5) : 1;
     pursue(clients_.record(std::move(op)), attempts);
   });
@@ -80,17 +92,12 @@ void AtomicWorkload::pursue(OpId id, std::size_t attempts_left) {
   const bool hasty = random_.chance(1, 8);
   const Duration hang_up = hasty ? Duration(1us * (1 + random_.below(3000))) : atomic_hang_up;
   clients_.attempt(id, draw_host(history()[id].attempts.empty() ? client : atomic_client_count), hang_up, [=, this] {
-    if (on_attempt_over && !hasty) on_attempt_over(id);
+    if (on_attempt_over) on_attempt_over(id);
     const AtomicOp& op = history()[id];
-    if (op.outcome() == Outcome::done) known_[{client, op.key}] = op.answer;
+    const bool has_put = op.answer.applied && op.kind == AtomicKind::put;
+    if (op.outcome() == Outcome::done) known_[{client, op.key}] = {op.answer, has_put ? op.value : op.answer.value};
     if (op.outcome() == Outcome::done || attempts_left == 1) return schedule(client);
     world_.agenda().after(period_ * 4 / (1 << random_.below(11)), [=, this] { pursue(id, attempts_left - 1); });
-  });
-}
-
-void AtomicWorkload::list(HostIndex host, bool keys_only) {
-  clients_.list(host, keys_only, [this, began = world_.now()](std::optional<AtomicClients::Listing> items) {
-    if (items) listings_.push_back({began, world_.now(), *std::move(items)});
   });
 }
 
@@ -104,7 +111,7 @@ Bytes AtomicWorkload::fresh_value() const { return fmt::format("v{}", history().
 
 AtomicOp AtomicWorkload::draw(std::size_t client) {
   const std::size_t use = random_.chance(1, 2) ? favourite_ : random_.below(first_name_key + 1);
-  const auto turn = static_cast<std::size_t>(world_.now().since_start / 1500ms) % (atomic_keys - first_name_key);
+  const auto turn = static_cast<std::size_t>(world_.now().since_start / 1500ms) % (keys - first_name_key);
   const std::size_t key = use == first_name_key ? first_name_key + turn : use;
   if (random_.chance(1, 3)) return {.kind = AtomicKind::get, .key = key};
   if (key == counter_key) return {.kind = AtomicKind::add, .key = key, .addend = 1};
@@ -115,18 +122,32 @@ AtomicOp AtomicWorkload::draw(std::size_t client) {
   return {.kind = AtomicKind::put, .key = key, .value = fresh_value(), .if_version = 0};
 }
 
+void AtomicWorkload::expect_known(AtomicOp& op, std::size_t client) {
+  const Known& known = known_[{client, op.key}];
+  if (clients_.uses_redis(client))
+    op.if_value = known.value;
+  else
+    op.if_version = known.answer.version;
+}
+
 /// Acquires the lock, or renews or releases a lease that may have ended.
 AtomicOp AtomicWorkload::draw_lock(std::size_t client) {
-  const AtomicAnswer& last = known_[{client, lock_key}];
-  const std::uint64_t held = last.applied ? *last.version : 0;
-  if (held != 0 && random_.chance(1, 2)) return {.kind = AtomicKind::remove, .key = lock_key, .if_version = held};
-  return {.kind = AtomicKind::put, .key = lock_key, .value = fresh_value(), .if_version = held, .ttl = draw_ttl()};
+  const Known& last = known_[{client, lock_key}];
+  const bool held = last.answer.applied && last.value;
+  AtomicOp op = held && random_.chance(1, 2)
+                    ? AtomicOp{.kind = AtomicKind::remove, .key = lock_key}
+                    : AtomicOp{.kind = AtomicKind::put, .key = lock_key, .value = fresh_value(), .ttl = draw_ttl()};
+  if (held)
+    expect_known(op, client);
+  else
+    op.if_version = 0;
+  return op;
 }
 
 AtomicOp AtomicWorkload::draw_register(std::size_t client, std::size_t key) {
   if (random_.chance(1, 12)) return {.kind = AtomicKind::add, .key = key, .addend = -1};
   AtomicOp op{.kind = random_.chance(1, 5) ? AtomicKind::remove : AtomicKind::put, .key = key};
-  if (random_.chance(2, 3)) op.if_version = known_[{client, key}].version;
+  if (random_.chance(2, 3)) expect_known(op, client);
   if (op.kind == AtomicKind::remove) return op;
   op.value = fresh_value();
   if (random_.chance(1, 8)) op.ttl = draw_ttl();
@@ -139,7 +160,7 @@ void AtomicWorkload::drain() {
 }
 
 bool AtomicWorkload::insist(AtomicOp op, Duration within) {
-  op.client = atomic_client_count;
+  op.client = last_client;
   const OpId id = clients_.record(std::move(op));
   for (const Instant end = world_.now() + within; world_.now() < end; world_.run_for(atomic_retry_pause)) {
     clients_.attempt(id, draw_host(atomic_client_count), atomic_hang_up);
@@ -156,19 +177,20 @@ bool AtomicWorkload::insist(AtomicOp op, Duration within) {
 /// Keys with a TTL may go between their read and the listing.
 bool AtomicWorkload::verify_listing(Duration within) {
   const OpId first_read = history().size();
-  for (std::size_t key = 0; key < atomic_keys; ++key)
+  for (std::size_t key = 0; key < keys; ++key)
     if (!insist({.key = key}, within)) return false;
   const Instant began = world_.now();
-  while (listings_.empty() || listings_.back().began < began) {
+  const auto& listings = clients_.listings();
+  while (listings.empty() || listings.back().began < began) {
     if (world_.now() > began + within) {
       verdict_.report("liveness", 0, "atomic keys cannot be listed long after the last fault");
       return false;
     }
-    list(draw_host(atomic_client_count), false);
+    clients_.list(last_client, draw_host(atomic_client_count), false);
     world_.run_for(atomic_retry_pause);
   }
-  AtomicClients::Listing items = listings_.back().items;
-  for (std::size_t key = 0; key < atomic_keys; ++key) {
+  auto items = listings.back().items;
+  for (std::size_t key = 0; key < keys; ++key) {
     const AtomicAnswer& read = history()[first_read + key].answer;
     if (*read.expires && !items.contains(key)) continue;
     if (items[key].value != read.value || items[key].version.value_or(0) != read.version)
@@ -179,17 +201,16 @@ bool AtomicWorkload::verify_listing(Duration within) {
 
 /// Deletes half of the keys and lets the others expire. Then creates them again, to show that versions still grow.
 void AtomicWorkload::verify_removal(Duration within) {
-  for (std::size_t key = 0; key < atomic_keys; ++key) {
+  for (std::size_t key = 0; key < keys; ++key) {
     const AtomicOp brief{.kind = AtomicKind::put, .key = key, .value = fresh_value(), .ttl = 10ms};
     if (!insist(random_.chance(1, 2) ? brief : AtomicOp{.kind = AtomicKind::remove, .key = key}, within)) return;
   }
-  for (const Instant end = world_.now() + within; const auto row = find_atomic_row(world_);) {
-    if (world_.now() > end)
-      return verdict_.report("nothing left", row->second,
-                             fmt::format("n{} keeps a row of an atomic key that is long gone", row->first));
-    world_.run_for(1s);
-  }
-  for (std::size_t key = 0; key < atomic_keys; ++key)
+  Coverage uncounted;
+  for (const Instant end = world_.now() + within; world_.now() <= end && find_row(uncounted);) world_.run_for(1s);
+  if (const auto row = find_row(verdict_.coverage))
+    return verdict_.report("nothing left", row->second,
+                           fmt::format("n{} keeps a row of an atomic key that is long gone", row->first));
+  for (std::size_t key = 0; key < keys; ++key)
     if (!insist({.kind = AtomicKind::put, .key = key, .value = fresh_value(), .if_version = 0}, within)) return;
 }
 
@@ -198,20 +219,9 @@ void AtomicWorkload::verify(Duration within) {
   if (verify_listing(within)) verify_removal(within);
 }
 
-/// A listing is not linearizable, but it is never older than an answer given before it began.
-std::vector<Violation> AtomicWorkload::check(const AtomicTolerance& tolerance) {
-  if (auto violations = check_linearizable(history(), tolerance); !violations.empty()) return violations;
-  for (const auto& [began, ended, items] : listings_) {
-    for (OpId id = 0; id < history().size() && ended <= tolerance.judged_until; ++id) {
-      const AtomicOp& op = history()[id];
-      if (op.answer.found != true || op.ended() >= began) continue;
-      const auto item = items.find(op.key);
-      if (item == items.end() ? op.key == counter_key : item->second.version < op.answer.version)
-        verdict_.report("listing", op.key,
-                        fmt::format("the listing at {} ms is older than #{}", began.since_start / 1ms, id), {id});
-    }
-  }
-  return verdict_.take();
+void AtomicWorkload::check(const AtomicTolerance& tolerance) {
+  check_linearizable(history(), tolerance, verdict_);
+  for (const AtomicListing& listing : clients_.listings()) check_listing(history(), listing, keys, tolerance, verdict_);
 }
 
 }  // namespace starling::sim

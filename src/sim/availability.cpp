@@ -1,13 +1,12 @@
 #include "sim/availability.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "atomic/proposer.hpp"
-#include "ring/key.hpp"
-#include "sim/atomic_clients.hpp"
+#include "base/cluster_time.hpp"
+#include "sim/keys.hpp"
 
 namespace starling::sim {
 
@@ -16,8 +15,8 @@ namespace {
 using Machine = Conditions::Machine;
 using Way = Conditions::Way;
 
-/// Returns whether the host runs a clone, which is expected to exit.
-bool is_copy(World& world, HostIndex host) {
+/// Returns whether another machine has run with the host's identity.
+bool has_copy(World& world, HostIndex host) {
   for (HostIndex other = 0; other < world.hosts(); ++other)
     if (other != host && world.host(other).id() == world.host(host).id()) return true;
   return false;
@@ -29,130 +28,192 @@ bool has_left(const Conditions& conditions, const ring::Ring& ring, HostIndex ho
                               [&](const ring::Member& member) { return conditions.host_of(member.id) == host; });
 }
 
-/// The nodes known to take part in a request.
-class Participants {
+/// The replicas of a partition, as the node that an attempt asks finds them.
+class Replicas {
  public:
-  Participants(const Conditions& conditions, const Grace& grace, const Attempt& attempt)
+  Replicas(const Conditions& conditions, const Attempt& attempt, PartitionId partition)
       : conditions_(conditions),
-        settled_(attempt.began - grace.settled),
-        noticed_(attempt.began - grace.noticed),
-        asked_(attempt.host) {}
+        ring_(*conditions.ring_of(attempt.host)),
+        partition_(partition),
+        asked_(attempt.host),
+        began_(attempt.began) {}
 
-  /// Returns false if a replica is neither clearly healthy nor clearly down.
-  bool assemble(const ring::Ring& ring, PartitionId partition) {
-    std::vector<HostIndex> absent;
-    for (const NodeId node : ring.preference_list(partition)) {
-      const auto host = conditions_.host_of(node);
-      if (!host) return false;
-      (is_absent(*host) ? absent : present_).push_back(*host);
-    }
-    if (!is_healthy(asked_, ring, partition)) return false;
-    for (const HostIndex host : present_) {
-      if (!is_healthy(host, ring, partition) || !conditions_.are(asked_, host, Way::open, settled_)) return false;
-      for (const HostIndex other : present_)
-        if (!conditions_.are(host, other, Way::open, settled_)) return false;
-      for (const HostIndex other : absent)
-        if (!is_gone(other) && !conditions_.are(host, other, Way::cut, noticed_)) return false;
-    }
-    return true;
+  bool can_read(Op::Strength strength) const {
+    return std::ranges::all_of(ring_.write_lists(partition_), [&](std::span<const NodeId> list) {
+      return has_quorum(list, strength, [&](HostIndex host) { return conditions_.reads(host, partition_, started()); });
+    });
+  }
+  bool can_write(Op::Strength strength) const {
+    return std::ranges::all_of(ring_.write_lists(partition_), [&](std::span<const NodeId> list) {
+      return has_quorum(list, strength, [&](HostIndex host) { return conditions_.has_space(host, started()); });
+    });
   }
 
-  std::vector<HostIndex> readers(PartitionId partition) const {
-    std::vector<HostIndex> readers = present_;
-    std::erase_if(readers, [&](HostIndex host) { return !conditions_.reads(host, partition, settled_); });
-    return readers;
+  /// Returns whether the node coordinates a write itself.
+  bool include_asked() const {
+    const auto is_asked = [&](NodeId node) { return conditions_.host_of(node) == asked_; };
+    return std::ranges::any_of(ring_.preference_list(partition_), is_asked) && conditions_.has_space(asked_, started());
   }
-  std::vector<HostIndex> writers() const {
-    std::vector<HostIndex> writers = present_;
-    std::erase_if(writers, [&](HostIndex host) { return !conditions_.is(host, Machine::healthy, settled_); });
-    return writers;
+
+  /// Returns whether each one either serves and reaches the others that do, or has failed so long ago that all know it.
+  bool are_clearly_up_or_down() const {
+    std::vector<HostIndex> up{asked_};
+    std::vector<NodeId> down;
+    for (const NodeId node : ring_.owners(partition_)) {
+      const auto host = serving(node);
+      host ? up.push_back(*host) : down.push_back(node);
+    }
+    return std::ranges::all_of(up, [&](HostIndex host) {
+      const auto reaches = [&](HostIndex other) { return conditions_.are(host, other, Way::open, settled()); };
+      const auto avoids = [&](NodeId node) { return is_known_down(node, host); };
+      return std::ranges::all_of(up, reaches) && std::ranges::all_of(down, avoids);
+    });
   }
 
  private:
-  bool is_gone(HostIndex host) const { return conditions_.is(host, Machine::gone, noticed_); }
-  bool is_absent(HostIndex host) const { return is_gone(host) || conditions_.are(asked_, host, Way::cut, noticed_); }
-  bool is_healthy(HostIndex host, const ring::Ring& ring, PartitionId partition) const {
-    const ring::Ring* theirs = conditions_.ring_of(host, settled_);
-    return (conditions_.is(host, Machine::healthy, settled_) || conditions_.is(host, Machine::full, settled_)) &&
-           theirs && theirs->version(partition) == ring.version(partition);
+  Instant started() const { return began_ - Grace::started; }
+  Instant settled() const { return began_ - Grace::settled; }
+
+  std::optional<HostIndex> serving(NodeId node) const {
+    const auto host = conditions_.host_of(node);
+    const bool serves = host && conditions_.is(*host, Machine::serving, started()) &&
+                        conditions_.are(asked_, *host, Way::open, settled());
+    return serves ? host : std::nullopt;
+  }
+
+  bool has_quorum(std::span<const NodeId> list, Op::Strength strength, auto is_able) const {
+    const auto able = std::ranges::count_if(list, [&](NodeId node) {
+      const auto host = serving(node);
+      return host && is_able(*host);
+    });
+    return static_cast<std::size_t>(able) >= quorum_of(strength, list.size());
+  }
+
+  bool is_known_down(NodeId node, HostIndex to) const {
+    const Instant noticed = began_ - Grace::noticed;
+    const auto host = conditions_.host_of(node);
+    // The end of a process breaks its connections.
+    if (conditions_.is_dead(node, began_ - Grace::mended) && host && conditions_.are(to, *host, Way::open, noticed))
+      return true;
+    return conditions_.is_dead(node, noticed) ||
+           (host && (conditions_.is(*host, Machine::silent, noticed) || conditions_.are(to, *host, Way::cut, noticed)));
   }
 
   const Conditions& conditions_;
-  Instant settled_;
-  Instant noticed_;
+  const ring::Ring& ring_;
+  PartitionId partition_;
   HostIndex asked_;
-  std::vector<HostIndex> present_;
+  Instant began_;
 };
 
 }  // namespace
 
-std::optional<std::vector<HostIndex>> Availability::able_replicas(const Op& op, Token token,
-                                                                  const Attempt& attempt) const {
-  const Instant settled = attempt.began - grace_.settled;
-  const ring::Ring* ring = conditions_.ring_of(attempt.host, settled);
-  if (!ring || !conditions_.fair(settled)) return std::nullopt;
-  if (attempt.error == ErrorCode::not_ready && has_left(conditions_, *ring, attempt.host)) return std::nullopt;
-  const PartitionId partition = ring->partition_of(token);
-  Participants participants(conditions_, grace_, attempt);
-  if (ring->moving(partition) || !participants.assemble(*ring, partition)) return std::nullopt;
-  const std::size_t replicas = ring->preference_list(partition).size();
-  const std::vector<HostIndex> readers = participants.readers(partition);
-  if (!op.is_write()) return readers.size() < quorum_of(op.strength, replicas) ? std::nullopt : std::optional(readers);
-  // A node with a full disk refuses writes even if other replicas have space.
-  if (!conditions_.is(attempt.host, Machine::healthy, settled)) return std::nullopt;
-  if (op.unread && readers.size() < quorum_of(Op::Strength::majority, replicas)) return std::nullopt;
-  const std::vector<HostIndex> writers = participants.writers();
-  return writers.size() < quorum_of(op.strength, replicas) ? std::nullopt : std::optional(writers);
+std::optional<Exemption> Availability::find_obstacle(const Needs& needs, const Attempt& attempt,
+                                                     PartitionId partition) const {
+  const Replicas replicas(conditions_, attempt, partition);
+  if ((needs.read && !replicas.can_read(*needs.read)) || (needs.write && !replicas.can_write(*needs.write)))
+    return Exemption::no_quorum;
+  const bool chooses = needs.chooses_replica || (needs.write && !replicas.include_asked());
+  if (needs.write && !conditions_.has_space(attempt.host, attempt.began - Grace::started))
+    return Exemption::undetected_failure;
+  if (chooses && !replicas.are_clearly_up_or_down()) return Exemption::undetected_failure;
+  return std::nullopt;
 }
 
-void Availability::judge(const Op& op, OpId id, const Attempt& attempt) {
-  if (attempt.error == ErrorCode::too_many_siblings || op.bytes > 0) return;  // size limits may refuse it
-  if (op.patience && *op.patience < grace_.answer) return;
-  const auto replicas = able_replicas(op, ring::Key::make("", History::key_name(op.key))->token, attempt);
-  if (replicas) demand(op.key, id, attempt, *replicas);
+std::optional<Exemption> Availability::find_obstacle(const Needs& needs, const Attempt& attempt) const {
+  const ring::Ring* ring = conditions_.ring_of(attempt.host);
+  if (!ring || !conditions_.is(attempt.host, Machine::serving, attempt.began - Grace::started))
+    return Exemption::node_impaired;
+  if (needs.upgrade && !conditions_.upgraded(attempt.began)) return Exemption::needs_upgrade;
+  for (std::uint16_t number = 0; number < ring->partitions(); ++number)
+    if (const PartitionId partition{number}; !needs.token || ring->partition_of(*needs.token) == partition)
+      if (const auto obstacle = find_obstacle(needs, attempt, partition)) return obstacle;
+  if (!conditions_.fair(attempt.began - Grace::started)) return Exemption::disturbed_network;
+  return std::nullopt;
 }
 
-/// Any atomic operation may have to read and write at one majority.
-void Availability::judge(const AtomicOp& op, OpId id) {
-  const Attempt& attempt = op.attempts.back();
-  const Token token = AtomicClients::key_numbered(op.key).token;
-  // Replicas must remember a retried write only if they were able throughout since its first attempt.
-  Attempt span = attempt;
-  if (attempt.words.contains(atomic::forgotten_retry_message)) span.began = op.began();
-  const auto readers = able_replicas({.kind = Op::Kind::get, .strength = Op::Strength::majority}, token, span);
-  const auto writers = able_replicas({.kind = Op::Kind::put, .strength = Op::Strength::majority}, token, span);
-  const ring::Ring* ring = conditions_.ring_of(attempt.host, attempt.began);
-  if (!readers || !writers || !ring->policy().upgrade_finished) return;
-  if (op.ttl && ring->members().size() == 2 && !conditions_.clocks_agree(attempt.began - grace_.settled)) return;
-  if (readers->size() != writers->size() || readers == writers)
-    demand(op.key, id, attempt, readers->size() < writers->size() ? *readers : *writers);
+std::optional<Exemption> Availability::excuse_failure(Needs needs, const std::vector<Attempt>& attempts) const {
+  Attempt attempt = attempts.back();
+  if (attempt.error == ErrorCode::too_many_siblings) return Exemption::sibling_limit;
+  if (attempt.error == ErrorCode::not_ready && has_left(conditions_, *conditions_.ring_of(attempt.host), attempt.host))
+    return Exemption::node_impaired;
+  const bool lacks_time = attempt.words.contains(unknown_time().message);
+  if (lacks_time || attempt.words.contains(atomic::clocks_differ_message)) {
+    if (conditions_.lacks_clocks(attempt.began)) return Exemption::unknown_time;
+    needs.read = Op::Strength::majority;
+    if (lacks_time && find_obstacle(needs, attempt)) return Exemption::unknown_time;
+  }
+  // Replicas must remember a write only if they have been the same, and serving, since its first attempt.
+  attempt.began = attempts.front().began - Grace::settled;
+  needs.chooses_replica = true;
+  if (attempt.words.contains(atomic::forgotten_retry_message) &&
+      (!conditions_.nothing_moved(attempt.began) || find_obstacle(needs, attempt)))
+    return Exemption::forgotten_retry;
+  return std::nullopt;
 }
 
-void Availability::demand(std::size_t key, OpId id, const Attempt& attempt, const std::vector<HostIndex>& replicas) {
-  ++judged_;
+void Availability::judge(const Needs& needs, const std::vector<Attempt>& attempts, std::size_t key, OpId id) {
+  const Attempt& attempt = attempts.back();
+  auto exemption = find_obstacle(needs, attempt);
+  if (!exemption && attempt.outcome != Outcome::done) exemption = excuse_failure(needs, attempts);
+  if (exemption) return verdict_.coverage.excuse("availability", *exemption);
+  verdict_.coverage.judge("availability");
   const Duration took = attempt.ended - attempt.began;
-  if (attempt.outcome == Outcome::done && took <= grace_.answer) return;
+  const std::uint32_t requests = needs.token ? 1 : conditions_.ring_of(attempt.host)->partitions();
+  if (attempt.outcome == Outcome::done && took <= requests * Grace::answer) return;
   verdict_.report("availability", key,
-                  fmt::format("#{} at n{} was possible, with n{} at work, and {} after {} ms {}", id, attempt.host,
-                              fmt::join(replicas, ", n"), attempt.outcome == Outcome::done ? "took its time" : "failed",
-                              took / 1ms, attempt.words),
+                  fmt::format("#{} at n{} was possible at {} ms, and {} after {} ms {}", id, attempt.host,
+                              attempt.began.since_start / 1ms,
+                              attempt.outcome == Outcome::done ? "took its time" : "failed", took / 1ms, attempt.words),
                   {id});
 }
 
+void Availability::judge(const Op& op, OpId id) {
+  if (op.patience && *op.patience < Grace::answer)
+    return verdict_.coverage.excuse("availability", Exemption::short_timeout);
+  Needs needs{.upgrade = op.replace || op.ttl || op.kind == Op::Kind::touch};
+  if (!op.scanned) needs.token = plain_key(op.key).token;
+  (op.is_write() ? needs.write : needs.read) = op.strength;
+  if (op.replaces_all() || op.kind == Op::Kind::touch) needs.read = Op::Strength::majority;
+  judge(needs, op.attempts, op.key, id);
+}
+
+/// Any atomic operation may have to read and write at one majority.
+void Availability::judge(const AtomicOp& op, OpId id, Token token) {
+  if (op.attempts.back().hung_up) return verdict_.coverage.excuse("availability", Exemption::short_timeout);
+  constexpr auto majority = Op::Strength::majority;
+  judge({.token = token, .read = majority, .write = majority, .chooses_replica = true, .upgrade = true}, op.attempts,
+        op.key, id);
+}
+
 void Availability::poll(World& world) {
-  for (HostIndex host = 0; host < world.hosts(); ++host) {
-    const auto& halted = world.host(host).halted();
-    if (world.host(host).up() || !halted || !halted->failed) {
-      ended_.erase(host);
+  for (HostIndex index = 0; index < world.hosts(); ++index) {
+    Host& host = world.host(index);
+    const bool was_running = !host.up() && running_.erase(index) > 0;
+    if (host.up() && running_.insert(index).second) verdict_.coverage.judge("exits");
+    if (host.up() || !host.halted() || !host.halted()->failed) {
+      ended_.erase(index);
       continue;
     }
-    const bool is_news = ended_.insert(host).second;
-    // A node that has never run has no reserve, and cannot store its identity.
-    if (!world.host(host).has_run() && world.host(host).disk().ailment() == Ailment::full) continue;
-    if (world.host(host).disk().may_be_damaged()) continue;
-    const bool forgets = std::ranges::find(world.losses(), host, &Loss::host) != world.losses().end();
-    if (is_news && !forgets && !is_copy(world, host) && conditions_.disk_works(host, world.now() - grace_.mended))
-      verdict_.report("availability", 0, fmt::format("n{} ended though its disk works: {}", host, halted->why));
+    if (!ended_.insert(index).second) continue;
+    const std::string& why = host.halted()->why;
+    const Instant recently = world.now() - Grace::mended;
+    const auto has_lost = [&](auto condition) {
+      return std::ranges::any_of(world.losses(),
+                                 [&](const Loss& loss) { return loss.host == index && condition(loss); });
+    };
+    // An empty directory has no reserve, so a node cannot store its identity on a full disk.
+    const bool may_be_empty =
+        !was_running && (!host.has_run() || has_lost([](const Loss& loss) { return loss.silent; }));
+    const bool cannot_begin = may_be_empty && host.disk().ailment() == Ailment::full;
+    // Damage that is found at once ends between two polls.
+    const bool was_damaged = has_lost([&](const Loss& loss) { return loss.silent && loss.until >= recently; });
+    if (why.contains(" cop") && has_copy(world, index))
+      verdict_.coverage.excuse("exits", Exemption::duplicate_node);
+    else if (cannot_begin || was_damaged || !conditions_.disk_works(index, recently))
+      verdict_.coverage.excuse("exits", Exemption::storage_failure);
+    else
+      verdict_.report("exits", 0, fmt::format("n{} ended though its disk works: {}", index, why));
   }
 }
 

@@ -10,52 +10,54 @@
 
 namespace starling::sim {
 
-/// The time limits of the availability rule. No test extends them.
+/// The time limits of docs/guarantees.md for availability. No test extends them.
 struct Grace {
   /// Half the default timeout. A slower request in a healthy cluster must be waiting for an unresponsive replica.
-  Duration answer = 1s;
-  /// Time after a fault to redial, rediscover members and restore local health.
-  Duration settled = 10s;
-  /// Time until a dead or partitioned member is suspected.
-  Duration noticed = 10s;
-  /// A node may exit this long after a failed write.
-  Duration mended = 1s;
+  static constexpr Duration answer = 1s;
+  /// Time after a start, a freeze or a disk fault to connect and restore local health.
+  static constexpr Duration started = 3s;
+  /// Time after a network fault to redial and rediscover members.
+  static constexpr Duration settled = 10s;
+  /// Time until a silent or partitioned member is suspected.
+  static constexpr Duration noticed = 10s;
+  /// Time for news to reach every connected node. A node may also exit this long after a failed write.
+  static constexpr Duration mended = 1s;
 };
 
-/// Rule 8 of the checker: a possible request succeeds. A request is possible if, from a grace period before its start
-/// until its end:
-///
-/// - the contacted node and all live replicas are healthy and connected, on an undisturbed network;
-/// - they share one ring, in which the partition does not move;
-/// - all other replicas are down or cut off from them;
-/// - the live replicas meet R or W, excluding full disks for writes and recovering partitions for reads;
-/// - for an atomic write with a TTL in a cluster of two, the clocks are within a minute.
-///
-/// Other requests are not judged. Also, a node must not exit while its disk works, even if full.
+/// The rule "availability": a request succeeds within Grace::answer if the node that it asks can reach a quorum of
+/// serving replicas, whatever state the others are in. And the rule "exits": a node does not exit while its disk works,
+/// even if full.
 class Availability {
  public:
-  Availability(const Conditions& conditions, Grace grace = {}) : conditions_(conditions), grace_(grace) {}
+  Availability(const Conditions& conditions, Verdict& verdict) : conditions_(conditions), verdict_(verdict) {}
 
-  /// Checks a finished attempt.
-  void judge(const Op& op, OpId id, const Attempt& attempt);
-  /// Checks the last attempt of an operation on an atomic key.
-  void judge(const AtomicOp& op, OpId id);
+  /// Checks the last attempt of an operation.
+  void judge(const Op& op, OpId id);
+  void judge(const AtomicOp& op, OpId id, Token token);
   /// Checks for unexpected exits. Call periodically and after faults.
   void poll(World& world);
 
-  std::size_t judged() const { return judged_; }
-  std::vector<Violation> take() { return verdict_.take(); }
-
  private:
-  /// Returns the replicas that could certainly serve the attempt, if they are enough.
-  std::optional<std::vector<HostIndex>> able_replicas(const Op& op, Token token, const Attempt& attempt) const;
-  void demand(std::size_t key, OpId id, const Attempt& attempt, const std::vector<HostIndex>& replicas);
+  /// What a request needs.
+  struct Needs {
+    std::optional<Token> token{};  ///< none: every partition
+    std::optional<Op::Strength> read{};
+    std::optional<Op::Strength> write{};
+    bool chooses_replica{};  ///< it depends on the node's belief of which replicas are up
+    bool upgrade{};
+  };
+
+  void judge(const Needs& needs, const std::vector<Attempt>& attempts, std::size_t key, OpId id);
+  /// Returns why the attempt need not succeed.
+  std::optional<Exemption> find_obstacle(const Needs& needs, const Attempt& attempt) const;
+  std::optional<Exemption> find_obstacle(const Needs& needs, const Attempt& attempt, PartitionId partition) const;
+  /// Returns why the attempt may have failed as it did.
+  std::optional<Exemption> excuse_failure(Needs needs, const std::vector<Attempt>& attempts) const;
 
   const Conditions& conditions_;
-  Grace grace_;
-  std::set<HostIndex> ended_;  ///< hosts that had exited at the last poll
-  std::size_t judged_{};
-  Verdict verdict_;
+  Verdict& verdict_;
+  std::set<HostIndex> running_;  ///< at the last poll
+  std::set<HostIndex> ended_;    ///< hosts that had failed at the last poll
 };
 
 }  // namespace starling::sim

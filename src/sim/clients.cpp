@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/request_name.hpp"
+#include "sim/keys.hpp"
 
 namespace starling::sim {
 
@@ -10,6 +11,8 @@ namespace {
 
 /// A client hangs up then; what it asked for may still happen.
 constexpr Duration hangs_up = 5s;
+/// Or sooner, from a frozen node, which runs the request when it wakes.
+constexpr Duration hangs_up_early = 300ms;
 constexpr Duration back_off = 500ms;
 /// Who moves on uses one of so many keys at a time.
 constexpr std::size_t keys_in_use_of = 8;
@@ -29,10 +32,8 @@ port::QuorumLevel level(Op::Strength strength) {
   return {};
 }
 
-/// Every second one is of the kind that the client library makes.
-std::uint64_t request_id_of(std::uint64_t random) { return random % 2 == 0 ? single_write | random >> 12 : random; }
-
-ring::Key key_of(std::size_t key) { return *ring::Key::make("", History::key_name(key)); }
+/// Of the kind that the client libraries make.
+std::uint64_t library_request_id(std::uint64_t random) { return single_write | random >> 12; }
 
 }  // namespace
 
@@ -42,6 +43,11 @@ Clients::Clients(World& world, Workload workload, History& history)
       history_(history),
       random_(world.random().fork()),
       habits_(draw_habits(workload, world.hosts(), random_)) {}
+
+std::size_t Clients::add_client(Habits habits) {
+  habits_.push_back(habits);
+  return habits_.size() - 1;
+}
 
 void Clients::start(Instant until) {
   started_ = world_.now();
@@ -53,15 +59,20 @@ void Clients::act(std::size_t client, Instant until) {
   world_.agenda().after(think, [this, client, until] {
     if (stopped_ || world_.now() >= until) return;
     const std::size_t key = draw_key(until);
-    const OpId id = act_on(client, draw_host(client), key);
-    Pursuit& pursuit = pursuits_[id];
-    pursuit.attempts_left = history_.ops[id].is_write() ? habits(client).attempts - 1 : 0;
-    pursuit.then = [this, client, until] { act(client, until); };
+    then(act_on(client, draw_host(client), key), [this, client, until] { act(client, until); });
   });
+}
+
+void Clients::then(OpId id, std::function<void()> next) {
+  const Op& op = history_.ops[id];
+  pursuits_[id].attempts_left = op.is_write() ? habits(op.client).attempts - 1 : 0;
+  pursuits_[id].then = std::move(next);
 }
 
 OpId Clients::act_on(std::size_t client, HostIndex host, std::size_t key) {
   const Strength strength = draw_strength();
+  if (!workload_.has_large_key() && random_.chance(1, 200))
+    return scan(client, host, first_keys(workload_.keys), strength);
   if (random_.chance(workload_.gets_percent, 100)) return get(client, host, key, strength);
   const bool sloppy = workload_.sloppy_percent != 0 && random_.chance(workload_.sloppy_percent, 100);
   if (key >= workload_.counters && random_.chance(workload_.deletes_percent, 100))
@@ -103,25 +114,40 @@ OpId Clients::get(std::size_t client, HostIndex host, std::size_t key, Strength 
   return pursue(id, host,
                 {&gateway::method_named("kv.get"),
                  {.r = level(strength), .timeout = habits(client).patience},
-                 gateway::op::Get{key_of(key)}});
+                 gateway::op::Get{plain_key(key)}});
 }
 
 OpId Clients::put(std::size_t client, HostIndex host, std::size_t key, Strength strength, bool blind, bool sloppy) {
   Op op{.kind = Op::Kind::put, .client = client, .key = key, .strength = strength, .sloppy = sloppy};
   if (workload_.is_large(key)) op.bytes = large_min + random_.below(large_max - large_min);
-  return write(std::move(op), host, blind ? Known{} : known(client, key));
+  return submit(std::move(op), host, blind);
 }
 
 OpId Clients::remove(std::size_t client, HostIndex host, std::size_t key, Strength strength, bool sloppy) {
-  const Known over = known(client, key);
-  if (over.context.empty()) return get(client, host, key, strength);  // one that has read nothing deletes nothing
-  return write({.kind = Op::Kind::remove, .client = client, .key = key, .strength = strength, .sloppy = sloppy}, host,
-               over);
+  return submit({.kind = Op::Kind::remove, .client = client, .key = key, .strength = strength, .sloppy = sloppy}, host,
+                false);
 }
 
 OpId Clients::remove_unread(std::size_t client, HostIndex host, std::size_t key, Strength strength) {
-  return write({.kind = Op::Kind::remove, .client = client, .key = key, .strength = strength, .unread = true}, host,
-               {});
+  return submit({.kind = Op::Kind::remove, .client = client, .key = key, .strength = strength, .unread = true}, host);
+}
+
+OpId Clients::submit(Op op, HostIndex host, bool blind) {
+  const Known over = blind ? Known{} : known(op.client, op.key);
+  const bool deletes_nothing = op.kind == Op::Kind::remove && !op.unread && over.context.empty();
+  if (!op.is_write() || deletes_nothing) return get(op.client, host, op.key, op.strength);
+  return write(std::move(op), host, over);
+}
+
+OpId Clients::scan(std::size_t client, HostIndex host, const std::set<std::size_t>& keys, Strength strength) {
+  const OpId first = history_.ops.size();
+  for (const std::size_t key : keys)
+    note({.kind = Op::Kind::get, .client = client, .key = key, .strength = strength, .scanned = true});
+  pursuits_[first].scanned_keys = keys.size();
+  return pursue(first, host,
+                {&gateway::method_named("kv.scan"),
+                 {.r = level(strength), .timeout = habits(client).patience},
+                 gateway::op::Scan{.bucket = Bytes(plain_key(*keys.begin()).bucket()), .limit = 3, .all_pages = true}});
 }
 
 void Clients::again(OpId write, HostIndex host) {
@@ -138,10 +164,18 @@ OpId Clients::note(Op op) {
 
 OpId Clients::write(Op op, HostIndex host, const Known& over) {
   op.covers = over.covers;
-  gateway::op::Put request{.key = key_of(op.key), .tombstone = op.kind == Op::Kind::remove};
+  gateway::op::Put request{.key = plain_key(op.key), .tombstone = op.kind == Op::Kind::remove};
   gateway::Options options{.w = level(op.strength), .timeout = habits(op.client).patience, .sloppy = op.sloppy};
   if (!over.context.empty()) request.context = over.context;
-  if (habits(op.client).attempts > 1) options.request_id = request_id_of(random_.nonzero());
+  if (habits(op.client).attempts > 1) {
+    const bool own_id = !op.replaces_all() && op.kind != Op::Kind::touch && random_.chance(1, 4);
+    options.request_id = own_id ? random_.nonzero() : library_request_id(random_.next());
+    if (own_id && !request.context) op.unrecognised = Exemption::own_request_id;
+  }
+  if (op.ttl) options.ttl_ms = *op.ttl / 1ms;
+  if (op.kind == Op::Kind::touch)
+    return pursue(note(std::move(op)), host,
+                  {&gateway::method_named("kv.touch"), options, gateway::op::Touch{request.key, options.ttl_ms.value_or(0)}});
   const bool counts = op.kind == Op::Kind::put && op.key < workload_.counters;
   if (counts) op.adds = over.adds;
   const OpId id = note(std::move(op));
@@ -171,14 +205,23 @@ void Clients::attempt(OpId id, HostIndex host) {
   if (!world_.host(host).up())
     return world_.agenda().after(notices,
                                  [=, this] { on_outcome(id, number, Outcome::refused, "nobody listens there"); });
-  call(world_.host(host), pursuits_[id].request, [=, this](const std::optional<Results>& reply) {
-    reply ? on_answer(id, number, reply->outcome) : on_outcome(id, number, unknown, "the connection broke");
+  const ring::Policy& policy = *world_.host(host).policy();
+  if (!policy.upgrade_finished && !op.unrecognised) op.unrecognised = Exemption::unfinished_upgrade;
+  gateway::Operation request = pursuits_[id].request;
+  if (op.replace && !policy.defaults_of(plain_key(op.key).bucket()).replace) request.options.replace = true;
+  const Duration waits = world_.host(host).frozen() && random_.chance(1, 2) ? hangs_up_early : hangs_up;
+  call(world_.host(host), std::move(request), [=, this](const std::optional<Results>& reply) {
+    reply ? on_answer(id, number, *reply) : on_outcome(id, number, unknown, "the connection broke");
   });
-  world_.agenda().after(hangs_up, [=, this] { on_outcome(id, number, unknown, "there was no answer"); });
+  world_.agenda().after(waits, [=, this] { on_outcome(id, number, unknown, "there was no answer"); });
 }
 
-void Clients::on_answer(OpId id, std::size_t number, const gateway::Outcome& reply) {
+void Clients::on_answer(OpId id, std::size_t number, const Results& results) {
   if (history_.ops[id].attempts[number].outcome != Outcome::pending) return;  // nobody waits for it any more
+  const gateway::Outcome* last = &results.outcome;
+  for (const auto& [index, page] : results.parts)
+    if (std::holds_alternative<port::Failure>(page)) last = &page;
+  const gateway::Outcome& reply = *last;
   if (const auto* failure = std::get_if<port::Failure>(&reply)) {
     history_.ops[id].attempts[number].error = failure->error.code;
     return on_outcome(id, number, failure->error.code == ErrorCode::in_doubt ? Outcome::in_doubt : Outcome::refused,
@@ -186,7 +229,16 @@ void Clients::on_answer(OpId id, std::size_t number, const gateway::Outcome& rep
   }
   if (const auto* read = std::get_if<port::GetReply>(&reply)) on_read(id, *read);
   if (const auto* written = std::get_if<port::PutReply>(&reply)) on_written(id, *written);
+  if (history_.ops[id].scanned) on_scanned(id, results);
   on_outcome(id, number, Outcome::done, {});
+}
+
+void Clients::on_scanned(OpId first, const Results& results) {
+  for (const auto& [index, page] : results.parts)
+    for (const auto& item : std::get<port::ScanReply>(page).items)
+      for (Op& read : std::span(history_.ops).subspan(first, pursuits_[first].scanned_keys))
+        if (History::key_of(item.key) == read.key)
+          for (const Bytes& value : item.values) history_.record_value(read, value);
 }
 
 void Clients::on_outcome(OpId id, std::size_t number, Outcome outcome, std::string words) {
@@ -196,23 +248,23 @@ void Clients::on_outcome(OpId id, std::size_t number, Outcome outcome, std::stri
   attempt.ended = world_.now();
   attempt.outcome = outcome;
   attempt.words = std::move(words);
-  if (on_attempt_over) on_attempt_over(id, attempt);
+  if (on_attempt_over) on_attempt_over(id);
   Pursuit& pursuit = pursuits_[id];
   if (outcome != Outcome::done && op.client < habits_.size() && !habits_[op.client].loyal)
     habits_[op.client].home = random_.below(world_.hosts());  // a settled client looks for another node
-  // A delete that reads for itself may be carried out late, and take what is newer: it stays in doubt.
-  const bool may_be_repeated = !(op.unread && outcome == Outcome::in_doubt);
-  if (outcome == Outcome::done || pursuit.attempts_left == 0 || !may_be_repeated) return conclude(id);
+  if (outcome == Outcome::done || pursuit.attempts_left == 0) return conclude(id);
   --pursuit.attempts_left;
   const Duration pause(1 + random_.below(static_cast<std::uint64_t>(back_off.count())));
   world_.agenda().after(pause, [this, id] { this->attempt(id, draw_host(history_.ops[id].client)); });
 }
 
 void Clients::conclude(OpId id) {
-  Op& op = history_.ops[id];
-  op.ended = world_.now();
-  op.outcome = outcome_of(op.attempts);
-  op.words = op.attempts.back().words;
+  for (Op& op : std::span(history_.ops).subspan(id, std::max<std::size_t>(pursuits_[id].scanned_keys, 1))) {
+    op.attempts = history_.ops[id].attempts;
+    op.ended = world_.now();
+    op.outcome = outcome_of(op.attempts);
+    op.words = op.attempts.back().words;
+  }
   --waiting_;
   if (const auto then = std::exchange(pursuits_[id].then, nullptr)) then();
 }
@@ -220,15 +272,8 @@ void Clients::conclude(OpId id) {
 void Clients::on_read(OpId id, const port::GetReply& reply) {
   Op& op = history_.ops[id];
   Adds adds;
-  for (const Bytes& value : reply.values) {
-    const auto writer = history_.writer_of(op.key, value);
-    if (!writer) {
-      op.phantoms.push_back(value);
-      continue;
-    }
-    op.repeats |= !op.values.insert(*writer).second;
-    adds.join(history_.ops[*writer].adds);
-  }
+  for (const Bytes& value : reply.values) history_.record_value(op, value);
+  for (const OpId writer : op.values) adds.join(history_.ops[writer].adds);
   op.empty_context = reply.context.empty();
   learn(op, {.context = reply.context, .covers = op.values, .adds = std::move(adds)});
 }
@@ -236,7 +281,8 @@ void Clients::on_read(OpId id, const port::GetReply& reply) {
 void Clients::on_written(OpId id, const port::PutReply& reply) {
   Op& op = history_.ops[id];
   op.stood_in |= !reply.stand_ins.empty();
-  if (reply.context.empty()) return;
+  op.found = reply.siblings > 0;
+  if (reply.context.empty() || op.kind == Op::Kind::touch) return;
   Known now{.context = reply.context, .covers = op.covers, .adds = op.adds};
   if (op.kind == Op::Kind::put) now.covers.insert(id);
   learn(op, std::move(now));

@@ -19,7 +19,12 @@ class Clients {
  public:
   using Strength = Op::Strength;
 
+  /// A client that asks any node, once.
+  static constexpr std::size_t no_habits = 99;
+
   Clients(World& world, Workload workload, History& history);
+  /// Returns the number of one more client, for which the caller acts.
+  std::size_t add_client(Habits habits);
   /// They go on until then.
   void start(Instant until);
   /// Or until now.
@@ -33,11 +38,19 @@ class Clients {
   OpId remove(std::size_t client, HostIndex host, std::size_t key, Strength strength, bool sloppy = false);
   /// Without a context, so that the node reads one first.
   OpId remove_unread(std::size_t client, HostIndex host, std::size_t key, Strength strength);
+  /// Any operation. Unless `blind`, a write has the context that its client last got; a delete that would have none
+  /// becomes a read.
+  OpId submit(Op op, HostIndex host, bool blind = true);
+  /// Scans the bucket of these keys, which counts as a read of each. Returns the first of those reads.
+  OpId scan(std::size_t client, HostIndex host, const std::set<std::size_t>& keys, Strength strength);
+  /// Retries a write that was just submitted as its client's habits say, and calls `next` when the operation is over.
+  void then(OpId id, std::function<void()> next);
+  HostIndex draw_host(std::size_t client);
   /// The same write once more. Its client must be one that tries again, so that it has a request id.
   void again(OpId write, HostIndex host);
 
   /// A node has answered, or its client has stopped waiting.
-  std::function<void(OpId, const Attempt&)> on_attempt_over;
+  std::function<void(OpId)> on_attempt_over;
 
  private:
   /// The context that a client has for a key, the puts it knows that covers, and the adds in their values.
@@ -52,6 +65,7 @@ class Clients {
     gateway::Operation request;
     std::uint32_t attempts_left{};
     std::function<void()> then;
+    std::size_t scanned_keys{};  ///< of a scan: its reads follow each other in the history
   };
 
   void act(std::size_t client, Instant until);
@@ -62,13 +76,13 @@ class Clients {
   void learn(const Op& op, Known known);
   OpId pursue(OpId id, HostIndex host, gateway::Operation request);
   void attempt(OpId id, HostIndex host);
-  void on_answer(OpId id, std::size_t number, const gateway::Outcome& reply);
+  void on_answer(OpId id, std::size_t number, const Results& results);
+  void on_scanned(OpId first, const Results& results);
   void on_outcome(OpId id, std::size_t number, Outcome outcome, std::string words);
   void conclude(OpId id);
   void on_read(OpId id, const port::GetReply& reply);
   void on_written(OpId id, const port::PutReply& reply);
   Strength draw_strength();
-  HostIndex draw_host(std::size_t client);
   std::size_t draw_key(Instant until);
   Habits habits(std::size_t client) const;
 

@@ -29,6 +29,7 @@ class Clock {
     wall_ahead_ += by;
     largest_offset_ = std::max(largest_offset_, std::chrono::abs(wall_ahead_));
   }
+  std::chrono::milliseconds offset() const { return wall_ahead_; }
   /// Returns how wrong the wall clock has ever been.
   std::chrono::milliseconds largest_offset() const { return largest_offset_; }
   bool ever_drifted() const { return ever_drifted_; }

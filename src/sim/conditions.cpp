@@ -6,66 +6,14 @@ namespace starling::sim {
 
 namespace {
 
-/// How a fault is observable.
-enum class Visibility : std::uint8_t {
-  by_itself,   ///< in the state of machines, paths or network, while it lasts
-  in_moments,  ///< only at the instants when it begins and ends
-  nowhere,
-};
-
-Visibility shows(FaultKind kind) {
-  switch (kind) {
-    case FaultKind::delay:
-    case FaultKind::loss:
-    case FaultKind::duplication:
-    case FaultKind::reordering:
-    case FaultKind::corruption:
-    case FaultKind::clogged_link:
-    case FaultKind::slow_link:
-    case FaultKind::narrow_link:
-    case FaultKind::partition:
-    case FaultKind::isolation:
-    case FaultKind::one_way_partition:
-    case FaultKind::slow_disk:
-    case FaultKind::stalled_disk:
-    case FaultKind::failing_disk:
-    case FaultKind::full_disk:
-    case FaultKind::unreadable_disk:
-    case FaultKind::corrupt_block:
-    case FaultKind::unreadable_block:
-    case FaultKind::lost_file:
-    case FaultKind::kill:
-    case FaultKind::restart:
-    case FaultKind::blackout:
-    case FaultKind::freeze:
-    case FaultKind::move:
-    case FaultKind::wipe:
-    case FaultKind::restore:
-    case FaultKind::drift:
-    case FaultKind::wall_jump:
-    case FaultKind::upgrade:
-    case FaultKind::join:
-    case FaultKind::leave:
-    case FaultKind::remove:
-    case FaultKind::replace:
-    case FaultKind::abort_change:
-    case FaultKind::ambush: return Visibility::by_itself;
-    case FaultKind::broken_connections:
-    case FaultKind::forgotten_connections:
-    case FaultKind::clone: return Visibility::in_moments;
-    default: return Visibility::nowhere;
-  }
-}
+/// A request takes up to a dozen messages, one after the other.
+constexpr Duration delay_max = 50ms;
+/// A node probes one member's clock per second.
+constexpr Duration clocks_heard_within = 10s;
 
 std::pair<HostIndex, HostIndex> in_order(HostIndex a, HostIndex b) { return std::minmax(a, b); }
 
-/// Returns the epoch in which a partition last moved. A change of users excuses no failed request.
-Epoch newest_version(const ring::Ring& ring) {
-  Epoch newest;
-  for (std::uint32_t p = 0; p < ring.partitions(); ++p)
-    newest = std::max(newest, ring.version({static_cast<std::uint16_t>(p)}));
-  return newest;
-}
+Duration longest_delay(const Weather& weather) { return weather.delay_min + weather.delay_spread + weather.late_max; }
 
 }  // namespace
 
@@ -90,50 +38,123 @@ void Conditions::watch() {
 }
 
 void Conditions::poll() {
+  poll_machines();
+  poll_network();
+  poll_clocks();
+  polled_ = world_.now();
+}
+
+void Conditions::poll_machines() {
   const Instant now = world_.now();
-  fair_.see(!unnoticed_ && hidden_ == 0 && world_.network().weather() == Weather{}, now);
-  std::vector<WallTime> walls(world_.hosts());
-  for (HostIndex host = 0; host < world_.hosts(); ++host) walls[host] = world_.host(host).clock().wall();
-  const auto [earliest, latest] = std::ranges::minmax(walls);
-  clocks_agree_.see(latest.unix_ms - earliest.unix_ms < 60'000, now);
-  for (HostIndex host = 0; host < world_.hosts(); ++host) {
-    machine(host).condition.see(condition_of(host), now);
-    const Ailment ailment = world_.host(host).disk().ailment();
+  bool upgraded = true;
+  Epoch newest_move;
+  for (HostIndex index = 0; index < world_.hosts(); ++index) {
+    Host& host = world_.host(index);
+    Seen& seen = machine(index);
+    seen.condition.see(condition_of(index), now);
+    const Ailment ailment = host.disk().ailment();
+    seen.has_space.see(ailment == Ailment::none, now);
     // A frozen process handles its disk's answers when it resumes.
     const bool works = ailment == Ailment::none || ailment == Ailment::full;
-    machine(host).disk_works.see(works && !world_.host(host).frozen(), now);
-    const ring::Ring* ring = rings_.ring_of(host);
-    machine(host).epoch.see(ring ? newest_version(*ring) : Epoch{}, now);
+    seen.disk_works.see(works && !host.frozen() && !host.disk().may_be_damaged(), now);
+    seen.clock_is_right.see(host.clock().offset() == 0s, now);
+    upgraded &= !host.ready() || host.policy()->upgrade_finished;
+    running_[host.id()];
+    for (std::uint16_t partition = 0; ring_of(index) && partition < ring_of(index)->partitions(); ++partition)
+      newest_move = std::max(newest_move, ring_of(index)->version({partition}));
+  }
+  newest_move_.see(newest_move, now);
+  upgraded_.see(upgraded, now);
+  for (auto& [node, running] : running_) {
+    const auto host = host_of(node);
+    running.see(host && world_.host(*host).up(), now);
+  }
+}
+
+void Conditions::poll_network() {
+  const Instant now = world_.now();
+  const bool fair = !unnoticed_ && longest_delay(world_.network().weather()) <= delay_max;
+  bool prompt = fair;
+  for (HostIndex host = 0; host < world_.hosts(); ++host) {
+    prompt &= machine(host).condition.state() != Machine::silent;
     for (HostIndex other = 0; other < host; ++other) {
       const Way there = way(other, host);
-      ways_[{other, host}].see(there == way(host, other) ? there : Way::degraded, now);
+      const Way both = there == way(host, other) ? there : Way::degraded;
+      ways_[{other, host}].see(both, now);
+      prompt &= both == Way::open;
     }
   }
+  fair_.see(fair, now);
+  prompt_.see(prompt, now);
+}
+
+std::vector<HostIndex> Conditions::clocks_heard_by(HostIndex host) const {
+  const Instant since = world_.now() - clocks_heard_within;
+  const auto answers = [&](HostIndex one) { return is(one, Machine::serving, since) || is(one, Machine::slow, since); };
+  std::vector<HostIndex> heard;
+  if (!fair(since) || !answers(host)) return heard;
+  for (const ring::Member& member : ring_of(host)->members())
+    if (const auto other = host_of(member.id);
+        other && other != host && answers(*other) && are(host, *other, Way::open, since))
+      heard.push_back(*other);
+  return heard;
+}
+
+void Conditions::poll_clocks() {
+  const Instant now = world_.now();
+  std::vector<HostIndex> members;
+  for (HostIndex host = 0; host < world_.hosts(); ++host)
+    if (world_.host(host).up() && ring_of(host)) members.push_back(host);
+  Clocks::Fault fault{.kind = Exemption::two_clocks, .since = polled_, .until = now};
+  std::size_t wrong = 0;
+  // A probe may take a second, both when a deadline is set and when it is tested.
+  clocks_.uncertainty = 2s;
+  for (HostIndex host = 0; host < world_.hosts(); ++host) {
+    const Clock& clock = world_.host(host).clock();
+    if (clock.ever_drifted()) clocks_.uncertainty = 4s;
+    Seen& seen = machine(host);
+    const auto has_heard = [&](HostIndex other) {
+      return other == host || !ring_of(other)->find(world_.host(host).id()) ||
+             std::ranges::count(clocks_heard_by(other), host) > 0;
+    };
+    seen.clock_misleads |= clock.offset() != 0s;
+    if (seen.clock_misleads && seen.clock_is_right.has_been(true, now - clocks_heard_within))
+      seen.clock_misleads = !std::ranges::all_of(members, has_heard);
+    if (!seen.clock_misleads || !world_.host(host).has_run()) continue;
+    wrong += clock.ever_drifted() ? 2 : 1;  // a node checks its wall clock against its timer
+    fault.error = std::max<Duration>(fault.error, clock.largest_offset());
+  }
+  const auto is_alone = [&](HostIndex host) { return ring_of(host)->voters().size() == 1; };
+  const auto hears_two = [&](HostIndex host) { return clocks_heard_by(host).size() >= 2; };
+  const bool outvoted = wrong == 0 || (wrong == 1 && std::ranges::all_of(members, hears_two));
+  outvoted_.see(outvoted, now);
+  if (outvoted) return;
+  if (wrong > 1 || std::ranges::any_of(members, is_alone)) fault.kind = Exemption::wrong_clocks;
+  auto& faults = clocks_.faults;
+  if (!faults.empty() && faults.back().until == polled_ && faults.back().kind == fault.kind &&
+      faults.back().error == fault.error)
+    faults.back().until = now;
+  else
+    faults.push_back(fault);
 }
 
 Conditions::Machine Conditions::condition_of(HostIndex index) {
   Host& host = world_.host(index);
-  if (!host.up() || host.frozen()) return Machine::gone;
-  const bool quick = host.disk().speed() == DiskSpeed{} && !host.disk().stalled() && host.clock().is_right();
-  if (!host.ready() || !quick || host.disk().may_be_damaged()) return Machine::degraded;
-  switch (host.disk().ailment()) {
-    case Ailment::none: return Machine::healthy;
-    case Ailment::full: return Machine::full;
-    case Ailment::failing_writes:
-    case Ailment::failing_reads: break;
-  }
-  return Machine::degraded;
+  if (host.up() && (host.frozen() || host.disk().stalled())) return Machine::silent;
+  const Ailment ailment = host.disk().ailment();
+  if (!host.ready() || host.disk().may_be_damaged() || (ailment != Ailment::none && ailment != Ailment::full))
+    return Machine::degraded;
+  for (HostIndex other = 0; other < world_.hosts(); ++other)
+    if (other != index && world_.host(other).up() && world_.host(other).id() == host.id()) return Machine::degraded;
+  return host.disk().speed() == DiskSpeed{} ? Machine::serving : Machine::slow;
 }
 
 Conditions::Way Conditions::way(HostIndex from, HostIndex to) {
   const Links& links = world_.network().links();
   if (links.blocked(from, to)) return Way::cut;
-  // Two nodes that both moved may not know each other's address yet.
-  const auto has_moved = [this](HostIndex host) { return world_.host(host).peer() != World::address_of(host); };
-  if (has_moved(from) && has_moved(to)) return Way::degraded;
-  return links.clogged(from, to) || links.narrow_way(from, to) || links.slowness(from, to) != Duration::zero()
-             ? Way::degraded
-             : Way::open;
+  const bool is_slow =
+      links.slowness(from, to) > 0s && links.slowness(from, to) + longest_delay(world_.network().weather()) > delay_max;
+  return links.clogged(from, to) || links.narrow_way(from, to) || is_slow ? Way::degraded : Way::open;
 }
 
 void Conditions::on_committed(HostIndex host, const storage::Command& command) {
@@ -142,51 +163,42 @@ void Conditions::on_committed(HostIndex host, const storage::Command& command) {
 }
 
 void Conditions::on_started(HostIndex host) {
-  machine(host).condition.disturb(world_.now());
   machine(host).unread.see({}, world_.now());
+  if (!machine(host).condition.state()) return;
+  machine(host).condition.disturb(world_.now());
+  running_[world_.host(host).id()].disturb(world_.now());
 }
 
-void Conditions::on_fault(FaultKind kind, bool begins) {
+void Conditions::on_fault(FaultKind kind) {
   // The first release has no keepalive and relies on the kernel's timeout.
   const bool silences = kind == FaultKind::forgotten_connections || kind == FaultKind::narrow_link;
   for (HostIndex host = 0; host < world_.hosts(); ++host)
     unnoticed_ |= silences && world_.host(host).hello().newest == wire::oldest_version;
-  if (shows(kind) == Visibility::in_moments) fair_.disturb(world_.now());
-  if (shows(kind) == Visibility::nowhere) hidden_ += begins ? 1 : -1;
-}
-
-void Conditions::on_healed() {
-  hidden_ = 0;
-  poll();
+  if (kind == FaultKind::broken_connections || kind == FaultKind::forgotten_connections)
+    for (auto& [hosts, way] : ways_) way.disturb(world_.now());
 }
 
 bool Conditions::is(HostIndex host, Machine condition, Instant since) const {
   return machines_.at(host).condition.has_been(condition, since);
 }
 
+bool Conditions::is_dead(NodeId node, Instant since) const {
+  return running_.contains(node) && running_.at(node).has_been(false, since);
+}
+
 bool Conditions::are(HostIndex a, HostIndex b, Way condition, Instant since) const {
   return a == b ? condition == Way::open : ways_.at(in_order(a, b)).has_been(condition, since);
 }
 
-const ring::Ring* Conditions::ring_of(HostIndex host, Instant since) const {
-  const ring::Ring* ring = rings_.ring_of(host);
-  return ring && machines_.at(host).epoch.has_been(newest_version(*ring), since) ? ring : nullptr;
-}
-
 bool Conditions::reads(HostIndex host, PartitionId partition, Instant since) const {
   const auto& unread = machines_.at(host).unread;
-  return std::ranges::find(unread.state(), partition) == unread.state().end() && unread.has_been(unread.state(), since);
+  return std::ranges::count(*unread.state(), partition) == 0 && unread.has_been(*unread.state(), since);
 }
 
 std::optional<HostIndex> Conditions::host_of(NodeId node) const {
   std::optional<HostIndex> found;
-  for (HostIndex host = 0; host < world_.hosts(); ++host) {
-    if (world_.host(host).id() != node) continue;
-    // A retired host that has run beside its clone disturbs the links just as one in service does.
-    const auto competes = [this](HostIndex one) { return world_.in_service(one) || world_.host(one).up(); };
-    if (found && competes(*found) && competes(host)) return std::nullopt;
-    if (!found || world_.in_service(host)) found = host;
-  }
+  for (HostIndex host = 0; host < world_.hosts(); ++host)
+    if (world_.host(host).id() == node && (!found || world_.host(host).up())) found = host;
   return found;
 }
 

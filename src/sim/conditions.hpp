@@ -6,38 +6,38 @@
 #include <vector>
 
 #include "ring/ring.hpp"
+#include "sim/check/clocks.hpp"
 #include "sim/fault.hpp"
 #include "sim/moves.hpp"
 #include "sim/world.hpp"
 
 namespace starling::sim {
 
-/// A state and the time it began.
+/// A state and the time it began. The first state counts as older than the run.
 template <class State>
 class TimedState {
  public:
   void see(State state, Instant now) {
     if (state == state_) return;
+    if (state_) disturb(now);
     state_ = std::move(state);
-    since_ = now;
   }
-  void disturb(Instant now) { since_ = now; }
-  const State& state() const { return state_; }
+  void disturb(Instant now) { since_ = std::max(since_, now); }
+  const std::optional<State>& state() const { return state_; }
   bool has_been(const State& state, Instant since) const { return state_ == state && since_ <= since; }
 
  private:
-  State state_{};
-  Instant since_;
+  std::optional<State> state_;
+  Instant since_{Duration::min()};
 };
 
-/// Tracks how long each machine, each path and the network have been in their current state. Nothing is expected of a
-/// degraded one.
+/// Tracks how long each machine, each path and the network have been in their current state.
 ///
-/// Poll before and after each fault, and periodically.
+/// Poll once the cluster is founded, before and after each fault, and periodically.
 class Conditions {
  public:
-  /// `full`: healthy except for a full disk. `gone`: killed or frozen.
-  enum class Machine : std::uint8_t { degraded, healthy, full, gone };
+  /// `slow`: serves, on a slow disk. `silent`: frozen, or its disk has stalled.
+  enum class Machine : std::uint8_t { degraded, serving, slow, silent };
   enum class Way : std::uint8_t { degraded, open, cut };
 
   Conditions(World& world, const MoveWatch& rings) : world_(world), rings_(rings) {}
@@ -46,30 +46,42 @@ class Conditions {
   void watch();
   void poll();
   /// Records a fault, which polling might not observe.
-  void on_fault(FaultKind kind, bool begins);
-  /// Records that all faults have ended.
-  void on_healed();
+  void on_fault(FaultKind kind);
 
   bool is(HostIndex host, Machine condition, Instant since) const;
-  /// Returns whether the disk has worked since then, even if full.
+  bool has_space(HostIndex host, Instant since) const { return machines_.at(host).has_space.has_been(true, since); }
+  /// Returns whether the disk has worked since then, even if full, and had no damage.
   bool disk_works(HostIndex host, Instant since) const { return machines_.at(host).disk_works.has_been(true, since); }
+  /// Returns whether no process has had this identity since then.
+  bool is_dead(NodeId node, Instant since) const;
   /// Returns whether both directions have been in this condition since then.
   bool are(HostIndex a, HostIndex b, Way condition, Instant since) const;
   bool fair(Instant since) const { return fair_.has_been(true, since); }
-  /// Returns whether all wall clocks have been within a minute of each other since then.
-  bool clocks_agree(Instant since) const { return clocks_agree_.has_been(true, since); }
-  /// Returns the host's ring, or null if it has changed since then.
-  const ring::Ring* ring_of(HostIndex host, Instant since) const;
+  /// Returns whether nothing can have held a request back since then.
+  bool prompt(Instant since) const { return prompt_.has_been(true, since); }
+  /// Returns whether every member has known since then that the upgrade is finished.
+  bool upgraded(Instant since) const { return upgraded_.has_been(true, since); }
+  /// Returns whether all partitions have kept their replicas since then.
+  bool nothing_moved(Instant since) const { return newest_move_.has_been(*newest_move_.state(), since); }
+  /// Returns the host's ring, if it has one.
+  const ring::Ring* ring_of(HostIndex host) const { return rings_.ring_of(host); }
   /// Returns whether the host has served reads of the partition since then.
   bool reads(HostIndex host, PartitionId partition, Instant since) const;
-  /// Returns the machine with this identity, if unique.
+  /// Returns the machine that has this identity, and of a node and its copy the running one.
   std::optional<HostIndex> host_of(NodeId node) const;
+
+  /// Returns the times at which wrong clocks may have moved deadlines.
+  const Clocks& clocks() const { return clocks_; }
+  /// Returns whether a node may have known fewer than three right clocks, or than all, at some time since then.
+  bool lacks_clocks(Instant since) const { return !outvoted_.has_been(true, since); }
 
  private:
   struct Seen {
     TimedState<Machine> condition;
+    TimedState<bool> has_space;
     TimedState<bool> disk_works;
-    TimedState<Epoch> epoch;
+    TimedState<bool> clock_is_right;
+    bool clock_misleads{};  ///< a node may go by a wrong reading of it
     TimedState<std::vector<PartitionId>> unread;
   };
 
@@ -78,15 +90,25 @@ class Conditions {
   Seen& machine(HostIndex host);
   Machine condition_of(HostIndex host);
   Way way(HostIndex from, HostIndex to);
+  void poll_machines();
+  void poll_network();
+  void poll_clocks();
+  /// Returns the other members of its ring whose present clock the host has had the time to hear.
+  std::vector<HostIndex> clocks_heard_by(HostIndex host) const;
 
   World& world_;
   const MoveWatch& rings_;
   std::vector<Seen> machines_;
+  std::map<NodeId, TimedState<bool>> running_;
   std::map<std::pair<HostIndex, HostIndex>, TimedState<Way>> ways_;  ///< keyed with the smaller index first
   TimedState<bool> fair_;
-  TimedState<bool> clocks_agree_;
+  TimedState<bool> prompt_;
+  TimedState<bool> upgraded_;
+  TimedState<Epoch> newest_move_;
+  TimedState<bool> outvoted_;
+  Clocks clocks_;
+  Instant polled_;
   bool unnoticed_{};  ///< connections may stay silent for the whole run
-  int hidden_{};      ///< active faults that polling cannot observe
 };
 
 }  // namespace starling::sim

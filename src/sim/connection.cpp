@@ -13,12 +13,18 @@ namespace {
 
 class GatewayConnection final : public gateway::Receiver, public std::enable_shared_from_this<GatewayConnection> {
  public:
-  GatewayConnection(Host& host, std::function<void(std::optional<Results>)> done, Bytes body)
+  GatewayConnection(Host& host, std::shared_ptr<gateway::Gateway> gateway,
+                    std::function<void(std::optional<Results>)> done, Bytes body = {})
       : host_(host),
-        gateway_(host.gateway()),
+        gateway_(std::move(gateway)),
         channel_(*gateway_, {}, *this),
         done_(std::move(done)),
         body_(std::move(body)) {}
+
+  void log_in(const TokenHash& token) {
+    channel_.guard().set_remote({.tls = true});
+    channel_.guard().present(token);
+  }
 
   void start(gateway::Operation operation) {
     channel_.submit(std::move(operation));
@@ -74,7 +80,20 @@ class GatewayConnection final : public gateway::Receiver, public std::enable_sha
 }  // namespace
 
 void call(Host& host, gateway::Operation operation, std::function<void(std::optional<Results>)> done, Bytes body) {
-  std::make_shared<GatewayConnection>(host, std::move(done), std::move(body))->start(std::move(operation));
+  std::make_shared<GatewayConnection>(host, host.gateway(), std::move(done), std::move(body))
+      ->start(std::move(operation));
+}
+
+void administer(Host& host, std::string_view method, port::ClientRequest request,
+                std::function<void(std::optional<Results>)> done) {
+  // Only a gateway with a cluster key manages users.
+  const auto secured = std::make_shared<gateway::Gateway>();
+  const TokenHash token = hash_token("operator");
+  secured->access.set_mode(gateway::SecurityMode::secured);
+  secured->access.set_key_tokens({token});
+  const auto connection = std::make_shared<GatewayConnection>(host, secured, std::move(done));
+  connection->log_in(token);
+  connection->start({&gateway::method_named(method), {}, gateway::op::Direct{std::move(request)}});
 }
 
 }  // namespace starling::sim

@@ -17,4 +17,9 @@ struct Results {
 /// streamed operation. Calls `done` later, with nothing if the process is down or dies first.
 void call(Host& host, gateway::Operation operation, std::function<void(std::optional<Results>)> done, Bytes body = {});
 
+/// Submits an administrative request at the same entry point, as the holder of the cluster key.
+void administer(
+    Host& host, std::string_view method, port::ClientRequest request,
+    std::function<void(std::optional<Results>)> done = [](const auto&) {});
+
 }  // namespace starling::sim

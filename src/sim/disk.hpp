@@ -81,6 +81,7 @@ class Disk {
   void check_at_start() { check_at_start_ = true; }
   /// From now on, the first start after restore() is one with `kvnode --restored`.
   void announce_restores() { announces_restores_ = true; }
+  bool announces_restores() const { return announces_restores_; }
   /// Nothing is read or written for so long from now on, whatever was said before; 0: it goes on.
   void stall(Duration length);
   bool stalled() const { return agenda_.now() < stalled_until_; }

@@ -11,8 +11,8 @@
 #include "ring/ring.hpp"
 #include "sim/check/convergence.hpp"
 #include "sim/check/history.hpp"
-#include "sim/expiry_clients.hpp"
 #include "sim/file_clients.hpp"
+#include "sim/keys.hpp"
 #include "sim/rings.hpp"
 #include "storage/merkle_tree.hpp"
 
@@ -20,26 +20,25 @@ namespace starling::sim {
 
 namespace {
 
-ring::Key key_numbered(std::size_t key) { return *ring::Key::make("", History::key_name(key)); }
-
 class Dumping {
  public:
   Dumping(World& world, const ring::Ring& ring) : world_(world), ring_(ring) {}
 
-  Dump run(std::size_t keys) {
+  Dump run(const std::set<std::size_t>& keys) {
     for (HostIndex host = 0; host < world_.hosts(); ++host) {
       if (!world_.host(host).ready()) continue;
-      for (std::size_t key = 0; key < keys; ++key) read(host, key);
+      for (const std::size_t key : keys) read(host, key);
       for (PartitionId partition : ring_.partitions_of(world_.host(host).id()))
         look_at_tree(host, partition, look_for_strangers(host, partition, keys));
       count_hints(host);
     }
+    dump_.at = world_.now();
     return std::move(dump_);
   }
 
  private:
   void read(HostIndex host, std::size_t number) {
-    const ring::Key key = key_numbered(number);
+    const ring::Key key = plain_key(number);
     const PartitionId partition = ring_.partition_of(key.token);
     if (!ring_.owns(world_.host(host).id(), partition)) return;
     auto answer = world_.host(host).disk().look(storage::Get{partition, key});
@@ -53,7 +52,8 @@ class Dumping {
   }
 
   /// The root of a Merkle tree that is built of what is there; none where that cannot be read.
-  std::optional<std::uint64_t> look_for_strangers(HostIndex host, PartitionId partition, std::size_t keys) {
+  std::optional<std::uint64_t> look_for_strangers(HostIndex host, PartitionId partition,
+                                                  const std::set<std::size_t>& keys) {
     storage::Scan scan{.partition = partition,
                        .first = ring_.first_token(partition),
                        .last = ring_.last_token(partition),
@@ -72,13 +72,12 @@ class Dumping {
         // Tombstones must add nothing.
         std::erase_if(row.object.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
         root += storage::share_of(row.key.token, row.object).sum;
-        if (row.key.bucket() == FileClients::bucket || row.key.kind != ring::KeyKind::client ||
-            ExpiryClients::owns(row.key)) {
+        if (row.key.bucket() == FileClients::bucket || row.key.kind != ring::KeyKind::client) {
           files += storage::share_of(row.key.token, row.object).sum;
           continue;
         }
         const auto number = History::key_of(row.key.key());
-        if (!number || *number >= keys) report(0, fmt::format("n{} has a key that nobody wrote", host));
+        if (!number || !keys.contains(*number)) report(0, fmt::format("n{} has a key that nobody wrote", host));
       }
       if (page.complete_to.bytes.empty()) break;
       scan.after = page.complete_to;
@@ -125,7 +124,9 @@ class Dumping {
 
 }  // namespace
 
-Dump dump(World& world, std::size_t keys) {
+Dump dump(World& world, std::size_t keys) { return dump(world, first_keys(keys)); }
+
+Dump dump(World& world, const std::set<std::size_t>& keys) {
   const auto ring = ring_of(world);
   return ring ? Dumping(world, *ring).run(keys) : Dump{};
 }
@@ -140,7 +141,7 @@ bool converged(const Dump& dump) {
 std::vector<NodeId> replicas_of(World& world, std::size_t key) {
   const auto ring = ring_of(world);
   if (!ring) return {};
-  const auto list = ring->preference_list(ring->partition_of(key_numbered(key).token));
+  const auto list = ring->preference_list(ring->partition_of(plain_key(key).token));
   return {list.begin(), list.end()};
 }
 

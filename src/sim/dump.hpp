@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "sim/check/holding.hpp"
@@ -14,12 +15,15 @@ namespace starling::sim {
 struct Dump {
   std::vector<Holding> holdings;
   std::vector<Owing> owings;
+  Instant at;
   bool files_differ{};  ///< replicas disagree on the keys of FileClients, on chunks or on atomic keys
   bool recovering{};  ///< a replica lacks writes that it had, and so refuses reads: the rest says little
   /// What cannot be read, keys that nobody ever wrote, and Merkle trees that are not those of the rows, or not the
   /// same on all replicas.
   std::vector<Violation> violations;
 };
+Dump dump(World& world, const std::set<std::size_t>& keys);
+/// Of the first keys.
 Dump dump(World& world, std::size_t keys);
 
 /// Whether the rule of convergence is kept.

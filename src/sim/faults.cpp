@@ -63,10 +63,6 @@ bool forgets(FaultKind kind) {
          kind == unreadable_block || kind == lost_file;
 }
 
-bool lets_leave(FaultKind kind) {
-  return kind == FaultKind::leave || kind == FaultKind::remove || kind == FaultKind::replace;
-}
-
 /// Most are short, so that much happens; some last for most of the run.
 void draw_times(Draw& draw, Instant from, Duration length) {
   draw.begins = from + draw.up_to(length);
@@ -98,11 +94,11 @@ std::vector<Fault> draw_faults(Random& random, const Terrain& terrain, Instant f
       faults.emplace(draw.begins, std::move(fault));
     }
   };
+  const auto is_survivable = [&](FaultKind kind) { return !forgets(kind) || terrain.hosts >= can_miss_one; };
   for (const auto& [kind, drawer] : drawers)
-    if (random.chance(1, one_in) && !(forgets(kind) && terrain.hosts < can_miss_one)) add(kind, drawer);
+    if (random.chance(1, one_in) && is_survivable(kind)) add(kind, drawer);
   for (const auto& [kind, drawer] : order_drawers)
-    if (!terrain.reserves.empty() && random.chance(1, 2) && !(lets_leave(kind) && terrain.leavers.empty()))
-      add(kind, drawer);
+    if (!terrain.reserves.empty() && random.chance(1, 2) && is_survivable(kind)) add(kind, drawer);
   std::vector<Fault> in_order;
   for (auto& [begins, fault] : faults) in_order.push_back(std::move(fault));
   return in_order;

@@ -16,7 +16,7 @@ struct Terrain {
   HostIndex spare{};                  ///< a machine outside of it, for a copy of a node's directory
   HostIndex forgetful{};              ///< only this one may lose what it has acknowledged: a majority remembers
   std::vector<HostIndex> reserves{};  ///< machines that may join; none: nobody asks for another ring
-  std::vector<HostIndex> leavers{};   ///< those that may leave, so few that all replicas find a place without them
+  std::vector<HostIndex> leavers{};   ///< those that may leave
 };
 
 /// Faults for so long from then on, in the order in which they begin. Each seed leaves most kinds

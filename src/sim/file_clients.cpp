@@ -16,6 +16,8 @@ constexpr std::size_t file_count = 3;
 constexpr std::size_t tiny_chunk_bytes = 64;
 constexpr std::size_t tiny_inline_bytes = 5 * tiny_chunk_bytes;
 constexpr std::size_t file_bytes_max = 14 * tiny_chunk_bytes;
+/// Every deadline of a request has passed by then.
+constexpr Duration doubt_lasts = 5s;
 constexpr std::uint64_t sweep_jump_ms = gateway::large::sweep_grace / 1ms + 1;
 
 ring::Key file_key(std::size_t number) { return *ring::Key::make(FileClients::bucket, fmt::format("file{}", number)); }
@@ -37,7 +39,9 @@ void FileClients::start(Instant until) {
 void FileClients::next_round() {
   world_.agenda().after(1ms * (1 + random_.below(1000)), [this] {
     if (world_.now() >= *until_) return;
-    if (!in_doubt_ && clock_holds_ == 0) sweep_clock_.unix_ms += sweep_jump_ms;
+    const Instant since = world_.now() - doubt_lasts;
+    if (last_doubt_ < since && was_prompt(since)) last_doubt_.reset();
+    if (!last_doubt_ && clock_holds_ == 0) sweep_clock_.unix_ms += sweep_jump_ms;
     for (std::uint64_t actions = 1 + random_.below(3); actions > 0; --actions) act();
   });
 }
@@ -62,8 +66,8 @@ void FileClients::submit(std::string_view method, gateway::Action action, Next n
     const auto note = [&](const gateway::Outcome& outcome) {
       const auto* failure = std::get_if<port::Failure>(&outcome);
       if (failure == nullptr) return;
-      last_failure_ = failure->error.message;
-      in_doubt_ |= writes_key && failure->error.code == ErrorCode::in_doubt;
+      if (failure->error.code != ErrorCode::not_found) last_failure_ = failure->error.message;
+      if (writes_key && failure->error.code == ErrorCode::in_doubt) on_write_in_doubt();
     };
     if (results) {
       note(results->outcome);
@@ -130,14 +134,14 @@ void FileClients::read_all() {
 void FileClients::check(const ring::Key& key, const Bytes& stored) {
   const auto manifest = gateway::large::manifest_in(stored);
   if (!manifest) {
+    verdict_.coverage.judge("whole values");
     if (!written_.contains({key, stored}))
       verdict_.report("whole values", 0, fmt::format("{} has {} bytes that nobody wrote", key.key(), stored.size()));
     return;
   }
-  submit("kv.read", ops::Read{*manifest, 0, manifest->bytes, random_.chance(1, 2)}, [this, key](Results& results) {
+  submit("kv.read", ops::Read{*manifest, 0, manifest->bytes, random_.chance(1, 2)}, [=, this](Results& results) {
     if (const auto* failure = std::get_if<port::Failure>(&results.outcome)) {
-      if (failure->error.code == ErrorCode::not_found)
-        unreadable_ = fmt::format("{} is visible, but chunks of it are gone", key.key());
+      if (failure->error.code == ErrorCode::not_found) report_unreadable(key, manifest->bytes, "chunks of it are gone");
       return;
     }
     Bytes value = std::get<gateway::Data>(results.outcome).bytes;
@@ -145,6 +149,16 @@ void FileClients::check(const ring::Key& key, const Bytes& stored) {
     ++counts_.downloads;
     check(key, value);
   });
+}
+
+/// A replica that answers after it lost acknowledged writes breaks the overlap of quorums, for chunks as for any key.
+void FileClients::report_unreadable(const ring::Key& key, std::optional<std::size_t> bytes, const std::string& why) {
+  for (const auto& [written, began] : written_)
+    for (const Loss& loss : world_.losses())
+      if (written.first == key && bytes.value_or(written.second.size()) == written.second.size() &&
+          loss.may_go_unnoticed() && began <= loss.until)
+        return verdict_.coverage.excuse("whole values", Exemption::unnoticed_rollback);
+  verdict_.report("whole values", 0, fmt::format("{} is visible, but {}", key.key(), why));
 }
 
 void FileClients::sweep() {
@@ -156,7 +170,7 @@ Bytes FileClients::new_value(const ring::Key& key, std::size_t bytes_max) {
   Bytes value(random_.below(bytes_max + 1), '\0');
   if (random_.chance(1, 4)) value.resize(value.size() / tiny_chunk_bytes * tiny_chunk_bytes);
   for (char& byte : value) byte = static_cast<char>('a' + random_.below(26));
-  written_.emplace(key, value);
+  written_.try_emplace({key, value}, world_.now());
   return value;
 }
 
@@ -168,8 +182,8 @@ void FileClients::drain() {
   if (!world_.run_until(idle, 30min)) verdict_.report("liveness", 0, "an operation of several steps never ends");
 }
 
-std::vector<Violation> FileClients::verify() {
-  if (!until_) return {};
+void FileClients::verify() {
+  if (!until_) return;
   for (int pass = 0; pass < 2; ++pass) {
     sweep_clock_.unix_ms += gateway::large::upload_lifetime / 1ms + sweep_jump_ms;
     sweep();
@@ -181,11 +195,7 @@ std::vector<Violation> FileClients::verify() {
     read_all();
     drain();
   }
-  if (unreadable_.empty() && !last_failure_.empty()) unreadable_ = "a value stays unreadable: " + last_failure_;
-  // A machine that answers after it lost acknowledged writes breaks the overlap of quorums, for chunks as for any key.
-  if (!unreadable_.empty() && std::ranges::all_of(world_.losses(), &Loss::silent))
-    verdict_.report("whole values", 0, unreadable_);
-  return verdict_.take();
+  if (!last_failure_.empty()) verdict_.report("whole values", 0, "a value stays unreadable: " + last_failure_);
 }
 
 }  // namespace starling::sim

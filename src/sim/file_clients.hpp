@@ -2,8 +2,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,7 +19,7 @@ namespace starling::sim {
 /// chunks. They check the rule "whole values": every visible large value is readable whole, and is what a client wrote.
 ///
 /// They work in rounds of concurrent operations. The sweep assumes that no commit or download outlasts its grace
-/// period, so its clock jumps by that period only between rounds, and only while no write is in doubt.
+/// period, so its clock jumps by that period only between rounds, and only while no write in doubt may be under way.
 class FileClients {
  public:
   static constexpr BytesView bucket = "files";
@@ -29,14 +29,18 @@ class FileClients {
     std::size_t swept{};      ///< uploads whose chunks were deleted
   };
 
-  FileClients(World& world, std::uint64_t seed) : world_(world), random_(~seed * 11) {}
+  FileClients(World& world, std::uint64_t seed, Verdict& verdict)
+      : world_(world), random_(~seed * 11), verdict_(verdict) {}
+
+  /// Returns whether nothing can have held a request back since then.
+  std::function<bool(Instant)> was_prompt = [](Instant) { return false; };
 
   /// Reduces the chunk size of all hosts, and works until then.
   void start(Instant until);
   /// Runs the world until the last operation has ended.
   void drain();
-  /// Sweeps the healed cluster and reads every value. Returns the violations of the whole run.
-  std::vector<Violation> verify();
+  /// Sweeps the healed cluster and reads every value.
+  void verify();
   const Counts& counts() const { return counts_; }
 
   // For other writers and readers of these keys.
@@ -45,7 +49,10 @@ class FileClients {
   /// Keeps the sweep's clock from jumping until the matching release.
   void hold_clock() { ++clock_holds_; }
   void release_clock() { --clock_holds_; }
-  void report_unreadable(std::string why) { unreadable_ = std::move(why); }
+  /// Keeps it from jumping while a write that has just failed may still arrive.
+  void on_write_in_doubt() { last_doubt_ = world_.now(); }
+  /// Reports a visible value of this key, and of this size if known, that cannot be read.
+  void report_unreadable(const ring::Key& key, std::optional<std::size_t> bytes, const std::string& why);
 
  private:
   using Next = std::function<void(Results&)>;
@@ -65,13 +72,12 @@ class FileClients {
   Random random_;
   std::optional<Instant> until_;
   WallTime sweep_clock_;
-  std::set<std::pair<ring::Key, Bytes>> written_;
+  std::map<std::pair<ring::Key, Bytes>, Instant> written_;  ///< when each write began
   std::size_t running_ = 0;
   std::size_t clock_holds_ = 0;
-  bool in_doubt_ = false;
+  std::optional<Instant> last_doubt_;
   std::string last_failure_;
-  std::string unreadable_;
-  Verdict verdict_;
+  Verdict& verdict_;
   Counts counts_;
 };
 

@@ -18,6 +18,7 @@ void Ledger::on_committed(const storage::Command& command, const Result<storage:
   if (get && answer) on_state(get->key, std::get<storage::GetAnswer>(*answer).object);
   if (merge && answer)
     if (const auto object = causal::decode_object(merge->object)) on_merged(merge->partition, *object);
+  if (merge && answer) coverage_.judge("no lost row");
   if (const auto* merged = answer ? std::get_if<storage::MergeAnswer>(&*answer) : nullptr; merged && merged->row_lost)
     report("no lost row", "a replica had to defend its value against a state that nothing explains", merge->key);
   const auto* page = std::get_if<storage::MergePage>(&command);
@@ -57,6 +58,7 @@ bool Ledger::on_issued(PartitionId partition, causal::Dot dot, std::uint64_t req
   std::uint64_t& highest = highest_[{partition, dot.actor}];
   const bool again = dot.n <= highest;
   highest = std::max(highest, dot.n);
+  again && !twice ? coverage_.excuse("no dot twice", Exemption::reissued_dot) : coverage_.judge("no dot twice");
   return again;
 }
 
@@ -90,6 +92,7 @@ void Ledger::on_saved(const storage::SaveRecord& save) {
   if (save.name != topology::ring_record_name || save.bytes.empty()) return;
   const auto ring = ring::decode_ring(save.bytes);
   if (!ring) return;
+  coverage_.judge("one ring");
   const auto [known, fresh] = rings_.try_emplace({ring->cluster(), ring->epoch()}, save.bytes);
   if (!fresh && known->second != save.bytes)
     violations_.push_back({"one ring", fmt::format("there are two rings of epoch {}", ring->epoch().value), {}});

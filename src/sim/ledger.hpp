@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -30,6 +31,7 @@ class Ledger {
   void on_committed(const storage::Command& command, const Result<storage::Answer>& answer);
   void on_opened(Disk& disk);
   const std::vector<Violation>& violations() const { return violations_; }
+  const Coverage& coverage() const { return coverage_; }
   /// What was written under such dots.
   const std::vector<std::pair<ring::Key, Bytes>>& reissued() const { return reissued_; }
   std::size_t actors() const { return issued_.size(); }
@@ -45,7 +47,9 @@ class Ledger {
   void on_saved(const storage::SaveRecord& save);
   void on_state(const ring::Key& key, const causal::Object& object);
   void report(std::string rule, std::string what, const ring::Key& key);
-  bool forgotten_by_all(Issued issued) const { return !losses_.empty() && !witnessed_.contains(issued); }
+  bool forgotten_by_all(Issued issued) const {
+    return std::ranges::any_of(losses_, &Loss::may_go_unnoticed) && !witnessed_.contains(issued);
+  }
 
   const std::vector<Loss>& losses_;
   std::map<std::pair<PartitionId, ActorId>, std::uint64_t> issued_;
@@ -58,6 +62,7 @@ class Ledger {
   std::map<std::pair<ClusterId, Epoch>, Bytes> rings_;
   std::vector<std::pair<ring::Key, Bytes>> reissued_;
   std::vector<Violation> violations_;
+  Coverage coverage_;
 };
 
 }  // namespace starling::sim

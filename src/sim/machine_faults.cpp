@@ -155,7 +155,8 @@ Fault restore(const Draw& draw) {
               [h = draw.forgetful, copy, since = draw.begins](World& w) {
                 w.host(h).kill();
                 w.host(h).disk().restore(*copy);
-                w.note({.host = h, .since = since, .until = w.now(), .shows = w.now()});
+                const bool announced = w.host(h).disk().announces_restores();
+                w.note({.host = h, .since = since, .until = w.now(), .shows = w.now(), .evident = announced});
                 w.host(h).start();
               }};
 }

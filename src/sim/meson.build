@@ -9,7 +9,7 @@ core_headers = [node.partial_dependency(includes: true), roaring, sodium, xxhash
 sim_include = [src_include, public_include]
 core_objects = []
 foreach room : hash_libs + [
-    base_lib, ring_lib, wire_lib, port_lib, node_sound, gateway_core_lib, large_format_lib, backup_core_lib,
+    base_lib, ring_lib, wire_lib, port_lib, node_sound, gateway_core_lib, gateway_redis_lib, large_format_lib, backup_core_lib,
     causal_sound, storage_sound, links_sound, membership_sound, topology_sound,
     atomic_sound, coordinator_sound, replica_sound, handoff_sound, transfer_sound, repair_sound, recovery_sound]
   core_objects += room.extract_all_objects(recursive: false)
@@ -22,10 +22,10 @@ planted_core_lib = static_library('planted_core',
 
 sim_lib = static_library('sim',
   'agenda.cpp', 'archivist.cpp', 'apart.cpp', 'availability.cpp', 'clients.cpp', 'clock.cpp', 'conditions.cpp', 'directory.cpp', 'disk.cpp',
-  'atomic_clients.cpp', 'atomic_workload.cpp', 'backup_client.cpp', 'connection.cpp', 'damage_faults.cpp', 'expiry_clients.cpp', 'file_clients.cpp',
+  'atomic_clients.cpp', 'atomic_workload.cpp', 'backup_client.cpp', 'connection.cpp', 'damage_faults.cpp', 'deliveries.cpp', 'expiry_clients.cpp', 'file_clients.cpp',
   'dump.cpp', 'fault.cpp', 'fault_kinds.cpp', 'faults.cpp', 'host.cpp',
   'ledger.cpp', 'machine_faults.cpp', 'moves.cpp', 'mutants.cpp', 'network.cpp', 'network_faults.cpp', 'orders.cpp',
-  'recovery.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'user_admins.cpp', 'workload.cpp', 'world.cpp',
+  'recovery.cpp', 'redis_client.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'user_admins.cpp', 'workload.cpp', 'world.cpp',
   include_directories: sim_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
 sim = declare_dependency(link_with: [sim_lib, sim_check_lib, planted_core_lib], include_directories: sim_include,
   compile_args: planted_args, dependencies: core_headers + [fmt, sim_vfs, sqlite])

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "ring/key.hpp"
-#include "sim/check/history.hpp"
+#include "sim/keys.hpp"
 #include "topology/cluster_record.hpp"
 
 namespace starling::sim {
@@ -67,7 +66,7 @@ void MoveWatch::leave(const Machine& machine, Instant now, Changes& changes) {
   }
 }
 
-std::vector<Move> MoveWatch::moves(std::size_t keys, const std::vector<Loss>& losses) const {
+std::vector<Move> MoveWatch::moves(const std::set<std::size_t>& keys, const std::vector<Loss>& losses) const {
   Changes changes = changes_;
   for (const auto& [host, machine] : machines_) {
     Instant serves_until = still_serving;
@@ -76,8 +75,9 @@ std::vector<Move> MoveWatch::moves(std::size_t keys, const std::vector<Loss>& lo
     leave(machine, serves_until, changes);
   }
   std::vector<Move> moves;
-  for (std::size_t key = 0; key < keys && any_ring_; ++key) {
-    const Token token = ring::Key::make("", History::key_name(key))->token;
+  if (!any_ring_) return moves;
+  for (const std::size_t key : keys) {
+    const Token token = plain_key(key).token;
     for (const auto& [version, change] : changes[any_ring_->partition_of(token)])
       moves.push_back({key, change.since, change.until});
   }

@@ -26,9 +26,9 @@ class MoveWatch {
   /// The ring by which it goes; none where it has none.
   const ring::Ring* ring_of(HostIndex host) const;
 
-  /// Of the first keys. Who goes by an older list in the end may always do so, but for those who have been silent since
+  /// Of these keys. Who goes by an older list in the end may always do so, but for those who have been silent since
   /// they were lost.
-  std::vector<Move> moves(std::size_t keys, const std::vector<Loss>& losses) const;
+  std::vector<Move> moves(const std::set<std::size_t>& keys, const std::vector<Loss>& losses) const;
 
  private:
   struct Machine {

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <memory>
 
+#include "sim/connection.hpp"
 #include "sim/world.hpp"
 
 namespace starling::sim {
@@ -27,7 +28,12 @@ constexpr Duration patience = 10s;
 /// Nobody reads the answer.
 void order(World& world, HostIndex at, Kind kind, std::vector<port::NodeName> nodes) {
   port::ChangeRequest request{.kind = kind, .nodes = std::move(nodes), .timeout = patience, .allow_skew = true};
-  world.host(at).ask(std::move(request), [](const auto&) {});
+  const char* method = kind == Kind::join      ? "cluster.join"
+                       : kind == Kind::leave   ? "cluster.leave"
+                       : kind == Kind::remove  ? "cluster.remove"
+                       : kind == Kind::replace ? "cluster.replace"
+                                               : "cluster.abort";
+  administer(world.host(at), method, std::move(request));
 }
 
 std::function<void(World&)> ordering(HostIndex at, Kind kind, std::vector<port::NodeName> nodes) {

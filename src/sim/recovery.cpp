@@ -32,8 +32,8 @@ Dump Recovery::run() {
   const auto at_rest = [&] { return all_run() && nobody_waits(); };
   if (!demand(world_.run_until(at_rest, config_.within), "not ready:" + names_of_unready())) return {};
   // The expiry sweep goes on writing without clients.
-  Dump last = dump(world_, config_.keys);
-  return last.files_differ && converge() ? dump(world_, config_.keys) : last;
+  Dump last = dump(world_, history_.keys());
+  return !converged(last) && converge() ? dump(world_, history_.keys()) : last;
 }
 
 bool Recovery::settle() {
@@ -52,7 +52,7 @@ bool Recovery::find_each_other() {
 bool Recovery::read_everything() {
   for (std::size_t key = 0; key < config_.keys; ++key) {
     const auto strength = strongest(key);
-    if (!insist([&](HostIndex host) { return clients_.get(config_.client, host, key, strength); })) return false;
+    if (!insist([&](HostIndex host) { return clients_.get(Clients::no_habits, host, key, strength); })) return false;
   }
   return true;
 }
@@ -62,7 +62,7 @@ bool Recovery::converge() {
   const Instant end = world_.now() + config_.within;
   for (;; world_.run_for(compare_every)) {
     const bool all = all_run();
-    const Dump found = all ? dump(world_, config_.keys) : Dump{};
+    const Dump found = all ? dump(world_, history_.keys()) : Dump{};
     if (all && converged(found)) {
       std::ranges::copy_if(found.violations, std::back_inserter(violations_),
                            [](const Violation& violation) { return violation.rule == "trees"; });
@@ -76,9 +76,9 @@ bool Recovery::write_everything() {
   for (std::size_t key = 0; key < config_.keys; ++key) {
     const auto strength = strongest(key);
     const bool works =
-        insist([&](HostIndex host) { return clients_.get(config_.client, host, key, strength); }) &&
-        insist([&](HostIndex host) { return clients_.put(config_.client, host, key, strength, false); }) &&
-        insist([&](HostIndex host) { return clients_.get(config_.client, host, key, strength); });
+        insist([&](HostIndex host) { return clients_.get(Clients::no_habits, host, key, strength); }) &&
+        insist([&](HostIndex host) { return clients_.put(Clients::no_habits, host, key, strength, false); }) &&
+        insist([&](HostIndex host) { return clients_.get(Clients::no_habits, host, key, strength); });
     if (!works) return false;
   }
   return true;

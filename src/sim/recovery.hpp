@@ -13,7 +13,6 @@ namespace starling::sim {
 
 struct RecoveryConfig {
   std::size_t keys{};
-  std::size_t client{};  ///< one that has no habits: it asks until it is answered
   Duration within{};     ///< each step must be done in that time
   Convergence convergence{};
   bool ring_changes{};  ///< were asked for: first of all they come to an end

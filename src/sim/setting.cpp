@@ -17,10 +17,14 @@ constexpr membership::Profile quick{.probe_period = 200ms,
 /// Enough for all to be found again, and for some requests after that.
 constexpr Duration went_on = 15s;
 
+/// Most users run three nodes.
+constexpr std::size_t sizes[] = {1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 5, 6, 7};
+
 }  // namespace
 
-Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, bool always_backups, bool data_model)
-    : hosts(hosts_max) {
+Setting::Setting(std::uint64_t seed, std::optional<std::size_t> founders, RingChanges wanted, bool always_backups,
+                 bool data_model)
+    : hosts(founders.value_or(sizes[Random(~seed * 41).below(std::size(sizes))])) {
   Random random(~seed);
   if (random.chance(1, 6)) slowness = 4;
   if (random.chance(1, 2)) node.gossip = membership::Profile::local();
@@ -37,7 +41,7 @@ Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, 
   if (Random(~seed * 5).chance(1, 3)) sending = storage::Sending::before_sync;
   backups = always_backups || Random(~seed * 3).chance(1, 4);
   atomic = data_model || Random(~seed * 19).chance(1, 3);
-  announces_restores = atomic && Random(~seed * 31).chance(3, 4);
+  announces_restores = Random(~seed * 31).chance(1, 2);
   expiry = data_model || (Random(~seed * 23).chance(1, 2) && node.speaks == wire::newest_version);
   // Throttled transfers are made for a few small keys.
   files = (always_backups || Random(~seed * 13).chance(1, 3)) && node.transfer.rate == node::Config{}.transfer.rate;
@@ -46,7 +50,6 @@ Setting::Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, 
 void Setting::draw_changes(Random& random) {
   // Few partitions and a key in each, so that whatever moves is read and written meanwhile.
   node.partitions = 2U << random.below(4);
-  if (random.chance(1, 4)) hosts = 1 + random.below(hosts);
   if (random.chance(1, 2)) {
     node.transfer.rate = 400U << random.below(6);  // a partition has some hundred bytes
     node.transfer.quiet_page_bytes = node.transfer.page_bytes = 64U << random.below(4);

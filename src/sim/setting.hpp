@@ -17,7 +17,7 @@ enum class RingChanges : std::uint8_t { by_seed, never, always };
 /// that everything else happens meanwhile; replicas may heal slowly, so that it shows what a change has left behind;
 /// and clients may stay with nodes that know nothing of it.
 struct Setting {
-  Setting(std::uint64_t seed, std::size_t hosts_max, RingChanges wanted, bool always_backups = false,
+  Setting(std::uint64_t seed, std::optional<std::size_t> founders, RingChanges wanted, bool always_backups = false,
           bool data_model = false);
 
   Workload draw_workload(Random& random) const;

@@ -12,9 +12,11 @@
 #include "sim/check/story.hpp"
 #include "sim/clients.hpp"
 #include "sim/conditions.hpp"
+#include "sim/deliveries.hpp"
 #include "sim/expiry_clients.hpp"
 #include "sim/faults.hpp"
 #include "sim/file_clients.hpp"
+#include "sim/keys.hpp"
 #include "sim/ledger.hpp"
 #include "sim/moves.hpp"
 #include "sim/recovery.hpp"
@@ -28,7 +30,6 @@ namespace {
 constexpr Duration supervision_period = 1s;
 constexpr Duration watch_every = 50ms;
 constexpr std::size_t replicas = 3;
-constexpr std::size_t leavers_max = 2;
 
 Setting setting_of(const TrialConfig& config) {
   return {config.seed, config.hosts, config.ring_changes, config.backups, config.data_model};
@@ -75,12 +76,10 @@ class Trial {
     return {eager, world_.add_host().index()};
   }
 
-  /// The machine that may be lost is one of them, so that all replicas find a place without them.
+  /// The machine that may be lost is one of them, and a second one if all replicas find a place without both.
   std::vector<HostIndex> leavers() const {
-    std::vector<HostIndex> leavers;
-    for (std::size_t more = 0; replicas + more < setting_.hosts && more < leavers_max; ++more)
-      leavers.push_back((forgetful_ + more) % setting_.hosts);
-    return leavers;
+    if (setting_.hosts < replicas + 2) return {forgetful_};
+    return {forgetful_, (forgetful_ + 1) % setting_.hosts};
   }
 
   void begin() {
@@ -89,6 +88,7 @@ class Trial {
       disk.on_committed = [this, host](const auto& command, const auto& answer) {
         ledger_.on_committed(command, answer);
         moves_.on_committed(host, command, answer, world_.now());
+        deliveries_.on_committed(host, command, answer, world_.now());
       };
       disk.on_opened = [this](Disk& opened) { ledger_.on_opened(opened); };
       world_.host(host).on_started = [this, host](const auto& boot) {
@@ -97,19 +97,22 @@ class Trial {
       world_.host(host).on_ring_adopted = [this, host] { moves_.on_adopted(host, world_.now()); };
     }
     conditions_.watch();
-    clients_.on_attempt_over = [this](OpId id, const Attempt& attempt) {
+    clients_.on_attempt_over = [this](OpId id) {
       poll();
-      availability_.judge(history_.ops[id], id, attempt);
+      availability_.judge(history_.ops[id], id);
     };
     atomics_.on_attempt_over = [this](OpId id) {
       poll();
-      atomic_availability_.judge(atomics_.history()[id], id);
+      const AtomicOp& op = atomics_.history()[id];
+      atomic_availability_.judge(op, id, atomics_.token_of(op.key));
     };
+    files_.was_prompt = [this](Instant since) { return conditions_.prompt(since); };
     if (setting_.announces_restores) world_.host(forgetful_).disk().announce_restores();
     world_.retire(spare_);
     for (const HostIndex reserve : reserves_) world_.retire(reserve);
     world_.start_all();
     ensure(world_.found(), "a cluster is not founded in fair weather");
+    poll();
   }
 
   std::map<std::size_t, Fault> draw() {
@@ -164,17 +167,18 @@ class Trial {
   }
 
   void schedule(const Fault& fault) {
-    const auto at = [this, kind = fault.kind](Instant instant, const std::function<void(World&)>& act, bool begins) {
-      world_.agenda().at(instant, [this, kind, act, begins] {
+    const auto at = [this, &fault](Instant instant, const std::function<void(World&)>& act) {
+      world_.agenda().at(instant, [this, &fault, act] {
         if (recovering_) return;
         poll();
+        note_rollback(fault);
         act(world_);
-        conditions_.on_fault(kind, begins);
+        conditions_.on_fault(fault.kind);
         poll();
       });
     };
-    at(fault.begins, fault.begin, true);
-    at(fault.ends, fault.end, false);
+    at(fault.begins, fault.begin);
+    at(fault.ends, fault.end);
     ++result_.faults_by_kind[fault.kind];
   }
 
@@ -193,13 +197,12 @@ class Trial {
       if (reserve != forgetful_ && world_.host(reserve).has_run()) world_.put_to_use(reserve);
     conditions_.poll();
     end_faults(world_);
-    conditions_.on_healed();
+    conditions_.poll();
     go_on();
     files_.drain();
     atomics_.drain();
     Recovery recovery(world_, clients_, history_,
                       {.keys = workload_.keys,
-                       .client = workload_.clients,
                        .within = config_.recovery,
                        .convergence = config_.convergence,
                        .ring_changes = setting_.ring_changes});
@@ -207,11 +210,12 @@ class Trial {
     if (const auto ring = ring_of(world_)) result_.epoch = ring->epoch();
     result_.recovered_in = world_.now() - healed_at;
     result_.violations = recovery.violations();
-    result_.violations.insert(result_.violations.end(), end_.violations.begin(), end_.violations.end());
-    if (result_.violations.empty()) result_.violations = files_.verify();
-    if (result_.violations.empty()) expiry_violations_ = expiring_.verify(ledger_, config_.recovery);
-    if (result_.violations.empty()) result_.violations = admins_.verify(config_.recovery);
-    if (result_.violations.empty()) atomics_.verify(config_.recovery);
+    std::ranges::copy(end_.violations, std::back_inserter(result_.violations));
+    if (!result_.violations.empty()) return;
+    files_.verify();
+    expiring_.verify(config_.recovery, plain_);
+    admins_.verify(config_.recovery);
+    atomics_.verify(config_.recovery);
   }
 
   /// Clients do, and those that had stopped are started again, as a service manager would.
@@ -224,24 +228,31 @@ class Trial {
     for (const auto& [key, value] : ledger_.reissued())
       if (const auto put = history_.writer_of(History::key_of(key.key()).value_or(0), value))
         history_.ops[*put].reissued = true;
-    const auto found =
-        check(history_, {.replicas = setting_.ring_changes ? replicas : std::min(replicas, setting_.hosts),
-                         .losses = world_.losses(),
-                         .moves = moves_.moves(workload_.keys, world_.losses()),
-                         .holdings = std::move(end_.holdings),
-                         .owings = std::move(end_.owings)});
+    deliveries_.annotate(history_);
+    Verdict of_history;
+    check(history_,
+          {.replicas = setting_.ring_changes ? replicas : std::min(replicas, setting_.hosts),
+           .losses = world_.losses(),
+           .moves = moves_.moves(history_.keys(), world_.losses()),
+           .holdings = std::move(end_.holdings),
+           .owings = std::move(end_.owings),
+           .at = end_.at,
+           .clocks = conditions_.clocks()},
+          of_history);
+    atomics_.check({conditions_.clocks(), rollbacks_});
     // The causes before the consequences.
-    result_.violations.insert(result_.violations.begin(), found.begin(), found.end());
-    result_.violations.insert(result_.violations.begin(), ledger_.violations().begin(), ledger_.violations().end());
-    const auto unserved = availability_.take();
-    result_.violations.insert(result_.violations.end(), unserved.begin(), unserved.end());
-    result_.judged = availability_.judged();
-    if (!result_.violations.empty())
-      result_.story = story_of(history_, result_.violations.front().key, faults_in_order());
-    conclude_atomic();
-    if (result_.violations.empty() && !expiry_violations_.empty())
-      result_.story = story_of(expiring_.history(), expiry_violations_.front().key, faults_in_order());
-    std::ranges::move(expiry_violations_, std::back_inserter(result_.violations));
+    std::vector<Violation>& all = result_.violations;
+    const auto found = of_history.take();
+    all.insert(all.begin(), found.begin(), found.end());
+    all.insert(all.begin(), ledger_.violations().begin(), ledger_.violations().end());
+    std::ranges::move(plain_.take(), std::back_inserter(all));
+    if (!all.empty()) result_.story = story_of(history_, all.front().key, faults_in_order());
+    std::ranges::move(atomic_.take(), std::back_inserter(all));
+    if (!all.empty() && result_.story.empty())
+      result_.story = story_of(atomics_.history(), all.front().ops, faults_in_order());
+    for (const Coverage& part : {ledger_.coverage(), of_history.coverage, plain_.coverage, atomic_.coverage})
+      result_.coverage.add(part);
+    result_.hosts = setting_.hosts;
     result_.seed = config_.seed;
     result_.trace = world_.trace().hash();
     result_.events = world_.agenda().done();
@@ -257,40 +268,29 @@ class Trial {
     }
   }
 
-  void conclude_atomic() {
-    const AtomicTolerance tolerance = atomic_tolerance();
-    auto found = atomics_.check(tolerance);
-    std::ranges::move(atomic_availability_.take(), std::back_inserter(found));
-    if (result_.violations.empty() && !found.empty())
-      result_.story = story_of(atomics_.history(), found.front().ops, faults_in_order());
-    result_.violations.insert(result_.violations.end(), found.begin(), found.end());
-    result_.judged += atomic_availability_.judged();
-    for (const AtomicOp& op : atomics_.history())
-      result_.linearized += op.outcome() == Outcome::done && op.ended() <= tolerance.judged_until ? 1 : 0;
-  }
-
   /// Returns whether another fault may cut off or restart the nodes that would expose a rollback or a copy.
   bool may_go_unnoticed(const Fault& copy) const {
     return std::ranges::any_of(result_.faults, [&](const auto& entry) {
       using enum FaultKind;
       const Fault& other = entry.second;
-      if (&other == &copy || other.kind == duplication || other.kind == reordering || other.kind == drift) return false;
-      return other.begins <= copy.ends + Grace{}.noticed && other.ends + Grace{}.settled >= copy.begins;
+      const bool is_harmless = other.kind == duplication || other.kind == reordering || other.kind == drift ||
+                               other.kind == loss || other.kind == corruption || other.kind == abort_change;
+      return &other != &copy && !is_harmless && other.begins <= copy.ends + Grace::noticed &&
+             other.ends + Grace::settled >= copy.begins;
     });
   }
 
-  /// Excuses what docs/guarantees.md says voids linearizability.
-  AtomicTolerance atomic_tolerance() {
-    const Ending clocks = judge_clocks(world_);
-    AtomicTolerance tolerance{.early = deadline_rounding, .late = clocks.clock_error};
-    if (clocks.wrong_clocks) tolerance.early = tolerance.late = AtomicTolerance::unbounded;
-    for (const auto& [number, fault] : result_.faults) {
-      if (fault.kind == FaultKind::clone && may_go_unnoticed(fault))
-        tolerance.judged_until = std::min(tolerance.judged_until, fault.begins);
-      if (fault.kind == FaultKind::restore && !setting_.announces_restores && may_go_unnoticed(fault))
-        tolerance.judged_until = std::min(tolerance.judged_until, fault.ends);
+  /// Notes the atomic keys whose votes a clone or an unannounced rollback may lose unnoticed.
+  void note_rollback(const Fault& fault) {
+    const bool is_clone = fault.kind == FaultKind::clone;
+    const bool loses_votes = is_clone || (fault.kind == FaultKind::restore && !setting_.announces_restores);
+    const ring::Ring* ring = moves_.ring_of(forgetful_);
+    if (!loses_votes || !ring || !may_go_unnoticed(fault)) return;
+    for (std::size_t key = 0; key < AtomicWorkload::keys; ++key) {
+      if (!ring->owns(world_.host(forgetful_).id(), ring->partition_of(atomics_.token_of(key)))) continue;
+      Instant& since = rollbacks_.try_emplace(key, unbounded).first->second;
+      since = std::min(since, is_clone ? fault.begins : fault.ends);
     }
-    return tolerance;
   }
 
   std::vector<Fault> faults_in_order() const {
@@ -310,16 +310,19 @@ class Trial {
   History history_;
   Ledger ledger_{world_.losses()};
   MoveWatch moves_;
+  Deliveries deliveries_;
   Conditions conditions_{world_, moves_};
-  Availability availability_{conditions_};
+  Verdict plain_;   ///< its violations are told with the history of plain keys
+  Verdict atomic_;  ///< and these with that of atomic keys
+  Availability availability_{conditions_, plain_};
   Clients clients_;
-  FileClients files_{world_, config_.seed};
-  Archivist archivist_{world_, files_, config_.seed};
-  ExpiryClients expiring_{world_, config_.seed};
-  std::vector<Violation> expiry_violations_;
-  UserAdmins admins_{world_, config_.seed};
-  AtomicWorkload atomics_{world_, config_.seed};
-  Availability atomic_availability_{conditions_};
+  FileClients files_{world_, config_.seed, plain_};
+  Archivist archivist_{world_, files_, history_, config_.seed};
+  ExpiryClients expiring_{world_, clients_, config_.seed};
+  UserAdmins admins_{world_, config_.seed, plain_};
+  AtomicWorkload atomics_{world_, config_.seed, atomic_};
+  Availability atomic_availability_{conditions_, atomic_};
+  std::map<std::size_t, Instant> rollbacks_;
   Dump end_;
   TrialResult result_;
   bool recovering_{};

@@ -17,7 +17,7 @@ namespace starling::sim {
 
 struct TrialConfig {
   std::uint64_t seed = 1;
-  std::size_t hosts = 5;  ///< that found the cluster; fewer in some seeds in which it grows
+  std::optional<std::size_t> hosts{};  ///< that found the cluster; without it the seed draws 1 to 7
   EngineKind engine = EngineKind::log;
   Duration faults_for = 20s;  ///< some seeds take their time, and four times as long
   /// After the last fault each step of the way back must be done within this: see Recovery.
@@ -35,6 +35,7 @@ struct TrialConfig {
 
 struct TrialResult {
   std::uint64_t seed{};
+  std::size_t hosts{};
   std::uint64_t trace{};
   std::uint64_t events{};
   std::size_t done{};
@@ -43,14 +44,13 @@ struct TrialResult {
   std::size_t stood_in{};  ///< of those done: writes that stand-ins were needed for
   std::size_t restored{};  ///< states that a backup had kept
   std::size_t restored_large{};  ///< large values among them
-  std::size_t judged{};    ///< requests of which it was certain that they were possible
-  std::size_t linearized{};  ///< answers about atomic keys that were judged
   std::size_t actors{};    ///< under how many names dots were issued
   Epoch epoch;             ///< of the last ring
   Duration simulated{};
   Duration recovered_in{};
   std::map<std::size_t, Fault> faults;  ///< those that were not left out, by their number
   std::map<FaultKind, std::size_t> faults_by_kind;
+  Coverage coverage;
   std::vector<Violation> violations;
   std::string story;  ///< of the first key with a violation
 };

@@ -69,24 +69,27 @@ void UserAdmins::change(std::size_t account) {
   if (!host.ready() || !(finished_ || all_run_newest())) return schedule(account);
   const Account& known = accounts_[account];
   ring::PolicyChange change{.kind = PolicyKind::add, .user = {.name = known.name, .token = hash_token(known.name)}};
+  const char* method = "user.add";
   if (!finished_) {
     change.kind = PolicyKind::finish_upgrade;
+    method = "cluster.finish_upgrade";
   } else if (known.maybe_removed || random_.chance(known.added ? 4 : 1, 8)) {
     change.kind = PolicyKind::remove;
+    method = "user.remove";
   } else if (known.added) {
     change.kind = PolicyKind::grant;
+    method = "user.grant";
     change.user.grants.read = {fmt::format("bucket{}", random_.next())};
   }
-  host.ask(port::PolicyRequest{change}, [this, account, change](const std::optional<port::ClientReply>& reply) {
+  administer(host, method, port::PolicyRequest{change}, [this, account, change](const std::optional<Results>& reply) {
     record(account, change, reply);
     schedule(accounts_[account].removed ? new_account() : account);
   });
 }
 
-void UserAdmins::record(std::size_t account, const ring::PolicyChange& change,
-                        const std::optional<port::ClientReply>& reply) {
+void UserAdmins::record(std::size_t account, const ring::PolicyChange& change, const std::optional<Results>& reply) {
   Account& known = accounts_[account];
-  const auto* failure = reply ? std::get_if<port::Failure>(&*reply) : nullptr;
+  const auto* failure = reply ? std::get_if<port::Failure>(&reply->outcome) : nullptr;
   const bool done = reply && failure == nullptr;
   const bool refused = failure != nullptr && failure->error.code != ErrorCode::in_doubt;
   if (change.kind == PolicyKind::finish_upgrade) finished_ = finished_ || done;
@@ -128,8 +131,8 @@ void UserAdmins::compare(const ring::Policy& policy) {
   }
 }
 
-std::vector<Violation> UserAdmins::verify(Duration within) {
-  if (!finished_) return {};
+void UserAdmins::verify(Duration within) {
+  if (!finished_) return;
   const bool decided = decide_last_ring();
   const ring::Policy* common = nullptr;
   const auto converged = [&] {
@@ -146,7 +149,8 @@ std::vector<Violation> UserAdmins::verify(Duration within) {
     verdict_.report("one policy", 0, "the members' policies differ long after the last fault");
   else if (decided && common != nullptr)
     compare(*common);
-  return verdict_.take();
+  decided ? verdict_.coverage.judge("users", accounts_.size())
+          : verdict_.coverage.excuse("users", Exemption::no_quorum);
 }
 
 }  // namespace starling::sim

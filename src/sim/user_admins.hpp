@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/check/violation.hpp"
+#include "sim/connection.hpp"
 #include "sim/world.hpp"
 
 namespace starling::sim {
@@ -16,11 +17,12 @@ namespace starling::sim {
 /// the final policy may contain.
 class UserAdmins {
  public:
-  UserAdmins(World& world, std::uint64_t seed) : world_(world), random_(~seed * 17) {}
+  UserAdmins(World& world, std::uint64_t seed, Verdict& verdict)
+      : world_(world), random_(~seed * 17), verdict_(verdict) {}
 
   void start(Instant until);
-  /// Call it once the cluster has recovered. Returns the violations of "users kept", "users gone" and "one policy".
-  std::vector<Violation> verify(Duration within);
+  /// Call it once the cluster has recovered. Reports the violations of "users kept", "users gone" and "one policy".
+  void verify(Duration within);
 
  private:
   /// What the answers so far say about one user.
@@ -38,7 +40,7 @@ class UserAdmins {
   Host& choose_host(const std::string& user);
   void schedule(std::size_t account);
   void change(std::size_t account);
-  void record(std::size_t account, const ring::PolicyChange& change, const std::optional<port::ClientReply>& reply);
+  void record(std::size_t account, const ring::PolicyChange& change, const std::optional<Results>& reply);
   std::size_t new_account();
   bool decide_last_ring();
   void compare(const ring::Policy& policy);
@@ -49,7 +51,7 @@ class UserAdmins {
   Duration pause_max_{};
   bool finished_{};
   std::vector<Account> accounts_;
-  Verdict verdict_;
+  Verdict& verdict_;
 };
 
 }  // namespace starling::sim

@@ -17,7 +17,8 @@ namespace {
 
 class Storm {
  public:
-  explicit Storm(std::uint64_t seed) : seed_(seed), random_(seed), world_(config_of(seed)), workload_(world_, seed) {}
+  explicit Storm(std::uint64_t seed)
+      : seed_(seed), random_(seed), world_(config_of(seed)), workload_(world_, seed, verdict_) {}
 
   /// Returns the first violation with its history, or nothing.
   std::string run() {
@@ -30,7 +31,8 @@ class Storm {
     if (seed_ % 4 == 3) world_.agenda().after(up_to(2s), [this] { replace_a_node(); });
     for (; world_.now() < end; world_.run_for(up_to(30ms))) strike();
     workload_.drain();
-    const auto violations = workload_.check({.early = deadline_rounding, .late = 2100ms});
+    workload_.check({{.uncertainty = 2s}});
+    const auto violations = verdict_.take();
     if (violations.empty()) return {};
     const Violation& first = violations.front();
     return fmt::format("{}: {}\n{}", first.rule, first.what, story_of(workload_.history(), first.ops, {}));
@@ -110,6 +112,7 @@ class Storm {
   std::uint64_t seed_;
   Random random_;
   World world_;
+  Verdict verdict_;
   AtomicWorkload workload_;
   bool duelling_{};
 };

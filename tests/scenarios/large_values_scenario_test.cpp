@@ -263,7 +263,8 @@ TEST_CASE("a look at the uploads decides nothing while a replica is away") {
 TEST_CASE("the file clients of the seeds download large values and sweep chunks, and notice missing chunks") {
   for (const bool sabotage : {false, true}) {
     Scene scene(38, 3);
-    FileClients files(scene.world, 1);
+    Verdict verdict;
+    FileClients files(scene.world, 1, verdict);
     files.start(scene.world.now() + 20s);
     for (int second = 0; second < 20; ++second) {
       scene.world.run_for(1s);
@@ -275,7 +276,8 @@ TEST_CASE("the file clients of the seeds download large values and sweep chunks,
                         port::PutRequest{.key = *ring::Key::make(ring::reserved_bucket, item.key), .tombstone = true});
     }
     files.drain();
-    CHECK(files.verify().empty() != sabotage);
+    files.verify();
+    CHECK(verdict.take().empty() != sabotage);
     if (!sabotage) CHECK((files.counts().downloads > 0 && files.counts().swept > 0));
   }
 }

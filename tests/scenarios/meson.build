@@ -15,6 +15,9 @@ test('expiry', executable('expiry_scenarios', 'expiry_scenario_test.cpp', 'listi
 test('atomic storms', executable('atomic_storms', 'atomic_storm_test.cpp', '../support/plant_from_environment.cpp',
   dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
 
+test('falsified histories', executable('falsified_histories', 'falsified_histories_test.cpp',
+  dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
+
 test('placement', executable('placement_scenarios', 'placement_scenario_test.cpp', dependencies: [sim, fmt, test_main]),
   suite: 'scenarios', timeout: 600)
 

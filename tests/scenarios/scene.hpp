@@ -103,9 +103,7 @@ struct Scene {
     for (const auto& violation : violations(ending)) FAIL_CHECK(violation.rule << ": " << violation.what);
   }
   std::vector<Violation> violations(Ending ending) {
-    std::size_t keys = 0;
-    for (const Op& op : history.ops) keys = std::max(keys, op.key + 1);
-    ending.moves = moves.moves(keys, world.losses());
+    ending.moves = moves.moves(history.keys(), world.losses());
     auto found = check(history, ending);
     found.insert(found.end(), ledger.violations().begin(), ledger.violations().end());
     return found;

@@ -5,21 +5,44 @@
 using namespace starling;
 using namespace starling::sim;
 
-TEST_CASE("clusters of five keep their promises under whatever 200 seeds bring") {
-  std::size_t judged = 0;
-  std::size_t linearized = 0;
+namespace {
+
+/// What each rule must judge in these seeds, and what it may excuse. Lower a share when the product allows it.
+struct Bound {
+  const char* rule;
+  std::uint64_t judged_min;
+  double excused_percent_max;
+};
+constexpr Bound bounds[] = {
+    {"antichain", 1, 1},       {"availability", 1, 70},    {"backups", 1, 1},      {"convergence", 1, 0},
+    {"exits", 1, 30},          {"expiry", 1, 2},           {"linearizability", 1, 15}, {"listing", 1, 1},
+    {"no dot twice", 1, 1},    {"no loss", 1, 1},          {"no lost row", 1, 0},  {"no phantom", 1, 0},
+    {"no resurrection", 1, 1}, {"nothing left", 1, 30},    {"one ring", 1, 0},     {"overwrite", 1, 1},
+    {"reads", 1, 1},           {"users", 1, 5},            {"whole values", 1, 1},
+};
+
+}  // namespace
+
+TEST_CASE("clusters of every size keep their promises under whatever 200 seeds bring") {
+  Coverage coverage;
   std::size_t restored = 0;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    const TrialResult result = run_trial({.seed = seed, .hosts = 5});
-    judged += result.judged;
-    linearized += result.linearized;
+    const TrialResult result = run_trial({.seed = seed, .data_model = seed % 2 == 0});
+    coverage.add(result.coverage);
     restored += result.restored;
     for (const auto& violation : result.violations)
       FAIL_CHECK("seed " << seed << ": " << violation.rule << ": " << violation.what
-                         << "; replay it with: kvsim --seed " << seed << " --nodes 5");
+                         << "; replay it with: kvsim --seed " << seed << (seed % 2 == 0 ? " --data-model" : ""));
   }
-  CHECK_MESSAGE(judged > 0, "no request was possible for certain: the rule of availability is blind");
-  CHECK_MESSAGE(linearized > 5000, "hardly any answer about an atomic key was judged");
+  MESSAGE("\n" << coverage.text());
+  CHECK(coverage.rules.size() == std::size(bounds));
+  for (const Bound& bound : bounds) {
+    const Coverage::Count& count = coverage.rules[bound.rule];
+    INFO(std::string(bound.rule));
+    CHECK(count.judged >= bound.judged_min);
+    CHECK(100.0 * static_cast<double>(count.all() - count.judged) / static_cast<double>(count.all()) <=
+          bound.excused_percent_max);
+  }
   CHECK_MESSAGE(restored > 1000, "hardly any state of a backup was given back");
 }
 

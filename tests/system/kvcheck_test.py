@@ -65,7 +65,11 @@ class Kvcheck(unittest.TestCase):
         delete = op("delete", 2, covers=["a"])
         self.expect("", PUT, delete, replica(0))
         self.expect("no resurrection", PUT, delete, replica(0, "a"))
-        self.expect("", {**PUT, "retried": True}, delete, replica(0, "a"))
+        retried = {**PUT, "retried": True}
+        self.expect("no resurrection", retried, delete, replica(0, "a"))
+        brief = self.expect("", retried, delete, op("get", 3, values=["a"]), op("get", 4, values=[]), replica(0))
+        self.assertEqual(brief["rules"]["reads"], {"judged": 1, "excused": {"late_attempt": 1}})
+        self.expect("reads", retried, delete, op("get", 3, values=["a"]), op("get", 14, values=["a"]))
         self.expect("no phantom", PUT, replica(0, "a", "junk"))
         self.expect("reads", PUT, op("get", 2, values=["a", "junk"]))
 

@@ -31,7 +31,7 @@ std::set<sim::OpId> excerpt(const std::vector<sim::OpId>& of_key, const sim::Vio
   return shown;
 }
 
-json key_violations(const Recording& run) {
+json key_violations(const Recording& run, sim::Coverage& coverage) {
   json all = json::array();
   const auto add = [&](const sim::Violation& violation, const std::string& story) {
     all.push_back(
@@ -39,10 +39,15 @@ json key_violations(const Recording& run) {
   };
   std::vector<std::vector<sim::OpId>> by_key(run.keys.size());
   for (sim::OpId id = 0; id < run.plain.ops.size(); ++id) by_key[run.plain.ops[id].key].push_back(id);
-  for (const sim::Violation& violation : check(run.plain, run.ending))
+  sim::Verdict plain;
+  check(run.plain, run.ending, plain);
+  for (const sim::Violation& violation : plain.take())
     add(violation, story_of(run.plain, excerpt(by_key[violation.key], violation), run.faults));
-  for (const sim::Violation& violation : check_linearizable(run.atomic, run.tolerance))
-    add(violation, story_of(run.atomic, violation.ops, run.faults));
+  sim::Verdict atomic;
+  check_linearizable(run.atomic, run.tolerance, atomic);
+  for (const sim::Violation& violation : atomic.take()) add(violation, story_of(run.atomic, violation.ops, run.faults));
+  coverage.add(plain.coverage);
+  coverage.add(atomic.coverage);
   return all;
 }
 
@@ -92,9 +97,9 @@ json operation_counts(const Recording& run) {
 
 }  // namespace
 
-json judge(const Recording& run) {
+json judge(const Recording& run, sim::Coverage& coverage) {
   const Service service = measure_service(run);
-  json violations = key_violations(run);
+  json violations = key_violations(run, coverage);
   add_service_violations(run, service, violations);
   const bool failed = std::ranges::any_of(violations, [](const json& one) { return one["rule"] != "undecided"; });
   const char* otherwise = violations.empty() ? "passed" : "undecided";
@@ -109,15 +114,17 @@ json judge(const Recording& run) {
             {"longest_gap_at", seconds(service.longest_gap.began.since_start)}}},
           {"unreported_failures",
            {{"count", service.unreported.size()}, {"first", first_failures(run, service.unreported)}}},
+          {"rules", coverage.json<json>()},
           {"violations", violations}};
 }
 
-std::string text_of(const json& verdict) {
+std::string text_of(const json& verdict, const sim::Coverage& coverage) {
   std::string text;
   for (const json& one : verdict["violations"])
     text +=
         fmt::format("{}{}: {}\n{}\n", one.value("rule", ""), one["key"].is_null() ? "" : ", key " + one["key"].dump(),
                     one.value("what", ""), one.value("history", ""));
+  text += coverage.text() + '\n';
   const json& counts = verdict["operations"];
   const json& availability = verdict["availability"];
   text +=

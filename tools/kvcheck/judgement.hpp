@@ -7,10 +7,10 @@
 
 namespace starling::kvcheck {
 
-/// Applies every rule, and returns the verdict as docs/history.md describes it.
-nlohmann::json judge(const Recording& run);
+/// Applies every rule, counts in `coverage`, and returns the verdict as docs/history.md describes it.
+nlohmann::json judge(const Recording& run, sim::Coverage& coverage);
 
 /// Formats a verdict for the terminal.
-std::string text_of(const nlohmann::json& verdict);
+std::string text_of(const nlohmann::json& verdict, const sim::Coverage& coverage);
 
 }  // namespace starling::kvcheck

@@ -36,8 +36,9 @@ int main(int argc, char** argv) {
     fmt::print(stderr, "kvcheck: {}, {}\n", path, run.error().message);
     return 2;
   }
-  const nlohmann::json verdict = kvcheck::judge(*run);
-  fmt::print("{}", as_json ? verdict.dump() + '\n' : kvcheck::text_of(verdict));
+  starling::sim::Coverage coverage;
+  const nlohmann::json verdict = kvcheck::judge(*run, coverage);
+  fmt::print("{}", as_json ? verdict.dump() + '\n' : kvcheck::text_of(verdict, coverage));
   if (verdict["verdict"] == "passed") return 0;
   return verdict["verdict"] == "failed" ? 1 : 3;
 }

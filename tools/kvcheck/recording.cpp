@@ -59,6 +59,8 @@ class Parser {
     resolve_replicas();
     for (const sim::Move& move : moves_)
       for (const auto& [key, count] : plain_ops_) run_.ending.moves.push_back({key, move.since, move.until});
+    run_.tolerance.clocks = run_.ending.clocks;
+    for (const AtomicOp& op : run_.atomic) run_.tolerance.rollbacks[op.key] = atomic_void_;
     std::ranges::stable_sort(run_.requests, {}, [](const Request& request) { return request.attempt.ended; });
     return std::move(run_);
   }
@@ -93,8 +95,8 @@ class Parser {
     Record::require(record.get<std::uint64_t>("format") == 1, "format", "1 for this kvcheck");
     run_.ending.replicas = record.get<std::size_t>("replicas");
     Record::require(run_.ending.replicas > 0, "replicas", "at least 1");
-    run_.tolerance.early = sim::deadline_rounding;
-    run_.tolerance.late = run_.ending.clock_error = record.find<Duration>("clock_error").value_or(2s);
+    run_.ending.at = {};
+    run_.ending.clocks.uncertainty = record.find<Duration>("clock_error").value_or(2s);
     Limits& limits = run_.limits;
     limits.grace = record.find<Duration>("grace").value_or(limits.grace);
     limits.served_min = record.find<double>("served_min").value_or(limits.served_min);
@@ -186,9 +188,10 @@ class Parser {
       run_.ending.losses.push_back(
           {loss->get<std::size_t>("node"), loss->time("since"), ended, began, loss->flag("silent")});
     if (record.flag("moves")) moves_.push_back({.since = began, .until = ended + run_.limits.grace});
-    if (record.flag("voids_atomic")) run_.tolerance.judged_until = std::min(run_.tolerance.judged_until, began);
-    run_.ending.wrong_clocks |= record.flag("wrong_clocks");
-    if (run_.ending.wrong_clocks) run_.tolerance.early = run_.tolerance.late = sim::AtomicTolerance::unbounded;
+    if (record.flag("voids_atomic")) atomic_void_ = std::min(atomic_void_, began);
+    if (record.flag("wrong_clocks"))
+      run_.ending.clocks.faults.push_back(
+          {sim::Exemption::wrong_clocks, began, ended + run_.limits.grace, std::chrono::years(10)});
   }
 
   /// Numbers the plain operations by their start, and replaces each value's name with the number of its put.
@@ -244,6 +247,7 @@ class Parser {
   std::map<std::pair<std::size_t, std::string>, sim::OpId> writers_;
   std::vector<std::pair<sim::Holding, Names>> replicas_;
   std::vector<sim::Move> moves_;  ///< of every key
+  Instant atomic_void_ = sim::unbounded;
 };
 
 }  // namespace

@@ -36,7 +36,8 @@ std::set<std::size_t> numbers_of(const std::vector<std::string>& words) {
 void add_what(CLI::App& app, Plan& plan) {
   app.add_option("--seed", plan.seed, "The (first) seed")->capture_default_str()->check(CLI::PositiveNumber);
   app.add_option("--seeds", plan.seeds, "How many, counting up")->capture_default_str()->check(CLI::PositiveNumber);
-  app.add_option("--nodes", plan.nodes, "Nodes of the cluster")->capture_default_str()->check(CLI::Range(1, 100));
+  app.add_option("--nodes", plan.nodes, "Nodes of the cluster; without it each seed draws 1 to 7, most often 3")
+      ->check(CLI::Range(1, 100));
   const std::map<std::string, sim::EngineKind> engines{
       {"memory", sim::EngineKind::memory}, {"sqlite", sim::EngineKind::sqlite}, {"log", sim::EngineKind::log}};
   app.add_option("--engine", plan.engine,

@@ -6,7 +6,8 @@
 namespace starling::kvsim {
 
 std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
-  std::string command = fmt::format("kvsim --seed {} --nodes {}", trial.seed, trial.hosts);
+  std::string command = fmt::format("kvsim --seed {}", trial.seed);
+  if (trial.hosts) command += fmt::format(" --nodes {}", *trial.hosts);
   if (trial.engine == sim::EngineKind::sqlite) command += " --engine sqlite";
   if (trial.engine == sim::EngineKind::memory) command += " --engine memory";
   if (trial.ring_changes == sim::RingChanges::never) command += " --ring-changes never";

@@ -16,7 +16,7 @@ struct Plan {
   std::uint64_t seed = 1;   ///< the first
   std::uint64_t seeds = 1;  ///< counting up
   std::size_t jobs = 1;
-  std::size_t nodes = 5;
+  std::optional<std::size_t> nodes;  ///< without it each seed draws
   std::size_t scale{};  ///< nodes of a measurement instead of a trial; 0: none
   sim::EngineKind engine = sim::EngineKind::log;
   const sim::Mutant* mutant{};                          ///< the bug that is planted, if any

@@ -20,6 +20,13 @@ json counts_of(const auto& faults) {
   return counts;
 }
 
+/// The fields "judged" and "linearized" repeat two counts of "rules".
+void add_coverage(json& object, sim::Coverage coverage) {
+  object["rules"] = coverage.json<json>();
+  object["judged"] = coverage.rules["availability"].judged;
+  object["linearized"] = coverage.rules["linearizability"].judged;
+}
+
 json to_json(const Plan& plan, const sim::TrialResult& result) {
   json object{{"seed", result.seed},
               {"trace", to_hex(result.trace)},
@@ -29,14 +36,14 @@ json to_json(const Plan& plan, const sim::TrialResult& result) {
               {"in_doubt", result.in_doubt},
               {"stood_in", result.stood_in},
               {"restored", result.restored},
-              {"judged", result.judged},
-              {"linearized", result.linearized},
+              {"nodes", result.hosts},
               {"actors", result.actors},
               {"epoch", result.epoch.value},
               {"faults", counts_of(result.faults_by_kind)},
               {"simulated_ms", result.simulated / std::chrono::milliseconds(1)},
               {"recovered_ms", result.recovered_in / std::chrono::milliseconds(1)},
               {"violations", json::array()}};
+  add_coverage(object, result.coverage);
   for (const auto& violation : result.violations)
     object["violations"].push_back({{"rule", violation.rule}, {"what", violation.what}});
   if (!result.violations.empty()) object["replay"] = replay_command(plan, plan.trial(result.seed));
@@ -45,7 +52,7 @@ json to_json(const Plan& plan, const sim::TrialResult& result) {
 
 json to_json(const Plan& plan, const Totals& totals, std::chrono::duration<double> took) {
   json object{{"seeds", totals.seeds},
-              {"nodes", plan.nodes},
+              {"nodes", plan.nodes.value_or(0)},
               {"broken", totals.broken},
               {"repeated", totals.repeated},
               {"seconds", took.count()},
@@ -56,10 +63,10 @@ json to_json(const Plan& plan, const Totals& totals, std::chrono::duration<doubl
               {"in_doubt", totals.in_doubt},
               {"stood_in", totals.stood_in},
               {"restored", totals.restored},
-              {"judged", totals.judged},
-              {"linearized", totals.linearized},
               {"faults", counts_of(totals.faults)},
               {"violations", totals.violations}};
+  add_coverage(object, totals.coverage);
+  for (const auto& [nodes, seeds] : totals.sizes) object["sizes"][std::to_string(nodes)] = seeds;
   if (plan.mutant) object["mutant"] = plan.mutant->name;
   return object;
 }
@@ -67,6 +74,7 @@ json to_json(const Plan& plan, const Totals& totals, std::chrono::duration<doubl
 void print_figures(const sim::TrialResult& result) {
   fmt::print("seed        {}\ntrace hash  {}\nevents      {}\noperations  {} done, {} refused, {} in doubt\n",
              result.seed, to_hex(result.trace), result.events, result.done, result.refused, result.in_doubt);
+  fmt::print("nodes       {}\n", result.hosts);
   fmt::print("faults      {}\nactors      {}\nepoch       {}\nsimulated   {:.1f} s, of which {:.1f} s to recover\n",
              result.faults.size(), result.actors, result.epoch.value,
              std::chrono::duration<double>(result.simulated).count(),
@@ -95,6 +103,7 @@ std::string words_of(const std::map<sim::FaultKind, std::uint64_t>& faults) {
 void print_result(const Plan& plan, const sim::TrialResult& result) {
   if (plan.json) return fmt::print("{}\n", to_json(plan, result).dump());
   if (plan.seeds == 1 || !result.violations.empty()) print_figures(result);
+  if (plan.seeds == 1) fmt::print("\n{}\n", result.coverage.text());
   if (!result.violations.empty()) print_story(plan, plan.trial(result.seed), result);
 }
 
@@ -111,18 +120,19 @@ void print_totals(const Plan& plan, const Totals& totals, std::chrono::duration<
   if (plan.json) return fmt::print("{}\n", to_json(plan, totals, took).dump());
   std::uint64_t faults = 0;
   for (const auto& [kind, count] : totals.faults) faults += count;
-  fmt::print("seeds       {} of {} nodes in {:.1f} s, {} broken\n", totals.seeds, plan.nodes, took.count(),
-             totals.broken);
+  fmt::print("seeds       {} in {:.1f} s, {} broken\n", totals.seeds, took.count(), totals.broken);
+  std::string sizes;
+  for (const auto& [nodes, seeds] : totals.sizes) sizes += fmt::format("{}{} in {}", sizes.empty() ? "" : ", ", nodes, seeds);
+  fmt::print("nodes       {} seeds\n", sizes);
   for (const auto& [rule, count] : totals.violations) fmt::print("violations  {}: {}\n", rule, count);
   fmt::print("run twice   {}\nsimulated   {:.2f} hours, {} events\n", totals.repeated, totals.simulated_hours(),
              totals.events);
   fmt::print("operations  {}: {} done ({} with stand-ins), {} refused, {} in doubt\n", totals.operations(), totals.done,
              totals.stood_in, totals.refused, totals.in_doubt);
   fmt::print("restored    {} keys from backups, with {} large values\n", totals.restored, totals.restored_large);
-  fmt::print("atomic      {} answers checked for linearizability\n", totals.linearized);
-  fmt::print("possible    {} requests for certain\n", totals.judged);
   fmt::print("faults      {}: {}\n", faults, words_of(totals.faults));
   if (const std::string names = never_drawn(totals); !names.empty()) fmt::print("never drawn {}\n", names);
+  fmt::print("\n{}", totals.coverage.text());
 }
 
 void print_mutants() {

@@ -13,8 +13,8 @@ void Totals::add(const sim::TrialResult& result, bool was_repeated) {
   stood_in += result.stood_in;
   restored += result.restored;
   restored_large += result.restored_large;
-  judged += result.judged;
-  linearized += result.linearized;
+  coverage.add(result.coverage);
+  ++sizes[result.hosts];
   simulated += result.simulated;
   for (const auto& [kind, count] : result.faults_by_kind) faults[kind] += count;
   for (const sim::Violation& violation : result.violations) ++violations[violation.rule];

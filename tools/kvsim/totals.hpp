@@ -20,8 +20,8 @@ struct Totals {
   std::uint64_t stood_in{};
   std::uint64_t restored{};
   std::uint64_t restored_large{};
-  std::uint64_t judged{};  ///< requests that were possible for certain
-  std::uint64_t linearized{};
+  sim::Coverage coverage;
+  std::map<std::size_t, std::uint64_t> sizes;  ///< seeds, by their number of nodes
   Duration simulated{};
   std::map<sim::FaultKind, std::uint64_t> faults;
   std::map<std::string, std::uint64_t> violations;  ///< by rule

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
+#include "sim/check/clocks.hpp"
 #include "sim/check/history.hpp"
 
 namespace starling::sim {
@@ -45,11 +47,14 @@ using AtomicHistory = std::vector<AtomicOp>;
 
 /// What the faults of a run leave of the guarantees for atomic keys.
 struct AtomicTolerance {
-  static constexpr Duration unbounded = Duration::max() / 4;
+  Clocks clocks{};
+  /// By key: when one of its replicas lost votes, and may have had no way to notice.
+  std::map<std::size_t, Instant> rollbacks{};
 
-  Duration early{};                 ///< a TTL may end this much too soon
-  Duration late{};                  ///< or this much too late
-  Instant judged_until{unbounded};  ///< later answers count as in doubt
+  /// Returns the time after which the answers about a key count as in doubt.
+  Instant judged_until(std::size_t key, Exemptions allowed) const {
+    return allowed.has(Exemption::unnoticed_rollback) && rollbacks.contains(key) ? rollbacks.at(key) : unbounded;
+  }
 };
 
 }  // namespace starling::sim

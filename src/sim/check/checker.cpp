@@ -3,13 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 
 #include "sim/check/convergence.hpp"
 #include "sim/check/end_rules.hpp"
-#include "sim/check/expiry_rules.hpp"
 #include "sim/check/key_history.hpp"
-#include "sim/check/promises.hpp"
 #include "sim/check/read_rules.hpp"
 
 namespace starling::sim {
@@ -32,29 +31,26 @@ void check_dots(const std::vector<Holding>& holdings, Verdict& verdict) {
 
 }  // namespace
 
-std::vector<Violation> check(const History& history, const Ending& ending) {
-  Verdict verdict;
+void check(const History& history, const Ending& ending, Verdict& verdict) {
   check_dots(ending.holdings, verdict);
   std::map<std::size_t, std::vector<OpId>> by_key;
   for (OpId id = 0; id < history.ops.size(); ++id) by_key[history.ops[id].key].push_back(id);
   std::map<std::size_t, std::vector<Holding>> held;
   for (const Holding& holding : ending.holdings) held[holding.key].push_back(holding);
-  const Promises promises(ending.replicas, ending.losses, ending.moves);
-  const auto expires = [&](OpId id) { return history.ops[id].ttl || history.ops[id].kind == Op::Kind::touch; };
-  std::vector<Holding> at_rest = ending.holdings;
   for (auto& [key, ids] : by_key) {
-    // A value may expire between the reading of two replicas.
-    if (std::ranges::any_of(ids, expires))
-      std::erase_if(at_rest, [expiring = key](const Holding& holding) { return holding.key == expiring; });
-    if (std::ranges::any_of(ids, [&](OpId id) { return history.ops[id].replace || expires(id); })) {
-      check_expiry(history, ids, promises, ending, verdict);
-      continue;
-    }
-    const KeyHistory of_key(history, std::move(ids));
-    check_ending(history, of_key, promises, held[key], verdict);
-    check_reads(of_key, promises, verdict);
+    const KeyHistory of_key(history, std::move(ids), ending);
+    check_ending(of_key, held[key], ending.at, verdict);
+    check_reads(of_key, verdict);
+    held[key] = without_expired(of_key, std::move(held[key]), ending.at);
   }
+  std::vector<Holding> at_rest;
+  for (auto& [key, holdings] : held) std::ranges::move(holdings, std::back_inserter(at_rest));
   check_convergence(at_rest, ending.owings, verdict);
+}
+
+std::vector<Violation> check(const History& history, const Ending& ending) {
+  Verdict verdict;
+  check(history, ending, verdict);
   return verdict.take();
 }
 

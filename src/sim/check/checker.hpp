@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "sim/check/clocks.hpp"
 #include "sim/check/history.hpp"
 #include "sim/check/holding.hpp"
 #include "sim/check/loss.hpp"
@@ -10,9 +11,6 @@
 
 namespace starling::sim {
 
-/// Deadlines are whole milliseconds.
-inline constexpr Duration deadline_rounding = 3ms;
-
 /// What is known of a run besides what its clients saw.
 struct Ending {
   std::size_t replicas = 3;  ///< N
@@ -20,9 +18,8 @@ struct Ending {
   std::vector<Move> moves;
   std::vector<Holding> holdings;  ///< what every replica in service holds of every key; empty: the run is not over
   std::vector<Owing> owings;
-  Instant at{};            ///< when the holdings were read
-  Duration clock_error{};  ///< by which a value may expire late
-  bool wrong_clocks{};     ///< more than one clock was wrong, so deadlines are not judged
+  Instant at = unbounded;  ///< by when the holdings were read
+  Clocks clocks{};
 };
 
 /// Holds a run against what Starling promises about one key at a time. A is what was acknowledged, I
@@ -39,9 +36,11 @@ struct Ending {
 /// 6. no dot twice: nor on one disk (ledger.hpp), nor for two writes on any two;
 /// 7. reads: while it runs, a read returns nothing but what was written, each once, of those only what
 ///    does not replace another, and with R + W > N nothing less or older than what was acknowledged
-///    before it began, but for what stand-ins were needed for. It always comes with a context.
+///    before it began. It always comes with a context.
 ///
-/// Keys with TTLs, touches or overwrites are judged by expiry_rules.hpp instead of 1 to 4 and 7.
+/// An overwrite, and a delete without a context, also cover what a majority had when they began. A value may be absent
+/// from the start of its deadline's interval on, and must not be read after its end (deadlines.hpp).
+void check(const History& history, const Ending& ending, Verdict& verdict);
 std::vector<Violation> check(const History& history, const Ending& ending = {});
 
 }  // namespace starling::sim

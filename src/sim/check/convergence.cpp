@@ -25,6 +25,7 @@ void check_convergence(const std::vector<Holding>& holdings, const std::vector<O
       verdict.report("convergence", holding.key,
                      fmt::format("n{} and n{} hold different siblings", other.host, holding.host));
   }
+  if (!first.empty()) verdict.coverage.judge("convergence", first.size());
   for (const Owing& owing : owings)
     verdict.report("convergence", 0, fmt::format("n{} keeps {} hints for n{}", owing.host, owing.hints, owing.to));
 }

@@ -2,87 +2,88 @@
 
 #include <fmt/format.h>
 
-#include <limits>
+#include <algorithm>
+
+#include "causal/visibility.hpp"
+#include "sim/check/deadlines.hpp"
+#include "sim/check/replacement.hpp"
 
 namespace starling::sim {
 
 namespace {
 
-constexpr Instant end_of_time{Duration::max()};
+Op read_of(const KeyHistory& key, const Holding& holding, Instant at) {
+  Op read{.key = holding.key, .began = at, .ended = at, .outcome = Outcome::done, .reader = Op::Reader::replica};
+  key.history().record_values(read, holding.object);
+  return read;
+}
 
-class EndCheck {
- public:
-  EndCheck(const History& history, const KeyHistory& key, const Promises& promises, const Holding& holding,
-           Verdict& verdict)
-      : history_(history), key_(key), promises_(promises), holding_(holding), verdict_(verdict), values_(key.none()) {}
-
-  void run() {
-    for (const causal::Sibling& sibling : holding_.object.siblings)
-      if (!sibling.tombstone) take(sibling.value);
-    const OpSet gone = key_.accounted_for(values_, end_of_time);
-    for (std::size_t write = 0; write < key_.size(); ++write) {
-      check_antichain(write);
-      if (promises_.survives(key_.op(write))) check_acknowledged(write, gone);
-    }
+void check_holding(const KeyHistory& key, HostIndex host, const Op& held, Exemptions allowed,
+                   Verdict::Breaches& breaches) {
+  const auto report = [&](const char* rule, OpId write, const std::string& what) {
+    breaches.push_back({{rule, write}, fmt::format("n{} {}", host, what), held.values});
+    breaches.back().ops.insert(write);
+  };
+  Adds sum;
+  for (const OpId put : held.values) {
+    if (key.op(put).outcome == Outcome::refused)
+      report("no phantom", put, fmt::format("holds value {}, whose put was refused", put));
+    sum.join(key.op(put).adds);
   }
-
- private:
-  void take(const Bytes& value) {
-    const auto writer = history_.writer_of(key_.key(), value);
-    if (!writer) return report("no phantom", fmt::format("holds {} bytes that nobody wrote", value.size()));
-    if (history_.ops[*writer].outcome == Outcome::refused)
-      report("no phantom", fmt::format("holds value {}, whose put was refused", *writer), {*writer});
-    values_.insert(key_.place(*writer));
-    places_.insert(key_.place(*writer));
-    sum_.join(history_.ops[*writer].adds);
-  }
-
-  void check_antichain(std::size_t write) {
-    if (!values_.contains(write)) return;
-    each_replaced_by(write, [&](OpId value) {
-      report("antichain", fmt::format("holds {} and what was written over it, {}", value, key_.id(write)));
-    });
-  }
-
-  void check_acknowledged(std::size_t write, const OpSet& gone) {
-    const Op& op = key_.op(write);
-    const OpId id = key_.id(write);
-    if (op.kind == Op::Kind::put && !gone.contains(write))
-      report("no loss", fmt::format("has nothing of value {}, which was acknowledged", id), {id});
-    if (!op.adds.empty() && !sum_.contains(id))
-      report("no loss", fmt::format("counts {} adds, and not #{}, which was acknowledged", sum_.size(), id));
-    each_replaced_by(write, [&](OpId value) {
-      report(op.kind == Op::Kind::put ? "antichain" : "no resurrection",
-             fmt::format("holds {}, which the acknowledged #{} had been written over", value, id), {id});
-    });
-  }
-
-  template <class Act>
-  void each_replaced_by(std::size_t write, Act act) {
-    for (std::size_t value : places_)
-      if (key_.must_replace(write).contains(value)) act(key_.id(value));
-  }
-
-  void report(const std::string& rule, const std::string& what, std::set<OpId> ops = {}) {
-    for (const std::size_t value : places_) ops.insert(key_.id(value));
-    verdict_.report(rule, key_.key(), fmt::format("n{} {}", holding_.host, what), std::move(ops));
-  }
-
-  const History& history_;
-  const KeyHistory& key_;
-  const Promises& promises_;
-  const Holding& holding_;
-  Verdict& verdict_;
-  OpSet values_;
-  std::set<std::size_t> places_;  ///< the same
-  Adds sum_;                      ///< all adds in all values, where the key is a counter
-};
+  for (const OpId put : find_missing(key, held, allowed))
+    report("no loss", put, fmt::format("has nothing of value {}, which was acknowledged", put));
+  for (const OpId put : key.writes())
+    if (!key.op(put).adds.empty() && !sum.contains(put) && key.promises().survives(key.op(put), allowed))
+      report("no loss", put, fmt::format("counts {} adds, and not #{}, which was acknowledged", sum.size(), put));
+  for (const OpId put : held.values)
+    if (const auto write = find_replacement(key, put, held, allowed); write && !key.may_repeat(put, allowed))
+      report(key.op(*write).kind == Op::Kind::put ? "antichain" : "no resurrection", *write,
+             fmt::format("holds {}, which #{} had been written over", put, *write));
+}
 
 }  // namespace
 
-void check_ending(const History& history, const KeyHistory& key, const Promises& promises,
-                  const std::vector<Holding>& holdings, Verdict& verdict) {
-  for (const Holding& holding : holdings) EndCheck(history, key, promises, holding, verdict).run();
+void check_ending(const KeyHistory& key, const std::vector<Holding>& holdings, Instant at, Verdict& verdict) {
+  if (holdings.empty()) return;
+  std::vector<Op> reads;
+  for (const Holding& holding : holdings) {
+    const Op& held = reads.emplace_back(read_of(key, holding, at));
+    verdict.coverage.judge("no phantom", held.values.size() + held.phantoms.size());
+    for (const Bytes& bytes : held.phantoms)
+      verdict.report("no phantom", key.key(),
+                     fmt::format("n{} holds {} bytes that nobody wrote", holding.host, bytes.size()), held.values);
+  }
+  std::vector<Verdict::Case> cases;
+  for (const OpId id : key.writes()) {
+    const Op& write = key.op(id);
+    if (write.outcome != Outcome::done) continue;
+    if (write.kind == Op::Kind::put) cases.emplace_back("no loss", id);
+    if (write.replaces_all() || !write.covers.empty())
+      cases.emplace_back(write.kind == Op::Kind::put ? "antichain" : "no resurrection", id);
+  }
+  verdict.judge(key.key(), cases, [&](Exemptions allowed) {
+    Verdict::Breaches breaches;
+    for (std::size_t i = 0; i < holdings.size(); ++i) check_holding(key, holdings[i].host, reads[i], allowed, breaches);
+    return breaches;
+  });
+}
+
+std::vector<Holding> without_expired(const KeyHistory& key, std::vector<Holding> holdings, Instant at) {
+  std::set<OpId> expired;
+  for (const Holding& holding : holdings) {
+    const Op held = read_of(key, holding, at);
+    for (const OpId put : held.values)
+      if (may_have_expired(key, put, held, Exemptions::none())) expired.insert(put);
+  }
+  // The losers of an overwrite go with their winner.
+  const bool losers_go = std::ranges::any_of(expired, [&](OpId put) { return key.op(put).replace; });
+  for (Holding& holding : holdings)
+    std::erase_if(holding.object.siblings, [&](const causal::Sibling& sibling) {
+      if (causal::is_touch(sibling)) return !expired.empty();
+      const auto put = key.history().writer_of(holding.key, sibling.value);
+      return put && (expired.contains(*put) || (losers_go && key.op(*put).replace));
+    });
+  return holdings;
 }
 
 }  // namespace starling::sim

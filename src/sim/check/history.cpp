@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "causal/visibility.hpp"
+
 namespace starling::sim {
 
 namespace {
@@ -64,6 +66,25 @@ std::optional<OpId> History::writer_of(std::size_t key, BytesView value) const {
   if (!id || *id >= ops.size()) return std::nullopt;
   if (ops[*id].kind != Op::Kind::put || ops[*id].key != key || value != value_of(*id)) return std::nullopt;
   return id;
+}
+
+void History::record_value(Op& read, const Bytes& value) const {
+  if (const auto put = writer_of(read.key, value))
+    read.repeats |= !read.values.insert(*put).second;
+  else
+    read.phantoms.push_back(value);
+}
+
+void History::record_values(Op& read, const causal::Object& state) const {
+  for (const causal::Sibling& sibling : state.siblings)
+    if (causal::is_value(sibling)) record_value(read, sibling.value);
+  read.repeats = false;
+}
+
+std::set<std::size_t> History::keys() const {
+  std::set<std::size_t> all;
+  for (const Op& op : ops) all.insert(op.key);
+  return all;
 }
 
 }  // namespace starling::sim

@@ -9,13 +9,18 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/time.hpp"
+#include "causal/object.hpp"
 #include "sim/check/adds.hpp"
+#include "sim/check/exemptions.hpp"
 #include "sim/links.hpp"
 
 namespace starling::sim {
 
 /// Names an operation: its place in the history.
 using OpId = std::size_t;
+
+/// Later than any run, with room to add a TTL.
+inline constexpr Instant unbounded{Duration::max() / 2};
 
 enum class Outcome : std::uint8_t { pending, done, refused, in_doubt };
 
@@ -27,6 +32,7 @@ struct Attempt {
   Outcome outcome{};
   std::string words;               ///< of a failure
   std::optional<ErrorCode> error;  ///< that the node named
+  bool hung_up{};                  ///< its client meant to wait for less than a round trip
 };
 
 /// The host of an attempt whose node a client library chose.
@@ -40,6 +46,8 @@ Outcome outcome_of(const std::vector<Attempt>& attempts);
 struct Op {
   enum class Kind : std::uint8_t { get, put, remove, touch };
   enum class Strength : std::uint8_t { one, majority, all };
+  /// A backup and a healed replica also hold the values that have expired or lost to an overwrite.
+  enum class Reader : std::uint8_t { client, backup, replica };
   using Outcome = sim::Outcome;
 
   Kind kind{};
@@ -66,8 +74,14 @@ struct Op {
   bool replace{};               ///< of a put: the last write wins
   std::optional<Duration> ttl{};  ///< of a put or a touch; unset: never expires
   bool found{};                 ///< of a touch
+  Reader reader{};              ///< of a get
+  bool scanned{};               ///< of a get: it is one key of a scan
+  std::optional<Instant> delivered{};       ///< of a write with stand-ins: none of them kept the key then
+  std::optional<Exemption> unrecognised{};  ///< of a write: why replicas may take a late attempt for a new write
 
   bool is_write() const { return kind != Kind::get; }
+  /// Returns whether it replaces all that the node finds: an overwrite, or a delete without a context.
+  bool replaces_all() const { return replace || unread; }
   /// Several attempts may have left a value each, of which a reader is shown one.
   bool may_be_twice() const;
 };
@@ -84,6 +98,12 @@ struct History {
   Bytes value_of(OpId put) const;
   /// The put that wrote these bytes to this key.
   std::optional<OpId> writer_of(std::size_t key, BytesView value) const;
+  /// Adds a value to those that a get returned, or to its phantoms.
+  void record_value(Op& read, const Bytes& value) const;
+  /// Adds all values of a stored state. The attempts of one put count once.
+  void record_values(Op& read, const causal::Object& state) const;
+  /// Returns the keys that any operation names.
+  std::set<std::size_t> keys() const;
 };
 
 }  // namespace starling::sim

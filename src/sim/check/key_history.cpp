@@ -4,40 +4,45 @@
 
 namespace starling::sim {
 
-KeyHistory::KeyHistory(const History& history, std::vector<OpId> ids) : history_(&history), ids_(std::move(ids)) {
-  for (std::size_t place = 0; place < size(); ++place) add(place);
-}
-
-/// A context holds only what was read before, so what an operation was written over comes before it.
-void KeyHistory::add(std::size_t at) {
-  OpSet& may = may_.emplace_back(size());
-  OpSet& must = must_.emplace_back(size());
-  for (OpId parent : op(at).covers) {
-    const std::size_t over = place(parent);
-    may.insert(over);
-    may.insert(may_[over]);
-    must.insert(must_[over]);
-    if (!op(over).may_be_twice()) must.insert(over);
+KeyHistory::KeyHistory(const History& history, std::vector<OpId> ids, const Ending& ending)
+    : history_(history),
+      ids_(std::move(ids)),
+      promises_(ending.replicas, ending.losses, ending.moves),
+      clocks_(ending.clocks) {
+  std::ranges::stable_sort(ids_, {}, [this](OpId id) { return op(id).began; });
+  for (const OpId id : ids_) {
+    const Op& one = op(id);
+    known_[id];
+    if (one.is_write() ? one.outcome == Outcome::refused : one.outcome != Outcome::done) continue;
+    (!one.is_write() ? reads_ : one.kind == Op::Kind::touch ? touches_ : writes_).push_back(id);
+    if (one.replaces_all()) replacing_all_.push_back(id);
+    for (const OpId put : one.covers) known_[put].covering.push_back(id);
+    for (const OpId put : one.values) known_[put].first_read = std::min(known_[put].first_read, one.ended);
   }
-  if (op(at).kind != Op::Kind::remove || op(at).outcome == Outcome::refused) return;
-  deletes_.push_back(at);
-  if (!op(at).unread) return;
-  // The node read for it; one that is in doubt may have done so at any time.
-  for (std::size_t other = 0; other < size(); ++other)
-    if (op(at).outcome != Outcome::done || op(other).began <= op(at).ended) may.insert(other);
 }
 
-std::size_t KeyHistory::place(OpId id) const {
-  return static_cast<std::size_t>(std::ranges::lower_bound(ids_, id) - ids_.begin());
+bool KeyHistory::may_repeat(OpId write, Exemptions allowed) const {
+  return op(write).unrecognised && allowed.has(*op(write).unrecognised) && op(write).may_be_twice();
 }
 
-OpSet KeyHistory::accounted_for(const OpSet& values, Instant by) const {
-  OpSet all = values;
-  for (std::size_t at = 0; at < size(); ++at)
-    if (values.contains(at)) all.insert(may_[at]);
-  for (std::size_t at : deletes_)
-    if (op(at).began <= by) all.insert(may_[at]);
-  return all;
+Instant KeyHistory::lands_by(OpId id, Exemptions allowed) const {
+  const Op& write = op(id);
+  if (may_repeat(id, allowed)) return unbounded;
+  const bool is_over = write.outcome == Outcome::done ||
+                       (write.outcome == Outcome::in_doubt && !allowed.has(Exemption::write_in_doubt));
+  if (is_over) return write.ended;
+  return write.may_be_twice() ? unbounded : known_.at(id).first_read;
+}
+
+bool KeyHistory::majority_knows(OpId write, Instant from, Instant to, Exemptions allowed) const {
+  if (op(write).ended >= from) return false;
+  const Op read{.key = key(), .strength = Op::Strength::majority, .began = from, .ended = to};
+  return promises_.is_shown_to(read, op(write), allowed) && !may_repeat(write, allowed);
+}
+
+bool KeyHistory::has_read(OpId write, OpId earlier, Exemptions allowed) const {
+  return op(write).strength != Op::Strength::one && !op(write).sloppy &&
+         majority_knows(earlier, op(write).began, lands_by(write, allowed), allowed);
 }
 
 }  // namespace starling::sim

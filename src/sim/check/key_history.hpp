@@ -1,58 +1,57 @@
 #pragma once
 
-#include <cstdint>
+#include <map>
 #include <vector>
 
-#include "sim/check/history.hpp"
+#include "sim/check/checker.hpp"
 
 namespace starling::sim {
 
-/// A set of operations of one key, by their place in its history.
-class OpSet {
- public:
-  explicit OpSet(std::size_t size) : words_((size + 63) / 64) {}
-  void insert(std::size_t place) { words_[place / 64] |= 1ULL << (place % 64); }
-  void insert(const OpSet& other) {
-    for (std::size_t i = 0; i < words_.size(); ++i) words_[i] |= other.words_[i];
-  }
-  bool contains(std::size_t place) const { return (words_[place / 64] >> (place % 64) & 1) != 0; }
-
- private:
-  std::vector<std::uint64_t> words_;
-};
-
-/// All operations on one key, and what each write was written over, directly or through others, as
-/// far as its client had read: u → w if w's context covered u. Two views of it, since what a client
-/// does not know must neither excuse a loss nor accuse a node.
+/// All operations on one key, and what can be known of their order. A retried write is one write: it takes effect
+/// between the start of its first attempt and its acknowledgement.
 class KeyHistory {
  public:
-  /// `ids`: of this key, ascending.
-  KeyHistory(const History& history, std::vector<OpId> ids);
+  KeyHistory(const History& history, std::vector<OpId> ids, const Ending& ending);
 
-  std::size_t key() const { return op(0).key; }
-  std::size_t size() const { return ids_.size(); }
-  const Op& op(std::size_t place) const { return history_->ops[ids_[place]]; }
-  OpId id(std::size_t place) const { return ids_[place]; }
-  std::size_t place(OpId id) const;
-  OpSet none() const { return OpSet(size()); }
+  std::size_t key() const { return op(ids_.front()).key; }
+  const Op& op(OpId id) const { return history_.ops[id]; }
+  const History& history() const { return history_; }
+  const Promises& promises() const { return promises_; }
+  const Clocks& clocks() const { return clocks_; }
 
-  /// What is accounted for once this write is there.
-  const OpSet& may_replace(std::size_t write) const { return may_[write]; }
-  /// What must not be beside this write. Less than the other: of a value that was put twice (a retry
-  /// that found no trace of its first attempt) the one may live on though the other is replaced.
-  const OpSet& must_replace(std::size_t write) const { return must_[write]; }
-  /// These and all that they may have replaced, and all that deletes have, which were not refused and
-  /// had begun by then.
-  OpSet accounted_for(const OpSet& values, Instant by) const;
+  // Each by its start. Refused operations are left out.
+  const std::vector<OpId>& reads() const { return reads_; }
+  const std::vector<OpId>& writes() const { return writes_; }  ///< puts and deletes
+  const std::vector<OpId>& touches() const { return touches_; }
+  /// Returns the overwrites, and the deletes without a context.
+  const std::vector<OpId>& replacing_all() const { return replacing_all_; }
+  /// Returns the writes whose context covers the put.
+  const std::vector<OpId>& covering(OpId put) const { return known_.at(put).covering; }
+
+  /// Returns the time by which the write has read what it replaces and has its deadline, or `unbounded`.
+  Instant lands_by(OpId write, Exemptions allowed) const;
+  /// Returns whether another attempt of the write may take effect as if it were a new write.
+  bool may_repeat(OpId write, Exemptions allowed) const;
+  /// Returns whether a majority read in this interval must know of the write.
+  bool majority_knows(OpId write, Instant from, Instant to, Exemptions allowed) const;
+  /// Returns whether the read that precedes an overwrite, a touch or a delete without a context must know of `earlier`.
+  bool has_read(OpId write, OpId earlier, Exemptions allowed) const;
 
  private:
-  void add(std::size_t place);
+  struct Known {
+    std::vector<OpId> covering;
+    Instant first_read = unbounded;
+  };
 
-  const History* history_;
+  const History& history_;
   std::vector<OpId> ids_;
-  std::vector<OpSet> may_;
-  std::vector<OpSet> must_;
-  std::vector<std::size_t> deletes_;
+  Promises promises_;
+  const Clocks& clocks_;
+  std::vector<OpId> reads_;
+  std::vector<OpId> writes_;
+  std::vector<OpId> touches_;
+  std::vector<OpId> replacing_all_;
+  std::map<OpId, Known> known_;
 };
 
 }  // namespace starling::sim

@@ -239,24 +239,60 @@ std::string explanation(std::span<const model::Step> steps, const DeadEnd& end) 
                      steps[*end.stranded].id, place);
 }
 
+/// Counts the operations whose steps an exemption has changed as excused, and so the writes in doubt.
+void count_steps(const std::vector<model::Step>& steps, const std::map<OpId, Exemption>& changed, Coverage& coverage) {
+  std::set<OpId> answered;
+  std::set<OpId> in_doubt;
+  for (const model::Step& step : steps) (step.in_doubt() ? in_doubt : answered).insert(step.id);
+  for (const auto& [id, exemption] : changed) coverage.excuse("linearizability", exemption);
+  for (const OpId id : in_doubt)
+    if (!changed.contains(id)) coverage.excuse("linearizability", Exemption::write_in_doubt);
+  for (const OpId id : answered)
+    if (!changed.contains(id) && !in_doubt.contains(id)) coverage.judge("linearizability");
+}
+
+/// Allows one more exemption after each search that fails. Only the last search gets the whole effort.
+void check_key(const AtomicHistory& history, std::span<const OpId> ids, const AtomicTolerance& tolerance,
+               std::size_t effort_max, Verdict& verdict) {
+  constexpr std::size_t brief_effort = 200'000;
+  const auto strict = model::steps_of(history, ids, tolerance, Exemptions::none());
+  const auto lenient = model::steps_of(history, ids, tolerance, Exemptions::all());
+  std::map<OpId, Exemption> changed;
+  auto steps = strict;
+  for (std::size_t row = 0; steps != lenient;) {
+    if (find_order(steps, std::min(brief_effort, effort_max)).first == OrderSearch::Result::found)
+      return count_steps(strict, changed, verdict.coverage);
+    const auto before = steps;
+    while (steps == before) steps = model::steps_of(history, ids, tolerance, Exemptions(++row));
+    for (const model::Step& step : before) {
+      const auto same_start = std::ranges::equal_range(steps, step.began, {}, &model::Step::began);
+      if (std::ranges::find(same_start, step) == same_start.end())
+        changed[step.id] = exemption_table.at(row - 1).exemption;
+    }
+  }
+  count_steps(strict, changed, verdict.coverage);
+  const auto [result, dead_end] = find_order(steps, effort_max);
+  if (result == OrderSearch::Result::found) return;
+  const bool gave_up = result == OrderSearch::Result::gave_up;
+  verdict.report(gave_up ? "undecided" : "linearizability", history[ids.front()].key,
+                 (gave_up ? "the search gave up; so far " : "") + explanation(steps, dead_end),
+                 evidence(history, ids, steps, dead_end));
+}
+
 }  // namespace
+
+void check_linearizable(const AtomicHistory& history, const AtomicTolerance& tolerance, Verdict& verdict,
+                        std::size_t effort_max) {
+  std::map<std::size_t, std::vector<OpId>> by_key;
+  for (OpId id = 0; id < history.size(); ++id) by_key[history[id].key].push_back(id);
+  for (const auto& [key, ids] : by_key) check_key(history, ids, tolerance, effort_max, verdict);
+}
 
 std::vector<Violation> check_linearizable(const AtomicHistory& history, const AtomicTolerance& tolerance,
                                           std::size_t effort_max) {
-  std::map<std::size_t, std::vector<OpId>> by_key;
-  for (OpId id = 0; id < history.size(); ++id) by_key[history[id].key].push_back(id);
-  std::vector<Violation> violations;
-  for (const auto& [key, ids] : by_key) {
-    const auto steps = model::steps_of(history, ids, tolerance);
-    const auto [result, dead_end] = find_order(steps, effort_max);
-    if (result == OrderSearch::Result::found) continue;
-    const bool gave_up = result == OrderSearch::Result::gave_up;
-    violations.push_back({.rule = gave_up ? "undecided" : "linearizability",
-                          .what = (gave_up ? "the search gave up; so far " : "") + explanation(steps, dead_end),
-                          .key = key,
-                          .ops = evidence(history, ids, steps, dead_end)});
-  }
-  return violations;
+  Verdict verdict;
+  check_linearizable(history, tolerance, verdict, effort_max);
+  return verdict.take();
 }
 
 }  // namespace starling::sim

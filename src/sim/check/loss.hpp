@@ -13,6 +13,9 @@ struct Loss {
   Instant until;  ///< until then may be gone
   Instant shows;  ///< from when on it answers as one that has forgotten
   bool silent{};  ///< or never answers again, under the name that it had
+  bool evident{};  ///< the node can tell without its peers, and so refuses reads until it has caught up
+
+  bool may_go_unnoticed() const { return !silent && !evident; }
 };
 
 }  // namespace starling::sim

@@ -16,9 +16,10 @@ std::size_t Promises::lost(const Op& write, Counts counts) const {
   return hosts.size();
 }
 
-bool Promises::survives(const Op& write) const {
-  if (!write.is_write() || write.outcome != Outcome::done || write.reissued) return false;
-  return losses_.empty() || asked(write.strength) > lost(write, [](const Loss&) { return true; });
+bool Promises::survives(const Op& write, Exemptions allowed) const {
+  if (!write.is_write() || write.outcome != Outcome::done) return false;
+  if (write.reissued && allowed.has(Exemption::reissued_dot)) return false;
+  return !allowed.has(Exemption::lost_disk) || asked(write.strength) > lost(write, [](const Loss&) { return true; });
 }
 
 /// Majorities of a list and of the next one meet (ring/change.hpp). One replica of the one may be none of the other.
@@ -27,17 +28,20 @@ bool Promises::go_by_lists_that_meet(const Op& read, const Op& write) const {
     if (move.key != read.key) return false;
     const bool during_both = move.since <= read.ended && move.until >= write.began;
     const bool read_by_older = move.since <= write.ended && move.until >= read.began;
-    return (during_both && !is_majority(write.strength)) || (read_by_older && !is_majority(read.strength));
+    return (during_both && (!is_majority(write.strength) || write.stood_in)) ||
+           (read_by_older && !is_majority(read.strength));
   });
 }
 
-bool Promises::is_shown_to(const Op& read, const Op& write) const {
-  if (!write.is_write() || write.outcome != Outcome::done || write.ended >= read.began) return false;
-  if (write.stood_in || write.reissued) return false;  // no node says when a stand-in has delivered
-  if (!go_by_lists_that_meet(read, write)) return false;
+bool Promises::is_shown_to(const Op& read, const Op& write, Exemptions allowed) const {
+  if (write.ended >= read.began || !survives(write, allowed)) return false;
+  if (read.reader == Op::Reader::replica) return true;
+  const bool is_delivered = !write.stood_in || (write.delivered && *write.delivered < read.began);
+  if (allowed.has(Exemption::undelivered_sloppy_write) && !is_delivered) return false;
+  if (allowed.has(Exemption::moving_replicas) && !go_by_lists_that_meet(read, write)) return false;
   // Who never answers again takes no vote from the others: a read that was answered met those that remember.
-  const auto answers = [&](const Loss& loss) { return !loss.silent && loss.shows <= read.ended; };
-  const std::size_t forgetful = losses_.empty() ? 0 : lost(write, answers);
+  const auto answers = [&](const Loss& loss) { return loss.may_go_unnoticed() && loss.shows <= read.ended; };
+  const std::size_t forgetful = allowed.has(Exemption::unnoticed_rollback) ? lost(write, answers) : 0;
   return asked(write.strength) + asked(read.strength) > replicas_ + forgetful;
 }
 

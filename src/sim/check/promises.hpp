@@ -32,9 +32,9 @@ class Promises {
       : replicas_(replicas), losses_(std::move(losses)), moves_(std::move(moves)) {}
 
   /// It was acknowledged, and some replica has it in the end.
-  bool survives(const Op& write) const;
+  bool survives(const Op& write, Exemptions allowed) const;
   /// It was acknowledged before the read began, and the read must know of it.
-  bool is_shown_to(const Op& read, const Op& write) const;
+  bool is_shown_to(const Op& read, const Op& write, Exemptions allowed) const;
 
  private:
   std::size_t asked(Op::Strength strength) const { return quorum_of(strength, replicas_); }

@@ -48,10 +48,15 @@ Step step_in_doubt(OpId id, const AtomicOp& op, const Values& values) {
   return {id, first->began, never, request};
 }
 
-void add_answer(Step& step, const AtomicOp& op, const Values& values, const AtomicTolerance& tolerance) {
+void add_answer(Step& step, const AtomicOp& op, const Values& values, const Clocks& clocks, Exemptions allowed) {
   step.ended = op.ended();
   Transition& transition = step.transition;
-  if (op.ttl) transition.lifetime = {step.began + *op.ttl - tolerance.early, step.ended + *op.ttl + tolerance.late};
+  if (op.ttl) {
+    const Instant deadline = step.ended + *op.ttl;
+    transition.lifetime = {
+        step.began + *op.ttl - clocks.early(step.began, deadline, allowed),
+        deadline + clocks.late(step.began, step.ended, allowed) + clocks.late(step.began, unbounded, allowed)};
+  }
   transition.applied = op.answer.applied;
   transition.found = op.answer.found;
   if (op.answer.value) transition.value = values.of(*op.answer.value);
@@ -100,16 +105,17 @@ bool matches_answer(State& state, const Transition& answer) {
 
 }  // namespace
 
-std::vector<Step> steps_of(const AtomicHistory& history, std::span<const OpId> ids, const AtomicTolerance& tolerance) {
+std::vector<Step> steps_of(const AtomicHistory& history, std::span<const OpId> ids, const AtomicTolerance& tolerance,
+                           Exemptions allowed) {
   const Values values(history, ids);
   std::vector<Step> steps;
   for (const OpId id : ids) {
     const AtomicOp& op = history[id];
-    const bool answered = op.outcome() == Outcome::done && op.ended() <= tolerance.judged_until;
+    const bool answered = op.outcome() == Outcome::done && op.ended() <= tolerance.judged_until(op.key, allowed);
     if (op.outcome() == Outcome::refused || (op.kind == Kind::get && !answered)) continue;
     steps.push_back(step_in_doubt(id, op, values));
     if (!answered) continue;
-    add_answer(steps.back(), op, values, tolerance);
+    add_answer(steps.back(), op, values, tolerance.clocks, allowed);
     if (!may_still_apply(op)) continue;
     steps.push_back(step_in_doubt(id, op, values));
     steps.back().began = op.attempts.back().began;

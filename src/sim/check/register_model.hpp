@@ -66,10 +66,12 @@ struct Step {
 
   /// A write in doubt applies at any time after it began, or never. Its TTL is not judged.
   bool in_doubt() const { return ended == never; }
+  friend bool operator==(const Step&, const Step&) = default;
 };
 
 /// Returns the steps for the operations of one key, ordered by their start. Omits refusals and unanswered reads.
-std::vector<Step> steps_of(const AtomicHistory& history, std::span<const OpId> ids, const AtomicTolerance& tolerance);
+std::vector<Step> steps_of(const AtomicHistory& history, std::span<const OpId> ids, const AtomicTolerance& tolerance,
+                           Exemptions allowed);
 
 /// Returns the state after the step, or nothing if its answer is impossible in this state.
 std::optional<State> after(State state, const Step& step);

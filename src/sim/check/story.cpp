@@ -31,7 +31,9 @@ std::string_view word(Op::Strength strength) {
 std::string wish(const Op& op, OpId id) {
   const std::string ttl = op.ttl ? fmt::format(", TTL {} ms", *op.ttl / 1ms) : "";
   switch (op.kind) {
-    case Op::Kind::get: return fmt::format("get, r={}", word(op.strength));
+    case Op::Kind::get:
+      return fmt::format("{}, r={}", op.reader == Op::Reader::backup ? "backup" : op.scanned ? "scan" : "get",
+                         word(op.strength));
     case Op::Kind::touch: return fmt::format("touch{}, w={}", ttl, word(op.strength));
     case Op::Kind::put:
       return fmt::format("{}{} of value {} over {}{}, w={}", op.sloppy ? "sloppy " : "",

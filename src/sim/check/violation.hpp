@@ -1,10 +1,13 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "sim/check/coverage.hpp"
 
 namespace starling::sim {
 
@@ -19,10 +22,24 @@ struct Violation {
 /// Of each rule and key the first violation; the others seldom tell more.
 class Verdict {
  public:
+  /// A rule, and an operation that it is applied to.
+  using Case = std::pair<std::string, std::size_t>;
+  struct Breach {
+    Case of;
+    std::string what;
+    std::set<std::size_t> ops{};
+  };
+  using Breaches = std::vector<Breach>;
+
   void report(const std::string& rule, std::size_t key, std::string what, std::set<std::size_t> ops = {}) {
     if (reported_.emplace(rule, key).second) violations_.push_back({rule, std::move(what), key, std::move(ops)});
   }
+  /// Reports the breaches that `find` returns in spite of all exemptions. Counts each case as judged, or as excused by
+  /// the exemption that it needed.
+  void judge(std::size_t key, const std::vector<Case>& cases, const std::function<Breaches(Exemptions)>& find);
   std::vector<Violation> take() { return std::move(violations_); }
+
+  Coverage coverage;
 
  private:
   std::set<std::pair<std::string, std::size_t>> reported_;

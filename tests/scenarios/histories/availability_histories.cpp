@@ -18,9 +18,9 @@ node::Config patient_node() {
 struct ServedScene : HistoryScene {
   explicit ServedScene(std::uint64_t seed) : HistoryScene(seed, 5, patient_node()) {
     conditions.watch();
-    clients.on_attempt_over = [this](OpId id, const Attempt& attempt) {
+    clients.on_attempt_over = [this](OpId id) {
       conditions.poll();
-      availability.judge(history.ops[id], id, attempt);
+      availability.judge(history.ops[id], id);
     };
   }
   void pass(Duration time) {
@@ -30,7 +30,8 @@ struct ServedScene : HistoryScene {
   }
 
   Conditions conditions{world, moves};
-  Availability availability{conditions};
+  Verdict verdict;
+  Availability availability{conditions, verdict};
 };
 
 }  // namespace
@@ -39,12 +40,12 @@ struct ServedScene : HistoryScene {
 std::vector<Violation> frozen_replica() {
   ServedScene scene(216);
   scene.world.host(scene.owners[0]).freeze();
-  scene.pass(std::max(Grace{}.noticed, Grace{}.settled) + 1s);
+  scene.pass(std::max(Grace::noticed, Grace::settled) + 1s);
   for (const HostIndex asked : {scene.others[0], scene.owners[1], scene.owners[2]}) {
     scene.try_put(asked);
     scene.get(asked, 0);
   }
-  return scene.availability.take();
+  return scene.verdict.take();
 }
 
 }  // namespace starling::sim

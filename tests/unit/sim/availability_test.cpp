@@ -11,7 +11,7 @@ using namespace starling::sim;
 
 namespace {
 
-constexpr Grace grace;
+constexpr Grace grace{};
 const Op get{.kind = Op::Kind::get, .strength = Op::Strength::majority};
 const Op put{.kind = Op::Kind::put, .strength = Op::Strength::majority};
 
@@ -47,10 +47,11 @@ struct Watched {
     attempt.host = asked;
     attempt.began = world.now() - took;
     attempt.ended = world.now();
-    Availability availability(conditions);
-    availability.judge(op, 0, attempt);
-    return !availability.take().empty();
+    op.attempts = {attempt};
+    availability.judge(op, 0);
+    return accused() > 0;
   }
+  std::size_t accused() { return std::exchange(verdict, {}).take().size(); }
   bool accuses_of_each(Op op) {
     return std::ranges::all_of(replicas, [&](HostIndex host) { return accuses(op, host); }) &&
            std::ranges::all_of(others, [&](HostIndex host) { return accuses(op, host); });
@@ -59,6 +60,8 @@ struct Watched {
   World world;
   MoveWatch moves;
   Conditions conditions{world, moves};
+  Verdict verdict;
+  Availability availability{conditions, verdict};
   std::vector<HostIndex> replicas;  ///< of the first key
   std::vector<HostIndex> others;
 };
@@ -85,22 +88,23 @@ TEST_CASE_FIXTURE(Watched,
   CHECK_FALSE(accuses(put, 0, {.outcome = Outcome::refused, .words = {}, .error = ErrorCode::too_many_siblings}));
 }
 
-TEST_CASE_FIXTURE(Watched, "without one replica a majority is possible once the others have had the time to notice") {
+TEST_CASE_FIXTURE(Watched, "without one replica a majority is possible, and forwarded once that has been noticed") {
   for (const bool frozen : {false, true}) {
     Host& gone = world.host(replicas[0]);
     frozen ? gone.freeze() : gone.kill();
-    pass(grace.noticed - 1s);
-    CHECK_FALSE(accuses(get, replicas[1]));
-    pass(2s);
-    CHECK(accuses(get, replicas[1]));
+    pass(100ms);
+    CHECK(accuses(get, others[0]));
+    CHECK(accuses(put, replicas[1]));
+    CHECK_FALSE(accuses(put, others[0]));
+    pass(frozen ? grace.noticed : grace.mended);
     CHECK(accuses(put, others[0]));
     CHECK_FALSE(accuses(of_all(put), others[0]));
     CHECK_FALSE(accuses(get, replicas[0]));
     world.heal();
-    pass(grace.settled - 1s);
-    CHECK_FALSE(accuses(get, replicas[1]));
+    pass(grace.started - 1s);
+    CHECK_FALSE(accuses(of_all(get), replicas[1]));
     pass(10s);
-    CHECK(accuses_of_each(get));
+    CHECK(accuses_of_each(of_all(get)));
   }
 }
 
@@ -118,19 +122,20 @@ TEST_CASE_FIXTURE(Watched, "behind a cut those can be served who are with a majo
   CHECK(accuses(weak, others[0]));
 }
 
-TEST_CASE_FIXTURE(Watched, "what is ill tells nothing") {
+TEST_CASE_FIXTURE(Watched, "one slow disk, a wrong clock and lost datagrams excuse no majority, a slow network does") {
   world.host(replicas[2]).disk().speed().slow_per_mille = 1;
-  pass(30s);
-  CHECK_FALSE(accuses(get, replicas[0]));
-  world.host(replicas[2]).disk().speed() = {};
+  world.host(replicas[1]).clock().jump(1h);
+  world.network().weather().loss_per_mille = 1;
   pass(30s);
   CHECK(accuses(get, replicas[0]));
-  world.network().weather().loss_per_mille = 1;
+  CHECK(accuses(put, replicas[1]));
+  CHECK_FALSE(accuses(of_all(get), replicas[0]));
+  world.network().weather().delay_min = 100ms;
   pass(30s);
   CHECK_FALSE(accuses(get, replicas[0]));
 }
 
-TEST_CASE_FIXTURE(Watched, "one that has moved is found by the others, and two that have may not find each other") {
+TEST_CASE_FIXTURE(Watched, "nodes that have moved find each other") {
   const auto move = [this](HostIndex host) {
     Address elsewhere = world.host(host).peer();
     elsewhere.port = 5000;
@@ -142,7 +147,7 @@ TEST_CASE_FIXTURE(Watched, "one that has moved is found by the others, and two t
   move(replicas[0]);
   CHECK(accuses(of_all(put), replicas[1]));
   move(replicas[1]);
-  CHECK_FALSE(accuses(of_all(put), replicas[1]));
+  CHECK(accuses(of_all(put), replicas[1]));
 }
 
 TEST_CASE_FIXTURE(Watched, "a full disk is read, others are written, and its node runs") {
@@ -155,12 +160,11 @@ TEST_CASE_FIXTURE(Watched, "a full disk is read, others are written, and its nod
   CHECK_FALSE(accuses(of_all(put), replicas[0]));
 
   Host& node = world.host(replicas[2]);
-  Availability availability(conditions);
   node.kill();
   node.start();
   REQUIRE(node.up());
   availability.poll(world);
-  CHECK(availability.take().empty());
+  CHECK(accused() == 0);
 }
 
 TEST_CASE_FIXTURE(Watched, "a node that has left serves until it ends, and may end at any time") {
@@ -183,7 +187,6 @@ TEST_CASE_FIXTURE(Watched, "a node that has left serves until it ends, and may e
 }
 
 TEST_CASE_FIXTURE(Watched, "a node that ends is accused where its disk works") {
-  Availability availability(conditions);
   Host& node = world.host(0);
   node.disk().ail(Ailment::failing_writes);
   pass(2s);
@@ -191,18 +194,17 @@ TEST_CASE_FIXTURE(Watched, "a node that ends is accused where its disk works") {
     world.ask(0, port::PutRequest{.key = *ring::Key::make("", History::key_name(key)), .value = "value"});
   REQUIRE(node.halted());
   availability.poll(world);
-  CHECK(availability.take().empty());
+  CHECK(accused() == 0);
   node.disk().ail(Ailment::none);
   node.start();
   pass(10s);
   availability.poll(world);
   node.receive(port::StorageAnswered{{port::Room::node, 0}, fail(ErrorCode::storage_failed, "for no reason")});
   availability.poll(world);
-  CHECK(availability.take().size() == 1);
+  CHECK(accused() == 1);
 }
 
 TEST_CASE_FIXTURE(Watched, "a node that was frozen when its disk failed may end after both are over") {
-  Availability availability(conditions);
   Host& node = world.host(0);
   node.disk().ail(Ailment::failing_writes);
   node.freeze();
@@ -213,5 +215,5 @@ TEST_CASE_FIXTURE(Watched, "a node that was frozen when its disk failed may end 
   world.run_for(10ms);
   REQUIRE(node.halted());
   availability.poll(world);
-  CHECK(availability.take().empty());
+  CHECK(accused() == 0);
 }

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <map>
+
 using namespace starling;
 using namespace starling::sim;
 
@@ -135,6 +137,45 @@ TEST_CASE_FIXTURE(Story,
   CHECK(verdict() == "reads");
   history.ops[0].stood_in = true;
   CHECK(verdict() == "kept");
+  history.ops[0].delivered = Instant{1500ms};
+  CHECK(verdict() == "reads");
+}
+
+TEST_CASE_FIXTURE(Story, "of concurrent overwrites one is shown, and the others stay lost") {
+  const OpId a = put({});
+  const OpId b = put({});
+  history.ops[a].replace = history.ops[b].replace = true;
+  history.ops[b].began = history.ops[a].began;
+  for (const auto& [values, rule] : std::map<std::set<OpId>, std::string>{
+           {{a}, "kept"}, {{b}, "kept"}, {{a, b}, "overwrite"}, {{}, "overwrite"}}) {
+    get(values);
+    CHECK(verdict() == rule);
+    history.ops.pop_back();
+  }
+  get({a});
+  get({b});
+  CHECK(verdict() == "overwrite");
+}
+
+TEST_CASE_FIXTURE(Story, "an overwrite in doubt explains a loss only until it has been read") {
+  const OpId a = put({}, Op::Outcome::in_doubt);
+  history.ops[a].replace = true;
+  get({});
+  put({});
+  get({a});
+  CHECK(verdict() == "kept");
+  history.ops[1].values = {a};
+  CHECK(verdict() == "reads");
+}
+
+TEST_CASE_FIXTURE(Story, "a backup must have what a read must, and may have what has expired") {
+  const OpId a = put({});
+  history.ops[a].ttl = 1ms;
+  const OpId b = put({});
+  history.ops[get({a, b})].reader = Op::Reader::backup;
+  CHECK(verdict() == "kept");
+  history.ops.back().values = {a};
+  CHECK(verdict() == "backups");
 }
 
 TEST_CASE_FIXTURE(Story, "a value that its put was refused for must not show") {

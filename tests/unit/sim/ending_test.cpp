@@ -121,7 +121,7 @@ TEST_CASE_FIXTURE(EndOfKey, "what was deleted must not be held, unless the delet
   CHECK(verdict() == "kept");
 }
 
-TEST_CASE_FIXTURE(EndOfKey, "a delete of whatever is there explains all that had begun by then, and accuses nobody") {
+TEST_CASE_FIXTURE(EndOfKey, "a delete of whatever is there removes what a majority had, and nothing that came later") {
   const OpId a = put();
   const OpId gone = remove({});
   history.ops[gone].unread = true;
@@ -129,17 +129,21 @@ TEST_CASE_FIXTURE(EndOfKey, "a delete of whatever is there explains all that had
   CHECK(verdict() == "kept");
   ending.holdings.clear();
   all_hold({a});
+  CHECK(verdict() == "no resurrection");
+  history.ops[a].strength = Op::Strength::one;
   CHECK(verdict() == "kept");
   put();
   CHECK(verdict() == "no loss");
 }
 
-TEST_CASE_FIXTURE(EndOfKey, "of a put that was tried twice one value may live on, though the other is written over") {
+TEST_CASE_FIXTURE(EndOfKey, "a put that was tried twice is one write, unless its request id may name two") {
   const OpId a = put({}, Outcome::in_doubt);
   const OpId b = put({a});
   all_hold({a, b});
   CHECK(verdict() == "antichain");
   history.ops[a].attempts.push_back(history.ops[a].attempts.front());
+  CHECK(verdict() == "antichain");
+  history.ops[a].unrecognised = Exemption::own_request_id;
   CHECK(verdict() == "kept");
   history.ops[a].attempts.front().outcome = Outcome::refused;  // so it was put only once
   CHECK(verdict() == "antichain");
@@ -198,6 +202,9 @@ TEST_CASE_FIXTURE(EndOfKey,
   CHECK(verdict() == "reads");
   history.ops[1].strength = Op::Strength::majority;
   ending.losses.front().silent = true;
+  CHECK(verdict() == "reads");
+  ending.losses.front().silent = false;
+  ending.losses.front().evident = true;
   CHECK(verdict() == "reads");
   ending.losses.front() = {.host = 2, .until = Instant{9s}, .shows = Instant{9s}};  // not yet
   CHECK(verdict() == "reads");

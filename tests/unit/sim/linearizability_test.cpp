@@ -186,9 +186,11 @@ TEST_CASE("a TTL ends on time, within the tolerance, and for good") {
   CHECK(passes({lease, sees(102, "1"), sees(105, {})}));
   CHECK_FALSE(passes({lease, sees(102, {}), sees(105, "1")}));
   CHECK_FALSE(passes({lease, sees(90, {})}));
-  CHECK(passes({lease, sees(90, {})}, {.early = 20ms}));
+  CHECK(passes({lease, sees(90, {})}, {{.faults = {{Exemption::wrong_clocks, {}, {90ms}, 10ms}}}}));
   CHECK_FALSE(passes({lease, sees(120, "1")}));
-  CHECK(passes({lease, sees(120, "1")}, {.late = 20ms}));
+  CHECK_FALSE(passes({lease, sees(90, {})}, {{.faults = {{Exemption::two_clocks, {}, {90ms}, 10ms}}}}));
+  CHECK_FALSE(passes({lease, sees(90, {})}, {{.faults = {{Exemption::wrong_clocks, {1s}, {2s}, 10ms}}}}));
+  CHECK(passes({lease, sees(120, "1")}, {{.uncertainty = 20ms}}));
   CHECK_FALSE(passes({lease, done(20, 21, {}, {.expires = false})}));
   CHECK_FALSE(passes({lease, done(20, 21, put_of("b")), sees(120, {})}));
   CHECK_FALSE(passes({lease, done(20, 21, {.kind = Kind::put, .value = "b", .keep_ttl = true}), sees(120, "b")}));
@@ -197,8 +199,8 @@ TEST_CASE("a TTL ends on time, within the tolerance, and for good") {
 
 TEST_CASE("answers are judged only until the guarantee is void") {
   const AtomicHistory lost{done(0, 1, put_of("a")), sees(5, {})};
-  CHECK(passes(lost, {.judged_until = {4ms}}));
-  CHECK_FALSE(passes(lost, {.judged_until = {7ms}}));
+  CHECK(passes(lost, {.rollbacks = {{0, Instant{4ms}}}}));
+  CHECK_FALSE(passes(lost, {.rollbacks = {{0, Instant{7ms}}}}));
 }
 
 TEST_CASE("a search that gives up does not pass") {

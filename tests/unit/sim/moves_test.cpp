@@ -29,7 +29,7 @@ struct Machines {
   }
   /// When the list of epoch 2 could be gone by, and when nobody served by that of epoch 1 any more.
   std::pair<Instant, Instant> second() const {
-    const auto moves = watch.moves(1, losses);
+    const auto moves = watch.moves({0}, losses);
     REQUIRE(moves.size() >= 2);
     return {moves[1].since, moves[1].until};
   }
