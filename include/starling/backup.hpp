@@ -33,7 +33,8 @@ class Backup {
   Backup(Client& client, std::uint32_t partitions) : client_(client), partitions_(partitions) {}
 
   /// Reads a page of one partition, including deleted and internal keys. A complete backup also needs
-  /// AtomicKeys::scan() and Buckets::list().
+  /// AtomicKeys::scan() and Buckets::list(). Without ReadOptions::r, a node of release 0.5.0 or later asks enough
+  /// replicas to find every write that was acknowledged at a default level.
   void read(std::uint32_t partition, std::string_view cursor, const ReadOptions& options, Callback<StoredPage> then);
   /// Reads up to 1 MiB of the large value with this AnyValue::handle.
   void read_range(std::string_view handle, Range range, std::chrono::milliseconds timeout, Callback<std::string> then);

@@ -268,6 +268,7 @@ struct NodeInfo {
   std::uint64_t generation{};
   bool ready{};
   std::uint64_t time_ms{};  ///< the cluster's time in ms since 1970; zero before release 0.4.0
+  Level r{}, w{};           ///< its `quorum.read` and `quorum.write`; Level() before release 0.5.0
 };
 
 /// Counters of one node since its start, by name.

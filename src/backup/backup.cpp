@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include <cerrno>
 
@@ -46,7 +47,6 @@ Outcome<Metadata> start_backup(const std::string& directory, const api::RingInfo
                     .partitions = static_cast<std::uint32_t>(ring.assignment.size()),
                     .begun = format_utc(std::time(nullptr))};
   for (const api::Member& member : ring.members) metadata.members.push_back(member.name);
-  if (auto saved = save_metadata(directory, metadata); !saved) return std::unexpected(saved.error());
   return metadata;
 }
 
@@ -65,6 +65,22 @@ Outcome<Metadata> resume_backup(const BackupOptions& options, const api::RingInf
   observer.note("resuming the backup of " + found->begun);
   found->format = backup_format;  // files of an older format are taken again
   return found;
+}
+
+/// Records this run's read level. First removes the files of an earlier run that may have missed writes at a lower one.
+Outcome<> record_level(const Environment& environment, const std::string& directory, Metadata& metadata) {
+  const std::uint32_t r = environment.quorums.count(environment.save_level());
+  metadata.r_needed = environment.quorums.complete();
+  if (metadata.r < std::min(r, metadata.r_needed)) {
+    for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) {
+      const auto path = partition_path(directory, partition);
+      if (::unlink(path.c_str()) != 0 && errno != ENOENT) return file_error(path.string(), "removed");
+    }
+    metadata.r = r;
+  }
+  metadata.r = std::min(metadata.r, r);
+  environment.note_save_level();
+  return save_metadata(directory, metadata);
 }
 
 /// Produces the records of all atomic keys, like a PartitionBackup.
@@ -171,6 +187,8 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   if (!lock) return std::unexpected(lock.error());
   auto metadata = holds_backup(directory) ? resume_backup(options, *ring, observer) : start_backup(directory, *ring);
   if (!metadata) return metadata;
+  if (auto recorded = record_level(environment, directory, *metadata); !recorded)
+    return std::unexpected(recorded.error());
 
   BackupReader reader(directory, *metadata, observer);
   auto taken = back_up_keys(environment, options, *metadata, reader);

@@ -14,7 +14,7 @@ class ClientCluster final : public Cluster {
       : environment_(environment), backup_(environment.client, partitions) {}
 
   void scan(std::uint32_t partition, BytesView cursor, api::Callback<api::StoredPage> then) override {
-    backup_.read(partition, cursor, {.r = environment_.r, .timeout = environment_.timeout}, std::move(then));
+    backup_.read(partition, cursor, {.r = environment_.save_level(), .timeout = environment_.timeout}, std::move(then));
   }
   void read(const large::Manifest& value, api::Range range, api::Callback<Bytes> then) override {
     backup_.read_range(encode(value), range, environment_.timeout, std::move(then));

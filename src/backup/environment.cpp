@@ -25,11 +25,28 @@ std::unexpected<Failure> file_error(std::string_view path, std::string_view verb
   return local_error(fmt::format("{} cannot be {}: {}", path, verb, std::strerror(errno)));
 }
 
+api::Level Environment::save_level() const {
+  return r.kind == api::Level::Kind::standard ? quorums.level(quorums.complete()) : r;
+}
+
+void Environment::note_save_level() const {
+  const std::uint32_t read = quorums.count(save_level());
+  if (read < quorums.complete())
+    observer.note(fmt::format("acknowledged writes may be missing: -r reads {} of the {} replicas needed to find all",
+                              read, quorums.complete()));
+  else if (r.kind == api::Level::Kind::standard && read > quorums.majority())
+    observer.note(fmt::format(
+        "reading {} replicas of each key, because of the default quorums; with a node down, '-r quorum' saves what the "
+        "others have",
+        read));
+}
+
 api::ReadOptions Environment::read_options(std::string bucket) const {
+  const bool given = r.kind != api::Level::Kind::standard;
   return {.bucket = std::move(bucket),
-          .r = r,
+          .r = given ? r : quorums.level(quorums.before_write()),
           .timeout = std::max(timeout, outage_timeout),
-          .fallback_r = r.kind == api::Level::Kind::standard ? w : api::Level()};
+          .fallback_r = given ? api::Level() : api::Level::number(quorums.fallback(w))};
 }
 
 api::WriteOptions Environment::write_options(std::string bucket, std::string context, std::uint64_t deadline) const {

@@ -11,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "backup/quorums.hpp"
 #include "starling/client.hpp"
 
 /// What backup, restore, export and import share.
@@ -53,11 +54,17 @@ struct Environment {
   api::Client& client;  ///< without ClientOptions::fail_fast, to outlast restarts
   Observer& observer;
   api::Level r, w;
-  std::chrono::milliseconds timeout;                                ///< of one page
+  std::chrono::milliseconds timeout;  ///< of one page
+  Quorums quorums{};
   mutable std::optional<std::chrono::milliseconds> clock_offset{};  ///< see now_ms()
 
-  /// Return options under which the client retries through an outage. A write ignores the bucket's default TTL and
-  /// conflict rule.
+  /// Returns the level at which a backup or an export reads plain keys: `r` if given, and never a default for reads.
+  api::Level save_level() const;
+  /// Says so if that level is unusual: above a majority, or too low to find every write.
+  void note_save_level() const;
+
+  /// Return options under which the client retries through an outage. The read is one that precedes a write. A write
+  /// ignores the bucket's default TTL and conflict rule.
   api::ReadOptions read_options(std::string bucket = {}) const;
   api::WriteOptions write_options(std::string bucket = {}, std::string context = {}, std::uint64_t deadline = 0) const;
 

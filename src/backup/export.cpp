@@ -147,12 +147,13 @@ class Export {
 
   template <class Page>
   void scan(const ExportCheckpoint& from, api::Callback<Page> then) {
+    constexpr bool atomic = std::is_same_v<Page, api::AtomicPage>;  // always written to a majority, and read so
     const api::ScanOptions options{.bucket = bucket_at(from),
                                    .cursor = from.cursor,
                                    .timeout = environment_.timeout,
-                                   .r = environment_.r,
+                                   .r = atomic ? environment_.r : environment_.save_level(),
                                    .all_buckets = !buckets_};
-    if constexpr (std::is_same_v<Page, api::AtomicPage>)
+    if constexpr (atomic)
       scan_atomic(environment_.client, options, std::move(then));
     else
       environment_.client.scan(options, std::move(then));
@@ -199,7 +200,8 @@ class Export {
       if (written) continue;
       if (written.error().error.code != api::ErrorCode::not_found) return written;
       write_line(line_of(ExportedPiece{}));
-      auto current = environment_.client.look(key, environment_.read_options(bucket));
+      auto current = environment_.client.look(
+          key, {.bucket = bucket, .r = environment_.save_level(), .timeout = environment_.read_options().timeout});
       if (!current) return cluster_error(current.error());
       for (api::AnyValue& reread : current->values)
         if (reread.ttl.count() > 0)
@@ -267,6 +269,7 @@ Outcome<> export_keys(const Environment& environment, const ExportOptions& optio
     if (auto possible = check_lists_all_buckets(environment.client); !possible) return possible;
   auto file = open_export(options.file, *state);
   if (!file) return std::unexpected(file.error());
+  environment.note_save_level();
   Export job(environment, *std::move(file), *state);
   auto outcome = job.run();
   std::string summary = fmt::format("{} keys exported{}", job.keys(), outcome ? "" : ", but not all");

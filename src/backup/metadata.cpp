@@ -76,7 +76,9 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
                       .begun = json.at("begun"),
                       .ended = json.value("ended", ""),
                       .users = json.value("users", std::size_t{0}),
-                      .users_checksum = json.value("users_checksum", "")};
+                      .users_checksum = json.value("users_checksum", ""),
+                      .r = json.value("r", 0U),
+                      .r_needed = json.value("r_needed", 0U)};
     if (metadata.finished()) metadata.counts = {json.at("keys"), json.at("deleted"), json.at("bytes")};
     if (format < extended_format) return metadata;
     metadata.counts.atomic = json.at("atomic_keys");
@@ -95,7 +97,9 @@ Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& 
                               {"replicas", metadata.replicas},
                               {"partitions", metadata.partitions},
                               {"members", metadata.members},
-                              {"begun", metadata.begun}};
+                              {"begun", metadata.begun},
+                              {"r", metadata.r},
+                              {"r_needed", metadata.r_needed}};
   if (metadata.finished()) {
     json["ended"] = metadata.ended;
     json["keys"] = metadata.counts.keys;

@@ -28,12 +28,14 @@ struct Metadata {
   std::uint32_t replicas{};
   std::uint32_t partitions{};
   std::vector<std::string> members{};
-  std::string begun;    ///< every write acknowledged before is in the backup
+  std::string begun;    ///< every write acknowledged before is in the backup, unless r < r_needed
   std::string ended{};  ///< empty until the backup is finished
   Counts counts{};
   std::size_t users{};                                   ///< in users.json, which is absent if there are none
   std::string users_checksum{};                          ///< of that file
   std::map<std::string, api::BucketDefaults> buckets{};  ///< once loaded, with every field set
+  std::uint32_t r{};         ///< replicas read of each key; 0: not recorded, as before release 0.5.0
+  std::uint32_t r_needed{};  ///< to find every write acknowledged at a default level
 
   bool finished() const { return !ended.empty(); }
 };

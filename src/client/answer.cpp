@@ -331,6 +331,8 @@ api::Result<api::NodeInfo> decode_info(wire::Reader result) {
     if (name == "generation") info.generation = value.natural();
     if (name == "ready") info.ready = value.boolean();
     if (name == "time_ms") info.time_ms = value.natural();
+    if (name == "r") info.r = read_level(value);
+    if (name == "w") info.w = read_level(value);
   });
   return checked(result, std::move(info));
 }

@@ -9,12 +9,6 @@ namespace {
 
 using DefaultsByBucket = std::map<std::string, BucketDefaults>;
 
-Level level_of(wire::Reader& value) {
-  if (value.peek() != wire::Kind::bytes) return Level::number(small(value));
-  const BytesView word = value.bytes();
-  return word == "one" ? Level::one() : word == "quorum" ? Level::quorum() : word == "all" ? Level::all() : Level();
-}
-
 BucketInfo bucket_of(wire::Reader& map) {
   BucketInfo bucket;
   BucketDefaults& defaults = bucket.defaults;
@@ -24,8 +18,8 @@ BucketInfo bucket_of(wire::Reader& map) {
     if (name == "bytes") bucket.bytes = value.natural();
     if (name == "conflicts") defaults.replace = value.bytes() == "latest";
     if (name == "ttl_ms") defaults.ttl = time_to_live(value);
-    if (name == "r") defaults.r = level_of(value);
-    if (name == "w") defaults.w = level_of(value);
+    if (name == "r") defaults.r = read_level(value);
+    if (name == "w") defaults.w = read_level(value);
   });
   return bucket;
 }

@@ -7,6 +7,7 @@
 
 #include "client/error.hpp"
 #include "starling/result.hpp"
+#include "starling/types.hpp"
 #include "wire/msgpack_reader.hpp"
 
 namespace starling::client {
@@ -55,6 +56,13 @@ inline std::chrono::milliseconds milliseconds(wire::Reader& value) {
 /// Reads a time to live. Returns zero for nil, which means never.
 inline std::chrono::milliseconds time_to_live(wire::Reader& value) {
   return value.nil() ? std::chrono::milliseconds() : milliseconds(value);
+}
+
+inline api::Level read_level(wire::Reader& value) {
+  using api::Level;
+  if (value.peek() != wire::Kind::bytes) return Level::number(small(value));
+  const BytesView word = value.bytes();
+  return word == "one" ? Level::one() : word == "quorum" ? Level::quorum() : word == "all" ? Level::all() : Level();
 }
 
 /// Reads a deadline. Returns zero for nil, which means never.

@@ -11,6 +11,7 @@
 #include "coordinator/in_flight.hpp"
 #include "coordinator/levels.hpp"
 #include "coordinator/peer_object.hpp"
+#include "port/complete_read.hpp"
 #include "port/every_bucket.hpp"
 #include "port/hints.hpp"
 
@@ -221,6 +222,7 @@ void Coordinator::on_client(port::ClientToken client, port::ScanRequest request,
   if (!start) return refuse(client, start.error(), out);
   if (request.cursor.empty()) start->partition = view.ring.partition_of(request.first);
   if (start->partition.value >= view.ring.partitions()) return refuse(client, no_such_partition(view.ring), out);
+  if (request.r == port::complete_read) request.r = level_of_backup(start->partition, state_->config, view);
   constexpr QuorumLevel of_atomic_keys{QuorumLevel::Kind::quorum};
   request.r = level_or(request.r, request.atomic ? of_atomic_keys : view.ring.policy().defaults_of(request.bucket).r);
   ScanRequest scan(client, std::move(request), std::move(*start), state_->requests.step_at(*deadline, view, out));
@@ -244,6 +246,7 @@ void Coordinator::on_client(port::ClientToken client, port::BackupScanRequest re
   if (request.cursor.empty()) start->partition = request.partition;
   if (start->partition != request.partition)
     return refuse(client, {ErrorCode::invalid, "the cursor belongs to another partition"}, out);
+  request.r = level_or(request.r, level_of_backup(request.partition, state_->config, view));
   ScanRequest scan(client, request, std::move(*start), state_->requests.step_at(*deadline, view, out));
   state_->requests.start(std::move(scan), 0, *deadline, view, out);
 }
@@ -253,6 +256,8 @@ void Coordinator::on_client(port::ClientToken client, port::BackupGetRequest req
   const auto bytes = request.key.bytes.size();
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
   if (!deadline) return;
+  const PartitionId partition = view.ring.partition_of(request.key.token);
+  request.r = level_or(request.r, level_before_restore(partition, state_->config, view, state_->self));
   GetRequest get(client, Read(std::move(request.key), request.r), GetRequest::Reply::state);
   state_->requests.start(std::move(get), bytes, *deadline, view, out);
 }

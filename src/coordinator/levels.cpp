@@ -9,8 +9,8 @@ namespace starling::coordinator {
 namespace {
 
 struct ReplicaCount {
-  ReplicaCount(const Write& write, const View& view, NodeId self) {
-    for (const NodeId node : view.ring.preference_list(write.partition)) {
+  ReplicaCount(PartitionId partition, const View& view, NodeId self) {
+    for (const NodeId node : view.ring.preference_list(partition)) {
       ++all;
       if (node == self || view.peers.reachable(node)) ++up;
     }
@@ -24,28 +24,51 @@ struct ReplicaCount {
     return replicas == all ? port::QuorumLevel{Kind::all} : port::QuorumLevel{Kind::number, replicas};
   }
 
+  /// A level that exceeds the list is refused, so it demands nothing here.
+  std::uint32_t for_backup(const Config& config, const ring::Policy& policy) const {
+    std::uint32_t needed = majority();
+    const auto meet = [&](port::QuorumLevel r, port::QuorumLevel w) {
+      const std::uint32_t read = resolve(r, config.read, all).value_or(1);
+      needed = std::max({needed, read, all + 1 - resolve(w, config.write, all).value_or(all)});
+    };
+    meet({}, {});
+    for (const auto& [name, defaults] : policy.buckets) meet(defaults.r, defaults.w);
+    return needed;
+  }
+
   std::uint32_t all{}, up{};
 };
 
 }  // namespace
 
 port::QuorumLevel level_before_delete(const Write& write, const Config& config, const View& view, NodeId self) {
-  const ReplicaCount replicas(write, view, self);
+  const ReplicaCount replicas(write.partition, view, self);
   const port::QuorumLevel r = defaults_for(write.key, view).r;
   const auto needed = resolve(r, config.read, replicas.all);
   return needed && replicas.up < *needed ? write.w : r;
 }
 
 port::QuorumLevel level_before_update(const Write& write, const Config& config, const View& view, NodeId self) {
-  const ReplicaCount replicas(write, view, self);
+  const ReplicaCount replicas(write.partition, view, self);
   const auto r = resolve(defaults_for(write.key, view).r, config.read, replicas.all).value_or(0);
   const auto w = write.sloppy ? 1 : resolve(write.w, {}, replicas.all).value_or(1);
   return replicas.level(std::min(std::max(r, replicas.majority()), std::max(replicas.up, w)));
 }
 
 port::QuorumLevel level_before_expiry(const Write& write, const View& view, NodeId self) {
-  const ReplicaCount replicas(write, view, self);
+  const ReplicaCount replicas(write.partition, view, self);
   return replicas.level(planted(Bug::touch_overlooked) ? 1 : std::max(replicas.up, replicas.majority()));
+}
+
+port::QuorumLevel level_of_backup(PartitionId partition, const Config& config, const View& view) {
+  const ReplicaCount replicas(partition, view, {});
+  return replicas.level(replicas.for_backup(config, view.ring.policy()));
+}
+
+port::QuorumLevel level_before_restore(PartitionId partition, const Config& config, const View& view, NodeId self) {
+  const ReplicaCount replicas(partition, view, self);
+  const auto w = resolve({}, config.write, replicas.all).value_or(1);
+  return replicas.level(std::min(replicas.for_backup(config, view.ring.policy()), std::max(replicas.up, w)));
 }
 
 }  // namespace starling::coordinator

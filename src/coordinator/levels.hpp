@@ -18,5 +18,11 @@ port::QuorumLevel level_before_update(const Write& write, const Config& config, 
 /// Returns the level of the read before expired values are removed: every reachable replica, and at least a majority.
 /// Any of them may know of a touch.
 port::QuorumLevel level_before_expiry(const Write& write, const View& view, NodeId self);
+/// Returns the level at which a backup or an export finds every write that was acknowledged at a default level of this
+/// node or of any bucket. It is at least a majority, and at least every default for reads.
+port::QuorumLevel level_of_backup(PartitionId partition, const Config& config, const View& view);
+/// Returns the level of the read before a key is restored: that of a backup, or with fewer replicas up all of those, if
+/// they suffice for the write.
+port::QuorumLevel level_before_restore(PartitionId partition, const Config& config, const View& view, NodeId self);
 
 }  // namespace starling::coordinator

@@ -170,7 +170,7 @@ class ResultPacker {
   void operator()(const port::RingReply& reply) { pack_ring(packer_, reply); }
   void operator()(const port::StatusReply& reply) { pack_status(packer_, reply); }
   void operator()(const port::InfoReply& reply) {
-    call_.method->name == "hello" ? pack_hello(packer_, reply, call_.subject) : pack_info(packer_, reply);
+    call_.method->name == "hello" ? pack_hello(packer_, reply, call_.subject) : pack_info(packer_, reply, call_.options);
   }
   void operator()(const port::StatsReply& reply) { pack_stats(packer_, reply); }
   void operator()(const port::InitReply& reply) {

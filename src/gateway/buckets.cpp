@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "gateway/describe.hpp"
 #include "wire/msgpack_reader.hpp"
 
 namespace starling::gateway {
@@ -25,11 +24,6 @@ std::optional<QuorumLevel> read_default_level(Arguments& arguments, std::string_
   const BytesView encoded = arguments.option(name);
   if (encoded.empty()) return std::nullopt;
   return wire::Reader(encoded).bytes() == "default" ? QuorumLevel() : arguments.level(name);
-}
-
-void pack_default_level(Fields& fields, std::string_view name, QuorumLevel level) {
-  if (level.kind == QuorumLevel::Kind::number) return fields.natural(name, level.number);
-  if (level != QuorumLevel()) fields.text(name, level_name(level));
 }
 
 /// Returns why the list is incomplete, or nothing.
@@ -66,6 +60,11 @@ Action decode_bucket_set(Arguments& arguments) {
   change.r = read_default_level(arguments, "r");
   change.w = read_default_level(arguments, "w");
   return op::Direct{std::move(request)};
+}
+
+void pack_default_level(Fields& fields, std::string_view name, QuorumLevel level) {
+  if (level.kind == QuorumLevel::Kind::number) return fields.natural(name, level.number);
+  if (level != QuorumLevel()) fields.text(name, level_name(level));
 }
 
 void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply) {

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "gateway/arguments.hpp"
+#include "gateway/describe.hpp"
 #include "wire/msgpack_packer.hpp"
 
 /// The parameters and results of the bucket.* methods.
@@ -10,6 +11,8 @@ namespace starling::gateway {
 
 Action decode_bucket_list(Arguments& arguments);
 Action decode_bucket_set(Arguments& arguments);
+/// Packs a field with the level, or nothing if that is `standard`.
+void pack_default_level(Fields& fields, std::string_view name, QuorumLevel level);
 void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply);
 
 /// Returns the change for the audit log, as in "sessions conflicts=latest ttl_ms=60000".

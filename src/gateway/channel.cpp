@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include "base/ensure.hpp"
 #include "gateway/buckets.hpp"
 #include "gateway/conceal.hpp"
+#include "gateway/decode.hpp"
 #include "gateway/execute.hpp"
 #include "gateway/users.hpp"
 #include "port/every_bucket.hpp"
@@ -146,6 +148,8 @@ void Channel::complete(Call& call, const Action& action) const {
     call.subject = audit_subject(action).substr(0, audit_subject_bytes_max);
   } else if (std::holds_alternative<op::Hello>(action)) {
     call.subject = guard_.user();
+  } else if (call.method->decode == decode_direct<port::InfoRequest>) {
+    std::tie(call.options.r, call.options.w) = gateway_.levels();  // for the result
   } else if (gateway_.access.secret() && !std::holds_alternative<op::Put>(action) &&
              !std::holds_alternative<op::Atomic>(action)) {
     const bool gets = std::holds_alternative<op::Get>(action) || std::holds_alternative<op::Batch>(action);

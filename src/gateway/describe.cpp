@@ -3,6 +3,7 @@
 #include <array>
 
 #include "base/ensure.hpp"
+#include "gateway/buckets.hpp"
 
 namespace starling::gateway {
 
@@ -81,8 +82,8 @@ void pack_hello(Packer& packer, const port::InfoReply& info, std::string_view us
   if (!user.empty()) fields.text("user", user);
 }
 
-void pack_info(Packer& packer, const port::InfoReply& info) {
-  Fields fields(packer, info.time == WallTime() ? 8 : 9);
+void pack_info(Packer& packer, const port::InfoReply& info, const Options& defaults) {
+  Fields fields(packer, 8 + (info.time != WallTime()) + (defaults.r != QuorumLevel()) + (defaults.w != QuorumLevel()));
   fields.id("node", info.node.value);
   fields.text("name", info.name);
   fields.id("cluster_id", info.cluster.value);
@@ -92,6 +93,8 @@ void pack_info(Packer& packer, const port::InfoReply& info) {
   fields.boolean("ready", info.ready);
   fields.text("version", STARLING_VERSION);
   if (info.time != WallTime()) fields.natural("time_ms", info.time.unix_ms);
+  pack_default_level(fields, "r", defaults.r);
+  pack_default_level(fields, "w", defaults.w);
 }
 
 void pack_member(Packer& packer, const port::MemberInfo& member, std::optional<ring::Standing> standing) {

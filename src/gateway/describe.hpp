@@ -55,7 +55,8 @@ inline std::uint64_t milliseconds(Duration duration) {
 
 /// The maps in which a node tells about itself and its cluster.
 void pack_hello(wire::Packer& packer, const port::InfoReply& info, std::string_view user);
-void pack_info(wire::Packer& packer, const port::InfoReply& info);
+/// `defaults` has the node's own `r` and `w`.
+void pack_info(wire::Packer& packer, const port::InfoReply& info, const Options& defaults);
 /// `standing`: where the ring is told, which knows it.
 void pack_member(wire::Packer& packer, const port::MemberInfo& member, std::optional<ring::Standing> standing = {});
 void pack_members(wire::Packer& packer, const std::vector<port::MemberInfo>& members);

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "gateway/access.hpp"
 #include "gateway/large/active_uploads.hpp"
@@ -60,6 +61,8 @@ struct Gateway {
   std::function<std::uint64_t()> random = [n = std::uint64_t{}]() mutable { return ++n; };
   /// Returns the name of a member that does not speak this peer protocol version; empty if all do.
   std::function<std::string(wire::Version)> older_member = [](wire::Version) { return std::string(); };
+  /// Returns the node's `quorum.read` and `quorum.write`.
+  std::function<std::pair<QuorumLevel, QuorumLevel>()> levels = [] { return std::pair<QuorumLevel, QuorumLevel>(); };
 
   /// Both sizes are the same on all nodes of a cluster. Only simulations and tests reduce them.
   std::size_t chunk_bytes = ring::chunk_bytes;

@@ -36,6 +36,8 @@ Epoch Node::epoch() const {
   return ring != nullptr ? ring->epoch() : Epoch{};
 }
 
+const Config& Node::config() const { return rooms_->config; }
+
 std::string Node::name_of(NodeId node) const {
   const auto* known = node == rooms_->boot.node ? nullptr : rooms_->membership.find(node);
   return known ? known->name : std::string();

@@ -45,6 +45,9 @@ class Node {
   /// Returns that ring's epoch, or zero. The policy changes only when it does, so a driver compares it after steps.
   Epoch epoch() const;
 
+  /// Returns the configuration, with the changes taken over since the start.
+  const Config& config() const;
+
   /// What people call another node; empty where that is not known.
   std::string name_of(NodeId node) const;
   /// What people call a member of the cluster that is known to speak no such new version of the peer protocol; empty

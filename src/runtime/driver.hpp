@@ -90,7 +90,8 @@ class Driver final : public EventSink {
   bool stopping_ = false;
   gateway::Gateway gateway_{.wall_time = wall_time,
                             .random = system_random,
-                            .older_member = [this](wire::Version version) { return node_.older_member(version); }};
+                            .older_member = [this](wire::Version version) { return node_.older_member(version); },
+                            .levels = [this] { return std::pair(node_.config().read, node_.config().write); }};
   UsageMonitor usage_;
   Histogram lateness_{bounds_of_times()};  ///< of ticks
   Instant next_tick_;

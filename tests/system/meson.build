@@ -47,7 +47,7 @@ test('system cli', python,
   timeout: patience)
 
 foreach name : ['backup', 'completion', 'credentials', 'expiry', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page',
-                 'backup_data_model', 'openapi', 'recipes',
+                 'backup_data_model', 'backup_quorum', 'openapi', 'recipes',
                  'peer_security', 'redis', 'redis_differential', 'security', 'terminal', 'traffic', 'users']
   browser = name == 'page'
   test('system ' + name.replace('_', ' '), python,

@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "cli/output.hpp"
+#include "version.hpp"
 
 namespace starling::cli {
 namespace {
@@ -44,7 +45,7 @@ api::ClientOptions Session::client_options(std::vector<std::string> nodes) const
   api::ClientOptions options{.nodes = std::move(nodes),
                              .timeout = settings.timeout,
                              .fail_fast = true,
-                             .name = "kvcli",
+                             .name = tools::version_of("kvcli"),  // nodes take the bare name for an older one
                              .login = settings.login,
                              .cluster_key = settings.cluster_key,
                              .zone = settings.zone};

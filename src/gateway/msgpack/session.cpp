@@ -131,6 +131,7 @@ void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
     return respond(msgid, {ErrorCode::unsupported, fmt::format("there is no method {}", gateway::quoted(name))});
   auto operation = decode(*method, params);
   if (!operation) return respond(msgid, operation.error());
+  older_export_.on_request(*operation, params);
   errors_ = operation->options.errors.value_or(errors_);
   std::uint64_t tag = msgid;
   if (const auto* batch = std::get_if<op::Batch>(&operation->action))

@@ -5,6 +5,7 @@
 
 #include "base/slot_table.hpp"
 #include "gateway/conversation.hpp"
+#include "gateway/older_export.hpp"
 #include "wire/msgpack_scan.hpp"
 
 namespace starling::gateway {
@@ -50,6 +51,7 @@ class Session final : public Conversation {
   bool recognised_ = false;  ///< the first bytes were a client's
   SlotTable<Batch> batches_{0};
   std::size_t gathered_bytes_{};
+  OlderExport older_export_;
 };
 
 }  // namespace starling::gateway

@@ -1,4 +1,5 @@
 #include "base/error_table.hpp"
+#include "port/complete_read.hpp"
 #include "ring/reserved_bucket.hpp"
 #include "world.hpp"
 
@@ -185,4 +186,27 @@ TEST_CASE("a backup get returns the state of a key with its tombstones, and a co
   CHECK(reply.items.at(0).states == std::vector{causal::encode(state)});
   CHECK(reply.items.at(0).live == 1);
   CHECK_FALSE(reply.context.empty());
+}
+
+TEST_CASE("a backup reads enough replicas for every default write level, whatever the default for reads") {
+  const auto asked = [](port::QuorumLevel w, auto request) {
+    World world({us, second, third}, {.read = level(1), .write = w});
+    world.ask(std::move(request));
+    return world.stored.size() + world.messages.size();
+  };
+  for (const auto& [w, replicas] : {std::pair{3U, 2U}, {2U, 2U}, {1U, 3U}}) {
+    CHECK(asked(level(w), port::BackupScanRequest{}) == replicas);
+    CHECK(asked(level(w), port::BackupGetRequest{key_of("k")}) == replicas);
+    CHECK(asked(level(w), port::ScanRequest{.bucket = "b", .r = port::complete_read}) == replicas);
+  }
+  CHECK(asked(level(1), copy_of({0})) == 1);
+}
+
+TEST_CASE("with writes at one replica and a node down, a backup fails and a restore reads the others") {
+  World world({us, second, third}, {.write = level(1)});
+  world.down.insert(third);
+  world.ask(port::BackupScanRequest{});
+  CHECK(world.failure() == ErrorCode::unavailable);
+  world.ask(port::BackupGetRequest{key_of("k")});
+  CHECK(world.stored.size() + world.messages.size() == 2);
 }

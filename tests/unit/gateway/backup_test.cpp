@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "port/complete_read.hpp"
 #include "test_client.hpp"
 
 using namespace starling;
@@ -45,6 +46,19 @@ TEST_CASE("an older program cannot take a backup that would lack atomic keys or 
   CHECK(client.answer_with(page).contains("a newer kvcli"));
   client.call(2, "backup.read", array(7, map("format", 3)));
   CHECK(client.answer_with(page).starts_with("[1,2,null,"));
+}
+
+TEST_CASE("the export of an older kvcli reads as many replicas as a backup") {
+  const auto level_of_scan = [](const char* program, const auto& options) {
+    TestClient client;
+    client.call(1, "hello", array(map("client", program)));
+    client.answer_with(port::InfoReply{});
+    client.call(2, "kv.scan_all", array(options));
+    return client.newest<port::ScanRequest>().r;
+  };
+  CHECK(level_of_scan("kvcli", map("limit", 1000)) == port::complete_read);
+  CHECK(level_of_scan("kvcli", map("r", "one")).kind == QuorumLevel::Kind::one);
+  CHECK(level_of_scan("starling-cpp", map("limit", 1000)) == QuorumLevel());
 }
 
 TEST_CASE("a content type cannot inject an HTTP header") {

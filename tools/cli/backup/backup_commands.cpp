@@ -19,7 +19,7 @@ std::string format_counts(const backup::Metadata& metadata) {
 
 ExitCode run_backup(Session& session, const backup::BackupOptions& options) {
   if (!session.settings.bucket.empty()) say("A backup holds all buckets, despite --bucket: 'kvcli export' saves one.");
-  return run_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
+  return run_job(session, {}, [&](const backup::Environment& environment) -> backup::Outcome<> {
     const auto taken = backup::take_backup(environment, options);
     if (!taken) return std::unexpected(taken.error());
     environment.observer.note(fmt::format("{} in {}", format_counts(*taken), options.directory));
@@ -31,8 +31,14 @@ ExitCode run_verify(Session& /*session*/, const std::string& directory) {
   Console console;
   const auto found = backup::verify_backup(directory, console);
   if (!found) return console.finish(std::unexpected(found.error()));
-  console.note(fmt::format("{} of cluster {}, begun at {}: whole and sound", format_counts(*found), found->cluster,
-                           found->begun));
+  const std::string verdict =
+      found->r < found->r_needed
+          ? fmt::format(
+                "undamaged, but acknowledged writes may be missing: it read {} of the {} replicas needed to find all",
+                found->r, found->r_needed)
+          : "whole and sound";
+  console.note(
+      fmt::format("{} of cluster {}, begun at {}: {}", format_counts(*found), found->cluster, found->begun, verdict));
   return ExitCode::ok;
 }
 
@@ -66,7 +72,7 @@ ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
   if (!ring) return report(ring.error());
   if (const ExitCode agreed = announce_restore(*metadata, ring->cluster_id, arguments); agreed != ExitCode::ok)
     return agreed;
-  return run_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
+  return run_job(session, arguments.options.buckets, [&](const backup::Environment& environment) -> backup::Outcome<> {
     const auto keys = backup::restore_backup(environment, *metadata, arguments.options, ring->cluster_id);
     backup::Observer& observer = environment.observer;
     if (!keys && (observer.cancelled() || keys.error().kind == backup::Failure::Kind::cluster)) {

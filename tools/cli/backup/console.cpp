@@ -3,9 +3,36 @@
 #include <fmt/format.h>
 
 #include "base/words.hpp"
+#include "cli/cluster/each_member.hpp"
 #include "cli/output.hpp"
+#include "starling/buckets.hpp"
 
 namespace starling::cli {
+namespace {
+
+/// Collects the default levels of the members and of the selected buckets. Older nodes report neither.
+api::Result<backup::Quorums> find_quorums(const Session& session, api::Client& client, const api::RingInfo& ring,
+                                          const backup::Buckets& selected) {
+  if (ring.assignment.empty()) return backup::Quorums();
+  const auto is_down = [](const api::Member& member) { return member.in_ring && member.state != "alive"; };
+  backup::Quorums quorums(static_cast<std::uint32_t>(ring.assignment.front().size()),
+                          static_cast<std::uint32_t>(std::ranges::count_if(ring.members, is_down)));
+  const auto info = [](api::Client& member) { return member.info(); };
+  auto nodes = ask_each_member(session, ring.cluster_id, ring.members, std::chrono::seconds(3), info);
+  const auto own = info(client);
+  if (!own) return own.error();
+  nodes.push_back(*own);
+  for (const api::NodeInfo& node : nodes) quorums.add_node(node.r, node.w);
+  const auto buckets = api::Buckets(client).list();
+  if (!buckets && buckets.error().code == api::ErrorCode::unsupported) return quorums;
+  if (!buckets) return buckets.error();
+  for (const auto& [name, defaults] : *buckets)
+    if (backup::selects(selected, name))
+      quorums.add_bucket(defaults.r.value_or(api::Level()), defaults.w.value_or(api::Level()));
+  return quorums;
+}
+
+}  // namespace
 
 void Console::progress(std::optional<double> share, std::uint64_t keys, std::uint64_t bytes) {
   progress_.show_share(share, fmt::format("{}, {}", backup::count_keys(keys), bytes_in_words(bytes)));
@@ -35,9 +62,12 @@ ExitCode Console::finish(const backup::Outcome<>& outcome) {
   return code_;
 }
 
-ExitCode run_job(Session& session, const std::function<backup::Outcome<>(const backup::Environment&)>& job) {
+ExitCode run_job(Session& session, const backup::Buckets& buckets,
+                 const std::function<backup::Outcome<>(const backup::Environment&)>& job) {
   const auto ring = session.client().and_then([](api::Client* probe) { return probe->ring(); });
   if (!ring) return report(ring.error());
+  const auto quorums = find_quorums(session, **session.client(), *ring, buckets);
+  if (!quorums) return report(quorums.error());
   const Settings& settings = session.settings;
   api::ClientOptions options = session.client_options(settings.nodes);
   options.fail_fast = false;
@@ -46,7 +76,7 @@ ExitCode run_job(Session& session, const std::function<backup::Outcome<>(const b
   auto client = api::Client::open(std::move(options));
   if (!client) return report(client.error());
   Console console;
-  return console.finish(job({*client, console, settings.r, settings.w, settings.timeout}));
+  return console.finish(job({*client, console, settings.r, settings.w, settings.timeout, *quorums}));
 }
 
 void add_buckets(CLI::App* command, std::vector<std::string>& names) {

@@ -27,8 +27,10 @@ class Console final : public backup::Observer {
   ExitCode code_{};
 };
 
-/// Runs a job with a client that waits for restarting nodes. Fails at once if no node answers at the start.
-ExitCode run_job(Session& session, const std::function<backup::Outcome<>(const backup::Environment&)>& job);
+/// Runs a job on these buckets with a client that waits for restarting nodes. Fails at once if no node answers at the
+/// start.
+ExitCode run_job(Session& session, const backup::Buckets& buckets,
+                 const std::function<backup::Outcome<>(const backup::Environment&)>& job);
 
 /// Adds a repeatable --bucket to a command.
 void add_buckets(CLI::App* command, std::vector<std::string>& names);

@@ -35,7 +35,7 @@ ExitCode run_import(Session& session, const backup::ImportOptions& options) {
     say("kvcli: import reads a file written by 'kvcli export': name it, or send it to standard input");
     return ExitCode::usage;
   }
-  return run_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
+  return run_job(session, options.buckets, [&](const backup::Environment& environment) -> backup::Outcome<> {
     const auto counts = backup::import_keys(environment, options);
     if (!counts) return std::unexpected(counts.error());
     if (session.settings.format != Format::json) {
@@ -59,7 +59,7 @@ void add_export_commands(const Builder& build) {
   auto out = std::make_shared<backup::ExportOptions>();
   CLI::App* save = build.command(build.app, "export", "Save keys with their siblings as JSON lines", [=] {
     out->buckets = buckets_of(build, *buckets);
-    return run_job(build.session,
+    return run_job(build.session, out->buckets,
                    [&](const backup::Environment& environment) { return export_keys(environment, *out); });
   });
   save->add_option("file", out->file, "A new file; '-', or none: standard output")->type_name("FILE");

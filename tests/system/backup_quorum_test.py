@@ -1,0 +1,74 @@
+"""Backups, exports and imports find acknowledged writes that one replica lacks, whatever the default quorums are."""
+
+import json
+import shutil
+import subprocess
+
+import harness
+from chaos.programs import program
+
+KEYS = [f"key{i}" for i in range(400)]
+
+
+class Quorums(harness.SystemTest):
+    def kvcli(self, node, *words):
+        done = subprocess.run([program("kvcli"), "-n", "{}:{}".format(*node.client), "-t", "60s", *words],
+                              capture_output=True, text=True, timeout=harness.PATIENCE, cwd=self.root)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout + done.stderr
+
+    def metadata(self, name):
+        return json.loads((self.root / name / "backup.json").read_text())
+
+    def test_one_replica_is_behind_and_reads_default_to_one(self):
+        first, _, behind = self.cluster(quorum__read="one", handoff__max_hints=1, repair__rate="64KiB",
+                                        cluster__partitions=4)
+        behind.stop()
+        with first.connect() as client:
+            for error, _ in client.call("kv.mput", [[key, b"v" * 10_000] for key in KEYS], {"bucket": "b"}):
+                self.assertIsNone(error)
+        behind.start("ready:")
+        self.assertIn("400 keys, ", self.kvcli(behind, "backup", "saved"))
+        self.assertIn("whole and sound", self.kvcli(behind, "backup", "verify", "saved"))
+        self.assertIn("400 keys exported", self.kvcli(behind, "export", "all"))
+        self.assertIn("400 keys exported", self.kvcli(behind, "export", "one", "-b", "b"))
+        with behind.connect() as client:
+            found = client.call("kv.scan", {"bucket": "b", "keys_only": True, "limit": 1000})[b"items"]
+        self.assertLess(len(found), len(KEYS), "the replica has caught up too early for this test")
+        self.assertIn("0 keys written\n400 keys were there already", self.kvcli(behind, "import", "all"))
+
+    def test_the_lowest_write_level_of_any_node_or_bucket_decides(self):
+        first, _, last = self.cluster(cluster__partitions=4)
+
+        def level_of_backup(*words):
+            shutil.rmtree(self.root / "saved", ignore_errors=True)
+            self.kvcli(first, *words, "backup", "saved")
+            return self.metadata("saved")["r"]
+
+        self.assertEqual(level_of_backup(), 2)
+        with first.connect() as client:
+            client.call("bucket.set", "cache", {"w": "one"})
+            self.assertEqual(level_of_backup(), 3)
+            self.assertIn("reading 3 replicas", self.kvcli(first, "export", "-b", "cache"))
+            self.assertNotIn("reading", self.kvcli(first, "export", "-b", "other"))
+            client.call("bucket.set", "cache", {"w": "default"})
+        last.stop()
+        last.settings["quorum.write"] = "one"
+        last.start("ready:")
+        self.wait_until(lambda: level_of_backup() == 3)
+
+        self.assertEqual(level_of_backup("-r", "quorum"), 2)
+        self.assertIn("it read 2 of the 3 replicas", self.kvcli(first, "backup", "verify", "saved"))
+
+    def test_a_resumed_backup_keeps_no_file_that_was_read_at_a_lower_level(self):
+        node = self.cluster(cluster__partitions=4)[0]
+        self.assertIn("may be missing", self.kvcli(node, "-r", "one", "backup", "saved"))
+        unfinished = {name: value for name, value in self.metadata("saved").items() if name != "ended"}
+        (self.root / "saved/backup.json").write_text(json.dumps(unfinished))
+        self.kvcli(node, "put", "missed", "value")
+        self.assertIn("1 keys, ", self.kvcli(node, "backup", "saved"))
+        self.assertIn("whole and sound", self.kvcli(node, "backup", "verify", "saved"))
+
+
+if __name__ == "__main__":
+    harness.main()
