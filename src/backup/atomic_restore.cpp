@@ -10,29 +10,28 @@ namespace {
 
 struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
   AtomicRestore(const Environment& job, Overwrite rule, api::AtomicItem item,
-                std::function<void(api::Result<AtomicFate>)> then)
+                std::function<void(api::Result<Fate>)> then)
       : environment(job), overwrite(rule), saved(std::move(item)), done(std::move(then)) {}
 
   /// Decides by the key's state, and again if that has changed before the write.
   void apply(const api::AtomicValue& current) {
     // An expired value is written too, and never shown: it carries the version of a lease into the cluster.
-    if (!current.found()) return put(saved, {.if_version = 0}, AtomicFate::written);
+    if (!current.found()) return put(saved, {.if_version = 0}, Fate::written);
     const bool older = current.version < saved.version;
     const bool same = current.value == saved.value;
     if (!expired && (overwrite == Overwrite::always || (overwrite == Overwrite::if_older && older))) {
-      if (same && !older && environment.same_deadline(current.ttl, saved.expires_ms))
-        return finish(AtomicFate::unchanged);
+      if (same && !older && environment.same_deadline(current.ttl, saved.expires_ms)) return finish(Fate::unchanged);
       // A compare-and-set could lose against a busy counter for ever.
-      if (overwrite == Overwrite::always) return put(saved, {}, AtomicFate::written);
-      return put(saved, {.if_version = current.version}, AtomicFate::written);
+      if (overwrite == Overwrite::always) return put(saved, {}, Fate::written);
+      return put(saved, {.if_version = current.version}, Fate::written);
     }
-    const AtomicFate fate = same ? AtomicFate::unchanged : AtomicFate::kept;
+    const Fate fate = same ? Fate::unchanged : Fate::kept;
     if (!older) return finish(fate);
     put({{current.value, saved.version + 1}, saved.key, saved.bucket},
         {.if_version = current.version, .keep_ttl = true}, fate);
   }
 
-  void put(const api::AtomicItem& item, api::AtomicOptions options, AtomicFate fate) {
+  void put(const api::AtomicItem& item, api::AtomicOptions options, Fate fate) {
     if (++attempts > attempts_max)
       return done(api::Error{
           api::ErrorCode::overloaded, {}, "atomic key " + quote_key(saved.key) + " keeps changing: pause its writers"});
@@ -44,14 +43,14 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
         });
   }
 
-  void finish(AtomicFate fate) const { done(expired ? AtomicFate::expired : fate); }
+  void finish(Fate fate) const { done(expired ? Fate::expired : fate); }
 
   static constexpr int attempts_max = 100;
 
   const Environment& environment;
   Overwrite overwrite;
   api::AtomicItem saved;
-  std::function<void(api::Result<AtomicFate>)> done;
+  std::function<void(api::Result<Fate>)> done;
   bool expired = environment.has_passed(saved.expires_ms);
   int attempts = 0;
 };
@@ -59,7 +58,7 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
 }  // namespace
 
 void restore_atomic(const Environment& environment, Overwrite overwrite, api::AtomicItem saved,
-                    std::function<void(api::Result<AtomicFate>)> done) {
+                    std::function<void(api::Result<Fate>)> done) {
   // Assumes that the key is absent: if it is not, the failed put returns its state.
   std::make_shared<AtomicRestore>(environment, overwrite, std::move(saved), std::move(done))->apply({});
 }

@@ -2,6 +2,7 @@
 
 #include <functional>
 
+#include "backup/core/fate.hpp"
 #include "backup/environment.hpp"
 #include "starling/atomic.hpp"
 
@@ -14,16 +15,9 @@ enum class Overwrite : std::uint8_t {
   always,
 };
 
-enum class AtomicFate : std::uint8_t {
-  written,
-  unchanged,
-  kept,  ///< the key has another value
-  expired,
-};
-
 /// Restores an atomic key by compare-and-set. Whatever its fate, the key's later versions exceed the saved one. Calls
 /// `done` on the client's thread.
 void restore_atomic(const Environment& environment, Overwrite overwrite, api::AtomicItem saved,
-                    std::function<void(api::Result<AtomicFate>)> done);
+                    std::function<void(api::Result<Fate>)> done);
 
 }  // namespace starling::backup

@@ -25,10 +25,14 @@ struct RestoreOptions {
   /// no users, so that a removed user never returns by accident.
   std::optional<bool> users;
 };
-/// Restores the selected keys into the cluster with this id, and returns how many, not counting expired ones.
-/// Of a damaged backup it restores what is readable, then fails.
-Outcome<std::uint64_t> restore_backup(const Environment& environment, const Metadata& metadata,
-                                      const RestoreOptions& options, const std::string& cluster_id);
+/// Counts the keys of a restore by their Fate. A key that failed is in no count.
+struct RestoreCounts {
+  std::uint64_t restored{}, unchanged{}, kept{}, atomic_kept{}, deleted{}, expired{}, removed{};
+};
+/// Restores the selected keys into the cluster with this id, and fills `counts` even if it fails. Of a damaged backup
+/// it restores what is readable, then fails.
+Outcome<> restore_backup(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,
+                         const std::string& cluster_id, RestoreCounts& counts);
 /// Sets the saved defaults of the selected buckets, and reports each difference. Without `replace` it only fills in
 /// what another cluster lacks.
 Outcome<> restore_buckets(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,

@@ -45,13 +45,13 @@ void import_atomic(const Environment& environment, Existing existing, ExportedKe
                    const std::function<void(api::Result<Imported>)>& done) {
   api::AtomicItem saved{{std::move(item.values.front()), item.atomic_version}, item.key, item.bucket, item.deadline(0)};
   const Overwrite overwrite = existing == Existing::replace ? Overwrite::always : Overwrite::never;
-  restore_atomic(environment, overwrite, std::move(saved), [done](const api::Result<AtomicFate>& fate) {
+  restore_atomic(environment, overwrite, std::move(saved), [done](const api::Result<Fate>& fate) {
     if (!fate) return done(fate.error());
     switch (*fate) {
-      case AtomicFate::written: return done(Imported::written);
-      case AtomicFate::unchanged: return done(Imported::unchanged);
-      case AtomicFate::kept: return done(Imported::skipped);
-      case AtomicFate::expired: return done(Imported::expired);
+      case Fate::written: return done(Imported::written);
+      case Fate::unchanged: return done(Imported::unchanged);
+      case Fate::expired: return done(Imported::expired);
+      default: return done(Imported::skipped);
     }
   });
 }
@@ -162,9 +162,11 @@ void LargeImport::finish_value() {
   if (upload_ && !check(upload_->commit())) return;
   upload_.reset();
   if (++index_ < item_.large.size()) return start_value();
+  const bool has_others = current_.values.size() > item_.values.size() + item_.large.size();
   for (const std::size_t i : missing_values(environment_, existing_, item_, current_.values))
     if (may_write())
       check(environment_.client.put(item_.key, item_.values[i], options_for(environment_, item_, i, current_.context)));
+  if (has_others && result_ && existing_ == Existing::skip) result_ = Imported::skipped;
 }
 
 bool LargeImport::may_write() {

@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include <atomic>
+#include <mutex>
 
 #include "backup/atomic_restore.hpp"
 #include "backup/backup.hpp"
@@ -21,22 +21,22 @@ std::size_t weight_of(const SavedKey& saved) {
   return bytes;
 }
 
-/// Counts keys by their fate. Thread-safe.
-struct RestoreCounts {
-  std::atomic<std::uint64_t> restored, expired, kept;
-
-  void add(AtomicFate fate) { ++(fate == AtomicFate::expired ? expired : fate == AtomicFate::kept ? kept : restored); }
-  void report(Observer& observer) const {
-    if (expired > 0) observer.note(count_keys(expired) + " had expired");
-    if (kept > 0)
-      observer.note(fmt::format("atomic keys that keep another value: {}; --replace overwrites them", kept.load()));
+void count_fate(RestoreCounts& counts, Fate fate, bool atomic) {
+  switch (fate) {
+    case Fate::written: ++counts.restored; break;
+    case Fate::unchanged: ++counts.unchanged; break;
+    case Fate::kept: ++(atomic ? counts.atomic_kept : counts.kept); break;
+    case Fate::deleted: ++counts.deleted; break;
+    case Fate::expired: ++counts.expired; break;
+    case Fate::removed: ++counts.removed; break;
+    case Fate::none: break;
   }
-};
+}
 
 }  // namespace
 
-Outcome<std::uint64_t> restore_backup(const Environment& environment, const Metadata& metadata,
-                                      const RestoreOptions& options, const std::string& cluster_id) {
+Outcome<> restore_backup(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,
+                         const std::string& cluster_id, RestoreCounts& counts) {
   Observer& observer = environment.observer;
   const auto origin = find_origin(environment, options.directory, metadata, cluster_id);
   if (!origin) return std::unexpected(origin.error());
@@ -53,14 +53,21 @@ Outcome<std::uint64_t> restore_backup(const Environment& environment, const Meta
     const auto progress = writer.progress();
     return progress.failed + progress.in_doubt == 0 && !observer.cancelled();
   };
-  RestoreCounts counts;
+  std::mutex counting;  // a key that needs no request ends on this thread
+  const auto counted = [&](const Completion& done, bool atomic) {
+    return on_success(done, [&counts, &counting, done, atomic](Fate fate) {
+      {
+        const std::lock_guard lock(counting);
+        count_fate(counts, fate, atomic);
+      }
+      done({});
+    });
+  };
   environment.now_ms();  // asks a node, which callbacks cannot
   for (std::uint32_t partition = 0; partition < metadata.partitions && continues(); ++partition) {
     reader.read(partition, [&](SavedKey saved) {
-      if (std::ranges::any_of(saved.state.siblings, causal::is_value))
-        ++(saved.shown_at(cluster.now()) ? counts.restored : counts.expired);
-      writer.run(saved.key, weight_of(saved), [&](Completion done) {
-        restore_key(cluster, source, std::move(saved), mode, std::move(done), *origin);
+      writer.run(saved.key, weight_of(saved), [&](const Completion& done) {
+        restore_key(cluster, source, std::move(saved), mode, counted(done, false), *origin);
       });
       return continues();
     });
@@ -71,20 +78,15 @@ Outcome<std::uint64_t> restore_backup(const Environment& environment, const Meta
   reader.read_atomic([&](api::AtomicItem saved) {
     if (!continues()) return false;
     writer.run(saved.key, saved.key.size() + saved.value.size(), [&](const Completion& done) {
-      restore_atomic(environment, overwrite, std::move(saved), on_success(done, [&counts, done](AtomicFate fate) {
-                       counts.add(fate);
-                       done({});
-                     }));
+      restore_atomic(environment, overwrite, std::move(saved), counted(done, true));
     });
     return true;
   });
   const auto report = writer.finish();
-  counts.report(observer);
-  const std::uint64_t keys = counts.restored;
   const auto& failed = report.failed.empty() ? report.in_doubt : report.failed;
   if (failed.empty() && !observer.cancelled()) {
-    if (!reader.damaged()) return keys;
-    return local_error(fmt::format("{} keys restored, but not all: the backup is {}", keys,
+    if (!reader.damaged()) return {};
+    return local_error(fmt::format("{} keys restored, but not all: the backup is {}", counts.restored,
                                    metadata.finished() ? "damaged" : "unfinished"));
   }
   observer.note("the restore is incomplete: it is safe to run the same command again");

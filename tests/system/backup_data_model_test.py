@@ -79,6 +79,29 @@ class Copies(secured.SecuredTest):
     def test_restore(self):
         self.check_copy(["backup", "saved"], ["restore", "saved"], ["--replace", "--yes"])
 
+    def test_only_keys_that_change_are_counted_as_restored(self):
+        self.cli(self.old, "backup", "saved")
+
+        def counts(*words):
+            counted = json.loads(self.cli(self.new, "-f", "json", "restore", "saved", *words).stdout)
+            return {name: count for name, count in counted.items() if count}
+
+        self.assertEqual(counts(), {"restored": 4})
+        self.assertEqual(counts(), {"unchanged": 4})
+        call(self.new, "kv.delete", "cart")
+        call(self.new, "kv.touch", "session", 0)
+        call(self.new, "atomic.put", "name", "ben")
+        self.assertEqual(counts(), {"unchanged": 1, "kept": 2, "still_deleted": 1})
+        self.assertEqual(counts("--replace", "--yes"), {"restored": 3, "unchanged": 1})
+
+    def test_an_import_counts_a_large_value_beside_another_as_skipped(self):
+        (self.root / "film").write_bytes(bytes(9 << 20))
+        self.cli(self.old, "-b", "films", "put", "film", "--file", "film")
+        self.cli(self.old, "export", "saved", "-b", "films")
+        call(self.old, "kv.put", "film", "trailer", bucket="films")
+        self.assertEqual(json.loads(self.cli(self.old, "-f", "json", "import", "saved").stdout),
+                         {"written": 0, "unchanged": 0, "skipped": 1, "failed": 0})
+
     def test_import(self):
         self.check_copy(["export", "saved"], ["import", "saved"], ["--existing", "replace"])
 

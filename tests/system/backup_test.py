@@ -148,6 +148,7 @@ class Backup(harness.SystemTest):
             client.call("kv.delete", "key2")
         told = run(node, "restore", self.kept)
         self.assertIn("of this cluster", told)
+        self.assertRegex(told, "\n0 keys restored\n28 keys were there already\n1 key keeps a later .*\n1 key stays")
         self.assertEqual(read(node, [key for key, _ in items]),
                          {**expected(items), "key1": [b"later"], "key2": []})
 

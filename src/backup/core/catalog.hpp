@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "backup/core/records.hpp"
-#include "causal/visibility.hpp"
 
 namespace starling::backup {
 
@@ -26,9 +25,6 @@ struct SavedKey {
   causal::Object state;
   std::vector<LargeValue> large_values;
   bool latest{};  ///< in its bucket the last write won
-
-  /// Returns whether a read at this time would find the key.
-  bool shown_at(WallTime now) const { return !causal::visible(state, now.unix_ms, latest).empty(); }
 };
 
 /// Finds the chunks of large values in a backup.

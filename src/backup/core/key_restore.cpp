@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "causal/parts.hpp"
+#include "causal/visibility.hpp"
 
 namespace starling::backup {
 namespace {
@@ -20,26 +21,42 @@ class KeyRestore {
 
   void run(Completion done) {
     using Self = KeyRestore;
+    if (replaces_ && values_.empty()) return done({});
     std::vector steps{&Self::read};
     if (!saved_.large_values.empty()) steps.insert(steps.end(), {&Self::prepare, &Self::commit, &Self::read});
     // A replace joins too: once the cluster has seen the saved dots, no later restore adds them as siblings.
     steps.push_back(&Self::join);
-    if (replaces_) {
-      values_ = shown_values(saved_.state, now_, saved_.latest);
-      steps.insert(steps.end(), {&Self::read, &Self::replace});
-    }
+    if (replaces_) steps.insert(steps.end(), {&Self::read, &Self::replace});
     run_in_order(this, std::move(steps), std::move(done));
   }
 
+  /// Compares what a read showed before the restore with what it shows after it.
+  Fate fate() const {
+    const std::vector<ShownValue>& after = replaces_ && !values_.empty() ? values_ : after_join_;
+    if (values_.empty()) return had_values_ ? Fate::expired : after == before_ ? Fate::none : Fate::removed;
+    const auto is_new = [&](const ShownValue& value) {
+      return std::ranges::count(after, value) > std::ranges::count(before_, value);
+    };
+    if (std::ranges::any_of(values_, is_new) || std::ranges::any_of(large_, &LargeRestore::repaired))
+      return Fate::written;
+    if (std::ranges::includes(after, values_)) return after == before_ ? Fate::unchanged : Fate::written;
+    return after.empty() ? Fate::deleted : Fate::kept;
+  }
+
  private:
+  std::vector<ShownValue> shown(const causal::Object& state) const { return shown_values(state, now_, saved_.latest); }
+
   void read(const Completion& done) {
     cluster_.get(saved_.key, on_success(done, [this, done](api::StoredState stored) {
                    auto current = decode_state(stored.states);
                    if (!current) return done(current.error());
                    context_ = std::move(stored.context);
                    referenced_ = manifests_of(*current);
-                   differs_ = replaces_ && shown_values(*current, now_, saved_.latest) != values_;
-                   if (reads_++ == 0) joined_ = joinable(std::move(saved_.state), *current, origin_);
+                   differs_ = replaces_ && shown(*current) != values_;
+                   if (reads_++ == 0) {
+                     before_ = shown(*current);
+                     joined_ = joinable(std::move(saved_.state), *current, origin_);
+                   }
                    joined_ = causal::join(std::move(joined_), *std::move(current));
                    done({});
                  }));
@@ -66,6 +83,7 @@ class KeyRestore {
 
   /// Sends the joined state. The saved one would revive a deleted value on a replica that is still empty.
   void join(const Completion& done) {
+    if (!replaces_) after_join_ = shown(joined_);
     if (joined_.siblings.empty()) return done({});
     parts_ = causal::encode_in_parts(std::exchange(joined_, {}));
     const auto step = [this](std::size_t i, const Completion& next) {
@@ -90,8 +108,10 @@ class KeyRestore {
   Origin origin_;
   int reads_{};
   WallTime now_ = cluster_.now();
-  std::vector<ShownValue> values_;  ///< the saved ones, for a replace
-  causal::Object joined_;           ///< the saved state and all that were read
+  bool had_values_ = std::ranges::any_of(saved_.state.siblings, causal::is_value);
+  std::vector<ShownValue> values_ = shown(saved_.state);  ///< the saved ones
+  std::vector<ShownValue> before_, after_join_;
+  causal::Object joined_;  ///< the saved state and all that were read
   std::vector<Bytes> parts_;
   std::vector<LargeRestore> large_;
 
@@ -103,11 +123,13 @@ class KeyRestore {
 
 }  // namespace
 
-void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode, Completion done,
-                 Origin origin) {
-  if (mode == RestoreMode::replace && !saved.shown_at(cluster.now())) return done({});
+void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode,
+                 std::function<void(api::Result<Fate>)> done, Origin origin) {
   const auto restore = std::make_shared<KeyRestore>(cluster, source, std::move(saved), mode, origin);
-  restore->run([restore, done = std::move(done)](api::Result<void> result) { done(std::move(result)); });
+  restore->run([restore, done = std::move(done)](const api::Result<void>& result) {
+    if (!result) return done(result.error());
+    done(restore->fate());
+  });
 }
 
 }  // namespace starling::backup

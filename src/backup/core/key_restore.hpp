@@ -1,5 +1,6 @@
 #pragma once
 
+#include "backup/core/fate.hpp"
 #include "backup/core/foreign_dots.hpp"
 #include "backup/core/large_restore.hpp"
 
@@ -12,7 +13,7 @@ enum class RestoreMode : std::uint8_t {
 
 /// Restores one key: first the chunks of its large values, then its state. Stopping at any point leaves every value
 /// readable, and repeating it changes nothing. `cluster` and `source` must live until `done` is called.
-void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode, Completion done,
-                 Origin origin = {});
+void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode,
+                 std::function<void(api::Result<Fate>)> done, Origin origin = {});
 
 }  // namespace starling::backup

@@ -83,6 +83,7 @@ void LargeRestore::write_chunk(std::size_t number, const Completion& done) {
     if (!chunk || record->key != key)
       return done(api::Error{api::ErrorCode::malformed, {}, "the backup's files changed during the restore"});
     if (in_use_ && values.size() == 1 && values.front() == *chunk) return done({});
+    repaired_ |= in_use_;
     cluster_.put(key, *chunk, context, 0, completes(done));
   });
 }

@@ -26,6 +26,8 @@ class LargeRestore {
   void prepare(const Completion& done);
   /// Marks the entry as in use. Fails if the lease has expired or the upload was aborted.
   void commit(const Completion& done);
+  /// Returns whether a chunk of a value that the key has was missing or wrong.
+  bool repaired() const { return repaired_; }
 
  private:
   void read_entry(const Completion& done);
@@ -42,6 +44,7 @@ class LargeRestore {
   ring::Key key_;
   SavedKey::LargeValue value_;
   bool in_use_;  ///< the sweep leaves the chunks alone even without a lease
+  bool repaired_{};
   Result<large::Entry> entry_;
   Bytes entry_context_;
 };

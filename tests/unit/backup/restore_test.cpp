@@ -66,14 +66,23 @@ void save(
 
 struct Restore {
   Restore(Store& store, const sim::MemoryBackup& saved, RestoreMode mode) : actor(store) {
-    restore_key(actor.cluster, saved.source, saved.keys.at(0), mode,
-                [this](const auto& result) { succeeded = result.has_value(); });
+    restore_key(actor.cluster, saved.source, saved.keys.at(0), mode, [this](const auto& result) {
+      succeeded = result.has_value();
+      fate = result.value_or(Fate::none);
+    });
   }
   bool finish() { return actor.run() && succeeded; }
 
   Actor actor;
   bool succeeded{};
+  Fate fate{};
 };
+
+Fate fate_of(Store& store, const sim::MemoryBackup& saved, RestoreMode mode = RestoreMode::join) {
+  Restore restore(store, saved, mode);
+  REQUIRE(restore.finish());
+  return restore.fate;
+}
 
 /// A store whose large value was saved and then replaced.
 struct Replaced {
@@ -111,8 +120,28 @@ TEST_CASE("a value that has lost a chunk is named by a backup and repaired by a 
   store.rows.erase(good.chunks.at(1).key);
   save(store, bad);
   CHECK(bad.unreadable == Values{film.bytes});
-  REQUIRE(Restore(store, good, RestoreMode::join).finish());
+  CHECK(fate_of(store, good) == Fate::written);
   CHECK(values(store) == Values{first_cut});
+}
+
+TEST_CASE("a key counts as restored only if the restore changed it") {
+  for (const Bytes& value : {Bytes("small"), first_cut}) {
+    Store store, other(2);
+    set(store, value);
+    sim::MemoryBackup saved, deleted;
+    save(store, saved);
+    CHECK(fate_of(other, saved) == Fate::written);
+    CHECK(fate_of(other, saved) == Fate::unchanged);
+    CHECK(fate_of(other, saved, RestoreMode::replace) == Fate::unchanged);
+    set(store, "newer");
+    CHECK(fate_of(store, saved) == Fate::kept);
+    call(store, "kv.delete", op::Put{.key = film, .tombstone = true});
+    CHECK(fate_of(store, saved) == Fate::deleted);
+    save(store, deleted);
+    CHECK(fate_of(other, deleted) == Fate::removed);
+    CHECK(fate_of(other, deleted) == Fate::none);
+    CHECK(fate_of(store, saved, RestoreMode::replace) == Fate::written);
+  }
 }
 
 TEST_CASE("a replace restores the deadline, and changes nothing once that has passed") {

@@ -55,14 +55,27 @@ ExitCode announce_restore(const backup::Metadata& metadata, const std::string& c
   say(fmt::format("the backup of {} with {} keys, of {} cluster, {}", metadata.begun,
                   metadata.counts.keys + metadata.counts.atomic, same ? "this" : "another", metadata.cluster));
   if (!arguments.options.replace) {
-    say(same ? "Keys that were written or deleted since stay as they are. They are counted too, but only --replace "
-               "restores them."
+    say(same ? "Keys that were written or deleted since stay as they are: only --replace restores them."
              : fmt::format("Keys that also exist in cluster {} get the saved values as siblings.", cluster));
     if (metadata.counts.atomic > 0) say("Atomic keys keep their newer values, but deleted ones return.");
     return ExitCode::ok;
   }
   say("Keys written since LOSE their new values, and deleted keys return. Keys that are not in the backup stay.");
   return arguments.yes ? ExitCode::ok : ask_to_go_on();
+}
+
+/// Reports the keys that were not restored, by the reason.
+void summarise_others(const backup::RestoreCounts& counts, backup::Observer& out) {
+  const auto note = [&](std::uint64_t count, std::string_view of_one, std::string_view of_several) {
+    if (count > 0) out.note(fmt::format("{} {}", backup::count_keys(count), count == 1 ? of_one : of_several));
+  };
+  note(counts.unchanged, "was there already", "were there already");
+  note(counts.kept, "keeps a later write; --replace overwrites it", "keep later writes; --replace overwrites them");
+  note(counts.deleted, "stays deleted; --replace brings it back", "stay deleted; --replace brings them back");
+  note(counts.removed, "was deleted, as in the backup", "were deleted, as in the backup");
+  note(counts.expired, "had expired", "had expired");
+  if (counts.atomic_kept > 0)
+    out.note(fmt::format("atomic keys that keep another value: {}; --replace overwrites them", counts.atomic_kept));
 }
 
 ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
@@ -73,13 +86,22 @@ ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
   if (const ExitCode agreed = announce_restore(*metadata, ring->cluster_id, arguments); agreed != ExitCode::ok)
     return agreed;
   return run_job(session, arguments.options.buckets, [&](const backup::Environment& environment) -> backup::Outcome<> {
-    const auto keys = backup::restore_backup(environment, *metadata, arguments.options, ring->cluster_id);
+    backup::RestoreCounts counts;
+    const auto keys = backup::restore_backup(environment, *metadata, arguments.options, ring->cluster_id, counts);
     backup::Observer& observer = environment.observer;
+    if (session.settings.format == Format::json)
+      print_json({{"restored", counts.restored},
+                  {"unchanged", counts.unchanged},
+                  {"kept", counts.kept + counts.atomic_kept},
+                  {"still_deleted", counts.deleted},
+                  {"removed", counts.removed},
+                  {"expired", counts.expired}});
     if (!keys && (observer.cancelled() || keys.error().kind == backup::Failure::Kind::cluster)) {
       if (metadata->users > 0) observer.note(backup::count_users(metadata->users) + " not restored: they come last");
       return std::unexpected(keys.error());
     }
-    keys ? observer.note(fmt::format("{} keys restored", *keys)) : observer.skipped(keys.error());
+    keys ? observer.note(fmt::format("{} keys restored", counts.restored)) : observer.skipped(keys.error());
+    summarise_others(counts, observer);
     if (const auto buckets = backup::restore_buckets(environment, *metadata, arguments.options, ring->cluster_id);
         !buckets)
       observer.skipped(buckets.error());
