@@ -16,6 +16,7 @@
 #include "gateway/large/find_end.hpp"
 #include "gateway/large/sweep.hpp"
 #include "gateway/large/upload.hpp"
+#include "gateway/older_export.hpp"
 #include "gateway/requests.hpp"
 
 namespace starling::gateway {
@@ -138,7 +139,9 @@ struct Start {
 
   void operator()(op::Ping&) const { task.finish(Done{}); }
   void operator()(op::Batch& batch) const { run_batch(task, std::move(batch)); }
-  void operator()(op::Scan& scan) const { scan_pages(task, std::move(scan)); }
+  void operator()(op::Scan& scan) const {
+    scan.all_pages ? scan_pages(task, std::move(scan)) : scan_for_older_export(task, scan);
+  }
   void operator()(op::UploadFind& find) const { large::find_progress(task, find.token, report_progress(task)); }
   void operator()(op::UploadAbort& abort) const { large::abort_upload(task, abort.token.upload, false); }
   void operator()(op::UploadsAbort& abort) const { large::abort_upload(task, abort.upload, true); }
@@ -196,7 +199,8 @@ std::optional<port::ClientRequest> single_request(const Gateway& gateway, Operat
     return port::AtomicRequest{std::move(atomic->key), std::move(atomic->operation), options.timeout};
   if (auto* touch = std::get_if<op::Touch>(&operation.action))
     return port::TouchRequest{std::move(touch->key), touch->ttl_ms, options.w, options.timeout, options.request_id};
-  if (auto* scan = std::get_if<op::Scan>(&operation.action); scan != nullptr && !scan->all_pages)
+  if (auto* scan = std::get_if<op::Scan>(&operation.action);
+      scan != nullptr && !scan->all_pages && !options.legacy_backup)
     return scan_request(*scan, operation.options);
   if (auto* direct = std::get_if<op::Direct>(&operation.action)) return std::move(direct->request);
   if (std::holds_alternative<op::Hello>(operation.action)) return port::InfoRequest{};

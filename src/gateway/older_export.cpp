@@ -1,18 +1,81 @@
 #include "gateway/older_export.hpp"
 
+#include <algorithm>
+#include <utility>
+
 #include "gateway/arguments.hpp"
+#include "gateway/requests.hpp"
+#include "gateway/task.hpp"
 #include "port/complete_read.hpp"
 
 namespace starling::gateway {
+namespace {
+
+/// The core's cursors begin with their version, a small number.
+constexpr char export_cursor_mark = '\xeb';
+/// Nodes with an older peer protocol refuse a marked cursor.
+constexpr wire::Version marked_cursors_since = 5;
+
+void refuse_export(Task& task) {
+  task.fail({ErrorCode::invalid,
+             "the data has deadlines or atomic keys, which this program cannot save: export it with a newer kvcli"});
+}
+
+void scan_plain_keys(Task& task, const op::Scan& scan) {
+  task.send(Purpose::client, scan_request(scan, task.options()), [&task](port::ClientReply&& reply) {
+    if (auto* page = std::get_if<port::ScanReply>(&reply)) {
+      if (std::ranges::any_of(page->items, [](const auto& item) { return !item.deadlines.empty(); }))
+        return refuse_export(task);
+      if (!page->cursor.empty() && task.gateway().older_member(marked_cursors_since).empty())
+        page->cursor.insert(0, 1, export_cursor_mark);
+    }
+    task.finish_with(std::move(reply));
+  });
+}
+
+/// Continues with the plain keys if there is no atomic one from `cursor` on.
+void check_atomic_keys(Task& task, const op::Scan& scan, const Bytes& cursor) {
+  const Options& options = task.options();
+  const port::QuorumLevel r = options.r == port::complete_read ? port::QuorumLevel() : options.r;
+  auto request = scan_request({.bucket = scan.bucket, .cursor = cursor, .limit = 1, .atomic = true},
+                              {.r = r, .timeout = options.timeout, .keys_only = true});
+  task.send(Purpose::client, std::move(request), [&task, scan](port::ClientReply&& reply) {
+    const auto* page = std::get_if<port::ScanReply>(&reply);
+    if (page == nullptr && std::get<port::Failure>(reply).error.code != ErrorCode::unsupported)
+      return task.finish_with(std::move(reply));
+    if (page == nullptr) return scan_plain_keys(task, scan);  // the upgrade is not finished
+    if (!page->items.empty()) return refuse_export(task);
+    page->cursor.empty() ? scan_plain_keys(task, scan) : check_atomic_keys(task, scan, page->cursor);
+  });
+}
+
+}  // namespace
 
 void OlderExport::on_request(Operation& operation, BytesView params) {
-  if (std::holds_alternative<op::Hello>(operation.action))
+  if (std::holds_alternative<op::Hello>(operation.action)) {
     older_kvcli_ = Arguments(params, *operation.method).bytes_option("client") == "kvcli";
-  const auto* scan = std::get_if<op::Scan>(&operation.action);
+    stage_ = Stage::greeted;
+    return;
+  }
+  auto* scan = std::get_if<op::Scan>(&operation.action);
+  const bool marked = scan != nullptr && scan->cursor.starts_with(export_cursor_mark);
+  if (marked) scan->cursor.erase(0, 1);  // also for a newer kvcli, which may resume that export
+  if (!older_kvcli_ || operation.method->name == "cluster.ring") return;
+  if (scan == nullptr || scan->atomic || !scan->prefix.empty()) {
+    stage_ = stage_ == Stage::greeted && operation.method->name == "node.info" ? Stage::informed : Stage::other;
+    return;
+  }
+  stage_ = stage_ == Stage::informed || stage_ == Stage::exporting || marked ? Stage::exporting : Stage::other;
   Options& options = operation.options;
-  if (!older_kvcli_ || scan == nullptr || scan->atomic || options.keys_only) return;
+  if (options.keys_only) return;
+  options.legacy_backup = stage_ == Stage::exporting;
   // No other command reads the values of all buckets.
-  if (scan->bucket == port::every_bucket && options.r == QuorumLevel()) options.r = port::complete_read;
+  const bool exports = options.legacy_backup || scan->bucket == port::every_bucket;
+  if (exports && options.r == QuorumLevel()) options.r = port::complete_read;
+}
+
+void scan_for_older_export(Task& task, const op::Scan& scan) {
+  scan.cursor.empty() ? check_atomic_keys(task, scan, {}) : scan_plain_keys(task, scan);
 }
 
 }  // namespace starling::gateway

@@ -7,15 +7,27 @@
 
 namespace starling::gateway {
 
+class Task;
+
 /// Recognises the exports of kvcli before release 0.5.0 on one connection. They name no read level, and would inherit
-/// one that misses acknowledged writes.
+/// one that misses acknowledged writes. Before 0.4.0 they also omit deadlines and atomic keys.
+///
+/// Their scans equal those of a listing. But only an export before 0.4.0 opens a connection with node.info and then
+/// scans. It sends later pages to any node, so its cursors get a mark.
 class OlderExport {
  public:
-  /// Takes each request of the connection, and adjusts the scans of an export.
+  /// Takes each request of the connection. Sets the level of an export's scans, and Options::legacy_backup on those of
+  /// one before 0.4.0.
   void on_request(Operation& operation, BytesView params);
 
  private:
+  enum class Stage : std::uint8_t { greeted, informed, exporting, other };
+
   bool older_kvcli_{};  ///< later ones add their release to the name
+  Stage stage_{Stage::other};
 };
+
+/// Scans a page with Options::legacy_backup. Fails if the export would lack deadlines or atomic keys.
+void scan_for_older_export(Task& task, const op::Scan& scan);
 
 }  // namespace starling::gateway

@@ -61,6 +61,60 @@ TEST_CASE("the export of an older kvcli reads as many replicas as a backup") {
   CHECK(level_of_scan("starling-cpp", map("limit", 1000)) == QuorumLevel());
 }
 
+namespace {
+
+/// The connection of an older kvcli.
+struct OlderKvcli : TestClient {
+  explicit OlderKvcli(bool asks_info) {
+    call(1, "hello", array(map("client", "kvcli")));
+    answer_with(port::InfoReply{});
+    if (!asks_info) return;
+    call(2, "node.info", array(map()));
+    answer_with(port::InfoReply{});
+  }
+  /// Also collects the next request of a scan that has several.
+  std::string answer_with(port::ClientReply reply) {
+    const std::string answer = TestClient::answer_with(std::move(reply));
+    send("");
+    return answer;
+  }
+  void scan(BytesView cursor = "") { call(3, "kv.scan", array(map("bucket", "b", "cursor", bin(cursor)))); }
+
+  const port::ScanReply expiring{.items = {{.key = "k", .values = {"v"}, .ttls_ms = {5}, .deadlines = {9}}}};
+};
+
+}  // namespace
+
+TEST_CASE("the export of a kvcli before 0.4.0 is refused where it would omit atomic keys or deadlines") {
+  OlderKvcli client(true);
+  client.scan();
+  REQUIRE(client.newest<port::ScanRequest>().atomic);
+  CHECK(client.newest<port::ScanRequest>().bucket == "b");
+  SUBCASE("an atomic key") {
+    client.answer_with(port::ScanReply{.cursor = "more"});
+    CHECK(client.answer_with(port::ScanReply{.items = {{.key = "lock", .version = 1}}}).contains("a newer kvcli"));
+  }
+  SUBCASE("a deadline") {
+    client.answer_with(port::ScanReply{});
+    CHECK(client.newest<port::ScanRequest>().r == port::complete_read);
+    CHECK(client.answer_with(client.expiring).contains("a newer kvcli"));
+  }
+  SUBCASE("a deadline on a later page, at another node") {
+    client.answer_with(port::ScanReply{});
+    CHECK(client.answer_with(port::ScanReply{.cursor = "more"}).contains("\xebmore"));
+    OlderKvcli other(false);
+    other.scan("\xebmore");
+    CHECK(other.newest<port::ScanRequest>().cursor == "more");
+    CHECK(other.answer_with(other.expiring).contains("a newer kvcli"));
+  }
+}
+
+TEST_CASE("a listing of an older kvcli, and an export of 0.4.0, show values with deadlines") {
+  OlderKvcli client(false);
+  client.scan();
+  CHECK(client.answer_with(client.expiring).starts_with("[1,3,null,"));
+}
+
 TEST_CASE("a content type cannot inject an HTTP header") {
   TestClient client;
   const auto options = map("content_type", "text/plain\r\nSet-Cookie: a=b");
