@@ -228,6 +228,27 @@ class Commands(unittest.TestCase):
         _, err = self.run_on(node, "cluster", "join", "n4", "--wait")
         self.assertIn("The ring is settled: ring 9.", err)
 
+    def test_waiting_ends_only_when_every_member_would_accept_the_next_change(self):
+        joiner = {"node": ident("n5"), "name": "n5", "peer": "127.0.0.1:9"}
+        settled = status(four, 6)
+        for name, behind in {"a change that the first has not heard of": status(four, 7, change()),
+                             "an older ring": status(four, 5), "not ready": {**settled, "ready": False},
+                             "a member unknown": status([*three, member("n4", state="dead")], 6),
+                             "an automatic join": status(four, 6, waiting=[joiner])}.items():
+            with self.subTest(name):
+                told = iter([behind, settled])
+                other = self.told("n2", cluster_status=lambda _: next(told), cluster_plan=report())
+                node = self.told(cluster_status=status([three[0], member("n2", other.address), *four[2:]], 6))
+                self.run_on(node, "cluster", "status", "--wait")
+                self.assertEqual(list(told), [])
+
+    def test_a_change_waits_for_the_cleanup_after_an_earlier_one_but_not_for_a_change_or_a_lost_node(self):
+        lost = {"what": "the next change of the ring cannot begin: it waits for n3", "advice": ""}
+        for now, code in (status(four), OK), (status(four, change=change()), ERROR), (status(four, problems=[lost]), ERROR):
+            answers = iter([refuse("NOT_READY not yet"), lambda _: report()])
+            node = self.told(cluster_leave=lambda params: next(answers)(params), cluster_status=now)
+            self.run_on(node, "cluster", "leave", "n4", code=code)
+
     def test_a_change_that_somebody_aborts_has_failed(self):
         node = self.told(cluster_join=report(), cluster_status=in_turn(
             status(three, 4, change()), status([*three, member("n4", in_ring=False)], 6)))

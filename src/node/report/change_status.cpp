@@ -101,6 +101,8 @@ void add_estranged(const Cluster& cluster, port::StatusReply& status) {
 
 std::string why_not_begun(const Cluster& cluster) {
   const auto gone = awaited_and_gone(cluster);
+  if (const auto& awaited = cluster.conductor.awaited(); gone.empty() && !awaited.empty() && cluster.ring().settled())
+    return "the change begins once the members have deleted the partitions that they handed over earlier";
   if (gone.empty() || !cluster.ring().settled())
     return "the ring cannot be changed just now; 'kvcli cluster status' shows what is under way. Retry when that is "
            "over, or use --wait";

@@ -115,12 +115,23 @@ ExitCode tell_interrupted() {
   return ExitCode::error;
 }
 
-/// What is to be waited for may also be that the change can begin.
+/// Returns whether a change that could not begin needs only time: no other is under way, and it waits for no lost node.
+bool only_cleanup_remains(api::Client& client) {
+  const api::Result<api::Status> status = client.status();
+  const auto blocks = [](const api::Problem& problem) { return problem.what.contains("cannot begin"); };
+  return status && status->ready && !status->change && status->partitions_below_quorum == 0 &&
+         std::ranges::none_of(status->problems, blocks);
+}
+
+/// With --wait, waits until the change can begin. Without, waits only for the cleanup after an earlier change.
 api::Result<api::ChangeReport> begin(api::Client& client, const ChangeArguments& arguments) {
+  const auto deadline = std::chrono::steady_clock::now() + cleanup_patience;
+  const auto waits = [&] {
+    return arguments.wait || (std::chrono::steady_clock::now() < deadline && only_cleanup_remains(client));
+  };
   api::Result<api::ChangeReport> begun = client.change(arguments.change);
-  if (!arguments.wait || begun || begun.error().code != api::ErrorCode::not_ready) return begun;
   std::string why;
-  while (!begun && begun.error().code == api::ErrorCode::not_ready) {
+  while (!begun && begun.error().code == api::ErrorCode::not_ready && waits()) {
     if (std::exchange(why, begun.error().message) != begun.error().message) say("Waits: " + begun.error().message);
     std::this_thread::sleep_for(500ms);  // A node that is just starting says so at once.
     begun = client.change(arguments.change);

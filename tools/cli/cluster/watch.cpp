@@ -6,6 +6,7 @@
 
 #include "base/words.hpp"
 #include "cli/cluster/change_words.hpp"
+#include "cli/cluster/each_member.hpp"
 #include "cli/cluster/member_words.hpp"
 #include "cli/output.hpp"
 
@@ -15,13 +16,26 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto ask_every = 1s;
-constexpr auto next_change_within = 30s;  ///< of a series: the ring is settled in between
+/// How long a settled ring is given for the next change of a series while a member is down, for a leaver to exit, and
+/// for the members to agree.
+constexpr auto settled_patience = 30s;
 /// A monitor may not ask whether another change follows, and waits this long for one.
 constexpr auto settled_without_plan = 3s;
 constexpr auto rate_over = 10s;
 constexpr auto rate_over_at_least = 500ms;
 constexpr auto stalled_after = 10s;
 constexpr auto give_up_after = 30s;  ///< without any answer
+
+const api::Change next_change{.kind = api::Change::Kind::rebalance, .dry_run = true};
+
+/// Returns whether `theirs` shows every live member of `ours` as alive and by its name, as a command needs it.
+bool knows_members(const api::Status& theirs, const api::Status& ours) {
+  return std::ranges::all_of(ours.members, [&](const api::Member& member) {
+    const auto known = std::ranges::find(theirs.members, member.id, &api::Member::id);
+    if (!member.in_ring || member.state != "alive") return true;
+    return known != theirs.members.end() && known->state == "alive" && known->name == member.name;
+  });
+}
 
 struct Sum {
   std::uint64_t arrived{};
@@ -99,18 +113,34 @@ void Watch::remember_others(const api::Status& status) {
 
 /// As long as a settled ring is not what it could be, a further change follows by itself.
 bool Watch::is_over(const api::Status& status) {
-  if (status.change) {
-    settled_since_.reset();
-    return false;
+  // A short change may begin and end between two polls.
+  if (status.change || std::exchange(settled_epoch_, status.epoch) != status.epoch) settled_since_ = Clock::now();
+  if (status.change) return false;
+  const auto settled_for = Clock::now() - settled_since_;
+  const bool overdue = settled_for > settled_patience;
+  const auto has_not_ended = [&](const api::Member& member) { return has_yet_to_end(member, status); };
+  if (!overdue && std::ranges::any_of(status.members, has_not_ended)) return false;
+  const auto what_is_left = asked().change(next_change);
+  if (what_is_left && what_is_left->moving > 0) {
+    const auto is_down = [](const api::Member& member) { return member.in_ring && member.state != "alive"; };
+    return std::ranges::any_of(status.members, is_down) ? overdue : settled_for > cleanup_patience;
   }
-  if (!settled_since_) settled_since_ = Clock::now();
-  if (Clock::now() - *settled_since_ > next_change_within) return true;
-  if (std::ranges::any_of(status.members, [&](const api::Member& member) { return has_yet_to_end(member, status); }))
-    return false;
-  const auto what_is_left = asked().change({.kind = api::Change::Kind::rebalance, .dry_run = true});
-  if (!what_is_left && what_is_left.error().code == api::ErrorCode::denied)
-    return Clock::now() - *settled_since_ > settled_without_plan;
-  return what_is_left && what_is_left->moving == 0;
+  const bool denied = !what_is_left && what_is_left.error().code == api::ErrorCode::denied;
+  return overdue || ((what_is_left || (denied && settled_for > settled_without_plan)) && others_agree(status));
+}
+
+/// The asked node may not have heard of a change yet, and the next command may go to any member.
+bool Watch::others_agree(const api::Status& status) const {
+  const auto agrees = [&](api::Client& member) -> api::Result<bool> {
+    const auto theirs = member.status();
+    if (!theirs) return theirs.error();
+    if (!theirs->ready || theirs->change || theirs->epoch != status.epoch || !knows_members(*theirs, status))
+      return false;
+    // Only the members that a new node has asked know that it is about to join.
+    return theirs->waiting.empty() || member.change(next_change).value_or(api::ChangeReport()).moving == 0;
+  };
+  const auto answers = ask_each_member(session_, status.cluster_id, status.members, 5s, agrees);
+  return std::ranges::count(answers, false) == 0;
 }
 
 bool Watch::has_yet_to_end(const api::Member& member, const api::Status& status) const {

@@ -13,7 +13,11 @@
 
 namespace starling::cli {
 
-/// Follows a change of the ring, with a progress bar, until the ring is settled and no further change
+/// How long a command waits for a change to begin on a settled ring. Members first delete the partitions that they have
+/// handed over, which is slow under load.
+inline constexpr std::chrono::minutes cleanup_patience{10};
+
+/// Follows a change of the ring, with a progress bar, until it is settled on all members and no further change
 /// follows. It asks another member where the one that was asked ends (it may be the one that leaves).
 class Watch {
  public:
@@ -31,6 +35,7 @@ class Watch {
   api::Result<api::Status> ask();
   void remember_others(const api::Status& status);
   bool is_over(const api::Status& status);
+  bool others_agree(const api::Status& status) const;
   bool has_yet_to_end(const api::Member& member, const api::Status& status) const;
   void show(const api::Status& status);
   void tell_what_stalls(const api::Status& status);
@@ -44,7 +49,8 @@ class Watch {
   tools::Interrupt interrupt_;
   Progress progress_{"partitions"};
   Clock::time_point answered_ = Clock::now();
-  std::optional<Clock::time_point> settled_since_;
+  Clock::time_point settled_since_ = Clock::now();
+  std::uint64_t settled_epoch_{};
 
   /// How much had arrived at a moment: what the rate is made of.
   struct Sample {
