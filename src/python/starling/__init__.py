@@ -16,7 +16,7 @@ from ._lock import AsyncLock, Lock
 from ._login import Login
 from ._values import Atomic, BucketSize, BucketSizes, Counter, Large, Reading, Siblings, Value, Written
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 __all__ = ["AsyncBucket", "AsyncClient", "AsyncFile", "AsyncLock", "Atomic", "BatchFailed", "Bucket", "BucketSize",
            "BucketSizes", "Client", "Counter", "Error", "File", "InDoubt", "Large", "Lock", "LockError", "Login",
            "Reached", "Reading", "Refused", "Siblings", "Unauthenticated", "Value", "Written"]
