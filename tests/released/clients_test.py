@@ -38,14 +38,18 @@ class Library(two_releases.harness.SystemTest):
 
 
 class PythonPackage(two_releases.harness.SystemTest):
-    def test_a_program_for_the_released_package_runs_with_it_and_with_todays(self) -> None:
-        release = RELEASE.with_name("30bae78")
-        with tarfile.open(release / "python.tar.xz") as archive:
-            archive.extractall(self.root)
+    def test_a_program_for_the_released_package_runs_with_it_and_with_every_later_one(self) -> None:
         address = "{}:{}".format(*self.cluster()[0].client)
-        for bucket, package in ("released", self.root), ("today", two_releases.programs.ROOT / "src/python"):
-            subprocess.run([sys.executable, release / "python_program.py", address, bucket], check=True,
-                           env={**os.environ, "PYTHONPATH": str(package)}, timeout=two_releases.harness.PATIENCE)
+        releases = [RELEASE.with_name(name) for name in ("30bae78", "6c04796")]
+        packages = [self.root / release.name for release in releases] + [two_releases.programs.ROOT / "src/python"]
+        for release, package in zip(releases, packages):
+            with tarfile.open(release / "python.tar.xz") as archive:
+                archive.extractall(package)
+        for index, release in enumerate(releases):
+            for package in packages[index:]:
+                bucket = f"{release.name}-{package.name}"
+                subprocess.run([sys.executable, release / "python_program.py", address, bucket], check=True,
+                               env={**os.environ, "PYTHONPATH": str(package)}, timeout=two_releases.harness.PATIENCE)
 
 
 if __name__ == "__main__":

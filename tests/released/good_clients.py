@@ -72,9 +72,11 @@ class GoodClient:
 
 
 class Load:
-    """Each client writes keys of its own once, deletes some of them, and puts its elements into sets that all share."""
+    """Each client writes keys of its own once, deletes some of them, and puts its elements into sets that all share.
+    With `data_model` it also counts in an atomic key, and overwrites a key that has a deadline."""
 
-    def __init__(self, nodes, clients=6, rest=0.02):
+    def __init__(self, nodes, clients=6, rest=0.02, data_model=False):
+        self.data_model = data_model
         self.nodes = nodes
         self.rest = rest
         self.expected = {}  # key → value, or None for a deleted one
@@ -101,6 +103,9 @@ class Load:
                     deletable.append(own)
             self.counted(self.add, client, shared, f"{me}:{number}")
             self.counted(self.look, client, random.choice(mine or [own]))
+            if self.data_model:
+                self.counted(self.count, client, f"counter {me}", number)
+                self.counted(self.overwrite, client, f"session {me}", f"visit {number}")
             if number % 10 == 0 and deletable:
                 self.counted(self.delete, client, random.choice(deletable))
         client.leave()
@@ -128,6 +133,19 @@ class Load:
         client.put(key, ",".join(sorted(merged)), seen[b"context"])
         self.elements[key].add(element)
         self.counts["acknowledged"] += 1
+
+    def count(self, client, key, expected):
+        counted = client.call("atomic.add", key, 1, {"request_id": os.urandom(16)})[b"value"]
+        self.counts["acknowledged"] += 1
+        if counted != expected:
+            self.counts["lost"] += 1
+            self.words.append(f"{key} is {counted}, not {expected}")
+
+    def overwrite(self, client, key, value):
+        client.call("kv.put", key, value, {"replace": True, "ttl_ms": 3_600_000, "request_id": os.urandom(16)})
+        self.expected[key] = value.encode()
+        self.counts["acknowledged"] += 1
+        self.look(client, key)
 
     def delete(self, client, key):
         context = client.get(key)[b"context"]

@@ -2,11 +2,18 @@
 
 import json
 import os
+import subprocess
 
 import two_releases
+from programs import VERSION
 from two_releases import RELEASED, TODAY
 
 OK, ERROR, USAGE, NOT_FOUND, SIBLINGS = range(5)
+
+
+def only_in(*versions):
+    """Defines a test only for these releases."""
+    return lambda test: test if VERSION in versions else None
 
 
 class Kvcli(two_releases.TwoReleases):
@@ -44,8 +51,10 @@ class Kvcli(two_releases.TwoReleases):
         original.write_bytes(os.urandom(9 << 20))
         self.say("put", "large", "--file", original)
         self.say("backup", backup)
-        if nodes is RELEASED:  # they cannot protect restored chunks from the sweep, so the restore is refused
-            self.kvcli(TODAY, self.lone_node("older", release=RELEASED), "restore", backup, code=1)
+        # Nodes before 0.3.0 cannot protect restored chunks from the sweep, so the restore is refused.
+        if nodes is RELEASED:
+            self.kvcli(TODAY, self.lone_node("older", release=RELEASED), "restore", backup,
+                       code=ERROR if VERSION < (0, 3) else OK)
         empty = self.lone_node("empty", release=TODAY)
         self.kvcli(TODAY, empty, "restore", backup)
         self.kvcli(RELEASED, empty, "get", "large", "-o", copy)
@@ -113,18 +122,56 @@ class Kvcli(two_releases.TwoReleases):
         self.assertEqual(json.loads(self.say("-f", "json", "cluster", "plan"))["moving"], 0)
         self.say("cluster", "join", "nwe", "--dry-run", code=NOT_FOUND)
 
+    @only_in((0, 2), (0, 3))
     def test_the_released_one_neither_saves_nor_loads_without_the_atomic_keys(self):
-        if two_releases.programs.IS_FIRST:
-            self.skipTest("the first release has no backups")
         node = self.lone_node()
         self.kvcli(TODAY, node, "atomic", "put", "name", "ann")
         for command in ("backup", "export"):
             self.kvcli(TODAY, node, command, self.root / command)
-        for command, file, fault in (("backup", "other", "newer kvcli"), ("restore", "backup", "format 3"),
-                                     ("import", "export", "atomic_version")):
+        for command, file, fault in (("backup", "other", "newer kvcli"), ("export", "lines", "newer kvcli"),
+                                     ("restore", "backup", "format 3"), ("import", "export", "atomic_version")):
             done = self.run_kvcli(RELEASED, node, command, self.root / file, code=None)
             self.assertNotEqual(done.returncode, OK)
             self.assertIn(fault, done.stderr)
+
+    @only_in((0, 2), (0, 3))
+    def test_the_released_one_exports_only_buckets_without_deadlines_and_lists_all(self):
+        node = self.lone_node()
+        for bucket, ttl in ("plain", []), ("expiring", ["--ttl", "1h"]):
+            self.kvcli(TODAY, node, "-b", bucket, "put", "k", "v", *ttl)
+            self.assertEqual(self.kvcli(RELEASED, node, "-b", bucket, "list", "--values"), "k\tv\n")
+        self.assertIn('"key":"k"', self.kvcli(RELEASED, node, "export", "-b", "plain"))
+        for selection in [], ["-b", "expiring"], ["-b", "plain", "-b", "expiring"]:
+            self.assertIn("newer kvcli", self.run_kvcli(RELEASED, node, "export", *selection, code=ERROR).stderr)
+
+    @only_in((0, 4))
+    def test_the_released_one_logs_in_and_saves_and_loads_deadlines_and_atomic_keys(self):
+        key = self.root / "cluster.key"
+        subprocess.run([TODAY["kvcli"], "security", "init", key], check=True, capture_output=True)
+        old, restored, imported = (self.lone_node(name, security__cluster_key=key) for name in ("a", "b", "c"))
+        admin, login = ("--cluster-key", key), self.root / "shop.login"
+        self.kvcli(TODAY, old, *admin, "user", "add", "shop", "--write-all", "-o", login)
+        self.kvcli(RELEASED, old, "--login", login, "put", "k", "v", "--ttl", "1h")
+        self.kvcli(RELEASED, old, "--login", login, "atomic", "put", "name", "ann")
+        for save, load, node in ("backup", "restore", restored), ("export", "import", imported):
+            self.kvcli(RELEASED, old, *admin, save, self.root / save)
+            self.kvcli(RELEASED, node, *admin, load, self.root / save)
+            self.assertIn("expires_ms", self.kvcli(RELEASED, node, *admin, "export", "-b", ""))
+            self.assertEqual(self.kvcli(RELEASED, node, *admin, "atomic", "get", "name"), "ann\n")
+        self.kvcli(TODAY, old, *admin, "backup", self.root / "of today")
+        self.kvcli(RELEASED, old, "backup", "verify", self.root / "of today")
+
+    @only_in((0, 2), (0, 3), (0, 4))
+    def test_the_released_one_saves_what_one_replica_lacks_though_reads_default_to_one(self):
+        first, _, behind = self.cluster(quorum__read="one", handoff__max_hints=1, repair__rate="64KiB",
+                                        cluster__partitions=4)
+        behind.stop()
+        with first.connect() as client:
+            client.call("kv.mput", [[f"key{i}", b"v" * 10_000] for i in range(400)], {})
+        behind.start("ready:")
+        self.kvcli(RELEASED, behind, "backup", self.root / "backup")
+        self.assertEqual(json.loads((self.root / "backup/backup.json").read_text())["keys"], 400)
+        self.assertEqual(self.kvcli(RELEASED, behind, "export").count('"key":'), 400)
 
     def test_the_released_one_at_todays_nodes(self):
         self.use(RELEASED, TODAY)

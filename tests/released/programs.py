@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""The programs of a release: unpacked from where releases are kept, or built from the release's commit.
+"""The programs of a release: built once from the release's commit, and kept in ~/.cache/starling/released.
 
     programs.py             prints the folder that has them; ends with 77 and the reason if there is none
 
 $RELEASE selects the release, here and in all tests of this folder; the default is the latest.
+$STARLING_RELEASED may name a folder of ready programs, as COMMIT/kvnode.xz and COMMIT/kvcli.xz, which saves the build.
 """
 
 import fcntl
@@ -15,8 +16,10 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
-BUILD = ROOT / os.environ.get("BUILD", "build")
-RELEASE = os.environ.get("RELEASE", "30bae78")
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "starling/released"
+VERSIONS = {"fbcf285": (0, 1), "30bae78": (0, 2), "35781eff": (0, 3), "6c04796": (0, 4)}
+RELEASE = os.environ.get("RELEASE", "6c04796")
+VERSION = VERSIONS[RELEASE]
 IS_FIRST = RELEASE == "fbcf285"  # SQLite only, no Python package, and no scan over all buckets
 PROGRAMS = ("kvnode", "kvcli")
 NAMES_CLASH = {"ring": "src/ring", "repair": "src/repair", "gateway": "src/gateway", "runtime": "src/runtime",
@@ -26,11 +29,6 @@ SKIPPED = 77  # the exit code by which Meson knows a test that cannot run here
 
 class Missing(Exception):
     """Why the programs cannot be had on this machine."""
-
-
-def kept() -> Path:
-    """Returns the release's folder of compressed programs, under $STARLING_RELEASED or beside the checkout."""
-    return Path(os.environ.get("STARLING_RELEASED") or ROOT.parent / "shared/released") / RELEASE
 
 
 def runs(program: Path) -> bool:
@@ -50,8 +48,11 @@ def put(folder: Path, name: str, content: bytes) -> None:
 
 
 def unpack(folder: Path) -> None:
+    """Takes the programs that $STARLING_RELEASED has."""
+    ready = os.environ.get("STARLING_RELEASED")
     for name in PROGRAMS:
-        put(folder, name, lzma.decompress((kept() / f"{name}.xz").read_bytes()))
+        if ready and (packed := Path(ready) / RELEASE / f"{name}.xz").exists():
+            put(folder, name, lzma.decompress(packed.read_bytes()))
 
 
 def run(*command: str | Path, **options: object) -> None:
@@ -62,7 +63,8 @@ def run(*command: str | Path, **options: object) -> None:
 
 def configure(source: Path) -> None:
     """To be built soon: hardly optimised, and all files of a target as one where their names allow."""
-    (source / "src/sim/meson.build").write_text("sim = disabler()\n")  # it takes single objects out of libraries
+    # The simulator takes single objects out of libraries.
+    (source / "src/sim/meson.build").write_text("sim = disabler()\nsim_check = sim\n")
     (source / "tests/meson.build").write_text("")
     for target, folder in NAMES_CLASH.items() if IS_FIRST else ():
         file = source / folder / "meson.build"
@@ -74,10 +76,10 @@ def configure(source: Path) -> None:
 
 
 def build(folder: Path) -> None:
-    """Minutes of compiling, once for each build directory."""
+    """Minutes of compiling, once for each user of a machine."""
     if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{RELEASE}^{{commit}}"], capture_output=True,
                       check=False).returncode != 0:
-        raise Missing(f"{kept()} has no programs for this machine, and the git history here has no commit {RELEASE}")
+        raise Missing(f"the git history has no commit {RELEASE}: run 'git fetch --unshallow', or set STARLING_RELEASED")
     print(f"building {', '.join(PROGRAMS)} of {RELEASE} in {folder}", file=sys.stderr, flush=True)
     source = folder / "source"
     shutil.rmtree(source, ignore_errors=True)
@@ -93,13 +95,12 @@ def build(folder: Path) -> None:
 
 
 def folder_of_programs() -> Path:
-    """A folder of the build directory with programs that run here. Raises Missing."""
-    folder = BUILD / "released" / RELEASE
+    """A folder of the cache with programs that run here. Raises Missing."""
+    folder = CACHE / RELEASE
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder / "lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        are_kept = all((kept() / f"{name}.xz").exists() for name in PROGRAMS)
-        if are_kept and not all(runs(folder / name) for name in PROGRAMS):
+        if not all(runs(folder / name) for name in PROGRAMS):
             unpack(folder)
         if not all(runs(folder / name) for name in PROGRAMS):
             build(folder)
