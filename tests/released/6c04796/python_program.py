@@ -18,6 +18,6 @@ with starling.Client(address, timeout=60) as client:
     bucket.atomic_add("hits", 2)
     assert bucket.atomic_get("hits").value == b"2"
     with bucket.lock("job", ttl=30) as first:
-        pass
+        token = first.token
     with bucket.lock("job", ttl=30) as second:
-        assert second.token > first.token
+        assert second.token > token
