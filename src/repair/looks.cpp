@@ -62,7 +62,11 @@ void Looks::on_timer(Step& step) {
     }
     if (!peer.look.idle() || peer.next > step.view.now) continue;
     peer.next = std::exchange(peer.twice, false) ? step.view.now + step.config.settle : next_after(id, step);
-    if (!step.view.peers.reachable(id)) continue;
+    if (!step.view.peers.reachable(id)) {
+      // Gossip may find the peer alive over a connection that is open already, and no event says so.
+      if (peer.missed) again(id, step);
+      continue;
+    }
     peer.missed = false;
     peer.look.begin(step);
   }

@@ -96,6 +96,20 @@ TEST_CASE("a comparison that a change of the ring voids is made again soon, not 
   }
 }
 
+TEST_CASE("a replica that connects before gossip finds it alive is compared soon, not after the interval") {
+  HealingWorld world({.interval = 10min, .settle = 1s});
+  world.merge(b, 1, world.put(a, 1));
+  world.down.insert(c);
+  world.start();
+  world.act(a, [&](Replica& replica, port::Outbox& out) { replica.on_connected(c, world.view(), out); });
+  world.pass(20s);
+  world.down.clear();
+  world.pass(20s);
+  for (const PartitionId partition : world.ring.partitions_of(a))
+    CHECK(world.at(a).repair.caught_up(partition, world.view()) == 2);
+  CHECK(world.rows(c) == 1);
+}
+
 TEST_CASE("ten keys that were missed cost a few kilobytes besides their objects") {
   HealingWorld world(quick, 256);
   for (int key = 0; key < 500; ++key) world.put_everywhere(key);
