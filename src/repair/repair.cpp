@@ -300,8 +300,14 @@ Status Repair::status(const View& view) const {
       pair.bytes_fetched = known->bytes_fetched;
       pair.bytes_sent += known->bytes_pushed;
     }
-  for (const auto& [partition, rows] : reaper_.waiting())
-    status.waiting.push_back({partition, rows, views_.silent(view.ring, self_, partition)});
+  for (const auto& [partition, rows] : reaper_.waiting()) {
+    if (!view.ring.owns(self_, partition)) continue;  // the count is from before its handover
+    Status::Waiting& waiting = status.waiting.emplace_back(partition, rows);
+    for (const NodeId replica : view.ring.owners(partition)) {
+      const PeerView* known = views_.find(replica, partition);
+      if (replica != self_ && (!known || !known->watermark || known->differs)) waiting.for_whom.push_back(replica);
+    }
+  }
   status.rows_pulled = pull_.rows();
   status.bytes_pulled = pull_.bytes();
   status.bytes_pushed = transfer_.bytes_sent() + exchange_.bytes_sent();

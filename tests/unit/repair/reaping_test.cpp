@@ -46,3 +46,33 @@ TEST_CASE("what a replica said before its connection broke proves nothing any mo
   world.pass(1h);
   CHECK(world.rows(a) == 10);
 }
+
+TEST_CASE("the status names a replica that answers but has not received the deletes") {
+  HealingWorld world({.interval = 10s, .settle = 1h});
+  for (int key = 0; key < 10; ++key) world.merge(b, key, world.put(a, key, true));
+  world.start();
+  world.pass(20s);
+  world.act(a, [&](Replica& replica, port::Outbox& out) {
+    replica.repair.on_order(world.ring.partitions_of(a), world.view(), out);
+  });
+  world.settle();
+  world.pass(20s);
+  REQUIRE(world.rows(c) == 0);
+  const Status status = world.at(a).repair.status(world.view());
+  REQUIRE(std::ranges::any_of(status.pairs, &Status::Pair::differs));  // so c has answered
+  REQUIRE_FALSE(status.waiting.empty());
+  for (const auto& waiting : status.waiting) CHECK(waiting.for_whom == std::vector{c});
+}
+
+TEST_CASE("the status omits the tombstones of partitions that were handed over") {
+  HealingWorld world(quick);
+  for (int key = 0; key < 10; ++key) world.put_everywhere(key, true);
+  world.down.insert(c);
+  world.start();
+  world.pass(20s);
+  REQUIRE_FALSE(world.at(a).repair.status(world.view()).waiting.empty());
+  const ring::Assignment without_a(4, {b, c});
+  world.ring = ring::Ring::make({9}, {6}, 2, {{.id = a}, {.id = b}, {.id = c}}, without_a).value();
+  world.act(a, [&](Replica& replica, port::Outbox& out) { replica.on_ring(world.view(), out); });
+  CHECK(world.at(a).repair.status(world.view()).waiting.empty());
+}
