@@ -123,7 +123,9 @@ void Coordinator::on_client(port::ClientToken client, port::GetRequest request, 
   const auto bytes = request.key.bytes.size();
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
   if (!deadline) return;
-  const auto r = level_or(request.r, defaults_for(request.key, view).r);
+  // Only uploads read hidden values.
+  const auto r = level_or(request.r, request.hidden ? level_of_upload(request.key, state_->config, view, state_->self)
+                                                    : defaults_for(request.key, view).r);
   Read read(std::move(request.key), r);
   using enum GetRequest::Reply;
   const auto reply = request.hidden ? stored_values : request.trace ? traced_values : values;

@@ -50,6 +50,22 @@ TEST_CASE("a quorum read asks storage in full and one peer for a digest, and is 
   CHECK(world.messages.size() == 1);
 }
 
+TEST_CASE("an upload reads a majority although reads default to one, unless its writes need none and it is down") {
+  const auto asked = [](Config config, std::set<NodeId> down, port::QuorumLevel r = {}) {
+    World world({us, second, third}, config);
+    world.down = std::move(down);
+    world.ask(port::GetRequest{.key = key_of("k"), .r = r, .hidden = true});
+    return world.answers.empty() ? world.stored.size() + world.messages.size() : 0;
+  };
+  CHECK(asked({.read = level(1)}, {}) == 2);
+  CHECK(asked({.read = level(1)}, {third}) == 2);
+  CHECK(asked({.read = level(1)}, {second, third}) == 0);
+  CHECK(asked({.read = level(1), .write = level(1)}, {}) == 2);
+  CHECK(asked({.read = level(1), .write = level(1)}, {second, third}) == 1);
+  CHECK(asked({.read = level(3)}, {}) == 3);
+  CHECK(asked({}, {}, level(1)) == 1);
+}
+
 TEST_CASE("a replica that we owe writes is asked last: what it has may be old") {
   World world;
   world.owed = {{second, 7}};
