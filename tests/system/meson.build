@@ -59,6 +59,18 @@ foreach name : ['backup', 'completion', 'credentials', 'expiry', 'export', 'inst
     timeout: patience)
 endforeach
 
+# The upgrade may have to compile the release first. Sloppy writes have a fallback node only among four.
+foreach name, words : {'': ['--without', 'upgrade'], ' with an upgrade': ['upgrade'], ' of four nodes': ['--nodes', '4']}
+  test('system crossings' + name, python,
+    args: [files('crossings_test.py'), words],
+    env: {'BUILD': meson.project_build_root(), 'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(),
+          'PYTHONDONTWRITEBYTECODE': '1'},
+    depends: [kvnode, kvcli],
+    suite: name == '' ? ['system'] : ['system', 'deep'],
+    priority: 1,
+    timeout: patience)
+endforeach
+
 test('system change commands', python,
   args: files('change_commands_test.py'),
   env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},

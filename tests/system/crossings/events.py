@@ -1,0 +1,411 @@
+"""The columns of the table. Each event returns the cluster that carries the features afterwards, with its truth."""
+
+import contextlib
+import os
+import re
+import shutil
+import subprocess
+
+import programs
+from chaos.nodes import KVNODE, RpcError
+from chaos.programs import execute, succeeds
+from crossings.cluster import BALLAST, Cluster, eventually, wait_until
+from crossings.features import error_of
+from crossings.truth import Range, Truth, expect
+
+EVENTS = {}
+
+
+class Unavailable(Exception):
+    """This machine lacks something that the event needs."""
+
+
+def event(function):
+    EVENTS[function.__name__.rstrip("_")] = function
+    return function
+
+
+def populated(column, **options):
+    """Returns a new cluster after the first round."""
+    cluster = Cluster(column, "node").found(**options).log_in()
+    cluster.write()
+    return cluster
+
+
+def expect_count(column, done, pattern, low, high=None):
+    """Checks the number before `pattern` in a command's messages."""
+    with column.cell("reports"):
+        count, claim = Range(low, low if high is None else high), re.search(rf"(\d+) {pattern}", done.stderr)
+        count.pin(claimed := int(claim[1]) if claim else 0)
+        expect(claimed, count, f"the count in {done.stderr!r}")
+
+
+def back_up(cluster, node=None):
+    """Returns the directory of a new backup, and the truth that it holds."""
+    directory = cluster.column.root / "backup"
+    keys = len(cluster.truth.keys)
+    for words in (["backup", directory], ["backup", "verify", directory]):
+        expect_count(cluster.column, cluster.kvcli(*words, node=node), r"keys \(", keys, keys + cluster.truth.uncounted)
+    return directory, cluster.truth.copy()
+
+
+def overwrite_with(truth, saved):
+    """Applies a restore or import that replaces values. Returns the least and the most keys that it writes."""
+    changed = [name for name, values in saved.keys.items() if truth.differs(name, values)]
+    # A busy machine can make an equal deadline look different, and the key is then written again.
+    unsure = [name for name, values in saved.keys.items()
+              if name not in changed and any(value.deadline for value in values)]
+    for name in changed:
+        truth.write_back(name, saved.keys[name])
+    for name, (value, *_) in truth.keys.items():
+        if value.version and name in unsure:
+            value.version = Range(value.version.low)
+    truth.held = {owner: held for owner, held in truth.held.items() if owner[0] == "large"}
+    return len(changed), len(changed) + len(unsure)
+
+
+@event
+def backup(column):
+    """A backup is taken while a replica is behind. The cluster is lost, and a new one gets everything."""
+    old = populated(column)
+    directory, saved = back_up(old, old.leave_one_behind())
+    old.verify()
+    for node in old.members:
+        node.kill()
+    new = Cluster(column, "new").found()
+    new.truth = Truth(defaults=saved.defaults, users=saved.users, revoked_tokens=saved.revoked_tokens, held=saved.held,
+                      versions={name: version for name, version in saved.versions.items() if name not in saved.keys})
+    for name, values in saved.keys.items():
+        new.truth.write_back(name, values)
+    expect_count(column, new.kvcli("restore", directory), "keys? restored", len(saved.keys))
+    return new.log_in(old.login)
+
+
+@event
+def restore(column):
+    """An older backup is restored into its own cluster while a replica is behind: first joined, then replacing."""
+    cluster = populated(column)
+    directory, saved = back_up(cluster)
+    behind, truth = cluster.leave_one_behind(), cluster.truth
+    returning = [name for name in saved.keys if name[1] == "atomic" and name not in truth.keys]
+    for name in returning:
+        truth.write_back(name, saved.keys[name])
+    expect_count(column, cluster.kvcli("restore", directory, node=behind), "keys? restored", len(returning))
+    cluster.verify()
+    done = cluster.kvcli("restore", directory, "--replace", "--yes", node=behind)
+    expect_count(column, done, "keys? restored", *overwrite_with(truth, saved))
+    truth.defaults |= saved.defaults
+    return cluster
+
+
+@event
+def export(column):
+    """An export is taken while a replica is behind, and fills a new cluster. Users and defaults do not move."""
+    old, file = populated(column), column.root / "export"
+    done = old.kvcli("export", file, node=old.leave_one_behind())
+    saved = old.truth.copy()
+    expect_count(column, done, "keys? exported", len(saved.keys))
+    old.verify()
+    for node in old.members:
+        node.kill()
+    new = Cluster(column, "new").found().log_in()
+    new.truth = Truth(revoked_tokens=[user["token"] for user in saved.users.values()], held=saved.held)
+    for name, values in saved.keys.items():
+        new.truth.write_back(name, values)
+    expect_count(column, new.kvcli("import", file), "keys? written", len(saved.keys))
+    return new
+
+
+@event
+def import_(column):
+    """An older export is imported into its own cluster while a replica is behind: first skipping, then replacing."""
+    cluster, file = populated(column), column.root / "export"
+    cluster.kvcli("export", file)
+    saved = cluster.truth.copy()
+    behind, truth = cluster.leave_one_behind(), cluster.truth
+    returning = [name for name in saved.keys if name not in truth.keys]
+    for name in returning:
+        truth.write_back(name, saved.keys[name])
+    expect_count(column, cluster.kvcli("import", file, node=behind), "keys? written", len(returning))
+    cluster.verify()
+    done = cluster.kvcli("import", file, "--existing", "replace", node=behind)
+    expect_count(column, done, "keys? written", *overwrite_with(truth, saved))
+    return cluster
+
+
+@event
+def fork(column):
+    """Copies of the disks, with undelivered hints, become a staging cluster. Later it gets production's backup."""
+    production = populated(column)
+    production.stop(production.members[2])
+    production.write()
+    staging = Cluster(column, "staging")
+    staging.truth, staging.prefix = production.truth.copy(), "staging/"
+    staging.members = [staging.new_node(node.settings["node.zone"], **{"cluster.fork": "staging"})
+                       for node in production.members]
+    for node in production.running():
+        node.stop()
+    for node, clone in zip(production.members, staging.members):
+        shutil.copytree(node.data, clone.data)
+        clone.settings["cluster.seeds"] = ",".join(other.peer for other in staging.members)
+    for cluster in (production, staging):
+        for node in cluster.members:
+            node.launch()
+        for node in cluster.members:
+            node.wait_for("ready:")
+        cluster.log_in(production.login)
+    staging.verify()
+    at_fork = staging.truth.copy()
+    production.write()
+    staging.write()
+    for cluster in (production, staging):
+        cluster.verify()
+
+    directory, saved = back_up(production)
+    for node in production.members:
+        node.kill()
+    truth = staging.truth
+    changed = [name for name, values in saved.keys.items()
+               if name not in truth.keys or name[1] == "plain" and truth.differs(name, values)]
+    for name in at_fork.keys.keys() | saved.keys.keys():
+        if name[1] == "plain" and name not in saved.keys:
+            del truth.keys[name]
+        elif name[1] == "plain" or name not in truth.keys:
+            truth.write_back(name, saved.keys[name])
+        elif name in saved.keys:  # an atomic key keeps its value, and gets at least the saved version
+            truth.keys[name][0].version = Range(saved.keys[name][0].version.low)
+    truth.defaults = saved.defaults | truth.defaults
+    expect_count(column, staging.kvcli("restore", directory), "keys? restored", len(changed))
+    staging.prefix = ""
+    return staging
+
+
+@event
+def clear(column):
+    """Every bucket is cleared while one replica is behind and another is down. Defaults and users stay."""
+    cluster = populated(column)
+    behind, down = cluster.leave_one_behind(), cluster.members[0]
+    cluster.stop(down)
+    for bucket in sorted({bucket for bucket, _, _ in cluster.truth.keys}):
+        names = [name for name in cluster.truth.keys if name[0] == bucket]
+        report = cluster.kvcli_json("-w", "quorum", "bucket", "clear", bucket, "--yes", node=behind)
+        with column.cell("reports"):
+            expect((report["keys"], report["deleted"] + report["changed"]), (len(names),) * 2, f"cleared in {bucket}")
+        for name in names:
+            del cluster.truth.keys[name]
+    cluster.verify()
+    cluster.start(down)
+    return cluster
+
+
+def change_ring(cluster, *words, joins=None, leaves=None):
+    """Runs a round while slow transfers hold the change in its first stage, and then completes it."""
+    nodes = [*cluster.members, *filter(None, [joins])]
+    for node in nodes:
+        node.throttle(True)
+    cluster.kvcli("cluster", *words)
+    cluster.await_contact()
+    cluster.write()
+    cluster.verify()
+    expect(cluster.call("cluster.ring")[b"stage"], b"read_old", "the stage after the round")
+    for node in nodes:
+        node.throttle(False)
+    cluster.members = [node for node in nodes if node is not leaves]
+    cluster.kvcli("cluster", "status", "--wait", code=None)
+    with cluster.column.cell("reports"):
+        expect({node.name: node.call("cluster.status")[b"change"] for node in cluster.members},
+               {node.name: None for node in cluster.members}, "changes after status --wait")
+    cluster.await_settled()
+    return cluster
+
+
+def spare(cluster, zone):
+    return cluster.new_node(zone, **{"cluster.seeds": cluster.running()[0].peer}).start()
+
+
+@event
+def join(column):
+    """A node joins while a replica is behind."""
+    cluster = populated(column)
+    cluster.leave_one_behind()
+    node = spare(cluster, "b")
+    return change_ring(cluster, "join", node.peer, joins=node)
+
+
+@event
+def leave(column):
+    """A node leaves while a replica is behind, so that it has one of only two copies of a round."""
+    cluster = populated(column)
+    cluster.leave_one_behind()
+    node = cluster.members[0]
+    change_ring(cluster, "leave", node.name, leaves=node)
+    wait_until(lambda: not node.runs(), f"{node.name} has exited")
+    expect(node.process.returncode, 0, f"the exit code of {node.name}")
+    return cluster
+
+
+@event
+def replace(column):
+    """A node is lost with one of only two copies of a round, and a new one replaces it."""
+    cluster = populated(column)
+    cluster.leave_one_behind()
+    lost = cluster.members[1]
+    lost.kill()
+    cluster.await_contact()
+    node = spare(cluster, "b")
+    return change_ring(cluster, "replace", lost.name, node.peer, joins=node, leaves=lost)
+
+
+def flip_bytes(node, contents):
+    """Damages each stored copy of these values."""
+    missing = set(contents)
+    for path in node.data.glob("starling.log/segment-*"):
+        stored = bytearray(path.read_bytes())
+        for content in contents:
+            while (offset := stored.find(content)) >= 0:
+                stored[offset + 1] ^= 1
+                missing.discard(content)
+        path.write_bytes(stored)
+    expect(missing, set(), f"values that are not in the files of {node.name}")
+
+
+@event
+def damage(column):
+    """A value of each bucket rots, and the ring with its users, on a node with one of only two copies of them."""
+    cluster = populated(column)
+    cluster.leave_one_behind()
+    node = cluster.members[1]
+    cluster.stop(node)
+    newest = {bucket: value.content[:32] for (bucket, _, _), values in cluster.truth.keys.items() for value in values
+              if value.content.startswith(b"<") and (bucket != "large" or len(value.content) > 100)}
+    flip_bytes(node, [*newest.values(), *(name.encode() for name in cluster.truth.users if name != "app")])
+    cluster.write()
+
+    def has_salvaged():
+        if not node.runs():
+            node.launch()  # as a service manager would
+        try:
+            node.call("kv.scan_all", {"r": "one", "limit": 1000})
+        except (OSError, RpcError):
+            pass
+        return "was damaged" in node.log.read_text() and "ready:" in node.log_text()
+    wait_until(has_salvaged, f"{node.name} has found the damage")
+    cluster.await_contact()
+    return cluster
+
+
+@event
+def rollback(column):
+    """A node returns to a snapshot, and so forgets one of only two copies of a round."""
+    cluster = populated(column)
+    node, snapshot = cluster.members[1], column.root / "snapshot"
+    cluster.stop(node)
+    shutil.copytree(node.data, snapshot)
+    cluster.start(node)
+    cluster.leave_one_behind()
+    node.kill()
+    cluster.await_contact()
+    cluster.write()
+    shutil.rmtree(node.data)
+    snapshot.rename(node.data)
+    node.flags = ["--restored"]
+    cluster.start(node)
+    return cluster
+
+
+def fill_disk(cluster, node):
+    """Takes the free space, and then the space that the node has preallocated."""
+    def is_full():
+        with open(node.data / "ballast", "ab", buffering=0) as ballast, contextlib.suppress(OSError):
+            while ballast.write(bytes(1 << 20)):
+                pass
+        error_of(lambda: node.call("kv.put", os.urandom(8).hex(), bytes(1 << 18), {"bucket": BALLAST, "w": "one"}))
+        cluster.truth.uncounted += 1
+        return any(b"this node is full" in problem[b"what"] for problem in node.call("cluster.status")[b"problems"])
+    wait_until(is_full, f"the disk of {node.name} is full")
+    cluster.full.append(node)
+
+
+def expect_unverified(cluster):
+    """Checks that `repair now` does not call the replicas equal while one lacks writes."""
+    with cluster.column.cell("reports"), contextlib.suppress(subprocess.TimeoutExpired):
+        done = cluster.kvcli("repair", "now", code=None, seconds=7)  # it compares at once, and after five seconds
+        expect(done.returncode == 0, False, f"repair now succeeds with {done.stdout!r}")
+
+
+@event
+def full_disk(column):
+    """One disk is full during a round. Then all are: writes are refused, but reads, deletes and a backup work."""
+    def mount(node):
+        node.data.mkdir()
+        if "CROSSINGS_ISOLATED" not in os.environ or not succeeds("mount", "-t", "tmpfs", "-o", "size=128m", "disk",
+                                                                  node.data):
+            raise Unavailable("a tmpfs cannot be mounted")
+        column.cleanup.callback(execute, "umount", "--lazy", node.data)
+
+    def refuses_writes(feature):
+        for name in {bucket for bucket, _, _ in cluster.truth.keys if feature.owns(bucket)}:
+            bucket = cluster.bucket(name)
+            expect(error_of(lambda: bucket.put("refused")), "DISK_FULL", f"a put into {name}")
+            for key in bucket.keys("")[:1]:
+                bucket.delete(key, bucket.read(key))
+            for key in bucket.keys("", "atomic")[:1]:
+                bucket.atomic_delete(key)
+
+    cluster = populated(column, prepare=mount)
+    fill_disk(cluster, cluster.members[2])
+    cluster.write()
+    cluster.verify()
+    expect_unverified(cluster)
+    for node in cluster.members:
+        fill_disk(cluster, node)
+    column.each_feature(refuses_writes)
+    cluster.verify()
+    back_up(cluster)
+    for node in cluster.members:
+        (node.data / "ballast").unlink()
+    cluster.full = []
+    cluster.kvcli("bucket", "clear", BALLAST, "--yes")
+    return cluster
+
+
+@event
+def long_outage(column):
+    """A node is down for two rounds, for more writes than hints are kept, and until it is declared dead."""
+    cluster = populated(column)
+    node = cluster.members[2]
+    node.kill()
+    cluster.await_contact()
+    cluster.write()
+    cluster.write_without_hints()
+    eventually(lambda: expect([member["state"] for member in cluster.kvcli_json("status", code=1)["members"]
+                               if member["name"] == node.name], ["dead"], f"the state of {node.name}"))
+    cluster.verify()
+    expect_unverified(cluster)
+    cluster.start(node)
+    return cluster
+
+
+@event
+def upgrade(column):
+    """A rolling upgrade from the latest release, with a round while each node is down."""
+    try:
+        released = str(programs.folder_of_programs() / "kvnode")
+    except programs.Missing as missing:
+        raise Unavailable(str(missing)) from missing
+
+    def downgrade(node):
+        node.program = released
+        node.settings["quorum.read"] = "quorum"  # with "one", an upload can fail in 0.4.0
+
+    cluster = populated(column, prepare=downgrade)
+    for node in cluster.members:
+        cluster.stop(node)
+        cluster.write()
+        node.program = KVNODE
+        node.settings["quorum.read"] = column.settings["quorum.read"]
+        cluster.start(node)
+        cluster.verify()
+    eventually(lambda: cluster.kvcli("cluster", "upgrade", "finish", "--yes"))
+    cluster.await_contact()
+    return cluster
