@@ -86,6 +86,10 @@ void Handoff::arm(const View& view, port::Outbox& out) {
 }
 
 void Handoff::on_counts(const storage::CountHintsAnswer& answer, const View& view, port::Outbox& out) {
+  for (; damaged_payloads_ < answer.damaged_payloads; ++damaged_payloads_)
+    out.notice(port::NoticeKind::hint_damaged, port::Severity::error, {},
+               "a sloppy write that this node kept for another is damaged, and is dropped: anti-entropy delivers it "
+               "from the replica that took it. Check this node's disk");
   owed_ = {answer.counts.begin(), answer.counts.end()};
   std::erase_if(owed_since_, [&](const auto& entry) { return !owed_.contains(entry.first); });
   for (const auto& [target, count] : owed_) owed_since_.try_emplace(target, view.now);

@@ -44,6 +44,8 @@ class Handoff {
   const std::map<NodeId, std::uint64_t>& owed() const { return owed_; }
   /// When the first of them was found here, in this life.
   const std::map<NodeId, Instant>& owed_since() const { return owed_since_; }
+  /// Returns how many damaged payloads storage has found since the start.
+  std::uint64_t damaged_payloads() const { return damaged_payloads_; }
 
  private:
   Step step(const View& view, port::Outbox& out);
@@ -59,6 +61,7 @@ class Handoff {
   std::map<NodeId, std::uint64_t> owed_;
   std::map<NodeId, Instant> owed_since_;
   std::map<NodeId, Delivery> deliveries_;
+  std::uint64_t damaged_payloads_{};
   port::Ticket counting_;
   port::Ticket timer_;
   bool awake_{};

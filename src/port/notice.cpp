@@ -32,6 +32,7 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::write_in_doubt: return "write_in_doubt";
     case NoticeKind::hint_kept: return "hint_kept";
     case NoticeKind::hint_refused: return "hint_refused";
+    case NoticeKind::hint_damaged: return "hint_damaged";
     case NoticeKind::request_overloaded: return "request_overloaded";
     case NoticeKind::request_timed_out: return "request_timed_out";
     case NoticeKind::request_forwarded: return "request_forwarded";

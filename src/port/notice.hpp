@@ -41,6 +41,7 @@ enum class NoticeKind : std::uint8_t {
   write_in_doubt,
   hint_kept,
   hint_refused,
+  hint_damaged,  ///< this node's copy of a sloppy write is lost
   request_overloaded,
   request_timed_out,
   request_forwarded,

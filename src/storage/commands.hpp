@@ -161,6 +161,7 @@ struct KeepPayload {
 struct CountHints {};
 struct CountHintsAnswer {
   std::vector<std::pair<NodeId, std::uint64_t>> counts;  ///< ordered by target, none of them 0
+  std::uint64_t damaged_payloads{};                      ///< found since the start; their hints go on without them
 };
 
 /// What a node is owed, in (token, key) order after `after`, with the states as they are now; where a
@@ -243,11 +244,11 @@ inline constexpr const char* index_full_message =
 struct Done {};
 
 /// No alias: what copies, moves and destroys any kind is compiled in commands.cpp alone: a third less to build.
-struct Command : std::variant<Get, GetDigest, Put, Merge, Scan, KeepHint, KeepPayload, CountHints, ListHints,
-                              SettleHints, MoveHints, CheckActors, ListActors, DoubtActors, SaveRecord, Survey,
-                              BuildTree, DropTree, SumLeaves, ScanUnseen, ListDigests, MergePage, Reap, Recover,
-                              RefuseReads, ListPartitions, Measure, DropPartition, LookForRoom, MarkVerified,
-                              FindExpired, MeasureBuckets> {
+struct Command
+    : std::variant<Get, GetDigest, Put, Merge, Scan, KeepHint, KeepPayload, CountHints, ListHints, SettleHints,
+                   MoveHints, CheckActors, ListActors, DoubtActors, SaveRecord, Survey, BuildTree, DropTree, SumLeaves,
+                   ScanUnseen, ListDigests, MergePage, Reap, Recover, RefuseReads, ListPartitions, Measure,
+                   DropPartition, LookForRoom, MarkVerified, FindExpired, MeasureBuckets> {
   using variant::variant;
   Command();
   Command(const Command&);
@@ -257,11 +258,11 @@ struct Command : std::variant<Get, GetDigest, Put, Merge, Scan, KeepHint, KeepPa
   ~Command();
 };
 /// No alias: what copies, moves and destroys any kind is compiled in commands.cpp alone: a third less to build.
-struct Answer : std::variant<Done, GetAnswer, DigestAnswer, PutAnswer, MergeAnswer, ScanAnswer, HintsAnswer,
-                             CountHintsAnswer, ListHintsAnswer, CheckActorsAnswer, ListActorsAnswer, SurveyAnswer,
-                             BuildTreeAnswer, SumLeavesAnswer, ScanUnseenAnswer, ListDigestsAnswer, ReapAnswer,
-                             RecoverAnswer, ListPartitionsAnswer, MeasureAnswer, DropPartitionAnswer, UnsyncedPut,
-                             FindExpiredAnswer, MeasureBucketsAnswer> {
+struct Answer
+    : std::variant<Done, GetAnswer, DigestAnswer, PutAnswer, MergeAnswer, ScanAnswer, HintsAnswer, CountHintsAnswer,
+                   ListHintsAnswer, CheckActorsAnswer, ListActorsAnswer, SurveyAnswer, BuildTreeAnswer, SumLeavesAnswer,
+                   ScanUnseenAnswer, ListDigestsAnswer, ReapAnswer, RecoverAnswer, ListPartitionsAnswer, MeasureAnswer,
+                   DropPartitionAnswer, UnsyncedPut, FindExpiredAnswer, MeasureBucketsAnswer> {
   using variant::variant;
   Answer();
   Answer(const Answer&);

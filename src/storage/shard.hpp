@@ -187,6 +187,8 @@ class Shard {
   /// What a hint would deliver, or nothing for a damaged row.
   Outcome<HintedObject> hinted(const Engine::Hint& hint, BytesView payload);
   Result<> load_payload_dots();
+  /// Returns the state in a hint's payload. Returns nothing if it has none, or a damaged one, which it counts.
+  std::optional<causal::Object> decode_payload(const ring::Key& key, BytesView payload);
 
   Engine* engine_;
   Random random_;
@@ -206,6 +208,7 @@ class Shard {
   /// What payloads cover, those too that have gone since the start: a node that has forgotten that it issued these
   /// dots must not issue them again.
   std::map<PartitionId, causal::VersionVector> payload_dots_;
+  std::set<std::uint64_t> damaged_payloads_;  ///< their hashes, because each is met several times
   std::optional<Error> poison_;
   bool is_unsynced_{};                    ///< a batch is written, and waits for sync()
   Bytes row_;                             ///< kept for its memory

@@ -20,6 +20,15 @@ std::uint64_t fingerprint_of(const causal::Object& stored, BytesView payload) {
 
 }  // namespace
 
+/// A damaged payload cannot be repaired, and keeping it would block its hint forever. The replica that issued the write
+/// has it as a row, so anti-entropy delivers it instead.
+std::optional<causal::Object> Shard::decode_payload(const ring::Key& key, BytesView payload) {
+  if (payload.empty()) return std::nullopt;
+  if (auto object = decode_row(key.token, key.bytes, payload)) return *std::move(object);
+  damaged_payloads_.insert(hash64(payload) ^ key.token.value);
+  return std::nullopt;
+}
+
 // --- After a start ----------------------------------------------------------------------------
 
 Result<> Shard::count_hints() {
@@ -34,9 +43,7 @@ Result<> Shard::count_hints() {
 Result<> Shard::load_payload_dots() {
   for (const auto& [target, count] : hints_) {
     auto scanned = engine_->scan_hints(target, {}, [this](const Engine::Hint& hint, BytesView payload) {
-      if (payload.empty()) return Engine::Visit::go_on;
-      if (const auto object = decode_row(hint.key.token, hint.key.bytes, payload))
-        payload_dots_[hint.partition].join(object->context);
+      if (const auto object = decode_payload(hint.key, payload)) payload_dots_[hint.partition].join(object->context);
       return Engine::Visit::go_on;
     });
     if (!scanned) return scanned;
@@ -65,9 +72,7 @@ Result<> Shard::add_hint(const Engine::Hint& hint) {
 Shard::Outcome<Answer> Shard::add_payload(const Engine::Hint& hint, causal::Object payload) {
   Bytes before;
   if (auto got = engine_->get_payload(hint, before); !got) return std::unexpected(std::move(got.error()));
-  if (!before.empty()) {
-    auto kept = decode_row(hint.key.token, hint.key.bytes, before);
-    if (!kept) return Result<Answer>(std::unexpected(std::move(kept.error())));
+  if (auto kept = decode_payload(hint.key, before)) {
     if (auto can = check_join(*kept, {}, payload); !can) return Result<Answer>(std::unexpected(std::move(can.error())));
     payload = causal::join(*std::move(kept), std::move(payload));
   }
@@ -96,7 +101,9 @@ Shard::Outcome<Answer> Shard::execute(const KeepPayload& keep) {
 
 // --- Delivering -------------------------------------------------------------------------------
 
-Shard::Outcome<Answer> Shard::execute(const CountHints&) { return CountHintsAnswer{{hints_.begin(), hints_.end()}}; }
+Shard::Outcome<Answer> Shard::execute(const CountHints&) {
+  return CountHintsAnswer{{hints_.begin(), hints_.end()}, damaged_payloads_.size()};
+}
 
 /// The hints are read first: a visitor must not call the engine.
 Shard::Outcome<Answer> Shard::execute(const ListHints& list) {
@@ -134,11 +141,7 @@ Shard::Outcome<HintedObject> Shard::hinted(const Engine::Hint& hint, BytesView p
   if (!*stored) return Result<HintedObject>(std::unexpected(std::move(stored->error())));
   const std::uint64_t fingerprint = fingerprint_of((*stored)->object, payload);
   auto object = causal::fill(std::move((*stored)->object), slot(hint.partition).state.seen());
-  if (!payload.empty()) {
-    auto kept = decode_row(hint.key.token, hint.key.bytes, payload);
-    if (!kept) return Result<HintedObject>(std::unexpected(std::move(kept.error())));
-    object = causal::join(std::move(object), *std::move(kept));
-  }
+  if (auto kept = decode_payload(hint.key, payload)) object = causal::join(std::move(object), *std::move(kept));
   return HintedObject{hint.partition, hint.key, causal::encode(object), fingerprint};
 }
 
@@ -179,21 +182,16 @@ Shard::Outcome<Answer> Shard::move_hint(NodeId from, const MoveHints::Move& move
   const auto exists = engine_->get_payload(hint, bytes);
   if (!exists) return std::unexpected(exists.error());
   if (!*exists) return Done{};
-  causal::Object payload;
-  if (!bytes.empty()) {
-    auto kept = decode_row(move.key.token, move.key.bytes, bytes);
-    if (!kept) return Result<Answer>(std::unexpected(std::move(kept.error())));
-    payload = *std::move(kept);
-    if (move.to_ourselves) {
-      Merge merge{move.partition, move.key, causal::encode(payload)};
-      if (auto merged = execute(merge); !merged || !*merged) return merged;
-    }
+  const auto payload = decode_payload(move.key, bytes);
+  if (payload && move.to_ourselves) {
+    Merge merge{move.partition, move.key, causal::encode(*payload)};
+    if (auto merged = execute(merge); !merged || !*merged) return merged;
   }
   for (const NodeId target : move.to) {
     const Engine::Hint moved{target, move.key, move.partition};
-    if (bytes.empty()) {
+    if (!payload) {
       if (auto added = add_hint(moved); !added) return std::unexpected(std::move(added.error()));
-    } else if (auto added = add_payload(moved, payload); !added || !*added) {
+    } else if (auto added = add_payload(moved, *payload); !added || !*added) {
       return added;
     }
   }

@@ -247,5 +247,43 @@ FOR_EACH_DISK("a payload that has become ours is a row from then on") {
   CHECK(std::get<GetAnswer>(got.value()).object.siblings.size() == 1);
 }
 
+/// Keeps a payload for `away`, and flips a bit of it.
+void keep_damaged_payload(Store<Disk>& store, BytesView name) {
+  REQUIRE(store.run(Replica().write(away, name, "lost")).has_value());
+  Engine& engine = store.disk().engine();
+  const Engine::Hint hint{away, named(name), not_ours};
+  Bytes payload;
+  REQUIRE(engine.get_payload(hint, payload).value());
+  payload[payload.size() / 2] ^= 1;
+  REQUIRE((engine.begin() && engine.save_payload(hint, payload) && engine.commit()));
+}
+
+CountHintsAnswer hint_counts(Store<Disk>& store) {
+  return std::get<CountHintsAnswer>(store.shard().read(CountHints{}).value());
+}
+
+FOR_EACH_DISK("a damaged payload is counted once, and its hint is delivered and dropped without it") {
+  Store<Disk> store;
+  keep_damaged_payload(store, "damaged");
+  REQUIRE(store.run(Replica(98).write(away, "whole", "v")).has_value());
+  CHECK(values_for(store, away) == Set{"whole=v"});
+  for (const auto& hint : hints_for(store.shard(), away)) REQUIRE(store.run(settled(away, hint)).has_value());
+  CHECK(hint_counts(store).counts.empty());
+  CHECK(hint_counts(store).damaged_payloads == 1);
+}
+
+FOR_EACH_DISK("a damaged payload is found at the start, and blocks neither a new payload nor a ring change") {
+  Store<Disk> store;
+  keep_damaged_payload(store, "rewritten");
+  keep_damaged_payload(store, "moved");
+  store.crash();
+  CHECK(hint_counts(store).damaged_payloads == 2);
+  REQUIRE(store.run(Replica(98).write(away, "rewritten", "new")).has_value());
+  REQUIRE(store.run(MoveHints{away, {{not_ours, named("moved"), {other}, true}}}).has_value());
+  CHECK(values_for(store, away) == Set{"rewritten=new"});
+  CHECK(hint_counts(store).counts == decltype(CountHintsAnswer::counts){{away, 1}, {other, 1}});
+  CHECK(hint_counts(store).damaged_payloads == 2);
+}
+
 }  // namespace
 }  // namespace starling::test

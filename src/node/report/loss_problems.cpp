@@ -12,6 +12,12 @@ std::vector<port::Problem> loss_problems(const Cluster& cluster, Instant now) {
                      "({} times, most recently within the last hour)",
                      lost),
          "run 'kvcli repair now', and check the disk of the node whose counter row_restored has grown"});
+  if (const std::uint64_t damaged = cluster.handoff.damaged_payloads(); damaged != 0)
+    problems.push_back(
+        {fmt::format("this node has dropped damaged copies of sloppy writes that it kept for other nodes ({}): "
+                     "until anti-entropy has run, these writes have fewer copies than were acknowledged",
+                     damaged),
+         "run 'kvcli repair now' once all nodes are up, and check this node's disk; a restart clears this message"});
   if (!cluster.boot.lost.empty() && cluster.ring().preference_list({0}).size() == 1)
     problems.push_back(
         {"this node's files were damaged and there is no other replica: some keys may be missing, have "

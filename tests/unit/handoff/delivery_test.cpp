@@ -376,3 +376,17 @@ TEST_CASE("where a part is refused the hint stays, and the next pass begins with
   world.grant(1);
   CHECK(world.merges.at(0).object == first);
 }
+
+TEST_CASE("a damaged payload is reported once, also if its hint was the last one") {
+  World world;
+  world.owe(away, 1);
+  world.start();
+  world.damaged_payloads = 1;
+  world.grant(1);
+  world.acknowledge();
+  world.pass(3 * world.config.period);
+  REQUIRE(world.notices.size() == 1);
+  CHECK(world.notices[0].kind == port::NoticeKind::hint_damaged);
+  CHECK(world.notices[0].severity == port::Severity::error);
+  CHECK(world.handoff.damaged_payloads() == 1);
+}

@@ -94,7 +94,7 @@ class World : public port::Peers {
   ring::Ring ring;
   Instant now{1h};
   std::set<NodeId> down;
-  wire::Version version = wire::newest_version;  ///< that the others speak
+  wire::Version version = wire::newest_version;                ///< that the others speak
   std::map<NodeId, std::map<ring::Key, std::uint64_t>> hints;  ///< with the fingerprint of what is there now
   Bytes object = "object";                                     ///< of each key
   Handoff handoff;
@@ -102,6 +102,8 @@ class World : public port::Peers {
   std::vector<wire::MergeRequest> merges;  ///< those that nobody has answered yet
   std::multimap<Instant, port::Ticket> timers;
   int looks{};
+  std::uint64_t damaged_payloads{};
+  std::vector<port::Notice> notices;
   std::set<ring::Key> become_ours;
 
  private:
@@ -113,6 +115,7 @@ class World : public port::Peers {
         sent.push_back(*message);
       }
       if (auto* command = std::get_if<port::Store>(&effect)) commands.push_back(*command);
+      if (auto* notice = std::get_if<port::Notice>(&effect)) notices.push_back(*notice);
       if (auto* timer = std::get_if<port::ArmTimer>(&effect)) timers.emplace(timer->at, timer->ticket);
     }
     out.clear();
@@ -125,7 +128,7 @@ class World : public port::Peers {
 
   storage::Answer run(storage::CountHints&) {
     ++looks;
-    storage::CountHintsAnswer answer;
+    storage::CountHintsAnswer answer{.counts = {}, .damaged_payloads = damaged_payloads};
     for (const auto& [target, keys] : hints)
       if (!keys.empty()) answer.counts.emplace_back(target, keys.size());
     return answer;
