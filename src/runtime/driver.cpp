@@ -57,6 +57,7 @@ Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, NodeSecu
       ticking_([&loop](uv_timer_t* timer) { return uv_timer_init(loop.get(), timer); }),
       patience_([&loop](uv_timer_t* timer) { return uv_timer_init(loop.get(), timer); }),
       disk_(loop, *this, lane, [this](Error error) {
+        outbox_.notice(port::NoticeKind::storage_poisoned, port::Severity::error, {}, error.message);
         outbox_.add(port::Halt{true, std::move(error.message)});
       }) {
   gateway_.budget.limit = std::min(gateway_.budget.limit, memory_max(nodes_per_machine) / 8 * 3);
@@ -231,7 +232,8 @@ void Driver::add_counters(port::StatsReply& reply) const {
   reply.counters.emplace_back("clients_evicted", clients_.evicted());
   reply.counters.emplace_back("peer_links", links_.links_up());
   reply.counters.emplace_back("datagrams_unsent", datagrams_.dropped());
-  for (auto& counted : links_.traffic().counters(other_traffic(links_, datagrams_))) reply.counters.push_back(std::move(counted));
+  for (auto& counted : links_.traffic().counters(other_traffic(links_, datagrams_)))
+    reply.counters.push_back(std::move(counted));
   for (auto& counted : log_.counts()) reply.counters.push_back(std::move(counted));
   reply.metrics = metrics();
 }
@@ -263,7 +265,8 @@ std::vector<port::Metric> Driver::metrics() const {
         sample("kind", "peer", links_.refused()), sample("kind", "datagram", datagrams_.refused()),
         sample("kind", "datagram_replayed", datagrams_.replayed())}});
   links_.traffic().append_to(metrics, other_traffic(links_, datagrams_));
-  metrics.push_back(port::counter("starling_client_sent_bytes_total", "Bytes sent to clients, without packet headers.", static_cast<double>(streams_.client_bytes())));
+  metrics.push_back(port::counter("starling_client_sent_bytes_total", "Bytes sent to clients, without packet headers.",
+                                  static_cast<double>(streams_.client_bytes())));
   links_.answer_times().append_to(metrics, [this](NodeId node) { return node_.name_of(node); });
   port::Metric late{"starling_loop_lateness_seconds",
                     "Event loop lag, sampled four times a second.",

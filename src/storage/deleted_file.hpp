@@ -1,10 +1,14 @@
 #pragma once
 
+#include <cerrno>
 #include <filesystem>
 
 #include "base/error.hpp"
 
 namespace starling::storage {
+
+/// Returns whether this `errno` says that a path leads to no file.
+inline bool means_deleted(int error) { return error == ENOENT || error == ENOTDIR || error == ESTALE; }
 
 /// Returns the error for an open file that has lost its name. The system still accepts writes to it, but the next start
 /// would not find them.

@@ -48,7 +48,9 @@ struct RowFilter {
   /// Asked just before a large row is read: whether the caller can still take it. Unset: always.
   std::function<bool(std::size_t row_bytes)> fits{};
 
-  bool wants(BytesView key, std::size_t row_bytes) const { return key.starts_with(prefix) && (!fits || fits(row_bytes)); }
+  bool wants(BytesView key, std::size_t row_bytes) const {
+    return key.starts_with(prefix) && (!fits || fits(row_bytes));
+  }
 };
 
 /// Ordered rows, partition states and small named records, with transactions: all that a shard
@@ -164,6 +166,9 @@ class Engine {
   virtual bool has_chores() const { return false; }
   /// Reads everything and looks for damage. A crash is no reason to: it takes as long as there is data.
   virtual Result<> check() = 0;
+  /// Fails if another process has deleted, moved or replaced files that the next start needs. Takes little time: where
+  /// there are many files, each call checks the next few.
+  virtual Result<> check_files() { return {}; }
   virtual EngineStats stats() const = 0;
   virtual IndexUsage index_usage() const { return {}; }
 };

@@ -171,6 +171,13 @@ void Shard::undo(const Error& failure) {
   if (!full || (!planted(Bug::batch_not_undone) && !load_states()) || !count_hints()) poison(failure);
 }
 
+Result<> Shard::check_files() {
+  if (poison_) return {};  // its cause has been reported
+  auto checked = engine_->check_files();
+  if (!checked) poison(checked.error());
+  return checked;
+}
+
 void Shard::poison(const Error& failure) { poison_ = Error{ErrorCode::storage_failed, failure.message}; }
 
 // --- Partition states -------------------------------------------------------------------------

@@ -63,6 +63,9 @@ class Shard {
   /// These are executed next: what they need of memory and disk is fetched for all at once.
   void expect(std::span<const Command> commands);
 
+  /// Runs Engine::check_files() between batches. A failure poisons the shard.
+  Result<> check_files();
+
   bool poisoned() const { return poison_.has_value(); }
   /// Those that are built, for mark_clean_stop(): what is committed after that they know nothing of.
   KeptTrees trees() const;

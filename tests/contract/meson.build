@@ -1,5 +1,5 @@
 test('contract storage',
-  executable('contract_storage', 'boot_test.cpp', 'engine_test.cpp', 'expiry_test.cpp', 'hints_test.cpp', 'pages_test.cpp', 'partitions_test.cpp', 'pending_test.cpp', 'reaping_test.cpp', 'renaming_test.cpp', 'reserve_test.cpp',
+  executable('contract_storage', 'boot_test.cpp', 'engine_test.cpp', 'expiry_test.cpp', 'hints_test.cpp', 'pages_test.cpp', 'partitions_test.cpp', 'pending_test.cpp', 'reaping_test.cpp', 'removed_files_test.cpp', 'renaming_test.cpp', 'reserve_test.cpp',
     'shard_test.cpp', 'trees_test.cpp',
     dependencies: [storage, fmt, rapidcheck, test_main]),
   suite: 'contract', timeout: 900)  # it waits for a real disk

@@ -43,6 +43,14 @@ class LogEngine(harness.SystemTest):
             self.assertEqual(client.value("key"), b"value")
         self.assertIn(str(nodes[2].directory / "data"), nodes[2].log_text().splitlines()[-1])
 
+    def test_an_idle_node_stops_when_its_data_directory_is_moved(self):
+        nodes = [self.lone_node(engine, storage__engine=engine) for engine in ("log", "sqlite")]
+        for node in nodes:
+            (node.directory / "data").rename(node.directory / "moved")
+        for node in nodes:
+            self.assertEqual(node.process.wait(harness.PATIENCE), 1)
+            self.assertIn("while the node was running", node.log_text().splitlines()[-1])
+
     def test_the_status_shows_the_usage_of_every_node(self) -> None:
         with self.cluster(storage__engine="log")[0].connect() as client:
             def usage(field: bytes) -> list[int]:

@@ -14,6 +14,7 @@ namespace {
 constexpr Duration idle_after = 1s;
 /// Between two steps of it.
 constexpr Duration chore_pause = 3ms;
+constexpr Duration file_check_period = 1s;
 /// A commit costs as much CPU as many writes. When commands come in numbers, waiting for more of
 /// them saves more than it delays: the longer the more of them came the last time, so one that
 /// comes alone is not kept waiting at all.
@@ -106,6 +107,7 @@ void DiskThread::work() {
   while (wait_for_work(batch)) {
     answer(batch, lane_.run(batch.commands, [&](storage::UnsyncedPuts puts) { tell(batch, std::move(puts)); }));
     batch.clear();
+    check_files();
     keep_house(storage::Engine::Pace::busy);
     read_for_loop();
   }
@@ -138,9 +140,13 @@ bool DiskThread::read_what_waits() {
 
 bool DiskThread::wait_for_work(DiskBatch& batch) {
   std::unique_lock lock(queues_);
-  for (Duration pause = idle_after; !sleep_until(lock, 1, has_chores_ ? chore_pause : pause); pause = 1h) {
+  for (Clock::time_point chores_due; !sleep_until(lock, 1, has_chores_ ? chore_pause : idle_after);) {
     lock.unlock();
-    keep_house(storage::Engine::Pace::idle);
+    check_files();
+    if (has_chores_ || Clock::now() >= chores_due) {
+      keep_house(storage::Engine::Pace::idle);
+      chores_due = Clock::now() + 1h;
+    }
     lock.lock();
   }
   if (last_batch_ > 1)
@@ -194,7 +200,22 @@ void DiskThread::keep_house(storage::Engine::Pace pace) {
   has_chores_ = kept.value_or(false);
   // A full disk is told to the next write; everything else means that the engine is lost.
   if (kept || kept.error().code == ErrorCode::disk_full) return;
-  leave_for_loop([&] { housekeeping_failure_ = std::move(kept.error()); });
+  const auto files = lane_.check_files();  // a missing file is the better explanation
+  report(files ? kept.error() : files.error());
+}
+
+/// A commit checks only the files that it writes, and an idle node commits nothing.
+void DiskThread::check_files() {
+  if (Clock::now() < next_file_check_) return;
+  next_file_check_ = Clock::now() + file_check_period;
+  if (auto checked = lane_.check_files(); !checked) report(std::move(checked.error()));
+}
+
+/// Keeps the first failure, which is the cause of later ones.
+void DiskThread::report(Error failure) {
+  leave_for_loop([&] {
+    if (!housekeeping_failure_) housekeeping_failure_ = std::move(failure);
+  });
 }
 
 }  // namespace starling::runtime

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <functional>
 #include <mutex>
@@ -34,6 +35,7 @@ class DiskThread {
   void hand_over();
 
  private:
+  using Clock = std::chrono::steady_clock;
   static constexpr std::size_t never = SIZE_MAX;
 
   bool is_enough(std::size_t rows) const;
@@ -53,6 +55,8 @@ class DiskThread {
   void answer(const DiskBatch& batch, std::vector<Result<storage::Answer>> answers);
   void tell(const DiskBatch& batch, storage::UnsyncedPuts puts);
   void keep_house(storage::Engine::Pace pace);
+  void check_files();
+  void report(Error failure);
 
   EventSink& sink_;
   ShardLane& lane_;
@@ -69,6 +73,7 @@ class DiskThread {
   bool small_before_ = false;  ///< the last batch had other commands than writes of large values
   bool has_chores_ = false;    ///< housekeeping goes on as soon as there is a pause
   bool ending_ = false;
+  Clock::time_point next_file_check_;
   std::vector<port::StorageAnswered> answered_;
   std::optional<Error> housekeeping_failure_;
 

@@ -47,6 +47,11 @@ Result<bool> ShardLane::maintain(storage::Engine::Pace pace) {
   return engine_.has_chores();
 }
 
+Result<> ShardLane::check_files() {
+  const std::lock_guard inside(inside_);
+  return shard_.check_files();
+}
+
 ShardLane::Counts ShardLane::counts() {
   if (const auto inside = try_enter())
     keys_ = shard_.count_keys();

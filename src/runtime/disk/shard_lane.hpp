@@ -47,6 +47,8 @@ class ShardLane {
   std::vector<Result<storage::Answer>> run(std::span<storage::Command> commands, const Unsynced& unsynced = {});
   /// A step of housekeeping. True: there is more to do.
   Result<bool> maintain(storage::Engine::Pace pace);
+  /// See Shard::check_files().
+  Result<> check_files();
 
   struct Counts {
     std::uint64_t keys{};

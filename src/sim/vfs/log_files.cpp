@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/deleted_file.hpp"
+
 namespace starling::sim::vfs {
 
 namespace {
@@ -60,6 +62,8 @@ class OpenLogFile final : public storage::log::File {
     return mishap ? failed() : Result<>{};
   }
 
+  FileId id() const { return id_; }
+
  private:
   bool is_dead() const { return life_ != mount_.life(); }
   vfs::File& file() const { return mount_.files().file(id_); }
@@ -104,6 +108,14 @@ Result<> LogFiles::sync_names() {
   if (!begun) return begun;
   mount_.files().sync_names();
   mount_.files().forget_nameless();
+  return {};
+}
+
+Result<> LogFiles::check(const std::string& name, const storage::log::File* opened, std::uint64_t bytes) {
+  if (life_ != mount_.life()) return failed();
+  const auto named = mount_.files().find(name);
+  if (!named || mount_.files().file(*named).bytes().size() < bytes) return storage::file_deleted(name);
+  if (opened != nullptr && static_cast<const OpenLogFile*>(opened)->id() != *named) return storage::file_deleted(name);
   return {};
 }
 

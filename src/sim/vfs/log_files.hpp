@@ -15,6 +15,7 @@ class LogFiles final : public storage::log::Files {
   Result<> remove(const std::string& name) override;
   Result<> rename(const std::string& from, const std::string& to) override;
   Result<> sync_names() override;
+  Result<> check(const std::string& name, const storage::log::File* opened, std::uint64_t bytes) override;
   storage::DiskSpace space() override;
 
  private:

@@ -10,6 +10,7 @@
 #include <array>
 #include <cerrno>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include "storage/deleted_file.hpp"
@@ -95,17 +96,11 @@ class DiskFile final : public File {
 
   Result<> sync() override { return fdatasync(file_.number()) == 0 ? Result<>{} : lost(path_, errno); }
 
-  Result<> check_linked() override { return counts_links_ && is_unlinked() ? file_deleted(path_) : Result<>{}; }
+  int descriptor() const { return file_.number(); }
 
  private:
-  bool is_unlinked() const {
-    struct statx known {};
-    return statx(file_.number(), "", AT_EMPTY_PATH, STATX_NLINK, &known) == 0 && known.stx_nlink == 0;
-  }
-
   Descriptor file_;
   fs::path path_;
-  bool counts_links_{!is_unlinked()};  ///< some file systems always report 0
 };
 
 class DiskFiles final : public Files {
@@ -142,6 +137,24 @@ class DiskFiles final : public Files {
   }
 
   Result<> sync_names() override { return sync_directory(directory_); }
+
+  /// Asks for no times: the kernel would then log a new one with the next write, which slows its sync.
+  Result<> check(const std::string& name, const File* opened, std::uint64_t bytes) override {
+    const fs::path path = directory_ / name;
+    struct statx named {};
+    if (statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_SIZE, &named) != 0)
+      return means_deleted(errno) ? file_deleted(path) : Result<>{};
+    if (named.stx_size < bytes) return file_deleted(path);
+    struct statx ours {};
+    if (opened == nullptr ||
+        statx(static_cast<const DiskFile*>(opened)->descriptor(), "", AT_EMPTY_PATH, STATX_INO, &ours) != 0)
+      return {};
+    const auto id = [](const struct statx& file) {
+      return std::tuple(file.stx_dev_major, file.stx_dev_minor, file.stx_ino);
+    };
+    return id(named) == id(ours) ? Result<>{} : file_deleted(path);
+  }
+
   DiskSpace space() override { return measure_disk(directory_).value_or(unlimited_space); }
 
  private:

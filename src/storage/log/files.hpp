@@ -26,8 +26,6 @@ class File : public ResizableFile {
   virtual void evict(std::uint64_t at, std::uint64_t size) = 0;
   /// Writes all bytes. After an error, part of them may have been written.
   virtual Result<> write(std::uint64_t at, BytesView bytes) = 0;
-  /// Fails if another process has deleted the file.
-  virtual Result<> check_linked() { return {}; }
 };
 
 /// The directory of a log: the system's (disk_files.hpp), or one that can fail (sim/vfs/log_files.hpp).
@@ -43,6 +41,8 @@ class Files {
   virtual Result<> rename(const std::string& from, const std::string& to) = 0;
   /// Makes creations, removals and renames durable.
   virtual Result<> sync_names() = 0;
+  /// Fails unless the name leads to a file of at least `bytes`, and to `opened` if that is not null.
+  virtual Result<> check(const std::string& /*name*/, const File* /*opened*/, std::uint64_t /*bytes*/) { return {}; }
   virtual DiskSpace space() { return unlimited_space; }
 };
 

@@ -173,19 +173,42 @@ void Log::mark_cold(const Place& place) {
 
 Result<> Log::sync() {
   Segment& segment = segments_.rbegin()->second;
-  if (is_broken_) return fail(ErrorCode::storage_failed, "a sync of the log has failed before");
-  if (proven_ == segment.end) return {};
+  if (!sound_) return sound_;
+  if (proven_ == segment.end) return check_newest();
   auto synced = wait_for([&] {
     auto done = segment.file->sync();
-    if (done) done = segment.file->check_linked();
+    if (done) done = check_file(segment);
     if (done)
       for (const Place& place : cold_) segment.file->evict(place.offset, place.size);
     return done;
   });
   cold_.clear();
-  is_broken_ = !synced;
+  sound_ = synced;
   if (synced) proven_ = segment.end;
   return synced;
+}
+
+Result<> Log::check_file(const Segment& segment) const {
+  // A crash may have cut off the padding of the last frame.
+  const std::uint64_t bytes = segment.file_bytes - std::min<std::uint64_t>(segment.file_bytes, frame_unit);
+  return files_->check(name_of(segment_prefix, segment.head.segment), segment.file.get(), bytes);
+}
+
+Result<> Log::check_newest() {
+  if (sound_) sound_ = check_file(segments_.rbegin()->second);
+  return sound_;
+}
+
+Result<> Log::check_files() {
+  constexpr std::size_t segments_at_once = 256;
+  auto checked = check_newest();
+  for (std::size_t left = std::min(segments_.size(), segments_at_once); checked && left > 0; --left) {
+    const auto next = segments_.upper_bound(last_checked_);
+    const auto& [number, segment] = next == segments_.end() ? *segments_.begin() : *next;
+    last_checked_ = number;
+    checked = check_file(segment);
+  }
+  return sound_ = checked;
 }
 
 LogStart Log::end() const {

@@ -70,8 +70,12 @@ class Log {
   void mark_cold(const Place& place);
   /// Returns the current end as a starting point for replay.
   LogStart end() const;
-  /// Makes all appended frames durable.
+  /// Makes all appended frames durable. Fails like check_newest().
   Result<> sync();
+  /// Fails if the next start would not find the newest segment.
+  Result<> check_newest();
+  /// Checks the newest segment, and the next few of the others in turn.
+  Result<> check_files();
 
   void wait_by(const Engine::WaitForDisk& wait) { wait_by_ = wait; }
   /// Runs a slow file-system call while another thread may read entries. The call must not change any state that
@@ -126,6 +130,7 @@ class Log {
   Result<> write(Segment& segment, std::uint64_t at, BytesView bytes);
   void fill_ahead(Segment& segment, std::uint64_t end);
   Result<> rewrite_tail();
+  Result<> check_file(const Segment& segment) const;
   void limit_open_files();
   Result<File*> open_file(Segment& segment);
   Result<> read_file(const Place& place, Bytes& to);
@@ -146,7 +151,8 @@ class Log {
   std::uint64_t written_{};
   std::uint64_t small_frames_{};  ///< that were written since the last large one
   std::vector<Place> cold_;       ///< in the newest segment, since the last sync
-  bool is_broken_{};              ///< a sync has failed
+  Result<> sound_;                ///< the first failure of a sync or of a check of the files
+  std::uint32_t last_checked_{};  ///< segment
   std::size_t open_files_{};
   std::uint64_t found_in_a_row_{};  ///< prefetches since the last page-cache miss
   std::vector<std::string> free_;   ///< names of files for the next segments

@@ -112,6 +112,7 @@ LogEngine::LogEngine(std::unique_ptr<State> state) : state_(std::move(state)) {}
 LogEngine::~LogEngine() {
   rollback();
   log::Store& store = *state_->store;
+  if (!store.log().check_newest()) return;  // the directory may be another one by now
   (void)update_manifest(Pace::idle);
   if (state_->space.is_full()) return;
   const auto save_all = [&] {
@@ -144,7 +145,8 @@ Result<> LogEngine::commit() {
 Result<> LogEngine::commit_unsynced() { return state_->space.commit(); }
 
 Result<> LogEngine::sync() {
-  auto synced = state_->options.durability == Durability::full ? state_->store->sync() : Result<>{};
+  log::Store& store = *state_->store;
+  auto synced = state_->options.durability == Durability::full ? store.sync() : store.log().check_newest();
   if (synced) ++state_->commits;
   return synced;
 }
@@ -326,6 +328,8 @@ Result<> LogEngine::update_manifest(Pace pace) {
 bool LogEngine::has_chores() const { return state_->space.is_compacting() || state_->store->saves_index(); }
 
 Result<> LogEngine::check() { return state_->store->log().check(); }
+
+Result<> LogEngine::check_files() { return state_->store->log().check_files(); }
 
 IndexUsage LogEngine::index_usage() const {
   return {.rows = state_->store->index(rows).size(),

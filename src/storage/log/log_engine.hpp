@@ -61,6 +61,7 @@ class LogEngine final : public Engine {
   Result<> maintain(Pace pace) override;
   bool has_chores() const override;
   Result<> check() override;
+  Result<> check_files() override;
   EngineStats stats() const override;
   IndexUsage index_usage() const override;
 

@@ -31,6 +31,9 @@ class StagedFiles final : public Files {
     return files_.rename(staged_name(from), staged_name(to));
   }
   Result<> sync_names() override { return files_.sync_names(); }
+  Result<> check(const std::string& name, const File* opened, std::uint64_t bytes) override {
+    return files_.check(staged_name(name), opened, bytes);
+  }
 
  private:
   Files& files_;

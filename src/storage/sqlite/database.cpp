@@ -201,7 +201,7 @@ Result<CheckpointExtent> Database::checkpoint(int mode) {
 
 Result<> Database::sync_file() {
   constexpr unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-  struct stat file{};
+  struct stat file {};
   int failed = fstat(synced_, &file);
   for (off_t at = 0; failed == 0 && at < file.st_size; at += sync_bytes)
     failed = sync_file_range(synced_, at, sync_bytes, flags);
@@ -209,12 +209,15 @@ Result<> Database::sync_file() {
   return failed == 0 ? Result<>{} : std::unexpected(error(SQLITE_IOERR_FSYNC));
 }
 
-Result<> Database::check_linked() const {
+Result<> Database::check_linked() {
   int moved = 0;
   if (sqlite3_file_control(handle(), "main", SQLITE_FCNTL_HAS_MOVED, &moved) != SQLITE_OK) return {};  // simulated
   if (moved != 0) return file_deleted(path_);
   const char* wal = sqlite3_filename_wal(sqlite3_db_filename(handle(), "main"));
-  return access(wal, F_OK) != 0 && errno == ENOENT ? file_deleted(wal) : Result<>{};
+  struct statx named {};
+  if (statx(AT_FDCWD, wal, 0, STATX_INO, &named) != 0) return means_deleted(errno) ? file_deleted(wal) : Result<>{};
+  if (wal_inode_ == 0) wal_inode_ = named.stx_ino;
+  return named.stx_ino == wal_inode_ ? Result<>{} : file_deleted(wal);
 }
 
 Result<> Statement::run(const Database& database) {
@@ -244,9 +247,7 @@ Error Database::error(int code) const {
       return {ErrorCode::invalid, fmt::format("{} is not a Starling database: move it away, or give the node another "
                                               "data directory",
                                               file)};
-    case SQLITE_CORRUPT:
-      return {ErrorCode::storage_failed,
-              fmt::format("{} is damaged", file)};
+    case SQLITE_CORRUPT: return {ErrorCode::storage_failed, fmt::format("{} is damaged", file)};
     case SQLITE_FULL:
       return {ErrorCode::disk_full,
               fmt::format("{} cannot grow: writes are refused until there is space on the disk", file)};

@@ -47,8 +47,8 @@ class Database {
   /// What a checkpoint has moved is made durable, which SQLite itself does only when nothing is left in the log. Bit by
   /// bit, so that the syncs of commits find their way between. Of a connection that open_beside() made.
   Result<> sync_file();
-  /// Fails if another process has deleted or moved the database or its write-ahead log.
-  Result<> check_linked() const;
+  /// Fails if another process has deleted, moved or replaced the database or its write-ahead log.
+  Result<> check_linked();
 
   /// What the last call's result code means, in words that name the file.
   Error error(int code) const;
@@ -80,6 +80,7 @@ class Database {
   /// lock.
   Descriptor file_;
   int synced_ = -1;                   ///< the number of that
+  std::uint64_t wal_inode_{};         ///< at the first check_linked()
   std::unique_ptr<FileLayer> layer_;  ///< outlives the connections that use it
   std::unique_ptr<sqlite3, Close> connection_;
 };

@@ -216,9 +216,10 @@ Result<> SqliteEngine::check() {
   auto verdict = state_->database.text("PRAGMA quick_check(1)");
   if (!verdict) return std::unexpected(std::move(verdict.error()));
   if (*verdict == "ok") return {};
-  return fail(ErrorCode::storage_failed,
-              fmt::format("{} is damaged ({})", state_->database.path().native(), *verdict));
+  return fail(ErrorCode::storage_failed, fmt::format("{} is damaged ({})", state_->database.path().native(), *verdict));
 }
+
+Result<> SqliteEngine::check_files() { return state_->database.check_linked(); }
 
 EngineStats SqliteEngine::stats() const {
   const auto pages = [&](const char* pragma) {

@@ -61,6 +61,7 @@ class SqliteEngine final : public Engine {
   Result<> look_for_room() override;
   Result<> maintain(Pace pace) override;
   Result<> check() override;
+  Result<> check_files() override;
   EngineStats stats() const override;
 
  private:
