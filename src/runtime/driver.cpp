@@ -45,6 +45,7 @@ Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, NodeSecu
       log_(log),
       node_(node),
       security_(security),
+      freed_memory_(memory_max(nodes_per_machine)),
       usage_(
           std::move(data_dir), [&lane] { return lane.counts(); },
           [&log](const std::string& warning) { log.warning(warning); }, loop.now(), nodes_per_machine),
@@ -158,6 +159,7 @@ void Driver::end_turn() {
 void Driver::step_all() {
   stepping_.swap(events_);
   const Instant now = loop_.now();
+  freed_memory_.update(gateway_.budget.used > gateway_.budget.limit / 2, now);
   node_.set_wall_time(loop_.wall_lately());
   for (port::Event& event : stepping_) node_.step(std::move(event), now, outbox_);
   stepping_.clear();

@@ -7,6 +7,7 @@
 
 #include "gateway/gateway.hpp"
 #include "node/node.hpp"
+#include "runtime/allocator.hpp"
 #include "runtime/auth/node_security.hpp"
 #include "runtime/disk/disk_thread.hpp"
 #include "runtime/housekeeping.hpp"
@@ -92,6 +93,7 @@ class Driver final : public EventSink {
                             .random = system_random,
                             .older_member = [this](wire::Version version) { return node_.older_member(version); },
                             .levels = [this] { return std::pair(node_.config().read, node_.config().write); }};
+  FreedMemory freed_memory_;
   UsageMonitor usage_;
   Histogram lateness_{bounds_of_times()};  ///< of ticks
   Instant next_tick_;

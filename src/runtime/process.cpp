@@ -1,6 +1,5 @@
 #include "runtime/process.hpp"
 
-#include <malloc.h>
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -18,15 +17,7 @@
 #include <new>
 
 #include "base/ensure.hpp"
-
-/// Of jemalloc, where the program is linked with it: its options, and the call that changes them. With huge pages
-/// a look at a random key misses the TLB less often. Debian's kernel gives them unasked, many others only on request.
-/// Threads cache blocks of up to 128 KiB, so that a value of that size reuses memory that the processor has cached.
-extern "C" {
-const char* malloc_conf = "oversize_threshold:0,thp:always,lg_tcache_max:17";
-[[gnu::weak]] int mallctl(const char* name, void* before, std::size_t* before_size, void* after,
-                          std::size_t after_size);
-}
+#include "runtime/allocator.hpp"
 
 namespace starling::runtime {
 
@@ -41,18 +32,6 @@ void end_if_asked_again(int) {
   constexpr std::string_view words = "asked to stop a second time: stopping at once\n";
   (void)!write(STDERR_FILENO, words.data(), words.size());
   _exit(1);
-}
-
-/// Values of some hundred KiB come and go all the time. By itself glibc gets fresh pages from the kernel for each of
-/// them, which takes several times as long as all that is done with the bytes. jemalloc does the same from 8 MiB of
-/// free memory on. Without that threshold it gives back what has not been used for ten seconds.
-void keep_freed_memory() {
-  std::size_t never = SIZE_MAX;  // its first arena is made before `malloc_conf` counts
-  if (mallctl != nullptr) mallctl("arena.0.oversize_threshold", nullptr, nullptr, &never, sizeof never);
-#ifdef __GLIBC__
-  mallopt(M_MMAP_THRESHOLD, 32 * 1024 * 1024);
-  mallopt(M_TRIM_THRESHOLD, 32 * 1024 * 1024);
-#endif
 }
 
 void exit_out_of_memory() {

@@ -2,7 +2,6 @@
 
 import concurrent.futures
 import http.client
-import os
 import pathlib
 import re
 import unittest
@@ -24,7 +23,6 @@ class BoundedMemory(harness.SystemTest):
 
     def test_batches_and_many_readers_of_the_largest_value(self) -> None:
         self.address = f"127.0.0.1:{next(harness.PORTS)}"
-        os.environ["MALLOC_CONF"] = "dirty_decay_ms:0"  # as docs/sizing.md advises under such a limit
         node = self.lone_node(listen__http=self.address, storage__cache="64MiB")
         process = pathlib.Path(f"/proc/{node.process.pid}")
         if re.search(rb"__[at]san_init", (process / "exe").read_bytes()):
@@ -42,6 +40,7 @@ class BoundedMemory(harness.SystemTest):
         with concurrent.futures.ThreadPoolExecutor(80) as pool:
             self.assertEqual(set(pool.map(mget, range(4))), {1000})
             check_peak()
+            self.assertLess(node.resident_bytes(), 256 << 20)  # by default, jemalloc would keep over 300 MiB
             statuses = set(pool.map(lambda _: self.ask("GET", "/v1/kv/k?timeout=60s"), range(80)))
             self.assertEqual(statuses - {503}, {200})
             check_peak()
