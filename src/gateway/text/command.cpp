@@ -8,7 +8,6 @@ namespace starling::gateway {
 namespace {
 
 constexpr std::size_t verb_bytes = 4;
-constexpr std::string_view blanks = " \t\r\n";
 constexpr std::string_view http_version = " HTTP/";
 
 const Method* method_of_verb(BytesView typed) {
@@ -29,7 +28,7 @@ Result<std::optional<TextCommand>> read_text_command(BytesView input, bool ended
     return fail(ErrorCode::malformed, "a request is GET KEY, DEL KEY, or PUT KEY and then the value");
 
   input.remove_prefix(verb_bytes);
-  const BytesView key = input.substr(0, input.find_first_of(blanks));
+  const BytesView key = input.substr(0, input.find_first_of(text_blanks));
   if (key.size() > ring::key_bytes_max) return fail(ErrorCode::invalid, "a key has 1 to 4096 bytes");
   BytesView rest = input.substr(key.size());
   if (rest.starts_with(http_version))
@@ -40,12 +39,11 @@ Result<std::optional<TextCommand>> read_text_command(BytesView input, bool ended
     rest.remove_prefix(rest.starts_with("\r\n") ? 2 : std::min<std::size_t>(rest.size(), 1));
     return TextCommand{method, key, rest};
   }
-  // Bytes after the line may not have arrived yet, so they are not part of the request.
   const BytesView line = rest.substr(0, rest.find('\n'));
-  if (line.size() > ring::key_bytes_max || line.find_first_not_of(blanks) != BytesView::npos)
-    return fail(ErrorCode::malformed, "one key is all that a connection may ask for, and it has no spaces here");
+  if (line.size() > ring::key_bytes_max || line.find_first_not_of(text_blanks) != BytesView::npos)
+    return fail(ErrorCode::malformed, "one key is all that a line may name, and it has no spaces here");
   if (line.size() == rest.size() && !ended) return std::nullopt;
-  return TextCommand{method, key, {}};
+  return TextCommand{method, key, rest.substr(line.size())};
 }
 
 }  // namespace starling::gateway

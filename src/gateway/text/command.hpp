@@ -6,11 +6,13 @@
 
 namespace starling::gateway {
 
+inline constexpr std::string_view text_blanks = " \t\r\n";
+
 /// The first line of a request on the text port.
 struct TextCommand {
   const Method* method{};
   BytesView key;
-  BytesView value;  ///< of a put: what has arrived of it
+  BytesView rest;  ///< the input after it: the start of the value of a put, or further commands
 };
 
 /// Parses the input so far; `ended`: no more follows. Returns nothing while the command is incomplete. Fails with

@@ -9,46 +9,65 @@
 
 namespace starling::gateway {
 
+namespace {
+
+Bytes error_line(const Error& error, std::string_view advice = {}) {
+  return fmt::format("ERROR {} {}{}\n", name_of(error.code), error.message, advice);
+}
+
+}  // namespace
+
 TextSession::TextSession(Gateway& gateway, std::string user) : Conversation(gateway, {Caller::Via::text}) {
   channel_.guard().assume_user(std::move(user));
 }
 
 void TextSession::parse(BytesView bytes) {
   if (stage_ == Stage::value) return channel_.write(bytes, false);
-  if (stage_ != Stage::command) return;
   input_ += bytes;
-  read_command(false);
+  while (stage_ == Stage::command && !input_.empty() && !output_full() && read_command()) continue;
 }
 
 bool TextSession::on_end() {
-  if (!input_.empty()) read_command(true);
-  if (stage_ == Stage::value && !closing_) {
-    stage_ = Stage::response;
-    channel_.write({}, true);
-  }
-  return stage_ == Stage::response || unread_bytes() > 0;
+  ended_ = true;
+  stage_ == Stage::value ? end_value() : parse({});
+  return stage_ == Stage::response || !input_.empty() || unread_bytes() > 0;
 }
 
-void TextSession::read_command(bool ended) {
-  const auto command = read_text_command(input_, ended);
-  if (!command && command.error().code == ErrorCode::unsupported)
-    return close_with(wire::refusal(wire::Speaker::http, command.error().message));
-  if (!command) return send_error(command.error());
-  if (!*command) return;
-  const auto [method, name, value] = **command;
-  auto key = ring::Key::make({}, name);
-  if (!key) return send_error(key.error());
+void TextSession::end_value() {
+  if (closing_) return;
+  stage_ = Stage::response;
+  channel_.write({}, true);
+}
+
+bool TextSession::read_command() {
+  const auto command = read_text_command(input_, ended_);
+  if (command && !*command) return false;
+  if (!command) {
+    const Error& error = command.error();
+    close_with(error.code == ErrorCode::unsupported ? Bytes(wire::refusal(wire::Speaker::http, error.message))
+                                                    : error_line(error));
+    return false;
+  }
+  const Method* method = (*command)->method;
+  auto key = ring::Key::make({}, (*command)->key);
+  if (!key) {
+    close_with(error_line(key.error()));
+    return false;
+  }
+  input_.erase(0, input_.size() - (*command)->rest.size());
 
   stage_ = method->name == "kv.put" ? Stage::value : Stage::response;
   if (stage_ == Stage::value) {
+    const Bytes value = std::exchange(input_, {});
     channel_.submit({method, {}, op::Put{.key = *std::move(key), .read_first = true}, method->limits.bytes});
     channel_.write(value, false);
+    if (ended_) end_value();
   } else if (method->name == "kv.delete") {
     channel_.submit({method, {}, op::Put{.key = *std::move(key), .tombstone = true}});
   } else {
     channel_.submit({method, {}, op::Get{*std::move(key)}});
   }
-  input_.clear();
+  return true;
 }
 
 void TextSession::on_part(const Call&, std::size_t, Outcome&& outcome) {
@@ -56,29 +75,32 @@ void TextSession::on_part(const Call&, std::size_t, Outcome&& outcome) {
 }
 
 void TextSession::on_result(const Call& call, Outcome&& outcome) {
-  if (const auto* failure = std::get_if<port::Failure>(&outcome)) return send_error(failure->error);
+  if (const auto* failure = std::get_if<port::Failure>(&outcome)) return respond(error_line(failure->error));
   if (auto* read = std::get_if<port::GetReply>(&outcome)) return send_value(read->values, call.signer());
-  close_with(std::holds_alternative<Data>(outcome) ? "" : "OK\n");
+  std::holds_alternative<Data>(outcome) ? respond("", "\n") : respond("OK\n");
 }
 
 void TextSession::send_value(std::vector<Bytes>& values, const large::Signer& signer) {
-  if (values.empty()) return send_error({ErrorCode::not_found, "there is no such key"});
+  if (values.empty()) return respond(error_line({ErrorCode::not_found, "there is no such key"}));
   if (values.size() > 1)
-    return send_error({ErrorCode::too_many_siblings, fmt::format("the key has {} values", values.size())},
-                      ", written at the same time: HTTP shows them all, and a PUT replaces them");
+    return respond(error_line({ErrorCode::too_many_siblings, fmt::format("the key has {} values", values.size())},
+                              ", written at the same time: HTTP shows them all, and a PUT replaces them"));
   const large::Content content = large::unwrap(std::move(values.front()));
-  if (content.manifest() == nullptr) return close_with(std::get<Bytes>(content.value));
+  if (content.manifest() == nullptr) return respond(std::get<Bytes>(content.value), "\n");
   const large::Manifest& value = *content.manifest();
   channel_.submit({&method_named("kv.read"), {}, op::Read{value, 0, value.bytes, true, signer.sign(value)}});
 }
 
 void TextSession::refuse(const Error& error) {
   const bool awaits_end = error.code == ErrorCode::timed_out && stage_ != Stage::response;
-  send_error(error, awaits_end ? ". A value ends where the client closes its side, as nc -N does" : "");
+  close_with(error_line(error, awaits_end ? ". A value ends where the client closes its side, as nc -N does" : ""));
 }
 
-void TextSession::send_error(const Error& error, std::string_view advice) {
-  close_with(fmt::format("ERROR {} {}{}\n", name_of(error.code), error.message, advice));
+void TextSession::respond(BytesView text, BytesView separator) {
+  input_.erase(0, input_.find_first_not_of(text_blanks));
+  if (input_.empty()) return close_with(text);
+  output_.append(text).append(separator);
+  stage_ = Stage::command;
 }
 
 void TextSession::close_with(BytesView text) {

@@ -9,8 +9,9 @@
 
 namespace starling::gateway {
 
-/// One request over a plain socket, as `nc` sends it (docs/smaller-stores.md): "GET KEY", "DEL KEY", or "PUT KEY"
-/// followed by a value of any size, which ends with the input. The connection closes after the response.
+/// Requests over a plain socket, as `nc` sends them (docs/smaller-stores.md): "GET KEY", "DEL KEY", or "PUT KEY"
+/// followed by a value of any size, which ends with the input. They run one at a time. The connection closes after a
+/// response unless a further request has arrived, because clients read until it does.
 class TextSession final : public Conversation {
  public:
   /// The protocol has no login. Unless the node is open, requests have the permissions of `user`, if it exists.
@@ -20,6 +21,8 @@ class TextSession final : public Conversation {
 
  private:
   enum class Stage : std::uint8_t { command, value, response };
+  /// Reading pauses while so many bytes of further requests wait.
+  static constexpr std::size_t waiting_bytes_max = 16 * 1024;
 
   void parse(BytesView bytes) override;
   bool on_end() override;
@@ -28,19 +31,24 @@ class TextSession final : public Conversation {
     if (stage_ != Stage::response) refuse(error);
   }
   bool can_advance() const override {
-    return stage_ == Stage::command || (stage_ == Stage::value && channel_.wants_body());
+    if (stage_ == Stage::response) return input_.size() < waiting_bytes_max;
+    return stage_ == Stage::command ? !output_full() : channel_.wants_body();
   }
-  bool has_backlog() const override { return !input_.empty() || stage_ == Stage::value; }
+  bool has_backlog() const override { return stage_ == Stage::command ? !input_.empty() : stage_ == Stage::value; }
   void on_result(const Call& call, Outcome&& outcome) override;
   void on_part(const Call& call, std::size_t index, Outcome&& outcome) override;
   Buffers buffers() const override { return {input_.size(), 0, unread_bytes()}; }
 
-  void read_command(bool ended);
+  /// Starts the next request. Returns false if it is incomplete.
+  bool read_command();
+  void end_value();
   void send_value(std::vector<Bytes>& values, const large::Signer& signer);
-  void send_error(const Error& error, std::string_view advice = {});
+  /// Ends a response. `separator` follows it if another one will.
+  void respond(BytesView text, BytesView separator = {});
   void close_with(BytesView text);
 
   Bytes input_;
+  bool ended_{};  ///< no more input follows
   Stage stage_ = Stage::command;
 };
 

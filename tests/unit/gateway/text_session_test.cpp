@@ -53,12 +53,39 @@ TEST_CASE("the end of what a client sends ends its line too") {
   CHECK(socket.answer_with(port::PutReply{}) == "OK\n");
 }
 
-TEST_CASE("what follows the line of a GET changes nothing, whenever it comes") {
+TEST_CASE("every command that arrives before the last response runs, one at a time") {
   Socket socket;
-  socket.send("GET k\nGET other\n");
+  socket.send("DEL a\nGET b\r\n\nGE");
   REQUIRE(socket.asked.size() == 1);
-  socket.send("more");
-  CHECK(socket.answer_with(port::GetReply{{"v"}, "c"}) == "v");
+  CHECK(socket.session.wants_input());
+  socket.send("T c\nPUT d\nvalue");
+  CHECK(socket.session.end(socket.asked));
+  CHECK(socket.answer_with(port::PutReply{}) == "OK\n");
+  CHECK(socket.newest<port::GetRequest>().key.key() == "b");
+  CHECK(socket.answer_with(port::GetReply{{"v"}, "c"}) == "v\n");
+  CHECK(socket.newest<port::GetRequest>().key.key() == "c");
+  CHECK(socket.answer_with(port::GetReply{{}, "c"}) == "ERROR NOT_FOUND there is no such key\n");
+  socket.answer_with(port::GetReply{{}, "c"});
+  CHECK(socket.newest<port::PutRequest>().value == "value");
+  CHECK(socket.answer_with(port::PutReply{}) == "OK\n");
+  CHECK(socket.session.closing());
+}
+
+TEST_CASE("blank lines after a command change nothing, and other text is an error") {
+  for (const std::string rest : {"\r\n \n", "more"}) {
+    Socket socket;
+    socket.send("GET k\n" + rest);
+    const std::string response = socket.answer_with(port::GetReply{{"v"}, "c"});
+    CHECK((rest == "more" ? response.starts_with("v\nERROR MALFORMED") : response == "v"));
+    CHECK(socket.session.closing());
+  }
+}
+
+TEST_CASE("reading pauses while many commands wait") {
+  Socket socket;
+  for (int i = 0; i < 10'000 && socket.session.wants_input(); ++i) socket.send("DEL k\n");
+  CHECK(!socket.session.wants_input());
+  CHECK(socket.asked.size() == 1);
 }
 
 TEST_CASE("PUT takes all bytes up to the end, and they take the place of the old ones") {
