@@ -63,6 +63,15 @@ class Page(harness.SystemTest):
                 client.call("kv.put", "k", bytes(2 << 20), {"bucket": bucket})
         self.wait_for_text("#buckets", "default", "<b>carts</b>\t1\t2 MiB", "/w==")
 
+    def test_it_counts_every_request_for_data(self):
+        self.start(1)
+        with self.first.connect() as client:
+            for call in (("atomic.put", "k", "1"), ("atomic.get", "k"), ("kv.put", "k", "1"), ("kv.touch", "k", 0)):
+                client.call(*call)
+        self.wait_for_text("h1", "All is well")
+        with urllib.request.urlopen(self.url + "metrics", timeout=harness.PATIENCE) as answer:
+            self.assertEqual(self.page.run(f"readCounters({json.dumps(answer.read().decode())}, 0).requests"), 4)
+
     def by_the_page(self):
         """How many members are alive and how many are down, and how many hints wait."""
         rows = self.page.run("""[...document.querySelectorAll('#members tbody tr')].map(row =>

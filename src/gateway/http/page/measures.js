@@ -1,7 +1,7 @@
 "use strict";
 // Requests per second and their times, from the differences between two looks at /metrics.
 
-const MEASURED = ["get", "put", "delete", "scan"];  // not what changes the cluster or, as this page, asks for its state
+const UNMEASURED = "other";  // requests that change the cluster or, like this page, ask for its state
 const KEPT_MS = 10 * 60 * 1000;
 const SMOOTHED_MS = 10 * 1000;
 
@@ -10,7 +10,7 @@ function readCounters(text, at) {
   const counters = { at, requests: 0, failed: 0, below: new Map() };
   for (const [, name, labels, value] of text.matchAll(/^(starling_request\w+)\{(.*)\} (\S+)$/gm)) {
     const label = key => labels.match(new RegExp(`(?:^|,)${key}="([^"]*)"`))?.[1];
-    if (!MEASURED.includes(label("kind"))) continue;
+    if (label("kind") === UNMEASURED) continue;
     if (name === "starling_requests_total") {
       counters.requests += Number(value);
       if (label("outcome") !== "done") counters.failed += Number(value);
