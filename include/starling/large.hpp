@@ -71,15 +71,17 @@ struct Range {
 /// An upload fails over to another node. write() fails if none answers for `WriteOptions::timeout` (default 30 s). A
 /// later Upload, even in another process, can resume:
 ///
-///     Upload upload = *Upload::go_on(client, token, options);   // of an earlier upload.token()
-///     file.seekg(upload.stored());                              // and write() what follows
+///     auto upload = Upload::go_on(client, token, options, source_of(file));   // then write() the rest of the file
 ///
 /// The nodes discard an abandoned upload after a day. An Upload must not outlive its client and is not thread-safe.
 class Upload {
  public:
   /// Prepares an upload without sending anything.
   Upload(Client& client, std::string_view key, WriteOptions options);
-  /// Resumes an upload. The bucket comes from the token, not from `options`.
+  /// Resumes an upload from an earlier token(). The bucket comes from the token, not from `options`. Reads the first
+  /// stored() bytes from `source`, and fails with `invalid` if the upload has others.
+  static Result<Upload> go_on(Client& client, std::string_view token, WriteOptions options, const Source& source);
+  /// Resumes without that check. The caller skips the first stored() bytes.
   static Result<Upload> go_on(Client& client, std::string_view token, WriteOptions options);
   ~Upload();
   Upload(Upload&&) noexcept;

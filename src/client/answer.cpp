@@ -238,6 +238,8 @@ api::Result<UploadReached> decode_upload(wire::Reader result) {
     if (name == "upload") reached.token = value.bytes();
     if (name == "offset") reached.offset = value.natural();
     if (name == "piece") reached.piece = value.natural();
+    if (name == "checksum") reached.checksum = static_cast<std::uint32_t>(value.natural(UINT32_MAX));
+    if (name == "checksum_offset") reached.checksum_offset = value.natural();
     if (name == "ahead") reached.ahead = byte_strings(value);
   });
   if (reached.token.empty()) result.fail();

@@ -27,6 +27,9 @@ struct UploadReached {
   std::uint64_t offset{};
   std::uint64_t piece{};           ///< of whose multiples all bytes but the last are sent; told when it begins
   std::vector<std::string> ahead;  ///< tokens for the places one piece further, two pieces further ...
+  /// Of a find: the CRC-32 that was sent with the piece of the given token, and the end of that piece.
+  std::optional<std::uint32_t> checksum{};
+  std::uint64_t checksum_offset{};
 };
 api::Result<UploadReached> decode_upload(wire::Reader result);
 api::Result<bool> decode_bool(wire::Reader result);

@@ -106,9 +106,11 @@ Bytes pack_upload_begin(std::string_view key, std::string_view bucket, const Req
   return pack_params(map, key);
 }
 
-Bytes pack_upload_write(std::string_view token, std::string_view bytes, const api::Level& w,
-                        const RequestTerms& terms) {
+Bytes pack_upload_write(std::string_view token, std::string_view bytes, const api::Level& w, const RequestTerms& terms,
+                        std::uint64_t stored, std::optional<std::uint32_t> checksum) {
   OptionsMap map;
+  if (stored != 0) map.add_number("stored", stored);
+  if (checksum) map.add_number("checksum", *checksum);
   map.add_level("w", w);
   map.add_terms(terms);
   return pack_params(map, token, bytes);

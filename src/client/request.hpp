@@ -42,7 +42,8 @@ Bytes pack_touch(std::string_view key, std::chrono::milliseconds ttl, const api:
 /// A part of a large value.
 Bytes pack_read_part(std::string_view handle, std::uint64_t offset, std::uint64_t length, const RequestTerms& terms);
 Bytes pack_upload_begin(std::string_view key, std::string_view bucket, const RequestTerms& terms);
-Bytes pack_upload_write(std::string_view token, std::string_view bytes, const api::Level& w, const RequestTerms& terms);
+Bytes pack_upload_write(std::string_view token, std::string_view bytes, const api::Level& w, const RequestTerms& terms,
+                        std::uint64_t stored = 0, std::optional<std::uint32_t> checksum = {});
 /// For finding out how far an upload has come, and for ending it without a value.
 Bytes pack_upload(std::string_view token, const RequestTerms& terms);
 Bytes pack_upload_commit(std::string_view token, api::WriteOptions options, const RequestTerms& terms);

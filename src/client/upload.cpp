@@ -1,6 +1,7 @@
 #include <deque>
 #include <map>
 
+#include "base/crc32.hpp"
 #include "client/transfer.hpp"
 
 namespace starling::api {
@@ -28,6 +29,7 @@ struct Upload::State {
   std::deque<TransferCall<UploadReached>> in_flight;
   std::uint64_t sent{};                         ///< bytes that were sent
   std::map<std::uint64_t, std::string> tokens;  ///< by offset, for pieces not sent yet
+  std::optional<std::uint32_t> checksum = 0;    ///< of those bytes; unknown after a resume without the source
   std::optional<Error> failed;
   std::uint64_t request_id{request_id_of(options)};  ///< shared by all attempts of the commit
 
@@ -113,7 +115,10 @@ struct Upload::State {
       }
       const std::size_t whole = left.size() < piece() ? left.size() : left.size() - left.size() % piece();
       const std::string_view next = left.substr(0, std::min(whole, request_bytes()));
-      auto pack = [&](const RequestTerms& terms) { return pack_upload_write(*token, next, options.w, terms); };
+      if (checksum) checksum = crc32(next, *checksum);
+      auto pack = [&](const RequestTerms& terms) {
+        return pack_upload_write(*token, next, options.w, terms, reached.offset, checksum);
+      };
       in_flight.emplace_back(impl, "kv.upload_write", timeout, pack, decode_upload);
       sent += next.size();
       left.remove_prefix(next.size());
@@ -139,8 +144,38 @@ Result<Upload> Upload::go_on(Client& client, std::string_view token, WriteOption
   auto found = state->ask("kv.upload_find", pack_upload, decode_upload);
   if (!found) return std::move(found).error();
   state->sent = found->offset;
+  state->checksum.reset();
   state->update(*std::move(found));
   return Upload(std::move(state));
+}
+
+/// Resumes at the token itself if it has a checksum. The nodes compare the later bytes as they are sent again.
+Result<Upload> Upload::go_on(Client& client, std::string_view token, WriteOptions options, const Source& source) {
+  Result<Upload> upload = go_on(client, token, std::move(options));
+  if (!upload) return upload;
+  State& state = *upload->state_;
+  const bool can_check = state.reached.checksum && state.reached.checksum_offset <= state.reached.offset;
+  const auto expected = can_check ? state.reached.checksum : std::nullopt;
+  if (can_check) {
+    state.sent = state.reached.checksum_offset;
+    state.reached = {.token = std::string(token), .offset = state.sent, .piece = state.reached.piece, .ahead = {}};
+    state.tokens.clear();
+  }
+  std::string buffer(mebibyte, '\0');
+  std::uint32_t checksum = 0;
+  std::uint64_t left = state.sent;
+  while (left > 0) {
+    const Result<std::size_t> got = source(std::span(buffer).first(std::min<std::uint64_t>(left, buffer.size())));
+    if (!got) return got.error();
+    if (*got == 0) break;
+    checksum = crc32(std::string_view(buffer).substr(0, *got), checksum);
+    left -= *got;
+  }
+  if (left > 0 || expected.value_or(checksum) != checksum)
+    return Error{
+        ErrorCode::invalid, {}, "the upload was begun with other bytes than the source has: begin a new one", {}};
+  state.checksum = checksum;
+  return upload;
 }
 
 Result<void> Upload::write(std::string_view bytes) {

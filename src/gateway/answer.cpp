@@ -198,11 +198,19 @@ class ResultPacker {
 
   void operator()(const Progress& progress) {
     large::UploadToken token = progress.token;
-    Fields fields(packer_, 4);
+    const auto& from = progress.found_from;
+    Fields fields(packer_, 4 + (!from ? 0 : from->checksum ? 3 : 1));
+    if (from) fields.bytes("key", token.key.key());
+    if (from && from->checksum) {
+      fields.natural("checksum", *from->checksum);
+      fields.natural("checksum_offset", from->bytes);
+    }
     fields.bytes("upload", encode(signed_with(call_.secret, token)));
     fields.natural("offset", token.bytes);
     fields.natural("piece", progress.piece);
     fields.array("ahead", progress.ahead);
+    token.complete_to = token.known_stored();
+    token.checksum.reset();
     for (std::size_t i = 0; i < progress.ahead; ++i) {
       token.bytes += progress.piece;
       pack_bin(packer_, encode(signed_with(call_.secret, token)));

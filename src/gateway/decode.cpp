@@ -97,6 +97,11 @@ large::UploadToken upload_of(Arguments& arguments) {
   return value_or_fail(arguments, large::decode_upload_token(arguments.bytes(arguments.positional(0), "an upload")));
 }
 
+std::optional<std::uint32_t> checksum_of(Arguments& arguments) {
+  const auto checksum = arguments.natural_option("checksum", UINT32_MAX);
+  return checksum ? std::optional(static_cast<std::uint32_t>(*checksum)) : std::nullopt;
+}
+
 }  // namespace
 
 Result<Operation> decode(const Method& method, BytesView params) {
@@ -171,7 +176,10 @@ Action decode_read(Arguments& arguments) {
 Action decode_upload_begin(Arguments& arguments) { return op::UploadBegin{arguments.key(arguments.positional(0))}; }
 
 Action decode_upload_write(Arguments& arguments) {
-  return op::UploadWrite{upload_of(arguments), arguments.value(arguments.positional(1))};
+  return op::UploadWrite{.token = upload_of(arguments),
+                         .value = arguments.value(arguments.positional(1)),
+                         .stored = arguments.number("stored", 0, integer_max, 0),
+                         .checksum = checksum_of(arguments)};
 }
 
 Action decode_upload_find(Arguments& arguments) { return op::UploadFind{upload_of(arguments)}; }
@@ -181,7 +189,9 @@ Action decode_upload_commit(Arguments& arguments) {
                           {.key = {},
                            .context = arguments.bytes_option("context"),
                            .content_type = content_type_of(arguments),
-                           .expires = arguments.deadline()}};
+                           .expires = arguments.deadline()},
+                          false,
+                          checksum_of(arguments)};
 }
 
 Action decode_upload_abort(Arguments& arguments) { return op::UploadAbort{upload_of(arguments)}; }

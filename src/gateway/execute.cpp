@@ -35,9 +35,9 @@ class Write final : public Task::State {
     task_.await_body(gathered_max + 1, [this] { check([this] { store_body(); }); });
   }
 
-  void from_upload(const UploadToken& token) {
+  void from_upload(const UploadToken& token, std::optional<std::uint32_t> checksum) {
     put_.key = token.key;
-    check([this, token] { commit(token); });
+    large::check_upload(task_, token, checksum, [this, token] { check([this, token] { commit(token); }); });
   }
 
  private:
@@ -98,21 +98,38 @@ std::size_t gathered_max(const Gateway& gateway, std::uint64_t expected) {
   return may_be_large ? gateway.piece_bytes() : gateway.inline_bytes_max;
 }
 
-Then<const UploadToken&> report_progress(Task& task) {
-  return [&task](const UploadToken& token) {
-    const Gateway& gateway = task.gateway();
-    const bool busy = gateway.uploads.many();
-    const bool ended = token.bytes % gateway.chunk_bytes != 0;
-    task.finish(Progress{token, gateway.piece_bytes() / (busy ? 2 : 1), busy || ended ? 0U : 1U});
+Progress progress_at(const Gateway& gateway, const UploadToken& token) {
+  const bool busy = gateway.uploads.many();
+  const bool ended = token.bytes % gateway.chunk_bytes != 0;
+  return {token, gateway.piece_bytes() / (busy ? 2 : 1), busy || ended ? 0U : 1U};
+}
+
+Then<const UploadToken&> report_progress(Task& task, std::optional<std::uint32_t> checksum = {}) {
+  return [&task, checksum](UploadToken token) {
+    token.checksum = checksum;
+    task.finish(progress_at(task.gateway(), token));
   };
 }
 
-void write_at(Task& task, const UploadToken& token, std::uint64_t offset, const large::Declared& declared) {
-  large::find_progress(task, token, [&task, offset, declared](const UploadToken& end) {
-    if (offset <= end.bytes)
-      return large::resume_upload(task, {end.upload, end.key, offset}, declared, report_progress(task));
-    auto message = fmt::format("the upload has {0} bytes, and these begin at {1}: resume at {0}", end.bytes, offset);
-    task.finish(Conflict{{ErrorCode::invalid, std::move(message)}, end.bytes});
+/// Returns whether a piece resumes an interrupted upload from a source of another size. A first piece without a range
+/// also counts as a whole source, so the rest of that piece may follow under a larger total.
+bool has_other_source(const op::UploadWrite& piece, const large::Declared& before, std::uint64_t stored) {
+  return *piece.offset != 0 && piece.declared.whole && before.whole && stored < before.bytes &&
+         piece.declared.bytes != before.bytes && piece.end != before.bytes;
+}
+
+void write_at(Task& task, const op::UploadWrite& piece) {
+  large::find_progress(task, piece.token, [&task, piece](const UploadToken& end, const large::Entry& entry) {
+    const auto refuse = [&](std::string message) {
+      task.finish(Conflict{{ErrorCode::invalid, std::move(message)}, end.bytes});
+    };
+    if (*piece.offset > end.bytes)
+      return refuse(
+          fmt::format("the upload has {0} bytes, and these begin at {1}: resume at {0}", end.bytes, *piece.offset));
+    if (has_other_source(piece, entry.declared, end.bytes))
+      return refuse(fmt::format("the upload was begun with a file of {} bytes, and this one has {}: begin a new upload",
+                                entry.declared.bytes, piece.declared.bytes));
+    large::resume_upload(task, {end.upload, end.key, *piece.offset}, piece.declared, report_progress(task));
   });
 }
 
@@ -142,7 +159,6 @@ struct Start {
   void operator()(op::Scan& scan) const {
     scan.all_pages ? scan_pages(task, std::move(scan)) : scan_for_older_export(task, scan);
   }
-  void operator()(op::UploadFind& find) const { large::find_progress(task, find.token, report_progress(task)); }
   void operator()(op::UploadAbort& abort) const { large::abort_upload(task, abort.token.upload, false); }
   void operator()(op::UploadsAbort& abort) const { large::abort_upload(task, abort.upload, true); }
   void operator()(op::UploadsList& list) const { large::list_uploads(task, list.recent); }
@@ -171,14 +187,29 @@ struct Start {
 
   void operator()(op::UploadWrite& piece) const {
     if (!streamed) task.set_body(std::move(piece.value));
-    if (piece.offset) return write_at(task, piece.token, *piece.offset, piece.declared);
-    large::resume_upload(task, piece.token, piece.declared, report_progress(task));
+    if (piece.offset) return write_at(task, piece);
+    UploadToken& token = piece.token;
+    if (token.complete_to) {
+      token.complete_to = std::max(*token.complete_to, piece.stored - piece.stored % task.gateway().chunk_bytes);
+      if (*token.complete_to >= token.bytes) token.complete_to.reset();
+    }
+    large::resume_upload(task, token, piece.declared, report_progress(task, piece.checksum));
+  }
+
+  void operator()(op::UploadFind& find) const {
+    large::find_progress(task, find.token, [self = &task, given = find.token](const UploadToken& end, auto&&) {
+      Progress progress = progress_at(self->gateway(), end);
+      progress.found_from = given;
+      self->finish(std::move(progress));
+    });
   }
 
   void operator()(op::UploadCommit& commit) const {
     Write& write = task.make<Write>(std::move(commit.put));
-    if (!commit.find_end) return write.from_upload(commit.token);
-    large::find_progress(task, commit.token, [&write](const UploadToken& end) { write.from_upload(end); });
+    if (!commit.find_end) return write.from_upload(commit.token, commit.checksum);
+    large::find_progress(task, commit.token, [&write, checksum = commit.checksum](const UploadToken& end, auto&&) {
+      write.from_upload(end, checksum);
+    });
   }
 
   void operator()(op::Metrics&) const {

@@ -120,6 +120,9 @@ struct UploadWrite {
   Bytes value{};
   std::optional<std::uint64_t> offset{};  ///< replaces the token's offset; checked against the stored chunks
   large::Declared declared{};
+  std::uint64_t end{};                      ///< of the piece, if `offset` is not 0
+  std::uint64_t stored{};                   ///< the client has acknowledgements for all bytes before this offset
+  std::optional<std::uint32_t> checksum{};  ///< for the next token
 };
 
 /// Progress.
@@ -131,7 +134,8 @@ struct UploadFind {
 struct UploadCommit {
   large::UploadToken token;
   Put put{};
-  bool find_end{};  ///< commits all stored bytes, whatever the token's offset
+  bool find_end{};                          ///< commits all stored bytes, whatever the token's offset
+  std::optional<std::uint32_t> checksum{};  ///< the CRC-32 that the value must have
 };
 
 /// Done.
@@ -210,8 +214,9 @@ struct Data {
 
 struct Progress {
   large::UploadToken token;
-  std::size_t piece{};  ///< bytes that the client should send at a time
-  std::size_t ahead{};  ///< further pieces that it may send without waiting
+  std::size_t piece{};                             ///< bytes that the client should send at a time
+  std::size_t ahead{};                             ///< further pieces that it may send without waiting
+  std::optional<large::UploadToken> found_from{};  ///< of an UploadFind: the client's token
 };
 
 struct UploadList {

@@ -130,6 +130,43 @@ class LargeValues(harness.SystemTest):
         self.run_cli("get", "film", "-o", "copy")
         self.assertEqual(self.sum_of("copy"), film)
 
+    def test_kvcli_begins_anew_if_the_file_has_changed_under_its_old_size_and_time(self):
+        self.file("film", 100 * MEBIBYTE)
+        before = (self.root / "film").stat()
+        putting = self.start("put", "film", "--file", "film")
+        self.wait_until(lambda: list(self.root.glob("starling/uploads/*")), every=0.01)
+        putting.send_signal(signal.SIGINT)
+        self.assertIn(b"repeat the command to resume", putting.communicate(timeout=harness.PATIENCE)[1])
+        other = self.file("film", 100 * MEBIBYTE, seed=2)
+        os.utime(self.root / "film", ns=(before.st_atime_ns, before.st_mtime_ns))
+        self.run_cli("put", "film", "--file", "film")
+        self.run_cli("get", "film", "-o", "copy")
+        self.assertEqual(self.sum_of("copy"), other)
+
+    def test_python_resumes_an_upload_only_with_the_same_key_and_bytes(self):
+        film, reached = some_bytes(12 * MEBIBYTE + 5), []
+
+        def interrupt(progress):
+            reached.append(progress)
+            if progress.stored > 6 * MEBIBYTE:
+                raise KeyboardInterrupt
+
+        def changed_at(offset):
+            return film[:offset] + bytes([film[offset] ^ 1]) + film[offset + 1:]
+
+        with starling.Client(address(self.three[0]), timeout=harness.PATIENCE) as client:
+            self.assertRaises(KeyboardInterrupt, client.upload, "film", film, progress=interrupt)
+            stored, token = reached[0]
+            others = (changed_at(0), changed_at(stored - 1), changed_at(reached[-1].stored - 1), film[:stored - 1])
+            for key, source in [("other", film), *(("film", other) for other in others)]:
+                with self.assertRaises(starling.Refused):
+                    client.upload(key, io.BytesIO(source), seen=None, go_on=token)
+            self.assertNotIn("film", client)
+            file = io.BytesIO(film)
+            file.seek(0, io.SEEK_END)
+            client.upload("film", file, go_on=token)
+            self.assertTrue(client.open("film").read() == film)
+
     def test_a_node_that_is_killed_in_the_middle_ends_neither_direction(self):
         film = self.file("film", 150 * MEBIBYTE)
         putting = self.start("put", "film", "--file", "film")

@@ -11,7 +11,7 @@
 namespace starling::gateway::large {
 
 using ring::chunk_bytes;
-/// In every release, fewer chunks than this are stored beyond the first missing chunk of an upload.
+/// Fewer chunks than this are stored beyond the first missing chunk of an upload, unless its entry is sparse.
 inline constexpr std::uint64_t chunks_ahead_max = 32;
 
 ring::Key key_of_chunk(const UploadId& upload, std::uint64_t number);

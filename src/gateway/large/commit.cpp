@@ -1,10 +1,13 @@
 #include "gateway/large/commit.hpp"
 
+#include <memory>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "base/crc32.hpp"
 #include "gateway/large/chunks.hpp"
+#include "gateway/large/find_end.hpp"
 
 namespace starling::gateway::large {
 
@@ -30,6 +33,26 @@ void update_entry(Task& task, const UploadId& upload, const Then<Entry&>& change
     const Entry before = entry;
     change(entry);
     entry == before ? then() : write_entry(task, upload, entry, std::move(context), then);
+  });
+}
+
+void check_upload(Task& task, const UploadToken& token, std::optional<std::uint32_t> checksum, const Then<>& then) {
+  if (!token.complete_to && !checksum) return then();
+  const auto crc = std::make_shared<std::uint32_t>();
+  const auto judge = [&task, size = token.bytes, checksum, crc, then](std::uint64_t end) {
+    if (end < size) {
+      auto message = fmt::format("the upload lacks the bytes at {0} of {1}: resume at {0}, then commit", end, size);
+      return task.finish(Conflict{{ErrorCode::invalid, std::move(message)}, end});
+    }
+    if (!checksum || *checksum == *crc) return then();
+    auto message = fmt::format("the upload has the CRC-32 {:08x}, not {:08x}, so nothing was written: begin a new one",
+                               *crc, *checksum);
+    task.finish(Conflict{{ErrorCode::invalid, std::move(message)}});
+  };
+  read_open_entry(task, token.upload, [&task, token, checksum, crc, judge](auto&&, auto&&) {
+    if (!checksum) return walk_chunks(task, token.upload, token.known_stored(), token.bytes, nullptr, judge);
+    walk_chunks(
+        task, token.upload, 0, token.bytes, [crc](BytesView chunk) { *crc = crc32(chunk, *crc); }, judge);
   });
 }
 

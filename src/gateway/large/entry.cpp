@@ -10,6 +10,7 @@
 namespace starling::gateway::large {
 
 void Declared::merge(const Declared& later) {
+  if (later.bytes >= bytes) whole = later.whole || (whole && later.bytes == bytes);
   bytes = std::max(bytes, later.bytes);
   if (type.empty()) type = later.type;
 }
@@ -18,8 +19,9 @@ Bytes encode(const Entry& entry) {
   Bytes out;
   wire::BytesSink sink(out);
   wire::Packer packer(sink);
-  const bool extended = entry.declared != Declared{} || entry.fingerprint != 0;
-  packer.pack_array(extended ? 7 : 3 + entry.restoring);
+  const bool flagged = entry.declared.whole || entry.sparse;
+  const bool extended = flagged || entry.declared != Declared{} || entry.fingerprint != 0;
+  packer.pack_array(flagged ? 9 : extended ? 7 : 3 + entry.restoring);
   wire::pack_bin(packer, entry.key.bytes);
   packer.pack(entry.bytes);
   packer.pack(entry.unused.unix_ms);
@@ -28,6 +30,7 @@ Bytes encode(const Entry& entry) {
   packer.pack(entry.declared.bytes);
   wire::pack_bin(packer, entry.declared.type);
   packer.pack(entry.fingerprint);
+  if (flagged) packer.pack(entry.declared.whole).pack(entry.sparse);
   return out;
 }
 
@@ -40,8 +43,10 @@ Result<Entry> decode_entry(BytesView bytes) {
   const bool restoring = fields > 3 && reader.boolean();
   Declared declared = fields > 5 ? Declared{reader.natural(), Bytes(reader.bytes())} : Declared{};
   const std::uint64_t fingerprint = fields > 6 ? reader.natural() : 0;
+  declared.whole = fields > 8 && reader.boolean();
+  const bool sparse = fields > 8 && reader.boolean();
   if (!reader.ok() || fields < 3 || !key) return fail(ErrorCode::malformed, "this is no entry of an upload");
-  return Entry{*std::move(key), size, {unused}, restoring, std::move(declared), fingerprint};
+  return Entry{*std::move(key), size, {unused}, restoring, std::move(declared), fingerprint, sparse};
 }
 
 Result<Entry> join_entries(const std::vector<Bytes>& siblings) {
@@ -52,10 +57,12 @@ Result<Entry> join_entries(const std::vector<Bytes>& siblings) {
     auto entry = decode_entry(sibling);
     if (!entry) return entry;
     const std::uint64_t bytes = std::max(entry->bytes, joined ? joined->bytes : 0);
+    const bool sparse = entry->sparse || (joined && joined->sparse);
     declared.merge(entry->declared);
     if (!joined || rank(*entry) > rank(*joined)) joined = std::move(entry);
     joined->bytes = bytes;
     joined->declared = declared;
+    joined->sparse = sparse;
   }
   return joined;
 }

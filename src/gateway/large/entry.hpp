@@ -12,6 +12,7 @@ namespace starling::gateway::large {
 struct Declared {
   std::uint64_t bytes{};  ///< the least size that may be committed
   Bytes type{};           ///< applies unless the commit names one
+  bool whole{};           ///< `bytes` is the size of the client's source, not just the end of a piece
 
   /// Keeps the larger size and the earlier type.
   void merge(const Declared& later);
@@ -29,6 +30,7 @@ struct Entry {
   bool restoring{};       ///< a restore is writing the chunks, and `unused` is the end of its lease
   Declared declared{};
   std::uint64_t fingerprint{};  ///< of request id and bytes, if one put with a request id sent them all
+  bool sparse{};                ///< a piece was written more than `chunks_ahead_max` chunks past a gap
 
   bool leased(WallTime now) const { return restoring && unused > now; }
   bool in_use() const { return unused.unix_ms == 0; }

@@ -47,7 +47,7 @@ Result<Handle> decode_handle(BytesView bytes) {
 
 UploadToken signed_with(const std::optional<Secret>& secret, UploadToken token) {
   token.mac.reset();
-  if (secret) token.mac = mac_of(mac_of(*secret, "upload"), encode(token));
+  if (secret) token.mac = mac_of(mac_of(*secret, "upload"), encode(UploadToken{token.upload, token.key, token.bytes}));
   return token;
 }
 

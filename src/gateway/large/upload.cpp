@@ -13,6 +13,7 @@
 #include "base/hash.hpp"
 #include "gateway/large/chunks.hpp"
 #include "gateway/large/commit.hpp"
+#include "gateway/large/find_end.hpp"
 #include "gateway/large/index.hpp"
 
 namespace starling::gateway::large {
@@ -57,14 +58,29 @@ class Upload final : public Task::State {
   void resume() {
     resumed_ = true;
     fingerprint_ = 0;
-    if (writer_.skip_check()) return advance();
+    if (writer_.skip_check()) return check_gaps();
     read_open_entry(task_, token_.upload, [this](auto&&, auto&&) { on_open(); });
   }
 
  private:
   void on_open() {
     writer_.checked();
-    advance();
+    check_gaps();
+  }
+
+  /// Looks up the earlier pieces that must be stored by now, so that few are left for the commit to check.
+  void check_gaps() {
+    const std::uint64_t window = chunks_ahead_max * task_.gateway().chunk_bytes;
+    const std::uint64_t end = token_.bytes + task_.body_bytes();
+    if (!token_.complete_to || end <= *token_.complete_to + window) return advance();
+    const std::uint64_t due = std::min(end - window, token_.bytes);
+    const std::uint64_t from = *token_.complete_to;
+    walk_chunks(task_, token_.upload, from, std::min(due, from + 2 * window), nullptr, [this, due](std::uint64_t to) {
+      token_.complete_to = to;
+      if (to >= due) return advance();
+      update_entry(
+          task_, token_.upload, [](Entry& entry) { entry.sparse = true; }, [this] { advance(); });
+    });
   }
 
   void advance() {

@@ -17,11 +17,16 @@ Bytes encode(const UploadToken& token) {
   Bytes out;
   wire::BytesSink sink(out);
   wire::Packer packer(sink);
-  packer.pack_array(token.mac ? 4 : 3);
+  const bool extended = token.complete_to || token.checksum;
+  packer.pack_array(extended ? 6 : token.mac ? 4 : 3);
   wire::pack_bin(packer, encode(token.upload));
   wire::pack_bin(packer, token.key.bytes);
   packer.pack(token.bytes);
-  if (token.mac) wire::pack_bin(packer, Bytes(token.mac->begin(), token.mac->end()));
+  if (token.mac || extended) wire::pack_bin(packer, token.mac ? Bytes(token.mac->begin(), token.mac->end()) : Bytes());
+  if (extended) {
+    token.complete_to ? packer.pack_uint64(*token.complete_to) : packer.pack_nil();
+    token.checksum ? packer.pack_uint32(*token.checksum) : packer.pack_nil();
+  }
   return with_checksum(std::move(out));
 }
 
@@ -37,6 +42,10 @@ Result<UploadToken> decode_upload_token(BytesView bytes) {
   UploadToken token{.upload = decode_upload_id(upload), .key = *std::move(key), .bytes = written};
   if (const BytesView mac = reader.bytes(); mac.size() == sizeof(Mac))
     std::ranges::copy(mac, token.mac.emplace().begin());
+  if (fields < 6) return token;
+  if (!reader.nil()) token.complete_to = reader.natural(written);
+  if (!reader.nil()) token.checksum = static_cast<std::uint32_t>(reader.natural(UINT32_MAX));
+  if (!reader.ok()) return fail(ErrorCode::invalid, std::string(no_token));
   return token;
 }
 

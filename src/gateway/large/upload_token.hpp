@@ -15,6 +15,12 @@ struct UploadToken {
   ring::Key key;  ///< of the value that it becomes
   std::uint64_t bytes{};
   std::optional<Mac> mac{};  ///< see signature.hpp
+  // The MAC omits the following, because earlier releases do not know them. A wrong one spoils only this upload.
+  /// Set if pieces were written in parallel: only the bytes before this offset are known to be stored.
+  std::optional<std::uint64_t> complete_to{};
+  std::optional<std::uint32_t> checksum{};  ///< the client's CRC-32 of the first `bytes`
+
+  std::uint64_t known_stored() const { return complete_to.value_or(bytes); }
 };
 
 /// Encodes the token with a checksum.

@@ -90,7 +90,7 @@ class AsyncBucket:
         """
         check_source(source, allow_async=True)
         upload = Upload(self._ops.for_write(seen, w=w, timeout=timeout, ttl=ttl, replace=replace), key, seen, progress)
-        pieces = async_pieces_of(source, await self._run(upload.begin(go_on)))
+        pieces = async_pieces_of(source, await self._run(upload.begin(go_on)), bool(go_on))
         while True:
             try:
                 piece = await pieces.__anext__()

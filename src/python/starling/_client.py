@@ -104,7 +104,7 @@ class Bucket:
         """
         check_source(source, allow_async=False)
         upload = Upload(self._ops.for_write(seen, w=w, timeout=timeout, ttl=ttl, replace=replace), key, seen, progress)
-        pieces = pieces_of(source, self._run(upload.begin(go_on)))
+        pieces = pieces_of(source, self._run(upload.begin(go_on)), bool(go_on))
         while True:
             try:
                 piece = next(pieces, None)

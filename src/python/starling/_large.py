@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import zlib
 from typing import Any, Callable, List, NamedTuple, Optional, Union
 
 from . import _protocol as protocol
@@ -31,6 +32,10 @@ class Reached(NamedTuple):
 Progress = Callable[[Reached], Any]
 
 
+def _other_source() -> Refused:
+    return Refused("INVALID", "the upload was begun with other bytes than the source has: begin a new one")
+
+
 class Upload:
     """Sends a value in pieces. Readers see it only after commit()."""
 
@@ -45,6 +50,9 @@ class Upload:
         self._timeout = TRANSFER_TIMEOUT if operations.options.timeout is None else operations.options.timeout
         self._buffer = bytearray()
         self._piece = self._write_bytes = MEBIBYTE
+        self._checksum: Optional[int] = 0  # the CRC-32 of the bytes before the buffer, if they were all seen
+        self._unchecked = 0  # stored bytes that the source has yet to match
+        self._expected = 0  # the CRC-32 of all stored bytes
         self.reached = Reached(0, b"")
 
     def _request(self, make: Callable[[int], Request]) -> Steps[Any]:
@@ -59,14 +67,32 @@ class Upload:
         return call.outcome()
 
     def begin(self, token: bytes) -> Steps[int]:
-        """Reads the context to replace. Returns the number of bytes that a resumed upload has already stored."""
+        """Reads the context to replace. Returns the number of bytes that a resumed upload skips."""
         token = check_token("go_on", token)
         if self._context is None:
             self._context = (yield from self._ops.read(self._key, for_write=True)).context
-        if token:
-            self._advance((yield from self._request(
-                lambda ms: protocol.upload("kv.upload_find", token, timeout_ms=ms))))
-        return self.reached.stored
+        if not token:
+            return 0
+        found = yield from self._request(lambda ms: protocol.upload("kv.upload_find", token, timeout_ms=ms))
+        self._advance(found)
+        if found.get("key", self._key) != self._key:
+            raise Refused("INVALID", "go_on belongs to the upload of another key")
+        if "checksum" not in found or found["checksum_offset"] > self.reached.stored:  # from an older release
+            self._checksum = None
+            return self.reached.stored
+        # The checksum covers the bytes before the token. The nodes compare later ones as they are sent again.
+        self._unchecked, self._expected = found["checksum_offset"], found["checksum"]
+        self.reached = Reached(self._unchecked, token)
+        return 0
+
+    def _check_stored(self, piece: bytes) -> bytes:
+        """Compares the start of the source with the stored bytes. Returns the part of the piece after them."""
+        stored = piece[:self._unchecked]
+        self._checksum = zlib.crc32(stored, self._checksum or 0)
+        self._unchecked -= len(stored)
+        if not self._unchecked and self._checksum != self._expected:
+            raise _other_source()
+        return piece[len(stored):]
 
     def _advance(self, result: Any) -> None:
         try:
@@ -76,7 +102,7 @@ class Upload:
             raise malformed() from None
 
     def write(self, piece: bytes) -> Steps[None]:
-        self._buffer += piece
+        self._buffer += self._check_stored(piece) if self._unchecked else piece
         if self.reached.token or len(self._buffer) > SMALL_MAX:
             yield from self._send(self._write_bytes)
 
@@ -91,14 +117,18 @@ class Upload:
             if count > self._piece:
                 count -= count % self._piece
             piece, token = bytes(self._buffer[:count]), self.reached.token
-            self._advance((yield from self._request(
-                lambda ms: protocol.upload("kv.upload_write", token, piece, w=options.w, timeout_ms=ms))))
+            if self._checksum is not None:
+                self._checksum = zlib.crc32(piece, self._checksum)
+            self._advance((yield from self._request(lambda ms: protocol.upload(
+                "kv.upload_write", token, piece, checksum=self._checksum, w=options.w, timeout_ms=ms))))
             del self._buffer[:count]
             if self._progress:
                 self._progress(self.reached)
 
     def commit(self) -> Steps[Written]:
         assert self._context is not None
+        if self._unchecked:
+            raise _other_source()
         if not self.reached.token:
             return (yield from self._ops.put(self._key, bytes(self._buffer), self._context))
         yield from self._send(1)

@@ -39,13 +39,13 @@ def _binary(piece: object) -> bytes:
     return bytes(piece)
 
 
-def pieces_of(source: Any, skip: int) -> Iterator[bytes]:
-    """Yields the bytes of the source after the first `skip`."""
+def pieces_of(source: Any, skip: int, resumed: bool = False) -> Iterator[bytes]:
+    """Yields the bytes of the source after the first `skip`. If `resumed`, a file counts from its start."""
     if isinstance(source, TEXT):
         source = [source]
     elif _is_file(source):
         file = source
-        if skip and hasattr(file, "seek") and getattr(file, "seekable", lambda: True)():
+        if (skip or resumed) and hasattr(file, "seek") and getattr(file, "seekable", lambda: True)():
             file.seek(skip)
             skip = 0
         source = iter(lambda: _binary(file.read(MEBIBYTE)), b"")
@@ -54,7 +54,7 @@ def pieces_of(source: Any, skip: int) -> Iterator[bytes]:
         skip = max(skip - len(piece), 0)
 
 
-async def async_pieces_of(source: Any, skip: int) -> AsyncIterator[bytes]:
+async def async_pieces_of(source: Any, skip: int, resumed: bool = False) -> AsyncIterator[bytes]:
     """Yields the bytes of the source after the first `skip`. Reads blocking files in a thread."""
     if _has_async_read(source) or isinstance(source, AsyncIterable):
         async for text in source if isinstance(source, AsyncIterable) else _read_async(source):
@@ -62,7 +62,7 @@ async def async_pieces_of(source: Any, skip: int) -> AsyncIterator[bytes]:
             yield data[skip:]
             skip = max(skip - len(data), 0)
         return
-    pieces = pieces_of(source, skip)
+    pieces = pieces_of(source, skip, resumed)
     while True:
         piece = await asyncio.to_thread(lambda: next(pieces, None)) if _is_file(source) else next(pieces, None)
         if piece is None:

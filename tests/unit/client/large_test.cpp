@@ -34,6 +34,7 @@ class Vault {
   std::string seen;  ///< the context of the last commit
   int ahead = 0;     ///< so many further places it names in each answer about an upload
   int sent_ahead = 0;
+  std::map<std::size_t, std::uint64_t> checksums;  ///< by the end of their piece
 
   std::optional<FakeNode::Reply> answer(std::string_view method, wire::Reader params) {
     const std::lock_guard lock(mutex_);
@@ -46,11 +47,10 @@ class Vault {
     if (method == "kv.read") return part(name, params);
     if (method == "kv.upload_begin") return uploads[name], reached(name, 0);
     const std::string upload = name.substr(0, name.find('@'));
-    if (method == "kv.upload_find") return reached(upload, uploads.at(upload).size());
+    if (method == "kv.upload_find") return reached(upload, uploads.at(upload).size(), offset_in(name));
     if (method == "kv.upload_abort") return uploads.erase(upload), FakeNode::result([](auto& p) { p.pack_nil(); });
     if (method == "kv.upload_write" && name.ends_with("ahead")) ++sent_ahead;
-    if (method == "kv.upload_write")
-      return append(upload, std::stoull(name.substr(name.find('@') + 1)), params.bytes());
+    if (method == "kv.upload_write") return append(upload, offset_in(name), params);
     if (method == "kv.upload_commit") return store(upload, uploads.at(upload));
     return FakeNode::error("UNSUPPORTED", "no such method");
   }
@@ -61,6 +61,8 @@ class Vault {
 
  private:
   static void pack_name(wire::Packer& packer, std::string_view name) { wire::pack_str(packer, name); }
+
+  static std::size_t offset_in(const std::string& token) { return std::stoull(token.substr(token.find('@') + 1)); }
 
   static FakeNode::Reply written(int siblings) {
     return FakeNode::result([=](wire::Packer& packer) {
@@ -73,9 +75,11 @@ class Vault {
     values[key] = std::move(value);
     return written(1);
   }
-  FakeNode::Reply reached(const std::string& upload, std::size_t offset) const {
+  FakeNode::Reply reached(const std::string& upload, std::size_t offset, std::size_t found_from = 0) const {
     return FakeNode::result([=, this](wire::Packer& packer) {
-      packer.pack_map(ahead > 0 ? 4 : 3);
+      const bool checks = checksums.contains(found_from);
+      packer.pack_map((ahead > 0 ? 4 : 3) + (checks ? 2 : 0));
+      if (checks) packer.pack("checksum").pack(checksums.at(found_from)).pack("checksum_offset").pack(found_from);
       pack_name(packer, "upload");
       wire::pack_bin(packer, upload + '@' + std::to_string(offset));
       pack_name(packer, "offset");
@@ -89,7 +93,13 @@ class Vault {
         wire::pack_bin(packer, upload + '@' + std::to_string(offset + i * mebibyte) + " ahead");
     });
   }
-  FakeNode::Reply append(const std::string& upload, std::size_t offset, BytesView bytes) {
+  FakeNode::Reply append(const std::string& upload, std::size_t offset, wire::Reader& params) {
+    const BytesView bytes = params.bytes();
+    for (std::size_t left = params.map(); left > 0; --left) {
+      const bool is_checksum = params.bytes() == "checksum";
+      wire::Reader value(params.skip());
+      if (is_checksum) checksums[offset + bytes.size()] = value.natural();
+    }
     std::string& held = uploads.at(upload);
     if (offset % mebibyte != 0) return FakeNode::error("INVALID", "a piece lies behind the last one");
     held.resize(offset);  // a repetition is the same again
@@ -213,6 +223,32 @@ TEST_CASE("an upload that ended half-way goes on in another client") {
   REQUIRE(upload->write(std::string_view(film).substr(upload->stored())));
   REQUIRE(upload->commit());
   CHECK(vault.values["film"] == film);
+}
+
+TEST_CASE("an upload resumes only from a source that begins with its bytes") {
+  Vault vault;
+  const FakeNode node("a", vault.script());
+  api::Client client = open_client({node.address()});
+  const std::string film = bytes_of(14 * mebibyte + 7);
+  api::Upload first(client, "film", {});
+  REQUIRE(first.write(std::string_view(film).substr(0, 12 * mebibyte)));
+  const std::string token = first.token();
+  const auto stored = first.stored();
+  REQUIRE(first.commit());  // the fake keeps the upload open, with more bytes than the token knows
+
+  for (const std::string& other : {"x" + film.substr(1), film.substr(0, stored - 1)}) {
+    std::istringstream in(other);
+    const auto refused = api::Upload::go_on(client, token, {}, api::source_of(in));
+    REQUIRE(!refused);
+    CHECK(refused.error().code == api::ErrorCode::invalid);
+  }
+  std::istringstream in(film);
+  auto upload = api::Upload::go_on(client, token, {}, api::source_of(in));
+  REQUIRE(upload);
+  CHECK(upload->stored() == stored);
+  REQUIRE(upload->write(std::string_view(film).substr(static_cast<std::size_t>(in.tellg()))));
+  REQUIRE(upload->commit());
+  CHECK((vault.values["film"] == film));
 }
 
 TEST_CASE("a range of a value is read, and ends where the value does") {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/crc32.hpp"
 #include "gateway/http/json/json.hpp"
 #include "gateway/large/chunks.hpp"
 #include "http_client.hpp"
@@ -271,6 +272,26 @@ TEST_CASE("an upload is not committed before its declared size has arrived") {
   const std::string interrupted = server.begin();
   server.ask(request("PUT " + interrupted, "", film).substr(0, 1'000'000));
   CHECK(status_of(server.ask(request("POST " + interrupted))) == 409);
+}
+
+TEST_CASE("an upload that is resumed with another file is refused by its size or its checksum") {
+  constexpr std::size_t half = 1048576;
+  Server server;
+  const std::string path = server.begin();
+  server.ask(request("PUT " + path, "", film.substr(0, 2 * half)).substr(0, half + 1000));
+  const auto resume = [&](std::size_t size) {
+    const std::string range = fmt::format("Content-Range: bytes {}-{}/{}\r\n", half, size - 1, size);
+    return status_of(server.put(path, Bytes(size - half, 'z'), range));
+  };
+  CHECK(resume(3 * half) == 409);
+  CHECK(resume(2 * half - 1) == 409);
+  CHECK(resume(2 * half) == 200);
+  const auto commit = [&](BytesView value) {
+    return status_of(server.ask(request(fmt::format("POST {}?checksum={:08x}", path, crc32(value)))));
+  };
+  CHECK(commit(Bytes(2 * half, 'z')) == 412);
+  CHECK(status_of(server.get("/v1/kv/k")) == 404);
+  CHECK(commit(film.substr(0, half) + Bytes(half, 'z')) == 200);
 }
 
 TEST_CASE("any request of an upload may name the content type") {

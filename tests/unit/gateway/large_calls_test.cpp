@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/crc32.hpp"
 #include "gateway/large/chunks.hpp"
 #include "gateway/large/envelope.hpp"
 #include "ring/reserved_bucket.hpp"
@@ -115,6 +116,73 @@ TEST_CASE("pieces of an upload may be written before those in front of them") {
   const Bytes handle = bytes_in(field(read, "values").via.array.ptr[0].via.map.ptr[1].val);
   CHECK(bytes_in(beside.answer("kv.read", array(bin(handle), 0, 8 * 1024 * 1024)).get().via.array.ptr[3]) ==
         bytes.substr(0, 8 * 1024 * 1024));
+}
+
+TEST_CASE("a commit refuses an upload with a gap, however far back, until it is filled") {
+  for (const std::size_t pieces : {3, 40}) {
+    Beside beside;
+    beside.client.gateway.chunk_bytes = 100;
+    beside.client.gateway.inline_bytes_max = 1000;
+    const std::size_t piece = beside.client.gateway.piece_bytes();
+    const Bytes bytes = pattern(pieces * piece);
+    const auto write = [&](const Bytes& token, std::size_t number) {
+      return beside.answer("kv.upload_write", array(bin(token), bin(bytes.substr(number * piece, piece))));
+    };
+    const Bytes start = bytes_in(field(beside.answer("kv.upload_begin", array("film")), "upload"));
+    const auto first = write(start, 0);
+    const Bytes skipped = bytes_in(field(first, "upload"));
+    Bytes token = bytes_in(field(first, "ahead").via.array.ptr[0]);
+    CHECK(beside.text("kv.upload_commit", array(bin(token))).contains("INVALID the upload lacks the bytes at 400"));
+    for (std::size_t number = 2; number < pieces; ++number) token = bytes_in(field(write(token, number), "upload"));
+
+    CHECK(beside.text("kv.upload_commit", array(bin(token))).contains("INVALID the upload lacks the bytes at 400"));
+    CHECK(beside.text("kv.exists", array("film")) == "[1,1,null,false]");
+    for (const Bytes& any : {start, token})
+      CHECK(field(beside.answer("kv.upload_find", array(bin(any))), "offset").as<std::size_t>() == piece);
+    write(skipped, 1);
+    CHECK(beside.text("kv.upload_commit", array(bin(token), map("checksum", crc32(bytes)))).contains("siblings"));
+  }
+}
+
+TEST_CASE("a commit after parallel pieces reads few of them, and a client that names its progress causes no others") {
+  for (const bool names_progress : {false, true}) {
+    Beside beside;
+    beside.client.gateway.chunk_bytes = 100;
+    beside.client.gateway.inline_bytes_max = 1000;
+    const std::size_t piece = beside.client.gateway.piece_bytes();
+    const auto begun = beside.answer("kv.upload_begin", array("film"));
+    std::vector tokens{bytes_in(field(begun, "upload")), bytes_in(field(begun, "ahead").via.array.ptr[0])};
+    std::size_t read_back = 0;
+    beside.node.trouble = [&](const port::ClientRequest& asked) -> std::optional<Error> {
+      const auto* get = std::get_if<port::GetRequest>(&asked);
+      read_back += get != nullptr && get->key.kind == ring::KeyKind::chunk && !beside.node.keys[get->key.bytes].empty();
+      return std::nullopt;
+    };
+    Bytes last;
+    for (std::size_t number = 0; number < 50; ++number) {
+      const std::size_t stored = names_progress && number > 0 ? (number - 1) * piece : 0;
+      const auto written =
+          beside.answer("kv.upload_write", array(bin(tokens[number]), bin(pattern(piece)), map("stored", stored)));
+      tokens.push_back(bytes_in(field(written, "ahead").via.array.ptr[0]));
+      last = bytes_in(field(written, "upload"));
+    }
+    CHECK((std::exchange(read_back, 0) == 0) == names_progress);
+    CHECK(beside.text("kv.upload_commit", array(bin(last))).contains("siblings"));
+    CHECK(read_back <= large::chunks_ahead_max);
+  }
+}
+
+TEST_CASE("a token returns the checksum of its piece, and a commit compares one with the stored bytes") {
+  Beside beside;
+  const Bytes token = bytes_in(field(beside.answer("kv.upload_begin", array("film")), "upload"));
+  const auto written = beside.answer("kv.upload_write", array(bin(token), "film", map("checksum", crc32("film"))));
+  const Bytes end = bytes_in(field(written, "upload"));
+  const auto found = beside.answer("kv.upload_find", array(bin(end)));
+  CHECK(field(found, "checksum").as<std::uint32_t>() == crc32("film"));
+  CHECK(field(found, "checksum_offset").as<std::size_t>() == 4);
+  CHECK(bytes_in(field(found, "key")) == "film");
+  CHECK(beside.text("kv.upload_commit", array(bin(end), map("checksum", crc32("file")))).contains("INVALID"));
+  CHECK(beside.text("kv.exists", array("film")) == "[1,1,null,false]");
 }
 
 TEST_CASE("an upload of a few bytes becomes an ordinary value") {

@@ -54,12 +54,13 @@ struct Input {
   struct stat status {};
 };
 
-/// Returns the identity of an upload: cluster, key and file version. Only an identical one resumes.
+/// Returns the identity of an upload: cluster, key and file version. Only an identical one resumes. The version is the
+/// change time, because programs such as cp -p restore the modification time.
 std::string name_of_upload(const Input& input, api::Client& client, std::string_view bucket, std::string_view key) {
   const api::Result<api::RingInfo> ring = client.ring();
   const struct stat& status = input.status;
   return fmt::format("{}\n{}:{}{}\n{} {} {} {}.{}", ring ? ring->cluster_id : "", bucket.size(), bucket, key,
-                     status.st_dev, status.st_ino, status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec);
+                     status.st_dev, status.st_ino, status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec);
 }
 
 /// Uploads a file, resuming from its checkpoint if there is one.

@@ -20,6 +20,7 @@ namespace {
 Result<> read_range(const Request& request, op::UploadWrite& piece) {
   piece.offset = 0;
   piece.declared.bytes = request.length;
+  piece.declared.whole = request.length != 0;
   if (!request.has("content-range")) return {};
   std::string_view range = request.field("content-range");
   if (lower(range).starts_with("bytes ")) take_until(range, ' ');
@@ -32,6 +33,8 @@ Result<> read_range(const Request& request, op::UploadWrite& piece) {
                 fmt::format("Content-Range names {} bytes, but the body has {}", *last - *first + 1, request.length));
   piece.offset = first;
   piece.declared.bytes = read_natural(range).value_or(*last + 1);
+  piece.declared.whole = range != "*";
+  piece.end = *last + 1;
   if (*last + 1 < piece.declared.bytes && (*last + 1) % large::chunk_bytes != 0)
     return fail(
         ErrorCode::invalid,

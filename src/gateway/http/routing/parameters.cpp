@@ -55,6 +55,13 @@ bool pack_integer(wire::Packer& packer, std::string_view text) {
   return error == std::errc() && end == text.end();
 }
 
+bool pack_checksum(wire::Packer& packer, std::string_view text) {
+  std::uint32_t number{};
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number, 16);
+  packer.pack_uint32(number);
+  return error == std::errc() && end == text.end();
+}
+
 template <std::uint64_t ms_max>
 bool pack_duration(wire::Packer& packer, std::string_view text) {
   constexpr std::pair<std::string_view, std::uint64_t> units[]{
@@ -98,6 +105,7 @@ constexpr std::array spellings{
     Spelling{"sloppy", pack_flag, "true or false"},
     Spelling{"trace", pack_flag, "true or false"},
     Spelling{"ttl", pack_ttl, "'never' or a time of at most 100 years, as in 500ms, 30s, 10m, 12h or 7d", "ttl_ms"},
+    Spelling{"checksum", pack_checksum, "a CRC-32 in 8 hex digits"},
     Spelling{"keep_ttl", pack_flag, "true or false"},
     Spelling{"replace", pack_flag, "true or false"},
     Spelling{"add", pack_integer, "an integer of at most 64 bits", "integer"},
@@ -107,6 +115,7 @@ constexpr std::array spellings{
 bool in_query(const Spelling& spelling, const Method& method, const Route& route) {
   if (route.format == Format::pairs || route.format == Format::json) return false;
   if (spelling.name == "raw") return method.name == "kv.get";
+  if (spelling.name == "checksum") return method.name == "kv.upload_commit";
   if (spelling.name == "trace") return method.name == "kv.mget";
   if (spelling.name == "key" || spelling.name == "value")
     return !route.path.ends_with('}') && method.parameters.contains(spelling.name);
