@@ -44,6 +44,7 @@ struct AtomicValue {
 /// The result of a write. An applied put has the new version; one whose condition failed has the key's present state.
 struct AtomicWritten : AtomicValue {
   bool applied{};
+  bool other_kind{};  ///< a remove found no atomic key, but a plain key of that name, which remains
 };
 
 struct AtomicCount {

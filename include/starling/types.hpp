@@ -51,6 +51,7 @@ struct ReadOptions {
   /// The level to retry with if too few replicas answer for `r`; by default none. Give the read that precedes a write
   /// that write's `w`, so that it needs no more replicas than the write.
   Level fallback_r{};
+  bool other_kind{};  ///< get and look: if the key is absent, the node looks for an atomic key of that name
 };
 
 /// For put, remove and mput.
@@ -69,7 +70,7 @@ struct WriteOptions {
   /// Names a write, so that repeating it with the same context and value makes no second value (docs/protocol.md).
   /// Zero: the client finds one. It repeats by itself until the timeout.
   std::uint64_t request_id{};
-  std::stop_token stop{};  ///< ends the call early, as its timeout would: in doubt, if it was under way
+  std::stop_token stop{};      ///< ends the call early, as its timeout would: in doubt, if it was under way
   std::string content_type{};  ///< stored with the value, and sent as Content-Type over HTTP
   /// The value's time to live. Zero: it never expires. Unset: the bucket's default; update() keeps the key's deadline.
   std::optional<std::chrono::milliseconds> ttl{};
@@ -87,10 +88,13 @@ struct Reading {
   /// Stands for everything this read has seen, a missing key too. Pass it to the next write of this
   /// key. Opaque; never empty.
   std::string context{};
-  std::vector<TraceStep> trace{};  ///< if it was asked for
-  std::vector<Origin> origins{};   ///< of each value, if a trace was asked for
-  std::chrono::milliseconds ttl{};  ///< until the key is gone; zero if some value never expires
+  std::vector<TraceStep> trace{};                 ///< if it was asked for
+  std::vector<Origin> origins{};                  ///< of each value, if a trace was asked for
+  std::chrono::milliseconds ttl{};                ///< until the key is gone; zero if some value never expires
   std::vector<std::chrono::milliseconds> ttls{};  ///< of each value, zero for never; empty if none expires
+  /// The key is absent, but an atomic key has its name. Nodes check that for ReadOptions::other_kind, and in the
+  /// buckets of the Redis port.
+  bool other_kind{};
 
   bool found() const { return !values.empty(); }
 };
@@ -102,6 +106,7 @@ struct Holding {
   std::vector<TraceStep> trace{};
   std::vector<Origin> origins{};
   std::chrono::milliseconds ttl{};
+  bool other_kind{};
 
   bool found() const { return !values.empty(); }
 };
@@ -116,6 +121,7 @@ struct Written {
   /// as any other, but reads may miss it until the replicas are back and have been given it.
   std::vector<std::string> stand_ins{};
   std::vector<TraceStep> trace{};  ///< if it was asked for
+  bool other_kind{};               ///< a remove found no such key, but an atomic key of that name, which remains
 };
 
 /// One of the writes of an mput. Its context has the meaning of WriteOptions::context.
@@ -169,7 +175,7 @@ struct Usage {
   std::uint64_t memory_bytes{};                    ///< resident
   std::uint64_t memory_limit_bytes{};
   std::uint64_t index_entries{};
-  std::uint64_t index_capacity{};                  ///< entries at which new keys are refused; 0: unlimited
+  std::uint64_t index_capacity{};  ///< entries at which new keys are refused; 0: unlimited
   std::uint64_t uptime_seconds{};
 };
 
@@ -254,8 +260,8 @@ struct Status {
   std::optional<ChangeStatus> change{};  ///< none: the ring is settled
   std::vector<WaitingJoiner> waiting{};
   std::vector<Problem> problems{};
-  bool upgrade_finished{};             ///< see Client::finish_upgrade()
-  std::optional<Security> security{};  ///< of the node that answered; absent before release 0.4.0
+  bool upgrade_finished{};              ///< see Client::finish_upgrade()
+  std::optional<Security> security{};   ///< of the node that answered; absent before release 0.4.0
   std::vector<std::string> warnings{};  ///< worth knowing, though all may be well
 };
 

@@ -177,6 +177,7 @@ api::Result<api::Reading> decode_reading(wire::Reader result) {
     if (name == "trace") reading.trace = trace_of(value);
     if (name == "origins") reading.origins = origins_of(value);
     if (name == "ttl_ms") reading.ttl = time_to_live(value);
+    if (name == "other_kind") reading.other_kind = true;
     if (name == "ttls_ms") reading.ttls = times_to_live(value);
   });
   return checked(result, std::move(reading));
@@ -191,6 +192,7 @@ api::Result<api::Holding> decode_holding(wire::Reader result) {
     if (name == "context") holding.context = value.bytes();
     if (name == "trace") holding.trace = trace_of(value);
     if (name == "origins") holding.origins = origins_of(value);
+    if (name == "other_kind") holding.other_kind = true;
     if (name == "ttl_ms") holding.ttl = time_to_live(value);
     if (name == "ttls_ms") ttls = times_to_live(value);
     if (name == "content_types") types = byte_strings(value);
@@ -251,6 +253,7 @@ api::Result<api::Written> decode_written(wire::Reader result) {
   read_fields(result, [&](BytesView name, wire::Reader& value) {
     if (name == "siblings") written.siblings = small(value);
     if (name == "context") written.context = value.bytes();
+    if (name == "other_kind") written.other_kind = true;
     if (name == "stand_ins") written.stand_ins = byte_strings(value);
     if (name == "trace") written.trace = trace_of(value);
   });

@@ -77,6 +77,7 @@ api::Result<api::AtomicWritten> decode_atomic_written(wire::Reader result) {
   api::AtomicWritten written;
   read_fields(result, [&](BytesView name, wire::Reader& value) {
     if (name == "applied") written.applied = value.boolean();
+    if (name == "other_kind") written.other_kind = true;
     read_state_field(written, name, value);
   });
   return checked(result, std::move(written));

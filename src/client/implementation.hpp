@@ -139,30 +139,33 @@ struct Client::Impl {
 
   /// Reads the key and calls `write` with its context, under one deadline. A node could read for a delete itself, but a
   /// delayed attempt would then remove values written after the delete was acknowledged.
-  void read_first(std::string_view key, WriteOptions options, Callback<Written> then, auto write) {
+  void read_first(std::string_view key, WriteOptions options, Callback<Written> then, auto write,
+                  bool other_kind = false) {
     const Instant deadline = Loop::now() + timeout_of(options.timeout);
-    const ReadOptions reading = read_before(options);
+    ReadOptions reading = read_before(options);
+    reading.other_kind = other_kind;
     auto on_read = [options = std::move(options), deadline, then = std::move(then),
                     write = std::move(write)](Result<Holding> current) mutable {
       if (!current) return then(std::unexpected(std::move(current).error()));
       options.context = std::move(current->context);
       options.timeout = std::max(milliseconds(1), std::chrono::ceil<milliseconds>(deadline - Loop::now()));
-      write(current->found(), options, std::move(then));
+      write(*current, options, std::move(then));
     };
     read("kv.get", key, reading, decode_holding, Callback<Holding>(std::move(on_read)), Large::told);
   }
 
   void remove_current(std::string_view key, const WriteOptions& options, Callback<Written> then) {
-    auto remove_it = [this, key = std::string(key)](bool found, const WriteOptions& seen, Callback<Written> done) {
-      if (!found) return done(Written{.context = seen.context});
+    auto remove_it = [this, key = std::string(key)](const Holding& held, const WriteOptions& seen,
+                                                    Callback<Written> done) {
+      if (!held.found()) return done(Written{.context = seen.context, .other_kind = held.other_kind});
       remove(key, seen, std::move(done));
     };
-    read_first(key, options, std::move(then), std::move(remove_it));
+    read_first(key, options, std::move(then), std::move(remove_it), true);
   }
 
   void replace_current(std::string_view key, std::string_view value, const WriteOptions& options,
                        Callback<Written> then) {
-    auto put_it = [this, key = std::string(key), value = std::string(value)](bool, const WriteOptions& seen,
+    auto put_it = [this, key = std::string(key), value = std::string(value)](const Holding&, const WriteOptions& seen,
                                                                              Callback<Written> done) {
       put(key, value, seen, request_id_of(seen), std::move(done));
     };

@@ -61,6 +61,7 @@ Bytes pack_read(std::string_view key, const api::ReadOptions& options, const Req
   map.add_level("r", options.r);
   if (options.trace) map.add_flag("trace");
   if (large == Large::told) map.add_flag("large");
+  if (options.other_kind) map.add_flag("other_kind");
   map.add_terms(terms);
   return pack_params_in(std::move(memory), map, key);
 }

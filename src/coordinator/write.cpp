@@ -22,7 +22,10 @@ void answer(const Requester& requester, wire::WriteResult result, port::Outbox& 
   if (result.error)
     out.answer(client, port::Failure{std::move(*result.error), std::move(result.acked)});
   else
-    out.answer(client, port::PutReply{result.siblings, std::move(result.context), std::move(result.stand_ins)});
+    out.answer(client, port::PutReply{.siblings = result.siblings,
+                                      .context = std::move(result.context),
+                                      .stand_ins = std::move(result.stand_ins),
+                                      .unchanged = result.acked.empty()});
 }
 
 void refuse(const Requester& requester, Error error, port::Outbox& out) {

@@ -81,6 +81,7 @@ class Access {
   /// Increases with every change.
   std::uint64_t generation() const { return generation_; }
   const std::optional<Secret>& secret() const { return policy_.secret; }
+  bool upgrade_finished() const { return policy_.upgrade_finished; }
   const auto& buckets() const { return policy_.buckets; }
   /// Both return null if there is no such account. The pointer is valid until the next change. Hashes are compared in
   /// constant time.

@@ -124,7 +124,7 @@ class ResultPacker {
     }
     const bool typed = any_typed(reply.values);
     const std::uint64_t ttl_ms = ttl_of_key(reply.ttls_ms);
-    Fields fields(packer_, (reply.trace.empty() ? 3 : 5) + typed + !reply.ttls_ms.empty() + (ttl_ms != 0));
+    Fields fields = result_fields((reply.trace.empty() ? 3 : 5) + typed + !reply.ttls_ms.empty() + (ttl_ms != 0));
     fields.boolean("found", found);
     fields.array("values", reply.values.size());
     for (const Bytes& value : reply.values) {
@@ -147,10 +147,10 @@ class ResultPacker {
   }
 
   void operator()(const port::PutReply& reply) {
-    if (call_.method->name == "kv.touch") return Fields(packer_, 1).boolean("found", reply.siblings > 0);
+    if (call_.method->name == "kv.touch") return result_fields(1).boolean("found", reply.siblings > 0);
     const std::uint32_t optional =
         (reply.context.empty() ? 0 : 1) + (reply.trace.empty() ? 0 : 1) + (reply.stand_ins.empty() ? 0 : 1);
-    Fields fields(packer_, 1 + optional);
+    Fields fields = result_fields(1 + optional);
     fields.natural("siblings", reply.siblings);
     if (!reply.context.empty()) fields.bytes("context", reply.context);
     if (!reply.trace.empty()) pack_trace(fields, packer_, reply.trace);
@@ -160,7 +160,7 @@ class ResultPacker {
   }
 
   void operator()(const port::ScanReply& reply) {
-    Fields fields(packer_, 2);
+    Fields fields = result_fields(2);
     fields.array("items", reply.items.size());
     for (const auto& item : reply.items) pack_scanned(item);
     fields.bytes("cursor", reply.cursor);
@@ -190,7 +190,7 @@ class ResultPacker {
   void operator()(const port::ChangeReply& reply) { pack_change(packer_, reply); }
   void operator()(const port::PolicyReply& reply) { pack_policy_reply(packer_, reply); }
   void operator()(const port::UsersReply& reply) { pack_users(packer_, reply); }
-  void operator()(const port::AtomicReply& reply) { pack_atomic(packer_, *call_.method, reply); }
+  void operator()(const port::AtomicReply& reply) { pack_atomic(packer_, *call_.method, reply, call_.other_kind); }
   void operator()(const port::BucketsReply& reply) { pack_buckets(packer_, reply); }
 
   void operator()(const Done&) { call_.method->name == "ping" ? packer_.pack("pong") : packer_.pack_nil(); }
@@ -253,6 +253,8 @@ class ResultPacker {
   }
 
  private:
+  Fields result_fields(std::uint32_t count) { return fields_with_other_kind(packer_, count, call_.other_kind); }
+
   /// Starts the map of a scanned key that has so many further fields.
   Fields pack_scanned_key(BytesView key, std::uint32_t further) {
     const bool all_buckets = call_.method->name.ends_with(".scan_all");

@@ -38,12 +38,13 @@ Result<std::int64_t> counter_of(const port::AtomicReply& reply) {
               "the key's value is not a decimal integer, or the sum would not fit in 64 bits: nothing was added");
 }
 
-void pack_atomic(wire::Packer& packer, const Method& method, const port::AtomicReply& reply) {
+void pack_atomic(wire::Packer& packer, const Method& method, const port::AtomicReply& reply,
+                 std::string_view other_kind) {
   if (method.name == "atomic.delete" && (reply.applied || !reply.found()))
-    return Fields(packer, 1).boolean("applied", reply.applied);
+    return fields_with_other_kind(packer, 1, other_kind).boolean("applied", reply.applied);
   const bool conditional = method.options.contains("if_version");
   const bool shows_ttl = reply.ttl_ms != 0 && !(conditional && reply.applied);
-  Fields fields(packer, (reply.applied ? 2 : 3 + conditional) + shows_ttl);
+  Fields fields = fields_with_other_kind(packer, (reply.applied ? 2 : 3 + conditional) + shows_ttl, other_kind);
   if (conditional) fields.boolean("applied", reply.applied);
   if (!reply.applied) {
     fields.boolean("found", reply.found());

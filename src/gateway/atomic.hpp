@@ -11,6 +11,7 @@ op::Atomic read_atomic(Arguments& arguments, wire::AtomicOperation::Kind kind);
 /// Returns the counter after an add. Fails with `invalid` if the add was not applied.
 Result<std::int64_t> counter_of(const port::AtomicReply& reply);
 /// Packs a result in the shape of its method. An add must have been applied.
-void pack_atomic(wire::Packer& packer, const Method& method, const port::AtomicReply& reply);
+void pack_atomic(wire::Packer& packer, const Method& method, const port::AtomicReply& reply,
+                 std::string_view other_kind = {});
 
 }  // namespace starling::gateway

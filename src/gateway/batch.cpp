@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/request_name.hpp"
+#include "gateway/other_kind.hpp"
 #include "gateway/requests.hpp"
 
 namespace starling::gateway {
@@ -41,8 +42,10 @@ class BatchRun final : public Task::State {
     if (!allowed) return void(task_.emit(index, port::Failure{allowed.error()}));
 
     ++running_;
-    if (get != nullptr)
-      return send(index, get_request(task_.signs() ? op::Get(*get) : std::move(*get), task_.options()));
+    if (get != nullptr) {
+      const bool checks = checks_other_kind(task_.gateway(), *get, task_.options());
+      return send(index, get_request(task_.signs() ? op::Get(*get) : std::move(*get), task_.options()), checks);
+    }
     auto& put = std::get<op::Put>(items_[index]);
     if (!reads_first(put)) return write(index);
     read_for_write(task_, put, [this, index, &put](port::ClientReply&& reply) {
@@ -57,12 +60,14 @@ class BatchRun final : public Task::State {
   void write(std::size_t index) {
     Options options = task_.options();
     if (options.request_id != 0) options.request_id = request_of_words(fmt::format("{}/{}", options.request_id, index));
-    send(index, put_request(task_.gateway(), std::get<op::Put>(std::move(items_[index])), options));
+    auto& put = std::get<op::Put>(items_[index]);
+    const bool checks = checks_other_kind(task_.gateway(), put, options);
+    send(index, put_request(task_.gateway(), std::move(put), options), checks);
   }
 
-  void send(std::size_t index, port::ClientRequest request) {
-    task_.send(Purpose::client, std::move(request),
-               [this, index](port::ClientReply&& reply) { complete(index, std::move(reply)); });
+  void send(std::size_t index, port::ClientRequest request, bool checks) {
+    send_checking(task_, std::move(request), checks,
+                  [this, index](port::ClientReply&& reply) { complete(index, std::move(reply)); });
   }
 
   void complete(std::size_t index, port::ClientReply&& reply) {

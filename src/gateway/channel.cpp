@@ -13,6 +13,7 @@
 #include "gateway/conceal.hpp"
 #include "gateway/decode.hpp"
 #include "gateway/execute.hpp"
+#include "gateway/other_kind.hpp"
 #include "gateway/users.hpp"
 #include "port/every_bucket.hpp"
 
@@ -119,7 +120,14 @@ void Channel::submit(Operation&& operation, std::uint64_t tag) {
   if (auto admitted = admit(get != nullptr ? gateway_.budget.known_size(get->key.token) : bytes); !admitted)
     return deliver(call, port::Failure{admitted.error()});
 
+  const bool checks =
+      std::visit([&](const auto& one) { return checks_other_kind(gateway_, one, call.options); }, operation.action);
   if (auto request = single_request(gateway_, operation)) {
+    if (checks) {
+      Task& task = tasks_.emplace_back(*this, call, bytes);
+      return send_checking(task, *std::move(request), true,
+                           [&task](port::ClientReply&& reply) { task.finish_with(std::move(reply)); });
+    }
     if (bytes > 0) gateway_.budget.observe(bytes);
     const Permission permission = call.method->permission;
     // An atomic write that is not applied returns the key's value.

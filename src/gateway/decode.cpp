@@ -40,6 +40,7 @@ Options decode_options(Arguments& arguments, Permission permission) {
     if (name == "sloppy") options.sloppy = arguments.flag(name);
     if (name == "trace") options.trace = arguments.flag(name);
     if (name == "large") options.large = arguments.flag(name);
+    if (name == "other_kind") options.other_kind = arguments.flag(name);
     if (name == "keys_only") options.keys_only = arguments.flag(name);
     if (name == "versions") options.versions = arguments.flag(name);
     if (name == "errors") options.errors = error_shape(arguments);
@@ -108,6 +109,7 @@ Result<Operation> decode(const Method& method, BytesView params) {
   Arguments arguments(params, method);
   Operation operation{
       .method = &method, .options = decode_options(arguments, method.permission), .action = method.decode(arguments)};
+  operation.options.reports_other_kind = method.name != "kv.exists";
   if (method.decode == decode_backup_read)
     operation.options.legacy_backup = arguments.number("format", 1, integer_max, 1) < atomic_backup_format;
   if (arguments.error()) return std::unexpected(*arguments.error());

@@ -48,6 +48,13 @@ class Fields {
   wire::Packer& packer_;
 };
 
+/// Starts a map of so many further fields with Call::other_kind, if that is set.
+inline Fields fields_with_other_kind(wire::Packer& packer, std::uint32_t count, std::string_view other_kind) {
+  Fields fields(packer, count + !other_kind.empty());
+  if (!other_kind.empty()) fields.text("other_kind", other_kind);
+  return fields;
+}
+
 /// Whole ones; less than none is none.
 inline std::uint64_t milliseconds(Duration duration) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(0, duration / 1ms));

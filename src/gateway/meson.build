@@ -35,7 +35,7 @@ page_text = configure_file(input: 'http/codecs/page_text.cpp.in', output: 'page_
 gateway_core_lib = static_library('gateway_core',
   'access.cpp', 'arguments.cpp', 'atomic.cpp', 'batch.cpp', 'buckets.cpp', 'channel.cpp', 'conceal.cpp', 'conversation.cpp', 'decode.cpp',
   'execute.cpp', 'guard.cpp', 'methods.cpp', 'older_export.cpp', 'precondition.cpp', 'read_change.cpp', 'requests.cpp',
-  'task.cpp', 'users.cpp',
+  'other_kind.cpp', 'task.cpp', 'users.cpp',
   'large/active_uploads.cpp', 'large/cleanup.cpp', 'large/commit.cpp', 'large/download.cpp',
   'large/find_end.cpp', 'large/signature.cpp', 'large/sweep.cpp',
   'large/upload.cpp', 'large/upload_token.cpp',

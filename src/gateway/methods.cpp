@@ -49,13 +49,13 @@ std::vector<Method> data_methods() {
   constexpr std::string_view atomic_key = "/v1/atomic/{key}";
   constexpr std::string_view upload = "/v1/uploads/{upload}";
   return {
-      {"kv.get", Permission::read, "key", "bucket" + reads + " large trace", decode_get,
+      {"kv.get", Permission::read, "key", "bucket" + reads + " large trace other_kind", decode_get,
        {{"GET HEAD", key, Format::value}, {"GET HEAD", "/get", Format::value, true}}, {}, "get"},
       {"kv.put", Permission::write, "key value", "bucket" + stores, decode_put,
        {{"PUT POST", key, Format::value}, {"GET PUT POST", "/put", Format::value, true}}, one_value, "put"},
       {"kv.delete", Permission::write, "key", "bucket context" + writes, decode_delete,
        {{"DELETE", key, Format::value}}, {}, "del"},
-      strict({"atomic.get", Permission::read, "key", atomics, decode_atomic<AtomicKind::get>,
+      strict({"atomic.get", Permission::read, "key", "other_kind" + atomics, decode_atomic<AtomicKind::get>,
               {{"GET HEAD", atomic_key, Format::atomic}}}),
       strict({"atomic.put", Permission::write, "key value", "if_version if_absent ttl_ms keep_ttl" + atomic_writes,
               decode_atomic<AtomicKind::put>, {{"PUT", atomic_key, Format::atomic}}, atomic_value}),
@@ -66,7 +66,7 @@ std::vector<Method> data_methods() {
       strict({"kv.touch", Permission::write, "key ttl_ms", "bucket ttl_ms w timeout_ms request_id", decode_touch,
               {{"PATCH", key, Format::value}}}),
       {"kv.exists", Permission::read, "key", "bucket" + reads, decode_get},
-      {"kv.mget", Permission::read, "keys", "bucket" + reads + " large trace", decode_mget,
+      {"kv.mget", Permission::read, "keys", "bucket" + reads + " large trace other_kind", decode_mget,
        {{"POST", "/v1/batch/get", Format::batch}, {"POST", "/fetch", Format::pairs, true},
         {"POST", "/query", Format::pairs, true}}, many_values},
       {"kv.mput", Permission::write, "items", "bucket ttl_ms replace" + writes, decode_mput,

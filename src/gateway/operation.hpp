@@ -39,6 +39,8 @@ struct Options {
   bool legacy_backup{};                   ///< the client saves neither atomic keys nor bucket defaults
   std::optional<bool> replace{};          ///< as in port::PutRequest
   std::optional<std::uint64_t> ttl_ms{};  ///< likewise
+  bool reports_other_kind{};              ///< the result has a place for Call::other_kind
+  bool other_kind{};                      ///< a read that finds nothing looks up the other kind of key
 };
 
 /// What clients can ask for, independent of any protocol. Each comment names the result.
@@ -199,6 +201,8 @@ struct Call {
   /// With a secret: the key read, or the start of every scanned key. Of hello: the user. Of an administrative action:
   /// its audit subject.
   Bytes subject{};
+  /// "atomic" or "plain" if the result, or the present part, found no key but one of that kind (other_kind.hpp).
+  std::string_view other_kind{};
 
   /// Returns the signer for the values that were read, or for those of one scanned key.
   large::Signer signer(BytesView scanned = {}) const { return {secret, subject, scanned}; }

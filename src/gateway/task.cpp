@@ -161,6 +161,7 @@ bool Task::emit(std::size_t index, port::ClientReply&& reply, BytesView key) {
   Outcome outcome = channel_.outcome_of(std::move(reply));
   const bool failed = std::holds_alternative<port::Failure>(outcome);
   channel_.receiver_.on_part(call_, index, std::move(outcome));
+  call_.other_kind = {};
   channel_.account();
   return !failed;
 }

@@ -68,6 +68,8 @@ class Task {
   /// A get of a batch names its `key` if the task signs().
   bool emit(std::size_t index, port::ClientReply&& reply, BytesView key = {});
   void emit(Data data);
+  /// Sets Call::other_kind for the next part or the result.
+  void set_other_kind(std::string_view kind) { call_.other_kind = kind; }
   void finish(Outcome&& outcome);
   void finish_with(port::ClientReply&& reply);
   /// Finishes with an error, or calls `on_failure` if that is set.

@@ -66,8 +66,8 @@ struct ScanRequest {
   std::uint32_t limit{};
   QuorumLevel r;
   std::optional<Duration> timeout;
-  bool atomic{};  ///< lists atomic keys instead of plain ones; a listing is not linearizable
-  Token first{};  ///< without a cursor, starts at this token; only after the upgrade is finished
+  bool atomic{};      ///< lists atomic keys instead of plain ones; a listing is not linearizable
+  Token first{};      ///< without a cursor, starts at this token; only after the upgrade is finished
   bool names_only{};  ///< the items have no values
 };
 struct MembersRequest {};
@@ -112,6 +112,7 @@ struct PutReply {
   Bytes context;                  ///< empty where siblings remain that the client has not read
   std::vector<NodeId> stand_ins;  ///< of a sloppy write: they keep it for replicas that could not be reached
   std::vector<TraceStep> trace{};
+  bool unchanged{};  ///< the write read first and had nothing to do, like a delete of an absent key
 };
 struct ScanReply {
   struct Item {

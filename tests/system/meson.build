@@ -18,7 +18,7 @@ foreach name : ['moving', 'one_node', 'addresses', 'operator', 'reload', 'three_
     timeout: patience)
 endforeach
 
-foreach name : ['data_model', 'placement', 'python', 'python_interruption', 'python_security', 'gunicorn']
+foreach name : ['data_model', 'other_kind', 'placement', 'python', 'python_interruption', 'python_security', 'gunicorn']
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
     env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},

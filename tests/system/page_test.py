@@ -147,6 +147,15 @@ class Page(harness.SystemTest):
         self.assertEqual(self.page.console, [])
         self.assertTrue(all(url.startswith((self.url, "data:")) for url in self.page.asked), self.page.asked)
 
+    def test_it_says_that_an_atomic_key_has_the_name(self):
+        self.start(1)
+        with self.first.connect() as client:
+            client.call("atomic.put", "..", "value")
+        self.wait_for_text("h1", "All is well")
+        self.look_up("..")
+        self.wait_for_text("#found", "There is no such plain key", "An atomic key has this name")
+        self.assertEqual(self.page.console, [])
+
     def test_it_saves_a_large_value_as_a_file(self):
         self.start(1)
         film = random.Random(1).randbytes(9 << 20)

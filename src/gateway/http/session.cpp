@@ -36,6 +36,15 @@ Response conflict_response(const Conflict& conflict) {
   return error_response(409, conflict.error).with("Starling-Offset", std::to_string(*conflict.offset));
 }
 
+/// Adds Call::other_kind to a response that found no key, whose body is a JSON object.
+void add_other_kind(Response& response, std::string_view kind) {
+  Bytes& body = std::get<Bytes>(response.body.front());
+  Json json = Json::parse(body);
+  json["other_kind"] = kind;
+  body = to_text(json) + "\n";
+  response.fields.push_back({"Starling-Other-Kind", std::string(kind)});
+}
+
 }  // namespace
 
 // --- The request ---
@@ -168,6 +177,7 @@ void Session::on_result(const Call& call, Outcome&& outcome) {
   if (const auto* conflict = std::get_if<Conflict>(&outcome)) return respond(conflict_response(*conflict));
   now_.operation.options = call.options;
   Response response = now_.codec->encode(call, std::move(outcome));
+  if (!call.other_kind.empty()) add_other_kind(response, call.other_kind);
   for (Piece& piece : response.body)
     if (auto* read = std::get_if<op::Read>(&piece)) read->signature = call.signer().sign(read->value);
   respond(std::move(response));

@@ -7,12 +7,13 @@
 #include "gateway/channel.hpp"
 #include "gateway/redis/parser.hpp"
 #include "gateway/redis/resp.hpp"
+#include "gateway/redis_buckets.hpp"
 
 namespace starling::gateway::redis {
 
-inline constexpr int databases = 16;
+inline constexpr int databases = redis_databases;
 
-inline Bytes bucket_of(int database) { return "redis" + std::to_string(database); }
+inline Bytes bucket_of(int database) { return redis_bucket(database); }
 
 /// The state that a client sets on its connection.
 struct Connection {

@@ -36,6 +36,10 @@ _IDLE_READS = 3  # of unchanged siblings, after which update() no longer expects
 _PAGE_ITEMS = 1000
 
 
+def _key_error(key: Text, reading: Reading) -> KeyError:
+    return KeyError(key, "only an atomic key has this name") if reading.other_kind else KeyError(key)
+
+
 class _Budget:
     """The remaining timeout of an operation that takes several requests."""
 
@@ -99,18 +103,20 @@ class Operations:
         budget = self._budget()
         return self._request(make(budget.node_ms), budget)
 
-    def _read(self, key: bytes, budget: _Budget, for_write: bool = True) -> Steps[Reading]:
-        return protocol.reading_of((yield from self._request(self._read_request(key, budget, for_write), budget)))
+    def _read(self, key: bytes, budget: _Budget, for_write: bool = True, other_kind: bool = False) -> Steps[Reading]:
+        request = self._read_request(key, budget, for_write, other_kind)
+        return protocol.reading_of((yield from self._request(request, budget)))
 
-    def _read_request(self, key: bytes, budget: _Budget, for_write: bool) -> Request:
+    def _read_request(self, key: bytes, budget: _Budget, for_write: bool, other_kind: bool = False) -> Request:
         """Builds a read. Before a write it falls back from a quorum to as few replicas as the write needs."""
         options = self.options
         level = "one" if options.sloppy else options.w
         if not for_write or options.r is not None or level in (None, "quorum", "all"):
-            return protocol.read("kv.get", key, options, budget.node_ms, large=True)
+            return protocol.read("kv.get", key, options, budget.node_ms, large=True, other_kind=other_kind)
         node_ms = protocol.node_timeout_ms(min(budget.attempt, budget.left / 3))
         fallback = protocol.read("kv.get", key, options._replace(r=level), node_ms, large=True)
-        return protocol.read("kv.get", key, options, node_ms, large=True)._replace(fallback_params=fallback.params)
+        request = protocol.read("kv.get", key, options, node_ms, large=True, other_kind=other_kind)
+        return request._replace(fallback_params=fallback.params)
 
     def _write(self, key: bytes, value: Optional[bytes], context: bytes, budget: _Budget,
                request_id: int = 0) -> Steps[Written]:
@@ -132,9 +138,10 @@ class Operations:
         return default if found is None else found
 
     def get_existing(self, key: Text) -> Steps[Found]:
-        found = found_of((yield from self.read(key)))
+        reading = yield from self.read(key)
+        found = found_of(reading)
         if found is None:
-            raise KeyError(key)
+            raise _key_error(key, reading)
         return found
 
     def exists(self, key: Text) -> Steps[bool]:
@@ -160,12 +167,12 @@ class Operations:
         """Deletes with a context, always: a delayed attempt without one would remove later writes."""
         name, budget = to_bytes(key), self._budget()
         if seen is Replace.CURRENT:
-            seen = yield from self._read(name, budget)
+            seen = yield from self._read(name, budget, other_kind=True)
             if not seen.values and must_exist:
-                raise KeyError(key)
+                raise _key_error(key, seen)
         context = context_of(seen)
         if not context or isinstance(seen, Reading) and not seen.values:
-            return Written(0, context)
+            return Written(0, context, other_kind=isinstance(seen, Reading) and seen.other_kind)
         return (yield from self._write(name, None, context, budget))
 
     def update(self, key: Text, change: Change, merge: Optional[Merge]) -> Steps[Value]:

@@ -105,10 +105,12 @@ def hello(client: str, token: str = "") -> Request:
     return Request("hello", _params(errors=b"map", client=client.encode(), token=token.encode()))
 
 
-def read(method: str, key: bytes, options: Options, node_ms: int, large: bool = False) -> Request:
+def read(method: str, key: bytes, options: Options, node_ms: int, large: bool = False,
+         other_kind: bool = False) -> Request:
     """Builds a read. With `large` the node returns handles of large values instead of an error."""
-    return Request(method, _params(key, bucket=options.bucket, r=options.r, large=large or None, timeout_ms=node_ms),
-                   token=token_of(options.bucket, key))
+    params = _params(key, bucket=options.bucket, r=options.r, large=large or None, other_kind=other_kind or None,
+                     timeout_ms=node_ms)
+    return Request(method, params, token=token_of(options.bucket, key))
 
 
 def read_part(handle: bytes, offset: int, length: int, node_ms: int) -> Request:
@@ -248,14 +250,17 @@ def reading_of(result: Dict[str, Any]) -> Reading:
     reading = Reading(tuple(_value_of(value, context) for value in [*result["values"], *result.get("large", ())]),
                       context)
     reading.ttl = _ttl_of(result)
+    reading.other_kind = "other_kind" in result
     return reading
 
 
 @checked
 def atomic_of(result: Dict[str, Any]) -> Atomic:
     value = result.get("value")
-    return Atomic(None if value is None else to_bytes(value), int(result.get("version", 0)), _ttl_of(result),
-                  result.get("applied"))
+    state = Atomic(None if value is None else to_bytes(value), int(result.get("version", 0)), _ttl_of(result),
+                   result.get("applied"))
+    state.other_kind = "other_kind" in result
+    return state
 
 
 @checked
@@ -270,7 +275,8 @@ def touched_of(result: Dict[str, Any]) -> bool:
 
 @checked
 def written_of(result: Dict[str, Any]) -> Written:
-    return Written(int(result["siblings"]), to_bytes(result.get("context", b"")), tuple(result.get("stand_ins", ())))
+    return Written(int(result["siblings"]), to_bytes(result.get("context", b"")), tuple(result.get("stand_ins", ())),
+                   "other_kind" in result)
 
 
 @checked

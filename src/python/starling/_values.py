@@ -65,29 +65,36 @@ class Reading(_ValuesAndContext):
     """The result of read(): any number of values, and a context even if there is none."""
 
     ttl: Optional[float] = None  #: seconds until the key expires
+    other_kind: bool = False  #: the key is absent, but an atomic key has its name; checked in the buckets of Redis
 
 
 class Written:
     """The result of a write."""
 
-    __slots__ = ("siblings", "context", "stand_ins")
+    __slots__ = ("siblings", "context", "stand_ins", "other_kind")
 
-    def __init__(self, siblings: int, context: bytes = b"", stand_ins: Tuple[str, ...] = ()) -> None:
+    def __init__(self, siblings: int, context: bytes = b"", stand_ins: Tuple[str, ...] = (),
+                 other_kind: bool = False) -> None:
         self.siblings = siblings  #: number of values: 1 without a conflict, 0 after a delete
         self.context = context  #: empty if there are siblings that the writer has not read
         self.stand_ins = stand_ins  #: fallback nodes that hold a sloppy write
+        self.other_kind = other_kind  #: a delete found no such key, but an atomic key of that name, which remains
 
     def __repr__(self) -> str:
-        return f"Written(siblings={self.siblings})"
+        return f"Written(siblings={self.siblings}{', other_kind=atomic' if self.other_kind else ''})"
 
 
-class Atomic(NamedTuple):
-    """The state of an atomic key after an operation. It is true if a write was applied, or a read found the key."""
-
+class _AtomicState(NamedTuple):
     value: Optional[bytes]  #: None if the key is absent
     version: int  #: 0 if the key is absent
     ttl: Optional[float]  #: seconds until the key expires; after an applied put, only the ttl that it gave
     applied: Optional[bool]  #: None after a read
+
+
+class Atomic(_AtomicState):
+    """The state of an atomic key after an operation. It is true if a write was applied, or a read found the key."""
+
+    other_kind: bool = False  #: a delete found no atomic key, but a plain key of that name, which remains
 
     @property
     def found(self) -> bool:

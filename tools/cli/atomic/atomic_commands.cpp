@@ -5,6 +5,7 @@
 #include "cli/atomic/commands.hpp"
 #include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
+#include "cli/data/other_kind.hpp"
 #include "wire/atomic_operation.hpp"
 
 namespace starling::cli {
@@ -54,7 +55,11 @@ ExitCode atomic_get(Session& session, api::Client& client, const AtomicArguments
   if (!state) return report_atomic_error(state.error());
   const Format format = session.settings.format;
   if (format == Format::json) print_json(with_state({{"key", json_bytes(arguments.key)}}, *state));
-  if (!state->found()) return report_absent();
+  if (!state->found()) {
+    const ExitCode absent = report_absent();
+    mention_plain_key(session, client, arguments.key, "get");
+    return absent;
+  }
   if (format == Format::json) return ExitCode::ok;
   const ExitCode printed = print_value(session, client, {.size = state->value.size(), .bytes = state->value});
   if (format == Format::table) {
@@ -71,6 +76,7 @@ ExitCode atomic_put(Session& session, api::Client& client, const AtomicArguments
   if (!value) return report(value.error());
   const auto written = api::AtomicKeys(client).put(arguments.key, *value, atomic_options(session, arguments));
   if (!written) return report_atomic_error(written.error());
+  mention_plain_key(session, client, arguments.key, "put");
   const bool json = session.settings.format == Format::json;
   if (written->applied) {
     json ? print_json({{"applied", true}, {"version", written->version}})
@@ -86,6 +92,7 @@ ExitCode atomic_put(Session& session, api::Client& client, const AtomicArguments
 ExitCode atomic_delete(Session& session, api::Client& client, const AtomicArguments& arguments) {
   const auto removed = api::AtomicKeys(client).remove(arguments.key, atomic_options(session, arguments));
   if (!removed) return report_atomic_error(removed.error());
+  mention_plain_key(session, client, arguments.key, "delete");
   if (session.settings.format == Format::json) print_json({{"applied", removed->applied}});
   if (removed->applied) return ExitCode::ok;
   if (!arguments.options.if_version) return report_absent();
@@ -96,6 +103,7 @@ ExitCode atomic_delete(Session& session, api::Client& client, const AtomicArgume
 ExitCode atomic_add(Session& session, api::Client& client, const AtomicArguments& arguments) {
   const auto count = api::AtomicKeys(client).add(arguments.key, arguments.amount, atomic_options(session, arguments));
   if (!count) return report_atomic_error(count.error());
+  if (count->value == arguments.amount) mention_plain_key(session, client, arguments.key, "put");  // it may be new
   if (session.settings.format == Format::json)
     print_json(with_ttl({{"value", count->value}, {"version", count->version}}, count->ttl));
   else
@@ -128,6 +136,7 @@ ExitCode atomic_list(Session& session, api::Client& client, const ListArguments&
     }
     options.cursor = page->cursor;
   } while (!options.cursor.empty());
+  mention_unlisted_plain_keys(session, client, arguments.prefix);
   return ExitCode::ok;
 }
 

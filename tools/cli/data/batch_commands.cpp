@@ -12,6 +12,7 @@
 #include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
 #include "cli/data/line_commands.hpp"
+#include "cli/data/other_kind.hpp"
 #include "cli/output.hpp"
 #include "cli/text/pair_reader.hpp"
 
@@ -122,10 +123,13 @@ ExitCode read_keys(Session& session, const std::vector<std::string>& keys) {
   if (!client) return report(client.error());
   std::vector<api::Result<api::Holding>> readings = look_at_all(session.read_options(), **client, keys);
   ExitCode all = ExitCode::ok;
+  std::vector<std::string> absent;
   for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (readings[i] && !readings[i]->found()) absent.push_back(keys[i]);
     note(all,
          readings[i] ? show_one(session.settings.format, keys[i], *readings[i]) : report(keys[i], readings[i].error()));
   }
+  mention_atomic_keys(session, **client, absent, "get");
   return all;
 }
 
@@ -159,12 +163,15 @@ ExitCode write_items(Session& session, Read<std::vector<api::PutItem>> items, co
   }
   ExitCode all = ExitCode::ok;
   std::vector<api::Result<api::Written>> written = (*client)->mput(*items, mode.applied_to(session.write_options({})));
+  std::vector<std::string> stored;
   for (std::size_t i = 0; i < written.size(); ++i) {
+    if (written[i]) stored.push_back((*items)[i].key);
     if (!written[i])
       note(all, report((*items)[i].key, written[i].error()));
     else if (session.settings.format == Format::json)
       print_json({{"key", json_bytes((*items)[i].key)}, {"siblings", written[i]->siblings}});
   }
+  mention_atomic_keys(session, **client, stored, "put");
   return all;
 }
 

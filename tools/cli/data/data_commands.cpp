@@ -8,9 +8,9 @@
 #include "cli/commands.hpp"
 #include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
+#include "cli/data/other_kind.hpp"
 #include "cli/data/trace_format.hpp"
 #include "cli/output.hpp"
-#include "starling/atomic.hpp"
 
 /// get, put, delete, exists, list: one key, or a walk over all.
 namespace starling::cli {
@@ -90,13 +90,6 @@ ExitCode print_values(Session& session, api::Client& client, const api::Holding&
   return ExitCode::ok;
 }
 
-/// Only on a terminal: a script should not pay for a second request.
-void hint_at_atomic_key(const Session& session, api::Client& client, const std::string& key) {
-  if (isatty(STDERR_FILENO) != 1) return;
-  const auto atomic = api::AtomicKeys(client).get(key, {.bucket = session.settings.bucket, .timeout = 500ms});
-  if (atomic && atomic->found()) say("an atomic key has that name: 'kvcli atomic get KEY' reads it");
-}
-
 }  // namespace
 
 ExitCode get(Session& session, const GetArguments& arguments) {
@@ -132,7 +125,7 @@ ExitCode get(Session& session, const GetArguments& arguments) {
   if (code != ExitCode::ok) return code;
   if (!there->found()) {
     say("there is no such key");
-    hint_at_atomic_key(session, **client, arguments.key);
+    mention_atomic_key(session, **client, arguments.key, "get");
     return ExitCode::not_found;
   }
   if (session.settings.format == Format::table) say_expiry(there->ttl);
@@ -150,11 +143,15 @@ ExitCode put(Session& session, const WriteArguments& arguments) {
   if (!context) return report(context.error());
   api::WriteOptions options = arguments.applied_to(session.write_options(*std::move(context), arguments.sloppy));
   options.trace = arguments.trace;
+  const auto finish = [&](const api::Result<api::Written>& written) {
+    if (written) mention_atomic_key(session, **client, arguments.key, "put");
+    return show_written(session, written);
+  };
   if (arguments.file.empty() && arguments.value != "-")
-    return show_written(session, (*client)->put(arguments.key, arguments.value, options));
+    return finish((*client)->put(arguments.key, arguments.value, options));
   const std::string file = arguments.file.empty() ? "-" : arguments.file;
   TransferResult<api::Written> written = write_file(session, **client, arguments.key, file, std::move(options));
-  return written ? show_written(session, *std::move(written)) : written.error();
+  return written ? finish(*std::move(written)) : written.error();
 }
 
 ExitCode remove(Session& session, const WriteArguments& arguments) {
@@ -162,8 +159,9 @@ ExitCode remove(Session& session, const WriteArguments& arguments) {
   if (!client) return report(client.error());
   api::Result<std::string> context = context_for(session, **client, arguments);
   if (!context) return report(context.error());
-  return show_written(session,
-                      (*client)->remove(arguments.key, session.write_options(*std::move(context), arguments.sloppy)));
+  const auto written = (*client)->remove(arguments.key, session.write_options(*std::move(context), arguments.sloppy));
+  if (written) mention_atomic_key(session, **client, arguments.key, "delete");
+  return show_written(session, written);
 }
 
 ExitCode touch(Session& session, const WriteArguments& arguments) {
@@ -173,6 +171,7 @@ ExitCode touch(Session& session, const WriteArguments& arguments) {
   if (!found) return report(found.error());
   if (session.settings.format == Format::json) print_json({{"found", *found}});
   if (!*found) say("there is no such key");
+  mention_atomic_key(session, **client, arguments.key, "put --ttl");
   return *found ? ExitCode::ok : ExitCode::not_found;
 }
 
@@ -182,6 +181,7 @@ ExitCode exists(Session& session, const std::string& key) {
   api::Result<bool> there = (*client)->exists(key, session.read_options());
   if (!there) return report(there.error());
   print_line(*there ? "true" : "false");
+  if (!*there) mention_atomic_key(session, **client, key, "get");
   return *there ? ExitCode::ok : ExitCode::not_found;
 }
 
@@ -225,6 +225,7 @@ ExitCode list(Session& session, const ListArguments& arguments) {
   }
   if (broken && session.settings.format != Format::json)
     say("some keys or values contain tabs or line ends, so this output is ambiguous: use 'kvcli export' to save them");
+  if (shown < most) mention_unlisted_atomic_keys(session, **client, arguments.prefix);
   return ExitCode::ok;
 }
 

@@ -8,6 +8,7 @@
 #include "cli/commands.hpp"
 #include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
+#include "cli/data/other_kind.hpp"
 #include "cli/output.hpp"
 
 /// siblings and resolve: what concurrent writers left behind, and settling it.
@@ -35,6 +36,7 @@ ExitCode siblings(Session& session, const std::string& key) {
   }
   if (!reading->found()) {
     say("there is no such key");
+    mention_atomic_key(session, **client, key, "get");
     return ExitCode::not_found;
   }
   if (reading->values.size() == 1) {
@@ -54,6 +56,7 @@ ExitCode resolve(Session& session, const ResolveArguments& arguments) {
   if (!client) return report(client.error());
   api::Result<api::Holding> reading = (*client)->look(arguments.key, session.read_before_write());
   if (!reading) return report(reading.error());
+  if (!reading->found()) mention_atomic_key(session, **client, arguments.key, "put");
   api::AnyValue value{.bytes = arguments.value.value_or(""), .ttl = reading->ttl};
   if (arguments.pick > 0) {
     if (arguments.pick > reading->values.size()) {

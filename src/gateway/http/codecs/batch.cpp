@@ -99,6 +99,7 @@ class BatchCodec final : public Codec {
     } else {
       add_written(json, std::get<port::PutReply>(outcome));
     }
+    if (!call.other_kind.empty()) json["other_kind"] = call.other_kind;
     item.text = to_text(json) + (lines_ ? "\n" : &item == &items_.back() ? "" : ",");
     item.text.shrink_to_fit();
     gathered_bytes_ += item.text.size();

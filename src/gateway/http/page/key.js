@@ -55,12 +55,15 @@ function valueElement(value, origin) {
     originElement(origin));
 }
 
-function foundElements({ values, context, origins, trace }, partition, replicas, nodes) {
+function foundElements({ values, context, origins, trace, other_kind: otherKind }, partition, replicas, nodes) {
   const versions = context ? versionsOf(context) : [];
   const heading = values.length > 1 ? `${values.length} siblings, written without knowledge of each other` :
-    values.length === 1 ? "One value" : versions.length ? "Deleted, or never written" : "There is no such key";
+    values.length === 1 ? "One value" : otherKind ? "There is no such plain key" :
+    versions.length ? "Deleted, or never written" : "There is no such key";
   return [
     html("h3", {}, heading),
+    otherKind ? html("p", {}, "An atomic key has this name, as do the keys of Redis clients. ",
+      html("code", {}, "kvcli atomic get"), " reads it.") : "",
     html("ul", { class: "values" }, values.map((value, i) => valueElement(value, origins?.[i]))),
     html("dl", {},
       html("dt", {}, "Replicas"), html("dd", {}, replicas.map((node, i) => [i ? ", " : "", html("b", {}, node.name),
@@ -74,7 +77,7 @@ function foundElements({ values, context, origins, trace }, partition, replicas,
 
 /// A batch of one takes every key as it is, "..", too, which is none in an address.
 async function lookUp(bucket, key) {
-  const response = await fetch(ownUrl("/v1/batch/get?trace=1"), {
+  const response = await fetch(ownUrl("/v1/batch/get?trace=1&other_kind=1"), {
     method: "POST", headers: { Accept: "application/json" }, body: JSON.stringify([{ key, bucket }]),
   });
   const answer = await response.json();

@@ -109,6 +109,7 @@ constexpr std::array spellings{
     Spelling{"keep_ttl", pack_flag, "true or false"},
     Spelling{"replace", pack_flag, "true or false"},
     Spelling{"add", pack_integer, "an integer of at most 64 bits", "integer"},
+    Spelling{"other_kind", pack_flag, "true or false"},
     Spelling{"raw", pack_flag, "true or false"},
 };
 

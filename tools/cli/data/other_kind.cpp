@@ -1,0 +1,84 @@
+#include "cli/data/other_kind.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+
+#include "cli/output.hpp"
+#include "starling/atomic.hpp"
+
+namespace starling::cli {
+namespace {
+
+/// The command has succeeded, and must not wait long for replicas that it did not need.
+std::chrono::milliseconds lookup_timeout(const Session& session) {
+  return std::min<std::chrono::milliseconds>(session.settings.timeout, std::chrono::seconds(1));
+}
+
+void mention(std::string_view note) {
+  std::fflush(stdout);
+  say(note);
+}
+
+/// Returns whether a Client or AtomicKeys has a key with the prefix.
+bool has_key_with_prefix(const Session& session, auto&& keys, const std::string& prefix) {
+  api::ScanOptions options{.bucket = session.settings.bucket, .prefix = prefix, .keys_only = true};
+  options.limit = 1;
+  options.timeout = lookup_timeout(session);
+  do {
+    const auto page = keys.scan(options);
+    if (!page || !page->items.empty()) return page.has_value();
+    options.cursor = page->cursor;
+  } while (!options.cursor.empty());
+  return false;
+}
+
+std::string atomic_key_note(std::string_view command) {
+  return fmt::format("an atomic key has that name, and this command does not apply to it: use 'kvcli atomic {}'",
+                     command);
+}
+
+}  // namespace
+
+void mention_atomic_key(const Session& session, api::Client& client, const std::string& key, std::string_view command) {
+  const api::AtomicOptions options{.bucket = session.settings.bucket, .timeout = lookup_timeout(session)};
+  if (const auto state = api::AtomicKeys(client).get(key, options); state && state->found())
+    mention(atomic_key_note(command));
+}
+
+void mention_atomic_keys(const Session& session, api::Client& client, const std::vector<std::string>& keys,
+                         std::string_view command) {
+  if (keys.empty() || !has_key_with_prefix(session, api::AtomicKeys(client), {})) return;
+  constexpr std::size_t lookups_at_once = 256;
+  api::AtomicKeys atomic(client);
+  const api::AtomicOptions options{.bucket = session.settings.bucket, .timeout = lookup_timeout(session)};
+  for (std::size_t first = 0; first < keys.size(); first += lookups_at_once) {
+    std::vector<api::Client::Later<api::AtomicValue>> lookups;
+    for (std::size_t i = first; i < std::min(keys.size(), first + lookups_at_once); ++i)
+      lookups.push_back(atomic.get(keys[i], options, api::Client::later));
+    for (std::size_t i = 0; i < lookups.size(); ++i) {
+      const auto state = lookups[i].get();
+      if (!state) return;
+      if (state->found()) mention(fmt::format("{}: {}", escape_for(stderr, keys[first + i]), atomic_key_note(command)));
+    }
+  }
+}
+
+void mention_plain_key(const Session& session, api::Client& client, const std::string& key, std::string_view command) {
+  const auto exists = client.exists(key, {.bucket = session.settings.bucket, .timeout = lookup_timeout(session)});
+  if (exists && *exists)
+    mention(fmt::format("a plain key has that name, and this command does not apply to it: use 'kvcli {}'", command));
+}
+
+void mention_unlisted_atomic_keys(const Session& session, api::Client& client, const std::string& prefix) {
+  if (has_key_with_prefix(session, api::AtomicKeys(client), prefix))
+    mention("there are also atomic keys: 'kvcli atomic list' shows them");
+}
+
+void mention_unlisted_plain_keys(const Session& session, api::Client& client, const std::string& prefix) {
+  if (has_key_with_prefix(session, client, prefix)) mention("there are also plain keys: 'kvcli list' shows them");
+}
+
+}  // namespace starling::cli
