@@ -1,6 +1,7 @@
 """The Python package against a real cluster, with nodes that are killed, stopped and moved under it."""
 
 import asyncio
+import contextlib
 import doctest
 import itertools
 import multiprocessing
@@ -42,6 +43,19 @@ def with_word(word):
 
 def increment(count):
     return b"%d" % (int(count or 0) + 1)
+
+
+@contextlib.contextmanager
+def sent_requests():
+    """Collects the methods of the requests that clients hand to their connections."""
+    sent, message = [], starling._protocol.Request.message
+
+    def record(request, msgid):
+        sent.append(request.method)
+        return message(request, msgid)
+
+    with unittest.mock.patch.object(starling._protocol.Request, "message", record):
+        yield sent
 
 
 class Load:
@@ -107,6 +121,11 @@ class UnderFaults(harness.SystemTest):
         self.client = starling.Client(address(self.three[0]), timeout=30)
         self.addCleanup(self.client.close)
 
+    def wait_for_writes(self, load):
+        """Until so many more keys are written that every node was the first replica of some."""
+        wanted = len(load.written) + 80
+        self.wait_until(lambda: len(load.written) >= wanted or load.failures, every=0.02)
+
     def check(self, load):
         load.end()
         self.assertGreater(len(load.written), 200)
@@ -117,9 +136,9 @@ class UnderFaults(harness.SystemTest):
         load = Load(self.client)
         self.addCleanup(load.end)
         for node in self.three * 2:
-            time.sleep(0.5)
+            self.wait_for_writes(load)
             node.kill()
-            time.sleep(0.5)
+            self.wait_for_writes(load)
             node.start("ready:")
         self.check(load)
 
@@ -127,9 +146,9 @@ class UnderFaults(harness.SystemTest):
         load = Load(self.client)
         self.addCleanup(load.end)
         for node in self.three:
-            time.sleep(0.5)
+            self.wait_for_writes(load)
             node.freeze()
-            time.sleep(2.5)
+            self.wait_for_writes(load)
             node.thaw()
         self.check(load)
 
@@ -140,9 +159,14 @@ class UnderFaults(harness.SystemTest):
             node.client = ("127.0.0.1", next(harness.PORTS))
             node.settings["listen.client"] = address(node)
             node.start("ready:")
-            for _ in range(20):  # the client refreshes the ring only during calls
-                self.assertEqual(self.client["k"], b"v")
-                time.sleep(0.1)
+            with node.connect() as observer:
+                self.wait_until(lambda: self.is_connected_after_calls(observer), every=0.05)
+
+    def is_connected_after_calls(self, observer):
+        """The client refreshes the ring, and dials a key's replica, only during calls."""
+        self.assertEqual(self.client["k"], b"v")
+        self.client.mget(f"k{i}" for i in range(30))
+        return observer.call("node.stats")[b"client_connections"] > 1
 
     def test_only_seed_may_leave_the_cluster(self):
         load = Load(self.client)
@@ -263,9 +287,10 @@ class OneNode(harness.SystemTest):
 
         threads = [threading.Thread(target=wait, args=call)
                    for call in ((self.client.get, "k"), (self.client.get, "l"), (self.client.delete, "k"))]
-        for thread in threads:
-            thread.start()
-        time.sleep(0.3)
+        with sent_requests() as sent:
+            for thread in threads:
+                thread.start()
+            self.wait_until(lambda: sent.count("kv.get") >= len(threads), every=0.01)
         self.client.close()
         for thread in threads:
             thread.join()
@@ -283,8 +308,9 @@ class OneNode(harness.SystemTest):
                 self.node_.thaw()
                 self.assertEqual(await client.get("k"), b"v")
                 self.node_.freeze()
-                late = asyncio.ensure_future(client.put("k", "w", seen=None))
-                await asyncio.sleep(0.2)
+                with sent_requests() as sent:
+                    late = asyncio.ensure_future(client.put("k", "w", seen=None))
+                    await asyncio.to_thread(self.wait_until, lambda: "kv.put" in sent, every=0.01)
             self.node_.thaw()
             with self.assertRaises(starling.InDoubt):
                 await late
