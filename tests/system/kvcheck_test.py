@@ -14,7 +14,7 @@ START = {"type": "start", "format": 1, "replicas": 3}
 END = {"type": "end"}
 
 
-def op(name: str, at: float, outcome: str = "done", node: int = 0, **fields: Any) -> Record:
+def op(name: str, at: float, outcome: str = "done", node: int | None = 0, **fields: Any) -> Record:
     attempt = {"node": node, "began": at, "ended": at + 0.1, "outcome": outcome}
     return {"type": "op", "op": name, "client": 0, "key": "k", "attempts": [attempt], **fields}
 
@@ -102,11 +102,48 @@ class Kvcheck(unittest.TestCase):
         self.expect("", PUT, *failures, fault(20, 30, 1, 2))
         self.expect("undecided", *failures, fault(20, 30, 0))
 
+    def test_availability_goes_by_the_placement(self) -> None:
+        failure, outage = op("get", 20, "refused"), fault(19, 30, 1, 2)
+        self.expect("availability", PUT, {**failure, "replicas": [0, 1, 3]}, outage)
+        self.expect("availability", PUT, {**failure, "replicas": [0, 3, 4], "quorum": "all"}, outage)
+        verdict = self.expect("", PUT, {**failure, "replicas": [0, 1, 2]}, op("get", 21, "refused", node=1), outage)
+        self.assertEqual(verdict["rules"]["availability"],
+                         {"judged": 1, "excused": {"no_quorum": 1, "node_impaired": 1}})
+
+    def test_a_sloppy_write_needs_one_replica_and_fallback_nodes(self) -> None:
+        failure = op("put", 20, "refused", node=3, value="b", sloppy=True, replicas=[0, 1, 2], fallbacks=[3, 4])
+        self.expect("availability", PUT, failure, fault(19, 30, 1, 2))
+        self.expect("", PUT, failure, fault(19, 30, 0, 1, 2))
+        self.expect("", PUT, {**failure, "quorum": "all"}, fault(19, 30, 1, 2, 4))
+        self.expect("", PUT, {**failure, "sloppy": False}, fault(19, 30, 1, 2))
+
+    def test_a_write_may_fail_until_a_failed_replica_is_detected(self) -> None:
+        write, outage = op("put", 20, "in_doubt", value="b", replicas=[1, 2, 3]), fault(19, 30, 1, detected=22)
+        self.assertEqual(self.expect("", PUT, write, outage)["rules"]["availability"]["excused"],
+                         {"undetected_failure": 1})
+        self.expect("availability", PUT, write, {**outage, "detected": 19.5})
+        self.expect("availability", PUT, write, fault(19, 30, 1))
+        self.expect("availability", PUT, {**write, "replicas": [2, 3, 4]}, outage)
+        self.expect("availability", PUT, {**write, "replicas": [0, 1, 2]}, outage)
+        self.expect("", PUT, op("atomic.add", 20, "in_doubt", key="n", addend=1, replicas=[0, 1, 2]), outage)
+        self.expect("availability", PUT, op("get", 20, "refused"), outage)
+        self.expect("availability", PUT, op("put", 20, "in_doubt", node=None, value="b"), outage)
+
+    def test_the_attempts_of_a_library_are_one_request(self) -> None:
+        for node, rules in (None, ""), (0, "availability"):
+            attempts = [op("get", at, outcome, node)["attempts"][0] for at, outcome in ((2, "refused"), (3, "done"))]
+            self.expect(rules, PUT, op("get", 2, values=["a"], attempts=attempts))
+
+    def test_a_fault_may_have_its_own_grace_period(self) -> None:
+        self.expect("", PUT, op("get", 20, "refused"), fault(10, 18, 0))
+        self.expect("availability", PUT, op("get", 20, "refused"), fault(10, 18, 0, grace=1))
+
     def test_failures_while_status_is_healthy(self) -> None:
         outage = [PUT, fault(20, 35, 0), *(op("get", at, "refused") for at in range(20, 35))]
         polls = [{"type": "status", "at": at, "healthy": True} for at in range(50)]
         self.assertEqual(self.expect("status", *outage, *polls)["unreported_failures"]["count"], 15)
-        self.expect("", *outage, *({**poll, "healthy": not 25 <= at <= 35} for at, poll in enumerate(polls)))
+        verdict = self.expect("", *outage, *({**poll, "healthy": not 25 <= at <= 35} for at, poll in enumerate(polls)))
+        self.assertEqual(verdict["rules"]["status"], {"judged": 15, "excused": {}})
 
     def test_a_long_history_is_cut_to_the_violation(self) -> None:
         reads = (op("get", at, values=[] if at == 500 else ["a"]) for at in range(2, 1000))
@@ -128,6 +165,7 @@ class Kvcheck(unittest.TestCase):
                 (lines(START, op("get", 1), END), 'line 2: "values" is missing'),
                 (lines(START, {**PUT, "attempts": []}, END), '"attempts" must be'),
                 (lines(START, {**PUT, "client": -1}, END), '"client" must be an integer'),
+                (lines(START, {**PUT, "replicas": [0, 1, 1]}, END), '"replicas" must be 3 different nodes'),
                 (lines(START, op("delete", 1e30), END), '"began" must be between'),
                 (lines(START, PUT, PUT, END), "line 3: value \"a\" is put twice"),
                 (lines(START, op("delete", 0, covers=["a"]), PUT, END), "line 2: the write covers")):

@@ -99,6 +99,7 @@ json operation_counts(const Recording& run) {
 
 json judge(const Recording& run, sim::Coverage& coverage) {
   const Service service = measure_service(run);
+  coverage.add(service.coverage);
   json violations = key_violations(run, coverage);
   add_service_violations(run, service, violations);
   const bool failed = std::ranges::any_of(violations, [](const json& one) { return one["rule"] != "undecided"; });

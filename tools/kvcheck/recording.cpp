@@ -35,6 +35,12 @@ std::optional<Duration> ttl_of(const Record& record) {
   return ms == 0 ? std::nullopt : std::optional<Duration>(std::chrono::milliseconds(ms));
 }
 
+std::optional<Nodes> nodes_of(const Record& record, const char* name) {
+  if (!record.has(name)) return std::nullopt;
+  const auto nodes = record.list<sim::HostIndex>(name);
+  return Nodes(nodes.begin(), nodes.end());
+}
+
 sim::AtomicAnswer answer_of(const Record& result, const AtomicOp& op) {
   const bool conditional = op.if_version || op.if_value || op.if_present || op.kind == AtomicOp::Kind::remove;
   return {.applied = op.kind != AtomicOp::Kind::get &&
@@ -109,6 +115,23 @@ class Parser {
     return found->second;
   }
 
+  void add_requests(const Record& record, std::size_t key, Op::Strength strength, std::vector<sim::Attempt> attempts) {
+    const std::size_t count = run_.ending.replicas;
+    const std::optional<Nodes> replicas = nodes_of(record, "replicas");
+    Record::require(!replicas || replicas->size() == count, "replicas", fmt::format("{} different nodes", count));
+    const Nodes fallbacks = record.flag("sloppy") ? nodes_of(record, "fallbacks").value_or(Nodes{}) : Nodes{};
+    const auto op = record.get<std::string>("op");
+    if (std::ranges::all_of(attempts, [](const sim::Attempt& one) { return one.host == sim::any_host; })) {
+      attempts.back().began = attempts.front().began;
+      attempts.erase(attempts.begin(), attempts.end() - 1);
+    }
+    for (const sim::Attempt& attempt : attempts) {
+      const bool at_replica = replicas && replicas->contains(attempt.host);
+      const bool forwarded = op.starts_with("atomic.") || (op != "get" && !at_replica);
+      run_.requests.push_back({attempt, key, sim::quorum_of(strength, count), forwarded, replicas, fallbacks});
+    }
+  }
+
   std::vector<sim::Attempt> read_attempts(const Record& record, std::size_t key, Op::Strength strength) {
     std::vector<sim::Attempt> attempts;
     for (const Record& item : record.list<Record>("attempts")) {
@@ -116,9 +139,9 @@ class Parser {
       if (!attempts.empty() && (attempts.back().outcome == Outcome::done || attempt.began < attempts.back().began))
         throw Malformed("\"attempts\" must be in order, and only the last can be done");
       attempts.push_back(attempt);
-      run_.requests.push_back({attempt, key, sim::quorum_of(strength, run_.ending.replicas)});
     }
     Record::require(!attempts.empty(), "attempts", "a list of at least one");
+    add_requests(record, key, strength, attempts);
     if (const sim::Attempt first = attempts.front(); record.flag("retried") && outcome_of(attempts) != Outcome::refused)
       attempts.insert(attempts.begin(),
                       {first.host, first.began, first.began, Outcome::in_doubt, "the library may retry"});
@@ -183,15 +206,16 @@ class Parser {
     Record::require(began <= ended, "ended", "at least \"began\"");
     run_.faults.push_back({.begins = began, .ends = ended, .what = record.get<std::string>("what"), .mended = "over"});
     const auto impaired = record.list<std::size_t>("impairs");
-    run_.impairments.push_back({began, ended, {impaired.begin(), impaired.end()}});
+    const Instant over = ended + record.find<Duration>("grace").value_or(run_.limits.grace);
+    const Instant detected = record.has("detected") ? record.time("detected") : began;
+    run_.impairments.push_back({began, detected, over, {impaired.begin(), impaired.end()}});
     if (const auto loss = record.find<Record>("loses"))
       run_.ending.losses.push_back(
           {loss->get<std::size_t>("node"), loss->time("since"), ended, began, loss->flag("silent")});
-    if (record.flag("moves")) moves_.push_back({.since = began, .until = ended + run_.limits.grace});
+    if (record.flag("moves")) moves_.push_back({.since = began, .until = over});
     if (record.flag("voids_atomic")) atomic_void_ = std::min(atomic_void_, began);
     if (record.flag("wrong_clocks"))
-      run_.ending.clocks.faults.push_back(
-          {sim::Exemption::wrong_clocks, began, ended + run_.limits.grace, std::chrono::years(10)});
+      run_.ending.clocks.faults.push_back({sim::Exemption::wrong_clocks, began, over, std::chrono::years(10)});
   }
 
   /// Numbers the plain operations by their start, and replaces each value's name with the number of its put.

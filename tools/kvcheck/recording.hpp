@@ -2,6 +2,7 @@
 
 #include <iosfwd>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -19,18 +20,24 @@ struct Limits {
   Duration gap_max = 10s;
 };
 
-/// One attempt of any operation.
+using Nodes = std::set<sim::HostIndex>;
+
+/// One attempt at a given node, or all the attempts of a library that chose the nodes.
 struct Request {
   sim::Attempt attempt;
   std::size_t key{};
   std::size_t quorum{};
+  bool forwarded{};                 ///< its node may pass it on to a single replica
+  std::optional<Nodes> replicas{};  ///< unset: any node may be one
+  Nodes fallbacks{};                ///< the nodes that may stand in for a replica
 };
 
 /// An interval in which a fault may keep these nodes from serving.
 struct Impairment {
   Instant began;
-  Instant ended;
-  std::set<sim::HostIndex> nodes;
+  Instant detected;  ///< until then, requests may be forwarded to them
+  Instant ended;     ///< with the fault's grace period
+  Nodes nodes;
 };
 
 /// A run against real nodes, in the terms of the simulator's rules.

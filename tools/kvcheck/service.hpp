@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "kvcheck/recording.hpp"
+#include "sim/check/coverage.hpp"
 
 namespace starling::kvcheck {
 
@@ -18,6 +19,7 @@ struct Service {
   Stretch longest_gap;
   std::vector<const Request*> unreported;  ///< failed while `status` was healthy
   Stretch longest_unreported;
+  sim::Coverage coverage;
 
   std::size_t served() const { return possible - unserved.size(); }
   double share() const { return possible == 0 ? 1 : static_cast<double>(served()) / static_cast<double>(possible); }
