@@ -14,11 +14,22 @@ import harness
 from browser import CHROMIUM, Browser
 from chaos.cluster import Cluster
 from chaos.lab.network import BRIDGE
-from chaos.programs import execute
+from chaos.programs import SOURCE, execute
 from chaos.sandbox import isolation
-from chaos.trial.history import records
+from chaos.trial.history import History, records
+from chaos.trial.verdict import judge
+
+sys.path.insert(0, str(SOURCE / "src/python"))
+from chaos.drivers.driver import Endpoint, Target  # noqa: E402
+from chaos.drivers.kvcli import Kvcli  # noqa: E402
+from chaos.drivers.python import Python  # noqa: E402
+from chaos.workloads.session import Session  # noqa: E402
 
 KVCHAOS = [sys.executable, os.environ["KVCHAOS"]]
+# The share of its operations that each rule may excuse in the run with a partition and damage.
+EXCUSED_MAX = {"availability": 0.45, "linearizability": 0.05, "reads": 0.01, "no loss": 0.01, "expiry": 0.01,
+               "overwrite": 0.01, "no resurrection": 0.01, "antichain": 0.01, "no phantom": 0, "convergence": 0,
+               "status": 0}
 
 
 def processes_in(directory):
@@ -82,16 +93,27 @@ class Checked(unittest.TestCase):
         if "bitflip:" not in self.await_line(process, "partition:"):
             self.await_line(process, "bitflip:")
         process.send_signal(signal.SIGINT)
-        self.assertNotIn("Left out", self.finish(process))
+        output = self.finish(process)
+        self.assertNotIn("Left out", output)
+        self.assertRegex(output, r"Rule +Judged +Excused +Exemptions\n(.*\n)*availability .* node_impaired \d")
+        counts = judge(self.history).rules
+        self.assertEqual({count.rule for count in counts}, set(EXCUSED_MAX))
+        for count in counts:
+            self.assertGreater(count.judged, 0, count)
+            self.assertLessEqual(count.excused_share, EXCUSED_MAX[count.rule], output)
         self.assertEqual(list(self.data.iterdir()), [])
-        done = [op for op in self.recorded("op") if op["attempts"][0]["outcome"] == "done"]
-        self.assertEqual({op["via"] for op in done}, {"python", "http", "kvcli", "redis"})
+        done = [op for op in self.recorded("op") if op["attempts"][-1]["outcome"] == "done"]
+        self.assertEqual({op["via"] for op in done}, {"python", "http", "kvcli", "redis", "redis-multi"})
         self.assertLessEqual({"plain", "overwrite", "expiry", "large", "atomic"}, {op["workload"] for op in done})
+        self.assertLessEqual({("touch", None, None), ("get", "one", None), ("get", "all", None), ("put", "one", None),
+                              ("put", "all", None), ("put", None, True)},
+                             {(op["op"], op.get("quorum"), op.get("sloppy")) for op in done})
         self.assertIn(False, [status["healthy"] for status in self.recorded("status")])
         self.assertEqual(self.check().returncode, 0)
 
         page = self.open_report()
-        self.assertRegex(page.run("document.body.innerText"), r"(?s)^kvchaos passed.*--seed 2.*Latency.*cut off from")
+        self.assertRegex(page.run("document.body.innerText"),
+                         r"(?s)^kvchaos passed.*--seed 2.*Latency.*Exemptions.*cut off from")
         self.assertEqual(page.run("document.querySelectorAll('svg [id^=fault-]').length"), len(self.recorded("fault")))
 
     @unittest.skipUnless(isolation(), "namespaces are not permitted")
@@ -108,6 +130,27 @@ class Checked(unittest.TestCase):
         edited.insert(-1, {"type": "op", "op": "get", "client": 99, "key": "k", "via": "http", "attempts": [attempt]})
         self.history.write_text("".join(json.dumps(record) + "\n" for record in edited))
         self.assertRegex(self.check().stdout, r"(?s)requests fail while zone-.*http get k: UNAVAILABLE.*FAILED")
+
+    def test_the_history_has_the_attempts_that_a_library_made(self):
+        cluster = self.enterContext(contextlib.closing(Cluster(self.root, 0)))
+        target = Target(lambda _: [Endpoint(*cluster.members[0].client, 1)], "chaos", None)
+        history = History(self.history)
+        sessions = [Session(number, "plain", kind(target), history, 1) for number, kind in enumerate((Python, Kvcli))]
+        for session in sessions:
+            session.put("k")
+        for node in cluster.members[1:]:
+            node.kill()
+        for session in sessions:
+            session.atomic("add", "k", addend=1)
+        history.write("end")
+        for op in self.recorded("op"):
+            outcomes = [attempt["outcome"] for attempt in op["attempts"]]
+            self.assertNotIn("retried", op)
+            if op["op"] == "put":
+                self.assertEqual(outcomes[-1], "done", op)
+                self.assertTrue(all(attempt["error"] for attempt in op["attempts"][:-1]), op)
+            else:
+                self.assertIn("refused", outcomes[:-1], op)
 
     def test_a_planted_bug_fails_with_the_history_of_a_key(self):
         output = self.finish(self.start(f"--faults none --workloads plain --time 5 --report {self.report}",

@@ -6,11 +6,13 @@ import itertools
 import pathlib
 import sys
 import tempfile
+import time
 import unittest
 from unittest import mock
 
 from chaos import arguments
-from chaos.drivers.driver import Driver, Failure, Target
+from chaos.drivers.driver import Driver, Failure, Retry, Target
+from chaos.drivers.kvcli import retries_in
 from chaos.faults.schedule import rounds
 from chaos.trial import plan
 from chaos.trial.history import History, records
@@ -51,8 +53,10 @@ class Values(unittest.TestCase):
 
 class Failing(Driver):
     name = "failing"
+    repeats = ()
 
     def atomic(self, action, key, request):
+        self.retries += [Retry(method, time.monotonic(), True, "lost") for method in self.repeats]
         raise Failure(key, "as planned", in_doubt=key == "CONNECTION_LOST")
 
 
@@ -69,6 +73,17 @@ class Recording(unittest.TestCase):
         for action, error, outcome in (("put", "CONNECTION_LOST", "in_doubt"), ("get", "CONNECTION_LOST", "refused"),
                                        ("put", "UNAVAILABLE", "refused")):
             self.assertEqual(self.record(action, error)["attempts"][0]["outcome"], outcome)
+
+    def test_a_write_has_only_the_attempts_that_its_library_made(self):
+        self.assertNotIn("retried", self.record("put", "UNAVAILABLE"))
+        with mock.patch.object(Failing, "repeats", ["cluster.ring", "atomic.put"]):
+            first, last = self.record("put", "UNAVAILABLE")["attempts"]
+        self.assertEqual((first["outcome"], first["ended"], last["outcome"]), ("in_doubt", last["began"], "refused"))
+
+    def test_a_retry_that_kvcli_never_sent_is_no_attempt(self):
+        failed = "kv.put: attempt 1 in doubt after 1500 ms at a:1: lost\nkv.put: failed after 5000 ms and "
+        self.assertEqual(retries_in(failed + "2 attempts\n", 10), [Retry("kv.put", 11.5, True, "at a:1: lost")])
+        self.assertEqual(retries_in(failed + "1 attempt\n", 10), [])
 
     def test_an_error_that_no_fault_explains_is_a_violation(self):
         self.assertIn("got MALFORMED", self.record("put", "MALFORMED")["problem"])

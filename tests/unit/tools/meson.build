@@ -16,6 +16,6 @@ test('unit tools',
   suite: 'unit')
 test('unit chaos', find_program('/usr/bin/python3', 'python3'),
   args: files('chaos_test.py'),
-  env: {'PYTHONPATH': meson.project_source_root() / 'tools', 'KVNODE': kvnode.full_path(), 'KVBENCH': kvbench.full_path(),
-        'PYTHONDONTWRITEBYTECODE': '1'},
+  env: {'PYTHONPATH': '@0@/tools:@0@/src/python'.format(meson.project_source_root()), 'KVNODE': kvnode.full_path(),
+        'KVBENCH': kvbench.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
   suite: 'unit')

@@ -3,6 +3,7 @@
 import abc
 import contextlib
 import random
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -10,6 +11,7 @@ from chaos.drivers.driver import Driver, Endpoint, Failure, Target
 from chaos.security import Login
 
 REQUESTS_PER_CONNECTION = 40
+IDLE_MAX = 0.5  # seconds; an idle connection may have been closed by a fault that is over
 
 
 class DirectDriver(Driver):
@@ -17,6 +19,7 @@ class DirectDriver(Driver):
         super().__init__(target)
         self.connection: Any = None
         self.requests_left = 0
+        self.last_used = 0.0
 
     @abc.abstractmethod
     def connect(self, endpoint: Endpoint, login: Login | None) -> Any:
@@ -27,7 +30,7 @@ class DirectDriver(Driver):
         """Yields the connection for one request. Moves to a random node now and then, and after a transport error."""
         sending = False
         try:
-            if not self.requests_left:
+            if not self.requests_left or time.monotonic() - self.last_used > IDLE_MAX:
                 if self.connection:
                     self.connection.close()
                 endpoint = random.choice(self.target.endpoints(self.listener))
@@ -40,3 +43,5 @@ class DirectDriver(Driver):
         except transport_errors as error:
             self.requests_left = 0
             raise Failure("CONNECTION_LOST", error, in_doubt=sending) from error
+        finally:
+            self.last_used = time.monotonic()

@@ -4,10 +4,11 @@ import abc
 import base64
 import itertools
 import pathlib
-import threading
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any, NamedTuple
+
+from chaos.drivers.placement import Placement
 
 TIMEOUT = 5  # seconds for a request
 TRANSFER_TIMEOUT = 30  # for a large value
@@ -34,7 +35,7 @@ class Target:
     login: pathlib.Path | None
     prefix: str = ""  # of every key
     zones: Iterator[str | None] = itertools.repeat(None)  # each new client of a library takes the next
-    calm: threading.Event = field(default_factory=threading.Event)  # set while it is certain that no fault is active
+    placement: Placement | None = None  # None while the ring may change
 
     def addresses(self) -> list[str]:
         return list(map(str, self.endpoints("client")))
@@ -52,6 +53,24 @@ class Reading(NamedTuple):
     context: bytes
 
 
+class Retry(NamedTuple):
+    """A failed attempt that a library has repeated."""
+
+    method: str
+    at: float  # time.monotonic(), no later than the start of the next attempt
+    in_doubt: bool
+    error: str
+
+
+class Write(NamedTuple):
+    """The options of a plain write, named as in the history."""
+
+    quorum: str = ""  # one or all; by default a majority
+    sloppy: bool = False
+    ttl_ms: int = 0
+    replace: bool = False
+
+
 class Driver(abc.ABC):
     """One thread's client. Every call raises Failure unless it is done."""
 
@@ -63,6 +82,11 @@ class Driver(abc.ABC):
     def __init__(self, target: Target):
         self.target = target
         self.node: int | None = None  # took the last request; None for a library, which routes and retries by itself
+        self.retries: list[Retry] = []
+
+    @property
+    def bucket_name(self) -> str:
+        return self.target.bucket
 
     @abc.abstractmethod
     def atomic(self, action: str, key: str, request: Fields) -> Fields:
@@ -71,13 +95,19 @@ class Driver(abc.ABC):
 
 class PlainDriver(Driver):
     @abc.abstractmethod
-    def get(self, key: str) -> Reading: ...
+    def get(self, key: str, quorum: str) -> Reading: ...
 
     @abc.abstractmethod
-    def put(self, key: str, value: bytes, context: bytes, ttl_ms: int = 0, replace: bool = False) -> None: ...
+    def put(self, key: str, value: bytes, context: bytes, options: Write) -> bool:
+        """Returns whether fallback nodes stood in for replicas."""
 
     @abc.abstractmethod
-    def delete(self, key: str, context: bytes) -> None: ...
+    def delete(self, key: str, context: bytes, options: Write) -> bool:
+        """Returns whether fallback nodes stood in for replicas."""
+
+    @abc.abstractmethod
+    def touch(self, key: str, ttl_ms: int) -> bool:
+        """Returns whether the key was found. A TTL of 0 never ends."""
 
 
 def atomic_result(action: str, answer: Fields) -> Fields:

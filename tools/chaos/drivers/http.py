@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from chaos.drivers.direct import DirectDriver
 from chaos.drivers.driver import (REQUEST_BYTES_MAX, TIMEOUT, TRANSFER_TIMEOUT, Endpoint, Failure, Fields, PlainDriver,
-                                  Reading, atomic_result, bytes_of_json)
+                                  Reading, Write, atomic_result, bytes_of_json)
 from chaos.security import Login
 
 METHODS = {"get": "GET", "put": "PUT", "delete": "DELETE", "add": "POST"}
@@ -52,7 +52,7 @@ class Http(DirectDriver, PlainDriver):
             raise Failure(error["name"], error["message"], error["name"] == "IN_DOUBT")
         return response
 
-    def url(self, space: str, key: str, ttl_ms: int = 0, **parameters: int) -> str:
+    def url(self, space: str, key: str, ttl_ms: int = 0, **parameters: int | str) -> str:
         query = {"bucket": self.target.bucket, "ttl": ttl_ms and f"{ttl_ms}ms", **parameters}
         return f"/v1/{space}/{key}?" + urllib.parse.urlencode({name: value for name, value in query.items() if value})
 
@@ -61,16 +61,26 @@ class Http(DirectDriver, PlainDriver):
             return self.request("GET", value["path"], {}, timeout=TRANSFER_TIMEOUT).body
         return bytes_of_json(value)
 
-    def get(self, key: str) -> Reading:
-        response = self.request("GET", self.url("kv", key), JSON, accepted=404)
+    def get(self, key: str, quorum: str) -> Reading:
+        response = self.request("GET", self.url("kv", key, r=quorum), JSON, accepted=404)
         return Reading(list(map(self.content, json.loads(response.body).get("values", []))), response.context)
 
-    def put(self, key: str, value: bytes, context: bytes, ttl_ms: int = 0, replace: bool = False) -> None:
-        self.request("PUT", self.url("kv", key, ttl_ms, replace=int(replace)), context_header(context), value,
-                     timeout=TRANSFER_TIMEOUT if len(value) > REQUEST_BYTES_MAX else TIMEOUT)
+    def write(self, method: str, key: str, value: bytes, context: bytes, options: Write) -> bool:
+        url = self.url("kv", key, options.ttl_ms, replace=int(options.replace), w=options.quorum,
+                       sloppy=int(options.sloppy))
+        response = self.request(method, url, context_header(context), value,
+                                timeout=TRANSFER_TIMEOUT if len(value) > REQUEST_BYTES_MAX else TIMEOUT)
+        return bool(json.loads(response.body).get("stand_ins"))
 
-    def delete(self, key: str, context: bytes) -> None:
-        self.request("DELETE", self.url("kv", key), context_header(context))
+    def put(self, key: str, value: bytes, context: bytes, options: Write) -> bool:
+        return self.write("PUT", key, value, context, options)
+
+    def delete(self, key: str, context: bytes, options: Write) -> bool:
+        return self.write("DELETE", key, b"", context, options)
+
+    def touch(self, key: str, ttl_ms: int) -> bool:
+        url = self.url("kv", key, ttl=f"{ttl_ms}ms" if ttl_ms else "never")
+        return self.request("PATCH", url, {}, accepted=404).status != 404
 
     def atomic(self, action: str, key: str, request: Fields) -> Fields:
         headers = dict(JSON)

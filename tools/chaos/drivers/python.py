@@ -1,13 +1,17 @@
 """The Python client."""
 
 import contextlib
+import logging
+import math
+import threading
+import time
 from collections.abc import Iterator
 
 import starling
 from starling._placement import Ring
 
-from chaos.drivers.driver import (REQUEST_BYTES_MAX, TIMEOUT, Failure, Fields, PlainDriver, Reading, Target,
-                                  atomic_result)
+from chaos.drivers.driver import (REQUEST_BYTES_MAX, TIMEOUT, Failure, Fields, PlainDriver, Reading, Retry, Target,
+                                  Write, atomic_result)
 
 
 def connect(target: Target, *addresses: str, zone: str | None = None) -> starling.Client:
@@ -19,12 +23,26 @@ def ring_of(target: Target) -> Ring:
         return Ring().updated(client.call("cluster.ring"))
 
 
-@contextlib.contextmanager
-def failures() -> Iterator[None]:
-    try:
-        yield
-    except starling.Error as error:
-        raise Failure(error.name, error.message, isinstance(error, starling.InDoubt)) from error
+class RetryLog(logging.Handler):
+    """Collects the library's retries for the calling thread. No other thread polls a driver's client."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.caller = threading.local()
+        logging.getLogger("starling").setLevel(logging.DEBUG)
+        logging.getLogger("starling").addHandler(self)
+
+    def emit(self, record: logging.LogRecord) -> None:
+        if (error := getattr(record, "error", None)) and hasattr(self.caller, "retries"):
+            self.caller.retries.append(Retry(getattr(record, "method"), time.monotonic(),
+                                             isinstance(error, starling.InDoubt), f"{error.name} {error.message}"))
+
+
+RETRY_LOG = RetryLog()
+
+
+def write_options(options: Write) -> Fields:
+    return {"w": options.quorum or None, "sloppy": options.sloppy}
 
 
 class Python(PlainDriver):
@@ -34,38 +52,49 @@ class Python(PlainDriver):
         super().__init__(target)
         self.bucket = connect(target, zone=next(target.zones)).bucket(target.bucket)
 
-    @failures()
+    @contextlib.contextmanager
+    def calling(self) -> Iterator[starling.Bucket]:
+        """Yields the bucket, notes the retries of the calls on it, and translates their errors."""
+        RETRY_LOG.caller.retries = self.retries
+        try:
+            yield self.bucket
+        except starling.Error as error:
+            raise Failure(error.name, error.message, isinstance(error, starling.InDoubt)) from error
+
     def content(self, value: bytes | starling.Large) -> bytes:
         if not isinstance(value, starling.Large):
             return value
-        with self.bucket.open(value) as file:
+        with self.calling() as bucket, bucket.open(value) as file:
             return file.read()
 
-    @failures()
-    def get(self, key: str) -> Reading:
-        values, context = self.bucket.read(key)
+    def get(self, key: str, quorum: str) -> Reading:
+        with self.calling() as bucket:
+            values, context = bucket.read(key, r=quorum or None)
         return Reading(list(map(self.content, values)), context)
 
-    @failures()
-    def put(self, key: str, value: bytes, context: bytes, ttl_ms: int = 0, replace: bool = False) -> None:
-        options: Fields = {"replace": True} if replace else {"seen": context}
-        if ttl_ms:
-            options["ttl"] = ttl_ms / 1000
-        if len(value) > REQUEST_BYTES_MAX:
-            self.bucket.upload(key, value, **options)
-        else:
-            self.bucket.put(key, value, **options)
+    def put(self, key: str, value: bytes, context: bytes, options: Write) -> bool:
+        given: Fields = {"replace": True} if options.replace else {"seen": context}
+        if options.ttl_ms:
+            given["ttl"] = options.ttl_ms / 1000
+        with self.calling() as bucket:
+            if len(value) > REQUEST_BYTES_MAX:
+                return bool(bucket.upload(key, value, **given).stand_ins)
+            return bool(bucket.put(key, value, **given, **write_options(options)).stand_ins)
 
-    @failures()
-    def delete(self, key: str, context: bytes) -> None:
-        self.bucket.delete(key, seen=context)
+    def delete(self, key: str, context: bytes, options: Write) -> bool:
+        with self.calling() as bucket:
+            return bool(bucket.delete(key, seen=context, **write_options(options)).stand_ins)
 
-    @failures()
+    def touch(self, key: str, ttl_ms: int) -> bool:
+        with self.calling() as bucket:
+            return bucket.touch(key, ttl_ms / 1000 or math.inf)
+
     def atomic(self, action: str, key: str, request: Fields) -> Fields:
         options: Fields = {"ttl": request["ttl_ms"] / 1000} if "ttl_ms" in request else {}
         if "if_version" in request:
             options |= {"if_version": request["if_version"]} if request["if_version"] else {"if_absent": True}
         operands = [request[name] for name in ("value", "addend") if name in request]
-        answer = getattr(self.bucket, f"atomic_{action}")(key, *operands, **options)
+        with self.calling() as bucket:
+            answer = getattr(bucket, f"atomic_{action}")(key, *operands, **options)
         return atomic_result(action, {name: getattr(answer, name, None)
                                       for name in ("applied", "found", "value", "version")})

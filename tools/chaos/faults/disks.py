@@ -67,7 +67,7 @@ def bitflip(lab: Lab, chance: random.Random) -> Injection:
             os.pwrite(file.fileno(), bytes([byte ^ 1 << chance.randrange(8)]), offset)
     host.damaged = True
     host.launch()
-    yield Effect(f"bits flip in the data of {host.name}", [host])
+    yield Effect(f"bits flip in the data of {host.name}", [host], loses=host)
 
 
 def truncate(lab: Lab, chance: random.Random) -> Injection:
@@ -76,7 +76,7 @@ def truncate(lab: Lab, chance: random.Random) -> Injection:
     os.truncate(*chance.choice(newest_values(host)))
     host.damaged = True
     host.launch()
-    yield Effect(f"a data file of {host.name} is cut short", [host])
+    yield Effect(f"a data file of {host.name} is cut short", [host], loses=host)
 
 
 def wipe(lab: Lab, chance: random.Random) -> Injection:
@@ -87,7 +87,7 @@ def wipe(lab: Lab, chance: random.Random) -> Injection:
     host.damaged = False
     host.settings |= {"cluster.seeds": seed.peer, "cluster.init": "auto", "cluster.join": "manual"}
     host.start()
-    yield Effect(f"{host.name} restarts with an empty disk, and replaces its former self", [host])
+    yield Effect(f"{host.name} restarts with an empty disk, and replaces its former self", [host], loses=host)
     lab.change("cluster.replace", former_id, host.node_id())
 
 
@@ -98,7 +98,7 @@ def rollback(lab: Lab, chance: random.Random) -> Injection:
     os.waitid(os.P_PID, host.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
     execute("cp", "-a", "--sparse=always", host.data, snapshot)
     host.thaw()
-    yield Effect(f"{host.name} is snapshotted, and later rolled back", [host])
+    yield Effect(f"{host.name} is snapshotted, and later rolled back", [host], loses=host, strikes_later=True)
     host.kill()
     shutil.rmtree(host.data)
     shutil.move(snapshot, host.data)

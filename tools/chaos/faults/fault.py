@@ -11,6 +11,8 @@ from chaos.lab.host import Host
 class Effect(NamedTuple):
     what: str
     impairs: Sequence[Host] = ()  # the nodes that may fail to serve
+    loses: Host | None = None  # the node that loses data
+    strikes_later: bool = False  # the node fails at an unknown time before the fault ends
 
 
 Injection = Iterator[Effect]

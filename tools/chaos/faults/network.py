@@ -47,7 +47,7 @@ def bridge(lab: Lab, chance: random.Random) -> Injection:
 def loss(lab: Lab, chance: random.Random) -> Injection:
     percent = chance.choice([5, 10, 30])
     with dropping(lab, f'iifname "n*" ether type ip numgen random mod 100 < {percent}'):  # at the first bridge only
-        yield Effect(f"{percent} % of the packets between nodes are lost", list(lab.members))
+        yield Effect(f"{percent} % of the packets between nodes are lost", list(lab.members) if percent > 5 else [])
 
 
 def delay(lab: Lab, chance: random.Random) -> Injection:

@@ -29,7 +29,7 @@ def leave(lab: Lab, chance: random.Random) -> Injection:
         lab.wait_until_settled()
     host = chance.choice(max((lab.members_in(host.zone) for host in lab.members), key=len))  # of the largest zone
     lab.leave(host)
-    yield Effect(f"{host.name} leaves", [host])
+    yield Effect(f"{host.name} leaves", [host], strikes_later=True)
     lab.wait_until(lambda: not host.runs(), f"{host.name} has left", lab.problems)
     shutil.rmtree(host.data)
 

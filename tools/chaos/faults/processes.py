@@ -36,6 +36,6 @@ def clock(lab: Lab, chance: random.Random) -> Injection:
     host, jump, sign = chance.choice(lab.members), chance.choice(list(JUMPS)), chance.choice([1, -1])
     host.set_clock(sign * JUMPS[jump])
     lab.idle(4)
-    yield Effect(f"the clock of {host.name} is {jump} {'ahead' if sign > 0 else 'behind'}", [host])
+    yield Effect(f"the clock of {host.name} is {jump} {'ahead' if sign > 0 else 'behind'}")
     lab.await_recovery()
     host.set_clock(0)

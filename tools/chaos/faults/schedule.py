@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from chaos.faults import disks, network, operations, processes, zones
-from chaos.faults.fault import Inject
+from chaos.faults.fault import Effect, Inject
 from chaos.lab.cluster import Lab
 from chaos.lab.delay import DELAY_NEEDS
 from chaos.lab.machine import Machine
@@ -22,6 +22,8 @@ INJECTORS: dict[str, Inject] = {
                                                       (zones, plans.ZONES))
     for name in group}
 RING_CHANGES = ("join", "leave", "wipe")
+DATA_LOSSES = ("bitflip", "truncate", "wipe", "rollback")
+GRACE_AFTER_RECOVERY = 1  # seconds, for clients to reconnect
 
 
 def obstacle(fault: str, plan: plans.Plan, machine: Machine) -> str | None:
@@ -64,25 +66,31 @@ def rounds(faults: Sequence[str], seed: int) -> Iterator[Round]:
 
 
 @contextlib.contextmanager
-def injected(fault: str, lab: Lab, seed: int, progress: Progress) -> Iterator[None]:
+def injected(fault: str, lab: Lab, seed: int, progress: Progress, replicated_until: float) -> Iterator[None]:
     began = lab.history.now()
-    what, impairs = "could not be injected", list(lab.members)
+    effect = Effect("could not be injected", list(lab.members))
+    fields: dict[str, object] = {"moves": fault in RING_CHANGES}
     try:
         with contextlib.contextmanager(INJECTORS[fault])(lab, random.Random(f"{seed} {fault}")) as effect:
-            what, impairs = effect.what, list(effect.impairs)
-            progress.say(f"{fault}: {what}")
+            fields["detected"] = lab.history.now() + plans.DETECTION
+            progress.say(f"{fault}: {effect.what}")
             yield
         if fault not in plans.NETWORK:  # a network fault ends at once, any other with the recovery
             lab.await_recovery()
+            fields["grace"] = GRACE_AFTER_RECOVERY
     finally:
-        lab.history.fault(fault, what, began, [host.number for host in impairs], moves=fault in RING_CHANGES)
+        if effect.strikes_later:
+            fields["detected"] = lab.history.now()
+        if effect.loses:  # the node knows of its loss, so it must not answer from what is left
+            fields["loses"] = {"node": effect.loses.number, "since": replicated_until, "silent": True}
+        lab.history.fault(fault, effect.what, began, [host.number for host in effect.impairs], **fields)
 
 
-def play(turn: Round, lab: Lab, progress: Progress) -> None:
+def play(turn: Round, lab: Lab, progress: Progress, replicated_until: float) -> None:
     """Returns once the cluster has recovered, so that no two disks lose data at the same time."""
     with contextlib.ExitStack() as active:
         for fault in turn.faults:
-            active.enter_context(injected(fault, lab, turn.seed, progress))
+            active.enter_context(injected(fault, lab, turn.seed, progress, replicated_until))
         if {"kill", "zonekill"} & set(turn.faults):
             time.sleep(turn.seconds)
         else:

@@ -8,8 +8,8 @@ from collections.abc import Iterable
 from html import escape
 
 from chaos.report.chart import OUTCOME_COLORS, chart
-from chaos.trial.history import Record, records
-from chaos.trial.verdict import Verdict
+from chaos.trial.history import Record, as_seen_by_caller, records
+from chaos.trial.verdict import RULE_COLUMNS, Verdict
 
 
 def elements(tag: str, texts: Iterable[object]) -> str:
@@ -36,7 +36,7 @@ def render(history: pathlib.Path, verdict: Verdict) -> str:
     events: dict[str, list[Record]] = {"fault": [], "status": []}
     for record in records(history):
         if record["type"] == "op" and record.get("workload") != "final":
-            attempts[record.get("workload", ""), record.get("via", "")] += record["attempts"]
+            attempts[record.get("workload", ""), record.get("via", "")].append(as_seen_by_caller(record))
         elif record["type"] in events:
             events[record["type"]].append(record)
     faults = sorted(events["fault"], key=lambda fault: fault["began"])
@@ -49,6 +49,7 @@ def render(history: pathlib.Path, verdict: Verdict) -> str:
         section("Timeline", chart([each for group in attempts.values() for each in group], faults, statuses)),
         section("Violations", violations),
         section("First failures while the status was healthy", elements("li", verdict.unreported), "ul"),
+        table("Rules", RULE_COLUMNS, (count.cells() for count in verdict.rules)),
         table("Faults", ["From", "To", "Fault", "Effect"],
               ([f"{fault['began']:.1f} s", f"{fault['ended']:.1f} s", fault["kind"], fault.get("what", "")]
                for fault in faults)),

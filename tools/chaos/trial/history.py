@@ -17,7 +17,10 @@ class History:
         self.origin = time.monotonic()
 
     def now(self) -> float:
-        return round(time.monotonic() - self.origin, 6)
+        return self.time_of(time.monotonic())
+
+    def time_of(self, monotonic: float) -> float:
+        return round(monotonic - self.origin, 6)
 
     def write(self, record_type: str, **fields: object) -> None:
         line = json.dumps({"type": record_type, **fields}, separators=(",", ":"))
@@ -39,3 +42,8 @@ class History:
 def records(path: pathlib.Path) -> Iterator[Record]:
     with path.open(encoding="utf-8") as file:
         yield from (json.loads(line) for line in file if line.strip())
+
+
+def as_seen_by_caller(op: Record) -> Record:
+    """Returns an operation's attempts as one: the last, with the start of the first."""
+    return {**op["attempts"][-1], "began": op["attempts"][0]["began"]}

@@ -10,6 +10,7 @@ import starling
 from chaos.drivers.driver import Target
 from chaos.drivers.python import connect
 from chaos.trial.history import History
+from chaos.trial.plan import GRACE
 from chaos.trial.progress import Progress
 from chaos.workloads.load import Load
 
@@ -40,9 +41,10 @@ def watch_machine(load: Load, progress: Progress, stopping: threading.Event) -> 
     """Records a stall of the harness as a fault of all nodes. That excuses timeouts, and never a wrong answer."""
     last = load.history.now()
     while not stopping.wait(TICK):
-        if load.history.now() - last > TICK + STALL:
+        if (stalled := load.history.now() - last - TICK) > STALL:
             nodes = [endpoint.node for endpoint in load.target.endpoints("client")]
-            load.history.fault("stall", "this machine was too busy to run the clients", last, nodes)
+            load.history.fault("stall", "this machine was too busy to run the clients", last, nodes,
+                               grace=min(stalled, GRACE))
         progress.totals(sum(session.sent for session in load.sessions), sum(session.done for session in load.sessions))
         last = load.history.now()
 

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 import starling
 
 from chaos.drivers.driver import Endpoint, Failure, Target
+from chaos.drivers.placement import Placement
 from chaos.drivers.python import connect, ring_of
 from chaos.faults import schedule
 from chaos.lab.cluster import BUCKET, Lab
@@ -26,7 +27,8 @@ from chaos.trial.plan import GRACE, Plan
 from chaos.trial.progress import Progress
 from chaos.workloads.load import Load
 
-LIMITS = {"grace": GRACE, "served_min": 0.95, "gap_max": 10, "clock_error": final.CLOCK_ERROR}
+LIMITS = {"served_min": 0.999, "gap_max": 3}  # not 1: a Redis transaction can lose to other writers until it fails
+ATTACHED_LIMITS = {"served_min": 0.95, "gap_max": 10}  # the faults of an existing cluster are not in the history
 PAUSE = 6  # seconds between rounds; longer than the grace period, so that the recovered cluster is judged
 CLUSTER_ERRORS = (AssertionError, OSError, RpcError, Failure, starling.Error)
 
@@ -45,6 +47,10 @@ def attached_target(plan: Plan, addresses: str) -> Target:
     return Target(endpoints.__getitem__, plan.bucket or f"kvchaos-{run}", plan.login, prefix=f"{run}-")
 
 
+def placement_of(lab: Lab, target: Target) -> Placement:
+    return Placement(ring_of(target), {host.node_id(): host.number for host in lab.members})
+
+
 class Trial:
     def __init__(self, plan: Plan, history: pathlib.Path):
         self.plan = plan
@@ -61,7 +67,8 @@ class Trial:
             ring, release = client.call("cluster.ring"), client.call("node.info")["version"]
             client.bucket(target.bucket).delete(f"{target.prefix}probe", timeout=30)
         cluster = f"{len(ring['members'])} {'secured ' if target.login else ''}nodes of Starling {release} {place}"
-        self.history.write("start", format=1, replicas=min(ring["replicas"], len(ring["members"])), **LIMITS,
+        self.history.write("start", format=1, replicas=min(ring["replicas"], len(ring["members"])), grace=GRACE,
+                           clock_error=final.CLOCK_ERROR, **(ATTACHED_LIMITS if self.plan.attach else LIMITS),
                            command=self.plan.command, cluster=cluster)
         self.progress.say(cluster)
         load = Load(self.plan, target, self.history)
@@ -90,13 +97,16 @@ class Trial:
     def inject(self, lab: Lab, load: Load, faults: list[str]) -> None:
         unused = set(faults)
         for turn in schedule.rounds(faults, self.plan.seed):
-            load.target.calm.set()
             lab.idle(PAUSE)
             may_end = turn.is_repeat or not self.plan.every_fault
             if self.stop_requested.is_set() or (may_end and self.history.now() >= self.plan.seconds):
                 break
-            load.target.calm.clear()
-            schedule.play(turn, lab, self.progress)
+            if turn.faults[0] in schedule.DATA_LOSSES:
+                load.replicate()
+            if turn.faults[0] in schedule.RING_CHANGES:
+                load.target.placement = None
+            schedule.play(turn, lab, self.progress, load.replicated_until)
+            load.target.placement = load.target.placement or placement_of(lab, load.target)
             unused -= set(turn.faults)
             if "upgrade" in turn.faults:
                 self.waiting = load.start_possible()
@@ -125,6 +135,7 @@ class Trial:
                             zones=itertools.cycle([*self.plan.zones, None]))
             observer = dataclasses.replace(target, login=lab.admin and lab.admin.path)
             lab.await_recovery()
+            target.placement = placement_of(lab, target)
             with self.recording(target, "in network namespaces" if machine.network else "on loopback") as load:
                 with self.noting_errors():
                     with monitored(load, observer, self.progress), contextlib.closing(load):

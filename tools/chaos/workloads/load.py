@@ -13,13 +13,14 @@ from chaos.drivers.driver import Driver, Target
 from chaos.drivers.http import Http
 from chaos.drivers.kvcli import Kvcli
 from chaos.drivers.python import Python, connect
-from chaos.drivers.redis import Redis
+from chaos.drivers.redis import Redis, RedisTransactions
 from chaos.trial.history import History
 from chaos.trial.plan import Plan
 from chaos.workloads.session import Session
 from chaos.workloads.steps import DATA_MODEL, WORKLOADS
 
-DRIVERS: dict[str, type[Driver]] = {"python": Python, "http": Http, "kvcli": Kvcli, "redis": Redis}
+DRIVERS: dict[str, type[Driver]] = {"python": Python, "http": Http, "kvcli": Kvcli, "redis": Redis,
+                                    "redis-multi": RedisTransactions}
 LARGE_WRITES = 3  # per client and run: replaced values occupy the disks for hours
 
 
@@ -57,9 +58,10 @@ class Load:
         self.history = history
         self.keys: dict[str, Keys] = {}  # of the started workloads
         self.sessions: list[Session] = []
-        self.threads: list[threading.Thread] = []
+        self.threads: dict[Session, threading.Thread] = {}
         self.stopping = threading.Event()
         self.total_weight = 0.0
+        self.replicated_until = 0.0  # every earlier acknowledged write is on at least two disks
 
     def session(self, workload: str, client: str) -> Session:
         driver = DRIVERS[client](self.target)
@@ -67,9 +69,10 @@ class Load:
         return self.sessions[-1]
 
     def client_obstacle(self, client: str) -> str | None:
-        if not self.target.endpoints(DRIVERS[client].listener):
-            return f"the address of a node's listen.{DRIVERS[client].listener}"
-        return "python3-redis" if client == "redis" and not importlib.util.find_spec("redis") else None
+        listener = DRIVERS[client].listener
+        if not self.target.endpoints(listener):
+            return f"the address of a node's listen.{listener}"
+        return "python3-redis" if listener == "redis" and not importlib.util.find_spec("redis") else None
 
     def start_possible(self) -> dict[str, str]:
         """Starts the workloads that have become possible. Returns what the other workloads and clients need."""
@@ -91,8 +94,9 @@ class Load:
         if workload != "large":
             self.total_weight += sum(DRIVERS[client].weight for client in clients)
         for client in clients:
-            self.threads.append(threading.Thread(target=self.work, args=[self.session(workload, client)], daemon=True))
-            self.threads[-1].start()
+            session = self.session(workload, client)
+            self.threads[session] = threading.Thread(target=self.work, args=[session], daemon=True)
+            self.threads[session].start()
 
     def step(self, session: Session) -> None:
         WORKLOADS[session.workload].step(session, self.keys[session.workload].draw(session.chance))
@@ -119,10 +123,21 @@ class Load:
             rate = self.plan.rate * session.driver.weight / self.total_weight
             due = max(due + (session.sent - before) * session.chance.expovariate(rate), time.monotonic() - 0.2)
 
+    def replicate(self) -> None:
+        """Advances `replicated_until`: read repair copies the writes that only one replica has acknowledged."""
+        began = self.history.now()
+        keys = {session.single_copies.pop() for session in list(self.sessions) for _ in list(session.single_copies)}
+        if keys:
+            session = self.session("repair", "python")
+            session.single_copies = [key for key in sorted(keys) if not session.get(key, "all")]
+            if session.single_copies:
+                return
+        self.replicated_until = began
+
     def close(self) -> None:
         self.stopping.set()
         deadline = time.monotonic() + 120
-        for thread, session in zip(self.threads, self.sessions):
+        for session, thread in self.threads.items():
             thread.join(deadline - time.monotonic())
             if thread.is_alive():
                 self.history.problem(f"a call of the {session.driver.name} client outlasted its timeout")

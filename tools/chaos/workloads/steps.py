@@ -3,38 +3,46 @@
 from collections.abc import Callable
 from typing import NamedTuple
 
-from chaos.drivers.driver import REQUEST_BYTES_MAX
-from chaos.workloads.session import Session
+from chaos.drivers.driver import REQUEST_BYTES_MAX, Write
+from chaos.workloads.session import Seen, Session
 
 SHORT_TTLS_MS = (500, 1500, 3000)
 LONG_TTL_MS = 30 * 86_400_000  # outlasts the run, but not every clock jump
 
 
-def plain(session: Session, key: str) -> None:
+def plain(session: Session, key: str, read_quorum: str = "", write: Write = Write()) -> None:
     action, = session.chance.choices(["read", "update", "sibling", "delete"], [35, 45, 10, 10])
     if action == "sibling":
-        session.put(key)
-    elif (seen := session.get(key)) and action == "update":
-        session.put(key, seen, session.chance.choice([10, 100, 1000]))
+        session.put(key, Seen(), write)
+    elif (seen := session.get(key, read_quorum)) and action == "update":
+        session.put(key, seen, write, session.chance.choice([10, 100, 1000]))
     elif seen and seen.names and action == "delete":
-        session.delete(key, seen)
+        session.delete(key, seen, write)
+
+
+def quorums(session: Session, key: str) -> None:
+    writes = [Write(), Write("one"), Write("all"), Write(sloppy=True), Write("all", sloppy=True)]
+    plain(session, key, session.chance.choice(["one", "", "all"]), session.chance.choice(writes))
 
 
 def overwrite(session: Session, key: str) -> None:
     if session.chance.random() < 0.5:
-        session.put(key, replace=True)
+        session.put(key, options=Write(replace=True))
     else:
         session.get(key)
 
 
 def expiry(session: Session, key: str) -> None:
-    if (seen := session.get(key)) and session.chance.random() < 0.25:
-        session.put(key, seen, ttl_ms=session.chance.choice([*SHORT_TTLS_MS, LONG_TTL_MS]))
+    action, = session.chance.choices(["read", "update", "touch"], [65, 25, 10])
+    if action == "touch":
+        session.touch(key, session.chance.choice([*SHORT_TTLS_MS, LONG_TTL_MS, 0]))
+    elif (seen := session.get(key)) and action == "update":
+        session.put(key, seen, Write(ttl_ms=session.chance.choice([*SHORT_TTLS_MS, LONG_TTL_MS])))
 
 
 def large(session: Session, key: str) -> None:
     if seen := session.get(key):
-        session.put(key, seen, REQUEST_BYTES_MAX + session.chance.randrange(1 << 19))
+        session.put(key, seen, size=REQUEST_BYTES_MAX + session.chance.randrange(1 << 19))
 
 
 def counter(session: Session, key: str) -> None:
@@ -79,9 +87,10 @@ DATA_MODEL = "atomic.get"  # arrived together with expiry and overwrite
 EVERY_CLIENT = ("python", "http", "kvcli")
 WORKLOADS = {
     "plain": Workload(plain, (*EVERY_CLIENT, "python", "http", "http", "http"), 8, 12),
+    "quorums": Workload(quorums, (*EVERY_CLIENT, "http"), 4, 12),
     "overwrite": Workload(overwrite, EVERY_CLIENT, 2, 30, DATA_MODEL),
     "expiry": Workload(expiry, EVERY_CLIENT, 6, 20, DATA_MODEL),
     "large": Workload(large, EVERY_CLIENT, 1, 4, "kv.upload"),
     "atomic": Workload(atomic, (*EVERY_CLIENT, "http", "http"), 3, 60, DATA_MODEL),
-    "redis": Workload(atomic, ("redis",) * 3, 3, 60, DATA_MODEL),
+    "redis": Workload(atomic, ("redis", "redis-multi") * 2, 3, 60, DATA_MODEL),
 }
