@@ -113,6 +113,20 @@ class Listing(harness.SystemTest):
         self.cli = Cli(nodes[0])
         self.assertEqual(self.cli.json("bucket", "clear", "b", "--yes")["deleted"], 100)
 
+    def test_default_quorums_hide_no_key_from_a_count_or_a_clear(self) -> None:
+        first, _, behind = self.cluster(3, quorum__read="one", handoff__max_hints=1, repair__rate="64KiB")
+        behind.stop()
+        with first.connect() as client:
+            client.call("kv.mput", [[f"k{number}", "v" * 20_000] for number in range(400)], {"bucket": "b"})
+        behind.start("ready:")
+        self.cli = Cli(behind)
+        self.assertEqual(self.count("b"), 400)
+        first.stop()
+        self.assertEqual(self.cli.json("bucket", "clear", "b", "--yes")["deleted"], 400)
+        self.cli.text("bucket", "set", "b", "-w", "one")  # now the stopped node may have the only copy of a key
+        self.cli.text("--timeout", "2s", "bucket", "clear", "b", "--yes", code=UNAVAILABLE)
+        self.assertEqual(self.count("b", "-r", "quorum"), 0)
+
     def test_a_clear_stops_at_ctrl_c_and_outlasts_a_node(self) -> None:
         nodes = self.cluster(3)
         self.cli = Cli(*nodes)

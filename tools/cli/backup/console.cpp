@@ -8,9 +8,7 @@
 #include "starling/buckets.hpp"
 
 namespace starling::cli {
-namespace {
 
-/// Collects the default levels of the members and of the selected buckets. Older nodes report neither.
 api::Result<backup::Quorums> find_quorums(const Session& session, api::Client& client, const api::RingInfo& ring,
                                           const backup::Buckets& selected) {
   if (ring.assignment.empty()) return backup::Quorums();
@@ -31,8 +29,6 @@ api::Result<backup::Quorums> find_quorums(const Session& session, api::Client& c
       quorums.add_bucket(defaults.r.value_or(api::Level()), defaults.w.value_or(api::Level()));
   return quorums;
 }
-
-}  // namespace
 
 void Console::progress(std::optional<double> share, std::uint64_t keys, std::uint64_t bytes) {
   progress_.show_share(share, fmt::format("{}, {}", backup::count_keys(keys), bytes_in_words(bytes)));

@@ -27,6 +27,10 @@ class Console final : public backup::Observer {
   ExitCode code_{};
 };
 
+/// Collects the default levels of the members and of the selected buckets. Older nodes report neither.
+api::Result<backup::Quorums> find_quorums(const Session& session, api::Client& client, const api::RingInfo& ring,
+                                          const backup::Buckets& selected);
+
 /// Runs a job on these buckets with a client that waits for restarting nodes. Fails at once if no node answers at the
 /// start.
 ExitCode run_job(Session& session, const backup::Buckets& buckets,

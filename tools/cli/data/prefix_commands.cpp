@@ -10,6 +10,7 @@
 
 #include "backup/environment.hpp"
 #include "cli/agreement.hpp"
+#include "cli/backup/console.hpp"
 #include "cli/output.hpp"
 #include "cli/progress.hpp"
 #include "interrupt.hpp"
@@ -35,7 +36,8 @@ struct KeyCounts {
 class KeyWalk {
  public:
   KeyWalk(Session& session, api::Client& client, const PrefixArguments& arguments)
-      : settings_(session.settings),
+      : session_(session),
+        settings_(session.settings),
         arguments_(arguments),
         bucket_(arguments.bucket.value_or(settings_.bucket)),
         client_(client),
@@ -46,6 +48,7 @@ class KeyWalk {
   void prefer_all_replicas() { all_replicas_ = settings_.r.kind == api::Level::Kind::standard; }
 
   ExitCode count(KeyCounts& found) {
+    if (const auto chosen = choose_level(); !chosen) return report(chosen.error());
     interrupt_.emplace();
     const auto add_to = [&](std::uint64_t& counter, bool selected) {
       return [&, selected](const auto& items) {
@@ -84,6 +87,20 @@ class KeyWalk {
   }
 
  private:
+  /// Lists plain keys from as many replicas as a backup does, unless -r is given: the default for reads may miss some.
+  api::Result<void> choose_level() {
+    if (plain_r_.kind != api::Level::Kind::standard) return {};
+    const auto ring = client_.ring();
+    if (!ring) return ring.error();
+    const auto quorums = find_quorums(session_, client_, *ring, std::vector{bucket_});
+    if (!quorums) return quorums.error();
+    plain_r_ = quorums->level(quorums->complete());
+    if (quorums->before_write() < quorums->complete())
+      say(fmt::format("The default quorums need {} replicas of each key, and a node is down: '-r quorum' omits it.",
+                      quorums->complete()));
+    return {};
+  }
+
   void for_each_page(auto& space, bool versions, const auto& visit) {
     api::ScanOptions options{
         .bucket = bucket_, .prefix = arguments_.prefix, .keys_only = true, .r = settings_.r, .versions = versions};
@@ -99,7 +116,8 @@ class KeyWalk {
     }
   }
 
-  api::Result<api::ScanPage> next_page(api::Client& client, const api::ScanOptions& options) {
+  api::Result<api::ScanPage> next_page(api::Client& client, api::ScanOptions options) {
+    options.r = plain_r_;
     if (all_replicas_) {
       api::ScanOptions from_all = options;
       from_all.r = api::Level::all();
@@ -141,7 +159,9 @@ class KeyWalk {
     return error_ ? exit_code_of(*error_) : ExitCode::error;
   }
 
+  const Session& session_;
   const Settings& settings_;
+  api::Level plain_r_ = settings_.r;
   const PrefixArguments& arguments_;
   std::string bucket_;
   api::Client& client_;
