@@ -117,6 +117,16 @@ enum class Bug : std::uint8_t {
   loser_shown,
   loser_uncovered,
   delete_beats_overwrite,
+
+  // retries
+  retry_not_recorded,
+  retry_record_replaced,
+  retry_record_reaped_early,
+  stranded_attempt_kept,
+  forgotten_write_repeated,
+  late_deadline_counts,
+  late_overwrite_takes_unread,
+
   // links
   silent_link_kept,
 };

@@ -9,6 +9,7 @@
 #include "base/ensure.hpp"
 #include "base/hash.hpp"
 #include "base/planted.hpp"
+#include "causal/retry_record.hpp"
 
 namespace starling::causal {
 
@@ -62,7 +63,11 @@ std::vector<Sibling> join_siblings(Object& x, Object& y) {
 }  // namespace
 
 Object join(Object x, Object y) {
+  RetryRecords records;
+  records.note(x);
+  records.note(y);
   x.siblings = join_siblings(x, y);
+  records.apply_to(x);
   if (planted(Bug::smaller_sibling_dropped) && !x.siblings.empty())
     x.siblings.erase(x.siblings.begin(), x.siblings.end() - 1);
   if (x.context.entries().size() < y.context.entries().size()) std::swap(x.context, y.context);  // the longer has room
@@ -71,12 +76,15 @@ Object join(Object x, Object y) {
 }
 
 Object put(Object object, const VersionVector& client_context, Sibling sibling) {
+  RetryRecords records;
+  records.note(object);
   if (!planted(Bug::overwritten_kept))
     std::erase_if(object.siblings, [&](const Sibling& old) { return client_context.covers(old.dot); });
   object.context.join(client_context);
   ensure(!object.context.covers(sibling.dot), "a put needs a dot that nobody has seen");
   object.context.advance(sibling.dot);
   object.siblings.insert(std::ranges::upper_bound(object.siblings, sibling.dot, {}, &Sibling::dot), std::move(sibling));
+  records.apply_to(object);
   return object;
 }
 

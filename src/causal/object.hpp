@@ -13,7 +13,7 @@ namespace starling::causal {
 struct Sibling {
   Dot dot;
   bool tombstone{};
-  std::uint32_t flags{};    ///< see parts.hpp, retry.hpp and visibility.hpp; the other bits are reserved
+  std::uint32_t flags{};    ///< see parts.hpp, retry.hpp, retry_record.hpp and visibility.hpp; others are reserved
   std::uint64_t hlc{};      ///< hybrid logical clock of the write, ms << 16 | logical; for humans and last-write-wins
   std::uint64_t request{};  ///< the client's request id, 0 for none: a retry finds its own write by it
   Bytes value;              ///< empty for a tombstone
@@ -46,7 +46,7 @@ Object strip(Object object, const Seen& seen);
 
 /// Both states of one key, filled, become one: associative, commutative, idempotent, inflationary.
 /// A sibling stays if both have it, or if the other has not covered its dot. Values are moved
-/// along, never copied.
+/// along, never copied. Retry records have rules of their own (retry_record.hpp).
 Object join(Object x, Object y);
 
 /// Puts `sibling` (its dot newly issued) over the filled `object`: what `client_context` covers

@@ -6,8 +6,20 @@
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "causal/retry.hpp"
+#include "causal/retry_record.hpp"
 
 namespace starling::causal {
+namespace {
+
+/// Returns a number that grows whenever a join adds or marks a retry record.
+std::size_t record_progress(const Object& object) {
+  std::size_t progress = 0;
+  for (const Sibling& sibling : object.siblings)
+    if (is_retry_record(sibling)) progress += (sibling.flags & write_replaced_flag) != 0 ? 2 : 1;
+  return progress;
+}
+
+}  // namespace
 
 PartitionState::PartitionState(ActorId actor, std::uint64_t counter, Seen seen)
     : actor_(actor), counter_(counter), seen_(std::move(seen)) {
@@ -75,15 +87,19 @@ PutOutcome apply_put(PartitionState& state, Object stored, const VersionVector& 
 
 MergeOutcome apply_merge(PartitionState& state, Object stored, Object incoming) {
   ensure(incoming.filled(), "only a filled object can be merged");
+  std::erase_if(incoming.siblings, [&](const Sibling& sibling) {  // reaped here
+    return is_retry_record(sibling) && state.seen().contains(sibling.dot) && stored.find(sibling.dot) == nullptr;
+  });
   // Filled before the new dots are noted: `seen` must not cover what the row does not have yet.
   if (planted(Bug::noted_before_merged)) state.observe(incoming);
   Object ours = fill(std::move(stored), state.seen());
   const bool learned = state.observe(incoming);
   const bool news = !ours.context.covers(incoming.context);
   const std::size_t before = ours.siblings.size();
+  const std::size_t records_before = record_progress(ours);
   Object merged = join(std::move(ours), std::move(incoming));
-  // Without news nothing can have come, only gone.
-  const bool changed = news || merged.siblings.size() != before;
+  // Without news only retry records can have come.
+  const bool changed = news || merged.siblings.size() != before || record_progress(merged) != records_before;
   return {.filled = std::move(merged), .changed = changed, .learned = learned};
 }
 

@@ -63,6 +63,7 @@ struct PutOutcome {
   Object filled;
   Dot dot;
   bool repeated{};
+  Dot record{};  ///< of the retry record, if the caller has added one
 };
 PutOutcome apply_put(PartitionState& state, Object stored, const VersionVector& client_context, Sibling sibling,
                      Random& random);

@@ -28,11 +28,10 @@ bool touches(const Sibling& sibling, Dot value) {
 
 std::uint64_t later_deadline(std::uint64_t a, std::uint64_t b) { return a == 0 || b == 0 ? 0 : std::max(a, b); }
 
-std::uint64_t deadline_of_attempt(const Object& object, const Sibling& value) {
-  std::optional<std::uint64_t> touched;
+/// Extends `touched` by the deadlines of the value's touch records.
+void add_touches(const Object& object, const Sibling& value, std::optional<std::uint64_t>& touched) {
   for (const Sibling& sibling : object.siblings)
     if (touches(sibling, value.dot)) touched = later_deadline(touched.value_or(sibling.expires), sibling.expires);
-  return touched.value_or(value.expires);
 }
 
 /// Tombstones never compete: reaping one would uncover its losers.
@@ -63,13 +62,18 @@ void remove_siblings(Object& object, Predicate predicate) {
 }  // namespace
 
 std::uint64_t deadline_of(const Object& object, const Sibling& value) {
-  std::uint64_t deadline = deadline_of_attempt(object, value);
-  if (deadline == 0 || !names_single_write(value.request)) return deadline;
-  // Replicas drop all attempts of a write once one is removed (storage/replaced_writes.hpp).
-  for (const Sibling& other : object.siblings)
-    if (other.request == value.request && other.dot != value.dot && is_value(other))
-      deadline = later_deadline(deadline, deadline_of_attempt(object, other));
-  return deadline;
+  std::optional<std::uint64_t> touched;
+  add_touches(object, value, touched);
+  std::uint64_t written = value.expires;
+  if (!names_single_write(value.request)) return touched.value_or(written);
+  // The attempts of a write share one deadline, because all are dropped once one is removed.
+  for (const Sibling& other : object.siblings) {
+    if (other.request != value.request || other.dot == value.dot || !is_value(other)) continue;
+    add_touches(object, other, touched);
+    const bool longest = written == 0 || other.expires == 0 || planted(Bug::late_deadline_counts);
+    written = longest ? later_deadline(written, other.expires) : std::min(written, other.expires);
+  }
+  return touched.value_or(written);
 }
 
 bool has_expired(const Object& object, const Sibling& value, std::uint64_t now) {

@@ -25,7 +25,8 @@ inline bool reads_first(std::uint32_t flags) { return (flags & (overwrite_flag |
 inline bool is_touch(const Sibling& sibling) { return (sibling.flags & touch_flag) != 0; }
 inline bool is_value(const Sibling& sibling) { return !sibling.tombstone && !is_touch(sibling); }
 
-/// Returns a value's deadline. The longest life wins among concurrent touches, and among the attempts of one write.
+/// Returns a value's deadline. The longest life wins among concurrent touches, and the shortest among the attempts of
+/// one write, so that a late attempt does not extend it.
 std::uint64_t deadline_of(const Object& object, const Sibling& value);
 bool has_expired(const Object& object, const Sibling& value, std::uint64_t now);
 /// Returns whether a concurrent overwrite hides the value.

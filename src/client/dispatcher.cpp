@@ -80,7 +80,9 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
     return finish_failed(msgid, call, {api::ErrorCode::unsupported, {}, std::move(words), {}});
   }
   call.attempt_began = Loop::now();
-  if (!call.atomic || !(call.in_doubt || call.retry_age)) return call.asked->send(msgid, call.method, call.params);
+  const bool states_age = (call.in_doubt || call.retry_age) &&
+                          (call.atomic || (call.method.starts_with("kv.") && call.asked->takes_retry_age()));
+  if (!states_age || call.repeat != Repeat::by_request_id) return call.asked->send(msgid, call.method, call.params);
   const auto elapsed = std::chrono::ceil<std::chrono::milliseconds>(call.attempt_began - call.began);
   call.asked->send(msgid, call.method, with_retry_age(call.params, call.retry_age.value_or(0ms) + elapsed));
 }

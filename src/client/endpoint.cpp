@@ -108,7 +108,10 @@ void Endpoint::on_hello_answer(const Connection::Answer& answer) {
   read_fields(content, [&](BytesView name, wire::Reader& value) {
     if (name == "node") node_id_ = value.bytes();
     if (name == "cluster_id") cluster_id_ = value.bytes();
-    if (name == "features") has_expiry_ = std::ranges::count(byte_strings(value), "kv.touch") > 0;
+    if (name != "features") return;
+    const auto features = byte_strings(value);
+    has_expiry_ = std::ranges::count(features, "kv.touch") > 0;
+    takes_retry_age_ = std::ranges::count(features, "kv.retry_age") > 0;
   });
   if (!content.ok()) return give_up("the node answers the greeting with something else");
   if (std::exchange(usable_, true)) return;  // it was asked for life

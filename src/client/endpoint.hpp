@@ -52,6 +52,8 @@ class Endpoint final : private Connection::Listener {
   const std::string& cluster_id() const { return cluster_id_; }
   /// Whether the node knows the options `ttl_ms` and `replace`.
   bool has_expiry() const { return has_expiry_; }
+  /// Returns whether plain writes may state their age. Release 0.4.0 refuses a touch that does.
+  bool takes_retry_age() const { return takes_retry_age_; }
   /// When a request or an answer last got on, as far as has been looked. A large one does so for long.
   Instant last_progress() const { return last_progress_; }
   /// A request has waited here in vain, and the node has shown no life since.
@@ -100,6 +102,7 @@ class Endpoint final : private Connection::Listener {
   Instant failed_at_;
   std::string node_id_, cluster_id_;
   bool has_expiry_{};
+  bool takes_retry_age_{};
   std::uint32_t failures_{};
   Instant next_try_;
   Instant began_;  ///< this try

@@ -74,6 +74,8 @@ std::uint32_t conflict_flags(const port::PutRequest& request, const ring::Bucket
   return defaults.replace ? causal::keep_flag : 0;
 }
 
+Error age_without_id() { return {ErrorCode::invalid, "retry_age_ms needs the request_id of the first attempt"}; }
+
 /// Why a forwarded write cannot even begin here. The sender's partition and ours must be of one version.
 Result<ring::Key> check(const wire::ForwardWrite& request, const ring::Ring& ring, NodeId self) {
   if (request.partition.value >= ring.partitions() || request.epoch != ring.version(request.partition) ||
@@ -138,6 +140,7 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
   if (!deadline) return;
   const auto partition = view.ring.partition_of(request.key.token);
+  if (request.retry_age_ms && request.request_id == 0) return refuse(client, age_without_id(), out);
   const ring::BucketDefaults defaults = defaults_for(request.key, view);
   const std::uint32_t flags = conflict_flags(request, defaults);
   const std::uint64_t ttl_ms = request.tombstone || request.expires != 0 ? 0 : request.ttl_ms.value_or(defaults.ttl_ms);
@@ -158,7 +161,8 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
               .hlc = state_->clock.tick(wall),
               .sloppy = request.sloppy,
               .flags = flags,
-              .expires = request.expires};
+              .expires = request.expires,
+              .retry_age_ms = request.retry_age_ms};
   const auto start = [&](Request&& begun) {
     state_->requests.start(std::move(begun), bytes, *deadline, view, out, request.trace);
   };
@@ -169,8 +173,9 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
     write.hlc = HybridClock::bounded(write.hlc, view.time);
     const auto r = level_before_update(write, state_->config, view, state_->self);
     start(InformedWrite(client, Overwrite{}, r, std::move(write), ttl_ms));
-  } else if (ttl_ms != 0) {
-    start(InformedWrite(client, PlainPut{}, {}, std::move(write), ttl_ms));
+  } else if (ttl_ms != 0 || (write.retry_age_ms && !write.tombstone)) {  // a delete with a context is idempotent
+    const auto r = write.retry_age_ms ? level_before_retry(write, view, state_->self) : port::QuorumLevel{};
+    start(InformedWrite(client, PlainPut{}, r, std::move(write), ttl_ms));
   } else {
     start(write_request(client, std::move(write), view, state_->requests.issuer()));
   }
@@ -186,9 +191,11 @@ void Coordinator::on_client(port::ClientToken client, port::TouchRequest request
               .w = level_of(level_or(request.w, defaults_for(request.key, view).w), state_->config.write),
               .client_request = request.request_id,
               .hlc = HybridClock::bounded(0, view.time),
-              .flags = causal::touch_flag};
+              .flags = causal::touch_flag,
+              .retry_age_ms = request.retry_age_ms};
   if (auto possible = resolve(write.w, {}, list_size(view.ring, write.partition)); !possible)
     return refuse(client, std::move(possible.error()), out);
+  if (request.retry_age_ms && request.request_id == 0) return refuse(client, age_without_id(), out);
   // Any other id may be reused with another TTL, so that touch simply runs again.
   if (!names_single_write(write.client_request)) write.client_request = 0;
   const auto r = level_before_update(write, state_->config, view, state_->self);
@@ -333,7 +340,9 @@ void Coordinator::on_forward(NodeId from, wire::ForwardWrite request, const View
               .flags = request.flags & (causal::overwrite_flag | causal::keep_flag | causal::touch_flag),
               .expires = request.expires,
               .confirm_by = request.confirm_by,
-              .base = std::move(request.base)};
+              .base = std::move(request.base),
+              .recorded = request.recorded,
+              .repeat = request.repeat};
   state_->requests.start(PutRequest(sender, std::move(write)), bytes, deadline, view, out);
 }
 

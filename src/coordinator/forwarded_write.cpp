@@ -54,7 +54,11 @@ Progress ForwardedWrite::begin(Step& step) {
 std::optional<Progress> ForwardedWrite::forward(Step& step) {
   const ReplicaSet& replicas = *replicas_;
   target_ = {};
-  const auto may_take_it = [&](NodeId node) { return node == step.self ? step.config.may_issue : step.reachable(node); };
+  const auto may_take_it = [&](NodeId node) {
+    if (node == step.self) return step.config.may_issue;
+    // An older replica would take a repeat for a new write.
+    return step.reachable(node) && (!write_.repeat || step.view.peers.speaks(node) >= wire::retry_record_version);
+  };
   while (next_ < replicas.size() && !may_take_it(replicas[next_])) ++next_;
   if (next_ == replicas.size()) return std::nullopt;
   if (replicas[next_] == step.self) return Progress::next_stage;
@@ -75,7 +79,9 @@ std::optional<Progress> ForwardedWrite::forward(Step& step) {
                                             .flags = write_.flags,
                                             .expires = write_.expires,
                                             .confirm_by = write_.confirm_by,
-                                            .base = write_.base});
+                                            .base = write_.base,
+                                            .recorded = write_.recorded,
+                                            .repeat = write_.repeat});
   return Progress::waiting;
 }
 

@@ -6,18 +6,24 @@
 #include "causal/codec.hpp"
 #include "causal/context_token.hpp"
 #include "causal/retry.hpp"
+#include "causal/retry_record.hpp"
 #include "causal/visibility.hpp"
+#include "coordinator/levels.hpp"
+#include "coordinator/retries.hpp"
 #include "wire/object_bytes.hpp"
 
 namespace starling::coordinator {
 namespace {
 
 constexpr Duration time_poll = 5ms;
+/// First attempts add no retry record to a key that has this many.
+constexpr std::size_t optional_records_max = 64;
 
-/// Returns the request id whose earlier attempts the read must look for, or 0. A late attempt of an overwrite or a
-/// touch would otherwise apply to the values written since.
-std::uint64_t id_to_look_for(const Write& write) {
-  return causal::reads_first(write.flags) && names_single_write(write.client_request) ? write.client_request : 0;
+/// Returns the request id whose earlier attempts the read must look for, or 0. Any attempt of an overwrite, a
+/// touch or a delete without a context may be late, and would then apply to the values written since.
+std::uint64_t id_to_look_for(const Intent& intent, const Write& write) {
+  const bool acts_on_read = causal::reads_first(write.flags) || std::holds_alternative<Deletion>(intent);
+  return acts_on_read || write.retry_age_ms ? single_use_id(write) : 0;
 }
 
 }  // namespace
@@ -25,11 +31,13 @@ std::uint64_t id_to_look_for(const Write& write) {
 InformedWrite::InformedWrite(Requester requester, Intent intent, port::QuorumLevel r, Write write, std::uint64_t ttl_ms)
     : requester_(requester),
       intent_(std::move(intent)),
-      read_(write.key, r, id_to_look_for(write)),
+      write_id_(id_to_look_for(intent_, write)),
+      read_(write.key, r, write_id_),
       write_(std::move(write)),
       ttl_ms_(ttl_ms) {}
 
 Progress InformedWrite::begin(Step& step) {
+  if (!began_) began_ = step.view.now;
   const auto latest = step.view.time.latest;
   if (!latest && (ttl_ms_ != 0 || std::holds_alternative<Touch>(intent_))) {
     stage_ = Stage::awaiting_time;
@@ -40,7 +48,7 @@ Progress InformedWrite::begin(Step& step) {
   }
   if (ttl_ms_ != 0) write_.expires = latest->unix_ms + ttl_ms_;
   stage_ = Stage::reading;
-  if (std::holds_alternative<PlainPut>(intent_)) return on_read(causal::Object(), step);
+  if (std::holds_alternative<PlainPut>(intent_) && write_id_ == 0) return on_read(causal::Object(), step);
   if (planted(Bug::overwrite_by_clock) && std::holds_alternative<Overwrite>(intent_)) return write_if(true, step);
   return on_read(read_.begin(step), step);
 }
@@ -48,16 +56,55 @@ Progress InformedWrite::begin(Step& step) {
 Progress InformedWrite::on_read(Read::Outcome outcome, Step& step) {
   if (!outcome) return read_.outdated() ? Progress::next_stage : Progress::waiting;
   if (!*outcome) return give_up(std::move(outcome->error()), step);
+  if (read_.found_attempt() && !planted(Bug::late_overwrite_applied)) return repeat(**outcome, step);
+  if (write_id_ != 0 && write_.retry_age_ms) {
+    if (const auto progress = check_retry(**outcome, step)) return *progress;
+    write_.recorded = true;
+  }
+  return std::visit([&](const auto& intent) { return decide(intent, **outcome, step); }, intent_);
+}
+
+Progress InformedWrite::repeat(causal::Object& current, Step& step) {
+  // A plain put that is still stored finds its dot in `base`, and is answered with a context as usual.
+  const bool is_stored_put = std::holds_alternative<PlainPut>(intent_) && causal::has_attempt(current, write_id_);
+  if (is_stored_put || can_record_retry(write_.partition, step.view, step.self)) {
+    write_.recorded = true;
+    write_.base = causal::encode(current);
+    write_.repeat = !is_stored_put;
+    if (write_.repeat) {
+      write_.client_request = write_id_;
+      write_.value.clear();
+    }
+    return write_if(true, step);
+  }
   // A sloppy retry may need fallback nodes, which only a put enlists. The only replica left knows the attempt itself.
   const auto list = step.view.ring.preference_list(write_.partition);
   const bool needs_put =
       write_.sloppy && std::ranges::count_if(list, [&](NodeId node) { return step.reachable(node); }) == 1;
-  if (read_.found_attempt() && !needs_put && !planted(Bug::late_overwrite_applied)) {
-    write_.value = causal::encode(**outcome);
-    stage_ = Stage::repeat;
+  if (needs_put) return std::visit([&](const auto& intent) { return decide(intent, current, step); }, intent_);
+  write_.value = causal::encode(current);
+  stage_ = Stage::repeat;
+  return Progress::next_stage;
+}
+
+std::optional<Progress> InformedWrite::check_retry(const causal::Object& current, Step& step) {
+  // An attempt that reached a quorum is on one of any so many replicas, or was replaced there.
+  if (witnesses_needed_ == 0) witnesses_needed_ = read_.needed();
+  const std::uint64_t age_ms = *write_.retry_age_ms + static_cast<std::uint64_t>((step.view.now - *began_) / 1ms);
+  if (read_.count_remembering(age_ms) >= witnesses_needed_ || planted(Bug::forgotten_write_repeated))
+    return std::nullopt;
+  auto seen = open_context(step.founders_secret, step.view.ring.policy(), write_.key.token, write_.context);
+  if (!seen) return give_up(std::move(seen.error()), step);
+  if (is_unchanged_since_first_attempt(current, write_, *seen, read_.reaped_ms())) return std::nullopt;
+  if (replicas_up(write_, step.view, step.self) > read_.needed()) {
+    read_ = Read(write_.key, {port::QuorumLevel::Kind::number, read_.needed() + 1}, write_id_);
     return Progress::next_stage;
   }
-  return std::visit([&](const auto& intent) { return decide(intent, **outcome, step); }, intent_);
+  leave_in_doubt(requester_,
+                 "the key may have changed since the first attempt, and the replicas no longer know whether that "
+                 "attempt was applied: read the key, and send a new write if it is still needed",
+                 {}, step.out);
+  return Progress::finished;
 }
 
 Progress InformedWrite::decide(Deletion, const causal::Object& current, Step& step) {
@@ -69,7 +116,10 @@ Progress InformedWrite::decide(Deletion, const causal::Object& current, Step& st
   const bool is_retry =
       write_.client_request != 0 && current.live() && std::ranges::any_of(current.siblings, is_first_attempt);
   cover(is_retry ? causal::VersionVector() : current.context, step);
-  return write_if(current.live(), step);
+  // Nothing else would show a later attempt that this one has run: its tombstone is soon reaped, if there is one.
+  write_.recorded |= write_id_ != 0 && causal::count_retry_records(current) < optional_records_max &&
+                     can_record_retry(write_.partition, step.view, step.self);
+  return write_if(current.live() || write_.recorded, step);
 }
 
 Progress InformedWrite::decide(const SavedValue& saved, const causal::Object& current, Step& step) {
@@ -101,7 +151,10 @@ Progress InformedWrite::decide(Touch, const causal::Object& current, Step& step)
   }
   write_.value = causal::touch_targets(current, now);
   write_.base = causal::encode(current);
-  return write_if(!shown.empty(), step);
+  // A retry that finds nothing still leaves its record, and is answered like a delete.
+  if (shown.empty() && write_.recorded && can_record_retry(write_.partition, step.view, step.self))
+    write_.repeat = write_.tombstone = true;
+  return write_if(!shown.empty() || write_.repeat, step);
 }
 
 Progress InformedWrite::decide(Expiry, causal::Object& current, Step& step) {

@@ -23,19 +23,22 @@ struct Overwrite {};
 struct Touch {};
 /// Replaces the expired values with a tombstone, and leaves their siblings.
 struct Expiry {};
-/// Reads nothing, and only waits for the cluster's time.
+/// Waits for the cluster's time. Only a retry reads, to find its earlier attempts.
 struct PlainPut {};
 using Intent = std::variant<Deletion, SavedValue, Overwrite, Touch, Expiry, PlainPut>;
 
 /// The first stage of a write that needs the key's state or the cluster's time. Nothing is written if nothing would
 /// change.
+///
+/// An attempt of a write that has taken effect only replicates the key's state again. A retry that finds no earlier
+/// attempt is written if the replicas would remember one, or the key has not changed. Otherwise it ends in doubt.
 class InformedWrite {
  public:
   enum class Stage : std::uint8_t {
     awaiting_time,
     reading,
     write,   ///< take_write() returns the write
-    repeat,  ///< an earlier attempt took effect; take_write() returns the key's state, to be replicated again
+    repeat,  ///< like Write::repeat, for older replicas: take_write() returns the key's state, to be joined
   };
 
   /// A `ttl_ms` other than 0 sets the write's deadline.
@@ -65,6 +68,9 @@ class InformedWrite {
  private:
   bool reading() const { return stage_ == Stage::reading; }
   Progress on_read(Read::Outcome outcome, Step& step);
+  Progress repeat(causal::Object& current, Step& step);
+  /// Returns nothing if a retry that found no earlier attempt may be written.
+  std::optional<Progress> check_retry(const causal::Object& current, Step& step);
   Progress decide(Deletion, const causal::Object& current, Step& step);
   Progress decide(const SavedValue& saved, const causal::Object& current, Step& step);
   Progress decide(Overwrite, const causal::Object& current, Step& step);
@@ -78,10 +84,13 @@ class InformedWrite {
 
   Requester requester_;
   Intent intent_;
+  std::uint64_t write_id_;  ///< whose earlier attempts the read looks for, or 0
   Read read_;
   Write write_;
   std::uint64_t ttl_ms_;
   Stage stage_{};
+  std::optional<Instant> began_;
+  std::uint32_t witnesses_needed_{};  ///< how many replicas must remember; 0 until the first read has ended
 };
 
 }  // namespace starling::coordinator

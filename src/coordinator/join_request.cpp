@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "causal/visibility.hpp"
 #include "coordinator/reachability.hpp"
 #include "storage/commands.hpp"
 
@@ -56,7 +55,7 @@ Progress JoinRequest::on_vote(NodeId voter, const std::optional<Error>& error, S
   error ? set_->acks.no(*place) : set_->acks.yes(*place);
   if (error) refusal_ = error;
   if (set_->acks.won()) {
-    step.out.answer(client_, port::PutReply{.siblings = causal::reads_first(write_.flags) ? 1U : 0U});
+    step.out.answer(client_, port::PutReply{.siblings = write_.client_request != 0 && !write_.tombstone ? 1U : 0U});
     return Progress::finished;
   }
   if (!set_->acks.lost()) return Progress::waiting;

@@ -79,4 +79,14 @@ port::QuorumLevel level_before_restore(PartitionId partition, const Config& conf
   return replicas.level(std::min(replicas.for_backup(config, view.ring.policy()), std::max(replicas.up, w)));
 }
 
+port::QuorumLevel level_before_retry(const Write& write, const View& view, NodeId self) {
+  const ReplicaCount replicas(write.partition, view, self);
+  const auto w = write.sloppy ? 1 : resolve(write.w, {}, replicas.all).value_or(1);
+  return replicas.level(std::min(w, replicas.majority()));
+}
+
+std::uint32_t replicas_up(const Write& write, const View& view, NodeId self) {
+  return ReplicaCount(write.partition, view, self).up;
+}
+
 }  // namespace starling::coordinator

@@ -29,4 +29,10 @@ port::QuorumLevel level_of_backup(PartitionId partition, const Config& config, c
 /// they suffice for the write.
 port::QuorumLevel level_before_restore(PartitionId partition, const Config& config, const View& view, NodeId self);
 
+/// Returns the level at which the retry of a plain put looks for earlier attempts: a majority, or W if that is less.
+port::QuorumLevel level_before_retry(const Write& write, const View& view, NodeId self);
+
+/// Returns the number of reachable replicas.
+std::uint32_t replicas_up(const Write& write, const View& view, NodeId self);
+
 }  // namespace starling::coordinator

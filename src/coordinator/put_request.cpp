@@ -89,7 +89,9 @@ Progress PutRequest::begin(Step& step) {
                                              .siblings_max = step.config.siblings_max,
                                              .hinted = hinted_,
                                              .now = now,
-                                             .base = std::move(write_.base)});
+                                             .base = std::move(write_.base),
+                                             .recorded = write_.recorded,
+                                             .repeat = write_.repeat});
   return Progress::waiting;
 }
 
@@ -114,6 +116,7 @@ Progress PutRequest::on_storage(Result<storage::Answer>&& answer, Step& step) {
   ensure(put != nullptr, "storage answered a put with something else");
   committed_ = true;
   siblings_ = put->siblings;
+  if (write_.repeat) siblings_ = write_.tombstone ? 0 : 1;  // as after the attempt that took effect
   if (!put->dropped) dot_ = put->dot;
   for (const NodeId early : acked_) record_ack(early, step);
   context_ = std::move(put->context);
@@ -283,7 +286,7 @@ void PutRequest::answer_when_decided(Step& step) {
     answered_ = true;
   } else if (acks.won_with(kept_places()) || one_fewer) {
     // With siblings that the client has not read the context would cover them, and its next put erase them.
-    const bool keeps_others = (write_.flags & causal::touch_flag) != 0 || (causal::reads_first(write_.flags) && !dot_);
+    const bool keeps_others = (write_.flags & causal::touch_flag) != 0 || !dot_;
     const bool all_read =
         (siblings_ == (write_.tombstone ? 0 : 1) && !keeps_others) || planted(Bug::context_over_unread);
     answer(requester_,

@@ -48,7 +48,7 @@ Read::Outcome Read::on_storage(Result<storage::Answer>&& answer, Step& step) {
   if (!answer) return failed(*place, answer.error().code, step);
   auto* got = std::get_if<storage::GetAnswer>(&*answer);
   ensure(got != nullptr, "storage answered a get with something else");
-  attempt_->found_write |= got->write_replaced;
+  take_memory(*place, got->write, true);
   return take_object(*place, std::move(got->object), got->verified, step);
 }
 
@@ -60,10 +60,7 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
   if (in_full && attempt_->joining && reply.object.empty()) return std::nullopt;  // its digest, a second time
   if (!attempt_->somebody_late && !attempt_->joining && key_.kind != ring::KeyKind::chunk)
     step.read_latency.of(attempt_->is_remote(*place)).on_answer(step.view.now - attempt_->began);
-  if (write_id_ != 0 && reply.write_replaced) {
-    attempt_->found_write |= in_full;
-    attempt_->agree = false;  // the state that replaced the write is needed in full
-  }
+  take_memory(*place, {reply.write_replaced, reply.remembered_ms, reply.reaped_ms}, in_full);
   if (!in_full) return take_digest(*place, reply.digest, step);
   auto object = decode_peer_object(reply.object);
   if (!object) {
@@ -152,6 +149,24 @@ Read::Outcome Read::take_object(std::uint32_t place, causal::Object&& object, bo
     attempt_->found_write = true;
   attempt_->answers.push_back({place, std::move(object), verified});
   return conclude(step);
+}
+
+void Read::take_memory(std::uint32_t place, const storage::WriteMemory& memory, bool in_full) {
+  if (write_id_ == 0) return;
+  attempt_->remembered_ms.at(place) = memory.remembered_ms.value_or(UINT64_MAX);  // an older replica does not say
+  attempt_->reaped_ms = std::max(attempt_->reaped_ms, memory.reaped_ms);
+  if (!memory.replaced) return;
+  attempt_->found_write |= in_full;
+  attempt_->agree = false;  // the state that replaced the write is needed in full
+}
+
+std::uint32_t Read::count_remembering(std::uint64_t age_ms) const {
+  std::uint32_t count = 0;
+  for (std::uint32_t place = 0; place < attempt_->full.replicas().size(); ++place) {
+    const bool is_in_result = attempt_->agree || attempt_->full.has_answered(place);
+    if (is_in_result && attempt_->remembered_ms.at(place) > age_ms) ++count;
+  }
+  return count;
 }
 
 void Read::compare(std::uint64_t digest) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -40,6 +41,12 @@ class Read {
   bool outdated() const { return outdated_; }
   /// Returns whether some replica holds the write with the request id `write_id`, or remembers replacing it.
   bool found_attempt() const { return attempt_ && attempt_->found_write; }
+  /// Returns how many replicas the finished read needed.
+  std::uint32_t needed() const { return attempt_->heard.needed(); }
+  /// Returns how many of the replicas that have answered would remember a replacement of that write for so long.
+  std::uint32_t count_remembering(std::uint64_t age_ms) const;
+  /// Returns the highest storage::WriteMemory::reaped_ms of the answers.
+  std::uint64_t reaped_ms() const { return attempt_->reaped_ms; }
 
   const ring::Key& key() const { return key_; }
 
@@ -50,6 +57,7 @@ class Read {
   Outcome give_up(Step& step);
   Outcome take_digest(std::uint32_t place, std::uint64_t digest, Step& step);
   Outcome take_object(std::uint32_t place, causal::Object&& object, bool verified, Step& step);
+  void take_memory(std::uint32_t place, const storage::WriteMemory& memory, bool in_full);
   void compare(std::uint64_t digest);
   Outcome conclude(Step& step);
   causal::Object everything_heard(Step& step);
@@ -74,6 +82,8 @@ class Read {
     bool agree{true};
     bool somebody_late{};
     bool found_write{};
+    std::array<std::uint64_t, ring::replicas_max + 1> remembered_ms{};  ///< by place
+    std::uint64_t reaped_ms{};
     bool stalled{};  ///< too few can answer until all go by the same ring
     std::optional<std::uint64_t> digest;
     Instant began;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <variant>
 
 #include "base/bytes.hpp"
@@ -27,7 +28,10 @@ struct Write {
   std::uint32_t flags{};       ///< of causal/visibility.hpp
   std::uint64_t expires{};     ///< the deadline; 0: never
   std::uint64_t confirm_by{};  ///< a touch that ends later is in doubt, since its values may have been removed
-  Bytes base{};                ///< see storage::Put
+  Bytes base{};                ///< these three as in storage::Put
+  bool recorded{};
+  bool repeat{};
+  std::optional<std::uint64_t> retry_age_ms{};  ///< when the coordinator received it
 };
 
 /// Who is told how a write ended: a client of ours, a node that forwarded one of its own, or the expiry sweep.

@@ -56,10 +56,14 @@ class BatchRun final : public Task::State {
     });
   }
 
-  /// Gives each item its own request id, which is the same when the batch is repeated.
+  /// Gives each item its own request id, which is the same when the batch is repeated, and single-use if the
+  /// batch's is.
   void write(std::size_t index) {
     Options options = task_.options();
-    if (options.request_id != 0) options.request_id = request_of_words(fmt::format("{}/{}", options.request_id, index));
+    if (options.request_id != 0) {
+      const std::uint64_t own = request_of_words(fmt::format("{}/{}", options.request_id, index));
+      options.request_id = names_single_write(options.request_id) ? single_write | own >> 12 : own;
+    }
     auto& put = std::get<op::Put>(items_[index]);
     const bool checks = checks_other_kind(task_.gateway(), put, options);
     send(index, put_request(task_.gateway(), std::move(put), options), checks);

@@ -37,6 +37,7 @@ Options decode_options(Arguments& arguments, Permission permission) {
     if (name == "w") options.w = arguments.level(name);
     if (name == "timeout_ms") options.timeout = arguments.timeout();
     if (name == "request_id") options.request_id = arguments.request_id();
+    if (name == "retry_age_ms") options.retry_age_ms = arguments.natural_option(name, ring::ttl_ms_max);
     if (name == "sloppy") options.sloppy = arguments.flag(name);
     if (name == "trace") options.trace = arguments.flag(name);
     if (name == "large") options.large = arguments.flag(name);

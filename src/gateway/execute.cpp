@@ -229,7 +229,8 @@ std::optional<port::ClientRequest> single_request(const Gateway& gateway, Operat
   if (auto* atomic = std::get_if<op::Atomic>(&operation.action))
     return port::AtomicRequest{std::move(atomic->key), std::move(atomic->operation), options.timeout};
   if (auto* touch = std::get_if<op::Touch>(&operation.action))
-    return port::TouchRequest{std::move(touch->key), touch->ttl_ms, options.w, options.timeout, options.request_id};
+    return port::TouchRequest{std::move(touch->key), touch->ttl_ms,      options.w,
+                              options.timeout,       options.request_id, options.retry_age_ms};
   if (auto* scan = std::get_if<op::Scan>(&operation.action);
       scan != nullptr && !scan->all_pages && !options.legacy_backup)
     return scan_request(*scan, operation.options);

@@ -40,7 +40,7 @@ Method strict(Method method) {
 /// Lists the busiest methods first: the table is searched in order.
 std::vector<Method> data_methods() {
   const std::string reads = " r timeout_ms";
-  const std::string writes = " w timeout_ms request_id sloppy trace";
+  const std::string writes = " w timeout_ms request_id retry_age_ms sloppy trace";
   const std::string stores = " context content_type ttl_ms expires_ms replace" + writes;
   const std::string atomics = " bucket timeout_ms request_id";
   const std::string atomic_writes = " retry_age_ms" + atomics;
@@ -63,8 +63,8 @@ std::vector<Method> data_methods() {
               {{"POST", atomic_key, Format::atomic}}}),
       strict({"atomic.delete", Permission::write, "key", "if_version" + atomic_writes, decode_atomic<AtomicKind::remove>,
               {{"DELETE", atomic_key, Format::atomic}}}),
-      strict({"kv.touch", Permission::write, "key ttl_ms", "bucket ttl_ms w timeout_ms request_id", decode_touch,
-              {{"PATCH", key, Format::value}}}),
+      strict({"kv.touch", Permission::write, "key ttl_ms", "bucket ttl_ms w timeout_ms request_id retry_age_ms",
+              decode_touch, {{"PATCH", key, Format::value}}}),
       {"kv.exists", Permission::read, "key", "bucket" + reads, decode_get},
       {"kv.mget", Permission::read, "keys", "bucket" + reads + " large trace other_kind", decode_mget,
        {{"POST", "/v1/batch/get", Format::batch}, {"POST", "/fetch", Format::pairs, true},

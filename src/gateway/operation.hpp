@@ -36,11 +36,12 @@ struct Options {
   bool keys_only{};
   bool versions{};  ///< with `keys_only`, items keep their context or version
   std::optional<ErrorShape> errors{};
-  bool legacy_backup{};                   ///< the client saves neither atomic keys nor bucket defaults
-  std::optional<bool> replace{};          ///< as in port::PutRequest
-  std::optional<std::uint64_t> ttl_ms{};  ///< likewise
-  bool reports_other_kind{};              ///< the result has a place for Call::other_kind
-  bool other_kind{};                      ///< a read that finds nothing looks up the other kind of key
+  bool legacy_backup{};                         ///< the client saves neither atomic keys nor bucket defaults
+  std::optional<bool> replace{};                ///< as in port::PutRequest
+  std::optional<std::uint64_t> ttl_ms{};        ///< likewise
+  std::optional<std::uint64_t> retry_age_ms{};  ///< likewise
+  bool reports_other_kind{};                    ///< the result has a place for Call::other_kind
+  bool other_kind{};                            ///< a read that finds nothing looks up the other kind of key
 };
 
 /// What clients can ask for, independent of any protocol. Each comment names the result.

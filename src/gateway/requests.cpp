@@ -25,7 +25,8 @@ port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Option
           .trace = options.trace,
           .ttl_ms = put.ttl_ms ? put.ttl_ms : options.ttl_ms,
           .replace = put.sibling ? false : options.replace,
-          .expires = put.expires};
+          .expires = put.expires,
+          .retry_age_ms = options.retry_age_ms};
 }
 
 port::ScanRequest scan_request(const op::Scan& scan, const Options& options) {

@@ -49,6 +49,7 @@ struct PutRequest {
   std::optional<std::uint64_t> ttl_ms{};  ///< 0: never expires. Unset: the bucket's default
   std::optional<bool> replace{};  ///< overwrites all values, and the last write wins. Unset: the bucket's default
   std::uint64_t expires{};        ///< if not 0, the deadline itself, in place of `ttl_ms`
+  std::optional<std::uint64_t> retry_age_ms{};  ///< of a retry: the time since the first attempt was sent
 };
 /// Gives the values of a key a new deadline. Answered by a PutReply, with no siblings if the key is absent.
 struct TouchRequest {
@@ -57,6 +58,7 @@ struct TouchRequest {
   QuorumLevel w{};
   std::optional<Duration> timeout{};
   std::uint64_t request_id{};
+  std::optional<std::uint64_t> retry_age_ms{};  ///< as in PutRequest
 };
 /// A page over all partitions, in token order.
 struct ScanRequest {

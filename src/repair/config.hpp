@@ -15,6 +15,7 @@ struct Config {
   std::uint32_t page_bytes = 64 * 1024;  ///< of rows, at a time
   std::uint32_t digests_per_page = 1000;
   Duration scrub_period = 24h * 7;  ///< within which every row is read
+  Duration retry_record_life = 2min;  ///< longer than TCP delivers the data of a connection that its client has closed
 };
 
 using port::View;

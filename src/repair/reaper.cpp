@@ -1,6 +1,10 @@
 #include "repair/reaper.hpp"
 
+#include <algorithm>
+#include <utility>
+
 #include "base/hash.hpp"
+#include "base/planted.hpp"
 #include "causal/codec.hpp"
 
 namespace starling::repair {
@@ -8,24 +12,51 @@ namespace starling::repair {
 namespace {
 
 /// Another number whenever a further attempt may find more.
-std::uint64_t knowledge(const storage::PartitionSurvey& survey, const std::vector<causal::Seen>& witnesses) {
-  Bytes known = causal::encode(survey.seen);
+std::uint64_t knowledge(const storage::PartitionSurvey& survey, const std::vector<causal::Seen>& witnesses,
+                        const causal::Seen& aged) {
+  Bytes known = causal::encode(survey.seen) + causal::encode(aged);
   for (const auto& witness : witnesses) known += causal::encode(witness);
   return hash64(known) + survey.tombstones;
 }
 
+bool is_cluster_whole(const View& view) {
+  return view.ring.settled() && std::ranges::all_of(view.ring.members(), [&](const auto& member) {
+           return view.peers.reachable(member.id) && !view.peers.suspected(member.id);
+         });
+}
+
 }  // namespace
+
+const causal::Seen& Reaper::age(const storage::PartitionSurvey& survey, const Step& step) {
+  Ageing& ageing = ageing_[survey.partition];
+  if (!is_cluster_whole(step.view) && !planted(Bug::retry_record_reaped_early)) {
+    ageing.surveyed.reset();
+    return ageing.aged;
+  }
+  const auto last = std::exchange(ageing.surveyed, step.view.now);
+  if (last) {
+    // Surveys are more frequent than this, unless this node was frozen and has not watched the others.
+    ageing.waited += std::min(step.view.now - *last, step.config.interval);
+    if (ageing.waited < step.config.retry_record_life) return ageing.aged;
+    ageing.aged = std::move(ageing.waiting);
+  }
+  ageing.waiting = survey.seen;
+  ageing.waited = {};
+  return ageing.aged;
+}
 
 void Reaper::consider(const storage::PartitionSurvey& survey, const PeerViews& views, Step& step) {
   if (!survey.tree_built) return;  // so they have not been counted
   if (survey.tombstones == 0) {
     tombstones_.erase(survey.partition);
+    ageing_.erase(survey.partition);
     return;
   }
   tombstones_[survey.partition] = survey.tombstones;
+  const causal::Seen& aged = age(survey, step);
   const auto witnesses = views.witnesses(step.view.ring, step.self, survey.partition);
   if (!witnesses) return;
-  const std::uint64_t known = knowledge(survey, *witnesses);
+  const std::uint64_t known = knowledge(survey, *witnesses, aged);
   const auto vain = in_vain_.find(survey.partition);
   if (vain == in_vain_.end() || vain->second != known) queue_.insert_or_assign(survey.partition, known);
 }
@@ -40,7 +71,7 @@ void Reaper::go_on(const PeerViews& views, Step& step) {
     }
     if (reaping_ != partition) found_some_ = false;
     reaping_ = partition;
-    under_way_ = step.store(storage::Reap{partition, *std::move(witnesses)});
+    under_way_ = step.store(storage::Reap{partition, *std::move(witnesses), ageing_[partition].aged});
   }
 }
 

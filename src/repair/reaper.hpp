@@ -13,6 +13,10 @@ namespace starling::repair {
 /// Lets deletes vanish by proof: a tombstone goes when every other replica of its partition is known
 /// to have received it, however long that takes, and never before. Storage removes those that all of
 /// the watermarks cover; this decides when it is worth asking.
+///
+/// A retry record (causal/retry_record.hpp) must also outlast the attempts on members that are no replicas: a frozen
+/// coordinator, a fallback node or a former owner. It stays until all members have been reachable, and the ring
+/// settled, for Config::retry_record_life.
 class Reaper {
  public:
   /// What a survey of ours says of one of our partitions.
@@ -26,6 +30,17 @@ class Reaper {
   std::uint64_t reaped() const { return reaped_; }
 
  private:
+  /// Measures the age of a partition's dots without a wall clock.
+  struct Ageing {
+    causal::Seen aged;
+    causal::Seen waiting;  ///< what had been seen when `waited` was zero
+    Duration waited{};
+    std::optional<Instant> surveyed;  ///< unset if the cluster was not whole then
+  };
+
+  const causal::Seen& age(const storage::PartitionSurvey& survey, const Step& step);
+
+  std::map<PartitionId, Ageing> ageing_;
   std::map<PartitionId, std::uint64_t> tombstones_;
   std::map<PartitionId, std::uint64_t> in_vain_;  ///< what was known when there was nothing to reap
   std::map<PartitionId, std::uint64_t> queue_;    ///< with what is known

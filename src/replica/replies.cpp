@@ -29,13 +29,19 @@ wire::ReadReply full_reply(wire::RequestId request, Result<storage::Answer>&& an
   return {.request = request,
           .object = encode_what_fits(std::move(got.object)),
           .verified = got.verified,
-          .write_replaced = got.write_replaced};
+          .write_replaced = got.write.replaced,
+          .remembered_ms = got.write.remembered_ms,
+          .reaped_ms = got.write.reaped_ms};
 }
 
 wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer>&& answer) {
   if (!answer) return {.request = request, .error = std::move(answer.error())};
   const auto& got = expect<storage::DigestAnswer>(*answer);
-  return {.request = request, .digest = got.digest, .write_replaced = got.write_replaced};
+  return {.request = request,
+          .digest = got.digest,
+          .write_replaced = got.write.replaced,
+          .remembered_ms = got.write.remembered_ms,
+          .reaped_ms = got.write.reaped_ms};
 }
 
 wire::MergeReply merge_reply(wire::RequestId request, Result<storage::Answer>&& answer) {

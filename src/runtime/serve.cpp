@@ -237,7 +237,9 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
   const Cache cache = cache_of(settings);
   auto shard = storage::Shard::open(
       *engine, random.fork(),
-      {.digests = cache.digest_bytes() / storage::DigestCache::entry_bytes, .hints_max = settings.handoff.hints_max},
+      {.digests = cache.digest_bytes() / storage::DigestCache::entry_bytes,
+       .hints_max = settings.handoff.hints_max,
+       .clock = [] { return Instant{std::chrono::steady_clock::now().time_since_epoch()}; }},
       std::move(boot.trees));
   if (!shard) {
     doubt_storage(settings);

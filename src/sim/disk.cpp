@@ -37,7 +37,8 @@ Result<storage::BootRecord> Disk::open() {
   auto record = storage::boot(*engine_, random_, storage::Durability::full,
                               {.now = place_, .machine = directory_->machine_starts(), .restored = restored_}, sending_);
   if (!record) return record;
-  auto shard = storage::Shard::open(*engine_, random_.fork(), {.digests = 16}, std::move(record->trees));
+  const storage::ShardOptions options{.digests = 16, .clock = [&agenda = agenda_] { return agenda.now(); }};
+  auto shard = storage::Shard::open(*engine_, random_.fork(), options, std::move(record->trees));
   if (!shard) return std::unexpected(shard.error());
   shard_.emplace(std::move(*shard));
   if (on_opened) on_opened(*this);

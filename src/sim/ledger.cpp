@@ -30,12 +30,13 @@ void Ledger::on_committed(const storage::Command& command, const Result<storage:
   const auto* save = std::get_if<storage::SaveRecord>(&command);
   if (save && answer) on_saved(*save);
   if (put && !answer && answer.error().code == ErrorCode::storage_failed)
-    in_doubt_[put->partition].insert(put->sibling.request);
+    for (int dots = put->recorded ? 2 : 1; dots > 0; --dots) in_doubt_[put->partition].insert(put->sibling.request);
 }
 
 void Ledger::on_put(const storage::Put& put, const storage::PutAnswer& answer) {
-  if (!answer.dot.actor) return;
-  if (on_issued(put.partition, answer.dot, put.sibling.request)) reissued_.emplace_back(put.key, put.sibling.value);
+  if (answer.dot.actor && on_issued(put.partition, answer.dot, put.sibling.request))
+    reissued_.emplace_back(put.key, put.sibling.value);
+  if (answer.record.actor) on_issued(put.partition, answer.record, 0);
   keys_.emplace(put.key, put.partition);
   if (const auto object = causal::decode_object(answer.object)) on_state(put.key, *object);
 }

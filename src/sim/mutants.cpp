@@ -139,6 +139,17 @@ constexpr std::array all = std::to_array<Mutant>({
      "removing an expired winner uncovers the overwrite that it beat", needs_history},
     {Bug::delete_beats_overwrite, "delete_beats_overwrite",
      "a tombstone hides a concurrent overwrite until it is reaped", needs_history},
+    {Bug::retry_not_recorded, "retry_not_recorded", "a retry leaves no record", needs_history},
+    {Bug::retry_record_replaced, "retry_record_replaced", "a context removes retry records", needs_history},
+    {Bug::retry_record_reaped_early, "retry_record_reaped_early",
+     "a retry record is reaped while a member is unreachable", needs_history},
+    {Bug::stranded_attempt_kept, "stranded_attempt_kept",
+     "a retry record does not drop the attempts of its replaced write", needs_history},
+    {Bug::forgotten_write_repeated, "forgotten_write_repeated",
+     "a retry older than the replicas' memory counts as a new write", needs_history},
+    {Bug::late_deadline_counts, "late_deadline_counts", "a late attempt extends its write's life", needs_history},
+    {Bug::late_overwrite_takes_unread, "late_overwrite_takes_unread",
+     "a delayed overwrite replaces what its replica has received much later", needs_history},
     {Bug::silent_link_kept, "silent_link_kept", "a connection that says nothing any more is not given up"},
 });
 

@@ -85,6 +85,7 @@ class Booting {
       if (name == unsynced_record) boot_.records.emplace(name, encoded_any);
     }
     boot_.records.erase(Verification::record_name);
+    boot_.records.erase(reaped_record);
     find_identity();
     find_unsynced_dots();
     find_place();

@@ -14,6 +14,7 @@
 #include "storage/actor_claim.hpp"
 #include "storage/bucket_size.hpp"
 #include "storage/healing_commands.hpp"
+#include "storage/write_memory.hpp"
 
 /// What the core asks of storage and what comes back: plain values. The core sends a command as
 /// an effect and gets the answer as an event; who executes it, and on which thread, it does not know.
@@ -23,12 +24,12 @@ namespace starling::storage {
 struct Get {
   PartitionId partition;
   ring::Key key;
-  std::uint64_t write_id{};  ///< a request id to look up among the replaced writes (replaced_writes.hpp), or 0
+  std::uint64_t write_id{};  ///< a single-use request id to look up, or 0
 };
 struct GetAnswer {
   causal::Object object;  ///< filled; no siblings (but base(seen) as its context) where there is no row
   bool verified{};        ///< see verification.hpp
-  bool write_replaced{};
+  WriteMemory write{};
 };
 
 /// Reads what lives of a key as one number (causal::digest). Counts as a read.
@@ -39,7 +40,7 @@ struct GetDigest {
 };
 struct DigestAnswer {
   std::uint64_t digest{};
-  bool write_replaced{};
+  WriteMemory write{};
 };
 
 /// Coordinates a write: issues a dot, replaces what `context` covers. Durable when answered.
@@ -53,6 +54,8 @@ struct Put {
   std::uint64_t now{};           ///< values that have expired by then do not count as siblings
   Bytes base{};                  ///< a filled, encoded state that is joined into the row first; empty: none
   bool may_use_reserve{};        ///< runs on a full disk, like a delete
+  bool recorded{};               ///< leaves a retry record (causal/retry_record.hpp), if its request id is single-use
+  bool repeat{};                 ///< an earlier attempt took effect: only `base` and the record are written
 };
 /// What became of a hint that was to be kept.
 struct KeptHint {
@@ -61,12 +64,13 @@ struct KeptHint {
   bool kept{};  ///< false: there are too many already, so anti-entropy has to find what differs
 };
 struct PutAnswer {
-  causal::Dot dot;                ///< zero for a late attempt of an overwrite or a touch, which changes nothing
+  causal::Dot dot;                ///< zero if an earlier attempt took effect and this one is not written
   std::uint32_t siblings{};       ///< live ones, after the put
   causal::VersionVector context;  ///< of the result, filled
   Bytes object;                   ///< the result, filled and encoded: what the other replicas merge
   std::vector<KeptHint> hints;    ///< one for each of `hinted`
   bool dropped{};                 ///< it repeats a replaced write, so `object` lacks `dot`
+  causal::Dot record{};           ///< of the retry record, if one was added
 };
 /// May come before the answer to a put, with the same ticket: the put is written, and its sync is under way.
 struct UnsyncedPut {
@@ -134,6 +138,7 @@ struct MergePage {
   std::vector<ScannedRow> rows;
   /// With the last page: all rows that it speaks of are in this page or in those before it, which are durable.
   std::optional<causal::Seen> seen{};
+  bool transferred{};  ///< the partition is new here, so nothing is known of the writes that these rows replaced
 };
 
 /// Keeps a hint: we owe `target` the present state of this key. Durable when answered.

@@ -30,6 +30,8 @@ class DigestCache {
   void expect(Token token) const { prefetch(&group_of(token), 1); }
   /// 0: not known.
   std::uint64_t find(Token token) const;
+  /// Returns the digest that gives way when `token` is kept next, or 0 if there is room.
+  std::uint64_t next_evicted(Token token) const { return group_of(token).entries.back().digest; }
   /// 0 forgets it. The one that has been there longest gives way.
   void keep(Token token, std::uint64_t digest);
   void clear();

@@ -79,6 +79,7 @@ struct ScanUnseenAnswer {
 struct Reap {
   PartitionId partition;
   std::vector<causal::Seen> witnesses;
+  causal::Seen aged{};  ///< a retry record must also be among these dots
 };
 struct ReapAnswer {
   std::uint64_t reaped{};         ///< tombstones

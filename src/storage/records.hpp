@@ -15,6 +15,8 @@ namespace starling::storage {
 inline constexpr std::string_view reserved_prefix = "storage.";
 /// Present after a clean stop; holds the Merkle trees.
 inline constexpr const char* clean_stop_record = "storage.clean_stop";
+/// Holds WriteMemory::reaped_ms.
+inline constexpr const char* reaped_record = "storage.reaped";
 
 /// A named record, sealed with its name.
 inline Result<> save_sealed_record(Engine& engine, const std::string& name, Bytes bytes) {

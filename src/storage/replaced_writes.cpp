@@ -7,6 +7,7 @@
 #include "base/byte_stream.hpp"
 #include "base/hash.hpp"
 #include "base/request_name.hpp"
+#include "causal/retry_record.hpp"
 #include "causal/visibility.hpp"
 
 namespace starling::storage {
@@ -26,23 +27,40 @@ void ReplacedWrites::look_at(std::uint64_t generation, const ring::Key& key, con
   for (const causal::Object* object : {&stored, &incoming})
     for (const causal::Sibling& sibling : object->siblings)
       if (names_single_write(sibling.request))
-        candidates_.push_back(
-            {sibling.dot, write_fingerprint(generation, key, sibling.request), !causal::reads_first(sibling.flags)});
+        candidates_.push_back({sibling.dot, sibling.request, write_fingerprint(generation, key, sibling.request),
+                               !causal::reads_first(sibling.flags)});
   for (const Candidate& candidate : candidates_) replaced_.expect(candidate.write);
 }
 
 bool ReplacedWrites::settle(causal::Object& result) {
   for (const Candidate& candidate : candidates_)
-    if (result.find(candidate.dot) == nullptr) replaced_.keep(candidate.write, 1);
-  const std::size_t before = result.siblings.size();
-  for (const Candidate& candidate : candidates_)
-    if (candidate.droppable && replaced_.find(candidate.write) != 0)
-      std::erase_if(result.siblings, [&](const auto& it) { return it.dot == candidate.dot; });
-  return result.siblings.size() != before;
+    if (result.find(candidate.dot) == nullptr) replaced_.keep(candidate.write, now_ms());
+  bool changed = false;
+  for (const Candidate& candidate : candidates_) {
+    if (!candidate.droppable && causal::has_attempt(result, candidate.request)) continue;
+    if (replaced_.find(candidate.write) == 0) continue;
+    changed |= causal::mark_replaced(result, candidate.request);
+    changed |= std::erase_if(result.siblings, [&](const auto& it) { return it.dot == candidate.dot; }) > 0;
+  }
+  return changed;
+}
+
+void ReplacedWrites::add(std::uint64_t generation, const ring::Key& key, std::uint64_t request) {
+  replaced_.keep(write_fingerprint(generation, key, request), now_ms());
 }
 
 bool ReplacedWrites::contains(std::uint64_t generation, const ring::Key& key, std::uint64_t request) const {
   return replaced_.find(write_fingerprint(generation, key, request)) != 0;
+}
+
+std::uint64_t ReplacedWrites::complete_since_ms(std::uint64_t generation, const ring::Key& key,
+                                                std::uint64_t request) const {
+  return std::max(cleared_, replaced_.next_evicted(write_fingerprint(generation, key, request)));
+}
+
+void ReplacedWrites::clear() {
+  replaced_.clear();
+  cleared_ = now_ms();
 }
 
 }  // namespace starling::storage

@@ -1,44 +1,57 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <utility>
 #include <vector>
 
+#include "base/time.hpp"
 #include "causal/object.hpp"
 #include "ring/key.hpp"
 #include "storage/digest_cache.hpp"
 
 namespace starling::storage {
 
-/// A bounded cache of the request ids of replaced writes, used to drop their late attempts.
+/// A bounded cache of the request ids of replaced writes. It covers the time until a write is known to be retried and
+/// gets a durable record (causal/retry_record.hpp), and retries that do not say that they are.
 ///
-/// A write that is retried at another node may get two dots. A killed or frozen node can deliver the first after a
-/// later write has replaced the second, which would resurrect the value. Only ids that name a single write are tracked
-/// (causal/retry.hpp). Eviction is safe: the late attempt then stays as a sibling. Entries must be covered by the rows,
-/// so a dropped or recovered partition starts a new generation, and a rolled-back batch clears the cache.
+/// Only ids that name a single write are tracked (causal/retry.hpp). The cache knows how far back it is complete, so a
+/// coordinator can refuse an older retry. Entries must be covered by the rows, so a dropped or recovered partition
+/// starts a new generation, and a rolled-back batch clears the cache.
 ///
-/// An attempt of an overwrite or a touch is never dropped, because it may have replaced more than the other attempts.
-/// These ask contains() before they write.
+/// The cache alone never drops an attempt of an overwrite or a touch, because that attempt may have replaced the write
+/// that replaced the other. These ask contains() before they write.
 class ReplacedWrites {
  public:
-  explicit ReplacedWrites(std::size_t capacity) : replaced_(capacity) {}
+  ReplacedWrites(std::size_t capacity, std::function<Instant()> clock)
+      : replaced_(capacity), clock_(std::move(clock)), cleared_(now_ms()) {}
 
   /// Notes the siblings before `stored` is written to or joined with `incoming`.
   void look_at(std::uint64_t generation, const ring::Key& key, const causal::Object& stored,
                const causal::Object& incoming = {});
-  /// Records the noted siblings that `result` lacks as replaced, and removes other attempts of replaced writes; their
-  /// dots stay covered. Returns whether it removed any.
+  /// Records the noted siblings that `result` lacks as replaced, marks their retry records, and removes other attempts
+  /// of replaced writes; their dots stay covered. Returns whether it changed `result`.
   bool settle(causal::Object& result);
+  void add(std::uint64_t generation, const ring::Key& key, std::uint64_t request);
   bool contains(std::uint64_t generation, const ring::Key& key, std::uint64_t request) const;
-  void clear() { replaced_.clear(); }
+  /// Returns the time from which on a replacement of this write would still be in the cache.
+  std::uint64_t complete_since_ms(std::uint64_t generation, const ring::Key& key, std::uint64_t request) const;
+  void clear();
+
+  /// Returns the monotonic time, at least 1.
+  std::uint64_t now_ms() const { return static_cast<std::uint64_t>(clock_().since_start / 1ms) + 1; }
 
  private:
   struct Candidate {
     causal::Dot dot;
+    std::uint64_t request{};
     Token write;
     bool droppable{};
   };
 
-  DigestCache replaced_;  ///< keyed by a hash of generation, key and request id
+  DigestCache replaced_;  ///< the time of the replacement, keyed by a hash of generation, key and request id
+  std::function<Instant()> clock_;
+  std::uint64_t cleared_;
   std::vector<Candidate> candidates_;
 };
 

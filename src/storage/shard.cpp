@@ -8,6 +8,7 @@
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "base/prefetch.hpp"
+#include "causal/retry_record.hpp"
 #include "ring/ring.hpp"
 #include "storage/access.hpp"
 #include "storage/kept_state.hpp"
@@ -193,6 +194,7 @@ Result<> Shard::load_states() {
     slot(partition).state = std::move(kept->state);
     slot(partition).going = kept->going;
   }
+  if (auto loaded = load_reaped_ms(); !loaded) return loaded;
   return verification_.load(*engine_);
 }
 
@@ -239,10 +241,15 @@ Shard::Place Shard::place_of(PartitionId partition, const ring::Key& key, const 
   return place;
 }
 
+/// A cached digest also says that the row has no retry record.
+void Shard::keep_digest(Token token, const causal::Object& object) {
+  digests_.keep(token, causal::count_retry_records(object) == 0 ? causal::digest(object) : 0);
+}
+
 /// What fill() restores needs no row: nothing lives, and every write that ever did is in `seen`.
 Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
   const auto& [partition, key, exists, share, asked_for, can_wait] = place;
-  if (asked_for && !planted(Bug::digest_outdated)) digests_.keep(key.token, causal::digest(stripped));
+  if (asked_for && !planted(Bug::digest_outdated)) keep_digest(key.token, stripped);
   const bool says_nothing = stripped.siblings.empty() && stripped.context.empty();
   const bool stays = !says_nothing && !(planted(Bug::tombstone_dropped) && !stripped.live());
   if (share) slot(partition).index->change(key, *share, stays ? share_of(key.token, stripped) : RowShare{});

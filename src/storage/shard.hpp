@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -27,6 +28,8 @@ struct ShardOptions {
   std::size_t replaced = 1U << 17;      ///< so many replaced writes it knows again; 2 MiB
   std::uint64_t hints_max = 1'000'000;  ///< for all nodes together
   std::size_t tree_rows = 500;          ///< read in one step of building a Merkle tree
+  /// Monotonic. Dates the replaced writes; while it stands still, the shard vouches for no time at all.
+  std::function<Instant()> clock = [] { return Instant{}; };
 };
 
 /// Executes commands on one engine, and keeps the states of its partitions in memory.
@@ -83,6 +86,7 @@ class Shard {
     bool going{};                         ///< it is being dropped: whatever rows there are, they are none of it
     bool damaged{};                       ///< a row could not be read
     std::uint64_t life{};                 ///< how often it was dropped or recovered, since the shard is open
+    std::uint64_t gained_ms{};            ///< when it was last dropped, recovered or transferred here
     std::optional<PartitionIndex> index;  ///< none until a command needs it
 
     bool is_kept() const { return going || state != causal::PartitionState{}; }
@@ -109,7 +113,7 @@ class Shard {
       : engine_(&engine),
         random_(random),
         digests_(options.digests),
-        replaced_(options.replaced),
+        replaced_(options.replaced, options.clock),
         hints_max_(options.hints_max),
         tree_rows_(options.tree_rows) {}
 
@@ -165,9 +169,11 @@ class Shard {
   Slot& slot(PartitionId partition);
   void touch(PartitionId partition);
   Outcome<Stored> load(PartitionId partition, const ring::Key& key);
-  bool was_replaced(PartitionId partition, const ring::Key& key, std::uint64_t write_id) {
-    return write_id != 0 && replaced_.contains(slot(partition).life, key, write_id);
-  }
+  WriteMemory memory_of(PartitionId partition, const ring::Key& key, std::uint64_t write_id,
+                        const causal::Object& stored);
+  /// Returns whether an earlier attempt of the put has taken effect, so that this one must not be written.
+  bool is_late_attempt(const Put& put, const causal::Object& stored);
+  void keep_digest(Token token, const causal::Object& object);
   /// Returns the state after a put, without storing it. `base` is the decoded Put::base.
   causal::PutOutcome apply(Put& put, causal::Object stored, causal::Object base);
   enum class Incoming : std::uint8_t { one, hinted, authoritative, of_many, of_many_new };
@@ -192,6 +198,7 @@ class Shard {
   Result<> load_payload_dots();
   /// Returns the state in a hint's payload. Returns nothing if it has none, or a damaged one, which it counts.
   std::optional<causal::Object> decode_payload(const ring::Key& key, BytesView payload);
+  Result<> load_reaped_ms();
 
   Engine* engine_;
   Random random_;
@@ -203,6 +210,7 @@ class Shard {
   PendingChanges pending_;
   DigestCache digests_;
   ReplacedWrites replaced_;
+  std::uint64_t reaped_ms_{};  ///< as in WriteMemory; durable
   Verification verification_;
   std::uint64_t hints_max_;
   std::size_t tree_rows_;

@@ -66,6 +66,7 @@ Shard::Outcome<Answer> Shard::execute(const DropPartition& drop) {
   touch(drop.partition);
   Slot& slot = this->slot(drop.partition);
   ++slot.life;
+  slot.gained_ms = replaced_.now_ms();
   slot.state = {};
   slot.index.reset();
   slot.damaged = false;

@@ -1,9 +1,21 @@
+#include <algorithm>
 #include <utility>
 
+#include "causal/retry_record.hpp"
 #include "storage/shard.hpp"
 
 /// The commands of a shard that look something up.
 namespace starling::storage {
+
+WriteMemory Shard::memory_of(PartitionId partition, const ring::Key& key, std::uint64_t write_id,
+                             const causal::Object& stored) {
+  if (write_id == 0) return {};
+  const Slot& slot = this->slot(partition);
+  const std::uint64_t since = std::max(slot.gained_ms, replaced_.complete_since_ms(slot.life, key, write_id));
+  return {.replaced = replaced_.contains(slot.life, key, write_id) || causal::has_retry_record(stored, write_id),
+          .remembered_ms = replaced_.now_ms() - since,
+          .reaped_ms = reaped_ms_};
+}
 
 Shard::Outcome<Answer> Shard::execute(const Get& get, const causal::VersionVector* base) {
   if (auto may = may_be_read(get.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
@@ -12,21 +24,20 @@ Shard::Outcome<Answer> Shard::execute(const Get& get, const causal::VersionVecto
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
   causal::Object& object = (*stored)->object;
   object.context.join(base != nullptr ? *base : slot(get.partition).state.seen().base());
-  return GetAnswer{.object = std::move(object),
-                   .verified = verification_.stamp(get.partition) == 0,
-                   .write_replaced = was_replaced(get.partition, get.key, get.write_id)};
+  const WriteMemory write = memory_of(get.partition, get.key, get.write_id, object);
+  return GetAnswer{.object = std::move(object), .verified = verification_.stamp(get.partition) == 0, .write = write};
 }
 
 Shard::Outcome<Answer> Shard::execute(const GetDigest& get) {
   if (auto may = may_be_read(get.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
-  const bool replaced = was_replaced(get.partition, get.key, get.write_id);
-  if (const std::uint64_t known = digests_.find(get.key.token); known != 0) return DigestAnswer{known, replaced};
+  if (const std::uint64_t known = digests_.find(get.key.token); known != 0)
+    return DigestAnswer{known, memory_of(get.partition, get.key, get.write_id, {})};
   auto stored = load(get.partition, get.key);
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
-  const std::uint64_t digest = causal::digest((*stored)->object);
-  digests_.keep(get.key.token, digest);
-  return DigestAnswer{digest, replaced};
+  const causal::Object& object = (*stored)->object;
+  keep_digest(get.key.token, object);
+  return DigestAnswer{causal::digest(object), memory_of(get.partition, get.key, get.write_id, object)};
 }
 
 Shard::Outcome<Answer> Shard::execute(const CheckActors& check) {

@@ -1,7 +1,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/byte_stream.hpp"
 #include "base/planted.hpp"
+#include "causal/retry_record.hpp"
+#include "storage/records.hpp"
 #include "storage/row_page.hpp"
 #include "storage/shard.hpp"
 
@@ -22,6 +25,15 @@ bool seen_by_all(causal::Dot dot, const std::vector<causal::Seen>& witnesses) {
 }
 
 }  // namespace
+
+Result<> Shard::load_reaped_ms() {
+  const auto records = engine_->load_records();
+  if (!records) return std::unexpected(records.error());
+  reaped_ms_ = 0;
+  for (const auto& [name, sealed] : *records)
+    if (name == reaped_record) reaped_ms_ = ByteReader(unseal(sealed, hash64(name)).value_or(BytesView())).varint();
+  return {};
+}
 
 /// They are read first: a visitor must not call the engine.
 Result<std::vector<Shard::Found>> Shard::find_spent(PartitionIndex& index) {
@@ -59,14 +71,22 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
   if (!slot.index || !slot.index->built()) return answer;
   auto rows = find_spent(*slot.index);
   if (!rows) return std::unexpected(std::move(rows.error()));
+  const std::uint64_t reaped_before = reaped_ms_;
   for (auto& [key, object] : *rows) {
     const Place place = place_of(reap.partition, key, object, true);
-    const std::size_t gone = std::erase_if(object.siblings, [&](const causal::Sibling& sibling) {
-      const bool goes =
-          sibling.tombstone && slot.state.seen().contains(sibling.dot) && seen_by_all(sibling.dot, reap.witnesses);
-      if (goes) answer.dots.push_back(sibling.dot);
-      return goes;
-    });
+    const auto goes = [&](const causal::Sibling& sibling) {
+      return sibling.tombstone && slot.state.seen().contains(sibling.dot) && seen_by_all(sibling.dot, reap.witnesses) &&
+             (!causal::is_retry_record(sibling) || reap.aged.contains(sibling.dot));
+    };
+    for (const causal::Sibling& sibling : object.siblings) {
+      if (!goes(sibling)) continue;
+      answer.dots.push_back(sibling.dot);
+      reaped_ms_ = std::max(reaped_ms_, sibling.hlc >> 16);
+      // The cache vouches for this write too, so it takes over from the record.
+      if (causal::is_retry_record(sibling) && (sibling.flags & causal::write_replaced_flag) != 0)
+        replaced_.add(slot.life, key, causal::recorded_request(sibling));
+    }
+    const std::size_t gone = std::erase_if(object.siblings, goes);
     const causal::Object stripped = causal::strip(std::move(object), slot.state.seen());
     const bool says_nothing = stripped.siblings.empty() && stripped.context.empty();
     if (gone == 0 && !says_nothing) continue;
@@ -74,6 +94,12 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
     if (stripped.live()) verification_.invalidate(reap.partition);
     answer.reaped += gone;
     answer.rows_gone += says_nothing ? 1 : 0;
+  }
+  if (reaped_ms_ != reaped_before) {
+    ByteWriter out(varint_bytes_max);
+    out.varint(reaped_ms_);
+    if (auto saved = save_sealed_record(*engine_, reaped_record, std::move(out).take()); !saved)
+      return std::unexpected(std::move(saved.error()));
   }
   answer.more = slot.index->reaped_to() != slot.index->start();
   return answer;

@@ -48,6 +48,7 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   slot.index.reset();
   slot.damaged = false;
   ++slot.life;
+  slot.gained_ms = replaced_.now_ms();
   const causal::VersionVector before = slot.state.seen().base();
   causal::Seen shown;
   RecoverAnswer answer;

@@ -7,6 +7,7 @@
 #include "base/request_name.hpp"
 #include "causal/codec.hpp"
 #include "causal/retry.hpp"
+#include "causal/retry_record.hpp"
 #include "causal/visibility.hpp"
 #include "storage/records.hpp"
 #include "storage/row.hpp"
@@ -35,16 +36,38 @@ bool has_stray(const causal::Object& joined, const causal::VersionVector& seen_b
          });
 }
 
+bool needs_record(const Put& put, const causal::Object& object) {
+  return put.recorded && names_single_write(put.sibling.request) &&
+         !causal::has_retry_record(object, put.sibling.request) && !planted(Bug::retry_not_recorded);
+}
+
+/// Returns whether an overwrite also replaces the values that have arrived since its read. A delayed one does not, as
+/// long as the key has room: its retry may have been acknowledged before they were written.
+bool replaces_unread(const Put& put, const causal::Object& stored) {
+  constexpr std::uint64_t delay = std::uint64_t{100} << 16;  // 100 ms of the hybrid clock
+  if ((put.sibling.flags & causal::overwrite_flag) == 0 || planted(Bug::overwrite_keeps_unread)) return false;
+  const bool delayed = std::ranges::any_of(stored.siblings, [&](const causal::Sibling& sibling) {
+    return !sibling.tombstone && sibling.hlc > put.sibling.hlc + delay && !put.context.covers(sibling.dot);
+  });
+  return !delayed || !check_put(stored, put) || planted(Bug::late_overwrite_takes_unread);
+}
+
 }  // namespace
+
+bool Shard::is_late_attempt(const Put& put, const causal::Object& stored) {
+  const std::uint64_t request = put.sibling.request;
+  if (put.repeat) return true;
+  if (!names_single_write(request) || planted(Bug::late_overwrite_applied)) return false;
+  // apply_put() finds the earlier dot of any other write that is still stored.
+  if (std::ranges::count(stored.siblings, request, &causal::Sibling::request) > 0)
+    return causal::reads_first(put.sibling.flags);
+  return causal::has_retry_record(stored, request) || replaced_.contains(slot(put.partition).life, put.key, request);
+}
 
 causal::PutOutcome Shard::apply(Put& put, causal::Object stored, causal::Object base) {
   causal::PartitionState& state = slot(put.partition).state;
   const std::uint64_t request = put.sibling.request;
-  if (causal::reads_first(put.sibling.flags) && names_single_write(request)) {
-    const bool is_stored = std::ranges::count(stored.siblings, request, &causal::Sibling::request) > 0;
-    if ((is_stored || was_replaced(put.partition, put.key, request)) && !planted(Bug::late_overwrite_applied))
-      return {.filled = causal::fill(std::move(stored), state.seen()), .dot = {}, .repeated = true};
-  }
+  const std::uint64_t hlc = put.sibling.hlc;
   replaced_.look_at(slot(put.partition).life, put.key, stored, base);
   if (request != 0 && !names_single_write(request)) {
     // Such an id may be reused on purpose: to set an expired value again, or to overwrite the value's siblings.
@@ -55,11 +78,20 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object stored, causal::Object 
       stored.siblings.erase(earlier);
   }
   if (!put.base.empty()) stored = causal::apply_merge(state, std::move(stored), std::move(base)).filled;
-  // On a full disk these are put once more.
-  const bool repeats = put.may_use_reserve || put.key.kind == ring::KeyKind::upload_entry;
-  causal::Sibling sibling = repeats ? put.sibling : std::move(put.sibling);
-  auto outcome = causal::apply_put(state, std::move(stored), put.context, std::move(sibling), random_);
-  outcome.repeated &= put.base.empty();  // the join must be stored
+  causal::PutOutcome outcome;
+  if (is_late_attempt(put, stored)) {
+    outcome = {.filled = causal::fill(std::move(stored), state.seen()), .dot = {}, .repeated = true};
+  } else {
+    // On a full disk these are put once more.
+    const bool repeats = put.may_use_reserve || put.key.kind == ring::KeyKind::upload_entry;
+    causal::Sibling sibling = repeats ? put.sibling : std::move(put.sibling);
+    outcome = causal::apply_put(state, std::move(stored), put.context, std::move(sibling), random_);
+  }
+  if (needs_record(put, outcome.filled)) {
+    outcome.record = state.issue(outcome.filled.context, random_);
+    causal::add_retry_record(outcome.filled, outcome.record, request, hlc);
+  }
+  outcome.repeated &= put.base.empty() && !outcome.record.actor;  // the join and the record must be stored
   if (outcome.repeated) return outcome;
   if (outcome.filled.siblings.size() > 1) causal::remove_obsolete_touches(outcome.filled, outcome.dot);
   replaced_.settle(outcome.filled);
@@ -76,8 +108,9 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
     return Result<Answer>(fail(ErrorCode::disk_full, index_full_message));
   auto base = put.base.empty() ? Result<causal::Object>() : causal::decode_filled_object(put.base);
   if (!base) return Result<Answer>(std::unexpected(std::move(base.error())));
-  if ((put.sibling.flags & causal::overwrite_flag) != 0 && !planted(Bug::overwrite_keeps_unread))
-    put.context.join(object.context);
+  if (needs_record(put, object) && causal::count_retry_records(object) >= causal::retry_records_max)
+    return Result<Answer>(fail(ErrorCode::in_doubt, "the key has too many recent retries to remember another"));
+  if (replaces_unread(put, object)) put.context.join(object.context);
   if (auto room = check_put(object, put); !room) return Result<Answer>(std::unexpected(std::move(room.error())));
 
   const Place place = place_of(put.partition, put.key, object, exists);
@@ -87,7 +120,8 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
                    .siblings = live_siblings(outcome.filled, outcome.dot, put.now),
                    .context = outcome.filled.context,
                    .object = causal::encode(outcome.filled),
-                   .dropped = outcome.filled.find(outcome.dot) == nullptr};
+                   .dropped = outcome.filled.find(outcome.dot) == nullptr,
+                   .record = outcome.record};
   for (const NodeId target : put.hinted) {
     const auto kept = keep_hint({target, put.key, put.partition});
     if (!kept) return std::unexpected(kept.error());
@@ -126,6 +160,7 @@ Shard::Outcome<Answer> Shard::execute(MergePage& page) {
   }
   if (passed_over) return Result<Answer>(std::unexpected(*std::move(passed_over)));
   if (!page.seen) return Done{};
+  if (page.transferred) slot(page.partition).gained_ms = replaced_.now_ms();
   if (!slot(page.partition).state.seen().covers(*page.seen)) verification_.invalidate(page.partition);
   slot(page.partition).state.join_seen(*page.seen);
   touch(page.partition);

@@ -6,6 +6,7 @@
 
 #include "causal/parts.hpp"
 #include "causal/retry.hpp"
+#include "causal/retry_record.hpp"
 #include "causal/visibility.hpp"
 
 namespace starling::storage {
@@ -37,18 +38,18 @@ Result<> check_put(const causal::Object& stored, const Put& put) {
   const bool repeated =
       std::ranges::any_of(siblings, [&](const auto& old) { return causal::is_retry_of(put.sibling, old); });
   if (put.siblings_max == 0 || repeated || !put.base.empty()) return {};
+  const std::size_t before = siblings.size() - causal::count_retry_records(stored);
   std::size_t count = 1;
   std::size_t uncounted = 0;
   std::size_t bytes = put.sibling.value.size();
   for (const causal::Sibling& old : siblings) {
-    if (put.context.covers(old.dot)) continue;
+    if (put.context.covers(old.dot) || causal::is_retry_record(old)) continue;
     ++count;
-    if (siblings.size() >= put.siblings_max && (causal::is_touch(old) || causal::has_expired(stored, old, put.now)))
-      ++uncounted;
+    if (before >= put.siblings_max && (causal::is_touch(old) || causal::has_expired(stored, old, put.now))) ++uncounted;
     bytes += old.value.size();
   }
-  if ((count - uncounted > put.siblings_max || count > expired_factor * put.siblings_max) && count > siblings.size())
-    return fail(ErrorCode::too_many_siblings, fmt::format("the key has {} siblings: {}", siblings.size(), advice));
+  if ((count - uncounted > put.siblings_max || count > expired_factor * put.siblings_max) && count > before)
+    return fail(ErrorCode::too_many_siblings, fmt::format("the key has {} siblings: {}", before, advice));
   if (bytes > sibling_bytes_max && bytes > value_bytes(stored))
     return fail(ErrorCode::too_many_siblings,
                 fmt::format("the key's siblings would have {} bytes together, and {} are the limit: {}", bytes,

@@ -13,6 +13,7 @@ UnsyncedPuts unsynced_puts(std::span<const Command> commands, std::span<const Re
     const auto* put = std::get_if<Put>(&commands[i]);
     if (put == nullptr || !answers[i] || has_issued.test(put->partition.value)) continue;
     has_issued.set(put->partition.value);
+    if (put->recorded) continue;  // it issues two dots, and a peer that is two ahead indicates a rollback
     // Peers take an atomic proposal as proof of its proposer's durable vote.
     if (put->key.kind != ring::KeyKind::chunk && put->key.kind != ring::KeyKind::atomic)
       puts.emplace_back(i, UnsyncedPut{std::get<PutAnswer>(*answers[i]).object});

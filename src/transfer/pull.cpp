@@ -106,7 +106,7 @@ Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
   }
   merging_since_ = step.view.now;
   if (planted(Bug::seen_joined_before_rows)) step.store(storage::MergePage{share_.second, {}, *promised_});
-  storage::MergePage page{share_.second, {}, at_end_ ? promised_ : std::nullopt};
+  storage::MergePage page{share_.second, {}, at_end_ ? promised_ : std::nullopt, manner_.purpose == Purpose::transfer};
   page.rows.reserve(reply.rows.size());
   for (auto& row : reply.rows) {
     auto key = ring::Key::from_bytes(std::move(row.key));

@@ -65,7 +65,8 @@ auto fields(Of<ReadRequest> auto& m) {
 }
 constexpr MessageKind kind(Type<ReadReply>) { return {1, "read_reply"}; }
 auto fields(Of<ReadReply> auto& m) {
-  return list(m.request, m.error, m.digest, m.object, since(3, m.verified), since(4, m.write_replaced));
+  return list(m.request, m.error, m.digest, m.object, since(3, m.verified), since(4, m.write_replaced),
+              since(5, m.remembered_ms), since(5, m.reaped_ms));
 }
 constexpr MessageKind kind(Type<MergeRequest>) { return {2, "merge_request"}; }
 auto fields(Of<MergeRequest> auto& m) {
@@ -81,7 +82,8 @@ auto fields(Of<QuorumLevel> auto& m) { return std::tie(m.kind, m.number); }
 constexpr MessageKind kind(Type<ForwardWrite>) { return {4, "forward_write"}; }
 auto fields(Of<ForwardWrite> auto& m) {
   return list(m.request, m.epoch, m.partition, m.key, m.tombstone, m.value, m.context, m.w, m.client_request, m.hlc,
-              m.sloppy, m.ttl, since(4, m.flags), since(4, m.expires), since(4, m.confirm_by), since(4, m.base));
+              m.sloppy, m.ttl, since(4, m.flags), since(4, m.expires), since(4, m.confirm_by), since(4, m.base),
+              since(5, m.recorded), since(5, m.repeat));
 }
 auto fields(Of<WriteResult> auto& m) { return std::tie(m.error, m.siblings, m.context, m.acked, m.stand_ins); }
 constexpr MessageKind kind(Type<ForwardReply>) { return {5, "forward_reply"}; }

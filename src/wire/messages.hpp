@@ -48,7 +48,9 @@ struct ReadReply {
   std::uint64_t digest{};
   Bytes object;     ///< filled and encoded when asked in full, else empty
   bool verified{};  ///< as in storage::GetAnswer
-  bool write_replaced{};
+  bool write_replaced{};  ///< these three as in storage::WriteMemory
+  std::optional<std::uint64_t> remembered_ms{};
+  std::uint64_t reaped_ms{};
   friend bool operator==(const ReadReply&, const ReadReply&) = default;
 };
 
@@ -98,10 +100,12 @@ struct ForwardWrite {
   std::uint64_t hlc{};
   bool sloppy{};
   Duration ttl{};
-  std::uint32_t flags{};  ///< these four as in coordinator::Write
+  std::uint32_t flags{};  ///< these six as in coordinator::Write
   std::uint64_t expires{};
   std::uint64_t confirm_by{};
   Bytes base{};
+  bool recorded{};
+  bool repeat{};
   friend bool operator==(const ForwardWrite&, const ForwardWrite&) = default;
 };
 struct WriteResult {

@@ -14,11 +14,14 @@ namespace starling::wire {
 /// Nodes report their resource usage.
 /// 4: rings carry a policy once the upgrade is finished (ring/policy.hpp); nodes report their security mode.
 /// Nodes compare their clocks, and writes can expire or overwrite.
+/// 5: retries leave records (causal/retry_record.hpp), and replicas say how long they remember replaced writes.
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
-inline constexpr Version newest_version = 4;
+inline constexpr Version newest_version = 5;
 /// Nodes that speak this version can decode a ring with a policy.
 inline constexpr Version policy_version = 4;
+/// Nodes that speak this version keep retry records.
+inline constexpr Version retry_record_version = 5;
 
 /// The version used for messages stored on disk. Every supported release reads it, which allows downgrades.
 inline constexpr Version kept_version = 1;

@@ -1,7 +1,9 @@
 #include "atomic/register.hpp"
 #include "base/byte_stream.hpp"
+#include "base/request_name.hpp"
 #include "causal/codec.hpp"
 #include "causal/context_token.hpp"
+#include "causal/retry_record.hpp"
 #include "causal/visibility.hpp"
 #include "golden.hpp"
 #include "node/peer_book.hpp"
@@ -36,6 +38,12 @@ causal::Object touched_object() {
   touched.siblings.front().expires = 1000;
   const Bytes targets = causal::touch_targets(touched, 0);
   return causal::put(touched, {}, {.dot = {ours, 4}, .flags = causal::touch_flag, .value = targets, .expires = 2000});
+}
+
+causal::Object retried_object() {
+  causal::Object retried = object();
+  causal::add_retry_record(retried, {ours, 4}, single_write | 12, 7 << 16);
+  return retried;
 }
 
 ring::Policy policy_with_bucket() {
@@ -108,6 +116,7 @@ golden::Lines all_records() {
       {"ring", ring::encode(changing_ring())},
       {"ring_with_policy", ring::encode(ring_with_policy())},
       {"touched_object", causal::encode(touched_object())},
+      {"retried_object", causal::encode(retried_object())},
       {"trees_with_deadlines", storage::encode(with_deadlines)},
       {"policy_with_bucket", ring::encode(policy_with_bucket())},
       {"cluster", topology::encode(cluster)},

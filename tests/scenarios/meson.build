@@ -1,16 +1,19 @@
 test('scenarios', executable('scenarios',
   'damage_scenario_test.cpp', 'durability_scenario_test.cpp', 'founding_scenario_test.cpp', 'healing_scenario_test.cpp', 'hundred_join_test.cpp', 'hundred_nodes_test.cpp', 'joining_scenario_test.cpp', 'large_keys_scenario_test.cpp', 'large_values_scenario_test.cpp', 'lineage_scenario_test.cpp',
   'membership_scenario_test.cpp', 'moving_scenario_test.cpp', 'operator_scenario_test.cpp', 'repair_scenario_test.cpp', 'riak_scenario_test.cpp',
-  'retry_scenario_test.cpp', 'ring_change_scenario_test.cpp', 'seeds_test.cpp', 'slow_disk_scenario_test.cpp', 'sqlite_scenario_test.cpp',
+  'ring_change_scenario_test.cpp', 'seeds_test.cpp', 'slow_disk_scenario_test.cpp', 'sqlite_scenario_test.cpp',
   dependencies: [sim, optimised_test_main]), suite: 'scenarios', priority: 2, timeout: 900)  # the longest begins first
 
 # Prints how each bug was caught: by which seed, or by a history of its own.
 histories = files('histories/availability_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/ring_histories.cpp',
-  'histories/expiry_histories.cpp', 'histories/unsynced_histories.cpp')
+  'histories/expiry_histories.cpp', 'histories/retry_histories.cpp', 'histories/unsynced_histories.cpp')
 test('mutants', executable('mutants', 'mutants_test.cpp', histories, link_with: paxos_histories, dependencies: [sim, fmt, optimised_test_main]), suite: ['scenarios', 'deep'], priority: 1, timeout: 1800)
 
 test('expiry', executable('expiry_scenarios', 'expiry_scenario_test.cpp', 'listing_scenario_test.cpp', 'histories/expiry_histories.cpp',
   dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
+
+test('retries', executable('retry_scenarios', 'retry_scenario_test.cpp', 'histories/retry_histories.cpp',
+  '../support/plant_from_environment.cpp', dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
 
 test('atomic storms', executable('atomic_storms', 'atomic_storm_test.cpp', '../support/plant_from_environment.cpp',
   dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)

@@ -86,6 +86,22 @@ class Applications(harness.SystemTest):
         client.call("atomic.add", "n", 1, {"request_id": 9000, **age})
         self.assertEqual(client.atomic_get("n").value, b"10000")
 
+    def test_a_retried_overwrite_that_a_crash_has_made_the_node_forget_leaves_newer_values(self):
+        node = self.lone_node()
+        client = self.enterContext(starling.Client(addresses([node]), timeout=60))
+        client.put("k", "old", replace=True)
+        node.freeze()
+        with self.assertRaises(starling.InDoubt) as caught:
+            client.put("k", "retried", replace=True, timeout=0.3)
+        node.thaw()
+        self.wait_until(lambda: client.get("k") == b"retried")
+        client.put("k", "new", replace=True)
+        node.kill()
+        node.start("ready:")
+        with self.assertRaisesRegex(starling.InDoubt, "no longer know|earlier attempt"):
+            client.put("k", "retried", replace=True, request_id=caught.exception.request_id, timeout=3)
+        self.assertEqual(client.get("k"), b"new")
+
     def test_asyncio_has_the_same_calls(self):
         async def use(nodes):
             async with starling.AsyncClient(nodes, timeout=60) as client:

@@ -37,15 +37,16 @@ class Call:
         return request_id.first_sent if isinstance(request_id, SentId) else self.started
 
     @property
-    def retries_atomic_write(self) -> bool:
-        """Whether an earlier attempt of this atomic write is in doubt, in this call or an earlier one."""
-        in_doubt = self.in_doubt is not None or isinstance(self.request.request_id, SentId)
-        return in_doubt and self.request.method.startswith("atomic.")
+    def is_retry(self) -> bool:
+        """Whether an earlier attempt of this write is in doubt, in this call or an earlier one."""
+        return self.in_doubt is not None or isinstance(self.request.request_id, SentId)
 
     def message(self, msgid: int, now: float) -> bytes:
-        """Encodes the next attempt. With its age, replicas can tell if they may have forgotten an atomic write."""
+        """Encodes the next attempt. With its age, replicas can tell if they may have forgotten the write."""
+        assert self.node
         request = self.request
-        if self.retries_atomic_write:
+        takes_age = request.method.startswith("atomic.") or "kv.retry_age" in self.node.features
+        if self.is_retry and request.retry is Retry.BY_REQUEST_ID and takes_age:
             request = request.with_retry_age(now - self.first_sent)
         return request.message(msgid)
 
@@ -63,7 +64,7 @@ class Call:
         """Sets the outcome. A write that was in doubt once stays in doubt, unless a later attempt succeeded."""
         if self.request.may_apply_late and isinstance(result, dict) and result.get("applied") is False:
             error = self.in_doubt
-        if error and (self.in_doubt or self.retries_atomic_write):
+        if error and self.is_retry:
             message = error.message
             if not isinstance(error, InDoubt):
                 message = f"an earlier attempt may have been applied; the last one ended with: {message}"

@@ -40,6 +40,13 @@ constexpr std::array all = std::to_array<PlantedHistory>({
     {Bug::late_overwrite_applied, "overwrite", "a frozen node wakes with an old attempt", overwrite_at_frozen_node},
     {Bug::loser_uncovered, "overwrite", "the winner of two overwrites expires", winner_expires_before_loser},
     {Bug::delete_beats_overwrite, "overwrite", "a delete has not seen the last overwrite", delete_beside_overwrite},
+    {Bug::retry_not_recorded, "retries", "a killed replica returns with an attempt", stranded_overwrite_returns},
+    {Bug::retry_record_replaced, "retries", "a killed replica returns with an attempt", stranded_overwrite_returns},
+    {Bug::stranded_attempt_kept, "retries", "a killed replica returns with an attempt", stranded_overwrite_returns},
+    {Bug::retry_record_reaped_early, "retries", "a coordinator is frozen for minutes", overwrite_at_long_frozen_node},
+    {Bug::forgotten_write_repeated, "retries", "all replicas restart before a retry", retry_after_all_restarted},
+    {Bug::late_deadline_counts, "retries", "a frozen replica wakes with an attempt", expiring_put_at_frozen_replica},
+    {Bug::late_overwrite_takes_unread, "retries", "a forwarded attempt is delayed", overwrite_in_delayed_connection},
     {Bug::acted_on_first_look, "cost", "nothing goes wrong, but a way is slow", slow_way},
 });
 

@@ -52,5 +52,10 @@ std::vector<Violation> overwrites_of_400_clients();
 std::vector<Violation> overwrite_at_frozen_node();
 std::vector<Violation> winner_expires_before_loser();
 std::vector<Violation> delete_beside_overwrite();
+std::vector<Violation> stranded_overwrite_returns();
+std::vector<Violation> overwrite_at_long_frozen_node();
+std::vector<Violation> retry_after_all_restarted();
+std::vector<Violation> expiring_put_at_frozen_replica();
+std::vector<Violation> overwrite_in_delayed_connection();
 
 }  // namespace starling::sim

@@ -90,6 +90,14 @@ TEST_CASE("a touch record without its value shows nothing, and is due at once") 
   CHECK(object.siblings.empty());
 }
 
+TEST_CASE("a late attempt of a write does not extend its life") {
+  Object object;
+  append(object, {.request = single_write | 1, .value = "a", .expires = 100});
+  append(object, {.request = single_write | 1, .value = "a", .expires = 900});
+  CHECK(shown_at(object, 99) == "a");
+  CHECK(shown_at(object, 100).empty());
+}
+
 TEST_CASE("a late attempt of a write lives as long as the attempt that was touched") {
   Object object;
   append(object, {.request = single_write | 1, .value = "a", .expires = 100});

@@ -48,6 +48,18 @@ TEST_CASE("an attempt states its age once an earlier one is in doubt") {
   CHECK(atomic.put("k", "v", {.retry_age = 1min}).error().code == api::ErrorCode::invalid);
 }
 
+TEST_CASE("a plain write states its age only to a node that takes it") {
+  for (const bool takes_it : {false, true}) {
+    ScriptedNode script({"IN_DOUBT", "DENIED", "IN_DOUBT", "DENIED"});
+    if (takes_it) script.node.take_retry_age();
+    api::Client client = client_of({script.node.address()});
+    CHECK(client.put("k", "v").error().outcome == api::Outcome::in_doubt);
+    CHECK(client.touch("k", 1s).error().outcome == api::Outcome::in_doubt);
+    for (const std::size_t attempt : {0U, 1U, 2U, 3U})
+      CHECK(script.params(attempt).back().contains("retry_age_ms") == (takes_it && attempt % 2 == 1));
+  }
+}
+
 TEST_CASE("an atomic write stays in doubt when its retry is refused") {
   ScriptedNode script({"IN_DOUBT", "DENIED"});
   api::Client client = client_of({script.node.address()});

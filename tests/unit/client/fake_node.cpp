@@ -114,7 +114,8 @@ bool FakeNode::answer(BytesView request, std::string& token, Bytes& out) {
     reply = result([&](wire::Packer& packer) {
       packer.pack_map(3);
       wire::pack_str(packer, "features");
-      packer.pack_array(1);
+      packer.pack_array(2);
+      wire::pack_str(packer, takes_retry_age_ ? "kv.retry_age" : "request_id");
       wire::pack_str(packer, has_expiry_ ? "kv.touch" : "kv.upload");
       wire::pack_str(packer, "node");
       wire::pack_str(packer, id_);

@@ -36,6 +36,7 @@ class FakeNode {
   void set_cluster(std::string id) { cluster_ = std::move(id); }
   /// Greets like a release before 0.4.0.
   void lack_expiry() { has_expiry_ = false; }
+  void take_retry_age() { takes_retry_age_ = true; }
   /// Accepts connections and answers nothing, not even greetings.
   void fall_silent() { silent_ = true; }
   /// Takes 64 KiB at a time, and rests so long before the next.
@@ -60,7 +61,7 @@ class FakeNode {
   Script script_;
   Bytes ring_;
   std::atomic<std::chrono::milliseconds> rest_{};
-  std::atomic<bool> silent_{}, has_expiry_{true};
+  std::atomic<bool> silent_{}, has_expiry_{true}, takes_retry_age_{};
   std::atomic<int> requests_{}, greetings_{};
   int listener_{-1};
   std::uint16_t port_{};

@@ -50,6 +50,17 @@ TEST_CASE("two writes of one key in an mput have two request ids, the same at ea
   CHECK(ids() == ids());
 }
 
+TEST_CASE("the writes of an mput inherit its single-use promise and its age") {
+  TestClient client;
+  client.call(1, "kv.mput",
+              array(array(array("a", "1"), array("a", "2")), map("request_id", single_write | 7, "retry_age_ms", 30)));
+  const auto& first = std::get<port::PutRequest>(client.asked.at(0).request);
+  const auto& second = std::get<port::PutRequest>(client.asked.at(1).request);
+  CHECK(first.request_id != second.request_id);
+  CHECK((names_single_write(first.request_id) && names_single_write(second.request_id)));
+  CHECK((first.retry_age_ms == 30U && second.retry_age_ms == 30U));
+}
+
 TEST_CASE("a request id in words is never taken for one that promises to name a single write") {
   std::string words = "writer 0";
   for (int i = 1; !names_single_write(hash64(words)); ++i) words = "writer " + std::to_string(i);

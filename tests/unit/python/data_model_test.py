@@ -61,6 +61,27 @@ class PlainKeys(unittest.TestCase):
         self.assertEqual((tuple(reading), reading.ttl), (((b"v",), b"c"), 0.7))
 
 
+class Retries(unittest.TestCase):
+    def test_a_plain_write_states_its_age_to_nodes_that_take_it(self):
+        for features, ages in ((["kv.touch"], [False, False]), (["kv.touch", "kv.retry_age"], [False, True])):
+            for write in (lambda ops: ops.put("k", "v", None), lambda ops: ops.touch("k", 1)):
+                replies = [{"siblings": 1, "found": True}, LOST]
+                cluster = FakeCluster(lambda *_: replies.pop())
+                cluster.features = features
+                cluster.run(write(cluster.ops))
+                self.assertEqual(["retry_age_ms" in params[-1] for _, _, params in cluster.requests], ages)
+
+    def test_a_repeated_put_states_the_age_of_the_first_call(self):
+        replies = [{"siblings": 1}, error("DENIED"), LOST]
+        cluster = FakeCluster(lambda *_: replies.pop())
+        cluster.features = ["kv.retry_age"]
+        with self.assertRaises(starling.InDoubt) as caught:
+            cluster.run(cluster.ops.put("k", "v", None))
+        cluster.now += 60
+        cluster.run(cluster.ops.put("k", "v", None, caught.exception.request_id))
+        self.assertEqual(cluster.requests[-1][2][-1]["retry_age_ms"] // 1000, 60)
+
+
 class AtomicKeys(unittest.TestCase):
     def test_a_retry_has_the_same_request_id(self):
         replies = [{"value": 1, "version": 5}, LOST]

@@ -1,0 +1,103 @@
+#include "causal/retry_record.hpp"
+
+#include <algorithm>
+
+#include "base/ensure.hpp"
+#include "base/planted.hpp"
+#include "base/request_name.hpp"
+
+namespace starling::causal {
+namespace {
+
+/// Flipped in a record's request id. Older releases would else take the record for an attempt, and drop the real one
+/// when they reap it.
+constexpr std::uint64_t record_id_bit = std::uint64_t{1} << 52;
+
+bool is_record_of(const Sibling& sibling, std::uint64_t request) {
+  return is_retry_record(sibling) && recorded_request(sibling) == request;
+}
+
+bool is_attempt_of(const Sibling& sibling, std::uint64_t request) {
+  return !sibling.tombstone && sibling.request == request;
+}
+
+/// Returns whether only attempts of the request are left. One of them has then replaced the write that replaced the
+/// other, and dropping it would lose both writes.
+bool has_only_attempts(const Object& object, std::uint64_t request) {
+  return has_attempt(object, request) && std::ranges::all_of(object.siblings, [&](const Sibling& sibling) {
+           return is_retry_record(sibling) || is_attempt_of(sibling, request);
+         });
+}
+
+}  // namespace
+
+std::uint64_t recorded_request(const Sibling& record) { return record.request ^ record_id_bit; }
+
+std::size_t count_retry_records(const Object& object) {
+  return static_cast<std::size_t>(std::ranges::count_if(object.siblings, is_retry_record));
+}
+
+bool has_retry_record(const Object& object, std::uint64_t request) {
+  return std::ranges::any_of(object.siblings, [&](const Sibling& sibling) { return is_record_of(sibling, request); });
+}
+
+bool has_attempt(const Object& object, std::uint64_t request) {
+  return std::ranges::any_of(object.siblings, [&](const Sibling& sibling) { return is_attempt_of(sibling, request); });
+}
+
+void add_retry_record(Object& filled, Dot dot, std::uint64_t request, std::uint64_t hlc) {
+  ensure(names_single_write(request), "a retry record names a single write");
+  ensure(!filled.context.covers(dot), "a retry record needs a dot that nobody has seen");
+  const Sibling record{.dot = dot,
+                       .tombstone = true,
+                       .flags = retry_record_flag | (has_attempt(filled, request) ? 0 : write_replaced_flag),
+                       .hlc = hlc,
+                       .request = request ^ record_id_bit,
+                       .value = {}};
+  filled.context.advance(dot);
+  filled.siblings.insert(std::ranges::upper_bound(filled.siblings, dot, {}, &Sibling::dot), record);
+}
+
+bool mark_replaced(Object& filled, std::uint64_t request) {
+  if (!has_retry_record(filled, request) || planted(Bug::stranded_attempt_kept)) return false;
+  bool changed = std::erase_if(filled.siblings, [&](const Sibling& old) { return is_attempt_of(old, request); }) > 0;
+  for (Sibling& sibling : filled.siblings) {
+    if (!is_record_of(sibling, request)) continue;
+    changed |= (sibling.flags & write_replaced_flag) == 0;
+    sibling.flags |= write_replaced_flag;
+  }
+  return changed;
+}
+
+void RetryRecords::note(const Object& input) {
+  const std::size_t before = records_.size();
+  for (const Sibling& sibling : input.siblings)
+    if (is_retry_record(sibling)) records_.push_back(sibling);
+  if (records_.size() == before) return;
+  for (const Sibling& sibling : input.siblings)
+    if (!sibling.tombstone && has_retry_record(input, sibling.request))
+      attempts_.push_back({sibling.dot, sibling.request});
+}
+
+void RetryRecords::apply_to(Object& result) const {
+  if (records_.empty() || planted(Bug::retry_record_replaced)) return;
+  for (const Sibling& record : records_) {
+    const auto place = std::ranges::lower_bound(result.siblings, record.dot, {}, &Sibling::dot);
+    if (place == result.siblings.end() || place->dot != record.dot)
+      result.siblings.insert(place, record);
+    else if (is_retry_record(*place))
+      place->flags |= record.flags;
+  }
+  std::vector<std::uint64_t> replaced;
+  for (const auto& [dot, request] : attempts_)
+    if (result.find(dot) == nullptr && !has_only_attempts(result, request)) replaced.push_back(request);
+  for (const Sibling& sibling : result.siblings) {
+    const auto is_marked = [&](const Sibling& record) {
+      return (record.flags & write_replaced_flag) != 0 && is_attempt_of(sibling, recorded_request(record));
+    };
+    if (!sibling.tombstone && std::ranges::any_of(records_, is_marked)) replaced.push_back(sibling.request);
+  }
+  for (const std::uint64_t request : replaced) mark_replaced(result, request);
+}
+
+}  // namespace starling::causal

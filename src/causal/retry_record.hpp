@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "causal/object.hpp"
+
+/// The durable memory of retried writes.
+///
+/// Each attempt of a write can get a dot of its own, and one of them can arrive after the others were replaced. So a
+/// retry adds a *retry record* to the row: a tombstone that names the write. No attempt runs on a row that has the
+/// record. When one attempt is replaced the record is marked, and every join then drops the other attempts.
+///
+/// No context removes a record. Each replica reaps its own copy (repair/reaper.hpp), and does not accept it again.
+/// Releases up to 0.4.0 take a record for an ordinary tombstone.
+namespace starling::causal {
+
+/// Sibling flag: the tombstone is a retry record.
+inline constexpr std::uint32_t retry_record_flag = 1U << 3;
+/// Sibling flag of a retry record: its write has been replaced, deleted or removed as expired.
+inline constexpr std::uint32_t write_replaced_flag = 1U << 28;
+/// A key with this many records refuses further retries as in doubt.
+inline constexpr std::size_t retry_records_max = 1024;
+
+inline bool is_retry_record(const Sibling& sibling) {
+  return sibling.tombstone && (sibling.flags & retry_record_flag) != 0;
+}
+/// Returns the single-use request id that a record names.
+std::uint64_t recorded_request(const Sibling& record);
+std::size_t count_retry_records(const Object& object);
+bool has_retry_record(const Object& object, std::uint64_t request);
+/// Returns whether a value or a touch record of the object is an attempt of the request.
+bool has_attempt(const Object& object, std::uint64_t request);
+
+/// Adds a record under a new dot. It is marked if the object has no attempt of the request.
+void add_retry_record(Object& filled, Dot dot, std::uint64_t request, std::uint64_t hlc);
+/// Marks the request's records and drops its attempts. Does nothing without a record. Returns whether anything changed.
+bool mark_replaced(Object& filled, std::uint64_t request);
+
+/// Carries the records of the inputs of a join or a put over to its result.
+class RetryRecords {
+ public:
+  void note(const Object& input);
+  /// Restores the noted records, marks those whose write has lost an attempt, and drops the attempts of marked writes.
+  void apply_to(Object& result) const;
+
+ private:
+  struct Attempt {
+    Dot dot;
+    std::uint64_t request{};
+  };
+
+  std::vector<Sibling> records_;
+  std::vector<Attempt> attempts_;  ///< that were in one input with their record
+};
+
+}  // namespace starling::causal

@@ -1,0 +1,51 @@
+#include "coordinator/retries.hpp"
+
+#include <algorithm>
+
+#include "base/request_name.hpp"
+#include "causal/retry.hpp"
+#include "causal/retry_record.hpp"
+#include "causal/visibility.hpp"
+#include "coordinator/hybrid_clock.hpp"
+
+namespace starling::coordinator {
+namespace {
+
+/// Ages and timestamps are both rounded to milliseconds.
+constexpr std::uint64_t rounding_ms = 2;
+/// An absent key proves nothing to an older retry: its tombstone may have been reaped by former owners.
+constexpr std::uint64_t absence_trusted_ms = 60'000;
+
+}  // namespace
+
+bool can_record_retry(PartitionId partition, const View& view, NodeId self) {
+  return std::ranges::any_of(view.ring.owners(partition), [&](NodeId node) {
+    return node == self || (view.peers.reachable(node) && view.peers.speaks(node) >= wire::retry_record_version);
+  });
+}
+
+std::uint64_t single_use_id(const Write& write) {
+  if (names_single_write(write.client_request)) return write.client_request;
+  if (write.client_request == 0 || write.context.empty() || causal::reads_first(write.flags)) return 0;
+  causal::Sibling sibling{.tombstone = write.tombstone, .request = write.client_request, .value = write.value};
+  causal::bind_request(sibling, write.context);
+  return sibling.request;
+}
+
+bool is_unchanged_since_first_attempt(const causal::Object& current, const Write& retry,
+                                      const causal::VersionVector& seen, std::uint64_t reaped_ms) {
+  const std::uint64_t now_ms = HybridClock::unix_ms(retry.hlc);
+  const std::uint64_t age_ms = retry.retry_age_ms.value_or(0);
+  const auto is_recent = [&](std::uint64_t unix_ms) { return unix_ms + age_ms > now_ms + rounding_ms; };
+  if (causal::count_retry_records(current) == current.siblings.size()) {
+    const bool by_wrong_clock = reaped_ms > now_ms + absence_trusted_ms;
+    return age_ms <= absence_trusted_ms && (reaped_ms == 0 || by_wrong_clock || !is_recent(reaped_ms));
+  }
+  // A replacement leaves a sibling that the client cannot have read. Without a context, only its time can show that.
+  return std::ranges::all_of(current.siblings, [&](const causal::Sibling& sibling) {
+    if (causal::is_retry_record(sibling)) return true;
+    return retry.context.empty() ? !is_recent(HybridClock::unix_ms(sibling.hlc)) : seen.covers(sibling.dot);
+  });
+}
+
+}  // namespace starling::coordinator

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+namespace starling::storage {
+
+/// What a replica knows about the write whose request id came with a read.
+struct WriteMemory {
+  bool replaced{};  ///< an attempt was replaced here, or the row has the write's retry record
+  /// For so long the replica has forgotten no replacement of the write. Unset if no id was asked for.
+  std::optional<std::uint64_t> remembered_ms{};
+  std::uint64_t reaped_ms{};  ///< when the newest tombstone that it has reaped was written, since 1970
+};
+
+}  // namespace starling::storage

@@ -1,0 +1,59 @@
+#include "causal/retry_record.hpp"
+
+#include <doctest/doctest.h>
+
+#include "base/request_name.hpp"
+#include "causal/partition_state.hpp"
+
+namespace starling::causal {
+namespace {
+
+constexpr std::uint64_t retried_id = single_write | 7;
+
+Object with_value(Object object, Dot dot, std::uint64_t request, const VersionVector& seen = {}) {
+  return put(std::move(object), seen, {.dot = dot, .request = request, .value = "v"});
+}
+
+/// Returns the state of the replica that ran the retry.
+Object after_retry() {
+  Object object = with_value({}, {ActorId{2}, 1}, retried_id);
+  add_retry_record(object, {ActorId{2}, 2}, retried_id, 0);
+  return object;
+}
+
+TEST_CASE("a stranded attempt goes in any order of joins, even if the replacing replica lacked the record") {
+  const Object stranded = with_value({}, {ActorId{1}, 1}, retried_id);
+  const Object newer = with_value({}, {ActorId{3}, 1}, 0, after_retry().context);
+  const Object joined = join(join(after_retry(), newer), stranded);
+  CHECK(live_dots(joined) == std::vector<Dot>{{ActorId{3}, 1}});
+  CHECK(has_retry_record(joined, retried_id));
+  CHECK(join(join(stranded, after_retry()), newer) == joined);
+  CHECK(join(after_retry(), join(newer, stranded)) == joined);
+}
+
+TEST_CASE("both attempts of a write stay until one is replaced") {
+  const Object both = join(with_value({}, {ActorId{1}, 1}, retried_id), after_retry());
+  CHECK(live_dots(both).size() == 2);
+  CHECK_FALSE(has_attempt(with_value(both, {ActorId{3}, 1}, 0, after_retry().context), retried_id));
+}
+
+TEST_CASE("an attempt that has replaced everything else is not dropped") {
+  const Object last = with_value({}, {ActorId{1}, 1}, retried_id, after_retry().context);
+  CHECK(live_dots(join(after_retry(), last)) == std::vector<Dot>{{ActorId{1}, 1}});
+}
+
+TEST_CASE("a replica takes a retry record that a context has covered, but not one that it has reaped") {
+  PartitionState state;
+  const Object covering = with_value({}, {ActorId{3}, 1}, 0, after_retry().context);
+  const MergeOutcome first = apply_merge(state, covering, after_retry());
+  CHECK(first.changed);
+  CHECK(has_retry_record(first.filled, retried_id));
+  CHECK_FALSE(apply_merge(state, covering, first.filled).changed);
+}
+
+TEST_CASE("an older release cannot take a retry record for an attempt") {
+  CHECK_FALSE(names_single_write(after_retry().siblings.back().request));
+}
+
+}  // namespace
+}  // namespace starling::causal
