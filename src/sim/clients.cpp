@@ -209,6 +209,8 @@ void Clients::attempt(OpId id, HostIndex host) {
   if (!policy.upgrade_finished && !op.unrecognised) op.unrecognised = Exemption::unfinished_upgrade;
   gateway::Operation request = pursuits_[id].request;
   if (op.replace && !policy.defaults_of(plain_key(op.key).bucket()).replace) request.options.replace = true;
+  if (request.options.request_id != 0 && std::ranges::count(op.attempts, Outcome::in_doubt, &Attempt::outcome) > 0)
+    request.options.retry_age_ms = std::chrono::ceil<std::chrono::milliseconds>(world_.now() - op.began).count();
   const Duration waits = world_.host(host).frozen() && random_.chance(1, 2) ? hangs_up_early : hangs_up;
   call(world_.host(host), std::move(request), [=, this](const std::optional<Results>& reply) {
     reply ? on_answer(id, number, *reply) : on_outcome(id, number, unknown, "the connection broke");
