@@ -101,8 +101,8 @@ std::optional<Progress> InformedWrite::check_retry(const causal::Object& current
     return Progress::next_stage;
   }
   leave_in_doubt(requester_,
-                 "the key may have changed since the first attempt, and the replicas no longer know whether that "
-                 "attempt was applied: read the key, and send a new write if it is still needed",
+                 "the replicas do not remember writes as old as its first attempt, and the key may have changed "
+                 "since: read it, and send a new write if one is still needed",
                  {}, step.out);
   return Progress::finished;
 }
