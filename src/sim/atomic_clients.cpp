@@ -31,13 +31,13 @@ void record_outcome(AtomicOp& op, const Result<AtomicAnswer>& answer) {
   op.answer = *answer;
 }
 
-AtomicOutcome outcome_of(const AtomicOp& op, const std::optional<Results>& results) {
+AtomicOutcome read_outcome(const AtomicOp& op, const std::optional<Results>& results) {
   if (!results) return std::nullopt;
   if (const auto* failure = std::get_if<port::Failure>(&results->outcome)) return std::unexpected(failure->error);
   return answer_to(op, std::get<port::AtomicReply>(results->outcome));
 }
 
-AtomicOutcome outcome_of(const AtomicOp& op, const std::optional<RedisReply>& reply) {
+AtomicOutcome read_outcome(const AtomicOp& op, const std::optional<RedisReply>& reply) {
   if (!reply) return std::nullopt;
   if (!reply->error) return redis_answer(op, *reply);
   if (reply->error->message.contains("not an integer")) return AtomicAnswer{.found = true};
@@ -82,7 +82,7 @@ void AtomicClients::attempt(OpId id, HostIndex host, Duration hang_up, std::func
     }
     if (then) then();
   };
-  const auto on_reply = [=, this](const auto& reply) { finish(outcome_of(history_[id], reply)); };
+  const auto on_reply = [=, this](const auto& reply) { finish(read_outcome(history_[id], reply)); };
   if (listens && uses_redis(history_[id].client))
     call_redis(world_.host(host), redis_commands(history_[id]), on_reply);
   else if (listens)

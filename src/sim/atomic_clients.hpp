@@ -1,13 +1,29 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <vector>
 
-#include "sim/check/listing_rules.hpp"
+#include "sim/check/atomic_history.hpp"
 #include "sim/connection.hpp"
 #include "sim/world.hpp"
 
 namespace starling::sim {
+
+/// A scan of all atomic keys.
+struct AtomicListing {
+  Instant began;
+  Instant ended;
+  std::map<std::size_t, AtomicAnswer> items{};  ///< by key
+
+  /// Returns what it says of one key.
+  AtomicOp read_of(std::size_t key) const {
+    return {.key = key,
+            .attempts = {{any_host, began, ended, Outcome::done}},
+            .answer = items.contains(key) ? items.at(key) : AtomicAnswer{.found = false},
+            .listed = true};
+  }
+};
 
 /// Sends operations on atomic keys to gateways, and records the answers.
 class AtomicClients {

@@ -174,9 +174,7 @@ bool AtomicWorkload::insist(AtomicOp op, Duration within) {
   return false;
 }
 
-/// Keys with a TTL may go between their read and the listing.
 bool AtomicWorkload::verify_listing(Duration within) {
-  const OpId first_read = history().size();
   for (std::size_t key = 0; key < keys; ++key)
     if (!insist({.key = key}, within)) return false;
   const Instant began = world_.now();
@@ -188,13 +186,6 @@ bool AtomicWorkload::verify_listing(Duration within) {
     }
     clients_.list(last_client, draw_host(atomic_client_count), false);
     world_.run_for(atomic_retry_pause);
-  }
-  auto items = listings.back().items;
-  for (std::size_t key = 0; key < keys; ++key) {
-    const AtomicAnswer& read = history()[first_read + key].answer;
-    if (*read.expires && !items.contains(key)) continue;
-    if (items[key].value != read.value || items[key].version.value_or(0) != read.version)
-      verdict_.report("listing", key, "the listing of an idle cluster differs from a read", {first_read + key});
   }
   return true;
 }
@@ -220,8 +211,9 @@ void AtomicWorkload::verify(Duration within) {
 }
 
 void AtomicWorkload::check(const AtomicTolerance& tolerance) {
+  for (const AtomicListing& listing : clients_.listings())
+    for (std::size_t key = 0; key < keys; ++key) clients_.record(listing.read_of(key));
   check_linearizable(history(), tolerance, verdict_);
-  for (const AtomicListing& listing : clients_.listings()) check_listing(history(), listing, keys, tolerance, verdict_);
 }
 
 }  // namespace starling::sim

@@ -21,7 +21,7 @@ class AtomicWorkload {
   void drain();
   /// Call it once the cluster has recovered: every key must be served and listed, and leave no row once deleted.
   void verify(Duration within);
-  /// Applies the rules "linearizability" and "listing".
+  /// Applies the rule "linearizability", to the listings too. Call it once.
   void check(const AtomicTolerance& tolerance);
 
   const AtomicHistory& history() const { return clients_.history(); }

@@ -7,7 +7,6 @@
 #include "scene.hpp"
 #include "sim/atomic_clients.hpp"
 #include "sim/check/linearizability.hpp"
-#include "sim/check/listing_rules.hpp"
 #include "sim/check/story.hpp"
 
 namespace starling::sim {
@@ -170,12 +169,6 @@ struct AtomicSequence : Scene {
     }
   }
 
-  bool accepts(const AtomicListing& listing) const {
-    Verdict verdict;
-    check_listing(atomics.history(), listing, 1, {}, verdict);
-    return verdict.take().empty();
-  }
-
   AtomicClients atomics{world, "redis0", 1};
 };
 
@@ -202,11 +195,12 @@ TEST_CASE("the checker rejects each falsified read and listing of an atomic key"
         AtomicHistory wrong = history;
         wrong[read].answer = {.found = value.has_value(), .value = value};
         CHECK_MESSAGE(!check_linearizable(wrong).empty(), "seed " << seed << ", read " << read);
+        AtomicHistory listed = history;
+        listed.push_back(sequence.atomics.listings().at(read / 2).read_of(0));
+        CHECK(check_linearizable(listed).empty());
+        listed.back().answer = wrong[read].answer;
+        CHECK_MESSAGE(!check_linearizable(listed).empty(), "seed " << seed << ", listing " << read / 2);
       }
-      AtomicListing listing = sequence.atomics.listings().at(read / 2);
-      CHECK(sequence.accepts(listing));
-      if (listing.items.erase(0) == 0) listing.items[0] = {.found = true, .value = "100"};
-      CHECK_MESSAGE(!sequence.accepts(listing), "seed " << seed << ", listing " << read / 2);
     }
   }
 }

@@ -36,6 +36,7 @@ struct AtomicOp {
   bool has_request_id = true;
   std::vector<Attempt> attempts{};  ///< never empty; only the last can be done
   AtomicAnswer answer{};            ///< valid if done
+  bool listed{};                    ///< of a get: it is one key of a listing
 
   Instant began() const { return attempts.front().began; }
   Instant ended() const { return attempts.back().ended; }

@@ -240,15 +240,14 @@ std::string explanation(std::span<const model::Step> steps, const DeadEnd& end) 
 }
 
 /// Counts the operations whose steps an exemption has changed as excused, and so the writes in doubt.
-void count_steps(const std::vector<model::Step>& steps, const std::map<OpId, Exemption>& changed, Coverage& coverage) {
-  std::set<OpId> answered;
-  std::set<OpId> in_doubt;
-  for (const model::Step& step : steps) (step.in_doubt() ? in_doubt : answered).insert(step.id);
-  for (const auto& [id, exemption] : changed) coverage.excuse("linearizability", exemption);
-  for (const OpId id : in_doubt)
-    if (!changed.contains(id)) coverage.excuse("linearizability", Exemption::write_in_doubt);
-  for (const OpId id : answered)
-    if (!changed.contains(id) && !in_doubt.contains(id)) coverage.judge("linearizability");
+void count_steps(const AtomicHistory& history, const std::vector<model::Step>& steps, std::map<OpId, Exemption> changed,
+                 Coverage& coverage) {
+  const auto rule_of = [&](OpId id) { return history[id].listed ? "listing" : "linearizability"; };
+  for (const model::Step& step : steps)
+    if (step.in_doubt()) changed.emplace(step.id, Exemption::write_in_doubt);
+  for (const auto& [id, exemption] : changed) coverage.excuse(rule_of(id), exemption);
+  for (const model::Step& step : steps)
+    if (!changed.contains(step.id)) coverage.judge(rule_of(step.id));
 }
 
 /// Allows one more exemption after each search that fails. Only the last search gets the whole effort.
@@ -261,7 +260,7 @@ void check_key(const AtomicHistory& history, std::span<const OpId> ids, const At
   auto steps = strict;
   for (std::size_t row = 0; steps != lenient;) {
     if (find_order(steps, std::min(brief_effort, effort_max)).first == OrderSearch::Result::found)
-      return count_steps(strict, changed, verdict.coverage);
+      return count_steps(history, strict, changed, verdict.coverage);
     const auto before = steps;
     while (steps == before) steps = model::steps_of(history, ids, tolerance, Exemptions(++row));
     for (const model::Step& step : before) {
@@ -270,7 +269,7 @@ void check_key(const AtomicHistory& history, std::span<const OpId> ids, const At
         changed[step.id] = exemption_table.at(row - 1).exemption;
     }
   }
-  count_steps(strict, changed, verdict.coverage);
+  count_steps(history, strict, changed, verdict.coverage);
   const auto [result, dead_end] = find_order(steps, effort_max);
   if (result == OrderSearch::Result::found) return;
   const bool gave_up = result == OrderSearch::Result::gave_up;

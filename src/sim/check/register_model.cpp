@@ -48,15 +48,16 @@ Step step_in_doubt(OpId id, const AtomicOp& op, const Values& values) {
   return {id, first->began, never, request};
 }
 
+Lifetime lifetime_of(const AtomicOp& write, Instant began, const Clocks& clocks, Exemptions allowed) {
+  const Instant deadline = write.ended() + *write.ttl;
+  return {began + *write.ttl - clocks.early(began, deadline, allowed),
+          deadline + clocks.late(began, write.ended(), allowed) + clocks.late(began, unbounded, allowed)};
+}
+
 void add_answer(Step& step, const AtomicOp& op, const Values& values, const Clocks& clocks, Exemptions allowed) {
   step.ended = op.ended();
   Transition& transition = step.transition;
-  if (op.ttl) {
-    const Instant deadline = step.ended + *op.ttl;
-    transition.lifetime = {
-        step.began + *op.ttl - clocks.early(step.began, deadline, allowed),
-        deadline + clocks.late(step.began, step.ended, allowed) + clocks.late(step.began, unbounded, allowed)};
-  }
+  if (op.ttl) transition.lifetime = lifetime_of(op, step.began, clocks, allowed);
   transition.applied = op.answer.applied;
   transition.found = op.answer.found;
   if (op.answer.value) transition.value = values.of(*op.answer.value);
@@ -68,6 +69,21 @@ void add_answer(Step& step, const AtomicOp& op, const Values& values, const Cloc
 bool may_still_apply(const AtomicOp& op) {
   return op.kind != Kind::get && !op.answer.applied && op.answer.value != op.value &&
          std::ranges::count(op.attempts, Outcome::in_doubt, &Attempt::outcome) > 0;
+}
+
+/// A listing writes nothing down. So it may show a write in doubt that never applies, and omit a value that a node with
+/// a slower clock shows later.
+bool is_excused(const AtomicOp& item, const AtomicOp& write, const Clocks& clocks, Exemptions allowed) {
+  if (write.kind == Kind::get || write.began() > item.ended()) return false;
+  const bool shows_write = item.answer.found == true
+                               ? write.kind == Kind::add || write.value == item.answer.value.value_or(write.value)
+                               : write.kind == Kind::remove || write.ttl;
+  if (allowed.has(Exemption::write_in_doubt) && shows_write &&
+      (write.outcome() == Outcome::in_doubt || may_still_apply(write)))
+    return true;
+  if (!allowed.has(Exemption::clock_uncertainty) || item.answer.found == true || !write.ttl) return false;
+  const Lifetime lifetime = lifetime_of(write, write.began(), clocks, allowed);
+  return lifetime.earliest <= item.ended() && item.began() <= lifetime.latest;
 }
 
 /// Returns whether the key can have this version, and records that it has.
@@ -113,6 +129,8 @@ std::vector<Step> steps_of(const AtomicHistory& history, std::span<const OpId> i
     const AtomicOp& op = history[id];
     const bool answered = op.outcome() == Outcome::done && op.ended() <= tolerance.judged_until(op.key, allowed);
     if (op.outcome() == Outcome::refused || (op.kind == Kind::get && !answered)) continue;
+    const auto excuses = [&](OpId write) { return is_excused(op, history[write], tolerance.clocks, allowed); };
+    if (op.listed && std::ranges::any_of(ids, excuses)) continue;
     steps.push_back(step_in_doubt(id, op, values));
     if (!answered) continue;
     add_answer(steps.back(), op, values, tolerance.clocks, allowed);

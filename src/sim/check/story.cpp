@@ -70,7 +70,7 @@ class Telling {
 };
 
 std::string wish(const AtomicOp& op, OpId) {
-  std::string text = op.kind == AtomicOp::Kind::get ? "get" : "delete";
+  std::string text = op.listed ? "listing" : op.kind == AtomicOp::Kind::get ? "get" : "delete";
   if (op.kind == AtomicOp::Kind::put) text = fmt::format("put \"{:.40}\"", op.value);
   if (op.kind == AtomicOp::Kind::add) text = fmt::format("add {}", op.addend);
   if (op.if_version) text += *op.if_version == 0 ? " if absent" : fmt::format(" if version {}", *op.if_version);

@@ -221,7 +221,7 @@ TEST_CASE("the search agrees with brute force") {
     AtomicOp& one = history[generator.random.below(ids.size())];
     AtomicOp& other = history[generator.random.below(ids.size())];
     seed % 7 < 2 ? std::swap(one.answer, other.answer) : std::swap(one.attempts, other.attempts);
-    const bool expected = has_order({}, model::steps_of(history, ids, {}));
+    const bool expected = has_order({}, model::steps_of(history, ids, {}, Exemptions::all()));
     REQUIRE(passes(history) == expected);
     violated += expected ? 0 : 1;
   }

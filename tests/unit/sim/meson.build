@@ -5,7 +5,7 @@ test('unit sim', executable('unit_sim',
 
 test('unit exemptions', executable('unit_exemptions', 'exemptions_test.cpp',
   cpp_args: '-DSTARLING_GUARANTEES="@0@"'.format(meson.project_source_root() / 'docs/guarantees.md'),
-  dependencies: [sim_check, fmt, test_main]), suite: 'unit')
+  dependencies: [sim_check, causal, fmt, test_main]), suite: 'unit')
 
 test('unit linearizability', executable('unit_linearizability', 'linearizability_test.cpp',
   dependencies: [sim_check, causal, fmt, test_main]), suite: 'unit', timeout: 300)
