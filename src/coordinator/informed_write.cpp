@@ -117,9 +117,9 @@ Progress InformedWrite::decide(Deletion, const causal::Object& current, Step& st
       write_.client_request != 0 && current.live() && std::ranges::any_of(current.siblings, is_first_attempt);
   cover(is_retry ? causal::VersionVector() : current.context, step);
   // Nothing else would show a later attempt that this one has run: its tombstone is soon reaped, if there is one.
-  write_.recorded |= write_id_ != 0 && causal::count_retry_records(current) < optional_records_max &&
-                     can_record_retry(write_.partition, step.view, step.self);
-  return write_if(current.live() || write_.recorded, step);
+  write_.recorded |= write_id_ != 0 && causal::count_retry_records(current) < optional_records_max;
+  write_.repeat = !current.live() && write_.recorded && can_record_retry(write_.partition, step.view, step.self);
+  return write_if(current.live() || write_.repeat, step);
 }
 
 Progress InformedWrite::decide(const SavedValue& saved, const causal::Object& current, Step& step) {

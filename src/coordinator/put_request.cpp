@@ -116,7 +116,7 @@ Progress PutRequest::on_storage(Result<storage::Answer>&& answer, Step& step) {
   ensure(put != nullptr, "storage answered a put with something else");
   committed_ = true;
   siblings_ = put->siblings;
-  if (write_.repeat) siblings_ = write_.tombstone ? 0 : 1;  // as after the attempt that took effect
+  if (write_.repeat) siblings_ = 1;  // as after the attempt that took effect
   if (!put->dropped) dot_ = put->dot;
   for (const NodeId early : acked_) record_ack(early, step);
   context_ = std::move(put->context);
@@ -283,6 +283,9 @@ void PutRequest::answer_when_decided(Step& step) {
   const bool too_late = write_.confirm_by != 0 && (!time.latest || time.has_passed(write_.confirm_by));
   if (too_late && !planted(Bug::late_touch_confirmed)) {
     leave_in_doubt(requester_, "the value may have expired before the touch was stored", holders(), step.out);
+    answered_ = true;
+  } else if (write_.repeat && write_.tombstone && acks.won_with(kept_places())) {
+    answer(requester_, {.context = std::move(write_.context)}, step.out);  // like a delete with nothing to do
     answered_ = true;
   } else if (acks.won_with(kept_places()) || one_fewer) {
     // With siblings that the client has not read the context would cover them, and its next put erase them.

@@ -171,7 +171,9 @@ TEST_CASE("retries: a delete without a context runs once, with or without an age
     scene.begin(Retried::remove);
     if (finds_nothing) scene.write(0, {.tombstone = true});
     const port::ClientRequest first = scene.next_attempt();
-    scene.ask<port::PutReply>(0, first);
+    const auto reply = scene.ask<port::PutReply>(0, first);
+    CHECK(reply.unchanged == finds_nothing);
+    CHECK_FALSE(reply.context.empty());
     scene.world.run_for(20s);  // the tombstone is reaped
     scene.write(1, {.value = "new"});
     scene.restart({0, 1, 2});
