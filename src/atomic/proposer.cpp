@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "port/step.hpp"
 
@@ -186,9 +187,12 @@ void Proposer::propose(Instance& instance, Step& step) {
            [](const Job& job) { return is_write(job.operation); });
   bool changed = false;
   for (Job& job : instance.batch) {
+    const std::uint64_t version_before = state->version;
     job.result = apply(*state, job.operation, job.fingerprint, round.promises.receipts(), time);
+    ensure(state->version >= version_before, "a key's version only grows");
     changed |= job.result.applied;
   }
+  ensure(!reads || !changed, "a round without a promise applies no write");
   if (reads) return finish(instance, step);
   if (planted(Bug::comparison_not_rewritten) && !changed &&
       std::ranges::any_of(instance.batch, is_write, &Job::operation))

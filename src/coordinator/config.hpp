@@ -20,6 +20,7 @@ struct Config {
   std::size_t bytes_in_flight_max = 64 * 1024 * 1024;  ///< of keys, values and contexts
   std::uint32_t siblings_max = 100;
   bool may_issue = true;       ///< else the writes of this node's clients are handed to other replicas
+  bool disk_full = false;      ///< then other replicas are asked first to coordinate a put
   Duration hedge_floor = 2ms;  ///< the next replica is asked no earlier than this after the first ones
   Duration hedge_ceiling = 250ms;
   Duration hedge_remote_floor = 100ms;  ///< a read that its own zone can answer waits this long before it asks another

@@ -177,7 +177,7 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
     const auto r = write.retry_age_ms ? level_before_retry(write, view, state_->self) : port::QuorumLevel{};
     start(InformedWrite(client, PlainPut{}, r, std::move(write), ttl_ms));
   } else {
-    start(write_request(client, std::move(write), view, state_->requests.issuer()));
+    start(state_->requests.write_request(client, std::move(write), view));
   }
 }
 
@@ -390,6 +390,8 @@ void Coordinator::take_over(port::QuorumLevel read, port::QuorumLevel write, Dur
 }
 
 void Coordinator::confirm_actors() { state_->requests.confirm_actors(); }
+
+void Coordinator::set_disk_full(bool full) { state_->requests.set_disk_full(full); }
 
 std::optional<wire::ActorCheck::Claim> Coordinator::last_acknowledged(NodeId replica, const ring::Ring& ring) const {
   const auto& acks = state_->requests.last_acks();

@@ -74,6 +74,7 @@ class Coordinator {
   void take_over(port::QuorumLevel read, port::QuorumLevel write, Duration timeout);
   /// From now on this node may issue dots (Config::may_issue).
   void confirm_actors();
+  void set_disk_full(bool full);
 
   /// Requests that a client or a peer waits for.
   std::size_t in_flight() const;

@@ -43,6 +43,7 @@ Progress ForwardedWrite::begin(Step& step) {
   replicas_->put_last([&](NodeId node) { return step.view.has_slow_disk(node); });
   if (!planted(Bug::suspect_asked_first))
     replicas_->put_last([&](NodeId node) { return step.view.peers.suspected(node); });
+  if (step.config.disk_full) replicas_->put_last([&](NodeId node) { return node == step.self; });
   next_ = 0;
   rings_differ_ = false;
   if (const auto progress = forward(step)) return *progress;

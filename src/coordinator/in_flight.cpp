@@ -4,8 +4,9 @@
 
 namespace starling::coordinator {
 
-Request write_request(Requester requester, Write write, const View& view, NodeId issuer) {
-  if (view.ring.owns(issuer, write.partition) && !view.has_slow_disk(issuer)) return PutRequest(requester, std::move(write));
+Request InFlight::write_request(Requester requester, Write write, const View& view) const {
+  const bool is_hindered = view.has_slow_disk(self_) || (config_.disk_full && !write.tombstone);
+  if (view.ring.owns(issuer(), write.partition) && !is_hindered) return PutRequest(requester, std::move(write));
   return ForwardedWrite(requester, std::move(write));
 }
 
@@ -117,7 +118,7 @@ void InFlight::let_listen(Work& work) {
 Progress InFlight::begin_next_stage(Work& work, Step& step) {
   auto* informed = std::get_if<InformedWrite>(&work.request);
   if (informed && informed->stage() == InformedWrite::Stage::write)
-    work.request = write_request(informed->requester(), informed->take_write(), step.view, issuer());
+    work.request = write_request(informed->requester(), informed->take_write(), step.view);
   else if (informed && informed->stage() == InformedWrite::Stage::repeat)
     work.request = JoinRequest(std::get<port::ClientToken>(informed->requester()), informed->take_write());
   else if (auto* forwarded = std::get_if<ForwardedWrite>(&work.request);

@@ -25,10 +25,6 @@ namespace starling::coordinator {
 using Request =
     std::variant<GetRequest, PutRequest, InformedWrite, ForwardedWrite, JoinRequest, ScanRequest, BucketsRequest>;
 
-/// A write by a replica of its key: ourselves if we are one and our disk is not slow, else another.
-/// `issuer`: this node, if it may issue dots.
-Request write_request(Requester requester, Write write, const View& view, NodeId issuer);
-
 /// The requests under way: finds the one that an event is for, lets it react, and takes it away
 /// once it is done. Sees to it that each is woken when it wants to be and answers by its
 /// deadline, and that there are never more than the limits allow. A write that has answered may
@@ -41,6 +37,9 @@ class InFlight {
   /// This node, once its actors are confirmed.
   NodeId issuer() const { return config_.may_issue ? self_ : NodeId{}; }
   void confirm_actors() { config_.may_issue = true; }
+  void set_disk_full(bool full) { config_.disk_full = full; }
+  /// Returns a put at this node if it is a replica whose disk can take the write, else a forwarded one.
+  Request write_request(Requester requester, Write write, const View& view) const;
 
   /// What `standard` means for a read.
   void read_at(port::QuorumLevel standard) { config_.read = standard; }

@@ -93,6 +93,7 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
                                           ? std::optional(event.answer.error())
                                           : std::nullopt;
   rooms.disk.on_stored(event.ticket, event.answer, rooms.tickets, now, out);
+  if (rooms.cluster) rooms.cluster->coordinator.set_disk_full(rooms.disk.full());
   if (rooms.cluster) rooms.cluster->slow_disks.on_stored(event, now);
   if (event.ticket.room == port::Room::node)
     rooms.on_node_stored(event.ticket, event.answer, now, out);

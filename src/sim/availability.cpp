@@ -55,6 +55,11 @@ class Replicas {
     return std::ranges::any_of(ring_.preference_list(partition_), is_asked) && conditions_.has_space(asked_, started());
   }
 
+  /// Returns whether the node's disk may be full although it has refused nothing yet.
+  bool overlook_full_disk() const {
+    return !conditions_.has_space(asked_, began_) && !conditions_.knows_disk_is_full(asked_, began_ - 1ms);
+  }
+
   /// Returns whether each one either serves and reaches the others that do, or has failed so long ago that all know it.
   bool are_clearly_up_or_down() const {
     std::vector<HostIndex> up{asked_};
@@ -114,8 +119,7 @@ std::optional<Exemption> Availability::find_obstacle(const Needs& needs, const A
   if ((needs.read && !replicas.can_read(*needs.read)) || (needs.write && !replicas.can_write(*needs.write)))
     return Exemption::no_quorum;
   const bool chooses = needs.chooses_replica || (needs.write && !replicas.include_asked());
-  if (needs.write && !conditions_.has_space(attempt.host, attempt.began - Grace::started))
-    return Exemption::undetected_failure;
+  if (needs.write && !needs.chooses_replica && replicas.overlook_full_disk()) return Exemption::undetected_failure;
   if (chooses && !replicas.are_clearly_up_or_down()) return Exemption::undetected_failure;
   return std::nullopt;
 }

@@ -28,7 +28,7 @@ void Conditions::watch() {
     host.disk().on_committed = [this, index, first = std::move(host.disk().on_committed)](const auto& command,
                                                                                           const auto& answer) {
       first(command, answer);
-      on_committed(index, command);
+      on_committed(index, command, answer);
     };
     host.on_started = [this, index, first = std::move(host.on_started)](const auto& boot) {
       first(boot);
@@ -157,13 +157,16 @@ Conditions::Way Conditions::way(HostIndex from, HostIndex to) {
   return links.clogged(from, to) || links.narrow_way(from, to) || is_slow ? Way::degraded : Way::open;
 }
 
-void Conditions::on_committed(HostIndex host, const storage::Command& command) {
+void Conditions::on_committed(HostIndex host, const storage::Command& command, const Result<storage::Answer>& answer) {
+  if (!answer && answer.error().code == ErrorCode::disk_full) machine(host).refuses.see(true, world_.now());
+  if (answer && std::holds_alternative<storage::LookForRoom>(command)) machine(host).refuses.see(false, world_.now());
   if (const auto* refuse = std::get_if<storage::RefuseReads>(&command))
     machine(host).unread.see(refuse->partitions, world_.now());
 }
 
 void Conditions::on_started(HostIndex host) {
   machine(host).unread.see({}, world_.now());
+  machine(host).refuses.see(false, world_.now());
   if (!machine(host).condition.state()) return;
   machine(host).condition.disturb(world_.now());
   running_[world_.host(host).id()].disturb(world_.now());

@@ -50,6 +50,9 @@ class Conditions {
 
   bool is(HostIndex host, Machine condition, Instant since) const;
   bool has_space(HostIndex host, Instant since) const { return machines_.at(host).has_space.has_been(true, since); }
+  bool knows_disk_is_full(HostIndex host, Instant since) const {
+    return machines_.at(host).refuses.has_been(true, since);
+  }
   /// Returns whether the disk has worked since then, even if full, and had no damage.
   bool disk_works(HostIndex host, Instant since) const { return machines_.at(host).disk_works.has_been(true, since); }
   /// Returns whether no process has had this identity since then.
@@ -79,6 +82,7 @@ class Conditions {
   struct Seen {
     TimedState<Machine> condition;
     TimedState<bool> has_space;
+    TimedState<bool> refuses;  ///< from a write that found no space until a check finds some
     TimedState<bool> disk_works;
     TimedState<bool> clock_is_right;
     bool clock_misleads{};  ///< a node may go by a wrong reading of it
@@ -86,7 +90,7 @@ class Conditions {
   };
 
   void on_started(HostIndex host);
-  void on_committed(HostIndex host, const storage::Command& command);
+  void on_committed(HostIndex host, const storage::Command& command, const Result<storage::Answer>& answer);
   Seen& machine(HostIndex host);
   Machine condition_of(HostIndex host);
   Way way(HostIndex from, HostIndex to);

@@ -109,6 +109,21 @@ TEST_CASE("a node with a full disk refuses writes in words, serves reads, and wr
   }
 }
 
+TEST_CASE("a node that has found its disk full lets other replicas coordinate its writes") {
+  Scene scene(34, 3, {}, EngineKind::sqlite);
+  REQUIRE(scene.all_well(20s));
+  scene.world.host(0).disk().ail(Ailment::full);
+  REQUIRE(scene.done(scene.clients.put(0, 0, 0, Op::Strength::majority, true)).outcome == Op::Outcome::refused);
+  for (int second = 0; second < 3; ++second) {
+    scene.put(0, 0);
+    scene.world.run_for(1s);
+  }
+  for (const HostIndex host : {1, 2}) scene.world.host(host).disk().ail(Ailment::full);
+  const Op& refused = scene.done(scene.clients.put(0, 0, 0, Op::Strength::majority, true));
+  CHECK_MESSAGE(refused.words.starts_with("DISK_FULL"), refused.words);
+  scene.check_promises();
+}
+
 TEST_CASE("a node starts on a full disk, reads and deletes there, and writes by itself when there is room") {
   for (const EngineKind engine : engines) {
     Scene scene(38, 1, {}, engine);
