@@ -20,6 +20,11 @@ Self::Self(MemberUpdate statement) : statement_(std::move(statement)) {
 Self::Heard Self::hear(const MemberUpdate& said) {
   const bool accused = said.state != MemberState::alive;
   if (planted(Bug::copy_not_noticed) && said.nonce != statement_.nonce) return Heard::known;
+  const bool is_other_life = said.generation > statement_.generation ||
+                             (said.generation == statement_.generation && said.nonce != statement_.nonce);
+  // No other process runs at our own address, so that is a life which this directory has forgotten.
+  if (is_other_life && said.peer == statement_.peer)
+    return begin_generation_after(said.generation) ? Heard::outgrown : Heard::known;
   if (said.generation > statement_.generation) return is_trusted_ ? answer_rival(said) : answer_later_life(said);
   if (said.generation < statement_.generation) return accused ? Heard::stale : Heard::known;
   if (said.nonce != statement_.nonce) return is_trusted_ ? answer_rival(said) : Heard::copied;

@@ -15,6 +15,7 @@ wire::MemberUpdate boot(std::uint64_t generation = 5) {
   said.node = NodeId{1};
   said.generation = Generation{generation};
   said.nonce = 99;
+  said.peer.port = static_cast<std::uint16_t>(generation);
   return said;
 }
 
@@ -80,7 +81,19 @@ TEST_CASE("another nonce in our generation is a copy of our directory") {
   Self self(boot());
   auto copy = heard(MemberState::alive, 0);
   copy.nonce = 98;
+  copy.peer.port = 1;
   CHECK(self.hear(copy) == Self::Heard::copied);
+}
+
+TEST_CASE("other lives at our own address are forgotten ones, and no copies") {
+  Self self(boot());
+  for (const std::uint64_t generation : {5, 8, 10}) {
+    auto forgotten = heard(MemberState::alive, 0, generation);
+    forgotten.nonce = 98;
+    forgotten.peer = self.statement().peer;
+    CHECK(self.hear(forgotten) == Self::Heard::outgrown);
+    CHECK(self.statement().generation == Generation{generation + 1});
+  }
 }
 
 TEST_CASE("a later life than our directory knows is gone past once; an answer to that is a copy") {
