@@ -160,9 +160,11 @@ void Availability::judge(const Needs& needs, const std::vector<Attempt>& attempt
   const Attempt& attempt = attempts.back();
   auto exemption = find_obstacle(needs, attempt);
   if (!exemption && attempt.outcome != Outcome::done) exemption = excuse_failure(needs, attempts);
+  const Duration took = attempt.ended - attempt.began;
+  const bool has_waited = needs.upgrade && attempt.outcome == Outcome::done && took > Grace::answer;
+  if (!exemption && has_waited && conditions_.lacks_clocks(attempt.began)) exemption = Exemption::unknown_time;
   if (exemption) return verdict_.coverage.excuse("availability", *exemption);
   verdict_.coverage.judge("availability");
-  const Duration took = attempt.ended - attempt.began;
   const std::uint32_t requests = needs.token ? 1 : conditions_.ring_of(attempt.host)->partitions();
   if (attempt.outcome == Outcome::done && took <= requests * Grace::answer) return;
   verdict_.report("availability", key,
