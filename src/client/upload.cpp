@@ -155,7 +155,7 @@ Result<Upload> Upload::go_on(Client& client, std::string_view token, WriteOption
   if (!upload) return upload;
   State& state = *upload->state_;
   const bool can_check = state.reached.checksum && state.reached.checksum_offset <= state.reached.offset;
-  const auto expected = can_check ? state.reached.checksum : std::nullopt;
+  const std::uint32_t expected = state.reached.checksum.value_or(0);
   if (can_check) {
     state.sent = state.reached.checksum_offset;
     state.reached = {.token = std::string(token), .offset = state.sent, .piece = state.reached.piece, .ahead = {}};
@@ -171,7 +171,7 @@ Result<Upload> Upload::go_on(Client& client, std::string_view token, WriteOption
     checksum = crc32(std::string_view(buffer).substr(0, *got), checksum);
     left -= *got;
   }
-  if (left > 0 || expected.value_or(checksum) != checksum)
+  if (left > 0 || (can_check && expected != checksum))
     return Error{
         ErrorCode::invalid, {}, "the upload was begun with other bytes than the source has: begin a new one", {}};
   state.checksum = checksum;
