@@ -31,12 +31,8 @@ bool has_left(const Conditions& conditions, const ring::Ring& ring, HostIndex ho
 /// The replicas of a partition, as the node that an attempt asks finds them.
 class Replicas {
  public:
-  Replicas(const Conditions& conditions, const Attempt& attempt, PartitionId partition)
-      : conditions_(conditions),
-        ring_(*conditions.ring_of(attempt.host)),
-        partition_(partition),
-        asked_(attempt.host),
-        began_(attempt.began) {}
+  Replicas(const Conditions& conditions, const Attempt& attempt, const ring::Ring& ring, PartitionId partition)
+      : conditions_(conditions), ring_(ring), partition_(partition), asked_(attempt.host), began_(attempt.began) {}
 
   bool can_read(Op::Strength strength) const {
     return std::ranges::all_of(ring_.write_lists(partition_), [&](std::span<const NodeId> list) {
@@ -115,12 +111,14 @@ class Replicas {
 
 std::optional<Exemption> Availability::find_obstacle(const Needs& needs, const Attempt& attempt,
                                                      PartitionId partition) const {
-  const Replicas replicas(conditions_, attempt, partition);
-  if ((needs.read && !replicas.can_read(*needs.read)) || (needs.write && !replicas.can_write(*needs.write)))
-    return Exemption::no_quorum;
-  const bool chooses = needs.chooses_replica || (needs.write && !replicas.include_asked());
-  if (needs.write && !needs.chooses_replica && replicas.overlook_full_disk()) return Exemption::undetected_failure;
-  if (chooses && !replicas.are_clearly_up_or_down()) return Exemption::undetected_failure;
+  for (const ring::Ring* ring : conditions_.rings_of(attempt.host, attempt.began)) {
+    const Replicas replicas(conditions_, attempt, *ring, partition);
+    if ((needs.read && !replicas.can_read(*needs.read)) || (needs.write && !replicas.can_write(*needs.write)))
+      return Exemption::no_quorum;
+    if (needs.write && !needs.chooses_replica && replicas.overlook_full_disk()) return Exemption::undetected_failure;
+    const bool chooses = needs.chooses_replica || (needs.write && !replicas.include_asked());
+    if (chooses && !replicas.are_clearly_up_or_down()) return Exemption::undetected_failure;
+  }
   return std::nullopt;
 }
 

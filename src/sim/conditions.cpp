@@ -47,7 +47,7 @@ void Conditions::poll() {
 void Conditions::poll_machines() {
   const Instant now = world_.now();
   bool upgraded = true;
-  Epoch newest_move;
+  Epoch newest_move = newest_move_.state().value_or(Epoch{});
   for (HostIndex index = 0; index < world_.hosts(); ++index) {
     Host& host = world_.host(index);
     Seen& seen = machine(index);
@@ -60,8 +60,11 @@ void Conditions::poll_machines() {
     seen.clock_is_right.see(host.clock().offset() == 0s, now);
     upgraded &= !host.ready() || host.policy()->upgrade_finished;
     running_[host.id()];
-    for (std::uint16_t partition = 0; ring_of(index) && partition < ring_of(index)->partitions(); ++partition)
-      newest_move = std::max(newest_move, ring_of(index)->version({partition}));
+    const ring::Ring* ring = ring_of(index);
+    if (!ring || (!seen.rings.empty() && seen.rings.back().second.epoch() == ring->epoch())) continue;
+    seen.rings.emplace_back(now, *ring);
+    for (std::uint16_t partition = 0; partition < ring->partitions(); ++partition)
+      newest_move = std::max(newest_move, ring->version({partition}));
   }
   newest_move_.see(newest_move, now);
   upgraded_.see(upgraded, now);
@@ -191,6 +194,15 @@ bool Conditions::is_dead(NodeId node, Instant since) const {
 
 bool Conditions::are(HostIndex a, HostIndex b, Way condition, Instant since) const {
   return a == b ? condition == Way::open : ways_.at(in_order(a, b)).has_been(condition, since);
+}
+
+std::vector<const ring::Ring*> Conditions::rings_of(HostIndex host, Instant since) const {
+  std::vector<const ring::Ring*> rings;
+  for (const auto& [seen_at, ring] : machines_.at(host).rings) {
+    if (seen_at <= since) rings.clear();
+    rings.push_back(&ring);
+  }
+  return rings;
 }
 
 bool Conditions::reads(HostIndex host, PartitionId partition, Instant since) const {

@@ -68,6 +68,8 @@ class Conditions {
   bool nothing_moved(Instant since) const { return newest_move_.has_been(*newest_move_.state(), since); }
   /// Returns the host's ring, if it has one.
   const ring::Ring* ring_of(HostIndex host) const { return rings_.ring_of(host); }
+  /// Returns the rings that the host may have gone by since then.
+  std::vector<const ring::Ring*> rings_of(HostIndex host, Instant since) const;
   /// Returns whether the host has served reads of the partition since then.
   bool reads(HostIndex host, PartitionId partition, Instant since) const;
   /// Returns the machine that has this identity, and of a node and its copy the running one.
@@ -87,6 +89,7 @@ class Conditions {
     TimedState<bool> clock_is_right;
     bool clock_misleads{};  ///< a node may go by a wrong reading of it
     TimedState<std::vector<PartitionId>> unread;
+    std::vector<std::pair<Instant, ring::Ring>> rings;  ///< each with the poll that first saw it
   };
 
   void on_started(HostIndex host);
