@@ -21,7 +21,7 @@ if not get_option('fuzzers')
   exported = meson.current_source_dir() / 'exported.map'
   release = meson.project_version().split('.')
   library = library('starling',
-    security_client_sources, '../base/base64.cpp',
+    security_client_sources, '../base/base64.cpp', '../base/crc32.cpp',
     '../base/ensure.cpp', '../base/error.cpp', '../base/hash.cpp', '../base/host_port.cpp', '../base/ids.cpp',
     '../base/random.cpp', '../names/look_ups.cpp', '../wire/msgpack_reader.cpp', '../wire/msgpack_scan.cpp',
     programs ? [] : client_sources,

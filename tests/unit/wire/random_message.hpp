@@ -49,13 +49,13 @@ inline void randomise(Random& random, Address& address) {
 template <Struct T>
 void randomise(Random& random, T& value);
 template <class T>
-void randomise(Random& random, const Since<T>& field) {
-  randomise(random, field.field);
-}
-template <class T>
 void randomise(Random& random, std::optional<T>& value) {
   value.reset();
   if (random.chance(1, 2)) randomise(random, value.emplace());
+}
+template <class T>
+void randomise(Random& random, const Since<T>& field) {
+  randomise(random, field.field);
 }
 template <class T>
 void randomise(Random& random, std::vector<T>& items) {
