@@ -178,6 +178,9 @@ void Availability::judge(const Op& op, OpId id) {
   Needs needs{.upgrade = op.replace || op.ttl || op.kind == Op::Kind::touch};
   if (!op.scanned) needs.token = plain_key(op.key).token;
   (op.is_write() ? needs.write : needs.read) = op.strength;
+  const bool is_retry = std::any_of(op.attempts.begin(), op.attempts.end() - 1,
+                                    [](const Attempt& earlier) { return earlier.outcome == Outcome::in_doubt; });
+  if (is_retry && op.kind == Op::Kind::put) needs.read = std::min(op.strength, Op::Strength::majority);
   if (op.replaces_all() || op.kind == Op::Kind::touch) needs.read = Op::Strength::majority;
   judge(needs, op.attempts, op.key, id);
 }
