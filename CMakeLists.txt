@@ -13,7 +13,7 @@ find_path(STARLING_XXHASH_INCLUDE xxhash.h REQUIRED)
 
 file(GLOB sources CONFIGURE_DEPENDS src/client/*.cpp src/security/*.cpp)
 list(FILTER sources EXCLUDE REGEX "/security/gossip_[a-z]*\\.cpp$")  # for nodes only; they need libsodium
-foreach(file base64 ensure error hash host_port ids random)
+foreach(file base64 crc32 ensure error hash host_port ids random)
   list(APPEND sources src/base/${file}.cpp)
 endforeach()
 list(APPEND sources src/names/look_ups.cpp src/wire/msgpack_reader.cpp src/wire/msgpack_scan.cpp)
