@@ -202,7 +202,9 @@ void InquiryDispatch::operator()(port::StatsRequest&&) {
   const std::size_t coordinated =
       rooms.cluster ? rooms.cluster->coordinator.in_flight() + rooms.cluster->atomic.in_flight() : 0;
   const std::size_t replicated = rooms.cluster ? rooms.cluster->replica.in_flight() : 0;
-  stats.counters.emplace_back("peer_protocol_of_all", rooms.membership.spoken_by_all());
+  const bool upgraded = rooms.ring() != nullptr && rooms.ring()->policy().upgrade_finished;
+  stats.counters.emplace_back("peer_protocol_of_all", std::max(rooms.membership.spoken_by_all(),
+                                                               upgraded ? wire::policy_version : wire::oldest_version));
   stats.counters.emplace_back("requests_in_flight", coordinated);
   stats.counters.emplace_back("replica_work_in_flight", replicated);
   out.answer(client, std::move(stats));

@@ -170,3 +170,13 @@ TEST_CASE("a node that sends before its syncs tells a lost sync from a rollback"
   for (const OpId put : puts) CHECK(read.values.contains(put));
   scene.check_promises();
 }
+
+TEST_CASE("a member that is down is not taken for an older release after the others have restarted") {
+  Scene scene(1, 3);
+  REQUIRE(scene.all_well(20s));
+  for (HostIndex host = 0; host < 3; ++host) scene.world.host(host).kill();
+  for (HostIndex host = 0; host < 2; ++host) scene.world.host(host).start();
+  scene.world.run_for(10s);
+  REQUIRE(scene.world.host(0).ready());
+  CHECK(scene.world.host(0).gateway()->older_member(gateway::large::envelopes_since).empty());
+}
