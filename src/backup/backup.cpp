@@ -155,6 +155,16 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
   return {};
 }
 
+void record_checksums(const std::string& directory, Metadata& metadata) {
+  metadata.checksums.clear();
+  const auto record = [&](std::uint32_t partition) {
+    const auto path = partition_path(directory, partition);
+    metadata.checksums[path.filename()] = last_checksum(path);
+  };
+  for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) record(partition);
+  if (metadata.counts.atomic > 0) record(atomic_file);
+}
+
 Outcome<> back_up_buckets(const Environment& environment, Metadata& metadata) {
   auto buckets = api::Buckets(environment.client).list(outage_timeout);
   if (!buckets && buckets.error().code != api::ErrorCode::unsupported) return cluster_error(buckets.error());
@@ -200,6 +210,7 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   }
   metadata->ended = format_utc(std::time(nullptr));
   metadata->counts = reader.counts();
+  record_checksums(directory, *metadata);
   if (reader.has_deadlines() || metadata->counts.atomic > 0 || !metadata->buckets.empty())
     metadata->format = extended_format;
   if (auto saved = save_metadata(directory, *metadata); !saved) return std::unexpected(saved.error());

@@ -28,6 +28,7 @@ struct RestoreOptions {
 /// Counts the keys of a restore by their Fate. A key that failed is in no count.
 struct RestoreCounts {
   std::uint64_t restored{}, unchanged{}, kept{}, atomic_kept{}, deleted{}, expired{}, removed{};
+  friend bool operator==(const RestoreCounts&, const RestoreCounts&) = default;
 };
 /// Restores the selected keys into the cluster with this id, and fills `counts` even if it fails. Of a damaged backup
 /// it restores what is readable, then fails.

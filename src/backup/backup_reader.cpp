@@ -25,6 +25,7 @@ BackupReader::BackupReader(std::filesystem::path directory, const Metadata& meta
 }
 
 void BackupReader::read(std::uint32_t partition, const std::function<bool(SavedKey)>& visit) {
+  if (reject_foreign(partition)) return;
   const bool self_contained = metadata_.format > 1;
   if (self_contained) catalog_ = {};
   const auto bytes =
@@ -39,7 +40,7 @@ void BackupReader::read(std::uint32_t partition, const std::function<bool(SavedK
 }
 
 void BackupReader::read_atomic(const std::function<bool(api::AtomicItem)>& visit) {
-  if (metadata_.counts.atomic == 0) return;
+  if (metadata_.counts.atomic == 0 || reject_foreign(atomic_file)) return;
   const auto bytes = read_partition(directory_, metadata_.format, atomic_file, [&](const Record& record, Location) {
     auto item = atomic_in(record);
     if (!item) report(local_error(fmt::format("atomic key {} is unreadable", quote_key(record.key))).error());
@@ -49,6 +50,17 @@ void BackupReader::read_atomic(const std::function<bool(api::AtomicItem)>& visit
   });
   if (!bytes) report(bytes.error());
   counts_.bytes += bytes.value_or(0);
+}
+
+bool BackupReader::reject_foreign(std::uint32_t partition) {
+  const auto path = partition_path(directory_, partition);
+  const auto expected = metadata_.checksums.find(path.filename());
+  if (!metadata_.finished() || expected == metadata_.checksums.end() || expected->second == last_checksum(path))
+    return false;
+  if (!read_partition(directory_, metadata_.format, partition, [](const Record&, Location) { return true; }))
+    return false;
+  report(local_error(path.string() + " belongs to another backup or partition").error());
+  return true;
 }
 
 void BackupReader::report(const Failure& damage) {

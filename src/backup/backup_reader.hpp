@@ -26,6 +26,8 @@ class BackupReader {
 
  private:
   std::optional<SavedKey> check(const Record& record);
+  /// Reports an undamaged file that is not the one which backup.json names, and returns whether it did.
+  bool reject_foreign(std::uint32_t partition);
   void report(const Failure& damage);
 
   std::filesystem::path directory_;

@@ -77,6 +77,7 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
                       .ended = json.value("ended", ""),
                       .users = json.value("users", std::size_t{0}),
                       .users_checksum = json.value("users_checksum", ""),
+                      .checksums = json.value("checksums", std::map<std::string, std::string>()),
                       .r = json.value("r", 0U),
                       .r_needed = json.value("r_needed", 0U)};
     if (metadata.finished()) metadata.counts = {json.at("keys"), json.at("deleted"), json.at("bytes")};
@@ -105,6 +106,7 @@ Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& 
     json["keys"] = metadata.counts.keys;
     json["deleted"] = metadata.counts.deleted;
     json["bytes"] = metadata.counts.bytes;
+    json["checksums"] = metadata.checksums;
   }
   if (metadata.format >= extended_format) {
     json["atomic_keys"] = metadata.counts.atomic;

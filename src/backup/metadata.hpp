@@ -34,6 +34,7 @@ struct Metadata {
   std::size_t users{};                                   ///< in users.json, which is absent if there are none
   std::string users_checksum{};                          ///< of that file
   std::map<std::string, api::BucketDefaults> buckets{};  ///< once loaded, with every field set
+  std::map<std::string, std::string> checksums{};        ///< by file name; none before release 0.5.0
   std::uint32_t r{};         ///< replicas read of each key; 0: not recorded, as before release 0.5.0
   std::uint32_t r_needed{};  ///< to find every write acknowledged at a default level
 

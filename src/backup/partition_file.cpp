@@ -133,6 +133,15 @@ Outcome<std::uint64_t> read_partition(const std::filesystem::path& directory, in
   return size;
 }
 
+std::string last_checksum(const std::filesystem::path& path) {
+  std::error_code error;
+  const std::uint64_t size = std::filesystem::file_size(path, error);
+  auto file = File::open(path, "re");
+  if (error || !file || size < block_header_bytes) return {};
+  const auto word = file->read(size - sizeof(std::uint64_t), sizeof(std::uint64_t));
+  return word ? fmt::format("{:016x}", ByteReader(*word).fixed64()) : "";
+}
+
 Outcome<Record> read_record(const std::filesystem::path& directory, const Location& location) {
   auto file = File::open(partition_path(directory, location.partition), "re");
   if (!file) return std::unexpected(file.error());

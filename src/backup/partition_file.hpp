@@ -40,6 +40,8 @@ class PartitionWriter {
 /// Calls `visit` for each record whose checksum matches, until it returns false. Returns the size of the file.
 Outcome<std::uint64_t> read_partition(const std::filesystem::path& directory, int format, std::uint32_t partition,
                                       const std::function<bool(const Record&, Location)>& visit);
+/// Returns the checksum with which a file ends, which covers all of it; empty if the file cannot be read.
+std::string last_checksum(const std::filesystem::path& path);
 /// Reads one record again that read_partition() has visited.
 Outcome<Record> read_record(const std::filesystem::path& directory, const Location& location);
 

@@ -205,6 +205,19 @@ class Backup(harness.SystemTest):
                          {"a1": [b"x"], "a2": [b"x"], "b1": [], "there": [b"before"]})
         self.assertEqual(read(other, ["a1"], bucket="two"), {"a1": []})
 
+    def test_a_file_of_another_backup_is_named_and_not_restored(self):
+        node = self.lone_node()
+        for day in ("mon", "tue"):
+            run(node, "put", "day", day)
+            run(node, "backup", self.root / day)
+        largest = max((self.root / "mon").glob("partition-*"), key=lambda file: file.stat().st_size)
+        (self.root / "tue" / largest.name).write_bytes(largest.read_bytes())
+        for command in (("backup", "verify"), ("restore", "--replace", "--yes")):
+            self.assertIn(f"{largest.name} belongs to another", run(node, *command, self.root / "tue", code=ERROR))
+        self.assertEqual(read(node, ["day"]), {"day": [b"tue"]})
+        told = run(node, "restore", self.root / "mon", "--prefix", "night")
+        self.assertIn("the backup has no key with that bucket and prefix", told)
+
     def test_a_backup_that_was_interrupted_goes_on_and_damage_is_named(self):
         node = self.lone_node()
         items = numbered(3000)

@@ -252,7 +252,7 @@ class Backups(UsersTest):
         file.write_text(file.read_text().replace("carts", "cards"))
         self.assertIn("users.json is damaged", self.run_kvcli("backup", "verify", "kept", code=ERROR).stderr)
         new = self.lone_node("new")
-        self.assertIn("1 keys restored", self.restore(new, code=ERROR))
+        self.assertIn("1 key restored", self.restore(new, code=ERROR))
         self.assertEqual(self.users(new), {})
 
 

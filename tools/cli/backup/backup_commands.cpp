@@ -54,9 +54,15 @@ ExitCode announce_restore(const backup::Metadata& metadata, const std::string& c
   const bool same = metadata.cluster == cluster;
   say(fmt::format("the backup of {} with {} keys, of {} cluster, {}", metadata.begun,
                   metadata.counts.keys + metadata.counts.atomic, same ? "this" : "another", metadata.cluster));
+  if (metadata.r < metadata.r_needed)
+    say(fmt::format("Acknowledged writes may be missing: it read {} of the {} replicas needed to find all.", metadata.r,
+                    metadata.r_needed));
   if (!arguments.options.replace) {
-    say(same ? "Keys that were written or deleted since stay as they are: only --replace restores them."
-             : fmt::format("Keys that also exist in cluster {} get the saved values as siblings.", cluster));
+    say(same
+            ? "Keys that were written or deleted since stay as they are: only --replace restores them."
+            : fmt::format("Keys that also exist in cluster {} get the saved values as siblings. Between a fork and its "
+                          "origin, saved writes and deletes replace inherited values.",
+                          cluster));
     if (metadata.counts.atomic > 0) say("Atomic keys keep their newer values, but deleted ones return.");
     return ExitCode::ok;
   }
@@ -100,8 +106,11 @@ ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
       if (metadata->users > 0) observer.note(backup::count_users(metadata->users) + " not restored: they come last");
       return std::unexpected(keys.error());
     }
-    keys ? observer.note(fmt::format("{} keys restored", counts.restored)) : observer.skipped(keys.error());
+    keys ? observer.note(backup::count_keys(counts.restored) + " restored") : observer.skipped(keys.error());
     summarise_others(counts, observer);
+    const bool selects = arguments.options.buckets.has_value() || !arguments.options.prefix.empty();
+    if (keys && selects && counts == backup::RestoreCounts{})
+      observer.note("the backup has no key with that bucket and prefix");
     if (const auto buckets = backup::restore_buckets(environment, *metadata, arguments.options, ring->cluster_id);
         !buckets)
       observer.skipped(buckets.error());
