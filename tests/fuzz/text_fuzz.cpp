@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "gateway/text/session.hpp"
 #include "talk.hpp"
 
@@ -12,8 +14,12 @@ void try_input(BytesView input) {
   gateway::TextSession in_pieces(shared);
   gateway::TextSession at_once(shared);
   const Talk cut = talk(in_pieces, stream, piece_bytes);
-  ensure(cut == talk(at_once, stream, stream.size() + 1), "what comes of a request depends on how it was cut");
-  ensure(cut.asked <= 1, "more than one request of a connection");
+  const Talk whole = talk(at_once, stream, stream.size() + 1);
+  // The connection closes after a response unless the next request has begun to arrive.
+  const bool is_one_line = stream.find('\n') >= stream.size() - 1;
+  ensure(is_one_line ? cut == whole : whole.output.starts_with(cut.output) && cut.asked <= whole.asked,
+         "what comes of a request depends on how it was cut");
+  ensure(whole.asked <= 1 + static_cast<std::size_t>(std::ranges::count(stream, '\n')), "more requests than lines");
   ensure(stream.empty() || !cut.output.empty(), "a request without an answer");
 }
 
