@@ -14,11 +14,13 @@ struct Bound {
   double excused_percent_max;
 };
 constexpr Bound bounds[] = {
-    {"antichain", 1, 1},       {"availability", 1, 70},    {"backups", 1, 1},      {"convergence", 1, 0},
-    {"exits", 1, 30},          {"expiry", 1, 2},           {"linearizability", 1, 15}, {"listing", 1, 1},
-    {"no dot twice", 1, 1},    {"no loss", 1, 1},          {"no lost row", 1, 0},  {"no phantom", 1, 0},
-    {"no resurrection", 1, 1}, {"nothing left", 1, 30},    {"one ring", 1, 0},     {"overwrite", 1, 1},
-    {"reads", 1, 1},           {"users", 1, 5},            {"whole values", 1, 1},
+    {"antichain", 100'000, 0.01},     {"availability", 200'000, 58},  {"backups", 5'000, 0.1},
+    {"convergence", 4'000, 0},        {"exits", 1'000, 18},           {"expiry", 10'000, 0.5},
+    {"linearizability", 35'000, 12},  {"listing", 5'000, 1},          {"no dot twice", 200'000, 0.01},
+    {"no loss", 100'000, 0.02},       {"no lost row", 300'000, 0},    {"no phantom", 5'000, 0},
+    {"no resurrection", 10'000, 0.1}, {"nothing left", 2'500, 5},     {"one ring", 5'000, 0},
+    {"overwrite", 7'000, 0.1},        {"reads", 150'000, 0.05},       {"users", 500, 0.5},
+    {"whole values", 1'500, 0.2},
 };
 
 }  // namespace
