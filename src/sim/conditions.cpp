@@ -25,6 +25,7 @@ Conditions::Seen& Conditions::machine(HostIndex host) {
 void Conditions::watch() {
   for (HostIndex index = 0; index < world_.hosts(); ++index) {
     Host& host = world_.host(index);
+    machine(index).unread.see({}, world_.now());
     host.disk().on_committed = [this, index, first = std::move(host.disk().on_committed)](const auto& command,
                                                                                           const auto& answer) {
       first(command, answer);
