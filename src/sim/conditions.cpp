@@ -80,7 +80,7 @@ void Conditions::poll_network() {
   const bool fair = !unnoticed_ && longest_delay(world_.network().weather()) <= delay_max;
   bool prompt = fair;
   for (HostIndex host = 0; host < world_.hosts(); ++host) {
-    prompt &= machine(host).condition.state() != Machine::silent;
+    prompt &= !world_.host(host).up() || !(world_.host(host).frozen() || world_.host(host).disk().stalled());
     for (HostIndex other = 0; other < host; ++other) {
       const Way there = way(other, host);
       const Way both = there == way(host, other) ? there : Way::degraded;
@@ -144,7 +144,8 @@ void Conditions::poll_clocks() {
 
 Conditions::Machine Conditions::condition_of(HostIndex index) {
   Host& host = world_.host(index);
-  if (host.up() && (host.frozen() || host.disk().stalled())) return Machine::silent;
+  if (host.up() && (host.frozen() || (host.disk().stalled() && host.disk().is_writing()))) return Machine::silent;
+  if (host.disk().stalled()) return Machine::degraded;
   const Ailment ailment = host.disk().ailment();
   if (!host.ready() || host.disk().may_be_damaged() || (ailment != Ailment::none && ailment != Ailment::full))
     return Machine::degraded;
@@ -156,6 +157,8 @@ Conditions::Machine Conditions::condition_of(HostIndex index) {
 Conditions::Way Conditions::way(HostIndex from, HostIndex to) {
   const Links& links = world_.network().links();
   if (links.blocked(from, to)) return Way::cut;
+  // A node cannot save its peers' addresses on a full disk, so after a move it may find them only through the seeds.
+  if (!world_.is_known_to_seeds(from) && !has_space(from, Instant{})) return Way::degraded;
   const bool is_slow =
       links.slowness(from, to) > 0s && links.slowness(from, to) + longest_delay(world_.network().weather()) > delay_max;
   return links.clogged(from, to) || links.narrow_way(from, to) || is_slow ? Way::degraded : Way::open;

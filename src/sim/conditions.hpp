@@ -36,7 +36,7 @@ class TimedState {
 /// Poll once the cluster is founded, before and after each fault, and periodically.
 class Conditions {
  public:
-  /// `slow`: serves, on a slow disk. `silent`: frozen, or its disk has stalled.
+  /// `slow`: serves, on a slow disk. `silent`: frozen, or a write hangs on its disk.
   enum class Machine : std::uint8_t { degraded, serving, slow, silent };
   enum class Way : std::uint8_t { degraded, open, cut };
 

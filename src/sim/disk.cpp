@@ -61,6 +61,13 @@ bool Disk::passes_sync(const storage::Command& command) const {
   return !unsynced_.empty() && !stalled() && access && !access->writes() && shard_->may_read(command);
 }
 
+bool Disk::is_writing() const {
+  const auto writes = [](const storage::Command& command) {
+    return std::holds_alternative<storage::Put>(command) || std::holds_alternative<storage::Merge>(command);
+  };
+  return std::ranges::any_of(running_, writes) || std::ranges::any_of(waiting_, writes);
+}
+
 void Disk::begin() {
   running_ = std::exchange(waiting_, {});
   running_tickets_ = std::exchange(waiting_tickets_, {});

@@ -85,6 +85,8 @@ class Disk {
   /// Nothing is read or written for so long from now on, whatever was said before; 0: it goes on.
   void stall(Duration length);
   bool stalled() const { return agenda_.now() < stalled_until_; }
+  /// Returns whether a put or a merge waits for the disk.
+  bool is_writing() const;
   DiskSpeed& speed() { return speed_; }
 
   Answered on_answered;

@@ -97,7 +97,12 @@ void World::tell_who_moved() {
     moved |= this->host(host).peer() != address_of(host);
   }
   if (!moved) return;
+  seeds_ = addresses;
   for (const auto& host : hosts_) host->resolve_seeds(addresses);
+}
+
+bool World::is_known_to_seeds(HostIndex host) const {
+  return hosts_[host]->peer() == address_of(host) || std::ranges::count(seeds_, hosts_[host]->peer()) > 0;
 }
 
 void World::scrub(HostIndex index) {

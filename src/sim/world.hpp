@@ -58,6 +58,7 @@ class World {
   /// The names of seeds lead to where machines are now: those that have all moved while they could not talk would not
   /// find each other.
   void tell_who_moved();
+  bool is_known_to_seeds(HostIndex host) const;
   void cut(HostIndex a, HostIndex b);
   /// Restarts a host that may be damaged with a check of all its files, as the scrub would in time. A directory that
   /// cannot be salvaged is wiped, as the node's last message advises.
@@ -84,6 +85,7 @@ class World {
   Network network_;
   std::vector<std::unique_ptr<Host>> hosts_;
   std::set<HostIndex> retired_;
+  std::vector<Address> seeds_;  ///< as last told
   std::size_t heals_{};
   std::vector<Loss> losses_;
 };
