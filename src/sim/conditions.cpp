@@ -144,7 +144,9 @@ void Conditions::poll_clocks() {
 
 Conditions::Machine Conditions::condition_of(HostIndex index) {
   Host& host = world_.host(index);
-  if (host.up() && (host.frozen() || (host.disk().stalled() && host.disk().is_writing()))) return Machine::silent;
+  // The first release does not report a slow disk.
+  const bool reports_stall = host.disk().stalled() && host.disk().is_writing() && upgraded_.state() == true;
+  if (host.up() && (host.frozen() || reports_stall)) return Machine::silent;
   if (host.disk().stalled()) return Machine::degraded;
   const Ailment ailment = host.disk().ailment();
   if (!host.ready() || host.disk().may_be_damaged() || (ailment != Ailment::none && ailment != Ailment::full))
