@@ -43,9 +43,9 @@ struct ReplicaCount {
 
 port::QuorumLevel level_before_delete(const Write& write, const Config& config, const View& view, NodeId self) {
   const ReplicaCount replicas(write.partition, view, self);
-  const port::QuorumLevel r = defaults_for(write.key, view).r;
-  const auto needed = resolve(r, config.read, replicas.all);
-  return needed && replicas.up < *needed ? write.w : r;
+  const auto r = resolve(defaults_for(write.key, view).r, config.read, replicas.all).value_or(0);
+  const std::uint32_t needed = std::max(r, replicas.majority());
+  return replicas.up < needed ? write.w : replicas.level(needed);
 }
 
 port::QuorumLevel level_before_update(const Write& write, const Config& config, const View& view, NodeId self) {

@@ -10,7 +10,8 @@ inline port::QuorumLevel level_or(port::QuorumLevel asked, port::QuorumLevel fal
   return asked.kind != port::QuorumLevel::Kind::standard ? asked : fallback;
 }
 
-/// Returns the level of the read before a delete: the default, or the write's own if too few replicas are up.
+/// Returns the level of the read before a delete: the default and at least a majority, or the write's own if too few
+/// replicas are up.
 port::QuorumLevel level_before_delete(const Write& write, const Config& config, const View& view, NodeId self);
 /// Returns the level of the read before an overwrite or a touch: a majority, or the default if that is higher. With
 /// fewer replicas up it asks those, if they suffice for the write.

@@ -3,6 +3,7 @@
 import json
 import shutil
 import subprocess
+import unittest
 
 import harness
 from chaos.programs import program
@@ -20,7 +21,7 @@ class Quorums(harness.SystemTest):
     def metadata(self, name):
         return json.loads((self.root / name / "backup.json").read_text())
 
-    def test_one_replica_is_behind_and_reads_default_to_one(self):
+    def replica_that_is_behind(self):
         first, _, behind = self.cluster(quorum__read="one", handoff__max_hints=1, repair__rate="64KiB",
                                         cluster__partitions=4)
         behind.stop()
@@ -28,6 +29,19 @@ class Quorums(harness.SystemTest):
             for error, _ in client.call("kv.mput", [[key, b"v" * 10_000] for key in KEYS], {"bucket": "b"}):
                 self.assertIsNone(error)
         behind.start("ready:")
+        return behind
+
+    @unittest.expectedFailure  # the libraries read the context for a delete at the default level
+    def test_kvcli_deletes_a_key_that_one_replica_lacks(self):
+        behind = self.replica_that_is_behind()
+        for key in KEYS[:60]:
+            self.kvcli(behind, "--bucket", "b", "delete", key)
+        with behind.connect() as client:
+            reads = client.call("kv.mget", KEYS[:60], {"bucket": "b", "r": "all"})
+        self.assertEqual(sum(read[b"found"] for _, read in reads), 0)
+
+    def test_one_replica_is_behind_and_reads_default_to_one(self):
+        behind = self.replica_that_is_behind()
         self.assertIn("400 keys, ", self.kvcli(behind, "backup", "saved"))
         self.assertIn("whole and sound", self.kvcli(behind, "backup", "verify", "saved"))
         self.assertIn("400 keys exported", self.kvcli(behind, "export", "all"))

@@ -142,3 +142,13 @@ TEST_CASE("a delete at w=1 reads from one replica only while the others are down
   }
   CHECK(world.stored_first<storage::Put>().context == alive.context);
 }
+
+TEST_CASE("a delete without a context reads a majority even if reads default to one") {
+  Config config;
+  config.read = {port::QuorumLevel::Kind::one};
+  World world({us, second, third}, config);
+  erase(world, "k");
+  world.storage_answers(got(object({}, seen({}))));
+  CHECK(world.answers.empty());
+  CHECK(world.sent_to<wire::ReadRequest>(second).key == key_of("k").bytes);
+}
