@@ -11,7 +11,7 @@ import unittest
 from unittest import mock
 
 from chaos import arguments
-from chaos.drivers.driver import Driver, Failure, Retry, Target
+from chaos.drivers.driver import Driver, Endpoint, Failure, Retry, Target
 from chaos.drivers.kvcli import retries_in
 from chaos.faults.schedule import rounds
 from chaos.trial import plan
@@ -22,6 +22,17 @@ from chaos.workloads.session import Session
 
 def first_rounds(faults, seed, count):
     return list(itertools.islice(rounds(faults, seed), count))
+
+
+class Attribution(unittest.TestCase):
+    def test_only_a_doubt_that_outlasts_its_retry_names_the_node_of_that_attempt(self):
+        silent = "10.0.0.5:47 did not answer in time"
+        driver = mock.Mock(node=None, retries=[Retry("atomic.put", 1, True, f"TIMED_OUT {silent}")])
+        driver.target.endpoints.return_value = [Endpoint("10.0.0.5", 4, 3), Endpoint("10.0.0.5", 47, 4)]
+        session = Session(0, "atomic", driver, mock.Mock(now=lambda: 2, time_of=lambda at: at), 1)
+        for last, node in (({"outcome": "in_doubt", "error": f"IN_DOUBT {silent}"}, 4), ({"outcome": "done"}, None),
+                           ({"outcome": "in_doubt", "error": "IN_DOUBT no quorum"}, None)):
+            self.assertEqual([attempt.get("node") for attempt in session.attempts("atomic.put", 0, last)], [node] * 2)
 
 
 class Schedule(unittest.TestCase):

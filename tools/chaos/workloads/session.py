@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import random
+import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
@@ -55,7 +56,13 @@ class Session:
                                  "outcome": failed_outcome(op, retry.in_doubt)})
                 began = ended
         node = {} if self.driver.node is None else {"node": self.driver.node}
-        return [*attempts, {"began": began, "ended": self.history.now(), **node, **last}]
+        message = last.get("error", "").partition(" ")[2]
+        if op.startswith("atomic.") and last["outcome"] == "in_doubt" and message and any(
+                attempt["error"].endswith(message) for attempt in attempts):
+            # The retry was not applied, so the outcome is that of the attempt in doubt, at the node that it names.
+            node = next(({"node": endpoint.node} for endpoint in self.driver.target.endpoints("client")
+                         if re.search(rf"{re.escape(str(endpoint))}\b", message)), node)
+        return [{**attempt, **node} for attempt in (*attempts, {"began": began, "ended": self.history.now(), **last})]
 
     def nodes(self, placement: Placement, op: str, key: str, sloppy: bool) -> Fields:
         if self.workload == "large":  # each chunk has replicas of its own
