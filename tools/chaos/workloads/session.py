@@ -48,7 +48,7 @@ class Session:
     def attempts(self, op: str, began: float, last: Fields) -> list[Fields]:
         """Returns the attempts that the driver's library has repeated, and the last one."""
         methods = (op, f"kv.{op}", "kv.upload_commit")  # not the pieces of a large value, or the ring
-        attempts = []
+        attempts: list[Fields] = []
         for retry in self.driver.retries:
             if retry.method in methods:
                 ended = max(began, self.history.time_of(retry.at))
