@@ -29,7 +29,9 @@ def main(logs: list[str]) -> int:
             skipped += len(reasons)
             for reason in reasons:
                 print(f"skipped: {test['name']}: {reason}")
-            if test["result"] not in ("OK", "SKIP"):
+            if test["result"] == "EXPECTEDFAIL":
+                print(f"known fault: {test['name']}")
+            elif test["result"] not in ("OK", "SKIP"):
                 print(f"failed: {test['name']}: {test['result']}")
                 failed += 1
             elif not reasons or re.search(r"(?m)(?:^|\.\.\. )ok$", output):
