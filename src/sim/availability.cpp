@@ -48,7 +48,8 @@ class Replicas {
   /// Returns whether the node coordinates a write itself.
   bool include_asked() const {
     const auto is_asked = [&](NodeId node) { return conditions_.host_of(node) == asked_; };
-    return std::ranges::any_of(ring_.preference_list(partition_), is_asked) && conditions_.has_space(asked_, started());
+    return std::ranges::any_of(ring_.preference_list(partition_), is_asked) &&
+           conditions_.has_space(asked_, started()) && conditions_.has_quick_disk(asked_, settled());
   }
 
   /// Returns whether the node's disk may be full although it has refused nothing yet.
@@ -127,8 +128,9 @@ std::optional<Exemption> Availability::find_obstacle(const Needs& needs, const A
   if (!ring || !conditions_.is(attempt.host, Machine::serving, attempt.began - Grace::started))
     return Exemption::node_impaired;
   if (needs.upgrade && !conditions_.upgraded(attempt.began)) return Exemption::needs_upgrade;
-  for (std::uint16_t number = 0; number < ring->partitions(); ++number)
-    if (const PartitionId partition{number}; !needs.token || ring->partition_of(*needs.token) == partition)
+  for (std::uint32_t number = 0; number < ring->partitions(); ++number)
+    if (const PartitionId partition{static_cast<std::uint16_t>(number)};
+        !needs.token || ring->partition_of(*needs.token) == partition)
       if (const auto obstacle = find_obstacle(needs, attempt, partition)) return obstacle;
   if (!conditions_.fair(attempt.began - Grace::started)) return Exemption::disturbed_network;
   return std::nullopt;

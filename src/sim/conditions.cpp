@@ -54,6 +54,7 @@ void Conditions::poll_machines() {
     Seen& seen = machine(index);
     seen.condition.see(condition_of(index), now);
     const Ailment ailment = host.disk().ailment();
+    seen.is_quick.see(host.disk().speed() == DiskSpeed{} && !host.disk().stalled(), now);
     seen.has_space.see(ailment == Ailment::none, now);
     // A frozen process handles its disk's answers when it resumes.
     const bool works = ailment == Ailment::none || ailment == Ailment::full;
@@ -64,8 +65,8 @@ void Conditions::poll_machines() {
     const ring::Ring* ring = ring_of(index);
     if (!ring || (!seen.rings.empty() && seen.rings.back().second.epoch() == ring->epoch())) continue;
     seen.rings.emplace_back(now, *ring);
-    for (std::uint16_t partition = 0; partition < ring->partitions(); ++partition)
-      newest_move = std::max(newest_move, ring->version({partition}));
+    for (std::uint32_t partition = 0; partition < ring->partitions(); ++partition)
+      newest_move = std::max(newest_move, ring->version({static_cast<std::uint16_t>(partition)}));
   }
   newest_move_.see(newest_move, now);
   upgraded_.see(upgraded, now);
@@ -152,7 +153,9 @@ Conditions::Machine Conditions::condition_of(HostIndex index) {
   if (!host.ready() || host.disk().may_be_damaged() || (ailment != Ailment::none && ailment != Ailment::full))
     return Machine::degraded;
   for (HostIndex other = 0; other < world_.hosts(); ++other)
-    if (other != index && world_.host(other).up() && world_.host(other).id() == host.id()) return Machine::degraded;
+    // Peers may keep their connections to the original of a copy, which has the lower index.
+    if (other != index && (other < index || world_.host(other).up()) && world_.host(other).id() == host.id())
+      return Machine::degraded;
   return host.disk().speed() == DiskSpeed{} ? Machine::serving : Machine::slow;
 }
 

@@ -49,6 +49,7 @@ class Conditions {
   void on_fault(FaultKind kind);
 
   bool is(HostIndex host, Machine condition, Instant since) const;
+  bool has_quick_disk(HostIndex host, Instant since) const { return machines_.at(host).is_quick.has_been(true, since); }
   bool has_space(HostIndex host, Instant since) const { return machines_.at(host).has_space.has_been(true, since); }
   bool knows_disk_is_full(HostIndex host, Instant since) const {
     return machines_.at(host).refuses.has_been(true, since);
@@ -83,6 +84,7 @@ class Conditions {
  private:
   struct Seen {
     TimedState<Machine> condition;
+    TimedState<bool> is_quick;
     TimedState<bool> has_space;
     TimedState<bool> refuses;  ///< from a write that found no space until a check finds some
     TimedState<bool> disk_works;
