@@ -39,3 +39,12 @@ TEST_CASE("dials that fail are no breaks, and a restart explains those before it
   breaks.forget(peer);
   CHECK(breaks.repeated(Instant{12s}).empty());
 }
+
+TEST_CASE("the abandoned connections that a node finds after a freeze are one break") {
+  FlapDetector breaks;
+  for (int i = 0; i < 5; ++i) {
+    breaks.on_connected(peer);
+    breaks.on_disconnected(peer, Instant{10s + i * 10ms});
+  }
+  CHECK(breaks.repeated(Instant{11s}).empty());
+}
