@@ -37,6 +37,14 @@ std::string name_in_commands(const wire::MemberUpdate& member, const std::vector
 std::optional<port::Problem> problem_of(const port::MemberInfo& member, const StatusSource& source) {
   const auto& update = member.update;
   if (!member.in_ring || member.self) return std::nullopt;
+  const auto has_its_address = [&](const port::MemberInfo& other) {
+    return update.peer && other.update.peer == update.peer && other.update.state == wire::MemberState::alive;
+  };
+  if (update.state != wire::MemberState::alive && std::ranges::any_of(source.members, has_its_address))
+    return port::Problem{title(update) + " is down, and a node with another data directory has its address",
+                         fmt::format("if the old directory is lost: 'kvcli cluster remove {}'. Otherwise start kvnode "
+                                     "with it again, at a free address",
+                                     name_in_commands(update, source.members))};
   switch (update.state) {
     case wire::MemberState::suspect:
       return port::Problem{title(update) + " does not answer probes",

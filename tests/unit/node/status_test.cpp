@@ -93,6 +93,12 @@ TEST_CASE_FIXTURE(Cluster, "a dead node whose name was reused is to be removed b
   CHECK(status().problems.front().advice.contains("remove " + to_string(NodeId{3})));
 }
 
+TEST_CASE_FIXTURE(Cluster, "a stopped node whose address a new node has taken is to be removed") {
+  lose(3, wire::MemberState::left);
+  gossip[2].peer = gossip[3].peer = parse_address("10.0.0.3:4702").value();
+  CHECK(status().problems.front().advice.contains("remove n3"));
+}
+
 TEST_CASE_FIXTURE(Cluster, "two dead nodes break the quorum of the partitions that they share") {
   lose(3, wire::MemberState::dead);
   lose(4, wire::MemberState::left);
