@@ -224,11 +224,10 @@ class UnderFaults(harness.SystemTest):
         async def use():
             async with starling.AsyncClient(*map(address, self.three), timeout=30) as client:
                 for node in self.three:
-                    writes = [client.update(f"k{i}", increment) for i in range(300)]
-                    done = asyncio.gather(*writes)
-                    await asyncio.sleep(0.02)
+                    writes = [asyncio.ensure_future(client.update(f"k{i}", increment)) for i in range(300)]
+                    await asyncio.wait(writes, return_when=asyncio.FIRST_COMPLETED)
                     node.kill()
-                    await done
+                    await asyncio.gather(*writes)
                     node.start("ready:")
                 return [found async for found in client.items("k")]
 
