@@ -52,6 +52,9 @@ struct ReadOptions {
   /// that write's `w`, so that it needs no more replicas than the write.
   Level fallback_r{};
   bool other_kind{};  ///< get and look: if the key is absent, the node looks for an atomic key of that name
+  /// The context is for a write with `fallback_r` as its `w`. Unless `r` is set, the node then reads a majority even if
+  /// its default is lower.
+  bool for_write{};
 };
 
 /// For put, remove and mput.

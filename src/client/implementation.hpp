@@ -27,7 +27,8 @@ inline api::ReadOptions read_before(const api::WriteOptions& write) {
   return {.bucket = write.bucket,
           .timeout = write.timeout,
           .stop = write.stop,
-          .fallback_r = write.sloppy ? api::Level::one() : write.w};
+          .fallback_r = write.sloppy ? api::Level::one() : write.w,
+          .for_write = true};
 }
 
 /// Returns whether the write would mean something else to a node without expiry.

@@ -62,6 +62,8 @@ Bytes pack_read(std::string_view key, const api::ReadOptions& options, const Req
   if (options.trace) map.add_flag("trace");
   if (large == Large::told) map.add_flag("large");
   if (options.other_kind) map.add_flag("other_kind");
+  if (options.for_write && options.fallback_r.kind == api::Level::Kind::standard) map.add_flag("for_write");
+  if (options.for_write) map.add_level("for_write", options.fallback_r);
   map.add_terms(terms);
   return pack_params_in(std::move(memory), map, key);
 }

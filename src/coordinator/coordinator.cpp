@@ -125,10 +125,11 @@ void Coordinator::on_client(port::ClientToken client, port::GetRequest request, 
   const auto bytes = request.key.bytes.size();
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
   if (!deadline) return;
-  // Only uploads read hidden values.
-  const auto r = level_or(request.r, request.hidden ? level_of_upload(request.key, state_->config, view, state_->self)
-                                                    : defaults_for(request.key, view).r);
-  Read read(std::move(request.key), r);
+  if (request.hidden) request.for_write.emplace();  // only uploads read hidden values
+  const auto standard = request.for_write
+                            ? level_for_write(request.key, *request.for_write, state_->config, view, state_->self)
+                            : defaults_for(request.key, view).r;
+  Read read(std::move(request.key), level_or(request.r, standard));
   using enum GetRequest::Reply;
   const auto reply = request.hidden ? stored_values : request.trace ? traced_values : values;
   state_->requests.start(GetRequest(client, std::move(read), reply), bytes, *deadline, view, out, request.trace);
@@ -311,7 +312,8 @@ void Coordinator::on_client(port::ClientToken client, port::RewindRequest reques
               .hlc = lost ? 0 : state_->clock.tick(wall),
               .flags = value.flags & causal::keep_flag,
               .expires = lost ? 1 : causal::deadline_of(*state, value)};
-  InformedWrite rewind(client, std::move(saved), {}, std::move(write));
+  const auto r = level_before_restore(write.partition, state_->config, view, state_->self);
+  InformedWrite rewind(client, std::move(saved), r, std::move(write));
   state_->requests.start(std::move(rewind), bytes, *deadline, view, out);
 }
 

@@ -55,12 +55,13 @@ port::QuorumLevel level_before_update(const Write& write, const Config& config, 
   return replicas.level(std::min(std::max(r, replicas.majority()), std::max(replicas.up, w)));
 }
 
-port::QuorumLevel level_of_upload(const ring::Key& key, const Config& config, const View& view, NodeId self) {
+port::QuorumLevel level_for_write(const ring::Key& key, port::QuorumLevel w, const Config& config, const View& view,
+                                  NodeId self) {
   const ReplicaCount replicas(view.ring.partition_of(key.token), view, self);
-  const port::QuorumLevel r = defaults_for(key, view).r;
-  const auto w = resolve({}, config.write, replicas.all).value_or(1);
-  const std::uint32_t needed = std::min(replicas.majority(), std::max(replicas.up, w));
-  return resolve(r, config.read, replicas.all).value_or(needed) < needed ? replicas.level(needed) : r;
+  const ring::BucketDefaults defaults = defaults_for(key, view);
+  const auto written = resolve(level_or(w, defaults.w), config.write, replicas.all).value_or(1);
+  const std::uint32_t needed = std::min(replicas.majority(), std::max(replicas.up, written));
+  return resolve(defaults.r, config.read, replicas.all).value_or(needed) < needed ? replicas.level(needed) : defaults.r;
 }
 
 port::QuorumLevel level_before_expiry(const Write& write, const View& view, NodeId self) {

@@ -16,10 +16,11 @@ port::QuorumLevel level_before_delete(const Write& write, const Config& config, 
 /// Returns the level of the read before an overwrite or a touch: a majority, or the default if that is higher. With
 /// fewer replicas up it asks those, if they suffice for the write.
 port::QuorumLevel level_before_update(const Write& write, const Config& config, const View& view, NodeId self);
-/// Returns the level at which an upload reads its records and chunks: the default, raised to a majority. Otherwise a
-/// replica that is behind would end an open upload, or hide a commit from an abort. If a write needs fewer replicas and
-/// no majority is up, those that are up suffice.
-port::QuorumLevel level_of_upload(const ring::Key& key, const Config& config, const View& view, NodeId self);
+/// Returns the level of a get that a write of level `w` depends on: the default, raised to a majority. Otherwise a
+/// replica that is behind would hide a value from a delete, or end an open upload. If the write needs fewer replicas
+/// and no majority is up, those that are up suffice.
+port::QuorumLevel level_for_write(const ring::Key& key, port::QuorumLevel w, const Config& config, const View& view,
+                                  NodeId self);
 /// Returns the level of the read before expired values are removed: every reachable replica, and at least a majority.
 /// Any of them may know of a touch.
 port::QuorumLevel level_before_expiry(const Write& write, const View& view, NodeId self);

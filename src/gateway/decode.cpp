@@ -28,6 +28,12 @@ std::optional<ErrorShape> error_shape(Arguments& arguments) {
   return *shape == "map" ? ErrorShape::map : ErrorShape::string;
 }
 
+/// Returns the level that an option names, the default level for true, and nothing for false.
+std::optional<QuorumLevel> level_or_flag(Arguments& arguments, std::string_view name) {
+  if (wire::Reader(arguments.option(name)).peek() != wire::Kind::boolean) return arguments.level(name);
+  return arguments.flag(name) ? std::optional(QuorumLevel()) : std::nullopt;
+}
+
 Options decode_options(Arguments& arguments, Permission permission) {
   // Administrative methods give r, w and replace other meanings.
   if (permission == Permission::admin) return {.timeout = arguments.timeout()};
@@ -42,6 +48,7 @@ Options decode_options(Arguments& arguments, Permission permission) {
     if (name == "trace") options.trace = arguments.flag(name);
     if (name == "large") options.large = arguments.flag(name);
     if (name == "other_kind") options.other_kind = arguments.flag(name);
+    if (name == "for_write") options.for_write = level_or_flag(arguments, name);
     if (name == "keys_only") options.keys_only = arguments.flag(name);
     if (name == "versions") options.versions = arguments.flag(name);
     if (name == "errors") options.errors = error_shape(arguments);

@@ -49,7 +49,7 @@ std::vector<Method> data_methods() {
   constexpr std::string_view atomic_key = "/v1/atomic/{key}";
   constexpr std::string_view upload = "/v1/uploads/{upload}";
   return {
-      {"kv.get", Permission::read, "key", "bucket" + reads + " large trace other_kind", decode_get,
+      {"kv.get", Permission::read, "key", "bucket" + reads + " large trace other_kind for_write", decode_get,
        {{"GET HEAD", key, Format::value}, {"GET HEAD", "/get", Format::value, true}}, {}, "get"},
       {"kv.put", Permission::write, "key value", "bucket" + stores, decode_put,
        {{"PUT POST", key, Format::value}, {"GET PUT POST", "/put", Format::value, true}}, one_value, "put"},
@@ -66,7 +66,7 @@ std::vector<Method> data_methods() {
       strict({"kv.touch", Permission::write, "key ttl_ms", "bucket ttl_ms w timeout_ms request_id retry_age_ms",
               decode_touch, {{"PATCH", key, Format::value}}}),
       {"kv.exists", Permission::read, "key", "bucket" + reads, decode_get},
-      {"kv.mget", Permission::read, "keys", "bucket" + reads + " large trace other_kind", decode_mget,
+      {"kv.mget", Permission::read, "keys", "bucket" + reads + " large trace other_kind for_write", decode_mget,
        {{"POST", "/v1/batch/get", Format::batch}, {"POST", "/fetch", Format::pairs, true},
         {"POST", "/query", Format::pairs, true}}, many_values},
       {"kv.mput", Permission::write, "items", "bucket ttl_ms replace" + writes, decode_mput,

@@ -3,7 +3,11 @@
 namespace starling::gateway {
 
 port::GetRequest get_request(op::Get&& get, const Options& options) {
-  return {.key = std::move(get.key), .r = options.r, .timeout = options.timeout, .trace = options.trace};
+  return {.key = std::move(get.key),
+          .r = options.r,
+          .timeout = options.timeout,
+          .trace = options.trace,
+          .for_write = options.for_write};
 }
 
 port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Options& options,
@@ -37,8 +41,8 @@ port::ScanRequest scan_request(const op::Scan& scan, const Options& options) {
 void read_for_write(Task& task, const op::Put& put, Then<port::ClientReply&&> then) {
   using Level = port::QuorumLevel::Kind;
   const Options& options = task.options();
-  const port::GetRequest get{put.key, {}, options.timeout};
   const port::QuorumLevel fallback = options.sloppy ? port::QuorumLevel{Level::one, 0} : options.w;
+  const port::GetRequest get{.key = put.key, .timeout = options.timeout, .for_write = fallback};
   if (put.precondition || (fallback.kind != Level::one && fallback.kind != Level::number))
     return task.send(Purpose::client, get, std::move(then));
   task.send(Purpose::client, get, [&task, get, fallback, then](port::ClientReply&& reply) {

@@ -34,6 +34,8 @@ struct GetRequest {
   std::optional<Duration> timeout;
   bool trace{};   ///< the reply is to say what was done for it
   bool hidden{};  ///< also returns values that have expired or lost to a later overwrite, as long as they are stored
+  /// The level of the write that will use the context. Without `r`, the read then asks at least a majority.
+  std::optional<QuorumLevel> for_write{};
 };
 /// A put, or with `tombstone` a delete. A delete without a context reads one first.
 struct PutRequest {

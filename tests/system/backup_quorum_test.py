@@ -1,12 +1,18 @@
-"""Backups, exports and imports find acknowledged writes that one replica lacks, whatever the default quorums are."""
+"""Backups, exports, imports and deletes find the writes that one replica lacks, whatever the default quorums are."""
 
+import itertools
 import json
+import pathlib
 import shutil
 import subprocess
-import unittest
+import sys
+import urllib.request
 
 import harness
 from chaos.programs import program
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent / "src/python"))
+import starling  # noqa: E402
 
 KEYS = [f"key{i}" for i in range(400)]
 
@@ -31,14 +37,25 @@ class Quorums(harness.SystemTest):
         behind.start("ready:")
         return behind
 
-    @unittest.expectedFailure  # the libraries read the context for a delete at the default level
-    def test_kvcli_deletes_a_key_that_one_replica_lacks(self):
+    def test_every_client_deletes_and_replaces_values_that_one_replica_lacks(self):
         behind = self.replica_that_is_behind()
-        for key in KEYS[:60]:
-            self.kvcli(behind, "--bucket", "b", "delete", key)
-        with behind.connect() as client:
-            reads = client.call("kv.mget", KEYS[:60], {"bucket": "b", "r": "all"})
-        self.assertEqual(sum(read[b"found"] for _, read in reads), 0)
+        library = self.enterContext(starling.Client("{}:{}".format(*behind.client), bucket="b", timeout=60))
+
+        def http(method, key, body=None):
+            url = f"http://{behind.settings['listen.http']}/v1/kv/{key}?bucket=b"
+            urllib.request.urlopen(urllib.request.Request(url, body, method=method), timeout=60).close()
+
+        writes = {"kvcli delete": lambda key: self.kvcli(behind, "-b", "b", "delete", key),
+                  "kvcli put": lambda key: self.kvcli(behind, "-b", "b", "put", key, "new"),
+                  "python delete": library.delete,
+                  "python mdelete": lambda key: library.mdelete([key]),
+                  "python put": lambda key: library.put(key, "new"),
+                  "http delete": lambda key: http("DELETE", key),
+                  "http put": lambda key: http("PUT", key, b"new")}
+        for key, (name, write) in zip(KEYS[:140], itertools.cycle(writes.items())):
+            write(key)
+            values = [value[:3] for value in library.read(key, r="all").values]
+            self.assertEqual(values, [b"new"] if name.endswith("put") else [], name)
 
     def test_one_replica_is_behind_and_reads_default_to_one(self):
         behind = self.replica_that_is_behind()

@@ -53,6 +53,7 @@ class OtherKind(harness.SystemTest):
             self.assertNotIn(b"other_kind", client.call("kv.delete", "none"))
         with starling.Client(self.address, timeout=harness.PATIENCE) as client:
             self.wait_until(lambda: client.delete("a").other_kind and client.atomic_delete("p").other_kind)
+            self.wait_until(lambda: client.mdelete(["a"])["a"].other_kind)
             self.assertFalse(client.delete("none").other_kind)
             self.assertEqual((client["p"], client.atomic_get("a").value), (b"1", b"1"))
 

@@ -47,6 +47,7 @@ class Session {
   api::ReadOptions read_before_write() const {
     api::ReadOptions options = read_options();
     if (settings.r.kind == api::Level::Kind::standard) options.fallback_r = settings.w;
+    options.for_write = true;
     return options;
   }
   api::WriteOptions write_options(std::string context, bool sloppy = false) const {

@@ -112,10 +112,11 @@ class Operations:
         options = self.options
         level = "one" if options.sloppy else options.w
         if not for_write or options.r is not None or level in (None, "quorum", "all"):
-            return protocol.read("kv.get", key, options, budget.node_ms, large=True, other_kind=other_kind)
+            return protocol.read("kv.get", key, options, budget.node_ms, large=True, other_kind=other_kind,
+                                 for_write=(level or True) if for_write else None)
         node_ms = protocol.node_timeout_ms(min(budget.attempt, budget.left / 3))
         fallback = protocol.read("kv.get", key, options._replace(r=level), node_ms, large=True)
-        request = protocol.read("kv.get", key, options, node_ms, large=True, other_kind=other_kind)
+        request = protocol.read("kv.get", key, options, node_ms, large=True, other_kind=other_kind, for_write=level)
         return request._replace(fallback_params=fallback.params)
 
     def _write(self, key: bytes, value: Optional[bytes], context: bytes, budget: _Budget,
@@ -250,9 +251,10 @@ class Operations:
                     failed[key] = error
         return done
 
-    def _read_all(self, keys: Iterable[K], failed: Dict[K, Error], for_write: bool = True) -> Steps[Dict[K, Reading]]:
+    def _read_all(self, keys: Iterable[K], failed: Dict[K, Error], for_write: bool = True, other_kind: bool = False,
+                  ) -> Steps[Dict[K, Reading]]:
         budget = self._budget()
-        requests = {key: self._read_request(to_bytes(key), budget, for_write) for key in check_keys(keys)}
+        requests = {key: self._read_request(to_bytes(key), budget, for_write, other_kind) for key in check_keys(keys)}
         return (yield from self._request_all(requests, failed, protocol.reading_of, budget))
 
     def _write_all(self, values: Mapping[K, Optional[bytes]], contexts: Mapping[K, bytes], failed: Dict[K, Error],
@@ -284,8 +286,8 @@ class Operations:
     def mdelete(self, keys: Iterable[K]) -> Steps[Dict[K, Written]]:
         """Deletes the keys that exist. The others count as done."""
         failed: Dict[K, Error] = {}
-        readings = yield from self._read_all(keys, failed)
-        done = {key: Written(0, reading.context) for key, reading in readings.items()}
+        readings = yield from self._read_all(keys, failed, other_kind=True)
+        done = {key: Written(0, reading.context, other_kind=reading.other_kind) for key, reading in readings.items()}
         contexts = {key: reading.context for key, reading in readings.items() if reading.values}
         deleted = yield from self._write_all(dict.fromkeys(contexts), contexts, failed)
         done.update(deleted)

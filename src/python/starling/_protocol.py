@@ -106,10 +106,10 @@ def hello(client: str, token: str = "") -> Request:
 
 
 def read(method: str, key: bytes, options: Options, node_ms: int, large: bool = False,
-         other_kind: bool = False) -> Request:
+         other_kind: bool = False, for_write: object = None) -> Request:
     """Builds a read. With `large` the node returns handles of large values instead of an error."""
     params = _params(key, bucket=options.bucket, r=options.r, large=large or None, other_kind=other_kind or None,
-                     timeout_ms=node_ms)
+                     for_write=for_write, timeout_ms=node_ms)
     return Request(method, params, token=token_of(options.bucket, key))
 
 

@@ -197,6 +197,7 @@ TEST_CASE("a backup reads enough replicas for every default write level, whateve
   for (const auto& [w, replicas] : {std::pair{3U, 2U}, {2U, 2U}, {1U, 3U}}) {
     CHECK(asked(level(w), port::BackupScanRequest{}) == replicas);
     CHECK(asked(level(w), port::BackupGetRequest{key_of("k")}) == replicas);
+    CHECK(asked(level(w), port::RewindRequest{key_of("k"), causal::encode(object({sibling(a1, "one")}))}) == replicas);
     CHECK(asked(level(w), port::ScanRequest{.bucket = "b", .r = port::complete_read}) == replicas);
   }
   CHECK(asked(level(1), copy_of({0})) == 1);

@@ -66,6 +66,19 @@ TEST_CASE("an upload reads a majority although reads default to one, unless its 
   CHECK(asked({}, {}, level(1)) == 1);
 }
 
+TEST_CASE("the read of a context for a write asks a majority, unless the write needs none and it is down") {
+  const auto asked = [](port::QuorumLevel w, std::set<NodeId> down) {
+    World world({us, second, third}, {.read = level(1)});
+    world.down = std::move(down);
+    world.ask(port::GetRequest{.key = key_of("k"), .for_write = w});
+    return world.answers.empty() ? world.stored.size() + world.messages.size() : 0;
+  };
+  CHECK(asked({}, {}) == 2);
+  CHECK(asked({}, {second, third}) == 0);
+  CHECK(asked(level(1), {}) == 2);
+  CHECK(asked(level(1), {second, third}) == 1);
+}
+
 TEST_CASE("a replica that we owe writes is asked last: what it has may be old") {
   World world;
   world.owed = {{second, 7}};

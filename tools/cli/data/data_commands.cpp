@@ -36,7 +36,7 @@ api::Result<std::string> context_for(Session& session, api::Client& client, cons
     return std::unexpected(api::Error{api::ErrorCode::bad_context, {}, "--context is not base64", {}});
   }
   api::ReadOptions options = session.read_before_write();
-  if (arguments.sloppy) options.r = api::Level::one();  // No node stands in for a replica that is to be read.
+  if (arguments.sloppy) options.fallback_r = api::Level::one();  // fallback nodes serve no reads
   api::Result<api::Holding> reading = client.look(arguments.key, options);
   if (!reading) return std::unexpected(std::move(reading).error());
   if (reading->values.size() > 1) say(fmt::format("this replaces {} siblings", reading->values.size()));
