@@ -18,6 +18,9 @@ KEYS = [f"key{i}" for i in range(400)]
 
 
 class Quorums(harness.SystemTest):
+    def node(self, name, **settings):
+        return super().node(name, listen__http=f"127.0.0.1:{next(harness.PORTS)}", **settings)
+
     def kvcli(self, node, *words):
         done = subprocess.run([program("kvcli"), "-n", "{}:{}".format(*node.client), "-t", "60s", *words],
                               capture_output=True, text=True, timeout=harness.PATIENCE, cwd=self.root)
