@@ -115,12 +115,14 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   clock.tick(view(now), out);
   atomic.poll(view(now), out);
   slow_disks.tick(view(now), tickets, out);
-  if (book_saved_ != membership.book_version()) {
-    book_saved_ = membership.book_version();
-    book_saving_ = tickets.next();
-    out.store(book_saving_, storage::SaveRecord{book_record_name, encode_book(membership.members())});
-  }
+  save_addresses(out);
   schedule_poll(now, out);
+}
+
+void Cluster::save_addresses(port::Outbox& out) {
+  if (std::exchange(book_saved_, membership.book_version()) == membership.book_version()) return;
+  book_saving_ = tickets.next();
+  out.store(book_saving_, storage::SaveRecord{book_record_name, encode_book(membership.members())});
 }
 
 void Cluster::schedule_poll(Instant now, port::Outbox& out) {

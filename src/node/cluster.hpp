@@ -66,6 +66,8 @@ struct Cluster {
   void after_step(Instant now, port::Outbox& out);
   /// Stops requests from waiting for members that are down.
   void handle_lost_peers(Instant now, port::Outbox& out);
+  /// Saves the members' addresses for the next start, if they have changed.
+  void save_addresses(port::Outbox& out);
   /// Schedules anti-entropy where hints were refused.
   void handle_refused_hints(Instant now, port::Outbox& out);
 

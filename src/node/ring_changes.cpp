@@ -109,6 +109,7 @@ void RingChanges::take(Cluster& cluster, ring::Ring ring, Instant now, port::Out
     if (!cluster.stranger() && !ring.find(cluster.boot.node)) be_fenced(cluster, out);
   }
   if (!ring::same_placement(cluster.ring(), ring)) cluster.transfer.make_room(ring, cluster.view(now), out);
+  cluster.save_addresses(out);  // a start with this ring must find its members
   next_ = std::move(ring);
 }
 

@@ -39,7 +39,3 @@ test('damaged files', executable('damaged_files', 'file_damage_scenario_test.cpp
 
 # The saved index points into a missing segment for the number of the oldest one.
 test('a missing segment is no crash', kvsim, args: ['--seed', '41268'], suite: 'scenarios', timeout: 300)
-
-# The only member is replaced, leaves and is started again. It should then ask its successor to join, and does not.
-test('a replaced founder asks to join again', kvsim, args: ['--seed', '20442', '--only', '4', '--stop-after', '8020ms'],
-  should_fail: true, suite: 'scenarios', timeout: 300)

@@ -54,6 +54,19 @@ struct WithUsers : Changing {
 
 }  // namespace
 
+TEST_CASE("a founder that was replaced within a second finds its successor after a restart") {
+  WithUsers scene(2, 1);
+  scene.world.put_to_use(1);
+  scene.world.run_for(100ms);
+  const Address successor = scene.world.host(1).peer();
+  scene.world.ask(0, port::ChangeRequest{.kind = port::ChangeRequest::Kind::replace,
+                                         .nodes = {{"n0", {}}, {to_string(successor), successor}}});
+  REQUIRE(scene.world.run_until([&] { return !scene.world.host(0).up(); }, 10s));
+  scene.world.host(0).start();
+  scene.world.run_for(10s);
+  CHECK(scene.status(1).waiting.size() == 1);
+}
+
 TEST_CASE("users: a restored node does not vote twice on one epoch" * doctest::expected_failures(1)) {
   WithUsers scene(3);
   Host& restored = scene.world.host(1);
