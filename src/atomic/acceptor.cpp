@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "atomic/round.hpp"
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "causal/codec.hpp"
 #include "port/step.hpp"
@@ -34,15 +36,17 @@ std::optional<causal::Dot> dot_of(const wire::AtomicAccept& accept) {
   return std::nullopt;
 }
 
-wire::Message verdict(const Acceptor::Request& request, std::optional<Error> error, std::uint64_t outbid) {
+wire::Message verdict(const Acceptor::Request& request, std::optional<Error> error, std::uint64_t outbid,
+                      std::uint64_t floor = 0) {
   if (const auto* prepare = std::get_if<wire::AtomicPrepare>(&request))
     return wire::AtomicPromise{prepare->request, std::move(error), outbid};
-  return wire::AtomicAccepted{std::get<wire::AtomicAccept>(request).request, std::move(error), outbid};
+  return wire::AtomicAccepted{std::get<wire::AtomicAccept>(request).request, std::move(error), outbid, floor};
 }
 
 }  // namespace
 
 void Acceptor::on_request(NodeId from, Request request, Step& step) {
+  if (planted(Bug::former_round_continued)) std::visit([&](auto& one) { one.epoch = step.view.ring.epoch(); }, request);
   auto key = std::visit([&](auto& one) { return step.owned_key(std::move(one.key), one.epoch); }, request);
   if (!key) return step.send(from, verdict(request, key.error(), 0));
   const auto* accept = std::get_if<wire::AtomicAccept>(&request);
@@ -55,44 +59,49 @@ void Acceptor::begin(Work work, Step& step) {
   const PartitionId partition = step.partition_of(work.key);
   if (epoch_of(work.request) != step.version_of(work.key))  // it has waited
     return reply(work, Error{ErrorCode::stale_ring, "the replicas of the key have changed; try again"}, 0, step);
-  if (auto may = sync_.may_vote(partition, step.view.ring); !may) return reply(work, may.error(), 0, step);
+  if (auto may = sync_.may_vote(partition, step.view); !may) return reply(work, may.error(), 0, step);
   const std::uint64_t round = round_of(work.request);
   ceiling_.observe(round, step);
   if (round > ceiling_.durable()) return above_ceiling_.push_back(std::move(work));
 
   auto* accept = std::get_if<wire::AtomicAccept>(&work.request);
-  const std::uint64_t highest = promised(work.key.token);
-  if (accept != nullptr ? round < highest && !planted(Bug::accept_unguarded) : round != 0 && round <= highest)
+  if (accept != nullptr ? !may_accept(work.key.token, round, accept->reused) && !planted(Bug::accept_unguarded)
+                        : round != 0 && round <= promised(work.key.token))
     return reply(work, std::nullopt, ceiling_.highest_round(), step);
 
   storage::Command command;
   if (accept != nullptr) {
     if (const auto dot = dot_of(*accept); dot && !planted(Bug::proposal_not_witnessed))
       sync_.witness(work.from, accept->epoch, {partition, dot->actor, dot->n});
-    log_.append(partition, accept->receipts, step);
+    retired_.add(accept->receipts, step.view.now);
     command = storage::Merge{.partition = partition,
                              .key = work.key,
                              .object = std::move(accept->object),
-                             .may_use_reserve = accept->may_use_reserve};
+                             .may_use_reserve = accept->may_use_reserve,
+                             .flags = vote_flags(step.view.ring, partition, work.from, step.self)};
   } else if (Open& key = open(work.key.token); key.writes > 0 && !planted(Bug::prepare_overtakes_accept)) {
     return key.waiting.push_back(std::move(work));
   } else {
+    subscriptions_.add(work.key.token, std::get<wire::AtomicPrepare>(work.request).subscribers);
     command = storage::Get{partition, work.key};
   }
   submit(step.next_request(), std::move(work), std::move(command), step);
 }
 
-bool Acceptor::accept_own(wire::RequestId request, const Register& proposal, storage::Put put, Step& step) {
-  const auto [epoch, round] = proposal.ballot;
-  if (round < promised(put.key.token) && !planted(Bug::own_accept_unguarded)) return false;
-  if (!sync_.may_vote(put.partition, step.view.ring)) return false;
-  log_.append(put.partition, std::span(proposal.receipts).first(proposal.retiring), step);
-  Work work{{}, {.bytes = {}, .token = put.key.token}, wire::AtomicAccept{request, epoch, {}, round}};
-  submit(request, std::move(work), std::move(put), step);
+bool Acceptor::accept_own(const wire::AtomicAccept& accept, storage::Put put, Step& step) {
+  if (!may_accept(put.key.token, accept.round, accept.reused) && !planted(Bug::own_accept_unguarded)) return false;
+  if (accept.round > ceiling_.durable()) return false;
+  if (!sync_.may_vote(put.partition, step.view) || accept.epoch != step.version_of(put.key)) return false;
+  retired_.add(accept.receipts, step.view.now);
+  put.sibling.flags = vote_flags(step.view.ring, put.partition, step.self, step.self);
+  Work work{
+      {}, {.bytes = {}, .token = put.key.token}, wire::AtomicAccept{accept.request, accept.epoch, {}, accept.round}};
+  submit(accept.request, std::move(work), std::move(put), step);
   return true;
 }
 
 void Acceptor::submit(wire::RequestId request, Work work, storage::Command command, Step& step) {
+  ensure(round_of(work.request) <= ceiling_.durable(), "a restart keeps every promise");
   Open& key = open(work.key.token);
   work.promised_before = std::exchange(key.promised, std::max(key.promised, round_of(work.request)));
   ++(std::holds_alternative<wire::AtomicPrepare>(work.request) ? key.reads : key.writes);
@@ -101,11 +110,6 @@ void Acceptor::submit(wire::RequestId request, Work work, storage::Command comma
 }
 
 void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step) {
-  if (auto held = held_.extract(request)) {
-    auto& [to, message, retiring] = held.mapped();
-    message.settled = has_stored(retiring);
-    return step.send(to, std::move(message));
-  }
   const auto done = stored_.extract(request);
   if (!done) return;
   const Work& work = done.mapped();
@@ -118,10 +122,10 @@ void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answ
     promise(work, key, port::expect<storage::GetAnswer>(*answer), step);
   } else {
     key.stored = std::max(key.stored, round_of(work.request));
-    if (has_stored(std::get<wire::AtomicAccept>(work.request).receipts))
-      reply(work, std::nullopt, 0, step);
-    else
-      reply(work, Error{ErrorCode::disk_full, "a replica of the key has no disk space left"}, 0, step);
+    const bool outranked = std::get<wire::AtomicAccept>(work.request).reused &&
+                           !port::expect<storage::MergeAnswer>(*answer).sole && !planted(Bug::reused_ballot_unguarded);
+    reply(work, std::nullopt, outranked ? ceiling_.highest_round() : 0, step);
+    subscriptions_.notify(work.key.token, step);
   }
   if (key.writes == 0)
     for (Work& waiting : std::exchange(key.waiting, {})) begin(std::move(waiting), step);
@@ -130,27 +134,25 @@ void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answ
 
 void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Step& step) {
   const auto& prepare = std::get<wire::AtomicPrepare>(work.request);
-  const auto top = top_of(row.object);
-  if (!top) return reply(work, top.error(), 0, step);
-  const auto [epoch, round] = top->ballot;
+  const causal::Sibling* top = top_sibling(row.object);
+  const auto [epoch, round] = top != nullptr ? ballot_of(*top) : Ballot{};
   const std::uint64_t others = key.promised == prepare.round ? work.promised_before : key.promised;
   const bool unchallenged = round >= std::max(others, floor()) || planted(Bug::read_ignores_promise);
   const bool current = epoch == prepare.epoch || planted(Bug::read_ignores_version);
   wire::AtomicPromise message{
       .request = prepare.request, .settled = round == 0 || (unchallenged && current), .verified = row.verified};
 
-  message.remembered_ms = sync_.remembered_ms(step.partition_of(work.key), step.view);
+  // The next proposal drops the retiring receipts, also if this row is only a copy.
+  if (retired_.in_use() && prepare.round != 0 && message.settled)
+    retired_.add(retiring_receipts(top_of(row.object).value_or(Register{})), step.view.now);
+  message.remembered_ms = retired_.remembered_ms(step.partition_of(work.key), step.view);
   for (const std::uint64_t fingerprint : prepare.fingerprints)
-    if (const Receipt* receipt = receipts_.find(fingerprint)) message.receipts.push_back(*receipt);
+    if (const auto* receipt = retired_.find(fingerprint)) message.receipts.push_back(*receipt);
   if (causal::digest(row.object) == prepare.known)
     for (causal::Sibling& sibling : row.object.siblings) sibling.value.clear();
   message.object = causal::encode(row.object);
   budget_.release(work.bytes);
-
-  const auto retiring = std::span(top->receipts).first(top->retiring);
-  if (prepare.round == 0 || !message.settled || has_stored(retiring)) return step.send(work.from, std::move(message));
-  log_.append(step.partition_of(work.key), retiring, step);
-  held_[log_.last_save()] = {work.from, std::move(message), {retiring.begin(), retiring.end()}};
+  step.send(work.from, std::move(message));
 }
 
 void Acceptor::on_ceiling(const Result<storage::Answer>& answer, Step& step) {
@@ -165,11 +167,13 @@ void Acceptor::on_ceiling(const Result<storage::Answer>& answer, Step& step) {
 void Acceptor::reply(const Work& work, std::optional<Error> error, std::uint64_t outbid, Step& step) {
   if (!work.from) return;
   budget_.release(work.bytes);
-  step.send(work.from, verdict(work.request, std::move(error), outbid));
+  step.send(work.from, verdict(work.request, std::move(error), outbid, outbid != 0 ? floor() : 0));
 }
 
-bool Acceptor::has_stored(std::span<const Receipt> receipts) const {
-  return receipts_.all_stored(receipts) || planted(Bug::receipt_not_stored);
+bool Acceptor::may_accept(Token key, std::uint64_t round, bool reused) const {
+  if (!reused) return round >= promised(key);
+  const auto found = open_.find(key);
+  return round >= floor() && (found == open_.end() || round >= found->second.promised);
 }
 
 std::uint64_t Acceptor::promised(Token key) const {
@@ -194,6 +198,7 @@ void Acceptor::close_if_done(Token key) {
   const auto found = open_.find(key);
   const Open& state = found->second;
   if (state.reads + state.writes > 0 || state.stored < state.promised) return;
+  ensure(state.waiting.empty(), "a prepare waits only for a write");
   std::uint64_t& slot = closed_[key.value % closed_slots];
   slot = std::max(slot, state.promised);
   open_.erase(found);

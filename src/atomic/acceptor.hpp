@@ -6,31 +6,37 @@
 #include <vector>
 
 #include "atomic/ceiling.hpp"
-#include "atomic/receipt_log.hpp"
+#include "atomic/retired_receipts.hpp"
 #include "atomic/step.hpp"
+#include "atomic/subscriptions.hpp"
 #include "atomic/sync.hpp"
 
 namespace starling::atomic {
 
 /// The Paxos acceptor of all keys on this node. Accepted proposals are siblings in ordinary rows. Promises are in
 /// memory, below the ceiling. Proposals that repair or transfer bring are never votes.
+///
+/// Paxos Made Simple, P1a: it accepts a proposal unless it has promised a higher round. Once a proposal of that round
+/// is stored, memory keeps only an upper bound of the promise, which other keys share. A reused ballot is usually below
+/// that bound, so its proposal is merged like a copy, and is a vote if the row then has no other.
 class Acceptor {
  public:
-  Acceptor(Ceiling& ceiling, ReceiptCache& receipts, ReceiptLog& log, Sync& sync)
-      : ceiling_(ceiling), receipts_(receipts), log_(log), sync_(sync) {}
+  Acceptor(Ceiling& ceiling, RetiredReceipts& retired, Sync& sync)
+      : ceiling_(ceiling), retired_(retired), sync_(sync) {}
 
   using Request = std::variant<wire::AtomicPrepare, wire::AtomicAccept>;
   void on_request(NodeId from, Request request, Step& step);
   /// Accepts this node's own proposal, to which the put gives a dot. Returns false if its promise no longer stands.
-  bool accept_own(wire::RequestId request, const Register& proposal, storage::Put put, Step& step);
+  bool accept_own(const wire::AtomicAccept& accept, storage::Put put, Step& step);
   /// Leaves the answer to accept_own() intact, for the proposer.
   void on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step);
   /// Continues the requests that wait for a higher ceiling, or refuses them if it was not saved.
   void on_ceiling(const Result<storage::Answer>& answer, Step& step);
+  void poll(Instant now) { subscriptions_.expire(now); }
 
-  /// Returns whether the receipts are on this node's disk, apart from their row.
-  bool has_stored(std::span<const Receipt> receipts) const;
-  bool idle() const { return budget_.requests() == 0 && held_.empty(); }
+  /// Returns whether a proposal of the round may be accepted.
+  bool may_accept(Token key, std::uint64_t round, bool reused) const;
+  bool idle() const { return budget_.requests() == 0; }
 
  private:
   struct Work {
@@ -39,12 +45,6 @@ class Acceptor {
     Request request;
     std::size_t bytes{};
     std::uint64_t promised_before{};
-  };
-  /// A promise that waits until its row's retiring receipts are stored, because the next proposal will drop them.
-  struct HeldPromise {
-    NodeId to;
-    wire::AtomicPromise message;
-    std::vector<Receipt> retiring;
   };
   /// The state of a key that has an open promise, or work in storage.
   struct Open {
@@ -69,8 +69,7 @@ class Acceptor {
   void close_if_done(Token key);
 
   Ceiling& ceiling_;
-  ReceiptCache& receipts_;
-  ReceiptLog& log_;
+  RetiredReceipts& retired_;
   Sync& sync_;
   Budget budget_;
   std::map<Token, Open> open_;
@@ -78,7 +77,7 @@ class Acceptor {
   std::vector<std::uint64_t> closed_;
   std::uint64_t abandoned_{};  ///< the highest open promise that was dropped to bound `open_`
   std::map<wire::RequestId, Work> stored_;
-  std::map<wire::RequestId, HeldPromise> held_;
+  Subscriptions subscriptions_;
   std::vector<Work> above_ceiling_;
 };
 

@@ -12,8 +12,7 @@ namespace starling::atomic {
 
 namespace {
 
-/// A deleted key is not swept at once, because locks are soon taken again.
-constexpr std::uint64_t sweep_delay_ms = 5'000;
+constexpr std::size_t queue_max = 1024;
 
 /// Returns nothing if the value is not a counter in canonical form, or if the sum overflows.
 std::optional<std::int64_t> sum_of(const std::optional<Bytes>& value, std::int64_t addend) {
@@ -29,41 +28,52 @@ std::uint64_t deadline_of(const Operation& operation, const ClusterTime& time) {
   return time.latest->unix_ms + *operation.ttl_ms;
 }
 
-/// Returns the receipt, or nothing if the operation leaves the register unchanged.
-std::optional<Receipt> change(Register& state, const Operation& operation, const ClusterTime& time) {
-  if (operation.if_version && *operation.if_version != (state.value ? state.version : 0)) return std::nullopt;
-  Receipt receipt;
+bool applies(const Register& state, const Operation& operation) {
+  if (operation.if_version && *operation.if_version != (state.value ? state.version : 0)) return false;
   switch (operation.kind) {
-    case Operation::Kind::get: return std::nullopt;
-    case Operation::Kind::remove:
-      if (!state.value) return std::nullopt;
-      state.value.reset();
-      state.expires = time.earliest.unix_ms + sweep_delay_ms;
-      return receipt;
-    case Operation::Kind::put:
-      if (!state.value || !operation.keep_ttl) state.expires = deadline_of(operation, time);
-      state.value = operation.value;
-      break;
-    case Operation::Kind::touch:
-      if (!state.value) return std::nullopt;
-      state.expires = deadline_of(operation, time);
-      break;
-    case Operation::Kind::add: {
-      const auto sum = sum_of(state.value, operation.addend);
-      if (!sum) return std::nullopt;
-      if (!state.value) state.expires = deadline_of(operation, time);
-      state.value = std::to_string(*sum);
-      receipt.counter = *sum;
-    }
+    case Operation::Kind::get: return false;
+    case Operation::Kind::put: return true;
+    case Operation::Kind::remove: return operation.if_value ? state.value == operation.value : state.value.has_value();
+    case Operation::Kind::touch: return state.value.has_value();
+    case Operation::Kind::add: return sum_of(state.value, operation.addend).has_value();
   }
-  receipt.version = state.version = std::max(state.version + 1, operation.version_min);
-  return receipt;
+  return false;
 }
 
-std::optional<Receipt> find_in(std::span<const Receipt> receipts, std::uint64_t fingerprint) {
-  const auto found = std::ranges::find(receipts, fingerprint, &Receipt::fingerprint);
-  if (found == receipts.end() || planted(Bug::receipt_ignored)) return std::nullopt;
-  return *found;
+bool waits(const Register& state, const Operation& operation) {
+  return operation.kind == Operation::Kind::put && operation.queue_ms != 0 && state.value &&
+         state.value != operation.value;
+}
+
+bool withdraws(const Register& state, const Operation& operation) {
+  return operation.kind == Operation::Kind::remove && operation.if_value &&
+         std::ranges::count(state.queue, operation.value, &Waiter::value) > 0;
+}
+
+void drop_expired_waiters(Register& state, const ClusterTime& time) {
+  std::erase_if(state.queue, [&](const Waiter& waiter) { return time.has_passed(waiter.expires); });
+}
+
+/// Adds the value to the queue, or renews its place.
+void enqueue(Register& state, const Operation& operation, const ClusterTime& time) {
+  auto place = std::ranges::find(state.queue, operation.value, &Waiter::value);
+  if (place == state.queue.end()) {
+    drop_expired_waiters(state, time);
+    place = state.queue.insert(state.queue.end(), {operation.value});
+  }
+  place->expires = time.latest->unix_ms + operation.queue_ms;
+}
+
+/// The first waiter takes the value's place in the same step, so that no other client finds the key absent.
+void remove_value(Register& state, const ClusterTime& time) {
+  state.value.reset();
+  drop_expired_waiters(state, time);
+  if (planted(Bug::queue_ignored)) state.queue.clear();
+  if (state.queue.empty()) return;
+  state.value = std::move(state.queue.front().value);
+  state.expires = state.queue.front().expires;
+  ++state.version;
+  state.queue.erase(state.queue.begin());
 }
 
 }  // namespace
@@ -78,38 +88,57 @@ std::uint64_t fingerprint_of(const Operation& operation, Token key) {
   return hash64(std::move(out).take());
 }
 
-Register initial_register(std::uint64_t round, const ClusterTime& time) {
+std::uint64_t initial_version(std::uint64_t round, const ClusterTime& time) {
   constexpr std::uint64_t versions_per_ms = 256;
   const std::uint64_t by_time = std::min(time.earliest.unix_ms * versions_per_ms, wire::atomic_version_min_max / 2);
-  return {.version = planted(Bug::version_restarted) ? 0 : std::max(round, by_time),
-          .expires = time.earliest.unix_ms + sweep_delay_ms};
+  return planted(Bug::version_restarted) ? 0 : std::max(round, by_time);
 }
 
 bool expire(Register& state, const ClusterTime& time) {
-  if (!state.value && time.latest)  // the clock may have been ahead at the removal
-    state.expires = std::min(state.expires, time.latest->unix_ms + sweep_delay_ms);
   if (!state.value || !time.has_passed(state.expires)) return false;
-  state.value.reset();
+  remove_value(state, time);
   return true;
 }
 
-std::optional<Receipt> find_receipt(const Register& state, std::uint64_t fingerprint, std::span<const Receipt> cached) {
-  const auto in_row = find_in(state.receipts, fingerprint);
-  return in_row || planted(Bug::receipt_not_cached) ? in_row : find_in(cached, fingerprint);
+bool changes(const Register& state, const Operation& operation) {
+  return applies(state, operation) || waits(state, operation) || withdraws(state, operation);
 }
 
-wire::AtomicResult apply(Register& state, const Operation& operation, std::uint64_t fingerprint,
-                         std::span<const Receipt> cached, const ClusterTime& time) {
-  expire(state, time);
-  auto receipt = find_receipt(state, fingerprint, cached);
-  if (!receipt) {
-    receipt = change(state, operation, time);
-    if (receipt) state.receipts.push_back({fingerprint, receipt->version, receipt->counter});
+bool overflows_queue(const Register& state, const Operation& operation, const ClusterTime& time) {
+  const auto is_rival = [&](const Waiter& one) {
+    return one.value != operation.value && !time.has_passed(one.expires);
+  };
+  return waits(state, operation) && state.queue.size() >= queue_max && std::ranges::all_of(state.queue, is_rival);
+}
+
+std::optional<Receipt> change(Register& state, const Operation& operation, const ClusterTime& time) {
+  if (withdraws(state, operation)) state.queue.erase(std::ranges::find(state.queue, operation.value, &Waiter::value));
+  if (!applies(state, operation)) {
+    if (waits(state, operation)) enqueue(state, operation, time);
+    return std::nullopt;
   }
-  wire::AtomicResult result{.applied = receipt.has_value(), .now_ms = time.earliest.unix_ms};
-  if (receipt) {
+  Receipt receipt;
+  if (operation.kind == Operation::Kind::remove) {
+    remove_value(state, time);
+    return receipt;
+  }
+  const bool keeps_deadline = state.value && (operation.keep_ttl || operation.kind == Operation::Kind::add);
+  if (!keeps_deadline) state.expires = deadline_of(operation, time);
+  if (operation.kind == Operation::Kind::put) state.value = operation.value;
+  if (operation.kind == Operation::Kind::add)
+    state.value = receipt.reply = std::to_string(sum_of(state.value, operation.addend).value());
+  if (!operation.receipts.empty() && !planted(Bug::receipts_not_restored))
+    state.receipts.merge(decode_receipts(operation.receipts).value_or(Receipts{}));
+  receipt.version = state.version = std::max(state.version + 1, operation.version_min);
+  return receipt;
+}
+
+wire::AtomicResult result_of(const Register& state, const Operation& operation, const Receipt* receipt,
+                             const ClusterTime& time) {
+  wire::AtomicResult result{.applied = receipt != nullptr, .now_ms = time.earliest.unix_ms};
+  if (receipt != nullptr) {
     result.version = receipt->version;
-    if (operation.kind == Operation::Kind::add) result.value = std::to_string(receipt->counter);
+    if (operation.kind == Operation::Kind::add) result.value = receipt->reply;
     if (operation.kind == Operation::Kind::touch) result.value = state.value.value_or(Bytes());
   } else if (state.value) {
     result.version = state.version;
@@ -117,13 +146,8 @@ wire::AtomicResult apply(Register& state, const Operation& operation, std::uint6
   }
   if (result.found() && state.value) result.expires = state.expires;
   result.ttl_ms = time.time_left(result.expires);
+  if (operation.wants_receipts) result.receipts = encode(state.receipts);
   return result;
-}
-
-void retire_receipts(Register& state, std::size_t kept) {
-  state.receipts.erase(state.receipts.begin(), state.receipts.begin() + static_cast<std::ptrdiff_t>(state.retiring));
-  state.retiring =
-      state.receipts.size() >= 2 * kept ? state.receipts.size() - kept : 0;  // in groups: each costs a record
 }
 
 }  // namespace starling::atomic

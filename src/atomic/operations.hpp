@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstdint>
-#include <span>
+#include <optional>
 
 #include "atomic/register.hpp"
 #include "base/cluster_time.hpp"
@@ -17,21 +17,23 @@ inline bool is_write(const Operation& operation) { return operation.kind != Oper
 /// Identifies a write across retries. An id that is reused for another key or operation gives another fingerprint.
 std::uint64_t fingerprint_of(const Operation& operation, Token key);
 
-/// Returns the state of a key without a row. Its version is at least `round`, which exceeds the versions of a swept
-/// key. It also follows the time, so that a cluster restored from a backup without the key is unlikely to repeat them.
-Register initial_register(std::uint64_t round, const ClusterTime& time);
+/// Returns the version of a key without a row: at least `round`, which exceeds the versions of a swept key. It also
+/// follows the time, so that a cluster restored from a backup without the key is unlikely to repeat them.
+std::uint64_t initial_version(std::uint64_t round, const ClusterTime& time);
 
 /// Removes the value if its deadline has passed. Returns whether it did.
 bool expire(Register& state, const ClusterTime& time);
 
-/// Looks in the register and in `cached`.
-std::optional<Receipt> find_receipt(const Register& state, std::uint64_t fingerprint, std::span<const Receipt> cached);
+/// Returns whether the operation changes the value or the queue.
+bool changes(const Register& state, const Operation& operation);
+/// Returns whether the operation needs a place in a queue that has none left.
+bool overflows_queue(const Register& state, const Operation& operation, const ClusterTime& time);
 
-/// Applies the operation, unless its receipt is found. A time to live needs `time.latest`.
-wire::AtomicResult apply(Register& state, const Operation& operation, std::uint64_t fingerprint,
-                         std::span<const Receipt> cached, const ClusterTime& time);
+/// Runs the operation. Returns its receipt if it is applied. A time to live needs `time.latest`.
+std::optional<Receipt> change(Register& state, const Operation& operation, const ClusterTime& time);
 
-/// Drops the receipts that were retiring, and retires all but the newest `kept`. The register must be a chosen one.
-void retire_receipts(Register& state, std::size_t kept);
+/// Returns the answer to an operation that has this receipt, or null if it is not applied.
+wire::AtomicResult result_of(const Register& state, const Operation& operation, const Receipt* receipt,
+                             const ClusterTime& time);
 
 }  // namespace starling::atomic

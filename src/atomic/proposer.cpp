@@ -12,34 +12,35 @@ namespace starling::atomic {
 namespace {
 
 constexpr std::size_t batch_max = 256;
-constexpr std::size_t receipts_kept = 16;
-/// Receipts pile up in a row while competing proposers keep it from settling.
-constexpr std::size_t receipts_max = 4096;
 /// A value up to this size is rewritten on a full disk, so that it stays readable.
 constexpr std::size_t reserve_bytes_max = 4096;
 /// An outbid proposer skips so many rounds. Otherwise a busy rival would always be ahead again.
 constexpr std::uint64_t outbid_margin = 1000;
-/// With clocks further apart, a lease could outlast its holder by as much.
-constexpr std::uint64_t clock_spread_ms_max = 60'000;
 
 constexpr Duration hedge_delay = 10ms;
 constexpr Duration phase_timeout = 1s;  ///< grows with each attempt
-/// How long a phase still waits after it was outbid, or for a sweep that delays clients.
+/// How long a phase still waits after it was outbid, for more than a majority, or for a sweep that delays clients.
 constexpr Duration short_timeout = 50ms;
+
+/// An earlier attempt of a retry may be in a proposal that a read misses. Only a higher ballot rules that out.
+bool needs_both_phases(const Job& job) {
+  return job.purpose != Purpose::client || (job.is_retry() && !planted(Bug::retry_only_read));
+}
 
 }  // namespace
 
 void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose, Step& step) {
-  const std::size_t bytes = request.key.size() + request.operation.value.size();
+  const std::size_t bytes = request.key.size() + request.operation.value.size() + request.operation.receipts.size();
   const auto key = step.owned_key(std::move(request.key), request.epoch);
   if (key && purpose == Purpose::sweep && instances_.contains(*key)) return;
   if (auto taken = key ? budget_.take(bytes, step.out) : std::unexpected(key.error()); !taken)
     return step.send(from, wire::AtomicOutcome{request.request, taken.error()});
 
   const Instant now = step.view.now;
-  Job job{from, request.request, std::move(request.operation), purpose, now, now + request.ttl, bytes};
+  Job job{from,  request.request,   std::move(request.operation), purpose, now, now + request.ttl,
+          bytes, request.subscribes};
   if (Operation& operation = job.operation; is_write(operation)) {
-    // A write without an id needs a receipt too: a rival may complete the proposal that this node is about to retry.
+    // 0.4.0 forwards writes without an id. They need a receipt too, since a rival may complete their proposal.
     job.fingerprint = operation.request_id != 0 ? fingerprint_of(operation, key->token) : random_.nonzero();
     if (operation.kind == Operation::Kind::remove || operation.expires != 0) operation.ttl_ms = 0;
     if (!operation.ttl_ms) operation.ttl_ms = step.view.ring.policy().defaults_of(key->bucket()).ttl_ms;
@@ -54,33 +55,21 @@ void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose,
   begin(instance, step);
 }
 
-void Proposer::reject(std::list<Job>& jobs, const Error& error, Step& step, const auto& selected) {
+void Proposer::reject(Batch& jobs, const Error& error, Step& step, const auto& selected) {
   jobs.remove_if([&](Job& job) {
     if (!selected(job)) return false;
-    answer(job, Error{job.proposals > 0 ? ErrorCode::in_doubt : error.code, error.message}, step);
+    if (job.result) job.result = std::unexpected(error);
+    answer(job, step);
     return true;
   });
 }
 
-void Proposer::reject_forgotten(Instance& instance, const Register& state, Step& step) {
-  static const Error forgotten{ErrorCode::in_doubt, forgotten_retry_message};
-  const Promises& promises = instance.round.promises;
-  reject(instance.batch, forgotten, step, [&](const Job& job) {
-    const Operation& operation = job.operation;
-    if ((!operation.retry_age_ms && job.proposals == 0) || planted(Bug::forgotten_retry_applied)) return false;
-    if (state.value && operation.if_version == state.version) return false;  // it would have changed the version
-    const std::uint64_t age_ms = operation.retry_age_ms.value_or(0) + (step.view.now - job.arrived) / 1ms;
-    return age_ms >= promises.remembered_ms() && !find_receipt(state, job.fingerprint, promises.receipts());
-  });
-}
-
-void Proposer::answer(Job& job, std::optional<Error> error, Step& step) {
+void Proposer::answer(Job& job, Step& step) {
   budget_.release(job.bytes);
-  if (error) job.result = {};
-  if (job.purpose == Purpose::sweep)
-    --sweeps_;
-  else
-    step.send(job.from, wire::AtomicOutcome{job.request, std::move(error), std::move(job.result)});
+  if (job.purpose == Purpose::sweep) return void(--sweeps_);
+  if (job.result) return step.send(job.from, wire::AtomicOutcome{job.request, std::nullopt, *std::move(job.result)});
+  if (job.proposals > 0) job.result.error().code = ErrorCode::in_doubt;
+  step.send(job.from, wire::AtomicOutcome{job.request, std::move(job.result.error())});
 }
 
 void Proposer::enter(Instance& instance, Phase phase, Step& step) {
@@ -109,8 +98,7 @@ void Proposer::begin(Instance& instance, Step& step) {
     instances_.erase(instances_.find(instance.key));
     return;
   }
-  const auto is_read = [](const Job& job) { return job.purpose == Purpose::client && !is_write(job.operation); };
-  const bool reads = instance.attempts == 0 && std::ranges::all_of(batch, is_read);
+  const bool reads = !instance.needs_ballot && std::ranges::none_of(batch, needs_both_phases);
   const bool moving = step.view.ring.moving(step.partition_of(instance.key));
   instance.round = {.ballot = {step.version_of(instance.key), reads ? 0 : ceiling_.next_round(step)},
                     .sweep = batch.back().purpose == Purpose::sweep && !moving};
@@ -126,8 +114,11 @@ void Proposer::send_prepares(Instance& instance, bool to_all, Step& step) {
   const auto ask = [&](NodeId node) {
     wire::AtomicPrepare prepare{instance.request, round.ballot.epoch, instance.key.bytes, round.ballot.round,
                                 round.promises.own_digest()};
-    for (const Job& job : instance.batch)
+    for (const Job& job : instance.batch) {
       if (is_write(job.operation)) prepare.fingerprints.push_back(job.fingerprint);
+      if (job.subscribes && (node == step.self || !planted(Bug::subscribed_at_one)))
+        prepare.subscribers.push_back(job.from);
+    }
     round.tally.ask(node);
     step.send(node, std::move(prepare));
   };
@@ -142,16 +133,43 @@ void Proposer::on_message(NodeId from, const wire::AtomicPromise& promise, Step&
   Instance* instance = find(promise.request);
   if (instance == nullptr || instance->phase != Phase::prepare || !instance->round.tally.awaits(from)) return;
   if (promise.error || promise.outbid != 0) return on_refusal(*instance, from, promise.error, promise.outbid, step);
-  if (auto added = instance->round.promises.add(promise); !added)
+  Round& round = instance->round;
+  if (auto added = round.promises.add(promise, round.tally.bit(from)); !added)
     return on_refusal(*instance, from, added.error(), 0, step);
-  instance->round.tally.vote(from, true);
+  round.tally.vote(from, true);
+  const bool may_write = std::ranges::any_of(instance->batch, is_write, &Job::operation);
+  if (from == step.self && round.ballot.round == 0 && may_write) return on_own_row(*instance, step);
   advance(*instance, step);
+}
+
+void Proposer::on_own_row(Instance& instance, Step& step) {
+  Round& round = instance.round;
+  auto state = round.promises.top();
+  if (!state || !may_change(*state, instance.batch, round.promises, step.view.time)) return advance(instance, step);
+  instance.needs_ballot = true;
+  if (!may_reuse(instance, *state, step)) return begin(instance, step);
+  round.ballot = state->ballot;
+  round.reused = true;
+  propose(instance, *state, step);
+}
+
+bool Proposer::may_reuse(const Instance& instance, const Register& state, const Step& step) const {
+  const Round& round = instance.round;
+  // Only a prepare finds the other replicas' retired receipts.
+  const auto may_be_retired = [&](const Job& job) { return retired_.in_use() && job.operation.session == 0; };
+  return state.ballot.epoch == round.ballot.epoch && round.promises.is_proposed_by(round.tally.bit(step.self)) &&
+         state.ballot.round >= reusable_from_ && acceptor_.may_accept(instance.key.token, state.ballot.round, true) &&
+         !state.retiring && std::ranges::none_of(instance.batch, may_be_retired);
+}
+
+void Proposer::on_rows_lost() {
+  if (!planted(Bug::ballot_reused_after_loss)) reusable_from_ = ceiling_.highest_round() + 1;
 }
 
 void Proposer::advance(Instance& instance, Step& step) {
   const Round& round = instance.round;
   const bool preparing = instance.phase == Phase::prepare;
-  if (round.tally.won()) return preparing ? propose(instance, step) : on_chosen(instance, step);
+  if (round.tally.won()) return preparing ? on_promised(instance, step) : on_chosen(instance, step);
   if (round.outbid && (preparing || round.tally.lost())) return retry(instance, step);
   if (round.tally.lost()) {
     const Error unreachable{ErrorCode::unavailable,
@@ -161,59 +179,55 @@ void Proposer::advance(Instance& instance, Step& step) {
   if (preparing) send_prepares(instance, false, step);
 }
 
-void Proposer::propose(Instance& instance, Step& step) {
-  Round& round = instance.round;
-  const ClusterTime& time = step.view.time;
+void Proposer::on_promised(Instance& instance, Step& step) {
+  const Round& round = instance.round;
   auto state = round.promises.top();
   if (!state) return give_up(instance, state.error(), step);
-  if (!time.latest)
-    reject(instance.batch, {ErrorCode::not_ready, unknown_time().message}, step,
-           [&](const Job& job) { return job.operation.ttl_ms > 0U || (state->value && state->expires != 0); });
-  else if (time.latest->unix_ms > time.earliest.unix_ms + clock_spread_ms_max)
-    reject(instance.batch, {ErrorCode::unavailable, clocks_differ_message}, step,
-           [](const Job& job) { return job.operation.ttl_ms > 0U; });
-  const bool expired = expire(*state, time) && !planted(Bug::expiry_not_written);
-  const bool reads = round.ballot.round == 0;
   ceiling_.observe(std::max(state->ballot.round, round.sweep ? state->version : 0), step);
-  if (reads ? expired || !round.promises.settled() : !outranks(round.ballot, state->ballot))
-    return retry(instance, step);
-
-  if (state->ballot.round == 0) state = initial_register(round.ballot.round, time);
-  state->ballot = round.ballot;
-  reject_forgotten(instance, *state, step);
-  if (round.promises.settled()) retire_receipts(*state, round.sweep && !state->value ? 0 : receipts_kept);
-  if (state->receipts.size() >= receipts_max)
-    reject(instance.batch, {ErrorCode::overloaded, "several nodes compete for the key; try again"}, step,
-           [](const Job& job) { return is_write(job.operation); });
-  bool changed = false;
-  for (Job& job : instance.batch) {
-    const std::uint64_t version_before = state->version;
-    job.result = apply(*state, job.operation, job.fingerprint, round.promises.receipts(), time);
-    ensure(state->version >= version_before, "a key's version only grows");
-    changed |= job.result.applied;
-  }
-  ensure(!reads || !changed, "a round without a promise applies no write");
-  if (reads) return finish(instance, step);
-  if (planted(Bug::comparison_not_rewritten) && !changed &&
-      std::ranges::any_of(instance.batch, is_write, &Job::operation))
+  const bool skips_proof =
+      planted(Bug::comparison_not_rewritten) && std::ranges::any_of(instance.batch, is_write, &Job::operation);
+  const bool writes = (std::ranges::any_of(instance.batch, needs_both_phases) && !skips_proof) ||
+                      may_change(*state, instance.batch, round.promises, step.view.time);
+  // Only a chosen state may be shown without a write. A later read could miss any other.
+  if (!writes && (round.promises.prove_chosen(round.tally, round.ballot.epoch) || skips_proof)) {
+    run_batch(*state, state->ballot, instance.batch, round.promises, step.view, false);
     return finish(instance, step);
+  }
+  instance.needs_ballot = true;
+  if (!writes && !round.tally.all_answered() && (round.ballot.round == 0 || instance.attempts == 0)) {
+    instance.timeout = std::min(instance.timeout, step.view.now + short_timeout);
+    return send_prepares(instance, true, step);  // another replica may have the missing vote
+  }
+  if (round.ballot.round == 0) return begin(instance, step);
+  // Repair can bring a proposal whose round none of these has promised.
+  outranks(round.ballot, state->ballot) ? propose(instance, *state, step) : retry(instance, step);
+}
+
+/// Paxos Made Simple, P2c: `state` is the highest proposal below this one that a majority can have accepted.
+void Proposer::propose(Instance& instance, Register& state, Step& step) {
+  Round& round = instance.round;
+  ensure(round.reused ? round.ballot == state.ballot : round.tally.won() && outranks(round.ballot, state.ballot),
+         "a proposal follows the promises of a majority, or its own predecessor");
+  run_batch(state, round.ballot, instance.batch, round.promises, step.view, clock_.is_steady());
+  reject(instance.batch, {}, step, [](const Job& job) { return !job.result; });
 
   enter(instance, Phase::accept, step);
   if (round.tally.lost()) return advance(instance, step);
-  const bool may_use_reserve = !state->value || (!changed && state->value->size() <= reserve_bytes_max);
+  const bool may_use_reserve = !state.value || (state.value->size() <= reserve_bytes_max &&
+                                                std::ranges::none_of(instance.batch, &Job::needs_space));
+  round.accept = {instance.request,         round.ballot.epoch, instance.key.bytes, round.ballot.round, {},
+                  retiring_receipts(state), may_use_reserve,    round.reused};
   storage::Put put{.partition = step.partition_of(instance.key),
                    .key = instance.key,
                    .context = round.promises.context(),
-                   .sibling = to_sibling(*state),
+                   .sibling = to_sibling(state),
                    .may_use_reserve = may_use_reserve};
-  if (!acceptor_.accept_own(instance.request, *state, std::move(put), step)) return retry(instance, step);
+  if (!acceptor_.accept_own(round.accept, std::move(put), step)) return retry(instance, step);
   step.out.notice(port::NoticeKind::atomic_proposed);
-  for (Job& job : instance.batch) job.proposals += job.result.applied ? 1 : 0;
-  round.sweep &= !state->value;
-  round.erases = round.sweep && state->retiring == state->receipts.size() && state->version <= round.ballot.round;
-  state->receipts.resize(state->retiring);
-  round.accept = {instance.request,           round.ballot.epoch, instance.key.bytes, round.ballot.round, {},
-                  std::move(state->receipts), may_use_reserve};
+  for (Job& job : instance.batch) job.proposals += job.is_in_state ? 1 : 0;
+  round.sweep &= may_be_swept(state, step.view.time) && clock_.is_steady();
+  round.erases = round.sweep && state.version <= round.ballot.round &&
+                 (!state.retiring || state.retiring == state.receipts.others.entries.size());
 }
 
 void Proposer::send_accepts(Instance& instance, Bytes object, Step& step) {
@@ -232,7 +246,7 @@ void Proposer::on_storage(wire::RequestId request, Result<storage::Answer>& answ
   if (instance == nullptr) return;
   if (!answer) {
     if (instance->phase == Phase::accept && answer.error().code != ErrorCode::storage_failed)
-      for (Job& job : instance->batch) job.proposals -= job.result.applied ? 1 : 0;
+      for (Job& job : instance->batch) job.proposals -= job.is_in_state ? 1 : 0;
     return give_up(*instance, answer.error(), step);
   }
   auto& put = port::expect<storage::PutAnswer>(*answer);
@@ -255,6 +269,7 @@ void Proposer::on_storage(wire::RequestId request, Result<storage::Answer>& answ
 }
 
 void Proposer::on_message(NodeId from, const wire::AtomicAccepted& accepted, Step& step) {
+  reusable_from_ = std::max(reusable_from_, accepted.floor);  // or that replica would miss every write
   Instance* instance = find(accepted.request);
   if (instance == nullptr || instance->phase != Phase::accept || !instance->round.tally.awaits(from)) return;
   if (accepted.error || accepted.outbid != 0) return on_refusal(*instance, from, accepted.error, accepted.outbid, step);
@@ -264,13 +279,13 @@ void Proposer::on_message(NodeId from, const wire::AtomicAccepted& accepted, Ste
 
 void Proposer::on_chosen(Instance& instance, Step& step) {
   const Round& round = instance.round;
+  ensure(round.tally.agreed(step.self), "a proposal is on its proposer's disk before it is on any other");
   const PartitionId partition = step.partition_of(instance.key);
   for (const NodeId node : round.tally.voters())
     if (node != step.self && round.tally.agreed(node))
       sync_.witness(node, round.ballot.epoch, {partition, round.dot.actor, round.dot.n});
-  if (!round.sweep || !instance.queue.empty() || !acceptor_.has_stored(round.accept.receipts))
-    return finish(instance, step);
-  if (!round.erases) return retry(instance, step);  // the next round finds the row settled
+  if (!round.sweep || !instance.queue.empty()) return finish(instance, step);
+  if (!round.erases) return retry(instance, step);  // the next round exceeds the version
   enter(instance, Phase::erase, step);
   storage::Put erase{.partition = partition,
                      .key = instance.key,
@@ -283,6 +298,8 @@ void Proposer::on_chosen(Instance& instance, Step& step) {
 void Proposer::on_refusal(Instance& instance, NodeId from, std::optional<Error> error, std::uint64_t outbid,
                           Step& step) {
   Round& round = instance.round;
+  if (error && error->code == ErrorCode::stale_ring)  // that replica may soon stand in for a silent one
+    instance.timeout = std::min(instance.timeout, step.view.now + phase_timeout / 4 * (instance.attempts + 1));
   if (error) round.refusal = std::move(error);
   if (outbid != 0) {
     step.out.notice(port::NoticeKind::atomic_outbid);
@@ -295,8 +312,9 @@ void Proposer::on_refusal(Instance& instance, NodeId from, std::optional<Error> 
 }
 
 void Proposer::finish(Instance& instance, Step& step) {
-  for (Job& job : std::exchange(instance.batch, {})) answer(job, std::nullopt, step);
+  for (Job& job : std::exchange(instance.batch, {})) answer(job, step);
   instance.attempts = 0;
+  instance.needs_ballot = false;
   begin(instance, step);
 }
 
@@ -309,7 +327,8 @@ void Proposer::retry(Instance& instance, Step& step) {
 
 /// Returns the jobs to their routers, which try other replicas. Keeps those that the next round may complete.
 void Proposer::give_up(Instance& instance, const Error& error, Step& step) {
-  const auto stores = [](const Job& job) { return job.result.applied && job.result.found(); };
+  const auto stores = [](const Job& job) { return job.needs_space(); };
+  instance.needs_ballot = false;
   if (error.code == ErrorCode::disk_full && std::ranges::any_of(instance.batch, stores))
     reject(instance.batch, error, step, stores);
   else

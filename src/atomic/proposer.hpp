@@ -1,33 +1,28 @@
 #pragma once
 
 #include <cstdint>
-#include <list>
 #include <map>
 #include <vector>
 
 #include "atomic/acceptor.hpp"
-#include "atomic/operations.hpp"
-#include "atomic/round.hpp"
+#include "atomic/batch.hpp"
+#include "atomic/clock_guard.hpp"
 #include "base/random.hpp"
 
 namespace starling::atomic {
 
-inline constexpr const char* forgotten_retry_message =
-    "the replicas do not remember writes as old as its first attempt";
-inline constexpr const char* clocks_differ_message =
-    "no time to live can be set while the members' clocks differ by over a minute: see 'kvcli status'";
-
-/// The CASPaxos proposer (Rystsov 2018). It runs one round per key at a time, for all operations that have queued.
+/// The CASPaxos proposer (Rystsov 2018, §2.2). It runs one round per key at a time, for all operations that have
+/// queued. It first reads its own row, and then takes the shortest of three ways:
+///
+/// - If nothing would change, it reads a majority, and answers if their highest proposal is known to be chosen.
+/// - If the row's highest proposal is its own, it reuses that ballot, and only sends accepts. As with a leader's log in
+///   Multi-Paxos, no other ballot lies between the two proposals, so the first one's prepare holds for the second.
+/// - Otherwise, or if one of these fails, it runs both phases under a new ballot.
 class Proposer {
  public:
-  enum class Purpose : std::uint8_t {
-    client,
-    rewrite,  ///< a get that always takes a full round
-    sweep,    ///< a rewrite on all replicas, after which the row of an absent key is deleted
-  };
-
-  Proposer(Ceiling& ceiling, Acceptor& acceptor, Sync& sync, Random random)
-      : ceiling_(ceiling), acceptor_(acceptor), sync_(sync), random_(random) {}
+  Proposer(Ceiling& ceiling, Acceptor& acceptor, Sync& sync, const RetiredReceipts& retired, const ClockGuard& clock,
+           Random random)
+      : ceiling_(ceiling), acceptor_(acceptor), sync_(sync), retired_(retired), clock_(clock), random_(random) {}
 
   /// Queues the operation. `from` gets one AtomicOutcome, except for a sweep.
   void submit(NodeId from, wire::AtomicForward request, Purpose purpose, Step& step);
@@ -35,6 +30,8 @@ class Proposer {
   void on_message(NodeId from, const wire::AtomicAccepted& accepted, Step& step);
   void on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step);
   void on_peer_lost(NodeId peer, Step& step);
+  /// Gives up all ballots, because a lost row may have held the last proposal of one.
+  void on_rows_lost();
   /// Handles timeouts and changes of the ring.
   void poll(Step& step);
 
@@ -43,22 +40,11 @@ class Proposer {
   std::uint64_t swept() const { return swept_; }
 
  private:
-  struct Job {
-    NodeId from;
-    wire::RequestId request;
-    Operation operation;
-    Purpose purpose{};
-    Instant arrived;
-    Instant deadline;
-    std::size_t bytes{};
-    std::uint64_t fingerprint{};
-    std::uint32_t proposals{};    ///< that apply it and may be stored somewhere
-    wire::AtomicResult result{};  ///< if the last proposal is chosen
-  };
   enum class Phase : std::uint8_t { backoff, prepare, accept, erase };
   struct Round {
     Ballot ballot{};  ///< round 0: a read
     bool sweep{};
+    bool reused{};  ///< the ballot is that of the previous proposal
     bool erases{};  ///< the row may go once the proposal is chosen
     Tally tally{};
     Promises promises{};
@@ -70,44 +56,49 @@ class Proposer {
   /// The work on one key.
   struct Instance {
     ring::Key key;
-    std::list<Job> batch{};  ///< of the present round
-    std::list<Job> queue{};
+    Batch batch{};  ///< of the present round
+    Batch queue{};
     Phase phase{};
     wire::RequestId request{};  ///< of the present phase
     Instant since{};            ///< the start of the phase
     Instant timeout{};
     std::uint32_t attempts{};  ///< failed rounds since the last success
+    bool needs_ballot{};       ///< the shorter ways have failed
     Round round{};
   };
 
   // Each of these may end the instance.
   void begin(Instance& instance, Step& step);
   void advance(Instance& instance, Step& step);
-  void propose(Instance& instance, Step& step);
+  void on_own_row(Instance& instance, Step& step);
+  void on_promised(Instance& instance, Step& step);
+  void propose(Instance& instance, Register& state, Step& step);
   void on_chosen(Instance& instance, Step& step);
   void on_refusal(Instance& instance, NodeId from, std::optional<Error> error, std::uint64_t outbid, Step& step);
   void finish(Instance& instance, Step& step);
   void retry(Instance& instance, Step& step);
   void give_up(Instance& instance, const Error& error, Step& step);
 
+  bool may_reuse(const Instance& instance, const Register& state, const Step& step) const;
   void enter(Instance& instance, Phase phase, Step& step);
   void send_prepares(Instance& instance, bool to_all, Step& step);
   void send_accepts(Instance& instance, Bytes object, Step& step);
-  /// Answers and removes the selected jobs. One that was proposed is in doubt.
-  void reject(std::list<Job>& jobs, const Error& error, Step& step, const auto& selected);
-  /// Answers in doubt the retries that the promises cannot tell from new writes.
-  void reject_forgotten(Instance& instance, const Register& state, Step& step);
-  void answer(Job& job, std::optional<Error> error, Step& step);
+  /// Fails and removes the selected jobs, with their own error if they have one. One that was proposed is in doubt.
+  void reject(Batch& jobs, const Error& error, Step& step, const auto& selected);
+  void answer(Job& job, Step& step);
   Instance* find(wire::RequestId request);
 
   Ceiling& ceiling_;
   Acceptor& acceptor_;
   Sync& sync_;
+  const RetiredReceipts& retired_;
+  const ClockGuard& clock_;
   Random random_;
   Budget budget_;
   std::map<ring::Key, Instance> instances_;
   std::map<wire::RequestId, Instance*> by_request_;
-  NodeId slow_peer_;  ///< the last one whose promise was late
+  NodeId slow_peer_;               ///< the last one whose promise was late
+  std::uint64_t reusable_from_{};  ///< ballots of lower rounds are not used again
   std::size_t sweeps_{};
   std::uint64_t swept_{};
 };

@@ -3,10 +3,26 @@
 #include <algorithm>
 #include <bit>
 
+#include "atomic/retired_receipts.hpp"
+#include "base/planted.hpp"
 #include "causal/codec.hpp"
 #include "causal/lost_row.hpp"
 
 namespace starling::atomic {
+
+namespace {
+
+// These use causal::client_id_bits, which only plain keys need.
+constexpr std::uint32_t chosen_flag = 1U << 4;  ///< the recorded votes are a majority; this outlasts a ring change
+constexpr unsigned voters_shift = 5;            ///< Tally::bit(), in the ballot's version of the partition
+
+}  // namespace
+
+std::uint32_t vote_flags(const ring::Ring& ring, PartitionId partition, NodeId proposer, NodeId acceptor) {
+  const Tally tally(ring, partition, proposer, Tally::Quorum::majority);
+  const std::uint32_t votes = tally.bit(proposer) | tally.bit(acceptor);
+  return votes << voters_shift | (tally.choose(votes) ? chosen_flag : 0);
+}
 
 Tally::Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum quorum)
     : voters_(ring.owners(partition)) {
@@ -23,32 +39,58 @@ std::uint32_t Tally::bit(NodeId node) const {
   return found == voters_.end() ? 0 : 1U << (found - voters_.begin());
 }
 
-bool Tally::suffice(std::uint32_t votes) const {
+bool Tally::suffice(std::uint32_t votes) const { return (votes & required_) == required_ && choose(votes); }
+
+bool Tally::choose(std::uint32_t votes) const {
   const auto has_majority = [&](std::uint32_t list) { return 2 * std::popcount(votes & list) > std::popcount(list); };
-  return (votes & required_) == required_ && std::ranges::all_of(lists_, has_majority);
+  return std::ranges::all_of(lists_, has_majority);
 }
 
-Result<> Promises::add(const wire::AtomicPromise& promise) {
+Result<> Promises::add(const wire::AtomicPromise& promise, std::uint32_t sender) {
   auto row = causal::decode_filled_object(promise.object);
   if (!row) return std::unexpected(std::move(row.error()));
   const std::uint64_t digest = causal::digest(*row);
   const bool values_omitted = own_digest_ == digest;
   if (!own_digest_) own_digest_ = digest;
   settled_ &= promise.settled && digest == *own_digest_;
-  receipts_.insert(receipts_.end(), promise.receipts.begin(), promise.receipts.end());
+  for (const causal::Sibling& copy : row->siblings)
+    flags_.emplace_back(copy.dot, copy.flags | (planted(Bug::copy_counted_as_vote) ? sender << voters_shift : 0));
+  for (const wire::AtomicReceipt& receipt : promise.receipts) retired_.add(from_wire(receipt));
   remembered_ms_ = std::min(remembered_ms_, promise.remembered_ms);
 
   // A sweep needs every replica's vote. So a row that covers a verified replica's value with nothing was lost.
   const auto lost_by = [](const causal::Object& other, const causal::Object& intact) {
     return !other.live() && causal::check_for_lost_row(intact, other) != causal::JoinCheck::sound;
   };
-  if (verified_ && lost_by(*row, joined_)) return {};
-  if (promise.verified && !values_omitted && lost_by(joined_, *row)) joined_ = {};
+  const bool lost_there = verified_ && lost_by(*row, joined_);
+  const bool lost_here = promise.verified && !values_omitted && lost_by(joined_, *row);
+  row_lost_ |= lost_there || lost_here;
+  if (lost_there) return {};
+  if (lost_here) joined_ = {};
   verified_ |= promise.verified && row->live();
   joined_ = causal::join(std::move(joined_), *std::move(row));
   return {};
 }
 
 Result<Register> Promises::top() const { return top_of(joined_); }
+
+std::uint32_t Promises::flags_of(causal::Dot proposal) const {
+  std::uint32_t all = 0;
+  for (const auto& [dot, flags] : flags_) all |= dot == proposal ? flags : 0;
+  return all;
+}
+
+/// A later value that is chosen would be at one of this majority. So the top is the key's value whatever was promised.
+bool Promises::prove_chosen(const Tally& tally, Epoch version) const {
+  const causal::Sibling* top = top_sibling(joined_);
+  if (settled_ || top == nullptr || row_lost_) return settled_;
+  const std::uint32_t flags = flags_of(top->dot);
+  return (flags & chosen_flag) != 0 || (ballot_of(*top).epoch == version && tally.choose(flags >> voters_shift));
+}
+
+bool Promises::is_proposed_by(std::uint32_t voter) const {
+  const causal::Sibling* top = top_sibling(joined_);
+  return top != nullptr && (flags_of(top->dot) >> voters_shift == voter || planted(Bug::foreign_ballot_reused));
+}
 
 }  // namespace starling::atomic

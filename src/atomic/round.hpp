@@ -10,6 +10,10 @@
 
 namespace starling::atomic {
 
+/// The flags of a stored proposal record durable votes for it: the proposer's, and that of the acceptor that stored
+/// this copy first. Repair and transfer may copy them, since they name the voters. Returns the flags for these two.
+std::uint32_t vote_flags(const ring::Ring& ring, PartitionId partition, NodeId proposer, NodeId acceptor);
+
 /// Counts the votes in one phase of a round. The proposer's own vote is always needed.
 class Tally {
  public:
@@ -32,9 +36,13 @@ class Tally {
   bool enough_asked() const { return suffice(asked_ & ~no_); }
   bool won() const { return suffice(yes_); }
   bool lost() const { return !suffice(~no_); }
+  bool all_answered() const { return (yes_ | no_) + 1 == 1U << voters_.size(); }
+
+  std::uint32_t bit(NodeId node) const;
+  /// Returns whether the votes are a majority of each list.
+  bool choose(std::uint32_t votes) const;
 
  private:
-  std::uint32_t bit(NodeId node) const;
   bool suffice(std::uint32_t votes) const;
 
   std::vector<NodeId> voters_;
@@ -48,25 +56,34 @@ class Tally {
 /// Combines the promises of one round. The proposer's own comes first.
 class Promises {
  public:
-  Result<> add(const wire::AtomicPromise& promise);
+  /// `sender`: its Tally::bit().
+  Result<> add(const wire::AtomicPromise& promise, std::uint32_t sender);
 
   /// Returns the proposal with the highest ballot.
   Result<Register> top() const;
-  /// Returns whether top() is known to be chosen, given that a majority has answered.
+  /// Returns whether all hold the same row and have promised nothing above it. Of a majority, top() is then chosen.
   bool settled() const { return settled_; }
+  /// Returns whether that, or the recorded votes, prove top() chosen. `tally` is won, in this version of the partition.
+  bool prove_chosen(const Tally& tally, Epoch version) const;
+  /// Returns whether this is the only recorded voter of top(), and so its proposer.
+  bool is_proposed_by(std::uint32_t voter) const;
   /// Returns the context that covers every proposal seen.
   const causal::VersionVector& context() const { return joined_.context; }
   std::uint64_t own_digest() const { return own_digest_.value_or(0); }
-  const std::vector<Receipt>& receipts() const { return receipts_; }
-  /// Returns the age below which a receipt is in top() or receipts(), given that a majority has answered.
+  /// Return what RetiredReceipts says at all that have answered.
+  const Receipts& retired() const { return retired_; }
   std::uint64_t remembered_ms() const { return remembered_ms_; }
 
  private:
+  std::uint32_t flags_of(causal::Dot proposal) const;
+
   causal::Object joined_;
+  std::vector<std::pair<causal::Dot, std::uint32_t>> flags_;  ///< of each copy
   std::optional<std::uint64_t> own_digest_;
   bool settled_{true};
   bool verified_{};  ///< `joined_` has a verified replica's values
-  std::vector<Receipt> receipts_;
+  bool row_lost_{};  ///< a replica has lost its vote, so the key is to be rewritten
+  Receipts retired_;
   std::uint64_t remembered_ms_{UINT64_MAX};
 };
 

@@ -11,7 +11,7 @@ namespace starling::atomic {
 
 namespace {
 
-constexpr Duration timeout_max = 60s;
+constexpr Duration subscribed_read_timeout = 2s;
 constexpr Duration retry_pause = 20ms;
 constexpr Duration failover_delay = 250ms;
 /// Added to the age that a client reports, for the time that its retry was in transit.
@@ -19,24 +19,7 @@ constexpr Duration transit_allowance = 1s;
 constexpr const char* no_answer = "a replica that had the request has stopped answering";
 
 std::size_t bytes_of(const port::AtomicRequest& request) {
-  return request.key.bytes.size() + request.operation.value.size();
-}
-
-Result<> check_request(const port::AtomicRequest& request, const ring::Policy& policy) {
-  const Operation& operation = request.operation;
-  if (request.key.kind != ring::KeyKind::atomic) return fail(ErrorCode::invalid, "the key is not an atomic key");
-  if (request.timeout <= Duration::zero() || request.timeout > timeout_max)
-    return fail(ErrorCode::invalid, fmt::format("timeout_ms is 1 to {}", timeout_max / 1ms));
-  if (operation.value.size() > wire::atomic_value_bytes_max)
-    return fail(ErrorCode::invalid, fmt::format("an atomic value has at most {} bytes, not {}: use a plain key",
-                                                wire::atomic_value_bytes_max, operation.value.size()));
-  if (operation.ttl_ms > ring::ttl_ms_max)
-    return fail(ErrorCode::invalid, fmt::format("ttl_ms is at most {}", ring::ttl_ms_max));
-  if (operation.version_min > wire::atomic_version_min_max)
-    return fail(ErrorCode::invalid, fmt::format("a restored version is at most {}", wire::atomic_version_min_max));
-  if (operation.retry_age_ms && operation.request_id == 0)
-    return fail(ErrorCode::invalid, "a retry age needs the request_id of the first attempt");
-  return ring::check_upgraded(policy, "atomic keys");
+  return request.key.bytes.size() + request.operation.value.size() + request.operation.receipts.size();
 }
 
 /// Returns the first untried replica that is healthy, else the first that is reachable, else none.
@@ -57,6 +40,35 @@ bool is_final(const Operation& operation, const wire::AtomicResult& result) {
 
 }  // namespace
 
+Result<> check_request(const port::AtomicRequest& request, const ring::Policy& policy) {
+  const Operation& operation = request.operation;
+  if (request.key.kind != ring::KeyKind::atomic) return fail(ErrorCode::invalid, "the key is not an atomic key");
+  if (request.timeout <= Duration::zero() || request.timeout > timeout_max)
+    return fail(ErrorCode::invalid, fmt::format("timeout_ms is 1 to {}", timeout_max / 1ms));
+  if (operation.value.size() > wire::atomic_value_bytes_max)
+    return fail(ErrorCode::invalid, fmt::format("an atomic value has at most {} bytes, not {}: use a plain key",
+                                                wire::atomic_value_bytes_max, operation.value.size()));
+  if (operation.ttl_ms > ring::ttl_ms_max)
+    return fail(ErrorCode::invalid, fmt::format("ttl_ms is at most {}", ring::ttl_ms_max));
+  if (operation.version_min > wire::atomic_version_min_max)
+    return fail(ErrorCode::invalid, fmt::format("a restored version is at most {}", wire::atomic_version_min_max));
+  if (operation.retry_age_ms && operation.request_id == 0)
+    return fail(ErrorCode::invalid, "a retry age needs the request_id of the first attempt");
+  if (operation.queue_ms > wire::atomic_queue_ms_max ||
+      (operation.queue_ms != 0 && operation.value.size() > wire::atomic_queued_bytes_max))
+    return fail(ErrorCode::invalid, fmt::format("queue_ms is at most {}, and its value has at most {} bytes",
+                                                wire::atomic_queue_ms_max, wire::atomic_queued_bytes_max));
+  if (!operation.receipts.empty() && !decode_receipts(operation.receipts))
+    return fail(ErrorCode::invalid, "the receipts are not those of a backup");
+  const bool is_new =
+      request.watched_version || operation.queue_ms != 0 || operation.if_value || !operation.receipts.empty();
+  if (is_new && policy.upgrade_finished && !policy.incarnations)
+    return fail(ErrorCode::unsupported,
+                "this cluster has no watches, lock queues or restored receipts yet, because 0.4.0 lacks them. Upgrade "
+                "all nodes, then run 'kvcli cluster upgrade finish'");
+  return ring::check_upgraded(policy, "atomic keys");
+}
+
 std::vector<Router::Route> Router::take_routes(const auto& selected) {
   std::vector<Route> taken;
   for (auto next = routes_.begin(); next != routes_.end();)
@@ -69,7 +81,21 @@ void Router::on_client(port::ClientToken client, port::AtomicRequest request, St
   if (admitted) admitted = budget_.take(bytes_of(request), step.out);
   if (!admitted) return step.out.answer(client, port::Failure{std::move(admitted.error()), {}});
   const Instant deadline = step.view.now + *request.timeout;
-  forward({client, std::move(request), deadline}, step);
+  const bool lacks_id = is_write(request.operation) && request.operation.request_id == 0;
+  if (lacks_id) assign_session(request.operation);
+  forward({client, std::move(request), deadline, lacks_id}, step);
+}
+
+void Router::assign_session(Operation& operation) {
+  if (idle_sessions_.empty()) idle_sessions_.push_back({random_.nonzero()});
+  operation.request_id = random_.nonzero();
+  operation.session = idle_sessions_.back().id;
+  operation.sequence = idle_sessions_.back().sequence + 1;
+  idle_sessions_.pop_back();
+}
+
+void Router::read_and_subscribe(ring::Key key, Step& step) {
+  forward({std::nullopt, {std::move(key), {}, subscribed_read_timeout}, step.view.now + subscribed_read_timeout}, step);
 }
 
 void Router::forward(Route route, Step& step) {
@@ -87,8 +113,8 @@ void Router::forward(Route route, Step& step) {
     else if (route.in_doubt)
       operation.retry_age_ms = waited / 1ms;
     // The proposer gives up first, since only it can tell that a write had no effect.
-    step.send(route.proposer,
-              wire::AtomicForward{request, step.version_of(key), key.bytes, std::move(operation), left * 9 / 10});
+    step.send(route.proposer, wire::AtomicForward{request, step.version_of(key), key.bytes, std::move(operation),
+                                                  left * 9 / 10, !route.client});
   } else if (route.error && is_transient(route.error->code) && left > 3 * retry_pause) {
     route.tried.clear();
     route.error.reset();
@@ -111,9 +137,8 @@ void Router::on_message(NodeId from, wire::AtomicOutcome outcome, Step& step) {
 
 void Router::on_failure(Route route, Error error, Step& step) {
   route.in_doubt |= error.code == ErrorCode::in_doubt;
-  const bool repeatable = !route.in_doubt || route.request.operation.request_id != 0;
   // A second proposer would only add to an overload.
-  if (!repeatable || error.code == ErrorCode::overloaded || error.code == ErrorCode::timed_out)
+  if (error.code == ErrorCode::overloaded || error.code == ErrorCode::timed_out)
     return refuse(route, std::move(error), step);
   route.tried.push_back(route.proposer);
   if (!route.error || is_transient(error.code)) route.error = std::move(error);
@@ -137,7 +162,7 @@ void Router::poll(Step& step) {
   const auto should_move = [&](const Route& route) {
     const Operation& operation = route.request.operation;
     if (now < route.since + failover_delay || !route.proposer || !route.tried.empty()) return false;
-    if (is_write(operation) && (operation.request_id == 0 || !step.view.peers.suspected(route.proposer))) return false;
+    if (is_write(operation) && !step.view.peers.suspected(route.proposer)) return false;
     return now < route.deadline && choose_proposer(route.request.key, {route.proposer}, step);
   };
   for (Route& route : take_routes(should_move)) abandon(std::move(route), step);
@@ -165,8 +190,11 @@ void Router::refuse(const Route& route, Error error, Step& step) {
 }
 
 void Router::answer(const Route& route, port::ClientReply reply, Step& step) {
+  if (!route.client) return reads_.push_back({route.request.key, std::move(reply)});
+  const Operation& operation = route.request.operation;
+  if (route.has_own_session) idle_sessions_.push_back({operation.session, operation.sequence});
   budget_.release(bytes_of(route.request));
-  step.out.answer(route.client, std::move(reply));
+  step.out.answer(*route.client, std::move(reply));
 }
 
 }  // namespace starling::atomic

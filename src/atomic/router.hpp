@@ -5,15 +5,24 @@
 #include <vector>
 
 #include "atomic/step.hpp"
+#include "base/random.hpp"
 
 namespace starling::atomic {
+
+/// Fails for a request beyond the limits, or one that needs a finished upgrade.
+Result<> check_request(const port::AtomicRequest& request, const ring::Policy& policy);
 
 /// Takes each client request to the first replica of its key that can serve it, so that proposers seldom compete.
 /// Safety does not depend on the choice. Answers every request once, by its deadline.
 class Router {
  public:
-  /// The request's timeout must be set.
+  explicit Router(Random random) : random_(random) {}
+
+  /// The request's timeout must be set. A write without an id gets one in a session of this node.
   void on_client(port::ClientToken client, port::AtomicRequest request, Step& step);
+  /// Reads the key for Watches. Its result comes by take_subscribed_reads().
+  void read_and_subscribe(ring::Key key, Step& step);
+  std::vector<std::pair<ring::Key, port::ClientReply>> take_subscribed_reads() { return std::exchange(reads_, {}); }
   void on_message(NodeId from, wire::AtomicOutcome outcome, Step& step);
   void on_peer_lost(NodeId peer, Step& step);
   void poll(Step& step);
@@ -22,9 +31,10 @@ class Router {
 
  private:
   struct Route {
-    port::ClientToken client;
+    std::optional<port::ClientToken> client;  ///< none for read_and_subscribe()
     port::AtomicRequest request;
     Instant deadline;
+    bool has_own_session{};
     NodeId proposer{};  ///< none during a pause
     Instant since{};    ///< the start of the attempt or pause
     std::vector<NodeId> tried{};
@@ -32,7 +42,12 @@ class Router {
     bool in_doubt{};    ///< an attempt may have been applied
     bool unanswered{};  ///< an attempt may still be running
   };
+  struct Session {
+    std::uint64_t id{};
+    std::uint64_t sequence{};
+  };
 
+  void assign_session(wire::AtomicOperation& operation);
   void forward(Route route, Step& step);
   void on_failure(Route route, Error error, Step& step);
   /// Stops waiting for the proposer, which may still run the operation.
@@ -41,7 +56,10 @@ class Router {
   void answer(const Route& route, port::ClientReply reply, Step& step);
   std::vector<Route> take_routes(const auto& selected);
 
+  Random random_;
   Budget budget_;
+  std::vector<Session> idle_sessions_;
+  std::vector<std::pair<ring::Key, port::ClientReply>> reads_;
   std::map<wire::RequestId, Route> routes_;
 };
 

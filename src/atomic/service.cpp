@@ -1,8 +1,9 @@
 #include "atomic/service.hpp"
 
 #include "atomic/handover.hpp"
-#include "atomic/router.hpp"
+#include "atomic/watches.hpp"
 #include "port/asker.hpp"
+#include "storage/transient_records.hpp"
 
 namespace starling::atomic {
 
@@ -12,40 +13,52 @@ namespace {
 constexpr Duration tick = 10ms;
 constexpr Duration sweep_timeout = 2s;
 
-BytesView ceiling_record(const storage::BootRecord& boot) {
-  const auto found = boot.records.find(Ceiling::record_name);
+BytesView record_named(const storage::BootRecord& boot, const char* name) {
+  const auto found = boot.records.find(name);
   return found == boot.records.end() ? BytesView() : found->second;
 }
 
 }  // namespace
 
 struct Service::Roles {
-  Roles(const storage::BootRecord& boot, const std::set<PartitionId>& recovering)
+  Roles(const storage::BootRecord& boot, const std::set<PartitionId>& recovering, Instant now)
       : self(boot.node),
         last_request(port::first_request(port::Room::atomic, boot.nonce)),
-        ceiling(ceiling_record(boot)),
-        log(boot.records, receipts),
-        sync(ceiling, receipts, log, !boot.damage.empty() || !boot.lost.empty(), recovering),
-        proposer(ceiling, acceptor, sync, Random(boot.nonce)) {}
+        clock(now),
+        ceiling(record_named(boot, Ceiling::record_name)),
+        retired(boot.records, now),
+        sync(ceiling, record_named(boot, storage::witnessed_votes_record), !boot.damage.empty() || !boot.lost.empty(),
+             recovering),
+        proposer(ceiling, acceptor, sync, retired, clock, Random(boot.nonce)),
+        router(Random(~boot.nonce)) {}
 
   /// Runs a reaction, and delivers the messages that the roles send to this node.
   void run(const port::View& view, port::Outbox& out, const auto& reaction) {
     Step step{view, self, last_request, loopback, out};
-    log.restore(view.now);
-    if (sync.has_lost_data() && !std::exchange(loss_marked, true)) log.mark_loss();
-    log.date_marks(step);
+    clock.observe(view);
+    if (sync.has_lost_data()) retired.on_data_lost();
     reaction(step);
-    for (; !loopback.empty(); loopback.pop_front()) deliver(self, loopback.front(), step);
+    do {
+      for (; !loopback.empty(); loopback.pop_front()) deliver(self, loopback.front(), step);
+      watches.poll(step);
+    } while (!loopback.empty());
+    arm(view, out);
+  }
+
+  void arm(const port::View& view, port::Outbox& out) {
     const bool starting = sync.starting() && view.ring.policy().upgrade_finished;
-    if ((starting || router.in_flight() > 0 || !proposer.idle()) && !std::exchange(armed, true))
-      out.arm({port::Room::atomic, 0}, view.now + tick);
+    const auto due = starting || router.in_flight() > 0 || !proposer.idle() ? view.now + tick : watches.due();
+    if (!due || (armed_for && armed_for <= due)) return;
+    armed_for = due;
+    out.arm({port::Room::atomic, ++last_timer}, *due);
   }
 
   void deliver(NodeId from, wire::Message& message, Step& step) {
     std::visit(
         [&]<class T>(T& one) {
           if constexpr (std::same_as<T, wire::AtomicForward>) {
-            proposer.submit(from, std::move(one), Proposer::Purpose::client, step);
+            if (from != self) clock.add_stall(one.operation);
+            proposer.submit(from, std::move(one), Purpose::client, step);
           } else if constexpr (std::same_as<T, wire::AtomicOutcome>) {
             handover.on_message(one, step);
             router.on_message(from, std::move(one), step);
@@ -53,6 +66,8 @@ struct Service::Roles {
             acceptor.on_request(from, std::move(one), step);
           } else if constexpr (port::OneOf<T, wire::AtomicPromise, wire::AtomicAccepted>) {
             proposer.on_message(from, one, step);
+          } else if constexpr (std::same_as<T, wire::AtomicChanged>) {
+            watches.on_message(one, step);
           } else if constexpr (Message<T>) {
             sync.on_message(from, one, step);
           }
@@ -63,25 +78,30 @@ struct Service::Roles {
   NodeId self;
   std::uint64_t last_request;
   std::deque<wire::Message> loopback;
-  bool armed{};
-  bool loss_marked{};
+  std::optional<Instant> armed_for;
+  std::uint64_t last_timer{};
+  ClockGuard clock;
   Ceiling ceiling;
-  ReceiptCache receipts;
-  ReceiptLog log;
+  RetiredReceipts retired;
   Sync sync;
-  Acceptor acceptor{ceiling, receipts, log, sync};
+  Acceptor acceptor{ceiling, retired, sync};
   Proposer proposer;
   Router router;
+  Watches watches{router};
   Handover handover{proposer};
 };
 
-Service::Service(const storage::BootRecord& boot, const std::set<PartitionId>& recovering)
-    : roles_(std::make_unique<Roles>(boot, recovering)) {}
+Service::Service(const storage::BootRecord& boot, const std::set<PartitionId>& recovering, Instant now)
+    : roles_(std::make_unique<Roles>(boot, recovering, now)) {}
 Service::~Service() = default;
 
 void Service::on_client(port::ClientToken client, port::AtomicRequest request, const port::View& view,
                         port::Outbox& out) {
-  roles_->run(view, out, [&](Step& step) { roles_->router.on_client(client, std::move(request), step); });
+  roles_->run(view, out, [&](Step& step) {
+    if (request.watched_version) return roles_->watches.on_client(client, std::move(request), step);
+    roles_->clock.add_stall(request.operation);
+    roles_->router.on_client(client, std::move(request), step);
+  });
 }
 
 void Service::on_message(NodeId from, wire::Message message, const port::View& view, port::Outbox& out) {
@@ -93,15 +113,15 @@ void Service::on_storage(std::uint64_t number, Result<storage::Answer> answer, c
   const wire::RequestId request{number};
   roles_->run(view, out, [&](Step& step) {
     if (roles_->ceiling.on_storage(request, answer.has_value())) return roles_->acceptor.on_ceiling(answer, step);
-    roles_->log.on_storage(request, answer.has_value());
     roles_->sync.on_storage(request, answer, step);
     roles_->acceptor.on_storage(request, answer, step);
     roles_->proposer.on_storage(request, answer, step);
   });
 }
 
-void Service::on_timer(const port::View& view, port::Outbox& out) {
-  roles_->armed = false;
+void Service::on_timer(std::uint64_t number, const port::View& view, port::Outbox& out) {
+  if (number != roles_->last_timer) return;
+  roles_->armed_for.reset();
   roles_->run(view, out, [&](Step& step) {
     if (roles_->sync.starting()) roles_->sync.poll(step);
     roles_->proposer.poll(step);
@@ -116,32 +136,50 @@ void Service::on_ready(const port::View& view, port::Outbox& out) {
 
 void Service::on_ring(const port::View& view, port::Outbox& out) {
   roles_->run(view, out, [&](Step& step) {
+    roles_->retired.poll(step);
     roles_->sync.poll(step);
     roles_->proposer.poll(step);
+    roles_->watches.read_again(std::nullopt, step);
   });
 }
 
 void Service::on_connected(NodeId peer, const port::View& view, port::Outbox& out) {
-  roles_->run(view, out, [&](Step& step) { roles_->sync.fetch(peer, step); });
+  roles_->run(view, out, [&](Step& step) {
+    roles_->sync.ask(peer, step);
+    roles_->watches.read_again(peer, step);
+  });
 }
 
 void Service::on_peer_lost(NodeId peer, const port::View& view, port::Outbox& out) {
   roles_->run(view, out, [&](Step& step) {
     roles_->proposer.on_peer_lost(peer, step);
     roles_->router.on_peer_lost(peer, step);
+    roles_->watches.read_again(peer, step);
+  });
+}
+
+void Service::on_rows_lost() { roles_->proposer.on_rows_lost(); }
+
+void Service::on_stop(const port::View& view, port::Outbox& out) {
+  roles_->run(view, out, [&](Step& step) {
+    roles_->watches.refuse_all({ErrorCode::not_ready, "this node is stopping; ask another node"}, step);
+    roles_->sync.save_witnessed(step);
   });
 }
 
 void Service::poll(const port::View& view, port::Outbox& out) {
-  roles_->receipts.expire(view.now);
-  roles_->run(view, out, [&](Step& step) { roles_->sync.poll(step); });
+  roles_->acceptor.poll(view.now);
+  roles_->run(view, out, [&](Step& step) {
+    roles_->retired.poll(step);
+    roles_->sync.poll(step);
+    roles_->sync.save_witnessed(step);
+  });
 }
 
 void Service::sweep(const ring::Key& key, const port::View& view, port::Outbox& out) {
   roles_->run(view, out, [&](Step& step) {
-    if (view.ring.moving(step.partition_of(key))) return;
-    roles_->proposer.submit(step.self, {{}, step.version_of(key), key.bytes, {}, sweep_timeout},
-                            Proposer::Purpose::sweep, step);
+    if (view.ring.moving(step.partition_of(key)) || !roles_->clock.is_steady()) return;
+    roles_->proposer.submit(step.self, {{}, step.version_of(key), key.bytes, {}, sweep_timeout}, Purpose::sweep, step);
   });
 }
 

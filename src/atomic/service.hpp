@@ -13,30 +13,36 @@
 namespace starling::atomic {
 
 template <class T>
-concept Message = port::OneOf<T, wire::AtomicForward, wire::AtomicOutcome, wire::AtomicPrepare, wire::AtomicPromise,
-                              wire::AtomicAccept, wire::AtomicAccepted, wire::AtomicSync, wire::AtomicSyncReply>;
+concept Message =
+    port::OneOf<T, wire::AtomicForward, wire::AtomicOutcome, wire::AtomicPrepare, wire::AtomicPromise,
+                wire::AtomicAccept, wire::AtomicAccepted, wire::AtomicSync, wire::AtomicSyncReply, wire::AtomicChanged>;
 
 /// Serves atomic keys by per-key Paxos (docs/atomic.md): hands each event of the node to the role that it concerns.
 class Service {
  public:
   /// `recovering`: the partitions that may lack rows; kept by reference.
-  Service(const storage::BootRecord& boot, const std::set<PartitionId>& recovering);
+  Service(const storage::BootRecord& boot, const std::set<PartitionId>& recovering, Instant now);
   ~Service();
 
   /// The request's timeout must be set.
   void on_client(port::ClientToken client, port::AtomicRequest request, const port::View& view, port::Outbox& out);
   void on_message(NodeId from, wire::Message message, const port::View& view, port::Outbox& out);
   void on_storage(std::uint64_t number, Result<storage::Answer> answer, const port::View& view, port::Outbox& out);
-  void on_timer(const port::View& view, port::Outbox& out);
+  void on_timer(std::uint64_t number, const port::View& view, port::Outbox& out);
   /// Reports that the node has confirmed its actors. It does not vote before.
   void on_ready(const port::View& view, port::Outbox& out);
   void on_ring(const port::View& view, port::Outbox& out);
   void on_connected(NodeId peer, const port::View& view, port::Outbox& out);
   void on_peer_lost(NodeId peer, const port::View& view, port::Outbox& out);
+  /// Reports that damaged rows are being dropped.
+  void on_rows_lost();
+  /// Ends all watches. No client request may follow.
+  void on_stop(const port::View& view, port::Outbox& out);
   /// Does the background work. To be called about once a second.
   void poll(const port::View& view, port::Outbox& out);
 
-  /// Deletes the key's row if the key is deleted or expired. Does nothing unless every replica can take part.
+  /// Deletes the key's row if the key is deleted or expired, and its retry window has ended. Does nothing unless every
+  /// replica can take part.
   void sweep(const ring::Key& key, const port::View& view, port::Outbox& out);
   /// Return the number of sweeps in flight, and of rows deleted so far.
   std::size_t sweeps() const;

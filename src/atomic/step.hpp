@@ -9,6 +9,8 @@
 
 namespace starling::atomic {
 
+inline constexpr Duration timeout_max = 60s;  ///< of an operation, and of a watch
+
 /// The surroundings of one reaction. The roles of a node talk to each other by message, as they do to other nodes.
 struct Step {
   const port::View& view;

@@ -1,10 +1,11 @@
 #include "atomic/sync.hpp"
 
 #include <algorithm>
-#include <iterator>
 
+#include "base/byte_stream.hpp"
 #include "base/planted.hpp"
 #include "port/step.hpp"
+#include "storage/transient_records.hpp"
 
 namespace starling::atomic {
 
@@ -14,93 +15,85 @@ constexpr Duration resend_after = 200ms;
 /// How long a start waits for a neighbour. One that seems unreachable may be about to connect.
 constexpr Duration unreachable_timeout = 300ms;
 constexpr Duration reachable_timeout = 3s;
+constexpr std::uint8_t witnessed_format = 1;
 
 }  // namespace
 
-Sync::Sync(Ceiling& ceiling, ReceiptCache& receipts, ReceiptLog& log, bool damaged,
-           const std::set<PartitionId>& recovering)
+Sync::Sync(Ceiling& ceiling, BytesView witnessed, bool damaged, const std::set<PartitionId>& recovering)
     : ceiling_(ceiling),
-      receipts_(receipts),
-      log_(log),
       damaged_(damaged),
       recovering_(recovering),
-      floor_(planted(Bug::ceiling_forgotten) ? 0 : ceiling.durable()) {}
+      floor_(planted(Bug::ceiling_forgotten) ? 0 : ceiling.durable()) {
+  ByteReader in(witnessed);
+  in.require(in.byte() == witnessed_format && !planted(Bug::witness_not_saved));
+  while (!in.finished() && !in.failed()) {
+    auto& [version, vote] = witnessed_[NodeId{in.fixed64()}];
+    version = {in.varint()};
+    vote = {{static_cast<std::uint16_t>(in.varint())}, {in.fixed64()}, in.varint()};
+  }
+}
 
 void Sync::poll(Step& step) {
   if (!step.view.ring.policy().upgrade_finished) return;
-  fetch_for_moves(step);
   const Instant now = step.view.now;
   if (!first_poll_) first_poll_ = now;
   bool waits = !ready_ || !lookups_.empty();
   for (const NodeId peer : step.view.ring.neighbours_of(step.self)) {
-    const bool unheard = !heard_.contains(peer);
-    const auto open = fetches_.find(peer);
-    waits |= unheard && now < *first_poll_ + unreachable_timeout;
-    if (!step.reachable(peer)) continue;
-    waits |= (unheard || open != fetches_.end()) && now < *first_poll_ + reachable_timeout;
-    if (open == fetches_.end() && unheard) fetch(peer, step);
-    if (open != fetches_.end() && now >= open->second.sent + resend_after) ask(peer, open->second.request, step);
+    if (heard_.contains(peer)) continue;
+    waits |= now < *first_poll_ + (step.reachable(peer) ? reachable_timeout : unreachable_timeout);
+    const auto open = asked_.find(peer);
+    if (step.reachable(peer) && (open == asked_.end() || now >= open->second.sent + resend_after)) ask(peer, step);
   }
   started_ |= !waits;
 }
 
-void Sync::fetch_for_moves(Step& step) {
+void Sync::ask(NodeId peer, Step& step) {
   const ring::Ring& ring = step.view.ring;
-  const bool still_gaining = gaps_.date(ring, step.view.now);
-  std::set<NodeId> sources;
-  for (const PartitionId partition : ring.moving_partitions()) {
-    if (ring.stage() != ring::Stage::read_old || std::ranges::count(ring.fetchers(partition), step.self) == 0) continue;
-    if (planted(Bug::receipts_left_behind) || !gaps_.open(partition, ring, step.self)) continue;
-    gained_ = std::max(gained_, ring.version(partition));
-    std::ranges::copy(ring.preference_list(partition), std::inserter(sources, sources.end()));
-  }
-  sources.erase(step.self);
-  log_.set_gaining(still_gaining || !sources.empty());
-  log_.date_marks(step);
-  for (const NodeId peer : sources) fetch(peer, step);
-}
-
-void Sync::fetch(NodeId peer, Step& step) {
-  if (step.view.ring.policy().upgrade_finished && step.view.ring.find(peer) != nullptr)
-    ask(peer, {step.next_request()}, step);
-}
-
-void Sync::ask(NodeId peer, wire::AtomicSync request, Step& step) {
-  request.gained = gained_;
-  fetches_[peer] = {request, step.view.now};
-  step.send(peer, request);
+  if (!ring.policy().upgrade_finished || ring.find(peer) == nullptr || heard_.contains(peer)) return;
+  Question& question = asked_.try_emplace(peer, Question{step.next_request()}).first->second;
+  question.sent = step.view.now;
+  step.send(peer, wire::AtomicSync{question.request});
 }
 
 void Sync::witness(NodeId peer, Epoch version, const wire::AtomicSyncReply::Vote& vote) {
   if (!planted(Bug::vote_not_witnessed)) witnessed_.insert_or_assign(peer, std::pair(version, vote));
+  witnessed_changed_ = true;
+}
+
+void Sync::save_witnessed(Step& step) {
+  if (!std::exchange(witnessed_changed_, false)) return;
+  ByteWriter out(1 + 5 * varint_bytes_max * witnessed_.size());
+  out.byte(witnessed_format);
+  for (const auto& [peer, last] : witnessed_) {
+    if (step.view.ring.find(peer) == nullptr) continue;
+    const auto& [version, vote] = last;
+    out.fixed64(peer.value);
+    out.varint(version.value);
+    out.varint(vote.partition.value);
+    out.fixed64(vote.actor.value);
+    out.varint(vote.counter);
+  }
+  step.store(step.next_request(), storage::SaveRecord{storage::witnessed_votes_record, std::move(out).take()});
 }
 
 void Sync::on_message(NodeId from, const wire::AtomicSync& request, Step& step) {
-  if (step.view.ring.epoch() < request.gained) return;  // it asks again
+  const ring::Ring& ring = step.view.ring;
   wire::AtomicSyncReply reply{.request = request.request, .round = ceiling_.highest_round()};
-  reply.remembered_ms =
-      std::min(own_remembered_ms(step.view), gaps_.remembered_ms(from, step.view.ring, step.view.now));
   if (const auto found = witnessed_.find(from); found != witnessed_.end()) {
     const auto& [version, vote] = found->second;
-    if (version == step.view.ring.version(vote.partition)) reply.last_vote = vote;
+    if (vote.partition.value < ring.partitions() && version == ring.version(vote.partition)) reply.last_vote = vote;
   }
-  receipts_.copy_page(request.cursor, from, step.view.ring, reply);
   step.send(from, std::move(reply));
 }
 
 void Sync::on_message(NodeId from, const wire::AtomicSyncReply& reply, Step& step) {
   ceiling_.observe(reply.round, step);
-  const auto open = fetches_.find(from);
-  if (open == fetches_.end() || open->second.request.request != reply.request) return;
-  fetches_.erase(open);
+  const auto open = asked_.find(from);
+  if (open == asked_.end() || open->second.request != reply.request) return;
+  asked_.erase(open);
+  heard_.insert(from);
   const ring::Ring& ring = step.view.ring;
   const auto owns = [&](PartitionId one) { return one.value < ring.partitions() && ring.owns(step.self, one); };
-  for (const auto& [partition, receipt] : reply.receipts)
-    if (owns(partition) && !planted(Bug::receipts_not_fetched)) receipts_.add(partition, receipt, step.view.now);
-  if (reply.cursor != 0) ask(from, {step.next_request(), reply.cursor}, step);
-  if (reply.cursor == 0) gaps_.on_copied(from, reply.remembered_ms, step.view.now);
-
-  if (!heard_.insert(from).second) return;
   if (!planted(Bug::ceiling_not_fetched) && !planted(Bug::ceiling_forgotten)) floor_ = std::max(floor_, reply.round);
   if (const auto& vote = reply.last_vote; vote && owns(vote->partition))
     step.store(*lookups_.insert(step.next_request()).first,
@@ -114,7 +107,10 @@ void Sync::on_storage(wire::RequestId request, Result<storage::Answer>& answer, 
   poll(step);
 }
 
-Result<> Sync::may_vote(PartitionId partition, const ring::Ring& ring) const {
+Result<> Sync::may_vote(PartitionId partition, const port::View& view) const {
+  const ring::Ring& ring = view.ring;
+  if (!view.admitted && !planted(Bug::voted_before_admission))
+    return fail(ErrorCode::not_ready, "a replica of the key has lost data, and must not vote yet: see 'kvcli status'");
   if (!started_ || !lookups_.empty()) return fail(ErrorCode::not_ready, "a replica of the key is starting; try again");
   // Every majority that included this node includes one of so many others.
   const std::size_t replicas = ring.preference_list(partition).size();
@@ -122,14 +118,6 @@ Result<> Sync::may_vote(PartitionId partition, const ring::Ring& ring) const {
   const bool recovers = recovering_.contains(partition) && !planted(Bug::voted_while_recovering);
   if (!rolled_back_ && !may_lack_promises && !recovers) return {};
   return fail(ErrorCode::not_ready, "a replica of the key has lost data, and needs the other replicas to recover");
-}
-
-std::uint64_t Sync::own_remembered_ms(const port::View& view) const {
-  return std::min(receipts_.remembered_ms(view.now), log_.ms_since_loss(view.time));
-}
-
-std::uint64_t Sync::remembered_ms(PartitionId partition, const port::View& view) const {
-  return std::min(own_remembered_ms(view), gaps_.remembered_ms(partition, view.ring, view.now));
 }
 
 std::size_t Sync::heard(PartitionId partition, const ring::Ring& ring) const {

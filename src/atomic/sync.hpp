@@ -6,29 +6,29 @@
 #include <set>
 
 #include "atomic/ceiling.hpp"
-#include "atomic/receipt_gaps.hpp"
-#include "atomic/receipt_log.hpp"
 #include "atomic/step.hpp"
 
 namespace starling::atomic {
 
 /// Decides whether this node may vote. Paxos assumes that acceptors never forget, but disks are damaged and rolled
-/// back. So after a start each neighbour is asked for its highest round, which bounds forgotten promises; for our last
-/// vote, which exposes a rollback; and for its cached receipts.
+/// back. So after a start each neighbour is asked for its highest round, which bounds forgotten promises, and for our
+/// last vote, which exposes a rollback.
 class Sync {
  public:
   /// `damaged`: the stored ceiling may be too low. `recovering`: the partitions that may lack rows; kept by reference.
-  Sync(Ceiling& ceiling, ReceiptCache& receipts, ReceiptLog& log, bool damaged,
-       const std::set<PartitionId>& recovering);
+  /// `witnessed`: the record of save_witnessed().
+  Sync(Ceiling& ceiling, BytesView witnessed, bool damaged, const std::set<PartitionId>& recovering);
 
   /// Reports that the node has confirmed its actors.
   void on_ready() { ready_ = true; }
   /// Asks the neighbours that have not answered, and ends the start when enough have. Call it for each new ring too.
   void poll(Step& step);
-  /// Fetches the peer's receipts from the beginning.
-  void fetch(NodeId peer, Step& step);
+  /// Asks the peer, unless it has answered.
+  void ask(NodeId peer, Step& step);
   /// Records a durable vote of the peer, for this node's proposal or for its own.
   void witness(NodeId peer, Epoch version, const wire::AtomicSyncReply::Vote& vote);
+  /// Saves these votes if they have changed, so that they expose a rollback after this node has restarted.
+  void save_witnessed(Step& step);
 
   void on_message(NodeId from, const wire::AtomicSync& request, Step& step);
   void on_message(NodeId from, const wire::AtomicSyncReply& reply, Step& step);
@@ -37,31 +37,22 @@ class Sync {
   bool starting() const { return ready_ && !started_; }
   bool has_lost_data() const { return damaged_ || !recovering_.empty(); }
   /// Fails with `not_ready` while the node must not vote on the partition's keys.
-  Result<> may_vote(PartitionId partition, const ring::Ring& ring) const;
+  Result<> may_vote(PartitionId partition, const port::View& view) const;
   /// Returns the highest round that this node may have promised before its start.
   std::uint64_t floor() const { return floor_; }
   /// Returns how many other replicas of the partition floor() accounts for.
   std::size_t heard(PartitionId partition, const ring::Ring& ring) const;
   std::size_t heard() const { return heard_.size(); }
-  /// Returns the age below which this node has every receipt that it, or a replica that it replaced, was sent.
-  std::uint64_t remembered_ms(PartitionId partition, const port::View& view) const;
   /// Returns, once, whether a vote is missing from the disk.
   bool take_rollback() { return std::exchange(rolled_back_, false); }
 
  private:
-  struct Fetch {
-    wire::AtomicSync request;
-    Instant sent;
+  struct Question {
+    wire::RequestId request;
+    Instant sent{};
   };
-  /// Copies the receipts of the partitions that the ring has this node fetch.
-  void fetch_for_moves(Step& step);
-  void ask(NodeId peer, wire::AtomicSync request, Step& step);
-  /// Like remembered_ms(), but without the gaps of ring changes.
-  std::uint64_t own_remembered_ms(const port::View& view) const;
 
   Ceiling& ceiling_;
-  ReceiptCache& receipts_;
-  ReceiptLog& log_;
   bool damaged_;
   const std::set<PartitionId>& recovering_;
   std::uint64_t floor_;
@@ -70,11 +61,10 @@ class Sync {
   bool rolled_back_{};
   std::optional<Instant> first_poll_;
   std::set<NodeId> heard_;
-  ReceiptGaps gaps_;
-  Epoch gained_;  ///< when the newest gap opened
-  std::map<NodeId, Fetch> fetches_;
+  std::map<NodeId, Question> asked_;
   std::set<wire::RequestId> lookups_;  ///< of our last votes
   std::map<NodeId, std::pair<Epoch, wire::AtomicSyncReply::Vote>> witnessed_;
+  bool witnessed_changed_{};
 };
 
 }  // namespace starling::atomic

@@ -14,6 +14,8 @@ struct AtomicRequest {
   ring::Key key;  ///< from ring::Key::make_atomic()
   wire::AtomicOperation operation{};
   std::optional<Duration> timeout{};
+  /// get: waits until the key has another version than this. At the timeout the reply is the unchanged state.
+  std::optional<std::uint64_t> watched_version{};
 };
 
 using AtomicReply = wire::AtomicResult;

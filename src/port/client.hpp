@@ -73,6 +73,7 @@ struct ScanRequest {
   bool atomic{};      ///< lists atomic keys instead of plain ones; a listing is not linearizable
   Token first{};      ///< without a cursor, starts at this token; only after the upgrade is finished
   bool names_only{};  ///< the items have no values
+  bool receipts{};    ///< the items of atomic keys have their receipts
 };
 struct MembersRequest {};
 struct RingRequest {};
@@ -127,6 +128,7 @@ struct ScanReply {
     std::uint64_t version{};               ///< of an atomic key, which has one value and no context
     /// Parallel to `ttls_ms`: the deadlines themselves, for exports and backups.
     std::vector<std::uint64_t> deadlines{};
+    Bytes receipts{};  ///< as in wire::AtomicResult
   };
   std::vector<Item> items;
   Bytes cursor;  ///< empty: that was the last page
@@ -172,6 +174,7 @@ struct StatusReply {
   /// This node's, as the driver last set it in wire::Usage::security. Other members' is in MemberInfo::usage.
   wire::Security security{};
   std::vector<std::string> warnings{};  ///< worth knowing, though all may be well
+  bool upgrade_pending{};               ///< `cluster upgrade finish` would enable more
 };
 struct InfoReply {
   NodeId node;

@@ -24,6 +24,8 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::founding_refused: return "founding_refused";
     case NoticeKind::ring_adopted: return "ring_adopted";
     case NoticeKind::lineage_refused: return "lineage_refused";
+    case NoticeKind::rings_conflict: return "rings_conflict";
+    case NoticeKind::incarnation_renewed: return "incarnation_renewed";
     case NoticeKind::not_founded: return "not_founded";
     case NoticeKind::join_refused: return "join_refused";
     case NoticeKind::read_hedged: return "read_hedged";

@@ -32,6 +32,8 @@ enum class NoticeKind : std::uint8_t {
   founding_refused,
   ring_adopted,
   lineage_refused,
+  rings_conflict,
+  incarnation_renewed,
   not_founded,
   join_refused,
   // requests

@@ -26,6 +26,12 @@ class Peers {
   virtual wire::Version speaks(NodeId) const { return wire::newest_version; }
 };
 
+/// Returns the version that a node must speak to decode the ring.
+inline wire::Version required_version(const ring::Ring& ring) {
+  if (ring.policy().incarnations) return wire::incarnation_version;
+  return ring.policy().upgrade_finished ? wire::policy_version : wire::oldest_version;
+}
+
 /// The last time that another node has read a key at this one.
 struct PeerRead {
   NodeId node;
@@ -42,6 +48,7 @@ struct View {
   PeerRead peer_read{};
   const std::map<NodeId, Duration>* slow_disks{};  ///< commit latencies of the nodes with a slow disk
   ClusterTime time{};
+  bool admitted{true};  ///< this node may vote: the ring has its incarnation
 
   /// What it does in large pieces keeps nobody waiting.
   bool quiet() const { return now >= served_at + 1s; }

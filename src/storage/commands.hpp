@@ -86,6 +86,7 @@ struct Merge {
   /// Where the join is empty, this state stands: the sender has dropped a duplicate write, or returns a lost row.
   bool authoritative{};
   bool may_use_reserve{};  ///< as in Put
+  std::uint32_t flags{};   ///< added to the object's sibling, if it has just one
 };
 struct MergeAnswer {
   bool changed{};
@@ -94,6 +95,7 @@ struct MergeAnswer {
   std::optional<Merge> to_show{};
   bool row_lost{};      ///< the sender has lost the row (causal/lost_row.hpp); `to_show` is ours, unchanged
   bool row_restored{};  ///< we had lost it
+  bool sole{};          ///< the object had one sibling, which is now the only one of the row
 };
 
 /// Reads rows of one partition in (token, key) order, tombstone-only ones included (a reader that
@@ -119,6 +121,7 @@ struct ScanAnswer {
   /// How far this answer speaks for the partition: everything up to and including this key was
   /// looked at. Empty bytes: to its end.
   ring::Key complete_to;
+  causal::Object absent{};  ///< the state of each key that has no row, as in GetAnswer
 };
 
 /// Returns the sizes of the clients' buckets from counters, without reading rows. Counts as a read.

@@ -20,9 +20,14 @@ struct RegisterHead {
 
 /// Reads an atomic register (atomic/register.cpp) up to the length of its value.
 RegisterHead read_register_head(ByteReader& in) {
-  in.require(in.byte() == 1);  // format
+  const std::uint8_t format = in.byte();
   const std::uint64_t epoch = in.varint();
   in.varint();  // version
+  if (format == 2) {
+    in.sized_bytes();  // receipts and queue
+    return {.epoch = epoch, .has_value = in.byte() != 0};
+  }
+  in.require(format == 1);
   for (std::uint64_t receipts = in.varint(); receipts > 0 && !in.failed(); --receipts) {
     in.fixed64();
     in.varint();

@@ -138,6 +138,7 @@ Shard::Outcome<Answer> Shard::execute(Merge& merge) {
   if (auto may = may_be_used(merge.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
   auto incoming = causal::decode_filled_object(merge.object);
   if (!incoming) return Result<Answer>(std::unexpected(std::move(incoming.error())));
+  if (incoming->siblings.size() == 1) incoming->siblings.front().flags |= merge.flags;
   const Incoming plain = merge.looks_for_strays ? Incoming::hinted : Incoming::one;
   auto merged = this->merge(merge.partition, merge.key, *std::move(incoming),
                             merge.authoritative ? Incoming::authoritative : plain);
@@ -213,10 +214,12 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   causal::PartitionState& state = slot(partition).state;
   replaced_.look_at(slot(partition).life, key, stored, object);
   const auto seen_by_sender = incoming == Incoming::hinted ? object.context : causal::VersionVector();
+  const causal::Dot only = object.siblings.size() == 1 ? object.siblings.front().dot : causal::Dot();
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
   // An empty join says nothing about replaced writes: we may have lost the row.
   const bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);
-  MergeAnswer answer{.changed = outcome.changed || dropped};
+  MergeAnswer answer{.changed = outcome.changed || dropped,
+                     .sole = outcome.filled.siblings.size() == 1 && outcome.filled.siblings.front().dot == only};
   if (dropped || (incoming == Incoming::hinted && has_stray(outcome.filled, seen_by_sender)))
     answer.to_show = Merge{.partition = partition,
                            .key = key,

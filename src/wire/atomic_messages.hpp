@@ -14,7 +14,7 @@
 /// partition.
 namespace starling::wire {
 
-/// The outcome of an applied write, with which its retries are answered.
+/// The outcome of an applied write that has left a register of format 1 (atomic/retired_receipts.hpp).
 struct AtomicReceipt {
   std::uint64_t fingerprint{};  ///< of the request id, the key and the operation
   std::uint64_t version{};
@@ -29,6 +29,7 @@ struct AtomicForward {
   Bytes key;
   AtomicOperation operation{};
   Duration ttl{};
+  bool subscribes{};  ///< get: the sender wants an AtomicChanged after the next write
   friend bool operator==(const AtomicForward&, const AtomicForward&) = default;
 };
 struct AtomicOutcome {
@@ -45,6 +46,7 @@ struct AtomicPrepare {
   std::uint64_t round{};  ///< 0: only reads, and leaves no promise
   std::uint64_t known{};  ///< causal::digest of the proposer's row; an equal row is sent without its values
   std::vector<std::uint64_t> fingerprints{};  ///< of the writes to be proposed
+  std::vector<NodeId> subscribers{};
   friend bool operator==(const AtomicPrepare&, const AtomicPrepare&) = default;
 };
 struct AtomicPromise {
@@ -67,16 +69,23 @@ struct AtomicAccept {
   Bytes object{};                         ///< the proposer's row with the proposal, filled and encoded
   std::vector<AtomicReceipt> receipts{};  ///< about to leave the row, so the acceptor caches them
   bool may_use_reserve{};                 ///< as in storage::Merge
+  bool reused{};  ///< the ballot had no prepare of its own: this proposal follows another of the same ballot
   friend bool operator==(const AtomicAccept&, const AtomicAccept&) = default;
 };
 struct AtomicAccepted {
   RequestId request;
   std::optional<Error> error{};
   std::uint64_t outbid{};  ///< as in AtomicPromise
+  std::uint64_t floor{};   ///< with `outbid`: the sender refuses lower rounds for every key
   friend bool operator==(const AtomicAccepted&, const AtomicAccepted&) = default;
 };
+/// Ends a subscription: the sender has accepted a proposal for the key.
+struct AtomicChanged {
+  Token token;
+  friend bool operator==(const AtomicChanged&, const AtomicChanged&) = default;
+};
 
-/// Asks a peer for the state that the sender may have missed or forgotten.
+/// Asks a peer for the state that the sender may have missed or forgotten. Only 0.4.0 copies receipts this way.
 struct AtomicSync {
   RequestId request;
   std::uint64_t cursor{};  ///< 0: from the oldest receipt

@@ -13,6 +13,10 @@ inline constexpr std::size_t atomic_value_bytes_max = std::size_t{1024} * 1024;
 /// The limit of AtomicOperation::version_min, which leaves as many versions again below 2^53.
 inline constexpr std::uint64_t atomic_version_min_max = std::uint64_t{1} << 52;
 
+/// The limit of AtomicOperation::queue_ms, and of the values that wait with it.
+inline constexpr std::uint64_t atomic_queue_ms_max = 60'000;
+inline constexpr std::size_t atomic_queued_bytes_max = 256;
+
 struct AtomicOperation {
   /// `touch` gives an existing key a new deadline and version.
   enum class Kind : std::uint8_t { get = 0, put = 1, remove = 2, add = 3, touch = 4 };  // as they travel
@@ -32,6 +36,15 @@ struct AtomicOperation {
   std::uint64_t expires{};      ///< put: if not 0, the deadline itself, in place of `ttl_ms`
   /// Set if an earlier attempt may have been applied: the time since the first one was sent.
   std::optional<std::uint64_t> retry_age_ms{};
+  /// If not 0, the client sends the writes of this session one at a time, and numbers them in `sequence`. A write thus
+  /// acknowledges the earlier ones, and its receipt replaces theirs.
+  std::uint64_t session{};
+  std::uint64_t sequence{};
+  /// A put if absent: while the key has another value, this one waits for so long to become its next.
+  std::uint64_t queue_ms{};
+  bool if_value{};        ///< remove: applies only to `value`, and also takes that out of the queue
+  bool wants_receipts{};  ///< get: fills AtomicResult::receipts
+  Bytes receipts{};       ///< put: those that a backup has saved, to be added to the key's
 
   friend bool operator==(const AtomicOperation&, const AtomicOperation&) = default;
 };
@@ -44,6 +57,7 @@ struct AtomicResult {
   std::uint64_t ttl_ms{};   ///< the time left; 0: never expires
   std::uint64_t expires{};  ///< the deadline in ms since 1970; 0: never
   std::uint64_t now_ms{};   ///< ClusterTime::earliest when the operation ran
+  Bytes receipts{};         ///< encoded, for a backup
 
   bool found() const { return version != 0; }
   friend bool operator==(const AtomicResult&, const AtomicResult&) = default;

@@ -95,7 +95,7 @@ auto fields(Of<ScanRequest> auto& m) {
 }
 auto fields(Of<Row> auto& m) { return std::tie(m.key, m.object); }
 constexpr MessageKind kind(Type<ScanReply>) { return {7, "scan_reply"}; }
-auto fields(Of<ScanReply> auto& m) { return std::tie(m.request, m.error, m.rows, m.complete_to); }
+auto fields(Of<ScanReply> auto& m) { return list(m.request, m.error, m.rows, m.complete_to, since(5, m.absent)); }
 
 auto fields(Of<ActorCheck::Claim> auto& m) { return std::tie(m.partition, m.actor, m.counter); }
 constexpr MessageKind kind(Type<ActorCheck>) { return {8, "actor_check"}; }
@@ -134,6 +134,9 @@ constexpr MessageKind kind(Type<PaxosAccept>) { return {34, "paxos_accept"}; }
 auto fields(Of<PaxosAccept> auto& m) { return std::tie(m.epoch, m.ballot, m.ring); }
 constexpr MessageKind kind(Type<PaxosAccepted>) { return {35, "paxos_accepted"}; }
 auto fields(Of<PaxosAccepted> auto& m) { return std::tie(m.epoch, m.ballot, m.promised); }
+auto fields(Of<WitnessedVote> auto& m) { return std::tie(m.epoch, m.promised, m.accepted); }
+constexpr MessageKind kind(Type<VoterReport>) { return {59, "voter_report", 5}; }
+auto fields(Of<VoterReport> auto& m) { return std::tie(m.epoch, m.ring_hash, m.admitted, m.last_vote, m.reply_wanted); }
 constexpr MessageKind kind(Type<JoinAsk>) { return {36, "join_ask"}; }
 auto fields(Of<JoinAsk> auto& m) {
   return list(m.node, m.name, m.zone, m.weight, m.peer, m.at_once, since(4, m.speaks), since(4, m.machine));
@@ -150,7 +153,7 @@ auto fields(Of<ChangeReport> auto& m) {
 constexpr MessageKind kind(Type<LineageAsk>) { return {42, "lineage_ask"}; }
 auto fields(Of<LineageAsk> auto& m) { return std::tie(m.request, m.base, m.ring); }
 constexpr MessageKind kind(Type<LineageReply>) { return {43, "lineage_reply"}; }
-auto fields(Of<LineageReply> auto& m) { return std::tie(m.request, m.refusal); }
+auto fields(Of<LineageReply> auto& m) { return list(m.request, m.refusal, since(5, m.incarnation)); }
 
 auto fields(Of<MemberUpdate> auto& m) {
   return list(m.node, m.generation, m.nonce, m.incarnation, m.state, m.accusers, m.name, m.zone, m.weight, m.peer,
@@ -228,20 +231,23 @@ constexpr MessageKind kind(Type<LeftoverReply>) { return {41, "leftover_reply"};
 auto fields(Of<LeftoverReply> auto& m) { return std::tie(m.request, m.error, m.covered); }
 
 auto fields(Of<AtomicOperation> auto& m) {
-  return std::tie(m.kind, m.value, m.addend, m.if_version, m.ttl_ms, m.keep_ttl, m.version_min, m.request_id,
-                  m.expires, m.retry_age_ms);
+  return list(m.kind, m.value, m.addend, m.if_version, m.ttl_ms, m.keep_ttl, m.version_min, m.request_id, m.expires,
+              m.retry_age_ms, since(5, m.session), since(5, m.sequence), since(5, m.queue_ms), since(5, m.if_value),
+              since(5, m.wants_receipts), since(5, m.receipts));
 }
 auto fields(Of<AtomicResult> auto& m) {
-  return std::tie(m.applied, m.version, m.value, m.ttl_ms, m.expires, m.now_ms);
+  return list(m.applied, m.version, m.value, m.ttl_ms, m.expires, m.now_ms, since(5, m.receipts));
 }
 auto fields(Of<AtomicReceipt> auto& m) { return std::tie(m.fingerprint, m.version, m.counter); }
 constexpr MessageKind kind(Type<AtomicForward>) { return {49, "atomic_forward", 4}; }
-auto fields(Of<AtomicForward> auto& m) { return std::tie(m.request, m.epoch, m.key, m.operation, m.ttl); }
+auto fields(Of<AtomicForward> auto& m) {
+  return list(m.request, m.epoch, m.key, m.operation, m.ttl, since(5, m.subscribes));
+}
 constexpr MessageKind kind(Type<AtomicOutcome>) { return {50, "atomic_outcome", 4}; }
 auto fields(Of<AtomicOutcome> auto& m) { return std::tie(m.request, m.error, m.result); }
 constexpr MessageKind kind(Type<AtomicPrepare>) { return {51, "atomic_prepare", 4}; }
 auto fields(Of<AtomicPrepare> auto& m) {
-  return std::tie(m.request, m.epoch, m.key, m.round, m.known, m.fingerprints);
+  return list(m.request, m.epoch, m.key, m.round, m.known, m.fingerprints, since(5, m.subscribers));
 }
 constexpr MessageKind kind(Type<AtomicPromise>) { return {52, "atomic_promise", 4}; }
 auto fields(Of<AtomicPromise> auto& m) {
@@ -249,10 +255,12 @@ auto fields(Of<AtomicPromise> auto& m) {
 }
 constexpr MessageKind kind(Type<AtomicAccept>) { return {53, "atomic_accept", 4}; }
 auto fields(Of<AtomicAccept> auto& m) {
-  return std::tie(m.request, m.epoch, m.key, m.round, m.object, m.receipts, m.may_use_reserve);
+  return list(m.request, m.epoch, m.key, m.round, m.object, m.receipts, m.may_use_reserve, since(5, m.reused));
 }
 constexpr MessageKind kind(Type<AtomicAccepted>) { return {54, "atomic_accepted", 4}; }
-auto fields(Of<AtomicAccepted> auto& m) { return std::tie(m.request, m.error, m.outbid); }
+auto fields(Of<AtomicAccepted> auto& m) { return list(m.request, m.error, m.outbid, since(5, m.floor)); }
+constexpr MessageKind kind(Type<AtomicChanged>) { return {60, "atomic_changed", 5}; }
+auto fields(Of<AtomicChanged> auto& m) { return std::tie(m.token); }
 constexpr MessageKind kind(Type<AtomicSync>) { return {55, "atomic_sync", 4}; }
 auto fields(Of<AtomicSync> auto& m) { return std::tie(m.request, m.cursor, m.gained); }
 auto fields(Of<AtomicSyncReply::Vote> auto& m) { return std::tie(m.partition, m.actor, m.counter); }

@@ -141,6 +141,7 @@ struct ScanReply {
   std::optional<Error> error;
   std::vector<Row> rows;
   Bytes complete_to;
+  Bytes absent{};  ///< storage::ScanAnswer::absent, encoded
   friend bool operator==(const ScanReply&, const ScanReply&) = default;
 };
 
@@ -303,7 +304,7 @@ struct Message
                    JoinAsk, JoinInvite, JoinWelcome, ChangeReport, LeftoverOffer, LeftoverReply, LineageAsk,
                    LineageReply, Reach, CommitLatency, EpochReport, ClockProbe, ClockReply, AtomicForward,
                    AtomicOutcome, AtomicPrepare, AtomicPromise, AtomicAccept, AtomicAccepted, AtomicSync,
-                   AtomicSyncReply, BucketSizesRequest, BucketSizesReply> {
+                   AtomicSyncReply, BucketSizesRequest, BucketSizesReply, VoterReport, AtomicChanged> {
   using variant::variant;
   Message();
   Message(const Message&);

@@ -119,6 +119,23 @@ struct PaxosAccepted {
   friend bool operator==(const PaxosAccepted&, const PaxosAccepted&) = default;
 };
 
+/// A lower bound of an acceptor's durable state, as another node has seen it.
+struct WitnessedVote {
+  Epoch epoch{};
+  Ballot promised{};
+  Ballot accepted{};
+  friend bool operator==(const WitnessedVote&, const WitnessedVote&) = default;
+};
+/// Exposes forgotten votes and conflicting rings (topology/voter_watch.hpp).
+struct VoterReport {
+  Epoch epoch;
+  std::uint64_t ring_hash{};
+  bool admitted{};            ///< the sender votes
+  WitnessedVote last_vote{};  ///< of the receiver
+  bool reply_wanted{};
+  friend bool operator==(const VoterReport&, const VoterReport&) = default;
+};
+
 // --- Joining, and how far a change has come (topology/joiner.hpp, topology/conductor.hpp) ------
 
 /// "I am in no cluster, and would like to be in yours."
@@ -171,7 +188,8 @@ struct LineageAsk {
 };
 struct LineageReply {
   RequestId request;
-  std::string refusal;  ///< why not, in words for the operator; empty: agreed
+  std::string refusal;          ///< why not, in words for the operator; empty: agreed
+  std::uint64_t incarnation{};  ///< of the sender, for the new ring to admit
   friend bool operator==(const LineageReply&, const LineageReply&) = default;
 };
 

@@ -15,6 +15,7 @@ namespace starling::wire {
 /// 4: rings carry a policy once the upgrade is finished (ring/policy.hpp); nodes report their security mode.
 /// Nodes compare their clocks, and writes can expire or overwrite.
 /// 5: retries leave records (causal/retry_record.hpp), and replicas say how long they remember replaced writes.
+/// Once that upgrade is finished, rings name incarnations, registers hold all receipts, and atomic keys can be watched.
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
 inline constexpr Version newest_version = 5;
@@ -22,6 +23,8 @@ inline constexpr Version newest_version = 5;
 inline constexpr Version policy_version = 4;
 /// Nodes that speak this version keep retry records.
 inline constexpr Version retry_record_version = 5;
+/// Nodes that speak this version can decode a ring with incarnations.
+inline constexpr Version incarnation_version = 5;
 
 /// The version used for messages stored on disk. Every supported release reads it, which allows downgrades.
 inline constexpr Version kept_version = 1;

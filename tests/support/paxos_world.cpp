@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "causal/codec.hpp"
+#include "ring/change.hpp"
 #include "storage/boot.hpp"
-#include "storage/receipt_records.hpp"
 
 namespace starling::atomic::test {
 
@@ -16,15 +16,18 @@ constexpr Duration request_timeout = 5s;
 PaxosWorld::PaxosWorld() {
   set_replicas({a, b, c});
   for (const NodeId node : {a, b, c, d}) restart(node);
+  skip(2min);
 }
 
 void PaxosWorld::restart(NodeId node, const std::set<NodeId>& reaches) {
   Host& one = host(node);
-  std::erase_if(effects_, [&](const auto& effect) { return effect.first == node; });
+  std::erase_if(effects_, [&](const auto& effect) {
+    return effect.first == node && !std::holds_alternative<port::SendMessage>(effect.second);
+  });
   auto boot = storage::boot(one.disk, random_, storage::Durability::full).value();
   boot.node = node;
   one.shard.emplace(storage::Shard::open(one.disk, random_.fork(), {.digests = 16, .replaced = 16}).value());
-  one.service.emplace(boot, one.recovering);
+  one.service.emplace(boot, one.recovering, now_);
   one.reaches = reaches;
   act(node, [&](Service& service, auto& view, auto& out) {
     for (const NodeId peer : reaches)
@@ -40,30 +43,32 @@ void PaxosWorld::disconnect(NodeId node, NodeId peer) {
   settle();
 }
 
-void PaxosWorld::set_replicas(const ring::PreferenceList& present, const ring::PreferenceList& next, bool upgraded) {
-  set_ring({present}, next.empty() ? ring::Assignment{} : ring::Assignment{next}, upgraded);
+void PaxosWorld::set_upgraded(bool finished) {
+  policy.incarnations = finished;
+  ring_ = ring::with_policy(*ring_, policy);
+  for (const NodeId node : {a, b, c, d}) announce_ring(node);
 }
 
-void PaxosWorld::move_other_partition(const ring::PreferenceList& present, const ring::PreferenceList& next) {
-  set_ring({{a, b, c}, present}, {{a, b, c}, next}, true);
+void PaxosWorld::admit(NodeId node) {
+  ring_ = ring::with_incarnation(*ring_, node, random_.nonzero());
+  host(node).admitted = true;
 }
 
-void PaxosWorld::set_ring(ring::Assignment present, ring::Assignment next, bool upgraded) {
-  ring::RingParts parts{.cluster = ClusterId{1}, .epoch = Epoch{ring_ ? ring_->epoch().value + 1 : 1}, .replicas = 3};
+void PaxosWorld::set_replicas(const ring::PreferenceList& present, const ring::PreferenceList& next) {
+  ring::RingParts parts{.cluster = ClusterId{1}, .epoch = Epoch{ring_ ? ring_->epoch().value + 1 : 1}, .replicas = 4};
   for (const NodeId node : {a, b, c, d}) parts.members.push_back({.id = node, .weight = 1});
   if (!next.empty()) parts.stage = ring::Stage::read_old;
-  parts.present = std::move(present);
-  parts.next = std::move(next);
-  parts.policy.upgrade_finished = upgraded;
-  if (upgraded) parts.policy.buckets["sessions"].ttl_ms = 700;
+  parts.present = {present};
+  if (!next.empty()) parts.next = {next};
+  parts.policy = policy;
   ring_ = ring::Ring::make(std::move(parts)).value();
 }
 
-const Outcome& PaxosWorld::ask(NodeId node, wire::AtomicOperation operation) {
+const Outcome& PaxosWorld::ask(NodeId node, wire::AtomicOperation operation, std::optional<std::uint64_t> watched) {
   const port::ClientToken client{outcomes_.size()};
   outcomes_.emplace_back(fail(ErrorCode::connection_lost, "unanswered"));
   act(node, [&](Service& service, auto& view, auto& out) {
-    service.on_client(client, {key, std::move(operation), request_timeout}, view, out);
+    service.on_client(client, {key, std::move(operation), request_timeout, watched}, view, out);
   });
   settle();
   return outcomes_.back();
@@ -72,7 +77,7 @@ const Outcome& PaxosWorld::ask(NodeId node, wire::AtomicOperation operation) {
 const Outcome& PaxosWorld::propose(NodeId node, NodeId peer, wire::AtomicOperation operation) {
   host(node).reaches = {peer};
   const wire::AtomicForward forward{
-      {outcomes_.size()}, ring_->epoch(), key.bytes, std::move(operation), request_timeout};
+      {outcomes_.size()}, ring_->version({}), key.bytes, std::move(operation), request_timeout};
   outcomes_.emplace_back(fail(ErrorCode::connection_lost, "unanswered"));
   effects_.emplace_back(forwarder, port::SendMessage{node, forward});
   settle();
@@ -87,7 +92,8 @@ void PaxosWorld::strand(NodeId node, NodeId peer, wire::AtomicOperation operatio
   release();
 }
 
-void PaxosWorld::sweep(NodeId node, const std::set<NodeId>& reaches) {
+void PaxosWorld::sweep(NodeId node, const std::set<NodeId>& reaches, Duration after) {
+  skip(after);
   host(node).reaches = reaches;
   act(node, [&](Service& service, auto& view, auto& out) { service.sweep(key, view, out); });
   run_for(100ms);
@@ -112,12 +118,14 @@ void PaxosWorld::release() {
   run_for(100ms);
 }
 
-void PaxosWorld::skip(Duration span) {
-  now_ = now_ + span;
-  time.earliest.unix_ms += span / 1ms;
-  time.latest = time.earliest;
-  for (const NodeId node : {a, b, c, d}) act(node, &Service::poll);
-  settle();
+void PaxosWorld::skip(Duration span, NodeId frozen) {
+  for (const Instant end = now_ + span; now_ < end; settle()) {
+    const Duration step = std::min<Duration>(end - now_, 1s);
+    now_ = now_ + step;
+    set_time(now_ms() + step / 1ms);
+    for (const NodeId node : {a, b, c, d})
+      if (node != frozen) act(node, &Service::poll);
+  }
 }
 
 void PaxosWorld::announce_ring(NodeId node) {
@@ -126,14 +134,18 @@ void PaxosWorld::announce_ring(NodeId node) {
 }
 
 void PaxosWorld::run_for(Duration length) {
-  for (const Instant end = now_ + length; now_ < end; now_ = now_ + 10ms) settle();
+  for (const Instant end = now_ + length; now_ < end; now_ = now_ + 10ms) {
+    if (now_.since_start % 500ms < 10ms)
+      for (const NodeId node : {a, b, c, d}) act(node, &Service::poll);
+    settle();
+  }
 }
 
 void PaxosWorld::act(NodeId node, const std::function<void(Service&, const port::View&, port::Outbox&)>& action) {
   Host& one = host(node);
   if (!one.service) return;
   port::Outbox out;
-  action(*one.service, {.ring = *ring_, .peers = one, .now = now_, .time = time}, out);
+  action(*one.service, {.ring = *ring_, .peers = one, .now = now_, .time = time, .admitted = one.admitted}, out);
   if (one.service->take_rollback()) one.recovering.insert(PartitionId{});
   for (port::Effect& effect : out.effects()) effects_.emplace_back(node, std::move(effect));
 }
@@ -175,16 +187,13 @@ void PaxosWorld::carry_out(NodeId node, port::Effect& effect) {
     const auto* failure = std::get_if<port::Failure>(&answer->reply);
     outcomes_[answer->token.value] =
         failure != nullptr ? std::unexpected(failure->error) : Outcome(std::get<port::AtomicReply>(answer->reply));
-  } else if (std::holds_alternative<port::ArmTimer>(effect)) {
-    act(node, [](Service& service, auto& view, auto& out) { service.on_timer(view, out); });
+  } else if (const auto* timer = std::get_if<port::ArmTimer>(&effect)) {
+    act(node, [&](Service& service, auto& view, auto& out) { service.on_timer(timer->ticket.number, view, out); });
   }
 }
 
 Result<storage::Answer> PaxosWorld::execute(NodeId node, storage::Command command) {
-  const auto* record = std::get_if<storage::SaveRecord>(&command);
-  if (host(node).records_fail && record != nullptr && record->name.starts_with(storage::receipt_record_prefix))
-    return fail(ErrorCode::disk_full, "no space");
-  writes += storage::is_read(command) ? 0 : 1;
+  writes += storage::is_any_of<storage::Put, storage::Merge>(command) ? 1 : 0;
   return host(node).shard->run({&command, 1}).front();
 }
 

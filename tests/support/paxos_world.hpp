@@ -28,6 +28,16 @@ inline wire::AtomicOperation retry_of(wire::AtomicOperation operation, Duration 
   operation.retry_age_ms = age / 1ms;
   return operation;
 }
+inline wire::AtomicOperation in_session(std::uint64_t session, std::uint64_t sequence) {
+  return {
+      .kind = Kind::add, .addend = 1, .request_id = session << 32 | sequence, .session = session, .sequence = sequence};
+}
+inline wire::AtomicOperation acquire(Bytes owner, std::uint64_t queue_ms = 10'000) {
+  return {.kind = Kind::put, .value = std::move(owner), .if_version = 0, .ttl_ms = 30'000, .queue_ms = queue_ms};
+}
+inline wire::AtomicOperation release_of(Bytes owner) {
+  return {.kind = Kind::remove, .value = std::move(owner), .if_value = true};
+}
 inline wire::AtomicOperation removal() { return {.kind = Kind::remove}; }
 
 /// Four services on real shards, with one partition on a, b and c. The test decides which messages arrive.
@@ -38,7 +48,7 @@ class PaxosWorld {
     std::set<NodeId> reaches;
     std::set<PartitionId> recovering;
     bool disk_stalled{};  ///< reads still pass
-    bool records_fail{};  ///< those of receipts, as on a full disk
+    bool admitted{true};
     storage::MemoryEngine disk;
     std::optional<storage::Shard> shard;
     std::optional<Service> service;
@@ -51,17 +61,20 @@ class PaxosWorld {
   void restart(NodeId node, const std::set<NodeId>& reaches = {a, b, c, d});
   void disconnect(NodeId node, NodeId peer);
   /// Gives all nodes the next ring. With `next`, the partition is moving.
-  void set_replicas(const ring::PreferenceList& present, const ring::PreferenceList& next = {}, bool upgraded = true);
-  /// Gives all nodes a ring with a second partition, which moves while the key's stays on a, b and c.
-  void move_other_partition(const ring::PreferenceList& present, const ring::PreferenceList& next);
+  void set_replicas(const ring::PreferenceList& present, const ring::PreferenceList& next = {});
+  /// Gives all nodes the next ring, with the upgrade to 0.5.0 finished or not.
+  void set_upgraded(bool finished);
+  /// Gives all nodes the next ring, which admits a new incarnation of this one.
+  void admit(NodeId node);
 
   /// Sends a client's request. The outcome is `connection_lost` until it is answered.
-  const Outcome& ask(NodeId node, wire::AtomicOperation operation = {});
+  const Outcome& ask(NodeId node, wire::AtomicOperation operation = {}, std::optional<std::uint64_t> watched = {});
+  const Outcome& watch(NodeId node, std::uint64_t version) { return ask(node, {}, version); }
   /// Makes `node` the proposer, reaching only `peer`.
   const Outcome& propose(NodeId node, NodeId peer, wire::AtomicOperation operation = {});
   /// Leaves a failed proposal that `peer` has promised and only `node` holds.
   void strand(NodeId node, NodeId peer, wire::AtomicOperation operation);
-  void sweep(NodeId node, const std::set<NodeId>& reaches);
+  void sweep(NodeId node, const std::set<NodeId>& reaches, Duration after = 61s);
   /// Copies the key's row, as anti-entropy and hand-over do.
   void pull(NodeId from, NodeId to);
   causal::Object row(NodeId node);
@@ -75,23 +88,25 @@ class PaxosWorld {
   }
   void release();
   void run_for(Duration time);
-  /// Advances both clocks at once, and polls each node.
-  void skip(Duration span);
+  /// Advances both clocks, and polls each node that is not frozen meanwhile.
+  void skip(Duration span, NodeId frozen = {});
+  void set_time(std::uint64_t unix_ms) { time = {WallTime{unix_ms}, WallTime{unix_ms}}; }
+  std::uint64_t now_ms() const { return time.earliest.unix_ms; }
+  void act(NodeId node, const std::function<void(Service&, const port::View&, port::Outbox&)>& action);
+  Result<storage::Answer> execute(NodeId node, storage::Command command);
   /// Tells the node of the present ring.
   void announce_ring(NodeId node);
 
   ring::Key key = *ring::Key::make_atomic("bucket", "key");
-  ClusterTime time{.earliest = {}, .latest = WallTime{}};  ///< stands still, so versions owe nothing to it
+  ClusterTime time{.earliest = {}, .latest = WallTime{}};  ///< advances only in skip()
+  ring::Policy policy{.upgrade_finished = true, .buckets = {{"sessions", {.ttl_ms = 700}}}, .incarnations = true};
   std::size_t messages{};
-  std::size_t writes{};
+  std::size_t writes{};  ///< of rows
 
  private:
-  void set_ring(ring::Assignment present, ring::Assignment next, bool upgraded);
-  void act(NodeId node, const std::function<void(Service&, const port::View&, port::Outbox&)>& action);
   void carry_out(NodeId node, port::Effect& effect);
   bool is_delayed(NodeId node, const port::Effect& effect);
   void settle();
-  Result<storage::Answer> execute(NodeId node, storage::Command command);
 
   Random random_{1};
   Instant now_;

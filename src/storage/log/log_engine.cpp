@@ -7,8 +7,8 @@
 #include "base/hash.hpp"
 #include "storage/log/free_space.hpp"
 #include "storage/log/store.hpp"
-#include "storage/receipt_records.hpp"
 #include "storage/records.hpp"
+#include "storage/transient_records.hpp"
 
 namespace starling::storage {
 
@@ -278,7 +278,7 @@ Result<std::vector<Engine::Record>> LogEngine::load_records() {
 
 Result<> LogEngine::save_record(const std::string& name, BytesView bytes) {
   const ring::Key key{.bytes = name, .token = Token{hash64(name)}};
-  if (!name.starts_with(receipt_record_prefix)) state_->manifest_end = {};
+  if (!is_transient_record(name)) state_->manifest_end = {};
   if (!bytes.empty()) return state_->put(records, key, bytes);
   const auto erased = state_->store->erase(records, key);
   return erased ? Result<>{} : std::unexpected(erased.error());
@@ -319,7 +319,7 @@ Result<> LogEngine::update_manifest(Pace pace) {
   auto current = load_records();
   if (!current) return std::unexpected(std::move(current.error()));
   std::erase_if(*current, [](const Record& record) {
-    return record.first == clean_stop_record || record.first.starts_with(receipt_record_prefix);
+    return record.first == clean_stop_record || is_transient_record(record.first);
   });
   auto saved = state_->store->save_manifest(*std::move(current));
   return saved || saved.error().code == ErrorCode::disk_full ? Result<>{} : saved;

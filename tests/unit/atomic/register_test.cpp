@@ -3,17 +3,26 @@
 #include "../../support/paxos_world.hpp"
 #include "atomic/ceiling.hpp"
 #include "atomic/operations.hpp"
-#include "atomic/receipt_log.hpp"
+#include "atomic/retired_receipts.hpp"
 
 namespace starling::atomic::test {
 namespace {
 
 wire::AtomicResult apply_at(std::uint64_t ms, Register& state, const Operation& operation) {
-  return atomic::apply(state, operation, state.receipts.size() + 1, {}, {WallTime{ms}, WallTime{ms}});
+  const ClusterTime time{WallTime{ms}, WallTime{ms}};
+  expire(state, time);
+  const auto receipt = change(state, operation, time);
+  return result_of(state, operation, receipt ? &*receipt : nullptr, time);
 }
 
 TEST_CASE("a register is decoded whole or not at all") {
-  const Register state{{Epoch{3}, 900}, 7, "value", 1234, {{UINT64_MAX, 6, INT64_MIN}, {2, 7, 0}}, 1};
+  Register state{{Epoch{3}, 900}, 7, "value", 1234};
+  state.receipts.add({UINT64_MAX, 6, std::to_string(INT64_MIN)});
+  SUBCASE("format 1") { state.retiring = 1; }
+  SUBCASE("format 2") {
+    state.receipts.add({2, 7, "reply", 8, 9, 10});
+    state.queue = {{"next", 5}};
+  }
   causal::Object row{.siblings = {to_sibling(state)}};
   CHECK(top_of(row).value() == state);
   for (Bytes& bytes = row.siblings[0].value; !bytes.empty();) {
@@ -25,13 +34,14 @@ TEST_CASE("a register is decoded whole or not at all") {
 TEST_CASE("stored ceilings and pages of receipts keep their meaning") {
   CHECK(Ceiling("\x01\xc0\x84\x3d").durable() == 1'000'000);
   // Format 2, saved at 9 ms, a loss at 5 ms, page 1, one receipt: partition 3, the fingerprint, version 7, counter 6.
-  ReceiptCache cache;
-  ReceiptLog log({{"atomic_receipts.1", "\x02\x09\x05\x01\x01\x03\x01\x02\x03\x04\x05\x06\x07\x08\x07\x06"}}, cache);
-  log.restore({});
-  const Receipt receipt{0x0807060504030201, 7, 6};
-  REQUIRE(cache.all_stored({&receipt, 1}));
-  CHECK(*cache.find(receipt.fingerprint) == receipt);
-  CHECK(log.ms_since_loss({.earliest = {20}}) == 15);
+  const RetiredReceipts retired(
+      {{"atomic_receipts.1", "\x02\x09\x05\x01\x01\x03\x01\x02\x03\x04\x05\x06\x07\x08\x07\x06"}}, {});
+  const wire::AtomicReceipt receipt{0x0807060504030201, 7, 6};
+  REQUIRE(retired.find(receipt.fingerprint) != nullptr);
+  CHECK(*retired.find(receipt.fingerprint) == receipt);
+  const auto ring = ring::Ring::make({1}, {1}, 1, {{.id = a}}, {{a}}).value();
+  const PaxosWorld::Host peers;
+  CHECK(retired.remembered_ms({}, {.ring = ring, .peers = peers, .time = {.earliest = {20}}}) == 15);
 }
 
 TEST_CASE("an add leaves other values and overflows alone") {
@@ -51,13 +61,6 @@ TEST_CASE("a counter's time to live starts when it is created") {
   CHECK(apply_at(1100, state, add) == wire::AtomicResult{true, 3, "2", 100, 1200, 1100});
 }
 
-TEST_CASE("a key deleted while the clock was ahead is swept soon after its next use") {
-  Register state{.value = "x"};
-  apply_at(1'000'000'000, state, removal());
-  apply_at(1000, state, removal());
-  CHECK(state.expires < 10'000);
-}
-
 TEST_CASE("put and touch set, keep or clear the deadline") {
   Register state;
   CHECK_FALSE(apply_at(0, state, {.kind = Kind::touch, .ttl_ms = 5}).applied);
@@ -70,14 +73,26 @@ TEST_CASE("put and touch set, keep or clear the deadline") {
   CHECK(apply_at(5, state, {.kind = Kind::put, .keep_ttl = true}).expires == 0);
 }
 
-TEST_CASE("the receipt cache forgets the oldest, by count and by age") {
-  ReceiptCache cache(10);
-  for (std::uint64_t i = 1; i <= 100; ++i) cache.add({}, {i * 3, i}, Instant{1s * i});
-  for (std::uint64_t i = 1; i <= 100; ++i) CHECK((cache.find(i * 3) != nullptr) == (i > 90));
-  CHECK(cache.remembered_ms(Instant{100s}) == 10'000);
-  cache.expire(Instant{96s} + ReceiptCache::lifetime);
-  CHECK(cache.find(95 * 3) == nullptr);
-  CHECK(cache.find(96 * 3)->version == 96);
+TEST_CASE("waiters get the key in order of arrival, unless they have withdrawn or stopped renewing") {
+  Register state;
+  const std::uint64_t version = apply_at(0, state, acquire("holder")).version;
+  for (const char* owner : {"dead", "first", "cancelled", "holder", "second"})
+    CHECK(apply_at(1, state, acquire(owner)).version == version);
+  for (const char* owner : {"second", "cancelled", "first"}) apply_at(9000, state, acquire(owner));
+  CHECK_FALSE(apply_at(9000, state, release_of("cancelled")).applied);
+  CHECK(apply_at(11'000, state, release_of("holder")).applied);
+  CHECK(apply_at(11'000, state, acquire("second")) ==
+        wire::AtomicResult{false, version + 1, "first", 8000, 19'000, 11'000});
+  CHECK(apply_at(19'000, state, {}).value == "second");
+  CHECK_FALSE(apply_at(21'000, state, {}).found());
+}
+
+TEST_CASE("a full queue takes no further waiter until a place has expired") {
+  Register state;
+  for (int i = 0; i <= 1024; ++i) apply_at(0, state, acquire(std::to_string(i)));
+  CHECK(overflows_queue(state, acquire("late"), {}));
+  CHECK_FALSE(overflows_queue(state, acquire("5"), {}));
+  CHECK_FALSE(overflows_queue(state, acquire("late"), {.earliest = {10'000}}));
 }
 
 }  // namespace

@@ -19,18 +19,56 @@ TEST_CASE("each history is linearizable, and is not with its planted bug") {
   }
 }
 
-TEST_CASE_FIXTURE(PaxosWorld, "a read costs one exchange, and a write adds one put") {
+TEST_CASE_FIXTURE(PaxosWorld, "a read costs one exchange, and a write one round trip") {
   const std::uint64_t version = ask(a, put("x")).value().version;
   messages = writes = 0;
   CHECK(ask(a).value().value == "x");
   CHECK(messages == 2);
   CHECK(writes == 0);
   CHECK(ask(a, {.kind = Kind::put, .if_version = version}).value().version == version + 1);
-  CHECK(messages == 2 + 6);
+  CHECK(messages == 2 + 4);
   CHECK(writes == 3);
 }
 
-TEST_CASE_FIXTURE(PaxosWorld, "operations from all nodes share a round, and the row stays small") {
+TEST_CASE_FIXTURE(PaxosWorld, "a restarted replica costs one more prepare, and then gets every write again") {
+  ask(a, put("x"));
+  restart(c);
+  for (int i = 0; i < 2; ++i) ask(a, put("y"));
+  messages = writes = 0;
+  ask(a, put("z"));
+  CHECK(messages == 4);
+  CHECK(writes == 3);
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "reads and failed comparisons write nothing") {
+  SUBCASE("after a restart, with a replica down") {
+    ask(a, put("x"));
+    for (const NodeId node : {a, b, c}) restart(node, {a, c});
+  }
+  SUBCASE("after a restart of four replicas") {
+    set_replicas({a, b, c, d});
+    ask(a, put("x"));
+    for (const NodeId node : {a, b, c, d}) restart(node);
+  }
+  SUBCASE("at a replica that has missed the write") { propose(b, c, put("x")); }
+  SUBCASE("at a replica that has a copy") {
+    propose(b, c, put("x"));
+    pull(b, a);
+  }
+  SUBCASE("after a ring change") {
+    ask(a, put("x"));
+    set_replicas({a, d, c});
+    pull(b, d);
+  }
+  writes = 0;
+  CHECK(ask(a).value().value == "x");
+  CHECK(ask(a, create("y")).value().value == "x");
+  key = *ring::Key::make_atomic("bucket", "absent");
+  CHECK_FALSE(ask(a, removal()).value().applied);
+  CHECK(writes == 0);
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "operations from all nodes share a round") {
   ask(a, increment());
   writes = 0;
   host(a).disk_stalled = true;
@@ -38,7 +76,10 @@ TEST_CASE_FIXTURE(PaxosWorld, "operations from all nodes share a round, and the 
   release();
   CHECK(ask(d).value().value == "101");
   CHECK(writes == 2 * 3);
-  for (int i = 0; i < 2; ++i) ask(a, increment());
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "writes without an id leave one receipt for each node") {
+  for (std::uint64_t i = 0; i < 200; ++i) ask(NodeId{i % 4 + 1}, increment());
   CHECK(row(c).siblings.at(0).value.size() < 256);
 }
 
@@ -47,22 +88,12 @@ TEST_CASE_FIXTURE(PaxosWorld, "an id that is reused for another operation is a n
   CHECK(ask(a, {.kind = Kind::add, .addend = 5, .request_id = 1}).value().value == "6");
 }
 
-TEST_CASE_FIXTURE(PaxosWorld, "a retry does not revive a swept key") {
-  const auto first = ask(a, increment(1)).value();
-  ask(a, removal());
-  sweep(a, {b, c});
-  for (const NodeId node : {a, b, c}) CHECK_FALSE(row(node).live());
-  CHECK(propose(c, b, increment(1)).value() == first);
-  CHECK_FALSE(ask(a).value().found());
-}
-
 TEST_CASE_FIXTURE(PaxosWorld, "the bucket's time to live applies, and a sweep waits for it") {
   key = *ring::Key::make_atomic("sessions", "key");
   CHECK(ask(d, {.kind = Kind::put, .ttl_ms = 0}).value().ttl_ms == 0);
   CHECK(ask(d, put("x")).value().ttl_ms == 700);
-  sweep(a, {b, c});
+  sweep(a, {b, c}, 0s);
   CHECK(ask(d).value().found());
-  time.earliest = {700};
   sweep(a, {b, c});
   CHECK_FALSE(row(c).live());
   CHECK(host(a).service->idle());
@@ -71,12 +102,12 @@ TEST_CASE_FIXTURE(PaxosWorld, "the bucket's time to live applies, and a sweep wa
 TEST_CASE_FIXTURE(PaxosWorld, "a deadline waits until the time is known") {
   time.latest.reset();
   const Outcome& outcome = ask(a, {.kind = Kind::put, .ttl_ms = 5});
-  time.latest = WallTime{100};
+  time.latest = WallTime{now_ms() + 100};
   run_for(100ms);
-  CHECK(outcome.value().expires == 105);
+  CHECK(outcome.value().expires == now_ms() + 105);
 }
 
-TEST_CASE_FIXTURE(PaxosWorld, "when the proposer is lost, requests that can be repeated move on at once") {
+TEST_CASE_FIXTURE(PaxosWorld, "when the proposer is lost, requests move on at once") {
   delay<wire::AtomicOutcome>(a);
   const Outcome& named = ask(d, increment(1));
   const Outcome& unnamed = ask(d, increment());
@@ -84,7 +115,7 @@ TEST_CASE_FIXTURE(PaxosWorld, "when the proposer is lost, requests that can be r
   const Outcome& unapplied = ask(d, {.kind = Kind::put, .if_version = 0, .request_id = 2});
   disconnect(d, a);
   CHECK(named.value().value == "1");
-  CHECK(fails_with(unnamed, ErrorCode::in_doubt));
+  CHECK(unnamed.value().value == "2");
   CHECK(read.value().value == "2");
   CHECK(fails_with(unapplied, ErrorCode::in_doubt));
 }
@@ -118,20 +149,12 @@ TEST_CASE_FIXTURE(PaxosWorld, "a read does not return a proposal that only the o
   CHECK_FALSE(propose(b, a));
 }
 
-TEST_CASE_FIXTURE(PaxosWorld, "a node fetches all pages of receipts") {
-  host(a).disk_stalled = true;
-  for (std::uint64_t id = 1; id <= 14000; ++id) ask(a, increment(id));
-  release();
-  for (const NodeId node : {a, b, c}) restart(node);
-  CHECK(ask(a, increment(4200)).value().value == "4200");
-}
-
-TEST_CASE_FIXTURE(PaxosWorld, "receipts outlive restarts of all replicas, also those of a swept key") {
+TEST_CASE_FIXTURE(PaxosWorld, "receipts outlive restarts of all replicas, also those of a deleted key") {
   for (std::uint64_t id = 1; id <= 200; ++id) {
     ask(a, increment(id));
     if (id % 100 != 0) continue;
     ask(a, removal());
-    sweep(a, {b, c});
+    sweep(a, {b, c}, 20s);
     for (const NodeId node : {a, b, c}) restart(node, {});
     host(a).reaches = {b, c};
   }
@@ -142,7 +165,7 @@ TEST_CASE_FIXTURE(PaxosWorld, "receipts outlive restarts of all replicas, also t
 TEST_CASE_FIXTURE(PaxosWorld, "clocks far apart grant no lease, but release one") {
   key = *ring::Key::make_atomic("sessions", "key");
   ask(a, put("x"));
-  time.latest = WallTime{60'001};
+  time.latest = WallTime{now_ms() + 60'001};
   CHECK(fails_with(ask(a, put("y")), ErrorCode::unavailable));
   CHECK(ask(a, removal()).value().applied);
 }
@@ -164,7 +187,7 @@ TEST_CASE_FIXTURE(PaxosWorld, "a write is in doubt only once it was proposed") {
     expected = ErrorCode::timed_out;
   }
   SUBCASE("no acceptance") {
-    delay<wire::AtomicAccepted>(b);
+    delay<wire::AtomicAccepted>(a, b, c);
     expected = ErrorCode::in_doubt;
   }
   const Outcome& outcome = ask(a, put("x"));
@@ -212,7 +235,10 @@ TEST_CASE_FIXTURE(PaxosWorld, "requests beyond the limits, or before the upgrade
   CHECK(fails_with(ask(a, put(largest)), ErrorCode::overloaded));
   release();
   CHECK(ask(a, put(largest)).value().applied);
-  set_replicas({a, b, c}, {}, false);
+  CHECK(fails_with(ask(a, {.kind = Kind::put, .receipts = "junk"}), ErrorCode::invalid));
+  CHECK(fails_with(ask(a, acquire(Bytes(257, 'x'))), ErrorCode::invalid));
+  policy = {};
+  set_replicas({a, b, c});
   CHECK(fails_with(ask(a), ErrorCode::invalid));
 }
 

@@ -1,0 +1,123 @@
+#include "atomic/batch.hpp"
+
+#include <algorithm>
+
+#include "atomic/retired_receipts.hpp"
+#include "base/ensure.hpp"
+#include "base/planted.hpp"
+
+namespace starling::atomic {
+
+namespace {
+
+/// With clocks further apart, a lease could outlast its holder by as much.
+constexpr std::uint64_t clock_spread_ms_max = 60'000;
+/// Receipts pile up in a register of format 1 while competing proposers keep it from settling.
+constexpr std::size_t retiring_receipts_max = 4096;
+
+const Receipt* find_receipt(const Register& state, const Job& job, const Promises& promises) {
+  if (!is_write(job.operation) || planted(Bug::receipt_ignored)) return nullptr;
+  const Receipt* in_row = state.receipts.find(job.fingerprint);
+  return in_row != nullptr || planted(Bug::receipt_not_cached) ? in_row : promises.retired().find(job.fingerprint);
+}
+
+/// Returns the state of a key without a row. The row of any write within the retry window would still be there.
+Register absent_register(std::uint64_t round, const port::View& view) {
+  Register state{.version = initial_version(round, view.time)};
+  state.receipts.sessions.forgotten_ms = state.receipts.others.forgotten_ms =
+      view.time.latest ? view.time.ago(retry_window_ms) : undated;
+  if (!view.ring.policy().incarnations) state.retiring = 0;
+  return state;
+}
+
+Result<> check_time(const Register& state, const Job& job, const ClusterTime& time) {
+  const bool sets_deadline = job.operation.ttl_ms > 0U || job.operation.queue_ms != 0;
+  if (!time.latest && (sets_deadline || (state.value && state.expires != 0)))
+    return fail(ErrorCode::not_ready, unknown_time().message);
+  if (sets_deadline && time.latest->unix_ms > time.earliest.unix_ms + clock_spread_ms_max)
+    return fail(ErrorCode::unavailable, clocks_differ_message);
+  return {};
+}
+
+/// Fails unless the lack of a receipt proves that the write has not been applied.
+Result<> check_unapplied(const Register& state, const Job& job, const Promises& promises, const port::View& view) {
+  const Operation& operation = job.operation;
+  if (operation.sequence < state.receipts.last_sequence(operation.session) && !planted(Bug::late_sequence_applied))
+    return fail(ErrorCode::in_doubt, "its session has sent a later write since");
+  if (!job.is_retry() || planted(Bug::forgotten_retry_applied)) return {};
+  if (state.value && operation.if_version == state.version) return {};  // it would have changed the version
+  if (!view.time.latest) return fail(ErrorCode::not_ready, unknown_time().message);
+  const Receipts::List& list = operation.session != 0 ? state.receipts.sessions : state.receipts.others;
+  const std::uint64_t remembered_ms = std::min(
+      view.time.ago(list.forgotten_ms), std::max(view.time.ago(state.receipts.since_ms), promises.remembered_ms()));
+  if (operation.retry_age_ms.value_or(0) + (view.now - job.arrived) / 1ms < remembered_ms) return {};
+  return fail(ErrorCode::in_doubt, forgotten_retry_message);
+}
+
+Result<> check_capacity(const Register& state, const Operation& operation, const ClusterTime& time) {
+  if (overflows_queue(state, operation, time))
+    return fail(ErrorCode::overloaded, "too many values wait for the key; try again");
+  if (state.retiring && (operation.queue_ms != 0 || !operation.receipts.empty()))
+    return fail(ErrorCode::stale_ring, "a replica of the key has not learned that the upgrade is finished");
+  if (state.retiring && state.receipts.others.entries.size() >= retiring_receipts_max)
+    return fail(ErrorCode::overloaded, "several nodes compete for the key; try again");
+  return {};
+}
+
+Result<wire::AtomicResult> run_job(Register& state, Job& job, const Promises& promises, const port::View& view) {
+  const Operation& operation = job.operation;
+  const Receipt* earlier = find_receipt(state, job, promises);
+  job.is_in_state = earlier != nullptr;
+  auto possible = check_time(state, job, view.time);
+  if (possible && (earlier != nullptr || !is_write(operation))) return result_of(state, operation, earlier, view.time);
+  if (possible) possible = check_unapplied(state, job, promises, view);
+  if (possible) possible = check_capacity(state, operation, view.time);
+  if (!possible) return std::unexpected(std::move(possible.error()));
+
+  job.is_in_state = changes(state, operation);
+  auto receipt = change(state, operation, view.time);
+  if (!receipt) return result_of(state, operation, nullptr, view.time);
+  receipt->fingerprint = job.fingerprint;
+  receipt->session = state.retiring ? 0 : operation.session;
+  receipt->sequence = operation.sequence;
+  state.receipts.add(*receipt);
+  return result_of(state, operation, &*receipt, view.time);
+}
+
+}  // namespace
+
+bool may_change(const Register& state, const Batch& batch, const Promises& promises, const ClusterTime& time) {
+  if (state.value && time.has_passed(state.expires) && !planted(Bug::expiry_not_written)) return true;
+  // The clock was ahead at the removal, so the row would stay.
+  if (!state.value && time.latest && state.expires > time.latest->unix_ms + 2 * retry_window_ms) return true;
+  return std::ranges::any_of(batch, [&](const Job& job) {
+    return changes(state, job.operation) && find_receipt(state, job, promises) == nullptr;
+  });
+}
+
+void run_batch(Register& state, Ballot ballot, Batch& batch, const Promises& promises, const port::View& view,
+               bool is_steady) {
+  if (state.ballot.round == 0) state = absent_register(ballot.round, view);
+  state.ballot = ballot;
+  if (view.ring.policy().incarnations) state.retiring.reset();
+  expire(state, view.time);
+  const bool sweeps = !state.value && !batch.empty() && batch.back().purpose == Purpose::sweep;
+  if (state.retiring && promises.settled()) retire_receipts(state, sweeps ? 0 : receipts_kept);
+
+  for (Job& job : batch) {
+    const std::uint64_t version_before = state.version;
+    job.result = run_job(state, job, promises, view);
+    expire(state, view.time);
+    ensure(state.version >= version_before, "a key's version only grows");
+  }
+  const std::uint64_t now_ms = view.time.earliest.unix_ms;
+  state.receipts.date(view.time);
+  if (!state.retiring) state.receipts.trim(is_steady ? now_ms : 0);
+  if (!state.value) state.expires = std::min(state.receipts.last_write_ms(), now_ms) + retry_window_ms;
+}
+
+bool may_be_swept(const Register& state, const ClusterTime& time) {
+  return !state.value && (state.retiring || time.has_passed(state.expires) || planted(Bug::swept_within_window));
+}
+
+}  // namespace starling::atomic

@@ -1,0 +1,29 @@
+#pragma once
+
+#include "port/peers.hpp"
+#include "wire/atomic_operation.hpp"
+
+namespace starling::atomic {
+
+/// Keeps the retry window true when the cluster's time jumps or this process is frozen.
+class ClockGuard {
+ public:
+  explicit ClockGuard(Instant now) : last_(now), steady_since_(now), stall_began_(now), stall_ended_(now) {}
+
+  /// Call it in every step, and at least once a second.
+  void observe(const port::View& view);
+  /// Returns whether the cluster's time has kept pace with this node's timer for a whole retry window. Only then does a
+  /// receipt's date show that it is old.
+  bool is_steady() const;
+  /// Adds the time that a write may have waited unread to its age: it may have been retried elsewhere since.
+  void add_stall(wire::AtomicOperation& operation) const;
+
+ private:
+  Instant last_;
+  std::uint64_t last_ms_{};
+  Instant steady_since_;
+  Instant stall_began_;
+  Instant stall_ended_;
+};
+
+}  // namespace starling::atomic

@@ -1,0 +1,146 @@
+#include "atomic/retired_receipts.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "storage/transient_records.hpp"
+
+namespace starling::atomic {
+
+namespace {
+
+constexpr Duration retired_lifetime = 1ms * request_id_window_ms;
+constexpr std::size_t retired_max = 400'000;
+constexpr std::uint8_t undated_page_format = 1;
+constexpr std::uint64_t stored_pages = 128;
+
+wire::AtomicReceipt read_retired(ByteReader& in) {
+  return {in.fixed64(), in.varint(), static_cast<std::int64_t>(in.varint())};
+}
+
+wire::AtomicReceipt to_wire(const Receipt& receipt) {
+  wire::AtomicReceipt retired{receipt.fingerprint, receipt.version};
+  std::from_chars(receipt.reply.data(), receipt.reply.data() + receipt.reply.size(), retired.counter);
+  return retired;
+}
+
+}  // namespace
+
+Receipt from_wire(const wire::AtomicReceipt& receipt) {
+  return {receipt.fingerprint, receipt.version, std::to_string(receipt.counter)};
+}
+
+Bytes encode_retiring(const Register& state) {
+  const auto& receipts = state.receipts.others.entries;
+  ByteWriter out(varint_bytes_max * (2 + 3 * receipts.size()));
+  out.varint(receipts.size());
+  for (const Receipt& receipt : receipts) {
+    out.fixed64(receipt.fingerprint);
+    out.varint(receipt.version);
+    out.varint(static_cast<std::uint64_t>(to_wire(receipt).counter));
+  }
+  out.varint(state.retiring.value_or(0));
+  return std::move(out).take();
+}
+
+void read_retiring(ByteReader& in, Register& state) {
+  const std::size_t count = in.count(sizeof(Receipt::fingerprint));
+  for (std::size_t i = 0; i < count; ++i) state.receipts.add(from_wire(read_retired(in)));
+  state.retiring = in.varint();
+  in.require(state.retiring <= count);
+}
+
+std::vector<wire::AtomicReceipt> retiring_receipts(const Register& state) {
+  std::vector<wire::AtomicReceipt> retiring(state.retiring.value_or(0));
+  std::ranges::transform(std::span(state.receipts.others.entries).first(retiring.size()), retiring.begin(), to_wire);
+  return retiring;
+}
+
+void retire_receipts(Register& state, std::size_t kept) {
+  auto& receipts = state.receipts.others.entries;
+  receipts.erase(receipts.begin(), receipts.begin() + static_cast<std::ptrdiff_t>(state.retiring.value_or(0)));
+  state.retiring = receipts.size() >= 2 * kept ? receipts.size() - kept : 0;
+}
+
+RetiredReceipts::RetiredReceipts(const std::map<std::string, Bytes>& records, Instant now)
+    : complete_since_(now), last_unfinished_(now) {
+  std::map<std::uint64_t, std::uint64_t> saved_ms;  // by page
+  for (const auto& [name, bytes] : records) {
+    if (!name.starts_with(storage::receipt_record_prefix)) continue;
+    records_.insert(name);
+    ByteReader in(bytes);
+    const bool dated = in.byte() != undated_page_format;
+    const std::uint64_t saved = dated ? in.varint() : undated;
+    const std::uint64_t last_loss = dated ? in.varint() : undated;
+    const std::uint64_t page = in.varint();
+    for (std::size_t left = in.count(sizeof(Receipt::fingerprint)); left > 0; --left) {
+      in.varint();  // partition
+      add(std::array{read_retired(in)}, now);
+    }
+    saved_ms[page] = saved;
+    last_page_ = std::max(last_page_, page);
+    if (page == last_page_) stored_since_ms_ = last_loss;
+  }
+  if (last_page_ >= stored_pages)  // older pages were overwritten
+    stored_since_ms_ = std::max(stored_since_ms_, saved_ms.upper_bound(last_page_ - stored_pages)->second);
+}
+
+/// Adds an undated page. The next start, also one of 0.4.0, then vouches for no earlier time.
+void RetiredReceipts::mark_incomplete(Step& step) {
+  ByteWriter page(2 + varint_bytes_max);
+  page.byte(undated_page_format);
+  page.varint(last_page_ + 1);
+  page.varint(0);
+  records_.insert(storage::receipt_record_prefix);
+  step.store(step.next_request(), storage::SaveRecord{storage::receipt_record_prefix, std::move(page).take()});
+}
+
+void RetiredReceipts::poll(Step& step) {
+  const ring::Ring& ring = step.view.ring;
+  const Instant now = step.view.now;
+  if (ring.policy().upgrade_finished && !ring.policy().incarnations) {
+    last_unfinished_ = now;
+    if (!std::exchange(marked_, true)) mark_incomplete(step);
+  }
+  while (!arrivals_.empty() && arrivals_.front().first + retired_lifetime < now) evict_oldest();
+  if (last_unfinished_ + retired_lifetime < now)
+    for (const std::string& name : std::exchange(records_, {}))
+      step.store(step.next_request(), storage::SaveRecord{name, {}});
+  if (!in_use()) return;
+
+  // While a partition is fetched, every round still asks its old replicas.
+  std::set<PartitionId> fetched = std::exchange(fetching_, {});
+  for (const PartitionId partition : ring.moving_partitions())
+    if (ring.stage() == ring::Stage::read_old && std::ranges::count(ring.fetchers(partition), step.self) > 0)
+      fetching_.insert(partition);
+  for (const PartitionId partition : fetched)
+    if (!fetching_.contains(partition)) gained_[partition] = now;
+}
+
+void RetiredReceipts::add(std::span<const wire::AtomicReceipt> receipts, Instant now) {
+  for (const wire::AtomicReceipt& receipt : receipts)
+    if (receipts_.emplace(receipt.fingerprint, receipt).second) arrivals_.emplace_back(now, receipt.fingerprint);
+  while (arrivals_.size() > retired_max) evict_oldest();
+}
+
+void RetiredReceipts::evict_oldest() {
+  stored_since_ms_ = undated;
+  complete_since_ = arrivals_.front().first;
+  receipts_.erase(arrivals_.front().second);
+  arrivals_.pop_front();
+}
+
+const wire::AtomicReceipt* RetiredReceipts::find(std::uint64_t fingerprint) const {
+  const auto found = receipts_.find(fingerprint);
+  return found == receipts_.end() ? nullptr : &found->second;
+}
+
+std::uint64_t RetiredReceipts::remembered_ms(PartitionId partition, const port::View& view) const {
+  if (!in_use()) return request_id_window_ms;  // none has retired for at least so long
+  const auto age_of = [&](Instant since) { return static_cast<std::uint64_t>((view.now - since) / 1ms); };
+  const std::uint64_t own = std::max(age_of(complete_since_), view.time.ago(stored_since_ms_));
+  const auto gained = gained_.find(partition);
+  return gained == gained_.end() ? own : std::min(own, age_of(gained->second));
+}
+
+}  // namespace starling::atomic

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <deque>
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+
+#include "atomic/register.hpp"
+#include "atomic/step.hpp"
+
+/// The receipts of 0.4.0, which are used until the upgrade from it is finished. Its registers hold only the newest.
+/// The others *retire*: one chosen proposal hands them to the acceptors, and the next one drops them.
+namespace starling::atomic {
+
+Receipt from_wire(const wire::AtomicReceipt& receipt);
+/// Encode and read the receipts of a register of format 1.
+Bytes encode_retiring(const Register& state);
+void read_retiring(ByteReader& in, Register& state);
+std::vector<wire::AtomicReceipt> retiring_receipts(const Register& state);
+/// Drops the receipts that were retiring, and retires all but the newest `kept`. The register must be a chosen one.
+void retire_receipts(Register& state, std::size_t kept);
+
+/// An acceptor's retired receipts: those that 0.4.0 has stored, and those that it was handed since its start.
+class RetiredReceipts {
+ public:
+  RetiredReceipts(const std::map<std::string, Bytes>& records, Instant now);
+
+  /// Follows the ring, forgets old receipts, and deletes the records once they are obsolete.
+  void poll(Step& step);
+  void add(std::span<const wire::AtomicReceipt> receipts, Instant now);
+  /// Reports that the stored receipts may be incomplete.
+  void on_data_lost() { stored_since_ms_ = undated; }
+
+  /// Returns false once no retry can need a retired receipt.
+  bool in_use() const { return !records_.empty(); }
+  /// Returns null if the receipt is unknown.
+  const wire::AtomicReceipt* find(std::uint64_t fingerprint) const;
+  /// Returns the age below which this node has every receipt that it, or a replica that it replaced, was handed.
+  std::uint64_t remembered_ms(PartitionId partition, const port::View& view) const;
+
+ private:
+  void mark_incomplete(Step& step);
+  void evict_oldest();
+
+  std::map<std::uint64_t, wire::AtomicReceipt> receipts_;
+  std::deque<std::pair<Instant, std::uint64_t>> arrivals_;
+  std::set<std::string> records_;
+  std::uint64_t last_page_{};
+  std::uint64_t stored_since_ms_{};  ///< the records were complete from then until the start
+  Instant complete_since_;           ///< and the memory is from then on
+  Instant last_unfinished_;
+  bool marked_{};
+  std::set<PartitionId> fetching_;
+  std::map<PartitionId, Instant> gained_;
+};
+
+}  // namespace starling::atomic

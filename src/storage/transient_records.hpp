@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string_view>
+
+namespace starling::storage {
+
+/// Begins the names of the records in which 0.4.0 keeps the receipts of atomic writes.
+inline constexpr const char* receipt_record_prefix = "atomic_receipts.";
+/// Holds the last vote on an atomic key that this node has seen of each peer.
+inline constexpr const char* witnessed_votes_record = "atomic_witnessed";
+
+/// Returns whether the record changes with ordinary requests and is not needed after a salvage. The log does not copy
+/// such records into its manifest.
+inline bool is_transient_record(std::string_view name) {
+  return name.starts_with(receipt_record_prefix) || name == witnessed_votes_record;
+}
+
+}  // namespace starling::storage
