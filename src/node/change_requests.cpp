@@ -8,6 +8,7 @@
 #include "node/cluster.hpp"
 #include "node/forced_removal.hpp"
 #include "node/placement.hpp"
+#include "node/report/agreement.hpp"
 #include "node/report/change_reply.hpp"
 #include "node/report/change_status.hpp"
 #include "node/report/change_warnings.hpp"
@@ -49,7 +50,8 @@ Result<std::optional<topology::Intent>> intent_of(const Cluster& cluster, const 
       continue;
     }
     const auto joiner = node ? std::ranges::find(joiners, *node, &wire::JoinAsk::node) : joiners.end();
-    if (joiner != joiners.end() && joiner->speaks < wire::policy_version)
+    if (joiner != joiners.end() &&
+        joiner->speaks < std::max(wire::policy_version, port::required_version(cluster.ring())))
       intent.older = joiner->name.empty() ? to_string(joiner->node) : joiner->name;
     if (joiner != joiners.end())
       intent.come.push_back(member_of(*joiner));
@@ -121,6 +123,8 @@ void ChangeRequests::dry_run(const Cluster& cluster, const Asked& asked, const t
 
 void ChangeRequests::on_client(Cluster& cluster, port::ClientToken client, port::ChangeRequest request, Instant now,
                                port::Outbox& out) {
+  if (auto possible = check_agreement(cluster, now); !possible && !request.force && request.kind != Kind::rebalance)
+    return refuse(client, std::move(possible.error()), out);
   if (request.kind == Kind::abort && !request.dry_run) {
     const Instant deadline = now + request.timeout.value_or(patience);
     const port::View view = cluster.view(now);
@@ -157,13 +161,18 @@ void ChangeRequests::force(Cluster& cluster, const Asked& asked, Instant now, po
   const auto gone = gone_for_good(cluster, asked.request.nodes);
   if (!gone) return refuse(asked.client, gone.error(), out);
   const port::View view = cluster.view(now);
-  if (!asked.request.dry_run) return cluster.new_lineage.begin(asked.client, *gone, asked.deadline, view, out);
-  const auto ring = cluster.new_lineage.forecast(*gone, view);
+  const topology::Obstacles obstacles = cluster.voters.obstacles(now);
+  if (!asked.request.dry_run)
+    return cluster.new_lineage.begin(asked.client, *gone, asked.deadline, view, out, obstacles,
+                                     cluster.votes.incarnation());
+  const auto ring = cluster.new_lineage.forecast(*gone, view, obstacles);
   if (!ring) return refuse(asked.client, ring.error(), out);
   auto reply = forced_reply(view.ring, *ring, nameable(cluster, view.ring, now), partition_bytes_);
   reply.epoch = view.ring.epoch();
   const auto alive = alive_lately(cluster, *gone, now);
-  reply.may_be_lost = price_of(cluster, *gone, alive, partition_bytes_);
+  reply.may_be_lost = price_of(cluster, obstacles);
+  if (!gone->empty())
+    reply.may_be_lost += (reply.may_be_lost.empty() ? "" : " ") + price_of(cluster, *gone, alive, partition_bytes_);
   for (const NodeId node : alive) reply.alive_lately.push_back(short_name_of(cluster.membership, node));
   out.answer(asked.client, std::move(reply));
 }

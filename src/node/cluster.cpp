@@ -3,6 +3,7 @@
 #include "node/peer_book.hpp"
 #include "node/report/node_names.hpp"
 #include "node/rooms.hpp"
+#include "storage/fork_records.hpp"
 
 namespace starling::node {
 
@@ -46,6 +47,11 @@ Cluster::Cluster(Rooms& rooms, ring::Ring ring)
 
 void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port::Outbox& out) {
   out.add(port::JoinedCluster{record.cluster});
+  votes.on_ring(ring());
+  // The first start of a fork is a new node. Otherwise the incarnation is saved before the signs of the loss are
+  // erased.
+  renewed_ = boot.records.contains(storage::fork_record) && !boot.records.contains(recovery::BootIdCheck::record_name);
+  if ((in_doubt || !boot.damage.empty() || !boot.lost.empty()) && !std::exchange(renewed_, true)) votes.renew(out);
   recovering.start(in_doubt, ring(), boot.node, tickets, out);
   membership.on_ring(book.epoch(), member_ids(ring()));
   auto known = known_members(boot, record);
@@ -57,7 +63,6 @@ void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port
   repair.start(view(now), out);
   if (const auto& lacking = recovering.partitions(); !lacking.empty())
     repair.repair_now({lacking.begin(), lacking.end()}, view(now), out);
-  votes.on_ring(ring());
   changes.start(*this, now, out);
   expiry.start(*this, now, out);
   schedule_poll(now, out);
@@ -72,6 +77,7 @@ void Cluster::on_config_changed(Instant now, port::Outbox& out) {
 
 void Cluster::on_connected(NodeId node, Instant now, port::Outbox& out) {
   clock.on_connected(node);
+  voters.on_connected(node, out);
   actor_check.on_connected(node, out);
   handoff.on_connected(node, view(now), out);
   transfer.on_connected(node, view(now), out);
@@ -111,6 +117,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   quorum_watch.poll(
       ring(), membership, [this](NodeId node) { return full_name_of(membership, node); }, out);
   if (!stranger()) votes.recover_votes(now, out);
+  voters.poll(view(now), out);
   secret_rollover.poll(view(now), epochs, votes, out);
   clock.tick(view(now), out);
   atomic.poll(view(now), out);
@@ -137,21 +144,31 @@ void Cluster::after_step(Instant now, port::Outbox& out) {
   }
   if (auto lacking = transfer.take_lacking()) repair.on_lacking(*std::move(lacking), view(now), out);
   for (auto& [former_owner, page] : atomic.take_pages()) repair.on_message(former_owner, page, view(now), out);
+  handle_rollback(now, out);
   handle_data_loss(now, out);
+  if (recovering.partitions().empty()) votes.on_recovered(out);
+  votes.set_frozen(!book.conflicts().empty());
   changes.after_step(*this, now, out);
 }
 
+void Cluster::handle_rollback(Instant now, port::Outbox& out) {
+  const bool superseded = votes.take_superseded();
+  if (superseded) rolled_back_ = renewed_ = false;
+  for (const bool exposed : {superseded, atomic.take_rollback(), voters.take_rollback()})
+    if (exposed && !actor_check.rolled_back()) actor_check.doubt_all(ring(), out);
+  if (!actor_check.rolled_back() || std::exchange(rolled_back_, true)) return;
+  if (!std::exchange(renewed_, true)) votes.renew(out);
+  votes.doubt_votes(out);
+  const auto ours = ring().partitions_of(boot.node);
+  recovering.add(ours, "was rolled back, according to its peers", tickets, out);
+  reviewed_.reset();  // an earlier recovery may have left no progress to make
+  superseded ? repair.start_over(ours, view(now), out) : repair.repair_now(ours, view(now), out);
+}
+
 void Cluster::handle_data_loss(Instant now, port::Outbox& out) {
-  if (atomic.take_rollback() && !actor_check.rolled_back()) actor_check.doubt_all(ring(), out);
-  if (actor_check.rolled_back() && !std::exchange(rolled_back_, true)) {
-    const auto ours = ring().partitions_of(boot.node);
-    recovering.add(ours, "was rolled back, according to its peers", tickets, out);
-    reviewed_.reset();  // an earlier recovery may have left no progress to make
-    repair.repair_now(ours, view(now), out);
-    votes.doubt_votes(out);
-  }
   if (const auto damaged = repair.take_damaged(); !damaged.empty()) {
     recovering.recover(damaged, ring(), tickets, out);
+    atomic.on_rows_lost();
     transfer.start_over(damaged, view(now), out);
     repair.start_over(damaged, view(now), out);
   }

@@ -30,6 +30,7 @@
 #include "topology/new_lineage.hpp"
 #include "topology/ring_book.hpp"
 #include "topology/secret_rollover.hpp"
+#include "topology/voter_watch.hpp"
 #include "transfer/transfer.hpp"
 #include "wire/boot_id.hpp"
 
@@ -43,7 +44,8 @@ struct Cluster {
 
   const ring::Ring& ring() const { return *book.ring(); }
   port::View view(Instant now) const {
-    return {ring(), membership, now, served_at, &handoff.owed(), peer_read, &slow_disks.members(), clock.time()};
+    return {ring(),       membership,      now, served_at, &handoff.owed(), peer_read, &slow_disks.members(),
+            clock.time(), votes.admitted()};
   }
   /// Returns the view for a data request, and records the activity.
   port::View serving(Instant now) {
@@ -83,6 +85,7 @@ struct Cluster {
   recovery::Recovering& recovering;
 
   topology::RingBook book;
+  topology::VoterWatch voters{boot.node, votes, book};
   topology::Joiners joiners;
   topology::Conductor conductor;
   topology::NewLineage new_lineage;
@@ -102,7 +105,7 @@ struct Cluster {
   transfer::Transfer transfer;
   repair::Repair repair;
   coordinator::Coordinator coordinator;
-  atomic::Service atomic{boot, recovering.partitions()};
+  atomic::Service atomic{boot, recovering.partitions(), started};
   recovery::ActorCheck actor_check;
   recovery::ActorWitness actor_witness;
   Instant served_at;  ///< time of the last data request
@@ -112,12 +115,14 @@ struct Cluster {
  private:
   void poll_members(Instant now, port::Outbox& out);
   void schedule_poll(Instant now, port::Outbox& out);
+  void handle_rollback(Instant now, port::Outbox& out);
   void handle_data_loss(Instant now, port::Outbox& out);
 
   port::Ticket poll_timer_;
   port::Ticket book_saving_;
   std::uint64_t book_saved_{};
   bool rolled_back_{};  ///< a rollback has put all partitions into recovery
+  bool renewed_{};      ///< the incarnation began in this process, and so has forgotten nothing
   /// Repair progress and epoch at the last review of the recovering partitions.
   std::optional<std::pair<std::uint64_t, Epoch>> reviewed_;
 };

@@ -79,7 +79,7 @@ void EventDispatch::operator()(port::TimerElapsed&& event) {
 void EventDispatch::on_timer(Cluster& cluster, port::Ticket ticket) const {
   switch (ticket.room) {
     case port::Room::coordinator: return cluster.coordinator.on_timer(ticket.number, cluster.view(now), out);
-    case port::Room::atomic: return cluster.atomic.on_timer(cluster.view(now), out);
+    case port::Room::atomic: return cluster.atomic.on_timer(ticket.number, cluster.view(now), out);
     case port::Room::handoff: return cluster.handoff.on_timer(ticket, cluster.view(now), out);
     case port::Room::transfer: return cluster.transfer.on_timer(ticket, cluster.view(now), out);
     case port::Room::repair: return cluster.repair.on_timer(ticket, cluster.view(now), out);

@@ -85,4 +85,15 @@ std::string price_of(const Cluster& cluster, std::span<const NodeId> gone, std::
   return price;
 }
 
+std::string price_of(const Cluster& cluster, const topology::Obstacles& obstacles) {
+  if (!obstacles.conflicts.empty())
+    return fmt::format("Changes of members, users and bucket defaults that only the ring of {} has are undone.",
+                       names_of(cluster.membership, obstacles.conflicts));
+  if (obstacles.unadmitted.empty()) return {};
+  return fmt::format(
+      "What {} forgot and no other member has is lost: atomic keys and their versions may go back, a held lock may be "
+      "free, and changes of users or bucket defaults may be undone.",
+      names_of(cluster.membership, obstacles.unadmitted));
+}
+
 }  // namespace starling::node

@@ -9,6 +9,7 @@
 #include "node/report/node_names.hpp"
 #include "port/topology.hpp"
 #include "ring/ring.hpp"
+#include "topology/voter_watch.hpp"
 
 namespace starling::node {
 
@@ -29,5 +30,7 @@ std::vector<NodeId> alive_lately(const Cluster& cluster, std::span<const NodeId>
 /// What may be lost if these are gone, in words with figures; and what becomes of those that are `alive`.
 std::string price_of(const Cluster& cluster, std::span<const NodeId> gone, std::span<const NodeId> alive,
                      std::optional<std::uint64_t> partition_bytes);
+/// Returns the same for overriding the obstacles; empty if there are none.
+std::string price_of(const Cluster& cluster, const topology::Obstacles& obstacles);
 
 }  // namespace starling::node

@@ -28,7 +28,11 @@ void rename(ring::Assignment& assignment, std::string_view name) {
 Result<ring::Ring> forked_ring(const ring::Ring& ring, std::string_view name) {
   ring::RingParts parts = ring.parts();
   parts.cluster = ClusterId{new_id(parts.cluster.value, name)};
-  for (ring::Member& member : parts.members) member.id = node::forked(member.id, name);
+  for (ring::Member& member : parts.members) {
+    member.id = node::forked(member.id, name);
+    member.incarnation = 0;
+  }
+  parts.ancestors.clear();
   rename(parts.present, name);
   rename(parts.next, name);
   if (parts.policy.secret) parts.policy.secret = mac_of(*parts.policy.secret, name);

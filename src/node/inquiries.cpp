@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "node/lone_cluster.hpp"
+#include "node/report/agreement.hpp"
 #include "node/report/change_status.hpp"
 #include "node/report/levels_problem.hpp"
 #include "node/report/loss_problems.hpp"
@@ -115,6 +116,8 @@ void InquiryDispatch::operator()(port::StatusRequest&& request) {
                              rooms.membership.breaks().repeated(now)});
   if (const auto usage = rooms.disk.usage(); usage && usage->security) status.security = *usage->security;
   if (rooms.cluster) {
+    if (auto problem = agreement_problem(*rooms.cluster, now))
+      status.problems.insert(status.problems.begin(), *std::move(problem));
     add_change(*rooms.cluster, now, status);
     add_placement(*rooms.cluster, now, status);
     if (auto problem = rooms.stranger.handover_problem(*rooms.cluster)) status.problems.push_back(*std::move(problem));
@@ -202,9 +205,8 @@ void InquiryDispatch::operator()(port::StatsRequest&&) {
   const std::size_t coordinated =
       rooms.cluster ? rooms.cluster->coordinator.in_flight() + rooms.cluster->atomic.in_flight() : 0;
   const std::size_t replicated = rooms.cluster ? rooms.cluster->replica.in_flight() : 0;
-  const bool upgraded = rooms.ring() != nullptr && rooms.ring()->policy().upgrade_finished;
-  stats.counters.emplace_back("peer_protocol_of_all", std::max(rooms.membership.spoken_by_all(),
-                                                               upgraded ? wire::policy_version : wire::oldest_version));
+  const wire::Version required = rooms.ring() ? port::required_version(*rooms.ring()) : wire::oldest_version;
+  stats.counters.emplace_back("peer_protocol_of_all", std::max(rooms.membership.spoken_by_all(), required));
   stats.counters.emplace_back("requests_in_flight", coordinated);
   stats.counters.emplace_back("replica_work_in_flight", replicated);
   out.answer(client, std::move(stats));

@@ -6,6 +6,7 @@
 
 #include "node/peer_book.hpp"
 #include "topology/acceptor.hpp"
+#include "topology/incarnation.hpp"
 
 namespace starling::node {
 
@@ -27,6 +28,7 @@ MemoryOfCluster recall(const storage::BootRecord& boot) {
   const Bytes cluster = record(boot, topology::cluster_record_name);
   const Bytes ring = record(boot, topology::ring_record_name);
   memory.vote = record(boot, topology::Acceptor::record_name);
+  memory.incarnation = record(boot, topology::Incarnation::record_name);
   memory.pending_founding = record(boot, topology::proposal_record_name);
   memory.invitation = record(boot, topology::invitation_record_name);
   memory.fenced = !record(boot, fence_record_name).empty();

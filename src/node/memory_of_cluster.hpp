@@ -23,7 +23,8 @@ inline constexpr const char* start_over_advice =
 struct MemoryOfCluster {
   std::optional<topology::ClusterRecord> cluster;
   std::optional<ring::Ring> ring;
-  Bytes vote;              ///< on the next ring (topology::Acceptor); else empty
+  Bytes vote;  ///< on the next ring (topology::Acceptor); else empty
+  Bytes incarnation;
   Bytes pending_founding;  ///< a proposal this node has voted for, else empty
   Bytes invitation;        ///< to a cluster that this node is in none of yet, else empty
   bool fenced{};           ///< this node was removed by force: it is never a member again with this directory

@@ -1,4 +1,4 @@
-node_report = files('report/change_reply.cpp', 'report/change_status.cpp', 'report/change_warnings.cpp',
+node_report = files('report/agreement.cpp', 'report/change_reply.cpp', 'report/change_status.cpp', 'report/change_warnings.cpp',
   'report/levels_problem.cpp', 'report/placement_status.cpp', 'report/usage_problems.cpp',
   'report/node_names.cpp', 'report/repair_report.cpp', 'report/repair_words.cpp', 'report/loss_problems.cpp', 'report/status.cpp')
 node_planted = files('cluster_clock.cpp', 'policy_requests.cpp')

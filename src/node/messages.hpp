@@ -133,6 +133,7 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::PaxosPromise&& message) { vote(message); }
   void operator()(wire::PaxosAccept&& message) { vote(message); }
   void operator()(wire::PaxosAccepted&& message) { vote(message); }
+  void operator()(wire::VoterReport&& message) { cluster.voters.on_message(from, message, now, out); }
   void operator()(wire::JoinAsk&& message) { cluster.changes.on_join_ask(cluster, from, message, now, out); }
   void operator()(wire::JoinWelcome&& message);
   void operator()(wire::ChangeReport&& message);
@@ -146,7 +147,10 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::ClockReply&& message) { cluster.clock.on_message(from, message, cluster.view(now)); }
   void operator()(wire::CommitLatency&& message) { cluster.slow_disks.on_message(from, message, now, out); }
 
-  void operator()(wire::LineageAsk&& message) { cluster.new_lineage.on_message(from, message, cluster.view(now), out); }
+  void operator()(wire::LineageAsk&& message) {
+    cluster.new_lineage.on_message(from, message, cluster.view(now), out, cluster.voters.obstacles(now),
+                                   cluster.votes.incarnation());
+  }
   void operator()(wire::LineageReply&& message) { cluster.new_lineage.on_message(from, message); }
 
  private:

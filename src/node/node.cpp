@@ -46,7 +46,7 @@ std::string Node::name_of(NodeId node) const {
 std::string Node::older_member(wire::Version version) const {
   const ring::Ring* ring = rooms_->ring();
   // After a restart nothing is known of a member that is down, except what the ring says.
-  if (ring == nullptr || (ring->policy().upgrade_finished && version <= wire::policy_version)) return {};
+  if (ring == nullptr || version <= port::required_version(*ring)) return {};
   for (const ring::Member& member : ring->members())
     if (const auto* known = rooms_->membership.find(member.id);
         known != nullptr && known->generation && known->speaks < version)

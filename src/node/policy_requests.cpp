@@ -7,6 +7,7 @@
 
 #include "base/planted.hpp"
 #include "node/cluster.hpp"
+#include "node/report/agreement.hpp"
 #include "node/report/node_names.hpp"
 #include "ring/change.hpp"
 
@@ -47,10 +48,10 @@ Result<> check_bucket_levels(const ring::BucketChange& change, const ring::Ring&
 Result<> check_all_upgraded(const Cluster& cluster) {
   std::vector<NodeId> older;
   for (const ring::Member& member : cluster.ring().members())
-    if (cluster.membership.speaks(member.id) < wire::policy_version) older.push_back(member.id);
+    if (cluster.membership.speaks(member.id) < wire::incarnation_version) older.push_back(member.id);
   if (older.empty()) return {};
   return fail(ErrorCode::invalid,
-              fmt::format("the upgrade cannot be finished: {} must first be seen running release 0.4.0 or later. "
+              fmt::format("the upgrade cannot be finished: {} must first be seen running release 0.5.0 or later. "
                           "Upgrade and start each; if one is lost for good, 'kvcli cluster remove' it",
                           names_of(cluster.membership, older)));
 }
@@ -62,6 +63,7 @@ void PolicyRequests::on_client(Cluster& cluster, port::ClientToken client, port:
   auto admitted = ring::check_change(request.change);
   if (admitted) admitted = check_bucket_levels(request.change.bucket, cluster.ring());
   if (admitted) admitted = check_majority(cluster);
+  if (admitted) admitted = check_agreement(cluster, now);
   if (admitted && orders_.size() >= policy_orders_max)
     admitted =
         fail(ErrorCode::overloaded, "too many changes of users or buckets are waiting at this node; retry later");
@@ -74,8 +76,8 @@ void PolicyRequests::propose(Cluster& cluster, Instant now, port::Outbox& out) {
   const ring::Policy& present = cluster.ring().policy();
   auto next = ring::apply(present, change);
   // Finishing is one-way, so a stale policy can tell that it is done. Before it, older voters accept no policy ring.
-  if (finishes_upgrade(change) && present.upgrade_finished) return conclude(cluster, false, now, out);
-  if (!present.upgrade_finished) {
+  if (finishes_upgrade(change) && present.incarnations) return conclude(cluster, false, now, out);
+  if (finishes_upgrade(change) || !present.upgrade_finished) {
     auto possible = next ? check_all_upgraded(cluster) : std::unexpected(next.error());
     if (!possible) return conclude(cluster, std::unexpected(std::move(possible.error())), now, out);
   }

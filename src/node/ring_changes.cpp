@@ -131,6 +131,8 @@ void RingChanges::adopt(Cluster& cluster, const ring::Ring& before, Instant now,
   const ring::Ring& ring = cluster.ring();
   cluster.membership.on_ring(ring.epoch(), member_ids(ring));
   cluster.votes.on_ring(ring);
+  cluster.voters.on_ring();
+  if (!cluster.votes.admitted()) cluster.votes.recover_votes(now, out);
   if (!ring::same_placement(before, ring)) adopt_placement(cluster, before, now, out);
   cluster.atomic.on_ring(cluster.view(now), out);
   cluster.new_lineage.on_ring(before, ring);

@@ -38,6 +38,8 @@ void find_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
 void become_ready(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) {
   rooms.life = Life::ready;
   cluster.coordinator.confirm_actors();
+  if (!cluster.votes.admitted()) cluster.votes.recover_votes(now, out);
+  cluster.voters.poll(cluster.view(now), out);
   cluster.atomic.on_ready(cluster.view(now), out);
   out.add(port::BecameReady{});
   out.notice(port::NoticeKind::node_ready, port::Severity::info, {},
@@ -77,6 +79,7 @@ void return_to_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
   Cluster& cluster = rooms.cluster.emplace(rooms, *rooms.memory.ring);
   const bool in_doubt = boot.elsewhere && (!boot.whole || verdict == Verdict::unheard);
   cluster.enter(in_doubt, rooms.boot_id_check.latest(), now, out);
+  cluster.voters.ask_all(out);
   boot.generation = rooms.membership.self().generation;
   if (verdict != Verdict::unheard) rooms.membership.trust_ourselves();
   // The actors of an incomplete directory were already put in doubt when it was opened.
@@ -99,7 +102,7 @@ void Start::begin(Rooms& rooms, Instant now, port::Outbox& out) const {
   if (!memory.unreadable.empty()) return rooms.halt(memory.unreadable, out);
   if (!seeds.empty()) rooms.membership.on_seeds(seeds, now, out);
   if (memory.ring) {
-    if (auto resumed = rooms.votes.resume(memory.vote); !resumed)
+    if (auto resumed = rooms.votes.resume(memory.vote, memory.incarnation); !resumed)
       return rooms.halt("the vote on the next ring in the data directory cannot be read: empty the directory", out);
     rooms.boot_id_check.start(*memory.ring, known_members(rooms.boot, *memory.cluster), seeds, now, out);
   } else if (!memory.pending_founding.empty()) {

@@ -5,45 +5,34 @@
 #include <algorithm>
 
 #include "base/byte_stream.hpp"
+#include "base/planted.hpp"
 
 namespace starling::recovery {
 
 namespace {
 
-/// A thorough one is numbered above all that there can be.
-Bytes encode(const std::set<PartitionId>& partitions, const std::set<PartitionId>& thorough) {
+/// Adding partitions_max tells releases up to 0.4.0, too, to catch up with all other replicas.
+Bytes encode(const std::set<PartitionId>& partitions) {
   ByteWriter out(varint_bytes_max * (partitions.size() + 1));
   out.varint(partitions.size());
-  for (const PartitionId partition : partitions)
-    out.varint(partition.value + (thorough.contains(partition) ? ring::partitions_max : 0));
+  for (const PartitionId partition : partitions) out.varint(partition.value + ring::partitions_max);
   return std::move(out).take();
 }
 
-void decode(BytesView bytes, std::set<PartitionId>& partitions, std::set<PartitionId>& thorough) {
+void decode(BytesView bytes, std::set<PartitionId>& partitions) {
   ByteReader in(bytes);
-  for (std::size_t left = in.count(1); left > 0; --left) {
-    const std::uint64_t number = in.varint();
-    const PartitionId partition{static_cast<std::uint16_t>(number % ring::partitions_max)};
-    partitions.insert(partition);
-    if (number >= ring::partitions_max) thorough.insert(partition);
-  }
+  for (std::size_t left = in.count(1); left > 0; --left)
+    partitions.insert({static_cast<std::uint16_t>(in.varint() % ring::partitions_max)});
 }
 
 bool overlaps(const storage::TokenRange& range, const ring::Ring& ring, PartitionId partition) {
   return range.first <= ring.last_token(partition) && ring.first_token(partition) <= range.last;
 }
 
-/// Every write that a majority has acknowledged is at one of so many others, wherever we were part of it.
-std::size_t others_needed(std::size_t replicas) {
-  const std::size_t majority = replicas / 2 + 1;
-  return std::min(replicas - 1, replicas - majority + 1);
-}
-
 }  // namespace
 
 Recovering::Recovering(const storage::BootRecord& boot) : lost_(boot.lost) {
-  if (const auto kept = boot.records.find(record_name); kept != boot.records.end())
-    decode(kept->second, partitions_, thorough_);
+  if (const auto kept = boot.records.find(record_name); kept != boot.records.end()) decode(kept->second, partitions_);
 }
 
 void Recovering::start(bool in_doubt, const ring::Ring& ring, NodeId self, port::Tickets& tickets, port::Outbox& out) {
@@ -74,7 +63,6 @@ void Recovering::start(bool in_doubt, const ring::Ring& ring, NodeId self, port:
 
 void Recovering::on_ring(const ring::Ring& ring, NodeId self, port::Tickets& tickets, port::Outbox& out) {
   const auto is_gone = [&](PartitionId partition) { return !ring.owns(self, partition); };
-  std::erase_if(thorough_, is_gone);
   if (std::erase_if(partitions_, is_gone) == 0) return;
   refuse_reads(tickets, out);
   save(tickets, out);
@@ -97,7 +85,6 @@ void Recovering::add(std::span<const PartitionId> partitions, std::string_view w
 void Recovering::add_all_of(const ring::Ring& ring, NodeId self, port::Tickets& tickets, port::Outbox& out) {
   std::vector<PartitionId> shared = ring.partitions_of(self);
   std::erase_if(shared, [&](PartitionId partition) { return ring.preference_list(partition).size() < 2; });
-  thorough_.insert(shared.begin(), shared.end());
   add(shared, "continues after the loss of a majority", tickets, out);
 }
 
@@ -119,11 +106,10 @@ void Recovering::review(const std::function<std::size_t(PartitionId)>& caught_up
                         port::Tickets& tickets, port::Outbox& out) {
   if (!telling_.empty()) return;
   const std::size_t recovered = std::erase_if(partitions_, [&](PartitionId partition) {
-    const std::size_t replicas = ring.preference_list(partition).size();
-    return caught_up(partition) >= (thorough_.contains(partition) ? replicas - 1 : others_needed(replicas));
+    const std::size_t others = ring.preference_list(partition).size() - 1;
+    return caught_up(partition) >= (planted(Bug::recovered_from_majority) ? std::min(others, others / 2 + 1) : others);
   });
   if (recovered == 0) return;
-  std::erase_if(thorough_, [&](PartitionId partition) { return !partitions_.contains(partition); });
   refuse_reads(tickets, out);
   save(tickets, out);
   if (partitions_.empty() && ring.preference_list({0}).size() > 1)
@@ -135,8 +121,7 @@ void Recovering::refuse_reads(port::Tickets& tickets, port::Outbox& out) const {
 }
 
 void Recovering::save(port::Tickets& tickets, port::Outbox& out) const {
-  out.store(tickets.next(),
-            storage::SaveRecord{record_name, partitions_.empty() ? Bytes{} : encode(partitions_, thorough_)});
+  out.store(tickets.next(), storage::SaveRecord{record_name, partitions_.empty() ? Bytes{} : encode(partitions_)});
 }
 
 }  // namespace starling::recovery

@@ -17,12 +17,13 @@ namespace starling::recovery {
 /// The partitions in which this node lacks something that it may once have acknowledged: rows of a
 /// damaged file are lost, or the whole directory is older than what others have seen of it, or it finds
 /// itself in another place and may be older. It takes writes for them, but answers no read of them, so
-/// that two replicas that have forgotten are never a quorum; that lasts until it has caught up with so
-/// many others that every acknowledged write is among what they had. Durable: a restart in the middle
+/// that two replicas that have forgotten are never a quorum; that lasts until it has caught up with all
+/// other replicas. A majority of them would not do: it may lack a write whose coordinator still counts
+/// our forgotten vote, or include another replica that has forgotten. Durable: a restart in the middle
 /// changes nothing.
 ///
 /// After the loss of a majority any of those who are left may be the only one that has a write, and some places are
-/// with nodes that have nothing yet: then all replicas are recovering, and catch up with all others.
+/// with nodes that have nothing yet: then all replicas are recovering.
 class Recovering {
  public:
   static constexpr const char* record_name = "recovering";
@@ -53,7 +54,6 @@ class Recovering {
   void save(port::Tickets& tickets, port::Outbox& out) const;
 
   std::set<PartitionId> partitions_;
-  std::set<PartitionId> thorough_;  ///< of these: those that must catch up with all others
   std::vector<storage::TokenRange> lost_;
   std::set<port::Ticket> telling_;  ///< partitions that have lost rows
 };

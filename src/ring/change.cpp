@@ -12,9 +12,17 @@ namespace starling::ring {
 
 namespace {
 
-RingParts successor(const Ring& ring) {
+/// Returns the ring's parts under the next epoch.
+RingParts child_of(const Ring& ring) {
   RingParts parts = ring.parts();
   ++parts.epoch.value;
+  if (parts.ancestors.size() == ancestors_max) parts.ancestors.pop_back();
+  parts.ancestors.insert(parts.ancestors.begin(), hash_of(ring));
+  return parts;
+}
+
+RingParts successor(const Ring& ring) {
+  RingParts parts = child_of(ring);
   for (const PartitionId partition : ring.moving_partitions()) parts.versions[partition.value] = parts.epoch;
   return parts;
 }
@@ -69,8 +77,8 @@ void activate_joining(std::vector<Member>& members) {
 
 /// The upgrade stays finished, and a secret stays the same and only advances.
 bool may_replace(const Policy& policy, const Policy& next) {
-  return next.upgrade_finished && (!policy.secret || next.secret == policy.secret) &&
-         next.secret_stage >= policy.secret_stage;
+  return next.upgrade_finished && (next.incarnations || !policy.incarnations) &&
+         (!policy.secret || next.secret == policy.secret) && next.secret_stage >= policy.secret_stage;
 }
 
 }  // namespace
@@ -81,11 +89,14 @@ Result<Ring> begin_change(const Ring& settled, std::vector<Member> members, cons
   RingParts parts = successor(settled);
   parts.stage = Stage::read_old;
   parts.members = std::move(members);
+  for (Member& member : parts.members)
+    if (const Member* known = settled.find(member.id)) member.incarnation = known->incarnation;
   parts.next = next;
   auto changing = Ring::make(parts);
   if (!changing) return changing;
   const auto& moving = changing->moving_partitions();
   for (const PartitionId partition : moving) parts.versions[partition.value] = parts.epoch;
+  parts.has_moved |= changing->moving({0});
   if (moving.empty()) {
     parts.present = next;
     activate_joining(parts.members);
@@ -120,9 +131,16 @@ Ring abort_change(const Ring& changing) {
 }
 
 Ring with_policy(const Ring& ring, Policy policy) {
-  RingParts parts = ring.parts();
-  ++parts.epoch.value;
+  RingParts parts = child_of(ring);
   parts.policy = std::move(policy);
+  return made(std::move(parts));
+}
+
+Ring with_incarnation(const Ring& ring, NodeId member, std::uint64_t incarnation) {
+  ensure(ring.policy().incarnations && ring.find(member) != nullptr, "only a member has an incarnation");
+  RingParts parts = child_of(ring);
+  std::ranges::find(parts.members, member, &Member::id)->incarnation = incarnation;
+  for (const PartitionId partition : ring.partitions_of(member)) parts.versions[partition.value] = parts.epoch;
   return made(std::move(parts));
 }
 
@@ -136,7 +154,11 @@ bool same_placement(const Ring& a, const Ring& b) {
 
 bool may_follow(const Ring& ring, const Ring& next) {
   if (next.cluster() != ring.cluster() || next.epoch().value != ring.epoch().value + 1) return false;
-  if (may_replace(ring.policy(), next.policy()) && same_placement(ring, next)) return true;
+  if (may_replace(ring.policy(), next.policy()) && same_placement(ring, next))
+    return next == with_policy(ring, next.policy());
+  for (const Member& member : next.members())
+    if (const Member* before = ring.find(member.id); before != nullptr && before->incarnation != member.incarnation)
+      return ring.policy().incarnations && next == with_incarnation(ring, member.id, member.incarnation);
   switch (ring.stage()) {
     case Stage::settled: {
       RingParts parts = next.parts();

@@ -28,6 +28,9 @@ Ring abort_change(const Ring& changing);
 
 /// Returns the next ring, with this policy and nothing else changed. It may follow in any stage.
 Ring with_policy(const Ring& ring, Policy policy);
+/// Returns the next ring, which admits a member's new incarnation. Its partitions get a new version, which ends every
+/// round that the former one took part in. It may follow in any stage.
+Ring with_incarnation(const Ring& ring, NodeId member, std::uint64_t incarnation);
 /// Returns whether two rings differ at most in their epochs and policies.
 bool same_placement(const Ring& a, const Ring& b);
 

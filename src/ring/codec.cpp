@@ -10,9 +10,11 @@ namespace starling::ring {
 namespace {
 
 /// Format 3 appends the policy. It is used only for a policy that is not empty, because older releases refuse it.
-/// The machine of each member follows, if any member names one.
+/// The machine of each member follows, if any member names one. Format 4 always has the machines, and then the
+/// incarnations, the ancestors and has_moved.
 constexpr std::uint8_t format_without_policy = 2;
 constexpr std::uint8_t format_with_policy = 3;
+constexpr std::uint8_t format_with_incarnations = 4;
 constexpr std::size_t member_bytes_min = 8 + 1 + 1 + 1;
 constexpr std::uint64_t lineages_max = 1024;
 
@@ -76,6 +78,27 @@ std::vector<LineageId> read_lineages(ByteReader& in, Epoch epoch) {
   return lineages;
 }
 
+std::uint8_t format_for(const Policy& policy) {
+  if (policy.incarnations) return format_with_incarnations;
+  return policy == Policy{} ? format_without_policy : format_with_policy;
+}
+
+void write_history(ByteWriter& out, const RingParts& parts) {
+  for (const Member& member : parts.members) out.varint(member.incarnation);
+  out.varint(parts.ancestors.size());
+  for (const std::uint64_t hash : parts.ancestors) out.fixed64(hash);
+  out.byte(parts.has_moved ? 1 : 0);
+}
+
+void read_history(ByteReader& in, RingParts& parts) {
+  for (Member& member : parts.members) member.incarnation = in.varint();
+  parts.ancestors.resize(in.count(sizeof(std::uint64_t)));
+  for (std::uint64_t& hash : parts.ancestors) hash = in.fixed64();
+  const std::uint8_t has_moved = in.byte();
+  in.require(parts.ancestors.size() <= ancestors_max && has_moved <= 1);
+  parts.has_moved = has_moved == 1;
+}
+
 }  // namespace
 
 Bytes encode(const Ring& ring) {
@@ -84,7 +107,7 @@ Bytes encode(const Ring& ring) {
   std::size_t member_bytes = 0;
   for (const Member& member : parts.members) member_bytes += 32 + member.zone.size() + member.machine.size();
   ByteWriter out(64 + member_bytes + parts.present.size() * (2 * ring.replicas() + 1) * 2 + policy.size());
-  out.byte(policy.empty() ? format_without_policy : format_with_policy);
+  out.byte(format_for(parts.policy));
   out.fixed64(parts.cluster.value);
   out.varint(parts.epoch.value);
   out.varint(parts.replicas);
@@ -102,15 +125,16 @@ Bytes encode(const Ring& ring) {
   if (!ring.settled()) write_assignment(out, ring, parts.next);
   for (const LineageId lineage : parts.lineages) out.fixed64(lineage.value);
   if (!policy.empty()) out.sized_bytes(policy);
-  if (names_machines(parts.members))
+  if (names_machines(parts.members) || parts.policy.incarnations)
     for (const Member& member : parts.members) out.sized_bytes(member.machine);
+  if (parts.policy.incarnations) write_history(out, parts);
   return std::move(out).take();
 }
 
 Result<Ring> decode_ring(BytesView bytes) {
   ByteReader in(bytes);
   const std::uint8_t format = in.byte();
-  if (format > format_with_policy)
+  if (format > format_with_incarnations)
     return fail(ErrorCode::malformed, "malformed ring, or one in the format of a newer release");
   in.require(format >= format_without_policy);
   RingParts parts{.cluster = {in.fixed64()}, .epoch = {in.varint()}};
@@ -126,13 +150,14 @@ Result<Ring> decode_ring(BytesView bytes) {
   parts.present = read_assignment(in, parts.members, partitions);
   if (parts.stage != Stage::settled) parts.next = read_assignment(in, parts.members, partitions);
   parts.lineages = read_lineages(in, parts.epoch);
-  if (format == format_with_policy) {
+  if (format >= format_with_policy) {
     parts.policy = decode_policy(in.sized_bytes()).value_or(Policy{});
-    in.require(parts.policy != Policy{});
+    in.require(format == format_for(parts.policy));
     if (!in.finished()) {
       for (Member& member : parts.members) member.machine = in.sized_bytes();
-      in.require(names_machines(parts.members));
+      in.require(names_machines(parts.members) || parts.policy.incarnations);
     }
+    if (parts.policy.incarnations) read_history(in, parts);
   }
   if (!in.finished()) return fail(ErrorCode::malformed, "malformed ring");
   auto ring = Ring::make(std::move(parts));

@@ -75,6 +75,8 @@ Result<Ring> begin_lineage(const Ring& ring, std::span<const NodeId> gone, Linea
   parts.members = without(ring, gone);
   parts.next.clear();
   parts.versions.clear();
+  parts.ancestors.clear();
+  parts.has_moved |= !gone.empty();
   if (parts.members.empty()) return fail(ErrorCode::invalid, "that would leave no member");
   const std::size_t length = std::min<std::size_t>(ring.replicas(), parts.members.size());
   for (std::uint32_t p = 0; p < ring.partitions(); ++p) {

@@ -27,6 +27,8 @@ struct Member {
   std::uint32_t weight{1};  ///< its share of the partitions, relative to the others'
   Standing standing{Standing::active};
   std::string machine{};  ///< empty: it has a machine to itself
+  /// Random, and new after each loss of the member's state. Only this one votes. Unrelated to gossip's counter.
+  std::uint64_t incarnation{};
   friend bool operator==(const Member&, const Member&) = default;
 };
 

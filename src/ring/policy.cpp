@@ -169,7 +169,7 @@ Result<> check_policy(const Policy& policy) {
 
 Result<Policy> apply(Policy policy, const PolicyChange& change) {
   if (change.kind == ChangeKind::finish_upgrade) {
-    policy.upgrade_finished = true;
+    policy.upgrade_finished = policy.incarnations = true;
     return policy;
   }
   const bool of_bucket = change.kind == ChangeKind::set_bucket;

@@ -62,6 +62,8 @@ struct Policy {
   std::vector<User> users{};  ///< sorted by name
   SecretStage secret_stage{};
   std::map<Bytes, BucketDefaults, std::less<>> buckets{};  ///< only those with some default set
+  /// The upgrade to 0.5.0 is finished as well: rings name incarnations and ancestors, and registers hold all receipts.
+  bool incarnations{};
 
   /// Returns null if there is no such user.
   const User* find(std::string_view name) const;

@@ -5,7 +5,7 @@
 #include "base/byte_stream.hpp"
 #include "ring/policy.hpp"
 
-// upgrade_finished, has secret, secret (zeros if none, so that adding it cannot exceed the limit), stage, users.
+// Finished upgrades, has secret, secret (zeros if none, so that adding it cannot exceed the limit), stage, users.
 // A user: name, token, flags, previous token if flagged, read buckets, write buckets.
 // Up to the end follow the buckets with defaults: name, replace, ttl, r, w.
 namespace starling::ring {
@@ -110,7 +110,7 @@ std::size_t policy_size_bound(const Policy& policy) {
 
 Bytes encode(const Policy& policy) {
   ByteWriter out(policy_size_bound(policy));
-  out.byte(policy.upgrade_finished ? 1 : 0);
+  out.byte(policy.incarnations ? 2 : policy.upgrade_finished ? 1 : 0);
   out.byte(policy.secret ? 1 : 0);
   write_array(out, policy.secret.value_or(Secret{}));
   out.byte(static_cast<std::uint8_t>(policy.secret_stage));
@@ -126,7 +126,9 @@ Bytes encode(const Policy& policy) {
 Result<Policy> decode_policy(BytesView bytes) {
   ByteReader in(bytes);
   in.require(bytes.size() <= policy_bytes_max);
-  Policy policy{.upgrade_finished = read_bool(in)};
+  const std::uint8_t upgrades = in.byte();
+  in.require(upgrades <= 2);
+  Policy policy{.upgrade_finished = upgrades >= 1, .incarnations = upgrades >= 2};
   const bool has_secret = read_bool(in);
   const auto secret = read_array<Secret>(in);
   if (has_secret) policy.secret = secret;

@@ -86,6 +86,13 @@ Result<Ring> Ring::make(RingParts parts) {
   ring.policy_ = std::move(parts.policy);
   ring.versions_ = std::move(parts.versions);
   ring.versions_.resize(ring.partitions_, parts.epoch);
+  if (ring.policy_.incarnations) {
+    ring.ancestors_ = std::move(parts.ancestors);
+    ring.has_moved_ = parts.has_moved;
+  } else {
+    for (Member& member : ring.members_) member.incarnation = 0;
+    ring.has_moved_ = ring.versions_.front() != Epoch{1};
+  }
   auto present = ring.checked_lists(parts.present);
   if (!present) return std::unexpected(present.error());
   ring.present_ = *std::move(present);
@@ -161,7 +168,9 @@ RingParts Ring::parts() const {
                   .next = {},
                   .versions = versions_,
                   .lineages = lineages_,
-                  .policy = policy_};
+                  .policy = policy_,
+                  .ancestors = ancestors_,
+                  .has_moved = has_moved_};
   for (std::uint32_t p = 0; p < partitions_; ++p) {
     const auto [present, next] = write_lists({static_cast<std::uint16_t>(p)});
     parts.present.emplace_back(present.begin(), present.end());

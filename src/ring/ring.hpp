@@ -16,6 +16,7 @@ namespace starling::ring {
 
 inline constexpr std::uint32_t partitions_max = 4096;
 inline constexpr std::uint32_t replicas_max = 16;  ///< the longest preference list; Ring::make() and plan() refuse more
+inline constexpr std::size_t ancestors_max = 32;
 
 /// N distinct members in the order in which they are asked. Dynamo §4.3.
 using PreferenceList = std::vector<NodeId>;
@@ -38,6 +39,9 @@ struct RingParts {
   std::vector<Epoch> versions;  ///< for each partition; none: all are of this epoch
   std::vector<LineageId> lineages;
   Policy policy{};
+  /// Without Policy::incarnations, Ring::make() drops these two and the members' incarnations.
+  std::vector<std::uint64_t> ancestors{};
+  bool has_moved{};
 };
 
 /// Who owns what: Q equal partitions of the hash space, a preference list for each. Immutable;
@@ -65,6 +69,10 @@ class Ring {
   bool settled() const { return stage_ == Stage::settled; }
   /// That were begun by force on the way to this ring, oldest first (ring/lineage.hpp).
   std::span<const LineageId> lineages() const { return lineages_; }
+  /// Returns hash_of() the last rings before this one in its lineage, newest first.
+  std::span<const std::uint64_t> ancestors() const { return ancestors_; }
+  /// Returns whether the first partition has changed its replicas since the founding.
+  bool has_moved() const { return has_moved_; }
   /// Holds a secret and token hashes: never show it to clients or in logs.
   const Policy& policy() const { return policy_; }
   std::span<const Member> members() const { return members_; }
@@ -137,11 +145,14 @@ class Ring {
   std::vector<Epoch> versions_;
   std::vector<LineageId> lineages_;
   Policy policy_;
+  std::vector<std::uint64_t> ancestors_;
+  bool has_moved_{};
 };
 
 /// Canonical bytes, for the disk and for peers. decode_ring() checks what Ring::make() checks, and
 /// takes only what encode() makes.
 Bytes encode(const Ring& ring);
 Result<Ring> decode_ring(BytesView bytes);
+inline std::uint64_t hash_of(const Ring& ring) { return hash64(encode(ring)); }
 
 }  // namespace starling::ring

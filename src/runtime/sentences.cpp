@@ -33,6 +33,7 @@ std::string sentence_of(const port::Notice& notice) {
     case NoticeKind::leaving:
     case NoticeKind::ring_adopted:
     case NoticeKind::recovered:
+    case NoticeKind::rings_conflict:
     case NoticeKind::lineage_refused: return fmt::format("{} {}", who, notice.detail);
     case NoticeKind::message_malformed:
       if (notice.detail.starts_with("peer connection")) return notice.detail;

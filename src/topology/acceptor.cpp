@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "wire/codec.hpp"
 
@@ -27,6 +28,7 @@ void Acceptor::vote_on(Epoch epoch) {
 
 std::optional<Acceptor::Reply> Acceptor::on_prepare(NodeId from, const wire::PaxosPrepare& message, port::Outbox& out) {
   if (in_doubt_) return std::nullopt;
+  ensure(message.epoch == vote_.epoch, "an acceptor votes on one epoch at a time");
   if (message.ballot < vote_.promised)
     return Reply{from, wire::PaxosPromise{vote_.epoch, message.ballot, vote_.promised, {}, {}}};
   vote_.ballot = vote_.promised = message.ballot;
@@ -36,12 +38,18 @@ std::optional<Acceptor::Reply> Acceptor::on_prepare(NodeId from, const wire::Pax
 
 std::optional<Acceptor::Reply> Acceptor::on_accept(NodeId from, const wire::PaxosAccept& message, port::Outbox& out) {
   if (in_doubt_) return std::nullopt;
+  ensure(message.epoch == vote_.epoch, "an acceptor votes on one epoch at a time");
   if (message.ballot < vote_.promised && !planted(Bug::promise_forgotten))
     return Reply{from, wire::PaxosAccepted{vote_.epoch, message.ballot, vote_.promised}};
   vote_.promised = vote_.accepted = message.ballot;
   vote_.ring = message.ring;
   save({from, wire::PaxosAccepted{vote_.epoch, message.ballot, message.ballot}}, out);
   return std::nullopt;
+}
+
+bool Acceptor::has_forgotten(const wire::WitnessedVote& seen) const {
+  if (seen.epoch != vote_.epoch) return seen.epoch > vote_.epoch;
+  return seen.promised > vote_.promised || seen.accepted > vote_.accepted;
 }
 
 /// What is saved is a question: others have to answer it before we answer theirs.
@@ -59,6 +67,7 @@ void Acceptor::restore(wire::PaxosPromise vote, port::Outbox& out) {
 }
 
 void Acceptor::save(Reply reply, port::Outbox& out) {
+  ensure(vote_.accepted <= vote_.promised, "an acceptor has promised the ballot that it has accepted");
   Bytes record = wire::encode_kept(vote_);
   saving_.push_back({tickets_.next(), std::move(reply)});
   out.store(saving_.back().ticket, storage::SaveRecord{record_name, std::move(record)});

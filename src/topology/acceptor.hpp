@@ -15,8 +15,8 @@ namespace starling::topology {
 /// and accepts a ring unless it has promised a higher one. Each yes is durable before it is said, also
 /// when it is said again, so a crash takes back nothing. Paxos Made Simple §2.2; P1a there.
 ///
-/// A directory that was rolled back has forgotten votes. They are in doubt then, durably: the acceptor says
-/// nothing until it has been restored to what it may have said, as others know it.
+/// While rings have no incarnations, the votes of a directory that was rolled back are in doubt, durably: the acceptor
+/// says nothing until it has been restored to what it may have said, as others know it.
 class Acceptor {
  public:
   /// Under this name storage keeps the vote.
@@ -42,6 +42,8 @@ class Acceptor {
   std::optional<Reply> on_stored(port::Ticket ticket, const Result<storage::Answer>& answer);
 
   const wire::Ballot& promised() const { return vote_.promised; }
+  /// Returns whether another node has seen a vote of this acceptor that it does not have.
+  bool has_forgotten(const wire::WitnessedVote& seen) const;
 
   void doubt(port::Outbox& out);
   bool in_doubt() const { return in_doubt_; }

@@ -109,7 +109,8 @@ Result<ring::Ring> Founder::plan_ring() const {
                            .replicas = config_.replicas,
                            .members = std::move(members),
                            .present = std::move(*assignment),
-                           .policy = {.upgrade_finished = oldest >= wire::policy_version}});
+                           .policy = {.upgrade_finished = oldest >= wire::policy_version,
+                                      .incarnations = oldest >= wire::incarnation_version}});
 }
 
 std::vector<std::string> Founder::warnings() const {

@@ -65,8 +65,7 @@ Result<std::vector<ring::Member>> members_after(const ring::Ring& ring, const In
 
 std::string too_old_to_join(std::string_view name) {
   return fmt::format(
-      "node '{}' cannot join: it runs a release before 0.4.0, and this cluster's upgrade is finished. Upgrade that "
-      "node",
+      "node '{}' cannot join: it runs an older release, and this cluster's upgrade is finished. Upgrade that node",
       name);
 }
 

@@ -16,7 +16,7 @@ struct Intent {
   std::vector<ring::Member> come;
   std::vector<NodeId> go;
   bool swap{};          ///< the one that comes takes exactly the places of the one that goes
-  std::string older{};  ///< the name of one that comes and cannot decode a policy; empty if there is none
+  std::string older{};  ///< the name of one that comes and cannot decode the ring; empty if there is none
   std::vector<ring::Member> relabelled{};  ///< members with their new zone, machine and weight
 
   bool empty() const { return come.empty() && go.empty() && relabelled.empty(); }

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "port/outbox.hpp"
+#include "port/peers.hpp"
 #include "ring/ring.hpp"
 #include "topology/cluster_record.hpp"
 
@@ -11,7 +12,7 @@ namespace starling::topology {
 
 /// Returns whether the node that asks could decode this ring.
 inline bool may_join(const wire::JoinAsk& ask, const ring::Ring& ring) {
-  return ask.speaks >= wire::policy_version || !ring.policy().upgrade_finished;
+  return ask.speaks >= port::required_version(ring);
 }
 
 /// Who asks a member to be taken in. Remembered for as long as it goes on asking, and welcomed as soon as the ring

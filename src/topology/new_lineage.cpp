@@ -27,7 +27,7 @@ std::vector<NodeId> alive(std::span<const NodeId> gone, const port::View& view) 
   return alive;
 }
 
-Result<> check_loss(std::span<const NodeId> gone, const port::View& view) {
+Result<> check_loss(std::span<const NodeId> gone, const port::View& view, const Obstacles& obstacles) {
   const auto voters = view.ring.voters();
   std::vector<NodeId> suspected;
   std::ranges::copy_if(voters, std::back_inserter(suspected), [&](NodeId node) {
@@ -37,11 +37,13 @@ Result<> check_loss(std::span<const NodeId> gone, const port::View& view) {
     return fail(ErrorCode::unavailable,
                 fmt::format("node {} does not answer, but is only suspected so far: try again in half a minute",
                             ids_of(suspected)));
-  const auto there = std::ranges::count_if(voters, [&](NodeId node) { return view.peers.reachable(node); });
-  if (static_cast<std::size_t>(there) >= voters.size() / 2 + 1)
-    return fail(ErrorCode::invalid, fmt::format("{} of {} members can be reached, which is a majority: 'kvcli cluster "
-                                                "remove' without --force loses nothing",
-                                                there, voters.size()));
+  const auto there = std::ranges::count_if(
+      voters, [&](NodeId node) { return view.peers.reachable(node) && !obstacles.unadmitted.contains(node); });
+  if (static_cast<std::size_t>(there) >= voters.size() / 2 + 1 && obstacles.conflicts.empty())
+    return fail(ErrorCode::invalid,
+                fmt::format("{} of {} members can be reached, which is a majority: {}", there, voters.size(),
+                            gone.empty() ? "they can vote, so there is nothing to recover"
+                                         : "'kvcli cluster remove' without --force loses nothing"));
   if (const auto found = alive(gone, view); !found.empty())
     return fail(
         ErrorCode::invalid,
@@ -54,6 +56,11 @@ Result<> check_survivors(std::span<const NodeId> gone, const port::View& view) {
   for (const ring::Member& member : view.ring.members())
     if (!is_one_of(gone, member.id) && !view.peers.reachable(member.id)) away.push_back(member.id);
   if (away.empty()) return {};
+  if (gone.empty())
+    return fail(ErrorCode::unavailable,
+                fmt::format("node {} cannot be reached, and all members have to agree: start it again, or if it is "
+                            "gone for good, use 'kvcli cluster remove --force'",
+                            ids_of(away)));
   return fail(ErrorCode::unavailable,
               fmt::format("node {} is not named and cannot be reached. All that are left have to agree: start it "
                           "again, or name it too, if it is gone for good",
@@ -69,17 +76,18 @@ std::vector<NodeId> gone_in(const ring::Ring& next, const ring::Ring& ring) {
 
 }  // namespace
 
-Result<ring::Ring> NewLineage::forecast(std::span<const NodeId> gone, const port::View& view) {
-  if (auto lost = check_loss(gone, view); !lost) return std::unexpected(std::move(lost.error()));
+Result<ring::Ring> NewLineage::forecast(std::span<const NodeId> gone, const port::View& view,
+                                        const Obstacles& obstacles) {
+  if (auto lost = check_loss(gone, view, obstacles); !lost) return std::unexpected(std::move(lost.error()));
   if (auto here = check_survivors(gone, view); !here) return std::unexpected(std::move(here.error()));
   if (is_one_of(gone, self_)) return fail(ErrorCode::invalid, "this node is not gone: name only the lost nodes");
   return ring::begin_lineage(view.ring, gone, {random_.nonzero()});
 }
 
 void NewLineage::begin(port::ClientToken client, std::span<const NodeId> gone, Instant deadline, const port::View& view,
-                       port::Outbox& out) {
+                       port::Outbox& out, const Obstacles& obstacles, std::uint64_t incarnation) {
   auto ring = attempt_ || outcome_ ? fail(ErrorCode::unavailable, "the same forced removal is already in progress")
-                                   : forecast(gone, view);
+                                   : forecast(gone, view, obstacles);
   if (!ring) return out.answer(client, port::Failure{.error = std::move(ring.error()), .acked = {}});
   std::set<NodeId> silent;
   for (const ring::Member& member : ring->members())
@@ -89,7 +97,8 @@ void NewLineage::begin(port::ClientToken client, std::span<const NodeId> gone, I
               .base = view.ring.epoch(),
               .ring = *std::move(ring),
               .silent = std::move(silent),
-              .deadline = deadline};
+              .deadline = deadline,
+              .incarnations = {{self_, incarnation}}};
   ask(view.now, out);
 }
 
@@ -102,18 +111,22 @@ void NewLineage::ask(Instant now, port::Outbox& out) {
 
 /// An older ring than ours, or one that we have missed, is not what we answer about: either side then learns of
 /// the newer one.
-void NewLineage::on_message(NodeId from, const wire::LineageAsk& ask, const port::View& view, port::Outbox& out) const {
-  const auto reply = [&](std::string refusal) { out.send(from, wire::LineageReply{ask.request, std::move(refusal)}); };
-  if (ask.base > view.ring.epoch()) return out.send(from, wire::RingFetch{});
-  if (ask.base < view.ring.epoch()) {
+void NewLineage::on_message(NodeId from, const wire::LineageAsk& ask, const port::View& view, port::Outbox& out,
+                            const Obstacles& obstacles, std::uint64_t incarnation) const {
+  const auto reply = [&](std::string refusal) {
+    out.send(from, wire::LineageReply{ask.request, std::move(refusal), incarnation});
+  };
+  const bool yields = obstacles.conflicts.contains(from);
+  if (!yields && ask.base > view.ring.epoch()) return out.send(from, wire::RingFetch{});
+  if (!yields && ask.base < view.ring.epoch()) {
     out.send(from, wire::RingIs{encode(view.ring)});
     return reply("already uses a newer ring: check the status and try again");
   }
   const auto next = ring::decode_ring(ask.ring);
-  if (!next || !ring::begins_lineage(view.ring, *next) || next->find(self_) == nullptr)
+  if (!next || !(yields || ring::begins_lineage(view.ring, *next)) || next->find(self_) == nullptr)
     return reply("uses another ring");
   if (attempt_) return reply("is already taking part in a forced removal");
-  if (const auto found = alive(gone_in(*next, view.ring), view); !found.empty())
+  if (const auto found = alive(gone_in(*next, view.ring), view); !yields && !found.empty())
     return reply(fmt::format("{} node {}, which is named as gone",
                              view.peers.suspected(found.front()) ? "is still probing" : "can reach", ids_of(found)));
   reply({});
@@ -121,6 +134,7 @@ void NewLineage::on_message(NodeId from, const wire::LineageAsk& ask, const port
 
 void NewLineage::on_message(NodeId from, const wire::LineageReply& reply) {
   if (!attempt_ || attempt_->decided || reply.request != attempt_->request) return;
+  attempt_->incarnations[from] = reply.incarnation;
   if (reply.refusal.empty())
     attempt_->silent.erase(from);
   else if (attempt_->silent.contains(from))
@@ -130,6 +144,9 @@ void NewLineage::on_message(NodeId from, const wire::LineageReply& reply) {
 std::optional<ring::Ring> NewLineage::take_decided() {
   if (!attempt_ || attempt_->decided || !attempt_->silent.empty()) return std::nullopt;
   attempt_->decided = true;
+  ring::RingParts parts = attempt_->ring.parts();
+  for (ring::Member& member : parts.members) member.incarnation = attempt_->incarnations.at(member.id);
+  attempt_->ring = ring::Ring::make(std::move(parts)).value();
   return attempt_->ring;
 }
 

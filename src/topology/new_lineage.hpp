@@ -13,6 +13,7 @@
 #include "ring/ring.hpp"
 #include "topology/change_outcome.hpp"
 #include "topology/change_tickets.hpp"
+#include "topology/voter_watch.hpp"
 
 namespace starling::topology {
 
@@ -23,6 +24,8 @@ namespace starling::topology {
 ///
 /// - It is refused while a majority of the voters can be reached: then they decide. So it is while some are only
 ///   suspected, if one that is named can be reached by one that is asked, and if a member is neither named nor agrees.
+/// - Members that have lost state do not count toward that majority, and the new ring admits their incarnations. With
+///   conflicting rings no member counts, and the beginner's ring prevails. Either way, no member need be gone.
 /// - At most one new lineage comes out of it among the nodes that are left: a node that has an attempt of its own
 ///   under way agrees to no other. Of two attempts that were both decided each would have had the word of the other's
 ///   beginner, given before that one began; both cannot be.
@@ -34,12 +37,13 @@ class NewLineage {
   NewLineage(NodeId self, Random random) : self_(self), random_(random) {}
 
   /// The ring that would begin it, or why none may.
-  Result<ring::Ring> forecast(std::span<const NodeId> gone, const port::View& view);
+  Result<ring::Ring> forecast(std::span<const NodeId> gone, const port::View& view, const Obstacles& obstacles = {});
   /// An operator's word. Its outcome comes by take_outcome().
   void begin(port::ClientToken client, std::span<const NodeId> gone, Instant deadline, const port::View& view,
-             port::Outbox& out);
+             port::Outbox& out, const Obstacles& obstacles = {}, std::uint64_t incarnation = 0);
 
-  void on_message(NodeId from, const wire::LineageAsk& ask, const port::View& view, port::Outbox& out) const;
+  void on_message(NodeId from, const wire::LineageAsk& ask, const port::View& view, port::Outbox& out,
+                  const Obstacles& obstacles = {}, std::uint64_t incarnation = 0) const;
   void on_message(NodeId from, const wire::LineageReply& reply);
   void on_timer(port::Ticket ticket, Instant now, port::Outbox& out);
   /// The node goes by another ring, perhaps ours.
@@ -62,6 +66,7 @@ class NewLineage {
     ring::Ring ring;
     std::set<NodeId> silent;  ///< those who have not agreed yet
     Instant deadline;
+    std::map<NodeId, std::uint64_t> incarnations;  ///< of those who have agreed
     bool decided{};
   };
 

@@ -22,7 +22,7 @@ void Proposer::recollect(const ring::Ring& present, Instant now, port::Outbox& o
 void Proposer::start(const ring::Ring& present, Bytes ring, Instant now, port::Outbox& out) {
   ensure(!proposing(), "one proposal at a time");
   epoch_ = Epoch{present.epoch().value + 1};
-  voters_ = present.voters();
+  voters_ = incarnation_.electorate(present);
   ring_ = std::move(ring);
   ring_ballot_ = {};
   round_ = 0;
@@ -33,17 +33,21 @@ void Proposer::start(const ring::Ring& present, Bytes ring, Instant now, port::O
 /// With a ballot that we have hardly used before we forgot which we have.
 void Proposer::start_recollecting(Instant now, port::Outbox& out) {
   round_ += 1 + random_.below(forgotten_rounds);
-  ballot_ = {round_, self_};
+  ballot_ = {round_, ballot_owner(self_, incarnation_.value())};
   enter(Stage::recollecting, now, out);
 }
 
 void Proposer::start_ballot(Instant now, port::Outbox& out) {
   round_ = std::max(round_, own_.promised().round) + 1;
-  ballot_ = {round_, self_};
+  ballot_ = {round_, ballot_owner(self_, incarnation_.value())};
   enter(Stage::claiming, now, out);
 }
 
 void Proposer::enter(Stage stage, Instant now, port::Outbox& out) {
+  if (stage == Stage::accepting) {  // P2c: a majority has promised, and has accepted nothing after `ring_ballot_`
+    ensure(2 * heard_.size() > voters_.size(), "phase 2 follows the promises of a majority");
+    ensure(own_.promised() >= ballot_, "a ballot is saved before it is used");
+  }
   stage_ = stage;
   if (stage == Stage::accepting && ring_ballot_.round == 0) ++offers_;
   if (stage != Stage::preparing) heard_.clear();  // our own promise counts

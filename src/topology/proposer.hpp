@@ -10,6 +10,7 @@
 #include "ring/ring.hpp"
 #include "topology/acceptor.hpp"
 #include "topology/change_tickets.hpp"
+#include "topology/incarnation.hpp"
 
 namespace starling::topology {
 
@@ -26,8 +27,8 @@ namespace starling::topology {
 /// what these have promised us keeps everything lower from being accepted from now on.
 class Proposer {
  public:
-  Proposer(NodeId self, Random random, ChangeTickets& tickets, Acceptor& own)
-      : self_(self), random_(random), tickets_(tickets), own_(own) {}
+  Proposer(NodeId self, Random random, ChangeTickets& tickets, Acceptor& own, const Incarnation& incarnation)
+      : self_(self), random_(random), tickets_(tickets), own_(own), incarnation_(incarnation) {}
 
   /// `next` may follow `present`. Not while another proposal is under way.
   void propose(const ring::Ring& present, const ring::Ring& next, Instant now, port::Outbox& out);
@@ -67,6 +68,7 @@ class Proposer {
   Random random_;
   ChangeTickets& tickets_;
   Acceptor& own_;
+  const Incarnation& incarnation_;
 
   Stage stage_{Stage::idle};
   Epoch epoch_;

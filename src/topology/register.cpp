@@ -1,12 +1,21 @@
 #include "topology/register.hpp"
 
+#include <algorithm>
+
 #include "base/ensure.hpp"
 #include "ring/change.hpp"
 
 namespace starling::topology {
 
+Result<> Register::resume(BytesView vote, BytesView incarnation) {
+  incarnation_.resume(incarnation);
+  return acceptor_.resume(vote);
+}
+
 void Register::on_ring(const ring::Ring& ring) {
   if (ring_ && ring.epoch() <= ring_->epoch()) return;
+  admitted_ = incarnation_.is_admitted_in(ring);
+  superseded_ |= ring_ && incarnation_.is_named_in(*ring_) && !admitted_;
   ring_ = ring;
   acceptor_.vote_on(Epoch{ring.epoch().value + 1});
   proposer_.abandon();
@@ -14,20 +23,61 @@ void Register::on_ring(const ring::Ring& ring) {
 
 void Register::propose(const ring::Ring& next, Instant now, port::Outbox& out) {
   ensure(ring_ && ring::may_follow(*ring_, next), "only what may follow is proposed");
-  proposer_.propose(*ring_, next, now, out);
+  if (!frozen_) proposer_.propose(*ring_, next, now, out);
+}
+
+void Register::renew(port::Outbox& out) {
+  proposer_.abandon();
+  incarnation_.renew(random_, out);
+  admitted_ = incarnation_.is_admitted_in(*ring_);
+  if (admitted_) return;
+  out.notice(port::NoticeKind::incarnation_renewed, port::Severity::warning, {},
+             "this node may have forgotten votes: it votes on rings and atomic keys again once a majority of the other "
+             "members has admitted it");
 }
 
 void Register::doubt_votes(port::Outbox& out) {
+  if (ring_ && ring_->policy().incarnations) return;
   proposer_.abandon();
   acceptor_.doubt(out);
 }
 
 void Register::recover_votes(Instant now, port::Outbox& out) {
-  if (ring_ && acceptor_.in_doubt() && !proposing()) proposer_.recollect(*ring_, now, out);
+  incarnation_.poll(out);
+  if (!ring_ || proposing() || frozen_ || superseded_) return;
+  if (!admitted_) return propose(ring::with_incarnation(*ring_, self_, incarnation()), now, out);
+  if (acceptor_.in_doubt()) proposer_.recollect(*ring_, now, out);
+}
+
+void Register::on_recovered(port::Outbox& out) {
+  if (!ring_->policy().incarnations) incarnation_.reset(out);
+}
+
+void Register::set_frozen(bool frozen) {
+  frozen_ = frozen;
+  if (frozen) proposer_.abandon();
+}
+
+void Register::witness(NodeId peer, const wire::WitnessedVote& vote) {
+  if (!ring_ || !ring_->policy().incarnations || ring_->find(peer) == nullptr) return;
+  wire::WitnessedVote& last = witnessed_[peer];
+  if (vote.epoch > last.epoch) last = vote;
+  if (vote.epoch != last.epoch) return;
+  last.promised = std::max(last.promised, vote.promised);
+  last.accepted = std::max(last.accepted, vote.accepted);
+}
+
+/// A proposer saves its ballot before it uses it, so our own promise is a witness that outlasts a restart.
+wire::WitnessedVote Register::last_vote_of(NodeId peer) const {
+  if (const auto found = witnessed_.find(peer); found != witnessed_.end()) return found->second;
+  const ring::Member* member = ring_->find(peer);
+  if (!ring_->policy().incarnations || !member || acceptor_.promised().node != ballot_owner(peer, member->incarnation))
+    return {};
+  return {.epoch = {ring_->epoch().value + 1}, .promised = acceptor_.promised()};
 }
 
 /// Whether this is about the ring after ours. An older question is answered by the ring that settled it;
-/// a newer one comes from a node that has the ring which we miss. A proposer that asks while our votes are in doubt
+/// a newer one comes from a node that has the ring which we miss. A proposer that asks while we must not vote
 /// asks again.
 bool Register::voted_on(NodeId from, Epoch epoch, Instant now, port::Outbox& out) {
   if (!ring_) return false;
@@ -35,7 +85,7 @@ bool Register::voted_on(NodeId from, Epoch epoch, Instant now, port::Outbox& out
     out.send(from, wire::RingIs{encode(*ring_)});
   else if (epoch.value > ring_->epoch().value + 1)
     out.send(from, wire::RingFetch{});
-  else if (!acceptor_.in_doubt())
+  else if (admitted_ && !frozen_ && !acceptor_.in_doubt())
     return true;
   else
     recover_votes(now, out);
@@ -51,6 +101,7 @@ bool Register::may_follow(NodeId from, BytesView ring, port::Outbox& out) const 
 }
 
 void Register::on_message(NodeId from, const wire::PaxosPrepare& message, Instant now, port::Outbox& out) {
+  witness(from, {message.epoch, message.ballot});
   if (voted_on(from, message.epoch, now, out)) pass_on(acceptor_.on_prepare(from, message, out), now, out);
 }
 
@@ -60,16 +111,19 @@ void Register::on_message(NodeId from, const wire::PaxosAccept& message, Instant
 }
 
 void Register::on_message(NodeId from, const wire::PaxosPromise& message, Instant now, port::Outbox& out) {
+  if (message.promised == message.ballot) witness(from, {message.epoch, message.ballot, message.accepted});
   if (!proposing() || message.epoch.value != ring_->epoch().value + 1) return;
   if (message.accepted.round != 0 && !may_follow(from, message.ring, out)) return;
   proposer_.on_promise(from, message, now, out);
 }
 
 void Register::on_message(NodeId from, const wire::PaxosAccepted& message, Instant now, port::Outbox& out) {
+  if (message.promised == message.ballot) witness(from, {message.epoch, message.ballot, message.ballot});
   proposer_.on_accepted(from, message, now, out);
 }
 
 void Register::on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, Instant now, port::Outbox& out) {
+  incarnation_.on_stored(ticket, answer.has_value());
   pass_on(acceptor_.on_stored(ticket, answer), now, out);
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 
 #include "base/random.hpp"
@@ -21,12 +22,15 @@ namespace starling::topology {
 class Register {
  public:
   Register(NodeId self, Random random)
-      : self_(self), acceptor_(tickets_), proposer_(self, random, tickets_, acceptor_) {}
+      : self_(self),
+        random_(Random(random).fork()),
+        acceptor_(tickets_),
+        proposer_(self, random, tickets_, acceptor_, incarnation_) {}
   Register(const Register&) = delete;
   Register& operator=(const Register&) = delete;
 
-  /// After a start, before on_ring(): the bytes saved as Acceptor::record_name, none if there are none.
-  Result<> resume(BytesView record) { return acceptor_.resume(record); }
+  /// After a start, before on_ring(): the records of the acceptor and the incarnation, empty if there are none.
+  Result<> resume(BytesView vote, BytesView incarnation = {});
   /// This node goes by `ring` now, durably: its epoch is decided, the next one is voted on.
   void on_ring(const ring::Ring& ring);
 
@@ -37,12 +41,24 @@ class Register {
   bool proposing() const { return proposer_.proposing(); }
   /// Counts how often voters were asked to accept a ring of ours. Until then it cannot be decided.
   std::uint64_t offers() const { return proposer_.offers(); }
-  /// This directory has forgotten some of what it has done, perhaps votes too. From now on, also after a crash, it
-  /// votes only when enough of the other voters have told what it may have said.
+  /// Begins a new incarnation, because the directory may have forgotten votes.
+  void renew(port::Outbox& out);
+  /// While rings have no incarnations: from now on, also after a crash, the node votes only when enough of the other
+  /// voters have told what it may have said.
   void doubt_votes(port::Outbox& out);
-  /// Asks the other voters for votes that are in doubt. Call it periodically: by the next proposal, too few of them may
-  /// be left to answer.
+  /// Asks the other voters to admit a new incarnation, or for votes that are in doubt. Call it periodically.
   void recover_votes(Instant now, port::Outbox& out);
+  /// Reports that the node lacks no data. Before the upgrade is finished, that ends the need for a new incarnation.
+  void on_recovered(port::Outbox& out);
+  std::uint64_t incarnation() const { return incarnation_.value(); }
+  bool admitted() const { return admitted_; }
+  /// Returns, once, whether a ring has replaced this incarnation: another copy of the directory has voted since.
+  bool take_superseded() { return std::exchange(superseded_, false); }
+  /// While frozen, the node neither proposes nor votes.
+  void set_frozen(bool frozen);
+
+  wire::WitnessedVote last_vote_of(NodeId peer) const;
+  bool has_forgotten(const wire::WitnessedVote& seen) const { return acceptor_.has_forgotten(seen); }
   /// The ring that a majority has accepted, once; perhaps another one than ours.
   std::optional<ring::Ring> take_decided() { return proposer_.take_decided(); }
 
@@ -57,13 +73,20 @@ class Register {
  private:
   bool voted_on(NodeId from, Epoch epoch, Instant now, port::Outbox& out);
   bool may_follow(NodeId from, BytesView ring, port::Outbox& out) const;
+  void witness(NodeId peer, const wire::WitnessedVote& vote);
   void pass_on(std::optional<Acceptor::Reply> reply, Instant now, port::Outbox& out);
 
   NodeId self_;
+  Random random_;
   std::optional<ring::Ring> ring_;
   ChangeTickets tickets_{ChangeTickets::Owner::votes};
   Acceptor acceptor_;
+  Incarnation incarnation_{self_, tickets_};
   Proposer proposer_;
+  std::map<NodeId, wire::WitnessedVote> witnessed_;
+  bool admitted_{true};
+  bool superseded_{};
+  bool frozen_{};
 };
 
 }  // namespace starling::topology

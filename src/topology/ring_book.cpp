@@ -2,10 +2,38 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "ring/lineage.hpp"
 #include "topology/cluster_record.hpp"
 
 namespace starling::topology {
+
+namespace {
+
+/// Returns the hash of the ring, which is `own`, or of its ancestor in this epoch. Returns nothing if it names none.
+std::optional<std::uint64_t> hash_at(const ring::Ring& ring, std::uint64_t own, Epoch epoch) {
+  const std::uint64_t age = ring.epoch().value - epoch.value;
+  if (epoch > ring.epoch() || age > ring.ancestors().size()) return std::nullopt;
+  return age == 0 ? own : ring.ancestors()[age - 1];
+}
+
+}  // namespace
+
+void RingBook::open(ring::Ring ring) {
+  hash_ = hash_of(ring);
+  ring_ = std::move(ring);
+}
+
+void RingBook::compare(NodeId node, Epoch epoch, std::uint64_t hash, port::Outbox& out) {
+  const auto ours = hash_at(*ring_, hash_, epoch);
+  if (ours == hash) conflicts_.erase(node);
+  if (!ours || ours == hash || !conflicts_.insert(node).second) return;
+  out.notice(port::NoticeKind::rings_conflict, port::Severity::error, node,
+             fmt::format("has another ring of epoch {} than this node, which therefore stops changing the ring: see "
+                         "'kvcli status'",
+                         epoch.value));
+}
 
 void RingBook::on_epoch_seen(NodeId node, Epoch epoch, Instant now, port::Outbox& out) {
   if (!ring_ || epoch <= ring_->epoch()) return;
@@ -30,6 +58,11 @@ std::optional<ring::Ring> RingBook::examine(NodeId from, BytesView bytes, port::
     be_estranged(from, out);
   else
     estranged_.erase(from);
+  if (ring_ && ring->cluster() == ring_->cluster() && std::ranges::equal(ring->lineages(), ring_->lineages())) {
+    const Epoch common = std::min(ring->epoch(), epoch());
+    if (const auto theirs = hash_at(*ring, hash64(bytes), common)) compare(from, common, *theirs, out);
+    if (conflicts_.contains(from)) return std::nullopt;
+  }
   return is_news(*ring) ? std::optional(*std::move(ring)) : std::nullopt;
 }
 
@@ -56,6 +89,8 @@ std::optional<ring::Ring> RingBook::on_stored(const Result<storage::Answer>& ans
   auto saved = std::exchange(saving_, std::nullopt);
   if (!saved || !answer) return std::nullopt;  // what could not be saved is fetched again
   auto before = std::exchange(ring_, std::move(saved));
+  hash_ = hash_of(*ring_);
+  if (before && before->lineages().size() < ring_->lineages().size()) conflicts_.clear();
   out.notice(port::NoticeKind::ring_adopted, port::Severity::info, {},
              fmt::format("uses the ring of epoch {} now", ring_->epoch().value));
   return before;

@@ -12,13 +12,15 @@ namespace starling::topology {
 /// The ring this node goes by. Gossip and refused requests tell of higher epochs; the book then
 /// fetches the ring from a node that knows it, saves it, and only then goes by it: an adopted epoch never falls.
 /// A ring whose lineage began apart from ours is never gone by, however high its epoch; both sides say so.
+/// The same holds for a ring in *conflict* with ours: the two, or their ancestors, differ in one epoch.
 class RingBook {
  public:
   /// The ticket of the book's only storage command; Founding numbers its own from 1.
   static constexpr port::Ticket save_ticket{port::Room::topology, 0};
 
   /// The first ring: as loaded at start, or as founded.
-  void open(ring::Ring ring) { ring_ = std::move(ring); }
+  void open(ring::Ring ring);
+  std::uint64_t hash() const { return hash_; }
   const ring::Ring* ring() const { return ring_ ? &*ring_ : nullptr; }
   Epoch epoch() const { return ring_ ? ring_->epoch() : Epoch{}; }
 
@@ -35,6 +37,10 @@ class RingBook {
   std::optional<ring::Ring> on_stored(const Result<storage::Answer>& answer, port::Outbox& out);
   /// Those who go by such a ring.
   const std::set<NodeId>& estranged() const { return estranged_; }
+  /// Notes whether the ring that a node has or had in this epoch is ours, if that can be told.
+  void compare(NodeId node, Epoch epoch, std::uint64_t hash, port::Outbox& out);
+  /// Returns the nodes whose rings conflict with ours. A new lineage ends that.
+  const std::set<NodeId>& conflicts() const { return conflicts_; }
 
  private:
   static constexpr Duration retry = 500ms;
@@ -46,6 +52,8 @@ class RingBook {
   Instant asked_at_;
   Epoch asked_for_;
   std::set<NodeId> estranged_;
+  std::set<NodeId> conflicts_;
+  std::uint64_t hash_{};
 };
 
 }  // namespace starling::topology

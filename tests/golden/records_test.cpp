@@ -7,7 +7,7 @@
 #include "causal/visibility.hpp"
 #include "golden.hpp"
 #include "node/peer_book.hpp"
-#include "ring/ring.hpp"
+#include "ring/change.hpp"
 #include "storage/kept_state.hpp"
 #include "storage/kept_trees.hpp"
 #include "storage/row.hpp"
@@ -81,6 +81,11 @@ ring::Ring ring_with_policy() {
   return ring::Ring::make(std::move(parts)).value();
 }
 
+ring::Ring ring_with_incarnation() {
+  const ring::Ring finished = ring::with_policy(changing_ring(), {.upgrade_finished = true, .incarnations = true});
+  return ring::with_incarnation(finished, NodeId{2}, 77);
+}
+
 std::vector<wire::MemberUpdate> book() {
   wire::MemberUpdate member{.node = NodeId{2}, .generation = Generation{3}, .nonce = 4, .incarnation = 5, .name = "n2"};
   member.peer = parse_address("10.0.0.2:4702").value();
@@ -111,7 +116,11 @@ golden::Lines all_records() {
       {"partition_going", storage::encode_going(PartitionId{1})},
       {"trees", storage::encode(trees)},
       {"lost_ranges", storage::encode_ranges({range})},
-      {"atomic_register", atomic::to_sibling({{Epoch{3}, 9}, 7, "v", 0, {{5, 6, 2}}, 1}).value},
+      {"atomic_register", atomic::to_sibling({{Epoch{3}, 9}, 7, "v", 0, {.others = {{{5, 6, "2"}}}}, {}, 1}).value},
+      {"atomic_register_2",
+       atomic::to_sibling({{Epoch{3}, 9}, 7, "v", 0, {{{{1, 2, "r", 3, 4, 5}}, 6}, {{{5, 6, "2"}}, 7}}, {{"w", 8}}})
+           .value},
+      {"ring_with_incarnation", ring::encode(ring_with_incarnation())},
       {"seal", sealed},
       {"ring", ring::encode(changing_ring())},
       {"ring_with_policy", ring::encode(ring_with_policy())},
@@ -144,6 +153,7 @@ TEST_CASE("released records are read") {
   CHECK(storage::decode_trees(bytes("trees")).size() == 1);
   CHECK(ring::decode_ring(bytes("ring")).value().stage() == ring::Stage::read_old);
   CHECK(ring::decode_ring(bytes("ring_with_policy")).value() == ring_with_policy());
+  CHECK(ring::decode_ring(bytes("ring_with_incarnation")).value() == ring_with_incarnation());
   CHECK(causal::decode_object(bytes("touched_object")).value() == touched_object());
   CHECK(storage::decode_trees(bytes("trees_with_deadlines")).at(PartitionId{1}).next_expired({}, 2000));
   CHECK(ring::decode_policy(bytes("policy_with_bucket")).value() == policy_with_bucket());

@@ -72,7 +72,8 @@ port::Problem recovering_problem(std::size_t partitions) {
   return {fmt::format("{} partitions of this node are recovering: they accept writes, but other replicas serve reads "
                       "until the missing data is fetched",
                       partitions),
-          "keep the other nodes running until it has caught up; 'kvcli repair now' speeds this up"};
+          "it needs all other replicas: keep them running, and remove any that is lost for good. 'kvcli repair now' "
+          "speeds this up"};
 }
 
 }  // namespace starling::node

@@ -108,7 +108,7 @@ std::optional<port::Problem> minority_problem(const ring::Ring& ring, const std:
 /// A cluster that was founded with few members is meant so.
 std::optional<port::Problem> few_replicas_problem(const ring::Ring& ring) {
   const std::size_t replicas = ring.preference_list({0}).size();
-  if (ring.version({0}) == Epoch{1} || replicas >= ring.replicas()) return std::nullopt;
+  if (!ring.has_moved() || replicas >= ring.replicas()) return std::nullopt;
   return port::Problem{
       fmt::format(
           "each key is on {} instead of {} nodes, because there are no more members: {}", replicas, ring.replicas(),
@@ -119,8 +119,8 @@ std::optional<port::Problem> few_replicas_problem(const ring::Ring& ring) {
 /// A member that was downgraded while it was down has missed the ring that would have stopped it.
 std::optional<port::Problem> downgrade_problem(const port::MemberInfo& member, const ring::Ring& ring) {
   const wire::MemberUpdate& update = member.update;
-  if (!ring.policy().upgrade_finished || !member.in_ring || update.state != wire::MemberState::alive ||
-      update.release.empty() || update.speaks >= wire::policy_version)
+  if (!member.in_ring || update.state != wire::MemberState::alive || update.release.empty() ||
+      update.speaks >= port::required_version(ring))
     return std::nullopt;
   return port::Problem{
       fmt::format("{} runs release {}, which cannot read this cluster's ring since the upgrade was finished",
@@ -182,6 +182,7 @@ port::StatusReply make_status(StatusSource source) {
     status.cluster = source.ring->cluster();
     status.epoch = source.ring->epoch();
     status.upgrade_finished = source.ring->policy().upgrade_finished;
+    status.upgrade_pending = !source.ring->policy().incarnations;
     status.replicas = source.ring->replicas();
     status.partitions = source.ring->partitions();
     count_partitions(*source.ring, source.peers, status);

@@ -114,6 +114,27 @@ TEST_CASE("only a ring with a policy has the new format, and its bytes are canon
   }
 }
 
+TEST_CASE("a new incarnation follows in every stage, ends its partitions' rounds, and stays") {
+  const Ring settled = three_members({.upgrade_finished = true, .incarnations = true});
+  std::vector<Member> members(settled.members().begin(), settled.members().end());
+  members.front().standing = Standing::leaving;
+  const NodeId node = members.back().id;
+  const Assignment assignment = next_assignment(settled, members, {}).value();
+  const Ring begun = begin_change(settled, members, assignment).value();
+  for (const Ring& ring : {settled, begun, read_from_new(begun)}) {
+    const Ring next = with_incarnation(ring, node, 7);
+    CHECK(may_follow(ring, next));
+    CHECK(next.ancestors().front() == hash_of(ring));
+    CHECK(next.has_moved() == ring.has_moved());
+    for (const PartitionId partition : ring.partitions_of(node)) CHECK(next.version(partition) == next.epoch());
+    RingParts unfenced = next.parts();
+    unfenced.versions = ring.parts().versions;
+    CHECK_FALSE(may_follow(ring, Ring::make(unfenced).value()));
+    CHECK_FALSE(may_follow(next, with_policy(next, {.upgrade_finished = true})));
+  }
+  CHECK(begin_change(with_incarnation(settled, node, 7), members, assignment)->find(node)->incarnation == 7);
+}
+
 TEST_CASE("every derived ring keeps the policy, and a new policy follows in every stage") {
   const Ring settled = three_members(two_users());
   std::vector<Member> members(settled.members().begin(), settled.members().end());
