@@ -37,6 +37,8 @@ class Asking {
   Error unavailable() const;
   /// A replica goes by another ring than we do, so that a later attempt may fare better.
   bool rings_differ() const { return rings_differ_; }
+  /// Returns whether only such a replica could stand in for one that is late.
+  bool should_restart() const { return rings_differ_ && !anybody_left(); }
 
  private:
   ReplicaSet replicas_;

@@ -224,6 +224,8 @@ void Coordinator::on_client(port::ClientToken client, port::ScanRequest request,
   if (!deadline) return;
   if (auto upgraded = request.atomic ? ring::check_upgraded(view.ring.policy(), "atomic keys") : Result<>{}; !upgraded)
     return refuse(client, {ErrorCode::unsupported, upgraded.error().message}, out);  // as older releases answer
+  if (request.receipts && !view.ring.policy().incarnations)  // 0.4.0 could not restore that backup
+    return refuse(client, {ErrorCode::unsupported, "receipts need 'kvcli cluster upgrade finish'"}, out);
   // A bucket and a prefix that could not begin any key are refused in the words of a key that has them.
   const BytesView bucket = request.bucket == port::every_bucket ? BytesView() : BytesView(request.bucket);
   auto key = ring::Key::make(bucket, request.prefix.empty() ? BytesView("key") : BytesView(request.prefix));

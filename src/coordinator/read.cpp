@@ -71,7 +71,7 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
 }
 
 Read::Outcome Read::on_late(Step& step) {
-  if (attempt_->stalled) {
+  if (attempt_->stalled || attempt_->full.should_restart()) {
     outdated_ = true;
     return std::nullopt;
   }
@@ -124,6 +124,7 @@ Read::Outcome Read::failed(std::uint32_t place, ErrorCode why, Step& step) {
     if (!next) return give_up(step);
     ask(*next, true, step);
   }
+  if (attempt_->full.should_restart()) wake_when_late(step);
   return std::nullopt;
 }
 
@@ -219,6 +220,8 @@ void Read::wake_when_late(Step& step) const {
   if (attempt_->stalled) return;
   if (attempt_->full.anybody_left())
     step.wake_after(hedge_delay(step));
+  else if (attempt_->full.should_restart())
+    step.wake_after(step.config.hedge_ceiling);
   else
     step.wake = step.deadline;
 }

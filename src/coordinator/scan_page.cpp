@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "causal/lost_row.hpp"
 #include "coordinator/peer_object.hpp"
 
 namespace starling::coordinator {
@@ -11,6 +12,18 @@ namespace starling::coordinator {
 namespace {
 
 bool to_the_end(const storage::ScanAnswer& page) { return page.complete_to.bytes.empty(); }
+
+/// Drops the siblings that another replica has seen, and whose tombstone it has reaped. A replica that was rolled back
+/// can still have them.
+void drop_reaped(storage::ScanAnswer& page, const storage::ScanAnswer& other) {
+  auto theirs = other.rows.begin();
+  for (auto& [key, object] : page.rows) {
+    while (theirs != other.rows.end() && theirs->key < key) ++theirs;
+    const bool has_row = theirs != other.rows.end() && theirs->key == key;
+    if (!has_row && causal::check_for_lost_row(object, other.absent) != causal::JoinCheck::row_lost)
+      object = causal::join(std::move(object), other.absent);
+  }
+}
 
 }  // namespace
 
@@ -24,6 +37,9 @@ Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply) {
     if (!object) return std::unexpected(std::move(object.error()));
     page.rows.push_back({std::move(*key), std::move(*object)});
   }
+  auto absent = reply.absent.empty() ? causal::Object() : decode_peer_object(reply.absent);
+  if (!absent) return std::unexpected(std::move(absent.error()));
+  page.absent.context = std::move(absent->context);
   if (reply.complete_to.empty()) return page;
   auto complete_to = ring::Key::from_bytes(reply.complete_to);
   if (!complete_to) return std::unexpected(std::move(complete_to.error()));
@@ -47,6 +63,9 @@ Result<void> check_page(const storage::ScanAnswer& page, const ScanCursor& from,
 }
 
 storage::ScanAnswer join_pages(std::vector<storage::ScanAnswer> pages) {
+  for (auto& page : pages)
+    for (const auto& other : pages)
+      if (&other != &page) drop_reaped(page, other);
   storage::ScanAnswer joined;
   std::vector<storage::ScannedRow> rows;
   for (auto& page : pages) {

@@ -19,7 +19,7 @@ Result<void> check_page(const storage::ScanAnswer& page, const ScanCursor& from,
 
 /// One page from those of several replicas: as far as all of them speak, the states of each key
 /// joined. Rows beyond the least `complete_to` are left for the next page, since a replica that
-/// has not looked there may know more of them. A replica without a row for a key adds nothing to it.
+/// has not looked there may know more of them. A replica without a row for a key adds what it has seen.
 storage::ScanAnswer join_pages(std::vector<storage::ScanAnswer> pages);
 
 /// Returns the keys whose values are not the same in all pages.

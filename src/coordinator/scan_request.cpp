@@ -22,6 +22,7 @@ ScanRequest::ScanRequest(port::ClientToken client, port::ScanRequest request, Sc
       all_buckets_(request.bucket == port::every_bucket),
       atomic_(request.atomic),
       names_only_(request.names_only),
+      receipts_(request.receipts),
       level_(request.r),
       rows_left_(step.config.scan_rows_max),
       bytes_left_(step.config.scan_bytes_max),
@@ -149,8 +150,9 @@ Progress ScanRequest::on_message(NodeId from, wire::AtomicOutcome read, Step& st
 Progress ScanRequest::on_late(Step& step) {
   if (stalled_) return Progress::next_stage;
   if (asking_->won()) return Progress::waiting;
+  if (asking_->should_restart()) return Progress::next_stage;
   if (const auto place = asking_->next(step)) ask(*place, step);
-  if (asking_->anybody_left()) step.wake_after(step.config.hedge_ceiling);
+  if (asking_->anybody_left() || asking_->rings_differ()) step.wake_after(step.config.hedge_ceiling);
   return Progress::waiting;
 }
 
@@ -166,6 +168,7 @@ Progress ScanRequest::on_ring(Step& step) {
 
 Progress ScanRequest::failed(std::uint32_t place, ErrorCode why, Step& step) {
   asking_->failed(place, why);
+  if (asking_->rings_differ()) step.wake_after(step.config.hedge_ceiling);
   return ask_more(step);
 }
 
@@ -174,7 +177,8 @@ Progress ScanRequest::advance(Step& step) {
     if (full()) return finish(step);
     auto& row = joined_.rows[next_row_];
     if (disputed_.contains(row.key)) {
-      step.out.send(reader_, wire::AtomicForward{step.request(), version_, row.key.bytes, {}, step.ttl()});
+      const wire::AtomicOperation get{.wants_receipts = receipts_};
+      step.out.send(reader_, wire::AtomicForward{step.request(), version_, row.key.bytes, get, step.ttl()});
       return Progress::waiting;
     }
     ring::Key key = row.key;
@@ -222,7 +226,8 @@ Result<> ScanRequest::show_register(const storage::ScannedRow& row, Step& step) 
   show_atomic(row.key, {.version = state->version,
                         .value = *std::move(state->value),
                         .ttl_ms = time.time_left(state->expires),
-                        .expires = state->expires});
+                        .expires = state->expires,
+                        .receipts = receipts_ ? encode(state->receipts) : Bytes()});
   return {};
 }
 
@@ -235,7 +240,8 @@ void ScanRequest::show_atomic(const ring::Key& key, wire::AtomicResult state) {
     item.ttls_ms = {state.ttl_ms};
     item.deadlines = {state.expires};
   }
-  count(item.key.size(), item.values);
+  item.receipts = std::move(state.receipts);
+  count(item.key.size() + item.receipts.size(), item.values);
 }
 
 void ScanRequest::copy(storage::ScannedRow row) {

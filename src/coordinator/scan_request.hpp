@@ -54,7 +54,8 @@ class ScanRequest {
   bool copies_{};       ///< one partition, as it is stored
   bool atomic_{};
   bool names_only_{};
-  Bytes prefix_;        ///< of ring::Key::bytes
+  bool receipts_{};
+  Bytes prefix_;  ///< of ring::Key::bytes
   port::QuorumLevel level_;
   std::uint32_t rows_left_{};
   std::uint32_t bytes_left_{};

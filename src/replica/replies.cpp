@@ -60,6 +60,7 @@ wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer>&& an
   if (!answer) return {.request = request, .error = std::move(answer.error())};
   auto& page = expect<storage::ScanAnswer>(*answer);
   wire::ScanReply reply{.request = request, .complete_to = std::move(page.complete_to.bytes)};
+  reply.absent = causal::encode(page.absent);
   reply.rows.reserve(page.rows.size());
   std::size_t bytes = 0;
   for (auto& row : page.rows) {

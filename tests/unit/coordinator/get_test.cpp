@@ -302,6 +302,20 @@ TEST_CASE("a read that loses its last chance is unavailable, and the reason is t
   CHECK(world.coordinator.in_flight() == 0);
 }
 
+TEST_CASE("a read or scan asks again a replica that was learning the ring, if the other one is silent") {
+  World world;
+  world.get("k");
+  world.storage_answers(got({}));
+  const auto read = world.sent_to<wire::ReadRequest>(second);
+  world.reply(second, refusal(read, ErrorCode::stale_ring));
+  world.ask(port::ScanRequest{.bucket = "b"});
+  const auto scan = world.sent_to<wire::ScanRequest>(second);
+  world.reply(second, wire::ScanReply{scan.request, Error{ErrorCode::stale_ring, {}}});
+  world.pass(300ms);
+  CHECK(world.sent_to<wire::ReadRequest>(second).request != read.request);
+  CHECK(world.sent_to<wire::ScanRequest>(second).request != scan.request);
+}
+
 TEST_CASE(
     "a read that a replica refuses because of its ring begins again, and what comes to the first attempt is late") {
   World world;

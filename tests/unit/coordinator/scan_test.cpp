@@ -2,6 +2,7 @@
 #include <map>
 
 #include "atomic/register.hpp"
+#include "coordinator/scan_page.hpp"
 #include "port/every_bucket.hpp"
 #include "ring/change.hpp"
 #include "ring/reserved_bucket.hpp"
@@ -326,4 +327,14 @@ TEST_CASE("a listing of atomic keys reads those on which the replicas differ") {
   }
   CHECK(cluster.all({.bucket = "b", .prefix = "ag", .atomic = true}).size() == 1);
   CHECK(cluster.all({.bucket = Bytes(port::every_bucket)}).size() == 1);
+}
+
+TEST_CASE("a scan hides a value whose tombstone another replica has reaped, but not one that it has missed or lost") {
+  const auto is_shown = [](const causal::Object& seen) {
+    const storage::ScanAnswer stale{.rows = {{key_of("k"), object({sibling(a1, "old")})}}};
+    return join_pages({stale, {.absent = {.context = seen.context}}}).rows.at(0).object.live();
+  };
+  CHECK_FALSE(is_shown(object({tombstone(a2)})));
+  CHECK(is_shown(object({sibling(b1, "other")})));
+  CHECK(is_shown(object({sibling(a1, "old")})));
 }
