@@ -10,6 +10,8 @@ namespace starling::sim {
 
 namespace {
 
+constexpr Duration watch_timeout = 200ms;
+
 AtomicAnswer answer_to(const AtomicOp& op, const port::AtomicReply& reply) {
   AtomicAnswer answer{.applied = reply.applied, .found = reply.found(), .version = reply.version};
   if (reply.found() && !(reply.applied && op.kind == AtomicOp::Kind::put)) answer.value = reply.value;
@@ -61,6 +63,14 @@ gateway::Operation AtomicClients::request_of(OpId id) const {
   if (op.ttl) operation.ttl_ms = *op.ttl / 1ms;
   operation.keep_ttl = op.keep_ttl;
   operation.request_id = op.has_request_id ? id + 1 : 0;
+  if (op.has_request_id && op.client % 2 == 1) {
+    operation.session = op.client;
+    operation.sequence = id + 1;
+  }
+  if (op.watched_version)
+    return {&gateway::method_named("atomic.watch"),
+            {.timeout = watch_timeout},
+            gateway::op::Atomic{key_numbered(op.key), {}, op.watched_version}};
   if (op.has_request_id && std::ranges::count(op.attempts, Outcome::in_doubt, &Attempt::outcome) > 0)
     operation.retry_age_ms = (world_.now() - op.began()) / 1ms;
   return {&gateway::method_named(method), {}, gateway::op::Atomic{key_numbered(op.key), std::move(operation)}};

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "atomic/receipts.hpp"
 #include "base/ensure.hpp"
 #include "sim/check/linearizability.hpp"
 #include "sim/redis_client.hpp"
@@ -80,6 +81,8 @@ void AtomicWorkload::schedule(std::size_t client) {
     if (random_.chance(1, 100)) clients_.list(client, draw_host(client), client % 2 == 0);
     AtomicOp op = draw(client);
     op.client = client;
+    if (op.kind == AtomicKind::get && !clients_.uses_redis(client) && random_.chance(1, 4))
+      op.watched_version = known_[{client, op.key}].answer.version;
     op.has_request_id = op.kind != AtomicKind::get && !clients_.uses_redis(client) && random_.chance(3, 4);
     const std::size_t attempts = op.has_request_id ? 1 + random_.below(5) : 1;
     pursue(clients_.record(std::move(op)), attempts);
@@ -196,6 +199,7 @@ void AtomicWorkload::verify_removal(Duration within) {
     const AtomicOp brief{.kind = AtomicKind::put, .key = key, .value = fresh_value(), .ttl = 10ms};
     if (!insist(random_.chance(1, 2) ? brief : AtomicOp{.kind = AtomicKind::remove, .key = key}, within)) return;
   }
+  world_.run_for(1ms * atomic::retry_window_ms);
   Coverage uncounted;
   for (const Instant end = world_.now() + within; world_.now() <= end && find_row(uncounted);) world_.run_for(1s);
   if (const auto row = find_row(verdict_.coverage))

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "atomic/proposer.hpp"
+#include "atomic/batch.hpp"
 #include "base/cluster_time.hpp"
 #include "sim/keys.hpp"
 

@@ -1,5 +1,6 @@
 #include "sim/faults.hpp"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -81,9 +82,15 @@ std::vector<Fault> draw_faults(Random& random, const Terrain& terrain, Instant f
   // Half of the kinds in some seeds, one or two in others: some failures take many faults, some only show without.
   const std::uint64_t one_in = 2ULL << random.below(4);
   std::multimap<Instant, Fault> faults;
-  const auto add = [&](FaultKind kind, Drawer drawer) {
+  // Half of the faults enclose one of the times in `around`, and end soon after it.
+  const auto add = [&](FaultKind kind, Drawer drawer, const std::vector<Instant>& around = {}) {
     for (std::uint32_t times = draw.up_to(4U); times > 0; --times) {
       draw_times(draw, from, length);
+      if (!around.empty() && random.chance(1, 2)) {
+        const Instant time = std::min(around[random.below(around.size())], from + length);
+        draw.begins = std::max(from, time - draw.up_to(1s));
+        draw.ends = time + draw.up_to(random.chance(1, 2) ? 50ms : 1s);
+      }
       draw.host = random.below(terrain.hosts);
       if (!terrain.reserves.empty() && random.chance(1, 5))
         draw.host = terrain.reserves[random.below(terrain.reserves.size())];
@@ -99,6 +106,14 @@ std::vector<Fault> draw_faults(Random& random, const Terrain& terrain, Instant f
     if (random.chance(1, one_in) && is_survivable(kind)) add(kind, drawer);
   for (const auto& [kind, drawer] : order_drawers)
     if (!terrain.reserves.empty() && random.chance(1, 2) && is_survivable(kind)) add(kind, drawer);
+  if (terrain.loses_state && terrain.hosts >= can_miss_one) {
+    std::vector<Instant> ordered;
+    for (const auto& [begins, fault] : faults)
+      if (std::ranges::count(order_drawers, fault.kind, &std::pair<FaultKind, Drawer>::first) > 0)
+        ordered.push_back(fault.ends);
+    const bool by_damage = random.chance(1, 3);
+    add(by_damage ? FaultKind::corrupt_block : FaultKind::restore, by_damage ? corrupt_block : restore, ordered);
+  }
   std::vector<Fault> in_order;
   for (auto& [begins, fault] : faults) in_order.push_back(std::move(fault));
   return in_order;

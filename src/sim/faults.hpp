@@ -17,6 +17,7 @@ struct Terrain {
   HostIndex forgetful{};              ///< only this one may lose what it has acknowledged: a majority remembers
   std::vector<HostIndex> reserves{};  ///< machines that may join; none: nobody asks for another ring
   std::vector<HostIndex> leavers{};   ///< those that may leave
+  bool loses_state{};                 ///< the forgetful one does for certain
 };
 
 /// Faults for so long from then on, in the order in which they begin. Each seed leaves most kinds

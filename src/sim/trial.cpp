@@ -29,10 +29,11 @@ namespace {
 
 constexpr Duration supervision_period = 1s;
 constexpr Duration watch_every = 50ms;
-constexpr std::size_t replicas = 3;
 
 Setting setting_of(const TrialConfig& config) {
-  return {config.seed, config.hosts, config.ring_changes, config.backups, config.data_model};
+  Setting setting(config.seed, config.hosts, config.ring_changes, config.backups, config.data_model);
+  setting.node.replicas = config.replicas;
+  return setting;
 }
 
 class Trial {
@@ -78,7 +79,7 @@ class Trial {
 
   /// The machine that may be lost is one of them, and a second one if all replicas find a place without both.
   std::vector<HostIndex> leavers() const {
-    if (setting_.hosts < replicas + 2) return {forgetful_};
+    if (setting_.hosts < config_.replicas + 2) return {forgetful_};
     return {forgetful_, (forgetful_ + 1) % setting_.hosts};
   }
 
@@ -117,8 +118,12 @@ class Trial {
 
   std::map<std::size_t, Fault> draw() {
     Random random = world_.random().fork();
-    const Terrain terrain{
-        .hosts = setting_.hosts, .spare = spare_, .forgetful = forgetful_, .reserves = reserves_, .leavers = leavers()};
+    const Terrain terrain{.hosts = setting_.hosts,
+                          .spare = spare_,
+                          .forgetful = forgetful_,
+                          .reserves = reserves_,
+                          .leavers = leavers(),
+                          .loses_state = config_.lost_state};
     std::vector<Fault> drawn = draw_faults(random, terrain, world_.now(), length_of(config_));
     std::map<std::size_t, Fault> chosen;
     for (std::size_t number = 0; number < drawn.size(); ++number)
@@ -229,6 +234,7 @@ class Trial {
       if (const auto put = history_.writer_of(History::key_of(key.key()).value_or(0), value))
         history_.ops[*put].reissued = true;
     deliveries_.annotate(history_);
+    const std::size_t replicas = config_.replicas;
     Verdict of_history;
     check(history_,
           {.replicas = setting_.ring_changes ? replicas : std::min(replicas, setting_.hosts),

@@ -26,6 +26,8 @@ struct TrialConfig {
   RingChanges ring_changes = RingChanges::by_seed;
   bool backups{};  ///< in every seed, not only in some
   bool data_model{};  ///< likewise atomic keys, expiry and overwrite
+  bool lost_state{};  ///< likewise rollbacks or damage, also between the stages of a ring change
+  std::uint32_t replicas = 3;
   /// Of the faults that are drawn, those that happen, by their number; without it all of them. What is drawn is the
   /// same either way.
   std::optional<std::set<std::size_t>> only;

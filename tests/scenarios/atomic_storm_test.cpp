@@ -25,6 +25,7 @@ class Storm {
     world_.start_all();
     REQUIRE(world_.found());
     world_.host(0).disk().announce_restores();
+    if (upgrades(seed_)) upgrade();
     world_.run_for(2s);
     const Instant end = world_.now() + 4s;
     workload_.start(end);
@@ -41,11 +42,14 @@ class Storm {
   auto answers() const { return std::ranges::count(workload_.history(), Outcome::done, &AtomicOp::outcome); }
 
  private:
-  static constexpr std::size_t replicas = 3;
+  static std::uint32_t replicas_of(std::uint64_t seed) { return seed % 5 < 2 ? 5 : 3; }
+  static bool upgrades(std::uint64_t seed) { return seed % 7 == 0; }
 
   static WorldConfig config_of(std::uint64_t seed) {
-    WorldConfig config{.seed = seed, .hosts = replicas + 1, .spare = 1, .engine = EngineKind::memory};
+    WorldConfig config{.seed = seed, .hosts = replicas_of(seed) + 1, .spare = 1, .engine = EngineKind::memory};
     if (seed % 3 == 0) config.sending = storage::Sending::before_sync;
+    if (upgrades(seed)) config.node.speaks = wire::policy_version;
+    config.node.replicas = replicas_of(seed);
     config.node.partitions = 1;
     config.node.repair.interval = 200ms;
     config.node.repair.settle = 10ms;
@@ -55,8 +59,8 @@ class Storm {
   Duration up_to(Duration most) { return Duration(1 + random_.below(most.count())); }
 
   void strike() {
-    const HostIndex a = random_.below(replicas);
-    const HostIndex b = (a + 1 + random_.below(replicas - 1)) % replicas;
+    const HostIndex a = random_.below(replicas_);
+    const HostIndex b = (a + 1 + random_.below(replicas_ - 1)) % replicas_;
     Links& links = world_.network().links();
     const auto drawn = random_.below(100);
     if (drawn < 45) {
@@ -77,11 +81,11 @@ class Storm {
     }
   }
 
-  /// Cuts one of the three links, so that the replicas at its ends may both propose.
+  /// Cuts one link, so that the replicas at its ends may both propose.
   void start_duel() {
     if (std::exchange(duelling_, true)) return;
-    const HostIndex a = random_.below(replicas);
-    const HostIndex b = (a + 1) % replicas;
+    const HostIndex a = random_.below(replicas_);
+    const HostIndex b = (a + 1) % replicas_;
     world_.network().break_connections(a);
     world_.network().break_connections(b);
     world_.cut(a, b);
@@ -90,6 +94,18 @@ class Storm {
       world_.network().links().unblock(b, a);
     });
     world_.agenda().after(1500ms, [this] { duelling_ = false; });
+  }
+
+  /// The storm begins with the registers of 0.4.0.
+  void upgrade() {
+    for (HostIndex host = 0; host < world_.hosts(); ++host) {
+      world_.host(host).kill();
+      world_.host(host).install(wire::newest_version);
+    }
+    world_.start_all();
+    world_.agenda().after(2s + up_to(4s), [this] {
+      world_.host(1).ask(port::PolicyRequest{{.kind = ring::PolicyChange::Kind::finish_upgrade}}, [](const auto&) {});
+    });
   }
 
   void roll_back_later() {
@@ -102,14 +118,15 @@ class Storm {
   }
 
   void replace_a_node() {
-    world_.put_to_use(replicas);
-    const Address fresh = world_.host(replicas).peer();
+    world_.put_to_use(replicas_);
+    const Address fresh = world_.host(replicas_).peer();
     const port::ChangeRequest request{
         .kind = port::ChangeRequest::Kind::replace, .nodes = {{"n1", {}}, {to_string(fresh), fresh}}, .timeout = 10s};
     world_.host(0).ask(request, [](const auto&) {});
   }
 
   std::uint64_t seed_;
+  std::size_t replicas_{replicas_of(seed_)};
   Random random_;
   World world_;
   Verdict verdict_;

@@ -5,7 +5,7 @@ test('scenarios', executable('scenarios',
   dependencies: [sim, optimised_test_main]), suite: 'scenarios', priority: 2, timeout: 900)  # the longest begins first
 
 # Prints how each bug was caught: by which seed, or by a history of its own.
-histories = files('histories/availability_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/ring_histories.cpp',
+histories = files('histories/agreement_histories.cpp', 'histories/availability_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/ring_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/retry_histories.cpp', 'histories/unsynced_histories.cpp')
 test('mutants', executable('mutants', 'mutants_test.cpp', histories, link_with: paxos_histories, dependencies: [sim, fmt, optimised_test_main]), suite: ['scenarios', 'deep'], priority: 1, timeout: 1800)
 
@@ -14,6 +14,14 @@ test('expiry', executable('expiry_scenarios', 'expiry_scenario_test.cpp', 'listi
 
 test('retries', executable('retry_scenarios', 'retry_scenario_test.cpp', 'histories/retry_histories.cpp',
   '../support/plant_from_environment.cpp', dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
+
+test('agreement', executable('agreement_scenarios', 'agreement_scenario_test.cpp', 'histories/agreement_histories.cpp',
+  dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
+
+foreach replicas : ['3', '5']
+  test('lost state with N = ' + replicas, kvsim, suite: 'scenarios', timeout: 600, args: ['--seeds', '20', '--lost-state',
+    '--data-model', '--ring-changes', 'always', '--replicas', replicas, '--nodes', replicas])
+endforeach
 
 test('atomic storms', executable('atomic_storms', 'atomic_storm_test.cpp', '../support/plant_from_environment.cpp',
   dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)

@@ -67,25 +67,6 @@ TEST_CASE("a founder that was replaced within a second finds its successor after
   CHECK(scene.status(1).waiting.size() == 1);
 }
 
-TEST_CASE("users: a restored node does not vote twice on one epoch" * doctest::expected_failures(1)) {
-  WithUsers scene(3);
-  Host& restored = scene.world.host(1);
-  const DirectoryCopy snapshot = restored.disk().copy();
-  scene.world.host(2).kill();
-  scene.change(0, PolicyKind::add, "ann");
-  scene.world.host(0).kill();
-  restored.kill();
-  restored.disk().announce_restores();
-  restored.disk().restore(snapshot);
-  restored.start();
-  scene.world.host(2).start();
-  scene.world.run_for(20s);
-  scene.world.ask(2, WithUsers::request(PolicyKind::add, "bob"));
-  scene.world.heal();
-  scene.world.run_for(20s);
-  CHECK(scene.knows(2, "ann"));
-}
-
 TEST_CASE("users: an isolated node that restarts has them, and cannot change them") {
   WithUsers scene(3);
   const auto added = scene.change(0, PolicyKind::add, "ann");

@@ -14,6 +14,8 @@ std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   if (trial.ring_changes == sim::RingChanges::always) command += " --ring-changes always";
   if (trial.backups) command += " --backups";
   if (trial.data_model) command += " --data-model";
+  if (trial.lost_state) command += " --lost-state";
+  if (trial.replicas != sim::TrialConfig{}.replicas) command += " --replicas " + std::to_string(trial.replicas);
   if (plan.mutant) command += fmt::format(" --mutant {}", plan.mutant->name);
   if (trial.only)
     command += trial.only->empty() ? " --only none" : fmt::format(" --only {}", fmt::join(*trial.only, ","));

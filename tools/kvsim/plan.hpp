@@ -25,6 +25,8 @@ struct Plan {
   sim::RingChanges ring_changes = sim::RingChanges::by_seed;
   bool backups{};
   bool data_model{};
+  bool lost_state{};
+  std::uint32_t replicas = 3;
   bool minimize{};
   bool list_mutants{};
   bool json{};
@@ -36,6 +38,8 @@ struct Plan {
             .ring_changes = ring_changes,
             .backups = backups,
             .data_model = data_model,
+            .lost_state = lost_state,
+            .replicas = replicas,
             .only = only,
             .stop_after = stop_after};
   }

@@ -34,9 +34,10 @@ struct AtomicOp {
   std::optional<Duration> ttl{};
   bool keep_ttl{};
   bool has_request_id = true;
-  std::vector<Attempt> attempts{};  ///< never empty; only the last can be done
-  AtomicAnswer answer{};            ///< valid if done
-  bool listed{};                    ///< of a get: it is one key of a listing
+  std::vector<Attempt> attempts{};                 ///< never empty; only the last can be done
+  AtomicAnswer answer{};                           ///< valid if done
+  bool listed{};                                   ///< of a get: it is one key of a listing
+  std::optional<std::uint64_t> watched_version{};  ///< of a get: it waits briefly for another
 
   Instant began() const { return attempts.front().began; }
   Instant ended() const { return attempts.back().ended; }

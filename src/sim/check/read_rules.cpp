@@ -11,7 +11,7 @@ namespace starling::sim {
 
 namespace {
 
-/// A stranded attempt is dropped at the next exchange of its key, which the read that shows it begins.
+/// A stranded attempt is dropped at the next exchange of its key, which a read of several replicas begins.
 constexpr Duration late_attempt_shows = 10s;
 
 class ReadCheck {
@@ -55,7 +55,8 @@ class ReadCheck {
   }
 
   bool may_return(OpId put) {
-    const Instant first = returned_.try_emplace(put, read_.began).first->second;
+    if (read_.strength != Op::Strength::one) returned_.try_emplace(put, read_.began);
+    const Instant first = returned_.contains(put) ? returned_.at(put) : read_.began;
     return key_.may_repeat(put, allowed_) || (allowed_.has(Exemption::late_attempt) && key_.op(put).may_be_twice() &&
                                               read_.began <= first + late_attempt_shows);
   }

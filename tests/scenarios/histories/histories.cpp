@@ -53,10 +53,10 @@ constexpr std::array all = std::to_array<PlantedHistory>({
 }  // namespace
 
 std::optional<PlantedHistory> history_of(Bug bug) {
-  for (const PlantedHistory& history : paxos_histories())
-    if (history.bug == bug) return history;
-  const auto found = std::ranges::find(all, bug, &PlantedHistory::bug);
-  return found == all.end() ? std::nullopt : std::optional(*found);
+  for (const auto histories : {paxos_histories(), agreement_histories(), std::span<const PlantedHistory>(all)})
+    for (const PlantedHistory& history : histories)
+      if (history.bug == bug) return history;
+  return std::nullopt;
 }
 
 }  // namespace starling::sim

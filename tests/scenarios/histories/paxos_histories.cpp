@@ -1,5 +1,6 @@
 // One history for each rule of per-key Paxos. Each returns whether the answers were linearizable.
 #include "../../support/paxos_world.hpp"
+#include "atomic/register.hpp"
 #include "histories.hpp"
 
 namespace starling::atomic::test {
@@ -51,7 +52,7 @@ bool late_promise(PaxosWorld& world) {
 }
 
 bool slow_acceptor(PaxosWorld& world) {
-  world.ask(a, removal());  // raises the ceilings
+  world.ask(a, retry_of({.kind = Kind::remove, .request_id = 1}, 0s));  // raises the ceilings
   world.host(b).disk_stalled = true;
   const Outcome& first = world.propose(a, b, create("x"));
   const Outcome& second = world.propose(c, b, create("y"));
@@ -118,9 +119,9 @@ bool failed_comparison(PaxosWorld& world) {
 
 bool clocks_go_back(PaxosWorld& world) {
   world.ask(a, {.kind = Kind::put, .ttl_ms = 10});
-  world.time.earliest = {10};
+  world.set_time(world.now_ms() + 10);
   const bool found = world.ask(a).value().found();
-  world.time.earliest = {9};
+  world.set_time(world.now_ms() - 1);
   return !found && !world.ask(a).value().found();
 }
 
@@ -146,7 +147,7 @@ bool late_handover(PaxosWorld& world) {
 }
 
 bool swept_key_returns(PaxosWorld& world) {
-  const std::uint64_t version = world.ask(a, {.kind = Kind::put, .version_min = 5'000'000}).value().version;
+  const std::uint64_t version = world.ask(a, {.kind = Kind::put, .version_min = 5'000'000'000}).value().version;
   world.ask(a, removal());
   world.sweep(a, {b, c});
   for (const NodeId node : {b, c}) world.restart(node, {});
@@ -161,44 +162,135 @@ bool adopted_increment(PaxosWorld& world) {
   return applied(first) && world.ask(a).value().value == "2";
 }
 
-bool retry_after(PaxosWorld& world, const std::vector<NodeId>& replaced) {
+bool retry_before_finishing(PaxosWorld& world) {
+  world.set_upgraded(false);
   for (std::uint64_t id = 1; id <= 40; ++id) world.ask(a, increment(id));
-  for (const NodeId node : replaced) {
-    world.host(node).disk = {};
-    world.restart(node);
-    world.pull(a, node);
-    world.host(node).recovering.clear();
-  }
   return world.propose(c, b, increment(1)).value().value == "1" && world.ask(a).value().value == "40";
-}
-
-bool late_retry(PaxosWorld& world) { return retry_after(world, {}); }
-bool retry_after_recoveries(PaxosWorld& world) { return retry_after(world, {b, c}); }
-
-bool retry_after_a_move(PaxosWorld& world) {
-  for (std::uint64_t id = 1; id <= 40; ++id) world.propose(a, b, increment(id));
-  world.set_replicas({a, b, c}, {d, b, c});
-  world.announce_ring(d);
-  world.pull(a, d);
-  world.set_replicas({d, b, c});
-  return world.propose(d, c, increment(1)).value().value == "1";
-}
-
-bool receipts_only_copied(PaxosWorld& world) {
-  for (std::uint64_t id = 1; id <= 32; ++id) world.propose(a, b, increment(id));
-  world.strand(a, b, increment(33));  // begins to retire the first receipts
-  world.restart(c);
-  world.pull(a, c);
-  world.propose(a, c, increment(34));
-  world.restart(c, {});
-  return world.propose(c, b, retry_of(increment(1), 1min)).value().value == "1";
 }
 
 bool forgotten_retry(PaxosWorld& world) {
   for (std::uint64_t id = 1; id <= 40; ++id) world.ask(a, increment(id));
   world.skip(11min);
+  world.ask(a, increment(41));
   world.ask(a, retry_of(increment(1), 11min));
-  return world.ask(a).value().value == "40";
+  return world.ask(a).value().value == "41";
+}
+
+bool former_proposer(PaxosWorld& world) {
+  world.ask(a, increment());
+  world.propose(c, b, increment());
+  return world.propose(a, b, increment()).value().value == "3";
+}
+
+/// x must outrank y, whichever way a tie would go.
+bool two_successors(PaxosWorld& world) {
+  world.ask(a, put("old"));
+  world.strand(c, b, put("y"));
+  world.propose(a, b, put("x"));
+  return top_of(world.row(a)).value().ballot > top_of(world.row(c)).value().ballot;
+}
+
+bool lost_successor(PaxosWorld& world) {
+  world.ask(a, put("old"));
+  const std::uint64_t round = top_of(world.row(a)).value().ballot.round;
+  world.host(a).service->on_rows_lost();
+  world.ask(a, put("x"));
+  return top_of(world.row(a)).value().ballot.round != round;  // a lost proposal of that round may still be in flight
+}
+
+bool late_attempt_of_a_session(PaxosWorld& world) {
+  for (const std::uint64_t sequence : {1, 2, 1}) world.ask(a, in_session(7, sequence));
+  return world.ask(a).value().value == "2";
+}
+
+/// The key is created and deleted. After `meanwhile`, an attempt of the first write must not create it again.
+bool stays_deleted(PaxosWorld& world, const wire::AtomicOperation& attempt, const std::function<void()>& meanwhile) {
+  world.ask(a, increment(1));
+  world.ask(a, removal());
+  meanwhile();
+  world.ask(d, attempt);
+  return !world.ask(a).value().found();
+}
+
+bool retry_after_a_sweep(PaxosWorld& world) {
+  return stays_deleted(world, retry_of(increment(1), 30s), [&] { world.sweep(a, {b, c}, 30s); });
+}
+
+bool retry_after_a_jump(PaxosWorld& world) {
+  return stays_deleted(world, retry_of(increment(1), 1s), [&] {
+    world.set_time(world.now_ms() + 1h / 1ms);
+    world.sweep(a, {b, c}, 1s);
+  });
+}
+
+bool attempt_in_a_frozen_node(PaxosWorld& world) {
+  return stays_deleted(world, increment(1), [&] {
+    world.skip(2min, d);
+    world.sweep(a, {b, c}, 0s);
+  });
+}
+
+bool retry_after_a_restore(PaxosWorld& world) {
+  world.ask(a, increment(1));
+  const auto saved = world.ask(a, {.wants_receipts = true}).value();
+  PaxosWorld restored;
+  restored.ask(a, {.kind = Kind::put, .value = saved.value, .receipts = saved.receipts});
+  return restored.ask(a, retry_of(increment(1), 1s)).value().value == "1";
+}
+
+/// The first attempt has created the key on a alone, after a delete that only a has.
+bool retried_comparison(PaxosWorld& world) {
+  world.ask(a, put("old"));
+  world.strand(a, b, removal());
+  wire::AtomicOperation first = create("x");
+  first.request_id = 1;
+  world.strand(a, b, first);
+  const bool answer = applied(world.propose(b, c, retry_of(first, 1s)));
+  return answer == (world.propose(a, b).value().value == "x");
+}
+
+bool restarted_witness(PaxosWorld& world) {
+  const storage::MemoryEngine snapshot = world.host(b).disk;
+  world.propose(a, b, create("x"));
+  world.skip(1s);
+  world.restart(a);
+  world.host(b).disk = snapshot;
+  world.restart(b);
+  return !applied(world.propose(c, b, create("y")));
+}
+
+/// b has forgotten its vote, and knows only that it may have.
+bool unadmitted_acceptor(PaxosWorld& world) {
+  return late_accept_after(world, [&] {
+    world.host(b).disk = {};
+    world.host(b).admitted = false;
+    world.restart(b, {});
+  });
+}
+
+/// The accept of a's former self would make x look chosen by a and b.
+bool accept_of_a_former_self(PaxosWorld& world) {
+  world.delay<wire::AtomicAccept>(a);
+  world.propose(a, b, create("x"));
+  world.host(a).disk = {};
+  world.restart(a);
+  world.admit(a);
+  world.release();
+  const bool found = world.propose(b, c).value().found();
+  return world.propose(a, c).value().found() == found;
+}
+
+bool write_behind_the_watched_replica(PaxosWorld& world) {
+  const Outcome& watch = world.watch(d, world.ask(a, put("x")).value().version);
+  world.propose(c, b, put("y"));
+  return watch && watch->value == "y";
+}
+
+bool poller_beside_a_waiter(PaxosWorld& world) {
+  world.ask(a, acquire("holder"));
+  world.ask(b, acquire("waiter"));
+  world.ask(a, release_of("holder"));
+  return world.ask(c, create("poller")).value().value == "waiter";
 }
 
 template <bool (*is_linearizable)(PaxosWorld&)>
@@ -230,10 +322,22 @@ constexpr std::array histories{
     history<late_handover>(Bug::former_owner_joined, "a former owner holds a failed proposal for a swept key"),
     history<swept_key_returns>(Bug::version_restarted, "a swept key is created again"),
     history<adopted_increment>(Bug::receipt_ignored, "a rival completes an outbid increment"),
-    history<late_retry>(Bug::receipt_not_cached, "a retry follows many other writes"),
-    history<retry_after_recoveries>(Bug::receipts_not_fetched, "a retry follows the recovery of two disks in turn"),
-    history<retry_after_a_move>(Bug::receipts_left_behind, "a retry meets a new replica and one that missed the write"),
-    history<receipts_only_copied>(Bug::receipt_not_stored, "a replica restarts with copied receipts"),
+    history<retry_before_finishing>(Bug::receipt_not_cached, "a retry follows many other writes during an upgrade"),
+    history<former_proposer>(Bug::reused_ballot_unguarded, "a proposer returns after another has written the key"),
+    history<two_successors>(Bug::foreign_ballot_reused, "two nodes follow the same proposal"),
+    history<lost_successor>(Bug::ballot_reused_after_loss, "a proposer recovers an older row"),
+    history<repaired_proposal>(Bug::copy_counted_as_vote, "repair brings an outbid proposal to a majority"),
+    history<retried_comparison>(Bug::retry_only_read, "a retry fails its comparison beside its first attempt"),
+    history<late_attempt_of_a_session>(Bug::late_sequence_applied, "an attempt follows its session's next write"),
+    history<retry_after_a_sweep>(Bug::swept_within_window, "a retry follows the key's deletion"),
+    history<retry_after_a_jump>(Bug::forgotten_by_clock_jump, "all clocks jump ahead before a retry"),
+    history<attempt_in_a_frozen_node>(Bug::stall_overlooked, "a node wakes with an attempt for a swept key"),
+    history<retry_after_a_restore>(Bug::receipts_not_restored, "a retry reaches a restored cluster"),
+    history<restarted_witness>(Bug::witness_not_saved, "an acceptor returns to a snapshot after its witness restarted"),
+    history<unadmitted_acceptor>(Bug::voted_before_admission, "an old accept reaches a new incarnation"),
+    history<accept_of_a_former_self>(Bug::former_round_continued, "an accept outlives its sender's incarnation"),
+    history<write_behind_the_watched_replica>(Bug::subscribed_at_one, "the first replica misses a watched write"),
+    history<poller_beside_a_waiter>(Bug::queue_ignored, "a client polls for a lock that another waits for"),
     history<forgotten_retry>(Bug::forgotten_retry_applied, "a retry comes after its receipt has expired"),
 };
 

@@ -1,0 +1,112 @@
+#include "histories/agreement_scene.hpp"
+#include "histories/histories.hpp"
+#include "sim/mutants.hpp"
+
+namespace starling::sim {
+namespace {
+
+/// Demands that the ring can change, that the counter goes on from `counted`, and that no problem is left.
+void check_working(AgreementScene& scene, HostIndex host, int counted) {
+  scene.world.run_for(90s);
+  CHECK(scene.change(host, "later"));
+  CHECK(scene.count(host) == std::to_string(counted + 1));
+  if (scene.world.host(0).up()) CHECK(scene.problems(host) == "");
+}
+
+TEST_CASE("agreement: each history passes, and fails with its planted bug") {
+  for (const PlantedHistory& history : agreement_histories()) {
+    CAPTURE(history.bug);
+    INFO(std::string(history.what));
+    CHECK(history.live().empty());
+    plant(history.bug);
+    CHECK_FALSE(history.live().empty());
+    plant(Bug::none);
+  }
+}
+
+TEST_CASE("agreement: the others admit a restored node by themselves, at every size") {
+  for (const std::size_t hosts : {1, 2, 3, 4, 5}) {
+    CAPTURE(hosts);
+    AgreementScene scene(hosts);
+    REQUIRE(scene.count(0) == "1");
+    REQUIRE(scene.change(0, "first"));
+    scene.roll_back(0);
+    check_working(scene, 0, hosts == 1 ? 0 : 1);
+    CHECK(scene.knows(0, "first") == (hosts > 1));
+    CHECK_FALSE(scene.force(0));
+  }
+}
+
+TEST_CASE("agreement: a restored node that was alone can get company") {
+  AgreementScene scene(1);
+  scene.roll_back(0);
+  for (int i = 0; i < 2; ++i) scene.world.add_host({scene.world.host(0).peer()}).start();
+  check_working(scene, 2, 0);
+}
+
+TEST_CASE("agreement: after a restore of all nodes, plain keys work, and one command brings back the rest") {
+  AgreementScene scene;
+  for (HostIndex host = 0; host < 3; ++host) scene.roll_back(host);
+  scene.world.run_for(15s);
+  scene.write(0, {.value = "x"});
+  CHECK(scene.values(1) == Values{"x"});
+  CHECK(scene.count(0).empty());
+  CHECK(scene.refusal(0, AgreementScene::setting("first")).message.contains("'kvcli cluster recover'"));
+  for (HostIndex host = 0; host < 3; ++host) CHECK(scene.problems(host).contains("'kvcli cluster recover'"));
+  REQUIRE(scene.force(1));
+  check_working(scene, 2, 0);
+}
+
+TEST_CASE("agreement: a restored node beside a dead one needs that node, or its forced removal") {
+  AgreementScene scene;
+  REQUIRE(scene.count(0) == "1");
+  scene.forget_a_change();
+  for (const HostIndex host : {1, 2}) CHECK(scene.problems(host).contains("'kvcli cluster remove n0 --force'"));
+  CHECK_FALSE(scene.force(2));
+  SUBCASE("it returns") { scene.start(0); }
+  SUBCASE("it is removed") { REQUIRE(scene.force(2, {{"n0", {}}})); }
+  check_working(scene, 1, 1);
+  CHECK(scene.knows(2, "first") == scene.world.host(0).up());
+}
+
+TEST_CASE("agreement: two rings stop all changes until the operator has chosen one") {
+  for (const HostIndex kept : {0, 2}) {
+    for (const int further : {0, 5}) {
+      CAPTURE(kept);
+      CAPTURE(further);
+      AgreementScene scene;
+      scene.forget_a_change(false);
+      for (int i = 0; i <= further; ++i) REQUIRE(scene.change(2, "second" + std::to_string(i)));
+      scene.heal();
+      scene.world.run_for(5s);
+      for (HostIndex host = 0; host < 3; ++host) {
+        CHECK(scene.world.host(host).noticed(port::NoticeKind::rings_conflict) > 0);
+        CHECK(scene.refusal(host, AgreementScene::setting("third")).message.contains("two rings"));
+      }
+      REQUIRE(scene.force(kept));
+      check_working(scene, 1, 0);
+      for (HostIndex host = 0; host < 3; ++host) CHECK(scene.knows(host, "first") == (kept == 0));
+    }
+  }
+}
+
+TEST_CASE("agreement: an upgrade finishes after restores, and a snapshot from before it is a new incarnation") {
+  AgreementScene scene(3, wire::policy_version);
+  const port::PolicyRequest finish{{.kind = ring::PolicyChange::Kind::finish_upgrade}};
+  CHECK_FALSE(scene.succeeds(0, finish));
+  for (HostIndex host = 0; host < 3; ++host) {
+    scene.world.host(host).install(wire::newest_version);
+    scene.roll_back(host);
+    scene.world.run_for(20s);
+  }
+  REQUIRE(scene.count(0) == "1");
+  REQUIRE(scene.succeeds(0, finish));
+  CHECK(scene.count(0) == "2");
+  scene.forget_a_change();
+  CHECK_FALSE(scene.change(2, "second"));
+  scene.start(0);
+  check_working(scene, 1, 2);
+}
+
+}  // namespace
+}  // namespace starling::sim

@@ -1,0 +1,93 @@
+// One history for each rule about nodes that lose state.
+#include "agreement_scene.hpp"
+#include "histories.hpp"
+#include "topology/acceptor.hpp"
+
+namespace starling::sim {
+namespace {
+
+std::vector<Violation> try_second_change(AgreementScene& scene) {
+  scene.change(2, "second");
+  scene.world.heal();
+  scene.world.run_for(15s);
+  return scene.ledger.violations();
+}
+
+std::vector<Violation> restored_voter() {
+  AgreementScene scene;
+  scene.forget_a_change();
+  return try_second_change(scene);
+}
+
+std::vector<Violation> restored_voter_restarts() {
+  AgreementScene scene;
+  scene.forget_a_change();
+  scene.world.host(1).kill();
+  scene.start(1);
+  scene.world.run_for(10s);
+  return try_second_change(scene);
+}
+
+std::vector<Violation> same_snapshot_twice() {
+  AgreementScene scene;
+  scene.roll_back(1);
+  scene.world.run_for(15s);
+  scene.forget_a_change();
+  return try_second_change(scene);
+}
+
+/// n0 has counted n1's vote, and its disk stalls before it has saved the decided ring.
+std::vector<Violation> rollback_within_a_round() {
+  AgreementScene scene;
+  scene.world.cut(0, 2);
+  scene.world.run_for(5s);
+  int saves = 0;
+  scene.on_commit<storage::SaveRecord>(0, [&](const storage::SaveRecord& save) {
+    if (save.name == topology::Acceptor::record_name && ++saves == 2) scene.world.host(0).disk().stall(25s);
+  });
+  scene.world.host(0).ask(AgreementScene::setting("first"), [](const auto&) {});
+  scene.world.run_for(1s);
+  scene.roll_back(1, false);
+  scene.world.run_for(10s);
+  return try_second_change(scene);
+}
+
+std::vector<Violation> two_rings_meet() {
+  AgreementScene scene;
+  scene.forget_a_change(false);
+  REQUIRE_FALSE(try_second_change(scene).empty());
+  for (HostIndex host = 0; host < 3; ++host)
+    if (!scene.problems(host).contains("two rings")) return {{"one ring", "a node is silent about two rings"}};
+  return {};
+}
+
+/// Of five replicas, three have a write. Two of them lose it, and the third is cut off.
+std::vector<Violation> two_of_five_recover() {
+  AgreementScene scene(5);
+  scene.part({3, 4});
+  scene.write(0, {.value = "x"});
+  for (HostIndex host = 0; host < 5; ++host) scene.world.retire(host);
+  scene.world.heal();
+  for (const HostIndex host : {1, 2}) scene.roll_back(host);
+  for (const HostIndex host : {3, 4}) scene.world.host(host).start();
+  scene.world.run_for(60s);
+  if (!scene.succeeds(3, port::GetRequest{.key = scene.key})) scene.start(0);
+  scene.world.run_for(30s);
+  return scene.demand("reads", 3, {"x"});
+}
+
+constexpr auto agreement = std::to_array<PlantedHistory>({
+    {Bug::voted_as_former_self, "one ring", "a restored voter meets one that missed a ring", restored_voter},
+    {Bug::admitted_by_own_vote, "one ring", "a restored voter meets one that missed a ring", restored_voter},
+    {Bug::incarnation_not_saved, "one ring", "a restored voter restarts", restored_voter_restarts},
+    {Bug::incarnation_counted, "one ring", "a voter returns to one snapshot twice", same_snapshot_twice},
+    {Bug::ring_vote_not_witnessed, "one ring", "a voter is rolled back within a round", rollback_within_a_round},
+    {Bug::rings_not_compared, "one ring", "an undeclared rollback has led to two rings", two_rings_meet},
+    {Bug::recovered_from_majority, "reads", "two of five replicas lose the same write", two_of_five_recover},
+});
+
+}  // namespace
+
+std::span<const PlantedHistory> agreement_histories() { return agreement; }
+
+}  // namespace starling::sim
