@@ -98,7 +98,7 @@ Commands merges(std::uint64_t from, std::uint64_t to, std::uint64_t seed) {
 Commands pages(std::uint64_t from, std::uint64_t to, std::uint64_t seed) {
   std::array<MergePage, script_partitions> pages;
   for (Command& command : merges(from, to, seed)) {
-    auto& [partition, key, object, looks_for_strays, authoritative, may_use_reserve] = std::get<Merge>(command);
+    auto& [partition, key, object, looks_for_strays, authoritative, reserve, flags] = std::get<Merge>(command);
     auto decoded = causal::decode_filled_object(object);
     if (decoded) pages[partition.value].rows.push_back({std::move(key), *std::move(decoded)});
   }
@@ -118,7 +118,7 @@ Commands hinted_puts(Machine& machine) {
   const ring::Key key = script_key(1);
   commands.emplace_back(KeepHint{NodeId{6}, partition_of(key), key});
   for (Command& command : merges(60, 66, 41)) {
-    auto& [partition, of, object, looks_for_strays, authoritative, may_use_reserve] = std::get<Merge>(command);
+    auto& [partition, of, object, looks_for_strays, authoritative, reserve, flags] = std::get<Merge>(command);
     commands.emplace_back(KeepPayload{NodeId{6}, partition, std::move(of), std::move(object)});
   }
   return commands;

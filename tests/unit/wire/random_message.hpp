@@ -54,13 +54,13 @@ void randomise(Random& random, std::optional<T>& value) {
   if (random.chance(1, 2)) randomise(random, value.emplace());
 }
 template <class T>
-void randomise(Random& random, const Since<T>& field) {
-  randomise(random, field.field);
-}
-template <class T>
 void randomise(Random& random, std::vector<T>& items) {
   items.resize(random.below(20));
   for (T& item : items) randomise(random, item);
+}
+template <class T>
+void randomise(Random& random, const Since<T>& field) {
+  randomise(random, field.field);
 }
 template <Struct... T>
 void randomise(Random& random, std::variant<T...>& one) {
