@@ -57,6 +57,7 @@ struct AtomicItem : AtomicValue {
   std::string key{};
   std::string bucket{};        ///< with ScanOptions::all_buckets
   std::uint64_t expires_ms{};  ///< the deadline in ms since 1970; zero: never
+  std::string receipts{};      ///< with ScanOptions::receipts: the key's recent request ids, opaque, for a backup
 };
 
 struct AtomicPage {

@@ -149,6 +149,8 @@ struct ScanOptions {
   std::stop_token stop{};  ///< ends the call early, as its timeout would
   /// With `keys_only`, still returns each key's context, or an atomic key's version and ttl. Older nodes ignore it.
   bool versions{};
+  /// With `all_buckets`, in a scan of atomic keys: returns AtomicItem::receipts. Release 0.4.0 answers `invalid`.
+  bool receipts{};
 };
 
 struct ScanItem {

@@ -34,6 +34,7 @@ api::AtomicItem atomic_item_of(wire::Reader& map) {
     if (name == "key") item.key = value.bytes();
     if (name == "bucket") item.bucket = value.bytes();
     if (name == "expires_ms") item.expires_ms = deadline_ms(value);
+    if (name == "receipts") item.receipts = value.bytes();
     read_state_field(item, name, value);
   });
   return item;
