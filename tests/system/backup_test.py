@@ -339,6 +339,33 @@ class Backup(harness.SystemTest):
         self.assertIn("2 keys, ", run(node, "backup", "verify", older))
         self.assertIn("3 keys, ", run(node, "backup", "verify", newer))
 
+    def test_nodes_of_different_clusters_and_a_shared_backup_of_another_are_refused(self) -> None:
+        good, wiped = (self.lone_node(name, cluster__partitions=4) for name in ("good", "wiped"))
+        second, new, exported = "{}:{}".format(*good.client), self.root / "new", self.root / "exported"
+        run(good, "backup", self.kept)
+        run(good, "export", exported)
+        for command in ("backup", new), ("export", new), ("restore", self.kept), ("import", exported):
+            said = run(wiped, "-n", second, *command, code=USAGE)
+            self.assertIn("different clusters", said)
+            self.assertIn(f"{second} is in cluster", said)
+        self.assertIn("is a backup of cluster", run(wiped, "backup", new, "--share", self.kept, code=USAGE))
+        self.assertFalse(new.exists())
+        wiped.kill()
+        waiting = self.node("waiting", cluster__init="false").start()
+        run(wiped, "-n", second, "-n", "{}:{}".format(*waiting.client), "backup", new, "--share", self.kept)
+
+    def test_a_restore_into_another_cluster_promises_neither_deletes_nor_newer_atomic_values(self) -> None:
+        origin, other = (self.lone_node(name, cluster__partitions=4) for name in ("origin", "other"))
+        run(other, "atomic", "put", "a", "older")
+        run(origin, "atomic", "put", "a", "newer")
+        run(origin, "backup", self.kept)
+        self.assertIn("keep their newer values", run(origin, "restore", self.kept))
+        said = run(other, "restore", self.kept)
+        self.assertIn("keep their values, even older ones", said)
+        self.assertIn("keys deleted before the backup usually stay", said)
+        with other.connect() as client:
+            self.assertEqual(client.call("atomic.get", "a")[b"value"], b"older")
+
     def test_directories_that_are_no_backups_are_refused_in_words(self):
         node = self.lone_node()
         self.kept.mkdir()

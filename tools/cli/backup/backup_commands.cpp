@@ -17,9 +17,24 @@ std::string format_counts(const backup::Metadata& metadata) {
                      metadata.users > 0 ? " and " + backup::count_users(metadata.users) : "");
 }
 
+/// Fails if --share names a backup of another cluster: a script would rotate it away for one of the wrong data.
+backup::Outcome<> check_shared_cluster(api::Client& client, const std::string& share) {
+  if (share.empty()) return {};
+  const auto shared = backup::load_metadata(share);
+  if (!shared) return {};  // a damaged backup must not prevent the next one
+  const auto ring = client.ring();
+  if (!ring) return backup::cluster_error(ring.error());
+  if (ring->epoch == 0 || ring->cluster_id == shared->cluster) return {};
+  return backup::usage_error(
+      fmt::format("{} is a backup of cluster {}, but the node belongs to cluster {}, so nothing was saved: check that "
+                  "the node has not lost its data, or omit --share for the first backup of a new cluster",
+                  share, shared->cluster, ring->cluster_id));
+}
+
 ExitCode run_backup(Session& session, const backup::BackupOptions& options) {
   if (!session.settings.bucket.empty()) say("A backup holds all buckets, despite --bucket: 'kvcli export' saves one.");
   return run_job(session, {}, [&](const backup::Environment& environment) -> backup::Outcome<> {
+    if (auto checked = check_shared_cluster(environment.client, options.share); !checked) return checked;
     const auto taken = backup::take_backup(environment, options);
     if (!taken) return std::unexpected(taken.error());
     environment.observer.note(fmt::format("{} in {}", format_counts(*taken), options.directory));
@@ -61,9 +76,13 @@ ExitCode announce_restore(const backup::Metadata& metadata, const std::string& c
     say(same
             ? "Keys that were written or deleted since stay as they are: only --replace restores them."
             : fmt::format("Keys that also exist in cluster {} get the saved values as siblings. Between a fork and its "
-                          "origin, saved writes and deletes replace inherited values.",
+                          "origin, saved values replace inherited ones, but keys deleted before the backup usually "
+                          "stay: it has only the deletes whose tombstones still existed.",
                           cluster));
-    if (metadata.counts.atomic > 0) say("Atomic keys keep their newer values, but deleted ones return.");
+    if (metadata.counts.atomic > 0)
+      say(same
+              ? "Atomic keys keep their newer values, but deleted ones return."
+              : "Atomic keys that exist in this cluster keep their values, even older ones; absent ones are restored.");
     return ExitCode::ok;
   }
   say("Keys written since LOSE their new values, and deleted keys return. Keys that are not in the backup stay.");

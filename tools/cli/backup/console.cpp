@@ -2,12 +2,43 @@
 
 #include <fmt/format.h>
 
+#include <future>
+#include <set>
+
 #include "base/words.hpp"
 #include "cli/cluster/each_member.hpp"
 #include "cli/output.hpp"
 #include "starling/buckets.hpp"
 
 namespace starling::cli {
+namespace {
+
+/// Fails if the given nodes that answer belong to different clusters. A client would take that of the first.
+backup::Outcome<> check_one_cluster(const Session& session) {
+  const std::vector<std::string>& nodes = session.settings.nodes;
+  if (nodes.size() < 2) return {};
+  const auto cluster_at = [&session](const std::string& node) {
+    auto client = api::Client::open(session.client_options({node}));
+    if (!client) return std::string();
+    const auto ring = client->ring();
+    return ring ? ring->cluster_id : std::string();
+  };
+  std::vector<std::future<std::string>> answers;
+  for (const std::string& node : nodes) answers.push_back(std::async(std::launch::async, cluster_at, node));
+  std::set<std::string> clusters;
+  std::string list;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    const std::string cluster = answers[i].get();
+    if (cluster.empty()) continue;
+    clusters.insert(cluster);
+    list += fmt::format("  {} is in cluster {}\n", nodes[i], cluster);
+  }
+  if (clusters.size() < 2) return {};
+  return backup::usage_error("the given nodes belong to different clusters, so nothing was done:\n" + list +
+                             "Name the nodes of one cluster. A node that lost its data may have founded a new one.");
+}
+
+}  // namespace
 
 api::Result<backup::Quorums> find_quorums(const Session& session, api::Client& client, const api::RingInfo& ring,
                                           const backup::Buckets& selected) {
@@ -60,6 +91,7 @@ ExitCode Console::finish(const backup::Outcome<>& outcome) {
 
 ExitCode run_job(Session& session, const backup::Buckets& buckets,
                  const std::function<backup::Outcome<>(const backup::Environment&)>& job) {
+  if (const auto checked = check_one_cluster(session); !checked) return Console().finish(checked);
   const auto ring = session.client().and_then([](api::Client* probe) { return probe->ring(); });
   if (!ring) return report(ring.error());
   const auto quorums = find_quorums(session, **session.client(), *ring, buckets);

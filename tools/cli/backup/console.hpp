@@ -32,7 +32,7 @@ api::Result<backup::Quorums> find_quorums(const Session& session, api::Client& c
                                           const backup::Buckets& selected);
 
 /// Runs a job on these buckets with a client that waits for restarting nodes. Fails at once if no node answers at the
-/// start.
+/// start, or if the given nodes belong to different clusters.
 ExitCode run_job(Session& session, const backup::Buckets& buckets,
                  const std::function<backup::Outcome<>(const backup::Environment&)>& job);
 
