@@ -1,6 +1,7 @@
 #include "gateway/large/cleanup.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "gateway/large/chunks.hpp"
 #include "gateway/large/commit.hpp"
@@ -68,6 +69,13 @@ std::optional<Entry> uncommitted_entry(const Task& task, const std::vector<Bytes
   return *join_entries(siblings);
 }
 
+/// Forbids further commits of an upload whose commit has begun, and finishes the task.
+void withdraw(Task& task, const UploadId& id, const port::GetReply& read) {
+  auto entry = join_entries(read.values);
+  if (!entry || !entry->in_use() || std::exchange(entry->withdrawn, true)) return task.finish(Done{});
+  write_entry(task, id, *entry, read.context, [&task] { task.finish(Done{}); });
+}
+
 class UploadListing final : public Task::State {
  public:
   UploadListing(Task& task, bool recent) : task_(task), recent_(recent), now_(task.gateway().wall_time()) {}
@@ -128,9 +136,9 @@ void abort_upload(Task& task, const UploadId& upload, bool must_exist) {
     if (!must_exist) return task.finish(Done{});
     task.fail({ErrorCode::not_found, "no unfinished upload has this id: see 'kvcli uploads list'"});
   };
-  task.get(Purpose::upload_record, key_of_entry(upload), {}, [&task, upload, leave](port::GetReply&& read) {
+  task.get(Purpose::upload_record, key_of_entry(upload), {}, [=, &task](port::GetReply&& read) {
     auto entry = uncommitted_entry(task, read.values);
-    if (!entry) return leave();
+    if (!entry) return must_exist ? leave() : withdraw(task, upload, read);
     // A restore also leases a value that the key still has, to repair it.
     task.get(Purpose::upload_record, entry->key, majority, [&task, upload, entry, leave, read](port::GetReply&& value) {
       refers_to(value, upload) ? leave() : close_and_delete(task, upload, *entry, read.context);

@@ -25,7 +25,7 @@ struct ClosedUpload {
 void delete_chunks(Task& task, const ClosedUpload& upload, const Then<>& then);
 
 /// Closes an uncommitted upload, deletes its chunks and finishes the task. The entry stays for the sweep, which deletes
-/// chunks that were still in flight.
+/// chunks that were still in flight. A committed upload keeps its chunks; unless `must_exist`, it is closed too.
 void abort_upload(Task& task, const UploadId& upload, bool must_exist);
 /// Finishes the task with the uploads that abort_upload() accepts.
 void list_uploads(Task& task, bool recent);

@@ -1,20 +1,44 @@
 #include "gateway/large/commit.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/crc32.hpp"
+#include "base/error_table.hpp"
+#include "base/request_name.hpp"
 #include "gateway/large/chunks.hpp"
 #include "gateway/large/find_end.hpp"
 
 namespace starling::gateway::large {
 
+namespace {
+
+/// Returns a single-use id for the write of an upload. It omits the context, which a repeated commit may read anew.
+std::uint64_t shared_write_id(const UploadId& upload, const port::PutRequest& put) {
+  const auto terms = fmt::format("{:x}/{}/{}/{}", hash64(put.value), put.ttl_ms.value_or(UINT64_MAX), put.expires,
+                                 put.replace ? int{*put.replace} : -1);
+  return single_write | hash64(encode(upload) + terms) >> 12;
+}
+
+/// Finishes the task with the reply. After a refusal, the next commit is a first attempt again, with any options.
+void finish_first_attempt(Task& task, const UploadId& upload, port::ClientReply&& reply) {
+  const auto* failure = std::get_if<port::Failure>(&reply);
+  if (failure == nullptr || meaning_of(failure->error.code).may_have_happened)
+    return task.finish_with(std::move(reply));
+  task.on_failure = [&task, refusal = *failure] { task.finish_with(refusal); };
+  update_entry(
+      task, upload, [](Entry& entry) { entry.write = {}; }, task.on_failure);
+}
+
+}  // namespace
+
 void read_open_entry(Task& task, const UploadId& upload, const Then<Entry&&, Bytes&&>& then) {
   task.get(Purpose::upload_record, key_of_entry(upload), {}, [&task, then](port::GetReply&& read) {
     auto entry = join_entries(read.values);
-    if (entry && entry->in_use()) return then(*std::move(entry), std::move(read.context));
+    if (entry && entry->in_use() && !entry->withdrawn) return then(*std::move(entry), std::move(read.context));
     if (!entry && entry.error().code != ErrorCode::not_found) return task.fail(entry.error());
     task.fail({ErrorCode::not_found,
                "this upload is over: it was aborted, or not committed within a day, or its value was replaced since. "
@@ -56,6 +80,15 @@ void check_upload(Task& task, const UploadToken& token, std::optional<std::uint3
   });
 }
 
+void check_ended(Task& task, const UploadToken& end, const Entry& entry, const Then<>& then) {
+  // Only the end of a piece makes a short chunk. seal_upload() refuses an upload that is shorter than declared.
+  const bool sized = entry.declared.bytes != 0 || entry.declared.whole;
+  if (end.bytes % task.gateway().chunk_bytes != 0 || (sized && end.bytes <= entry.declared.bytes)) return then();
+  auto message =
+      fmt::format("the upload has {0} bytes, and its end has not arrived: resume at {0}, then commit", end.bytes);
+  task.finish(Conflict{{ErrorCode::invalid, std::move(message)}, end.bytes});
+}
+
 void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest&, const Bytes&>& then) {
   const Manifest manifest{token.upload, token.bytes, task.gateway().chunk_bytes};
   read_open_entry(task, token.upload, [&task, manifest, then](Entry&& entry, Bytes&& context) {
@@ -69,6 +102,28 @@ void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest
     write_entry(task, manifest.upload, entry, std::move(context), [&task, manifest, then] {
       read_open_entry(task, manifest.upload,
                       [manifest, then](Entry&& sealed, auto&&) { then(manifest, sealed.declared.type); });
+    });
+  });
+}
+
+void write_once(Task& task, const UploadId& upload, port::PutRequest request) {
+  request.request_id = shared_write_id(upload, request);
+  const auto put = std::make_shared<port::PutRequest>(std::move(request));
+  read_open_entry(task, upload, [&task, upload, put](Entry&& entry, Bytes&& context) {
+    const WallTime now = task.gateway().wall_time();
+    if (entry.write.request_id == put->request_id) {
+      put->retry_age_ms = now.unix_ms - std::min(now.unix_ms, entry.write.first_sent.unix_ms);
+      return task.send(Purpose::client, std::move(*put),
+                       [&task](port::ClientReply&& reply) { task.finish_with(std::move(reply)); });
+    }
+    if (entry.write.request_id != 0)
+      return task.finish(Conflict{{ErrorCode::invalid,
+                                   "an earlier commit of this upload had another size, type, ttl or replace, so this "
+                                   "one wrote nothing: repeat that commit, or begin a new upload"}});
+    entry.write = {put->request_id, now};
+    write_entry(task, upload, entry, std::move(context), [&task, upload, put] {
+      task.send(Purpose::client, std::move(*put),
+                [&task, upload](port::ClientReply&& reply) { finish_first_attempt(task, upload, std::move(reply)); });
     });
   });
 }

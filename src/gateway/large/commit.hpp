@@ -18,8 +18,16 @@ void update_entry(Task& task, const UploadId& upload, const Then<Entry&>& change
 /// Otherwise finishes with a Conflict.
 void check_upload(Task& task, const UploadToken& token, std::optional<std::uint32_t> checksum, const Then<>& then);
 
+/// Continues if a piece ended where the stored bytes do. Otherwise the last piece was cut off, or none has arrived, and
+/// the task finishes with a Conflict.
+void check_ended(Task& task, const UploadToken& end, const Entry& entry, const Then<>& then);
+
 /// Records the final size, and continues with the manifest and the declared type. From then on the sweep deletes the
 /// chunks unless the key refers to them. Finishes with a Conflict if declared bytes are missing.
 void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest&, const Bytes&>& then);
+
+/// Writes the value of a sealed upload for a commit without a request id, and finishes the task. All such commits are
+/// attempts of one write; one that asks for another write gets a Conflict.
+void write_once(Task& task, const UploadId& upload, port::PutRequest request);
 
 }  // namespace starling::gateway::large

@@ -19,9 +19,10 @@ Bytes encode(const Entry& entry) {
   Bytes out;
   wire::BytesSink sink(out);
   wire::Packer packer(sink);
-  const bool flagged = entry.declared.whole || entry.sparse;
+  const bool committed = entry.withdrawn || entry.write != SharedWrite{};
+  const bool flagged = committed || entry.declared.whole || entry.sparse;
   const bool extended = flagged || entry.declared != Declared{} || entry.fingerprint != 0;
-  packer.pack_array(flagged ? 9 : extended ? 7 : 3 + entry.restoring);
+  packer.pack_array(committed ? 12 : flagged ? 9 : extended ? 7 : 3 + entry.restoring);
   wire::pack_bin(packer, entry.key.bytes);
   packer.pack(entry.bytes);
   packer.pack(entry.unused.unix_ms);
@@ -31,6 +32,7 @@ Bytes encode(const Entry& entry) {
   wire::pack_bin(packer, entry.declared.type);
   packer.pack(entry.fingerprint);
   if (flagged) packer.pack(entry.declared.whole).pack(entry.sparse);
+  if (committed) packer.pack(entry.withdrawn).pack(entry.write.request_id).pack(entry.write.first_sent.unix_ms);
   return out;
 }
 
@@ -45,24 +47,32 @@ Result<Entry> decode_entry(BytesView bytes) {
   const std::uint64_t fingerprint = fields > 6 ? reader.natural() : 0;
   declared.whole = fields > 8 && reader.boolean();
   const bool sparse = fields > 8 && reader.boolean();
+  const bool withdrawn = fields > 11 && reader.boolean();
+  const SharedWrite write = fields > 11 ? SharedWrite{reader.natural(), {reader.natural()}} : SharedWrite{};
   if (!reader.ok() || fields < 3 || !key) return fail(ErrorCode::malformed, "this is no entry of an upload");
-  return Entry{*std::move(key), size, {unused}, restoring, std::move(declared), fingerprint, sparse};
+  return Entry{*std::move(key), size, {unused}, restoring, std::move(declared), fingerprint, sparse, withdrawn, write};
 }
 
 Result<Entry> join_entries(const std::vector<Bytes>& siblings) {
   const auto rank = [](const Entry& one) { return std::tuple(one.unused == Entry::aborted, one.in_use(), one.unused); };
   Result<Entry> joined = fail(ErrorCode::not_found, "there is no entry");
   Declared declared;
+  SharedWrite write;
   for (const Bytes& sibling : siblings) {
     auto entry = decode_entry(sibling);
     if (!entry) return entry;
     const std::uint64_t bytes = std::max(entry->bytes, joined ? joined->bytes : 0);
     const bool sparse = entry->sparse || (joined && joined->sparse);
+    const bool withdrawn = entry->withdrawn || (joined && joined->withdrawn);
     declared.merge(entry->declared);
+    if (write.request_id == 0 || (entry->write.request_id != 0 && entry->write.first_sent < write.first_sent))
+      write = entry->write;
     if (!joined || rank(*entry) > rank(*joined)) joined = std::move(entry);
     joined->bytes = bytes;
     joined->declared = declared;
     joined->sparse = sparse;
+    joined->withdrawn = withdrawn;
+    joined->write = write;
   }
   return joined;
 }

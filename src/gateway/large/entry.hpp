@@ -14,9 +14,19 @@ struct Declared {
   Bytes type{};           ///< applies unless the commit names one
   bool whole{};           ///< `bytes` is the size of the client's source, not just the end of a piece
 
+  /// Returns whether a piece is a whole source whose size is known only when it ends.
+  bool unsized() const { return whole && bytes == 0; }
   /// Keeps the larger size and the earlier type.
   void merge(const Declared& later);
   friend bool operator==(const Declared&, const Declared&) = default;
+};
+
+/// The write that the commits without a request id share. Unset until one of them may have taken effect.
+struct SharedWrite {
+  std::uint64_t request_id{};
+  WallTime first_sent{};
+
+  friend bool operator==(const SharedWrite&, const SharedWrite&) = default;
 };
 
 /// The record of an upload. It exists as long as the chunks do, so that the sweep can find them.
@@ -31,6 +41,8 @@ struct Entry {
   Declared declared{};
   std::uint64_t fingerprint{};  ///< of request id and bytes, if one put with a request id sent them all
   bool sparse{};                ///< a piece was written more than `chunks_ahead_max` chunks past a gap
+  bool withdrawn{};             ///< aborted after a commit began: closed to clients, but the key may need the chunks
+  SharedWrite write{};
 
   bool leased(WallTime now) const { return restoring && unused > now; }
   bool in_use() const { return unused.unix_ms == 0; }

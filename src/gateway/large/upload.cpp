@@ -58,6 +58,8 @@ class Upload final : public Task::State {
   void resume() {
     resumed_ = true;
     fingerprint_ = 0;
+    unsized_ = declared_.unsized();
+    if (unsized_) declared_.whole = false;
     if (writer_.skip_check()) return check_gaps();
     read_open_entry(task_, token_.upload, [this](auto&&, auto&&) { on_open(); });
   }
@@ -72,7 +74,7 @@ class Upload final : public Task::State {
   void check_gaps() {
     const std::uint64_t window = chunks_ahead_max * task_.gateway().chunk_bytes;
     const std::uint64_t end = token_.bytes + task_.body_bytes();
-    if (!token_.complete_to || end <= *token_.complete_to + window) return advance();
+    if (!token_.complete_to || end <= *token_.complete_to + window) return declare_early();
     const std::uint64_t due = std::min(end - window, token_.bytes);
     const std::uint64_t from = *token_.complete_to;
     walk_chunks(task_, token_.upload, from, std::min(due, from + 2 * window), nullptr, [this, due](std::uint64_t to) {
@@ -80,6 +82,15 @@ class Upload final : public Task::State {
       if (to >= due) return advance();
       update_entry(
           task_, token_.upload, [](Entry& entry) { entry.sparse = true; }, [this] { advance(); });
+    });
+  }
+
+  /// Records the size of a piece that adds to the stored bytes before its body arrives, since that may be cut off.
+  void declare_early() {
+    if (declared_.bytes == 0 || task_.body_ended()) return advance();
+    const ring::Key first = key_of_chunk(token_.upload, token_.bytes / task_.gateway().chunk_bytes);
+    task_.get(Purpose::chunk, first, {}, [this](port::GetReply&& read) {
+      read.values.empty() ? record_declared([this] { advance(); }) : advance();
     });
   }
 
@@ -97,6 +108,7 @@ class Upload final : public Task::State {
     }
     if (!in_flight_.empty()) return;
     checking_ = true;
+    if (unsized_) declared_.merge({.bytes = token_.bytes, .whole = true});
     record_declared([this] { finish(); });
   }
 
@@ -224,6 +236,7 @@ class Upload final : public Task::State {
   std::uint64_t fingerprint_ = task_.options().request_id;
   std::optional<std::uint64_t> refused_;  ///< a chunk that has other bytes
   bool resumed_ = false;                  ///< other requests may have written chunks
+  bool unsized_ = false;                  ///< the end of the body declares the size
   bool checking_ = false;                 ///< no further chunk may start
 };
 

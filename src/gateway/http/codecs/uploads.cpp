@@ -20,7 +20,7 @@ namespace {
 Result<> read_range(const Request& request, op::UploadWrite& piece) {
   piece.offset = 0;
   piece.declared.bytes = request.length;
-  piece.declared.whole = request.length != 0;
+  piece.declared.whole = true;
   if (!request.has("content-range")) return {};
   std::string_view range = request.field("content-range");
   if (lower(range).starts_with("bytes ")) take_until(range, ' ');
