@@ -166,6 +166,24 @@ class Commands(unittest.TestCase):
                          cluster_members=lambda _: [member("n1", node.address)])
         self.assertEqual(self.run_on(node, "repair", "now")[0], "Verified: 1 copies hold the same.\n")
 
+    def test_repair_now_names_the_nodes_that_it_leaves_out_and_verifies_nothing_for_them(self) -> None:
+        def compared_with(*names: str) -> dict[str, object]:
+            copies = [{"node": ident(name), "verified_ms_ago": 0} for name in names]
+            return {"peers": [{"node": ident(name), "reachable": True} for name in names],
+                    "partitions": [{"partition": 0, "copies": copies}]}
+
+        frozen = "127.0.0.1:%d" % self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
+        second = self.told("n2", repair_now={"partitions": 1}, repair_status=compared_with("n1", "n3"))
+        first = self.told(repair_now={"partitions": 1}, repair_status=compared_with("n2", "n3"))
+        for others, verdict in (([member("n2", second.address), member("n3", frozen)], "only 2 copies"),
+                                ([member("n2", second.address), member("n3", second.address)], "only 2 copies"),
+                                ([member("n2", state="dead"), member("n3", state="dead")], "no copies")):
+            first.answers["cluster.members"] = [member("n1", first.address), *others]
+            out, said = self.run_on(first, "repair", "now", code=ERROR)
+            self.assertEqual(out, "")
+            self.assertRegex(said, "node n3 at .* is left out")
+            self.assertIn(f"the repair is incomplete: {verdict}", said)
+
     def test_a_plan_asks_for_the_change_that_it_names(self):
         node = self.told(cluster_plan=report(), cluster_leave=report(), cluster_replace=report())
         self.run_on(node, "cluster", "plan")

@@ -139,20 +139,25 @@ class Everybody {
     api::Result<std::vector<api::Member>> members = (*client)->members();
     if (!members) return std::unexpected(members.error());
     for (const api::Member& member : *members) {
-      if (!member.in_ring || member.state != "alive") continue;
+      if (!member.in_ring) continue;
+      if (member.state != "alive") {
+        leave_out(member, "the cluster cannot reach it");
+        continue;
+      }
       api::Result<api::Client> opened = api::Client::open(session.client_options({member.client_address}));
       if (!opened) return std::unexpected(std::move(opened).error());
-      clients_.push_back(*std::move(opened));
+      clients_.emplace_back(member, *std::move(opened));
     }
     return clients_.size();
   }
 
   api::Result<std::uint32_t> begin(std::optional<std::uint32_t> partition) {
     std::uint32_t most = 0;
-    for (api::Client& client : clients_) {
+    for (auto& [member, client] : clients_) {
       api::Result<std::uint32_t> begun = client.repair_now(partition);
-      if (!begun) return begun;
-      most = std::max(most, *begun);
+      if (!begun && !is_silence(begun.error())) return begun;
+      if (!begun) leave_out(member);
+      if (begun) most = std::max(most, *begun);
     }
     return most;
   }
@@ -165,9 +170,15 @@ class Everybody {
   };
   api::Result<Count> count(std::optional<std::uint32_t> partition, Clock::time_point since) {
     Count count;
-    for (api::Client& client : clients_) {
+    for (auto& [member, client] : clients_) {
+      if (missing_.contains(member.id)) continue;
       api::Result<RepairStatus> status = client.repair_status();
-      if (!status) return std::unexpected(std::move(status).error());
+      if (!status && !is_silence(status.error())) return std::unexpected(std::move(status).error());
+      // A client whose node is silent asks another, which has that node among its peers.
+      if (!status || std::ranges::count(status->peers, member.id, &RepairStatus::Peer::id) > 0) {
+        leave_out(member);
+        return this->count(partition, since);
+      }
       // After the answer: the node has told the ages as of a moment before it.
       const auto within = std::chrono::ceil<milliseconds>(Clock::now() - since);
       for (const auto& one : status->partitions)
@@ -176,12 +187,23 @@ class Everybody {
     return count;
   }
 
+  /// Returns a message for each member that takes no part, by its id.
+  const std::map<std::string, std::string>& missing() const { return missing_; }
+
  private:
-  static void add(const RepairStatus& status, const RepairStatus::Partition& partition, milliseconds within,
-                  Count& count) {
+  static bool is_silence(const api::Error& error) {
+    return error.code == api::ErrorCode::connection_lost || error.code == api::ErrorCode::timed_out;
+  }
+
+  void leave_out(const api::Member& member, std::string_view why = "it does not answer") {
+    missing_[member.id] = fmt::format("node {} at {} is left out: {}", member.name, member.client_address, why);
+  }
+
+  void add(const RepairStatus& status, const RepairStatus::Partition& partition, milliseconds within,
+           Count& count) const {
     for (const auto& copy : partition.copies) {
       const auto peer = std::ranges::find(status.peers, copy.node, &RepairStatus::Peer::id);
-      if (peer == status.peers.end() || !peer->reachable) {
+      if (peer == status.peers.end() || !peer->reachable || missing_.contains(copy.node)) {
         ++count.unreachable;
         continue;
       }
@@ -190,16 +212,26 @@ class Everybody {
     }
   }
 
-  std::vector<api::Client> clients_;
+  std::vector<std::pair<api::Member, api::Client>> clients_;
+  std::map<std::string, std::string> missing_;
 };
 
-ExitCode tell(const Everybody::Count& count) {
+ExitCode tell(const Everybody& everybody, const Everybody::Count& count, bool one_partition) {
+  for (const auto& [id, message] : everybody.missing()) say(message);
   if (count.unreachable > 0)
     say(fmt::format("{} copies are on nodes that cannot be reached; they are compared when those are back",
                     count.unreachable));
-  if (count.verified == count.all) {
+  // No answer mentions a partition whose replicas are all missing.
+  const bool complete = count.unreachable == 0 && (everybody.missing().empty() || (one_partition && count.all > 0));
+  if (count.verified == count.all && complete) {
     print_line(fmt::format("Verified: {} copies hold the same.", count.all));
-    return count.unreachable == 0 ? ExitCode::ok : ExitCode::error;
+    return ExitCode::ok;
+  }
+  if (count.verified == count.all) {
+    say(fmt::format("kvcli: the repair is incomplete: {}. Repeat it when 'kvcli status' shows all nodes",
+                    count.all == 0 ? "no copies could be compared"
+                                   : fmt::format("only {} copies were compared, and are equal", count.all)));
+    return ExitCode::error;
   }
   say(fmt::format("kvcli: {} of {} copies are not verified yet; repair continues, see 'kvcli repair status'",
                   count.all - count.verified, count.all));
@@ -257,7 +289,7 @@ ExitCode repair_now(Session& session, const RepairNowArguments& arguments) {
     std::this_thread::sleep_for(ask_again);
   }
   progress.clear();
-  return tell(last);
+  return tell(everybody, last, arguments.partition.has_value());
 }
 
 }  // namespace starling::cli
