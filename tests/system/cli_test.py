@@ -166,6 +166,36 @@ class OneNode(harness.SystemTest):
         self.assertEqual((len(ring["members"]), len(ring["assignment"])), (1, 256))
         self.assertEqual(self.cli.json("ring", "--key", "k")["replicas"], ["alone"])
 
+    def redirected(self, line: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(["sh", "-c", f'"$0" -t 60s {line}', KVCLI], input="get k\n", capture_output=True,
+                              text=True, env=self.cli.environment, timeout=harness.PATIENCE)
+
+    def test_lost_output_is_an_error(self) -> None:
+        self.cli.text("put", "k", "v")
+        self.cli.text("atomic", "put", "a", "v")
+        for command in "get k", "-f json get k", "list", "mget k none", "atomic get a", "status", "--help", "shell":
+            for target in ">/dev/full", ">&-":
+                done = self.redirected(f"{command} {target}")
+                self.assertEqual(done.returncode, ERROR, (command, target))
+                self.assertIn("cannot be written", done.stderr)
+        self.assertEqual(self.redirected("export >&-").returncode, USAGE)  # like any file that cannot be opened
+        self.assertEqual(self.redirected("put k w >&-").returncode, OK)
+
+    def test_lost_messages_change_no_result(self) -> None:
+        self.cli.text("atomic", "put", "a", "v")
+        for target in "2>/dev/full", "2>&-":
+            for command, *result in (("atomic get a", OK, "v\n"), ("get k", NOT_FOUND, ""),
+                                     ("put k v --context !", ERROR, "")):
+                done = self.redirected(f"{command} {target}")
+                self.assertEqual([done.returncode, done.stdout], result, (command, target))
+
+    def test_unreadable_input_is_not_taken_for_empty(self) -> None:
+        self.cli.text("put", "k", "v")
+        for command in "put k -", "resolve k -", "mput -", "mget -", "atomic put a -", "import", "shell":
+            for source in "</", "<&-":
+                self.assertIn(self.redirected(f"{command} {source}").returncode, (ERROR, USAGE), (command, source))
+        self.assertEqual(self.cli.text("get", "k"), "v\n")
+
     def test_a_node_alone_has_nothing_to_compare(self):
         self.assertIn("nothing to compare", self.cli.text("repair", "status"))
         self.assertEqual(self.cli.text("repair", "now"), "Verified: 0 copies hold the same.\n")

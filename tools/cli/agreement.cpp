@@ -1,6 +1,5 @@
 #include "cli/agreement.hpp"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -12,7 +11,7 @@ namespace starling::cli {
 
 std::string prompt_for(const std::string& question) {
   std::fflush(stdout);
-  fmt::print(stderr, "{}", escape_for(stderr, question, "\n"));
+  say_bytes(escape_for(stderr, question, "\n"));
   std::string answer;
   std::getline(std::cin, answer);
   return answer;

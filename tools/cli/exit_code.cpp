@@ -60,7 +60,7 @@ ExitCode report(const api::Error& error) { return report("", error); }
 ExitCode report(std::string_view item, const api::Error& error) {
   say(fmt::format("kvcli: {}{}{} ({})", escape_for(stderr, item), item.empty() ? "" : ": ", error.message,
                   api::name_of(error.code)));
-  if (std::string_view words = advice(error); !words.empty()) fmt::print(stderr, "{}\n", words);
+  if (std::string_view words = advice(error); !words.empty()) say(words);
   return exit_code_of(error);
 }
 

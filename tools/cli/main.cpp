@@ -1,8 +1,10 @@
+#include "cli/output.hpp"
 #include "cli/parsing/grammar.hpp"
 #include "cli/parsing/run_line.hpp"
 
 int main(int argc, char** argv) {
   using namespace starling::cli;
+  reserve_standard_streams();
   Session session;
   ExitCode exit_code = ExitCode::ok;
   run_line(*program_grammar(session, exit_code), exit_code, {argv + 1, argv + argc});

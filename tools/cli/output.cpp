@@ -1,5 +1,6 @@
 #include "cli/output.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -61,7 +62,21 @@ void print_json(const Json& json) {
   print_line(writes_to_terminal(stdout) ? printable_json(json.dump()) : json.dump());
 }
 
-void say(std::string_view words) { fmt::print(stderr, "{}\n", escape_for(stderr, words, "\n")); }
+void say(std::string_view words) { say_bytes(escape_for(stderr, words, "\n") + "\n"); }
+
+void say_bytes(std::string_view bytes) { std::fwrite(bytes.data(), 1, bytes.size(), stderr); }
+
+void reserve_standard_streams() {
+  // open() returns the lowest free descriptor.
+  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
+    if (fcntl(stream, F_GETFD) < 0) open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+}
+
+bool flush_output() {
+  const bool written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
+  std::clearerr(stdout);
+  return written;
+}
 
 namespace {
 

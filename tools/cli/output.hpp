@@ -32,6 +32,13 @@ void print_bytes(std::string_view bytes);
 void print_json(const Json& json);
 /// Prints to standard error, escaped on a terminal except for newlines.
 void say(std::string_view words);
+/// Prints to standard error as is. A message that cannot be written is dropped.
+void say_bytes(std::string_view bytes);
+
+/// Keeps files and sockets from taking the descriptors of closed standard streams. Using such a stream still fails.
+void reserve_standard_streams();
+/// Flushes standard output. Returns whether everything printed since the last call was written.
+bool flush_output();
 
 /// Lines of cells, padded into columns.
 class Table {

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "base/printable.hpp"
+#include "cli/output.hpp"
 
 namespace starling::cli {
 namespace {
@@ -37,7 +38,7 @@ bool Progress::is_due(bool complete) {
 }
 
 void Progress::draw(std::optional<double> share, std::string_view words) const {
-  if (!on_terminal_) return fmt::print(stderr, "{}\n", words);
+  if (!on_terminal_) return say(words);
   std::string line = printable(words);
   if (share) {
     const auto filled = static_cast<int>(bar_width * std::clamp(*share, 0.0, 1.0));
@@ -45,7 +46,7 @@ void Progress::draw(std::optional<double> share, std::string_view words) const {
   }
   // A line that wraps could not be drawn over.
   line.resize(std::min(line.size(), columns() - 1));
-  fmt::print(stderr, "\r{}\033[K", line);
+  say_bytes("\r" + line + "\033[K");
 }
 
 void Progress::show(std::size_t done, std::size_t all, std::string_view more) {
@@ -60,7 +61,7 @@ void Progress::show_share(std::optional<double> share, std::string_view words) {
 }
 
 void Progress::clear() {
-  if (on_terminal_) fmt::print(stderr, "\r\033[K");
+  if (on_terminal_) say_bytes("\r\033[K");
 }
 
 }  // namespace starling::cli

@@ -30,6 +30,7 @@ using Read = std::expected<T, std::string>;
 
 Read<std::vector<Row>> rows_of_stdin(std::size_t columns, const LineFormat& saved) {
   std::string text{std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>()};
+  if (std::ferror(stdin) != 0) return std::unexpected("standard input cannot be read");
   auto rows = rows_of(std::move(text), columns, saved.quoted ? Quotes::spreadsheet : Quotes::kept, saved.encoding);
   if (!rows) return rows;
   if (saved.encoding.empty())
@@ -53,10 +54,10 @@ void note(ExitCode& all, ExitCode one) {
   if (all == ExitCode::ok) all = one;
 }
 
-ExitCode show_one(Format format, const std::string& key, const api::Holding& reading) {
+ExitCode show_one(Format format, const std::string& key, const api::Holding& reading, bool other_kind) {
   if (format == Format::json) {
-    print_json(with_ttl({{"key", json_bytes(key)}, {"found", reading.found()}, {"values", json_values(reading.values)}},
-                        reading));
+    Json line = {{"key", json_bytes(key)}, {"found", reading.found()}, {"values", json_values(reading.values)}};
+    print_json(with_other_kind(with_ttl(std::move(line), reading), other_kind));
   } else {
     for (const api::AnyValue& value : reading.values)
       if (!value.is_large()) print_fields({key, value.bytes}, format == Format::raw);
@@ -124,12 +125,12 @@ ExitCode read_keys(Session& session, const std::vector<std::string>& keys) {
   std::vector<api::Result<api::Holding>> readings = look_at_all(session.read_options(), **client, keys);
   ExitCode all = ExitCode::ok;
   std::vector<std::string> absent;
-  for (std::size_t i = 0; i < keys.size(); ++i) {
+  for (std::size_t i = 0; i < keys.size(); ++i)
     if (readings[i] && !readings[i]->found()) absent.push_back(keys[i]);
-    note(all,
-         readings[i] ? show_one(session.settings.format, keys[i], *readings[i]) : report(keys[i], readings[i].error()));
-  }
-  mention_atomic_keys(session, **client, absent, "get");
+  const auto atomic = mention_atomic_keys(session, **client, absent, "get");
+  for (std::size_t i = 0; i < keys.size(); ++i)
+    note(all, readings[i] ? show_one(session.settings.format, keys[i], *readings[i], atomic.contains(keys[i]))
+                          : report(keys[i], readings[i].error()));
   return all;
 }
 

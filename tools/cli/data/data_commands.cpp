@@ -43,13 +43,13 @@ api::Result<std::string> context_for(Session& session, api::Client& client, cons
   return std::move(reading->context);
 }
 
-ExitCode show_written(Session& session, const api::Result<api::Written>& written) {
+ExitCode show_written(Session& session, const api::Result<api::Written>& written, bool other_kind = false) {
   if (!written) return report(written.error());
   if (session.settings.format == Format::json) {
     Json line = {
         {"siblings", written->siblings}, {"context", to_base64(written->context)}, {"stand_ins", written->stand_ins}};
     if (!written->trace.empty()) line["trace"] = json_trace(written->trace);
-    print_json(line);
+    print_json(with_other_kind(std::move(line), other_kind));
   } else if (!written->trace.empty()) {
     say_trace(**session.client(), written->trace);
   }
@@ -108,13 +108,15 @@ ExitCode get(Session& session, const GetArguments& arguments) {
     there->ttl = there->values.front().ttl;
     if (arguments.pick <= there->origins.size()) there->origins = {there->origins[arguments.pick - 1]};
   }
+  if (!there->found()) say("there is no such key");
+  const bool other_kind = !there->found() && mention_atomic_key(session, **client, arguments.key, "get");
   ExitCode code = ExitCode::ok;
   const bool to_file = !arguments.file.empty() && arguments.file != "-";
   if (to_file && there->found())
     code = there->values.size() > 1 ? refuse_raw(there->values.size())
                                     : save_value(session, **client, there->values.front(), arguments.file);
   else if (session.settings.format == Format::json && !to_file)
-    print_json(json_reading(arguments, *there));
+    print_json(with_other_kind(json_reading(arguments, *there), other_kind));
   else
     code = print_values(session, **client, *there);
   if (arguments.trace && (to_file || session.settings.format != Format::json)) {
@@ -123,11 +125,7 @@ ExitCode get(Session& session, const GetArguments& arguments) {
     say_trace(**client, there->trace);
   }
   if (code != ExitCode::ok) return code;
-  if (!there->found()) {
-    say("there is no such key");
-    mention_atomic_key(session, **client, arguments.key, "get");
-    return ExitCode::not_found;
-  }
+  if (!there->found()) return ExitCode::not_found;
   if (session.settings.format == Format::table) say_expiry(there->ttl);
   if (there->values.size() == 1) return ExitCode::ok;
   say(fmt::format(
@@ -160,8 +158,7 @@ ExitCode remove(Session& session, const WriteArguments& arguments) {
   api::Result<std::string> context = context_for(session, **client, arguments);
   if (!context) return report(context.error());
   const auto written = (*client)->remove(arguments.key, session.write_options(*std::move(context), arguments.sloppy));
-  if (written) mention_atomic_key(session, **client, arguments.key, "delete");
-  return show_written(session, written);
+  return show_written(session, written, written && mention_atomic_key(session, **client, arguments.key, "delete"));
 }
 
 ExitCode touch(Session& session, const WriteArguments& arguments) {
@@ -169,9 +166,9 @@ ExitCode touch(Session& session, const WriteArguments& arguments) {
   if (!client) return report(client.error());
   api::Result<bool> found = (*client)->touch(arguments.key, *arguments.ttl, session.write_options({}));
   if (!found) return report(found.error());
-  if (session.settings.format == Format::json) print_json({{"found", *found}});
   if (!*found) say("there is no such key");
-  mention_atomic_key(session, **client, arguments.key, "put --ttl");
+  const bool other_kind = mention_atomic_key(session, **client, arguments.key, "put --ttl");
+  if (session.settings.format == Format::json) print_json(with_other_kind({{"found", *found}}, other_kind));
   return *found ? ExitCode::ok : ExitCode::not_found;
 }
 

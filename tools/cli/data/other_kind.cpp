@@ -42,15 +42,18 @@ std::string atomic_key_note(std::string_view command) {
 
 }  // namespace
 
-void mention_atomic_key(const Session& session, api::Client& client, const std::string& key, std::string_view command) {
+bool mention_atomic_key(const Session& session, api::Client& client, const std::string& key, std::string_view command) {
   const api::AtomicOptions options{.bucket = session.settings.bucket, .timeout = lookup_timeout(session)};
-  if (const auto state = api::AtomicKeys(client).get(key, options); state && state->found())
-    mention(atomic_key_note(command));
+  const auto state = api::AtomicKeys(client).get(key, options);
+  if (!state || !state->found()) return false;
+  mention(atomic_key_note(command));
+  return true;
 }
 
-void mention_atomic_keys(const Session& session, api::Client& client, const std::vector<std::string>& keys,
-                         std::string_view command) {
-  if (keys.empty() || !has_key_with_prefix(session, api::AtomicKeys(client), {})) return;
+std::set<std::string> mention_atomic_keys(const Session& session, api::Client& client,
+                                          const std::vector<std::string>& keys, std::string_view command) {
+  if (keys.empty() || !has_key_with_prefix(session, api::AtomicKeys(client), {})) return {};
+  std::set<std::string> found;
   constexpr std::size_t lookups_at_once = 256;
   api::AtomicKeys atomic(client);
   const api::AtomicOptions options{.bucket = session.settings.bucket, .timeout = lookup_timeout(session)};
@@ -60,16 +63,25 @@ void mention_atomic_keys(const Session& session, api::Client& client, const std:
       lookups.push_back(atomic.get(keys[i], options, api::Client::later));
     for (std::size_t i = 0; i < lookups.size(); ++i) {
       const auto state = lookups[i].get();
-      if (!state) return;
-      if (state->found()) mention(fmt::format("{}: {}", escape_for(stderr, keys[first + i]), atomic_key_note(command)));
+      if (!state) return found;
+      if (!state->found()) continue;
+      mention(fmt::format("{}: {}", escape_for(stderr, keys[first + i]), atomic_key_note(command)));
+      found.insert(keys[first + i]);
     }
   }
+  return found;
 }
 
-void mention_plain_key(const Session& session, api::Client& client, const std::string& key, std::string_view command) {
+bool mention_plain_key(const Session& session, api::Client& client, const std::string& key, std::string_view command) {
   const auto exists = client.exists(key, {.bucket = session.settings.bucket, .timeout = lookup_timeout(session)});
-  if (exists && *exists)
-    mention(fmt::format("a plain key has that name, and this command does not apply to it: use 'kvcli {}'", command));
+  if (!exists || !*exists) return false;
+  mention(fmt::format("a plain key has that name, and this command does not apply to it: use 'kvcli {}'", command));
+  return true;
+}
+
+Json with_other_kind(Json object, bool exists, std::string_view kind) {
+  if (exists) object["other_kind"] = kind;
+  return object;
 }
 
 void mention_unlisted_atomic_keys(const Session& session, api::Client& client, const std::string& prefix) {

@@ -19,10 +19,12 @@ ExitCode siblings(Session& session, const std::string& key) {
   if (!client) return report(client.error());
   api::Result<api::Holding> reading = (*client)->look(key, session.read_options());
   if (!reading) return report(reading.error());
+  if (!reading->found()) say("there is no such key");
+  const bool other_kind = !reading->found() && mention_atomic_key(session, **client, key, "get");
   if (session.settings.format == Format::json) {
-    print_json(with_ttl(
-        {{"key", json_bytes(key)}, {"values", json_values(reading->values)}, {"context", to_base64(reading->context)}},
-        *reading));
+    Json line = {
+        {"key", json_bytes(key)}, {"values", json_values(reading->values)}, {"context", to_base64(reading->context)}};
+    print_json(with_other_kind(with_ttl(std::move(line), *reading), other_kind));
   } else {
     const bool expiring = std::ranges::any_of(reading->values, [](const auto& value) { return value.ttl.count() > 0; });
     Table table({"#", "BYTES", "VALUE", expiring ? "EXPIRES" : ""});
@@ -34,11 +36,7 @@ ExitCode siblings(Session& session, const std::string& key) {
     }
     if (reading->found()) table.print();
   }
-  if (!reading->found()) {
-    say("there is no such key");
-    mention_atomic_key(session, **client, key, "get");
-    return ExitCode::not_found;
-  }
+  if (!reading->found()) return ExitCode::not_found;
   if (reading->values.size() == 1) {
     say("one value: nothing to resolve");
     return ExitCode::ok;
@@ -66,6 +64,7 @@ ExitCode resolve(Session& session, const ResolveArguments& arguments) {
     value = reading->values[arguments.pick - 1];
   } else if (value.bytes == "-") {
     value.bytes.assign(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
+    if (std::ferror(stdin) != 0) return report({api::ErrorCode::invalid, {}, "standard input cannot be read"});
   }
   value.size = std::max<std::uint64_t>(value.size, value.bytes.size());
   api::WriteOptions options = session.write_options(arguments.replace ? "" : reading->context);

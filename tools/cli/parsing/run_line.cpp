@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include "cli/output.hpp"
 #include "cli/parsing/as_typed.hpp"
 
 namespace starling::cli {
@@ -16,7 +17,11 @@ void run_line(CLI::App& grammar, ExitCode& exit_code, std::vector<std::string> w
   } catch (const CLI::ParseError& error) {
     if (grammar.exit(error, std::cout, std::cerr) != 0) exit_code = ExitCode::usage;
   }
-  std::cout.flush();
+  if (flush_output() || exit_code == ExitCode::error) return;
+  say("kvcli: standard output cannot be written: the command ran, but its output is incomplete");
+  // With these codes, a caller would use the output.
+  if (exit_code == ExitCode::ok || exit_code == ExitCode::siblings || exit_code == ExitCode::not_found)
+    exit_code = ExitCode::error;
 }
 
 }  // namespace starling::cli

@@ -27,7 +27,6 @@ using Words = std::vector<std::string>;
 ExitCode run_words(Session& session, Words words) {
   ExitCode exit_code = ExitCode::ok;
   run_line(*shell_grammar(session, exit_code), exit_code, std::move(words));
-  std::fflush(stdout);
   return exit_code;
 }
 
@@ -121,6 +120,8 @@ ExitCode run_shell(Session& session) {
     const auto run = lines.prompted() ? run_words_apart : run_words;
     if (ExitCode code = run(session, *std::move(words)); code != ExitCode::ok) last_failed = code;
   }
+  if (!lines.prompted() && std::ferror(stdin) != 0)
+    return report({api::ErrorCode::invalid, {}, "standard input cannot be read"});
   return last_failed;
 }
 
