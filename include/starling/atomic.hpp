@@ -26,10 +26,13 @@ struct AtomicOptions {
   std::optional<std::chrono::milliseconds> ttl{};
   bool keep_ttl{};                      ///< put: an existing key keeps its deadline
   std::chrono::milliseconds timeout{};  ///< zero: the client's default
-  std::uint64_t request_id{};           ///< shared by all attempts of a write; zero: a random one
+  std::uint64_t request_id{};           ///< shared by all attempts of a write; zero: the client chooses
   std::stop_token stop{};               ///< ends the call early, as its timeout would
   /// To repeat a call that ended in doubt: the time since the first call with this `request_id` began.
   std::optional<std::chrono::milliseconds> retry_age{};
+  /// put if absent: while the key has another value, this one waits so long, at most a minute, to become its next.
+  std::chrono::milliseconds queue{};
+  std::optional<std::string> if_value{};  ///< remove: only with this value, which also leaves the key's queue
 };
 
 /// The state of an atomic key.
@@ -76,6 +79,16 @@ class AtomicKeys {
   void get(std::string_view key, const AtomicOptions& options, Callback<AtomicValue> then);
   Client::Later<AtomicValue> get(std::string_view key, const AtomicOptions& options, Client::LaterTag tag) {
     return Client::Later<AtomicValue>(tag, [&](auto then) { get(key, options, std::move(then)); });
+  }
+
+  /// Returns the key's state once its version differs from `version`, or the unchanged state after `options.timeout`,
+  /// which is 30 s by default and at most a minute. In an outage the call fails one ClientOptions::timeout after that.
+  /// The class Watch repeats this call.
+  Result<AtomicValue> watch(std::string_view key, std::uint64_t version, const AtomicOptions& options = {});
+  void watch(std::string_view key, std::uint64_t version, const AtomicOptions& options, Callback<AtomicValue> then);
+  Client::Later<AtomicValue> watch(std::string_view key, std::uint64_t version, const AtomicOptions& options,
+                                   Client::LaterTag tag) {
+    return Client::Later<AtomicValue>(tag, [&](auto then) { watch(key, version, options, std::move(then)); });
   }
 
   /// Writes the value if the condition in `options` holds, or if there is none.

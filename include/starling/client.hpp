@@ -234,6 +234,7 @@ class Client {
   friend class Backup;
   friend class Buckets;
   friend of_client::BulkWriter;
+  friend class Lock;
   friend class Upload;
   friend class Users;
   struct Impl;

@@ -6,6 +6,16 @@
 namespace starling::api {
 namespace {
 
+constexpr milliseconds watch_timeout_default{30'000};
+
+bool has_put_options(const AtomicOptions& options) {
+  return options.if_absent || options.keep_ttl || options.queue != 0ms;
+}
+
+bool has_write_options(const AtomicOptions& options) {
+  return has_put_options(options) || options.if_version || options.if_value || options.ttl;
+}
+
 /// Turns "not applied" into an error if an earlier attempt is in doubt: that one may be delayed, and find its condition
 /// true later. A condition on a version does not need this, because a version never returns.
 Callback<AtomicWritten> keeping_doubt(const Call& call, Callback<AtomicWritten> then) {
@@ -25,8 +35,8 @@ void submit_atomic(auto& impl, std::string_view method, Result<T> (*decode)(wire
     return then(refuse(ErrorCode::invalid, "retry_age is for a write with a request_id, and is not negative"));
   auto call = impl.call_on_token(method, atomic_token_of(options.bucket, key),
                                  writes ? Repeat::by_request_id : Repeat::always, options.timeout);
-  const std::uint64_t request_id = writes ? request_id_of({.request_id = options.request_id}) : 0;
-  call->params = pack_atomic(key, operand..., options, impl.terms_of(*call, request_id));
+  call->params = pack_atomic(key, operand..., options, impl.terms_of(*call, writes ? options.request_id : 0));
+  if (writes && options.request_id == 0) call->session.emplace();
   call->atomic = true;
   call->retry_age = options.retry_age;
   call->stop = options.stop;
@@ -39,7 +49,7 @@ void submit_atomic(auto& impl, std::string_view method, Result<T> (*decode)(wire
 }  // namespace
 
 void AtomicKeys::get(std::string_view key, const AtomicOptions& options, Callback<AtomicValue> then) {
-  if (options.if_version || options.if_absent || options.ttl || options.keep_ttl)
+  if (has_write_options(options))
     return then(refuse(ErrorCode::invalid, "an atomic get takes no condition and no ttl"));
   submit_atomic(*client_.impl_, "atomic.get", decode_atomic_value, std::move(then), options, key);
 }
@@ -47,8 +57,30 @@ Result<AtomicValue> AtomicKeys::get(std::string_view key, const AtomicOptions& o
   return wait_for<AtomicValue>(client_.impl_->background, [&](auto then) { get(key, options, then); });
 }
 
+void AtomicKeys::watch(std::string_view key, std::uint64_t version, const AtomicOptions& options,
+                       Callback<AtomicValue> then) {
+  if (has_write_options(options) || options.request_id != 0 || options.retry_age)
+    return then(refuse(ErrorCode::invalid, "a watch takes only the options bucket, timeout and stop"));
+  if (options.timeout < 0ms || options.timeout > Client::Impl::server_timeout_max)
+    return then(
+        refuse(ErrorCode::invalid, "the timeout of a watch must be from 0 to 60 s: the class Watch waits longer"));
+  const milliseconds wait = options.timeout == 0ms ? watch_timeout_default : options.timeout;
+  Client::Impl& impl = *client_.impl_;
+  auto call = impl.call_on_token("atomic.watch", atomic_token_of(options.bucket, key), Repeat::always,
+                                 wait + impl.timeout_of({}));
+  call->params = pack_atomic(key, static_cast<std::int64_t>(version), options, {});
+  call->watch_until = call->began + wait;
+  call->atomic = true;
+  call->stop = options.stop;
+  impl.submit(std::move(call), decode_atomic_value, std::move(then));
+}
+Result<AtomicValue> AtomicKeys::watch(std::string_view key, std::uint64_t version, const AtomicOptions& options) {
+  return wait_for<AtomicValue>(client_.impl_->background, [&](auto then) { watch(key, version, options, then); });
+}
+
 void AtomicKeys::put(std::string_view key, std::string_view value, const AtomicOptions& options,
                      Callback<AtomicWritten> then) {
+  if (options.if_value) return then(refuse(ErrorCode::invalid, "an atomic put takes no if_value: use if_version"));
   submit_atomic(*client_.impl_, "atomic.put", decode_atomic_written, std::move(then), options, key, value);
 }
 Result<AtomicWritten> AtomicKeys::put(std::string_view key, std::string_view value, const AtomicOptions& options) {
@@ -56,8 +88,8 @@ Result<AtomicWritten> AtomicKeys::put(std::string_view key, std::string_view val
 }
 
 void AtomicKeys::remove(std::string_view key, const AtomicOptions& options, Callback<AtomicWritten> then) {
-  if (options.if_absent || options.ttl || options.keep_ttl)
-    return then(refuse(ErrorCode::invalid, "an atomic delete takes no if_absent and no ttl"));
+  if (has_put_options(options) || options.ttl)
+    return then(refuse(ErrorCode::invalid, "an atomic delete takes no if_absent, no queue and no ttl"));
   submit_atomic(*client_.impl_, "atomic.delete", decode_atomic_written, std::move(then), options, key);
 }
 Result<AtomicWritten> AtomicKeys::remove(std::string_view key, const AtomicOptions& options) {
@@ -66,7 +98,7 @@ Result<AtomicWritten> AtomicKeys::remove(std::string_view key, const AtomicOptio
 
 void AtomicKeys::add(std::string_view key, std::int64_t amount, const AtomicOptions& options,
                      Callback<AtomicCount> then) {
-  if (options.if_version || options.if_absent || options.keep_ttl)
+  if (has_put_options(options) || options.if_version || options.if_value)
     return then(refuse(ErrorCode::invalid, "an atomic add takes no condition, and always keeps the key's deadline"));
   submit_atomic(*client_.impl_, "atomic.add", decode_atomic_count, std::move(then), options, key, amount);
 }

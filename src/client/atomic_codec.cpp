@@ -1,5 +1,6 @@
 #include "client/atomic_codec.hpp"
 
+#include "base/ensure.hpp"
 #include "client/fields.hpp"
 #include "client/options_map.hpp"
 
@@ -14,7 +15,25 @@ Bytes pack_operation(const api::AtomicOptions& options, const RequestTerms& term
   map.add_ttl(options.ttl);
   if (options.keep_ttl) map.add_flag("keep_ttl");
   map.add_terms(terms);
-  return pack_params(map, items...);
+  Bytes params = pack_params(map, items...);
+  if (options.queue.count() != 0) params = append_option(std::move(params), "queue_ms", options.queue);
+  if (options.if_value) params = append_option(std::move(params), "if_value", *options.if_value);
+  return params;
+}
+
+/// Appends an entry to the map of options, which ends the parameters.
+void append_entry(Bytes& params, std::string_view name, auto value) {
+  constexpr std::size_t fixmap_entries_max = 15;
+  wire::Reader reader(params);
+  for (std::size_t items = reader.array(); items > 1; --items) reader.skip();
+  char& map_head = params[params.size() - reader.rest().size()];
+  const std::size_t entries = reader.map();
+  ensure(entries < fixmap_entries_max, "the number of options fits in the map's first byte");
+  ++map_head;
+  wire::BytesSink sink(params);
+  wire::Packer packer(sink);
+  wire::pack_str(packer, name);
+  pack_item(packer, value);
 }
 
 std::int64_t integer_of(wire::Reader& value) {
@@ -56,16 +75,14 @@ Bytes pack_atomic(std::string_view key, std::int64_t amount, const api::AtomicOp
   return pack_operation(options, terms, key, amount);
 }
 
-Bytes with_retry_age(BytesView params, std::chrono::milliseconds age) {
-  wire::Reader reader(params);
-  for (std::size_t items = reader.array(); items > 1; --items) reader.skip();
-  Bytes extended(params.substr(0, params.size() - reader.rest().size()));
-  wire::BytesSink sink(extended);
-  wire::Packer packer(sink);
-  packer.pack_map(static_cast<std::uint32_t>(reader.map() + 1));
-  packer.pack("retry_age_ms").pack(age.count());
-  extended += reader.rest();
-  return extended;
+Bytes append_option(Bytes params, std::string_view name, std::chrono::milliseconds time) {
+  append_entry(params, name, time.count());
+  return params;
+}
+
+Bytes append_option(Bytes params, std::string_view name, std::string_view text) {
+  append_entry(params, name, text);
+  return params;
 }
 
 api::Result<api::AtomicValue> decode_atomic_value(wire::Reader result) {

@@ -15,11 +15,12 @@ Bytes pack_atomic(std::string_view key, const api::AtomicOptions& options, const
 /// Packs a put.
 Bytes pack_atomic(std::string_view key, std::string_view value, const api::AtomicOptions& options,
                   const RequestTerms& terms);
-/// Packs an add.
+/// Packs an add, or a watch with its version.
 Bytes pack_atomic(std::string_view key, std::int64_t amount, const api::AtomicOptions& options,
                   const RequestTerms& terms);
-/// Returns the parameters of a write with one more option.
-Bytes with_retry_age(BytesView params, std::chrono::milliseconds age);
+/// Returns the parameters of a request with one more option.
+Bytes append_option(Bytes params, std::string_view name, std::chrono::milliseconds time);
+Bytes append_option(Bytes params, std::string_view name, std::string_view text);
 
 api::Result<api::AtomicValue> decode_atomic_value(wire::Reader result);
 api::Result<api::AtomicWritten> decode_atomic_written(wire::Reader result);

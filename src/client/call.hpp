@@ -10,6 +10,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "client/retry.hpp"
+#include "client/write_sessions.hpp"
 #include "starling/result.hpp"
 #include "wire/msgpack_reader.hpp"
 
@@ -43,6 +44,8 @@ struct Call {
   bool atomic{};     ///< goes to the first reachable replica, also after a lost connection
   bool needs_expiry{};  ///< has a ttl or replaces, which a node without expiry would ignore
   std::optional<std::chrono::milliseconds> retry_age;  ///< as in api::AtomicOptions
+  std::optional<WriteSession> session;  ///< set if `params` lack a request id; the dispatcher fills in both
+  std::optional<Instant> watch_until;   ///< of a watch; each attempt adds the time left to `params`
   /// Given the reader of a result, or what ended it.
   std::move_only_function<void(api::Result<wire::Reader>)> finish;
 

@@ -19,6 +19,7 @@ constexpr Duration slow_write = 250ms;         ///< the ring may name a slow dis
 constexpr std::size_t spare_max = 1024;
 constexpr std::chrono::milliseconds busy_tick = 20ms;
 constexpr std::chrono::milliseconds idle_tick = 100ms;
+constexpr int watch_pause_factor = 4;  ///< thousands of watches may fail together
 
 /// Whether an error hints that the ring or the members are not what we think.
 bool hints_at_change(api::ErrorCode code) {
@@ -41,6 +42,11 @@ void Dispatcher::start(std::unique_ptr<Call> call) {
                                                             " calls under way; wait for some of them"));
     return;
   }
+  if (call->session) {
+    call->session = sessions_.take(random_);
+    call->params = append_option(std::move(call->params), "request_id", call->session->request_id());
+  }
+  if (call->watch_until) ++watches_;
   do ++last_msgid_;
   while (last_msgid_ == 0 || calls_.contains(last_msgid_));
   Call& entered = enter(last_msgid_, std::move(call));
@@ -80,11 +86,17 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
     return finish_failed(msgid, call, {api::ErrorCode::unsupported, {}, std::move(words), {}});
   }
   call.attempt_began = Loop::now();
+  if (call.watch_until) {
+    // Silence is normal for so long. The endpoint's greetings detect a frozen node meanwhile.
+    const auto left = std::max(1ms, std::chrono::ceil<std::chrono::milliseconds>(*call.watch_until - Loop::now()));
+    call.attempt_timeout = left + options_.attempt_timeout;
+    return call.asked->send(msgid, call.method, append_option(call.params, "timeout_ms", left));
+  }
   const bool states_age = (call.in_doubt || call.retry_age) &&
                           (call.atomic || (call.method.starts_with("kv.") && call.asked->takes_retry_age()));
   if (!states_age || call.repeat != Repeat::by_request_id) return call.asked->send(msgid, call.method, call.params);
   const auto elapsed = std::chrono::ceil<std::chrono::milliseconds>(call.attempt_began - call.began);
-  call.asked->send(msgid, call.method, with_retry_age(call.params, call.retry_age.value_or(0ms) + elapsed));
+  call.asked->send(msgid, call.method, append_option(call.params, "retry_age_ms", call.retry_age.value_or(0ms) + elapsed));
 }
 
 void Dispatcher::on_answer(Endpoint& endpoint, const Connection::Answer& answer) {
@@ -110,7 +122,8 @@ void Dispatcher::on_attempt_failed(std::uint32_t msgid, Call& call, api::Error e
   if (hints_at_change(error.code)) next_refresh_ = std::min(next_refresh_, Loop::now() + ring_refresh_pause);
   const bool too_few = error.code == api::ErrorCode::unavailable || error.code == api::ErrorCode::timed_out;
   if (too_few && !call.fallback_params.empty()) call.params = std::exchange(call.fallback_params, {});
-  call.retry_at = Loop::now() + pause_before_retry(error.code, call.attempts, random_);
+  const Duration pause = pause_before_retry(error.code, call.attempts, random_);
+  call.retry_at = Loop::now() + (call.watch_until ? watch_pause_factor * pause : pause);
   if (!worth_repeating(call.repeat, error, asked != nullptr) || call.retry_at >= call.deadline)
     return finish_failed(msgid, call, std::move(error));
   tell({.kind = api::Client::Event::Kind::repeated,
@@ -131,6 +144,8 @@ void Dispatcher::finish_failed(std::uint32_t msgid, Call& call, api::Error error
 void Dispatcher::finish(std::uint32_t msgid, api::Result<wire::Reader> result) {
   // Out of the map first: who hears of it may start the next call.
   std::unique_ptr<Call> call = take_out(msgid);
+  if (call->session) sessions_.keep(*call->session);
+  if (call->watch_until) --watches_;
   if (options_.on_event) {
     const Duration took = Loop::now() - call->began;
     tell({.kind = api::Client::Event::Kind::ended,
@@ -240,7 +255,11 @@ void Dispatcher::tick_call(std::uint32_t msgid, Call& call, Instant now) {
 
 bool Dispatcher::was_disturbed() const { return Loop::now() < disturbed_.load() + settled_after; }
 
-std::chrono::milliseconds Dispatcher::tick_period() const { return calls_.empty() ? idle_tick : busy_tick; }
+std::chrono::milliseconds Dispatcher::tick_period() const {
+  if (calls_.empty()) return idle_tick;
+  // Watches need only enough ticks to greet a silent node before giving it up.
+  return calls_.size() == watches_ ? std::clamp(options_.attempt_timeout / 10, busy_tick, idle_tick) : busy_tick;
+}
 
 void Dispatcher::stop() {
   stopped_ = true;

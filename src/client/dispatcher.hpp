@@ -72,6 +72,8 @@ class Dispatcher final : private Endpoint::Listener {
   Calls calls_;                          ///< by msgid
   std::vector<Calls::node_type> spare_;  ///< entries of calls that have ended, for the next ones
   CallPool call_pool_;
+  WriteSessions sessions_;
+  std::size_t watches_{};  ///< among calls_
   std::uint32_t last_msgid_{};
   std::atomic<Instant> disturbed_{};
   bool zone_is_unknown_{};

@@ -2,7 +2,7 @@ client_sources = files(
   'answer.cpp', 'background.cpp', 'backup.cpp', 'batch.cpp', 'bulk.cpp', 'change_answer.cpp', 'client.cpp', 'cluster_view.cpp',
   'connection.cpp', 'credentials.cpp', 'dispatcher.cpp', 'router.cpp',
   'endpoint.cpp', 'error.cpp', 'forks.cpp', 'large.cpp', 'loop.cpp', 'repair_answer.cpp', 'request.cpp', 'resolver.cpp', 'retry.cpp',
-  'atomic.cpp', 'atomic_codec.cpp', 'buckets.cpp', 'lock.cpp',
+  'atomic.cpp', 'atomic_codec.cpp', 'buckets.cpp', 'lock.cpp', 'watch.cpp',
   'call_pool.cpp', 'update.cpp', 'upload.cpp', 'uploads.cpp', 'users.cpp', 'window.cpp')
 if programs
   # With the look-up of names, so that a program needs no library of that room.

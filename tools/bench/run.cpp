@@ -156,7 +156,7 @@ void Run::send_atomic(std::size_t slot, std::string key) {
   api::AtomicOptions options{.bucket = plan_.bucket, .ttl = plan_.ttl};
   if (operation.stage == Stage::reading)
     return send(slot, key, "atomic.get", client::pack_atomic(key, options, {plan_.timeout, 0}));
-  const client::RequestTerms terms{plan_.timeout, (request_ids_.next() >> 11) | 1};
+  const client::RequestTerms terms{plan_.timeout};  // never retried, so the node may use a session of its own
   if (plan_.workload == Workload::atomic_add) {
     key.replace(0, 3, "sum");  // the other workloads' values are not numbers
     return send(slot, key, "atomic.add", client::pack_atomic(key, 1, options, terms));

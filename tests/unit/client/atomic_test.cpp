@@ -6,6 +6,7 @@
 #include "ring/key.hpp"
 #include "scripted_node.hpp"
 #include "starling/lock.hpp"
+#include "starling/watch.hpp"
 
 namespace starling::client {
 namespace {
@@ -16,6 +17,14 @@ constexpr const char* applied_as_7 = R"({"applied": true, "version": 7})";
 constexpr const char* own_at_8 = R"({"applied": false, "value": "OWN", "version": 8})";
 constexpr const char* applied_as_9 = R"({"applied": true, "version": 9})";
 constexpr const char* held_by_other = R"({"applied": false, "value": "other", "version": 5})";
+constexpr const char* watched_own_at_8 = R"(watch {"value": "OWN", "version": 8})";
+constexpr const char* watched_other_at_6 = R"(watch {"value": "other", "version": 6})";
+constexpr const char* watched_absent = R"(watch {"version": 0})";
+
+std::string sent_request_id(ScriptedNode& script, std::size_t request) {
+  const auto bytes = script.params(request).back().at("request_id").get_binary();
+  return {bytes.begin(), bytes.end()};
+}
 
 TEST_CASE("the client places atomic keys as the nodes do") {
   for (const char* bucket : {"", "b"})
@@ -34,6 +43,47 @@ TEST_CASE("all attempts of an atomic write have one request id") {
   REQUIRE(atomic.add("k", -5));
   const auto id = [&](std::size_t request) { return script.params(request).back().at("request_id").dump(); };
   CHECK((id(0) == id(1) && id(1) == id(2) && id(2) != id(3)));
+}
+
+TEST_CASE("successive atomic writes share a session, and concurrent ones do not") {
+  ScriptedNode script({applied_as_7});
+  api::Client client = client_of({script.node.address()});
+  api::AtomicKeys atomic(client);
+  std::latch done(2);
+  atomic.put("k", "v", {}, [&](const auto&) {
+    for (int write = 0; write < 2; ++write) atomic.put("k", "v", {}, [&](const auto&) { done.count_down(); });
+  });
+  done.wait();
+  const std::string first = sent_request_id(script, 0), third = sent_request_id(script, 2);
+  CHECK((first.starts_with("starling-session:") && first.ends_with(":1")));
+  CHECK(sent_request_id(script, 1) == first.substr(0, first.size() - 1) + "2");
+  CHECK((third != first && third.ends_with(":1")));
+  REQUIRE(atomic.put("k", "v", {.request_id = 42}));
+  CHECK(script.params(3).back().at("request_id") == 42);
+}
+
+TEST_CASE("a watch yields each new state through failures, and ends after a lasting error") {
+  ScriptedNode script({held_by_other, "watch hang up", watched_other_at_6, watched_other_at_6, "watch UNAVAILABLE",
+                       watched_absent, "watch UNSUPPORTED"});
+  api::Client client = client_of({script.node.address()});
+  std::string seen;
+  for (const auto& state : api::Watch(client, "k"))
+    seen += state ? std::to_string(state->version) + ' ' : std::string(api::name_of(state.error().code));
+  CHECK(seen == "5 6 0 UNSUPPORTED");
+  CHECK(script.params(2).back().at("timeout_ms").get<int>() < 30'000);
+  CHECK(api::AtomicKeys(client).watch("k", 0, {.timeout = 61s}).error().code == api::ErrorCode::invalid);
+  CHECK(api::AtomicKeys(client).watch("k", 0, {.ttl = 1s}).error().code == api::ErrorCode::invalid);
+}
+
+TEST_CASE("a watch stays with a node that answers greetings, until it is stopped") {
+  ScriptedNode script({applied_as_7});
+  api::Client client = client_of({script.node.address()}, {});
+  const std::jthread watcher([&](const std::stop_token& stop) {
+    api::Watch watch(client, "k", {.version = 7, .stop = stop});
+    CHECK((watch.begin() == api::Watch::end()));
+  });
+  while (script.node.greetings() < 5) std::this_thread::sleep_for(10ms);  // longer than an attempt's timeout
+  CHECK(script.node.requests() == 1);
 }
 
 TEST_CASE("an attempt states its age once an earlier one is in doubt") {
@@ -84,15 +134,64 @@ TEST_CASE("a failed condition settles a doubt only if it cannot become true agai
 }
 
 TEST_CASE("a lock waits for its holder, and is released by version") {
-  ScriptedNode script({held_by_other, held_by_other, applied_as_7});
+  ScriptedNode script({held_by_other, held_by_other, watched_other_at_6, watched_own_at_8, applied_as_9});
   api::Client client = client_of({script.node.address()});
   const auto busy = api::Lock::acquire(client, "job", {.wait = 0s});
   REQUIRE_FALSE(busy);
   CHECK(busy.error().code == api::ErrorCode::timed_out);
-  CHECK(api::Lock::acquire(client, "job", {.ttl = 1h}).value().token() == 7);
-  CHECK(script.options(2) == R"({"if_version":0,"ttl_ms":3600000})");
-  CHECK(script.options(3) == R"({"if_version":7})");
-  CHECK(script.params(0)[1] != script.params(2)[1]);
+  CHECK(script.options(0) == R"({"if_version":0,"ttl_ms":10000})");
+  CHECK(api::Lock::acquire(client, "job", {.ttl = 1h}).value().token() == 9);
+  CHECK(script.options(1) == R"({"if_version":0,"queue_ms":10000,"ttl_ms":3600000})");
+  CHECK((script.params(2)[1] == 5 && script.params(3)[1] == 6));
+  CHECK(script.options(4) == R"({"if_version":8,"ttl_ms":3600000})");
+  CHECK(script.options(5) == R"({"if_version":9})");
+  CHECK(script.params(0)[1] != script.params(1)[1]);
+}
+
+TEST_CASE("a waiter renews its place, and queues again if it has missed its turn") {
+  ScriptedNode script({held_by_other, own_at_8, held_by_other, applied_as_9});
+  api::Client client = client_of({script.node.address()});
+  REQUIRE(api::Lock::acquire(client, "job", {.ttl = 1s}));
+  for (const std::size_t request : {1U, 3U})
+    CHECK(script.options(request) == R"({"if_version":0,"queue_ms":1000,"ttl_ms":1000})");
+}
+
+TEST_CASE("a waiter polls a cluster without queues") {
+  for (const char* refusal : {"INVALID", "UNSUPPORTED"}) {
+    ScriptedNode script({refusal, held_by_other, applied_as_7});
+    api::Client client = client_of({script.node.address()});
+    CHECK(api::Lock::acquire(client, "job", {.ttl = 1h}).value().token() == 7);
+    CHECK(script.options(2) == R"({"if_version":0,"ttl_ms":3600000})");
+    CHECK(script.options(3) == R"({"if_version":7})");
+  }
+}
+
+TEST_CASE("a waiter that is stopped or times out withdraws") {
+  for (const bool stops : {true, false}) {
+    ScriptedNode script({held_by_other});
+    api::Client client = client_of({script.node.address()});
+    std::stop_source stop;
+    api::LockOptions options{.wait = stops ? 1h : 20ms, .stop = stop.get_token()};
+    if (stops) options.on_wait = [&](const api::Error&) { stop.request_stop(); };
+    CHECK(api::Lock::acquire(client, "job", options).error().code == api::ErrorCode::timed_out);
+    CHECK(script.params(1).back().at("if_value") == script.params(0)[1]);
+  }
+}
+
+TEST_CASE("a claim in doubt is withdrawn by version from a cluster without queues") {
+  ScriptedNode script({"IN_DOUBT", "DENIED", "DENIED", "INVALID", own_at_8, applied_as_9});
+  api::Client client = client_of({script.node.address()});
+  CHECK_FALSE(api::Lock::acquire(client, "job"));
+  CHECK(script.options(5) == R"({"if_version":8})");
+}
+
+TEST_CASE("a minimum hold outlasts the lease and the release") {
+  ScriptedNode script({applied_as_7});
+  api::Client client = client_of({script.node.address()});
+  CHECK(api::Lock::acquire(client, "job", {.min_hold = -1s}).error().code == api::ErrorCode::invalid);
+  CHECK(api::Lock::acquire(client, "job", {.ttl = 10min, .wait = 0s, .min_hold = 1h}).value().release());
+  CHECK(script.options(0) == R"({"if_version":0,"ttl_ms":3600000})");
+  CHECK(script.params(1).back().at("ttl_ms").get<int>() > 3'000'000);
 }
 
 TEST_CASE("a lock settles an acquisition in doubt by the owner id, and starts a fresh lease") {
@@ -111,7 +210,7 @@ TEST_CASE("a release deletes a newer version only if the owner is the same") {
     api::Client client = client_of({script.node.address()});
     api::Lock lock = api::Lock::acquire(client, "job", {.ttl = 1h}).value();
     CHECK(lock.release().has_value() == (current == own_at_8));
-    CHECK(script.node.requests() == (current == own_at_8 ? 4 : 3));
+    CHECK(script.recorded() == (current == own_at_8 ? 4 : 3));
     CHECK_FALSE(lock.held());
   }
 }
