@@ -25,6 +25,7 @@ completion_scripts = configure_file(input: 'cli/completion/completion_scripts.cp
   })
 kvcli = executable('kvcli', completion_scripts,
   'cli/atomic/atomic_commands.cpp', 'cli/atomic/atomic_grammar.cpp', 'cli/atomic/guarded_process.cpp',
+  'cli/atomic/descendants.cpp', 'cli/atomic/guard.cpp', 'cli/atomic/signal_stop.cpp',
   'cli/atomic/lock_command.cpp', 'cli/data/bucket_commands.cpp', 'cli/data/expiry.cpp', 'cli/data/other_kind.cpp', 'cli/data/prefix_commands.cpp',
   'cli/agreement.cpp', 'cli/data/download_file.cpp', 'cli/parsing/as_typed.cpp',
   'cli/backup/backup_commands.cpp', 'cli/backup/console.cpp', 'cli/backup/export_commands.cpp', 'cli/data/upload_commands.cpp',

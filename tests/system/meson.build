@@ -18,7 +18,8 @@ foreach name : ['moving', 'one_node', 'addresses', 'operator', 'reload', 'three_
     timeout: patience)
 endforeach
 
-foreach name : ['data_model', 'other_kind', 'placement', 'python', 'python_interruption', 'python_security', 'gunicorn']
+foreach name : ['data_model', 'other_kind', 'placement', 'python', 'python_interruption', 'python_security', 'python_watch',
+                 'gunicorn']
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
     env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
@@ -47,7 +48,7 @@ test('system cli', python,
   timeout: patience)
 
 foreach name : ['backup', 'completion', 'credentials', 'expiry', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page',
-                 'backup_data_model', 'backup_quorum', 'openapi', 'recipes',
+                 'backup_data_model', 'backup_quorum', 'lost_state', 'watch', 'openapi', 'recipes',
                  'peer_security', 'redis', 'redis_differential', 'security', 'terminal', 'traffic', 'users']
   browser = name == 'page'
   test('system ' + name.replace('_', ' '), python,
@@ -126,6 +127,14 @@ test('system data commands', python,
   env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'KVBENCH': kvbench.full_path(),
         'EXAMPLE': example.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
   depends: [kvnode, kvcli, kvbench],
+  suite: 'system',
+  timeout: patience)
+
+test('system watch and lock', python,
+  args: files('watch_and_lock_test.py'),
+  env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'KVBENCH': kvbench.full_path(),
+        'EXAMPLE': example.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+  depends: [kvnode, kvcli],
   suite: 'system',
   timeout: patience)
 

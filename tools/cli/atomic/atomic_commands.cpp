@@ -6,6 +6,7 @@
 #include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
 #include "cli/data/other_kind.hpp"
+#include "starling/watch.hpp"
 #include "wire/atomic_operation.hpp"
 
 namespace starling::cli {
@@ -22,6 +23,12 @@ Json with_state(Json object, const api::AtomicValue& state) {
   object["value"] = state.found() ? json_bytes(state.value) : Json();
   object["version"] = state.version;
   return with_ttl(std::move(object), state.ttl);
+}
+
+void print_watched(Format format, const std::string& key, const api::AtomicValue& state) {
+  if (format == Format::json) return print_json(with_state({{"key", json_bytes(key)}}, state));
+  if (format == Format::raw) return print_fields({state.value}, true);
+  print_fields({fmt::to_string(state.version), state.value}, false);
 }
 
 ExitCode report_absent() {
@@ -69,6 +76,21 @@ ExitCode atomic_get(Session& session, api::Client& client, const AtomicArguments
     say_expiry(state->ttl);
   }
   return printed;
+}
+
+ExitCode atomic_watch(Session& session, api::Client& client, const AtomicArguments& arguments) {
+  // A watch would take a wrong address for an outage, and wait silently.
+  const auto probe = api::AtomicKeys(client).get(arguments.key, atomic_options(session, arguments));
+  if (!probe && probe.error().code == api::ErrorCode::connection_lost) return report(probe.error());
+  if (probe && !probe->found()) mention_plain_key(session, client, arguments.key, "get");
+  api::Watch watch(client, arguments.key, {.bucket = session.settings.bucket, .version = arguments.after_version});
+  for (std::uint64_t printed = 0; printed != arguments.count; ++printed) {
+    const auto state = watch.next();
+    if (!state) return report_atomic_error(state.error());
+    print_watched(session.settings.format, arguments.key, *state);
+    if (std::fflush(stdout) != 0) return report({api::ErrorCode::invalid, {}, "standard output cannot be written"});
+  }
+  return ExitCode::ok;
 }
 
 ExitCode atomic_put(Session& session, api::Client& client, const AtomicArguments& arguments) {

@@ -13,7 +13,14 @@ namespace {
 constexpr const char* lock_footer = R"(
 COMMAND runs in its own process group, with the fencing token in STARLING_FENCING_TOKEN. kvcli renews the lease,
 forwards signals, releases the lock and exits with COMMAND's status; or with 8 if the wait ends, or 10 if the lock is
-lost. The group then gets SIGTERM, and SIGKILL before the lease runs out. It is also killed when kvcli or COMMAND ends.)";
+lost. COMMAND and all processes that it has started then get SIGTERM, and SIGKILL before the lease runs out. They are
+also killed when kvcli or COMMAND ends. Waiters are served in order of arrival.
+
+To run a cron job on only one of several hosts: kvcli lock report --wait 0s --min-hold 5m -- ./report)";
+
+constexpr const char* watch_footer = R"(
+Each line has the version, a tab and the value; with -f raw, only the value. An absent key has version 0. States that
+follow each other quickly may be skipped. The watch continues through outages.)";
 
 /// Adds a command that runs with the session's client, and refuses levels other than a majority.
 template <class Arguments>
@@ -58,7 +65,10 @@ void add_lock_command(const Builder& build) {
   tools::add_duration(*lock, "--ttl", arguments->options.ttl, "The lease: how long a crashed holder blocks others")
       ->option_text("TIME [10s]");
   tools::add_duration(*lock, "--wait", arguments->options.wait.emplace(std::chrono::milliseconds::max()),
-                      "How long to wait for another holder, like 0s or 5m; unlimited by default")
+                      "How long to wait for holders and through outages, like 0s or 5m; unlimited by default")
+      ->option_text("TIME");
+  tools::add_duration(*lock, "--min-hold", arguments->options.min_hold,
+                      "Leave the lock taken this long after the start, even if the command ends sooner")
       ->option_text("TIME");
   lock->footer(lock_footer);
 }
@@ -79,6 +89,12 @@ void add_atomic_commands(const Builder& build) {
     return add_decimal<std::uint64_t>(command, "--if-version", options.if_version, "Only if the key has this version");
   };
   on_key("get", "Print an atomic key's value", atomic_get);
+
+  CLI::App* watch = on_key("watch", "Print an atomic key's state, and then each change", atomic_watch);
+  add_decimal<std::uint64_t>(watch, "--after-version", arguments->after_version,
+                             "Print nothing while the key has this version");
+  add_decimal<std::uint64_t>(watch, "--count", arguments->count, "Exit after this many states");
+  watch->footer(watch_footer);
 
   CLI::App* write = on_key("put", "Write an atomic key, and print its new version", atomic_put);
   write->add_option("value", arguments->value, "The value; '-' reads it from standard input")->required();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,7 +15,9 @@ struct AtomicArguments {
   std::string key;
   std::string value;  ///< "-": standard input
   std::int64_t amount{1};
-  api::AtomicOptions options;  ///< without the bucket, which is the session's
+  std::optional<std::uint64_t> after_version;  ///< watch
+  std::optional<std::uint64_t> count;          ///< watch
+  api::AtomicOptions options;                  ///< without the bucket, which is the session's
 };
 struct LockArguments {
   std::string name;
@@ -23,6 +26,7 @@ struct LockArguments {
 };
 
 ExitCode atomic_get(Session& session, api::Client& client, const AtomicArguments& arguments);
+ExitCode atomic_watch(Session& session, api::Client& client, const AtomicArguments& arguments);
 ExitCode atomic_put(Session& session, api::Client& client, const AtomicArguments& arguments);
 ExitCode atomic_delete(Session& session, api::Client& client, const AtomicArguments& arguments);
 ExitCode atomic_add(Session& session, api::Client& client, const AtomicArguments& arguments);

@@ -5,15 +5,15 @@
 #include <chrono>
 #include <csignal>
 #include <optional>
-#include <string>
 #include <vector>
 
+#include "cli/atomic/guard.hpp"
 #include "starling/result.hpp"
 
 namespace starling::cli {
 
-/// A command in its own process group, which outlives neither a deadline nor this object. A watchdog process enforces
-/// both, also if this process is frozen or killed. Other threads must block signals.
+/// A command whose processes outlive neither a deadline nor this object. The guard process enforces both, and this
+/// process steps in if the guard is killed. Other threads must block signals.
 class GuardedProcess {
  public:
   using Deadline = std::chrono::steady_clock::time_point;
@@ -23,25 +23,23 @@ class GuardedProcess {
   GuardedProcess(const GuardedProcess&) = delete;
   GuardedProcess& operator=(const GuardedProcess&) = delete;
 
-  /// Starts the command with `variable`, of the form NAME=VALUE, in its environment. Call it once, before the others.
-  api::Result<void> start(std::vector<std::string> command, std::string variable, Deadline deadline);
-  /// Moves the time at which the group is killed.
-  void set_deadline(Deadline deadline) const;
-  /// Sends a signal to the group.
-  void signal(int number) const;
+  /// Starts the command. Call it once, before the others.
+  api::Result<void> start(GuardedCommand command, Deadline deadline);
+  /// Moves the time at which the processes are killed.
+  void set_deadline(Deadline deadline) const { send_order({deadline}); }
+  /// Does the same, and sends them SIGTERM.
+  void terminate(Deadline deadline) const { send_order({deadline, true}); }
   /// Forwards signals for a few milliseconds. Returns the exit status, as a shell reports it, if the command has ended.
   std::optional<int> poll();
 
  private:
-  /// Makes `to` the terminal's foreground group if `from` is. Returns whether it did.
-  bool pass_terminal(pid_t from, pid_t to) const;
+  void send_order(GuardOrder order) const;
 
   sigset_t handled_{};
   sigset_t mask_before_{};
-  int terminal_;
-  int to_watchdog_{-1};
-  pid_t watchdog_{-1};
-  pid_t group_{-1};  ///< also the command's process id
+  std::vector<pid_t> unrelated_;  ///< the descendants from before the command, such as a shell's process substitution
+  int to_guard_{-1};
+  pid_t guard_{-1};
 };
 
 }  // namespace starling::cli

@@ -2,38 +2,57 @@
 
 #include "cli/atomic/commands.hpp"
 #include "cli/atomic/guarded_process.hpp"
+#include "cli/atomic/signal_stop.hpp"
 #include "cli/output.hpp"
 
 namespace starling::cli {
 namespace {
 
+/// The most time that the command gets to exit when the key was changed, since the next holder may be running.
+constexpr std::chrono::milliseconds grace_after_takeover{1000};
+
 bool is_taken(const api::Result<api::Lock>& lock) { return !lock && lock.error().code == api::ErrorCode::timed_out; }
 
 /// Acquires the lock, and says so if that means waiting.
-api::Result<api::Lock> acquire_lock(api::Client& client, const std::string& bucket, const LockArguments& arguments) {
-  api::LockOptions options{.bucket = bucket, .ttl = arguments.options.ttl, .wait = std::chrono::milliseconds()};
+api::Result<api::Lock> acquire_lock(api::Client& client, const std::string& bucket, const LockArguments& arguments,
+                                    std::stop_source& stop) {
+  api::LockOptions options = arguments.options;
+  options.bucket = bucket;
+  options.stop = stop.get_token();
+  std::optional<api::Error> unreachable;
+  bool first = true;
+  options.on_wait = [&](const api::Error& reason) {
+    // Without a limit, a wrong address would mean waiting forever.
+    if (std::exchange(first, false) && reason.code == api::ErrorCode::connection_lost &&
+        options.wait == std::chrono::milliseconds::max()) {
+      unreachable = reason;
+      stop.request_stop();
+      return;
+    }
+    say(fmt::format("waiting for the lock '{}'{}", arguments.name,
+                    reason.code == api::ErrorCode::timed_out ? "" : ": " + reason.message));
+  };
   api::Result<api::Lock> lock = api::Lock::acquire(client, arguments.name, options);
-  if (!is_taken(lock) || arguments.options.wait == options.wait) return lock;
-  say(fmt::format("waiting for the lock '{}'", arguments.name));
-  options.wait = arguments.options.wait;
-  return api::Lock::acquire(client, arguments.name, options);
+  if (unreachable) return *unreachable;
+  return lock;
 }
 
 /// Runs the command to its end, stops it if the lock is lost, and returns its exit status.
-api::Result<int> supervise(const api::Lock& lock, const LockArguments& arguments) {
+api::Result<int> supervise(const api::Lock& lock, const LockArguments& arguments, const sigset_t& signal_mask) {
   // A lock counts as lost with a quarter of its lease left. The command gets half of that to exit.
   const auto grace = arguments.options.ttl / 8;
   const auto deadline = [&] { return lock.expires() - grace; };
   GuardedProcess process;
-  const auto started =
-      process.start(arguments.command, fmt::format("STARLING_FENCING_TOKEN={}", lock.token()), deadline());
+  const auto started = process.start(
+      {arguments.command, fmt::format("STARLING_FENCING_TOKEN={}", lock.token()), signal_mask}, deadline());
   if (!started) return started.error();
   while (lock.held()) {
     process.set_deadline(deadline());
     if (const auto status = process.poll()) return *status;
   }
-  process.set_deadline(std::min(deadline(), std::chrono::steady_clock::now() + grace));
-  process.signal(SIGTERM);
+  const auto now = std::chrono::steady_clock::now();
+  const bool taken_over = now + grace < deadline();
+  process.terminate(taken_over ? now + std::min(grace, grace_after_takeover) : deadline());
   for (;;)
     if (const auto status = process.poll()) return *status;
 }
@@ -41,13 +60,17 @@ api::Result<int> supervise(const api::Lock& lock, const LockArguments& arguments
 }  // namespace
 
 ExitCode run_locked(Session& session, api::Client& client, const LockArguments& arguments) {
-  api::Result<api::Lock> lock = acquire_lock(client, session.settings.bucket, arguments);
+  std::stop_source stop;
+  SignalStop signals(stop);
+  api::Result<api::Lock> lock = acquire_lock(client, session.settings.bucket, arguments, stop);
+  signals.stop_listening();
+  if (is_taken(lock) && stop.stop_requested()) return ExitCode::error;  // the postponed signal ends the process
   if (is_taken(lock)) {
     say(fmt::format("kvcli: the lock '{}' has another holder; the command was not run", arguments.name));
     return ExitCode::conflict;
   }
   if (!lock) return report_atomic_error(lock.error());
-  const api::Result<int> status = supervise(*lock, arguments);
+  const api::Result<int> status = supervise(*lock, arguments, signals.mask_before());
   if (!status) return report(status.error());
   const bool held = lock->held();
   const api::Result<void> released = lock->release();
