@@ -170,7 +170,8 @@ class ResultPacker {
   void operator()(const port::RingReply& reply) { pack_ring(packer_, reply); }
   void operator()(const port::StatusReply& reply) { pack_status(packer_, reply); }
   void operator()(const port::InfoReply& reply) {
-    call_.method->name == "hello" ? pack_hello(packer_, reply, call_.subject) : pack_info(packer_, reply, call_.options);
+    call_.method->name == "hello" ? pack_hello(packer_, reply, call_.subject)
+                                  : pack_info(packer_, reply, call_.options);
   }
   void operator()(const port::StatsReply& reply) { pack_stats(packer_, reply); }
   void operator()(const port::InitReply& reply) {
@@ -267,10 +268,12 @@ class ResultPacker {
 
   void pack_scanned_atomic(const port::ScanReply::Item& item) {
     const Expiry expiry(item, 0);
-    Fields fields = pack_scanned_key(item.key, (call_.options.keys_only ? 1 : 2) + expiry.field_count());
+    Fields fields =
+        pack_scanned_key(item.key, (call_.options.keys_only ? 1 : 2) + expiry.field_count() + !item.receipts.empty());
     if (!call_.options.keys_only) fields.bytes("value", item.values.front());
     fields.natural("version", item.version);
     expiry.pack(fields);
+    if (!item.receipts.empty()) fields.bytes("receipts", item.receipts);
   }
 
   void pack_scanned(const port::ScanReply::Item& item) {

@@ -75,7 +75,7 @@ void Arguments::read_options(BytesView encoded) {
 
 /// Returns whether an option that the method lacks is an error. A condition or a deadline always is.
 bool Arguments::refuses(BytesView name) const {
-  static const Names binding = "ttl_ms expires_ms keep_ttl replace if_version if_absent";
+  static const Names binding = "ttl_ms expires_ms keep_ttl replace if_version if_absent if_value queue_ms";
   // Libraries send a timeout with every call.
   return method_.strict ? name != "timeout_ms" : binding.contains(name);
 }

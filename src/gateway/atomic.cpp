@@ -2,10 +2,31 @@
 
 #include <charconv>
 
+#include <fmt/format.h>
+
 #include "base/request_name.hpp"
 #include "gateway/describe.hpp"
+#include "wire/msgpack_reader.hpp"
 
 namespace starling::gateway {
+
+namespace {
+
+/// Sets session and sequence if the id is "starling-session:NAME:NUMBER". Any other text is an ordinary id.
+void read_session(BytesView id, wire::AtomicOperation& operation) {
+  if (!id.starts_with(session_id_prefix)) return;
+  id.remove_prefix(session_id_prefix.size());
+  const std::size_t colon = id.find(':');
+  if (colon == 0 || colon == BytesView::npos) return;
+  const BytesView number = id.substr(colon + 1);
+  std::uint64_t sequence{};
+  const auto [end, error] = std::from_chars(number.begin(), number.end(), sequence);
+  if (error != std::errc() || end != number.end() || number.starts_with('0')) return;
+  operation.session = request_of_words(id.substr(0, colon));
+  operation.sequence = sequence;
+}
+
+}  // namespace
 
 op::Atomic read_atomic(Arguments& arguments, wire::AtomicOperation::Kind kind) {
   using Kind = wire::AtomicOperation::Kind;
@@ -20,7 +41,15 @@ op::Atomic read_atomic(Arguments& arguments, wire::AtomicOperation::Kind kind) {
   operation.request_id = arguments.request_id();
   if (operation.request_id == request_of_words(""))
     arguments.fail(ErrorCode::invalid, "request_id is empty: give each write its own, or omit it");
-  if (kind != Kind::get) operation.retry_age_ms = arguments.natural_option("retry_age_ms", ring::ttl_ms_max);
+  if (kind == Kind::get) return action;
+  read_session(wire::Reader(arguments.option("request_id")).bytes(), operation);
+  operation.retry_age_ms = arguments.natural_option("retry_age_ms", ring::ttl_ms_max);
+  operation.queue_ms = arguments.number("queue_ms", 1, wire::atomic_queue_ms_max, 0);
+  operation.receipts = arguments.bytes_option("receipts").value_or(Bytes());
+  if (operation.receipts.size() > wire::atomic_value_bytes_max)
+    arguments.fail(ErrorCode::invalid, "receipts has more than 1 MiB: send it as atomic.scan_all returned it");
+  operation.if_value = !arguments.option("if_value").empty();
+  if (operation.if_value) operation.value = arguments.value(arguments.option("if_value"));
   operation.expires = arguments.deadline();
   if (arguments.flag("if_absent")) {
     if (operation.if_version.value_or(0) != 0)
@@ -28,6 +57,17 @@ op::Atomic read_atomic(Arguments& arguments, wire::AtomicOperation::Kind kind) {
     operation.if_version = 0;
   }
   return action;
+}
+
+Result<> check_queueing(const wire::AtomicOperation& operation) {
+  if (operation.queue_ms == 0) return {};
+  if (operation.if_version != 0U)
+    return fail(ErrorCode::invalid,
+                "only a put that needs an absent key can wait in its queue: add if_absent, or over HTTP "
+                "If-None-Match: *");
+  if (operation.value.size() <= wire::atomic_queued_bytes_max) return {};
+  return fail(ErrorCode::invalid, fmt::format("the value has {} bytes; at most {} can wait in a queue",
+                                              operation.value.size(), wire::atomic_queued_bytes_max));
 }
 
 Result<std::int64_t> counter_of(const port::AtomicReply& reply) {

@@ -7,6 +7,8 @@
 namespace starling::gateway {
 
 op::Atomic read_atomic(Arguments& arguments, wire::AtomicOperation::Kind kind);
+/// Fails if a put with `queue_ms` cannot wait. Not part of decoding, because HTTP adds the condition and value later.
+Result<> check_queueing(const wire::AtomicOperation& operation);
 
 /// Returns the counter after an add. Fails with `invalid` if the add was not applied.
 Result<std::int64_t> counter_of(const port::AtomicReply& reply);

@@ -24,6 +24,8 @@ namespace {
 /// More concurrent downloads would not make a connection faster.
 constexpr std::size_t downloads_max = 2;
 constexpr std::size_t audit_subject_bytes_max = 512;
+/// A watch returns a value of this size even when memory is short.
+constexpr std::size_t watch_guaranteed_bytes = 1024;
 
 std::size_t payload_of(const std::vector<Bytes>& values) {
   std::size_t size = 0;
@@ -36,7 +38,7 @@ std::size_t payload_of(const port::ClientReply& reply) {
   if (const auto* atomic = std::get_if<port::AtomicReply>(&reply)) return atomic->applied ? 0 : atomic->value.size();
   std::size_t size = 0;
   if (const auto* scan = std::get_if<port::ScanReply>(&reply))
-    for (const auto& item : scan->items) size += item.key.size() + payload_of(item.values);
+    for (const auto& item : scan->items) size += item.key.size() + payload_of(item.values) + item.receipts.size();
   if (const auto* backup = std::get_if<port::BackupReply>(&reply))
     for (const auto& item : backup->items) size += payload_of(item.states);
   return size;
@@ -44,7 +46,8 @@ std::size_t payload_of(const port::ClientReply& reply) {
 
 std::size_t payload_of(const Action& action) {
   if (const auto* put = std::get_if<op::Put>(&action)) return put->value.size();
-  if (const auto* atomic = std::get_if<op::Atomic>(&action)) return atomic->operation.value.size();
+  if (const auto* atomic = std::get_if<op::Atomic>(&action))
+    return atomic->operation.value.size() + atomic->operation.receipts.size();
   if (const auto* piece = std::get_if<op::UploadWrite>(&action)) return piece->value.size();
   if (const auto* direct = std::get_if<op::Direct>(&action)) return direct->bytes;
   std::size_t size = 0;
@@ -128,11 +131,16 @@ void Channel::submit(Operation&& operation, std::uint64_t tag) {
       return send_checking(task, *std::move(request), true,
                            [&task](port::ClientReply&& reply) { task.finish_with(std::move(reply)); });
     }
+    const auto* atomic = std::get_if<port::AtomicRequest>(&*request);
+    if (atomic != nullptr && atomic->watched_version) {
+      call.subject = atomic->key.bucket();
+      return send(*std::move(request), {.call = std::move(call), .step = nullptr, .watch = true});
+    }
     if (bytes > 0) gateway_.budget.observe(bytes);
     const Permission permission = call.method->permission;
     // An atomic write that is not applied returns the key's value.
-    const bool reads = std::holds_alternative<port::AtomicRequest>(*request) ||
-                       (bytes == 0 && (permission == Permission::read || permission == Permission::backup));
+    const bool reads =
+        atomic != nullptr || (bytes == 0 && (permission == Permission::read || permission == Permission::backup));
     return send(*std::move(request), {std::move(call), bytes, reads, nullptr});
   }
   Task& task = tasks_.emplace_back(*this, call, bytes);
@@ -146,6 +154,7 @@ Result<> Channel::authorize(Operation& operation) {
   if (auto allowed = guard_.check(operation); !allowed) return allowed;
   if (names_reserved_bucket(operation.action))
     return fail(ErrorCode::invalid, "the cluster keeps that bucket for itself: choose another name");
+  if (const auto* atomic = std::get_if<op::Atomic>(&operation.action)) return check_queueing(atomic->operation);
   auto* scan = std::get_if<op::Scan>(&operation.action);
   return scan == nullptr ? Result<>() : reveal_cursor(gateway_, scan->cursor);
 }
@@ -191,6 +200,7 @@ void Channel::send(port::ClientRequest&& request, Pending&& pending) {
     pending.bytes += gateway_.budget.known_size(pending.key);
   }
   hold(pending.bytes);
+  watches_ += pending.watch;
   reads_ += pending.reads;
   gateway_.budget.reads += pending.reads;
   requests_.emplace_back(pending_.emplace(std::move(pending)), std::move(request));
@@ -227,6 +237,9 @@ void Channel::reply(std::uint64_t id, port::ClientReply&& reply) {
     Task& task = pending.step->task;
     task.on_reply(std::move(pending.step), std::move(reply));
     reap();
+  } else if (pending.watch) {
+    --watches_;
+    deliver(pending.call, outcome_of_watch(pending.call, std::move(reply)));
   } else {
     deliver(pending.call, outcome_of(std::move(reply)));
   }
@@ -281,6 +294,17 @@ Outcome Channel::outcome_of(port::ClientReply&& reply) const {
   if (const std::size_t bytes = payload_of(reply); bytes > 0)
     if (auto admitted = admit_output(bytes); !admitted) return port::Failure{admitted.error()};
   return std::visit([](auto& one) { return Outcome(std::move(one)); }, reply);
+}
+
+/// Withholds the reply from a caller who has lost access while waiting. One write can end thousands of watches, which
+/// nothing paces, so their values leave half of the budget to other requests.
+Outcome Channel::outcome_of_watch(const Call& call, port::ClientReply&& reply) {
+  if (auto allowed = guard_.check_again(*call.method, call.subject); !allowed) return port::Failure{allowed.error()};
+  const std::size_t bytes = payload_of(reply);
+  if (bytes > watch_guaranteed_bytes && gateway_.budget.used + bytes > gateway_.budget.limit / 2)
+    return port::Failure{
+        {ErrorCode::overloaded, "this node is short of memory for the values of watches: watch again"}};
+  return outcome_of(std::move(reply));
 }
 
 /// Always allows one read, so a paused channel is woken by a reply of its own.

@@ -71,7 +71,9 @@ class Channel {
     return in_flight() < limits_.in_flight_pause / (half ? 2 : 1) && held_ < limits_.in_flight_pause_bytes &&
            may_read();
   }
-  std::size_t in_flight() const { return pending_.size() + blocked_.size(); }
+  /// Returns the number of requests that count against the window. Watches do not, because they are mostly idle.
+  std::size_t in_flight() const { return pending_.size() - watches_ + blocked_.size(); }
+  std::size_t watches() const { return watches_; }
   /// Charges the budget with the current size of the receiver's buffers.
   void account();
   /// Fails with OVERLOADED if the budget does not allow so many more bytes.
@@ -94,6 +96,7 @@ class Channel {
     bool reads{};                      ///< the size of its reply is unknown
     std::unique_ptr<Task::Step> step;  ///< null: the reply is the operation's result
     Token key{};                       ///< of a get
+    bool watch{};
   };
 
   Result<> authorize(Operation& operation);
@@ -104,6 +107,7 @@ class Channel {
   void release(std::size_t bytes);
   Result<> admit_output(std::size_t bytes) const;
   Outcome outcome_of(port::ClientReply&& reply) const;
+  Outcome outcome_of_watch(const Call& call, port::ClientReply&& reply);
   bool may_read() const;
   bool can_resume() const;
   void reap();
@@ -119,6 +123,7 @@ class Channel {
   Task* streaming_{};
   std::size_t downloads_{};  ///< resumed and not blocked again
   std::size_t reads_{};
+  std::size_t watches_{};
   std::size_t held_{};      ///< bytes of operations
   std::size_t buffered_{};  ///< bytes of the receiver
 };

@@ -152,6 +152,12 @@ Action decode_touch(Arguments& arguments) {
   return touch;
 }
 
+Action decode_watch(Arguments& arguments) {
+  op::Atomic watch = read_atomic(arguments, wire::AtomicOperation::Kind::get);
+  watch.watched_version = arguments.natural(arguments.positional(1), "the version", integer_max);
+  return watch;
+}
+
 Action decode_mget(Arguments& arguments) {
   op::Batch batch;
   for (const BytesView key : arguments.items(arguments.positional(0), "the keys", arguments.limits().items))
@@ -173,7 +179,13 @@ Action decode_scan(Arguments& arguments) {
   return scan;
 }
 
-Action decode_scan_all(Arguments& arguments) { return page_of(arguments, port::every_bucket); }
+Action decode_scan_all(Arguments& arguments) {
+  op::Scan scan = page_of(arguments, port::every_bucket);
+  scan.receipts = arguments.flag("receipts");
+  if (scan.receipts && arguments.flag("keys_only"))
+    arguments.fail(ErrorCode::invalid, "receipts and keys_only exclude each other: send one of them");
+  return scan;
+}
 
 Action decode_read(Arguments& arguments) {
   const BytesView handle = arguments.bytes(arguments.positional(0), "a handle");

@@ -21,6 +21,7 @@ Action decode_get(Arguments& arguments);
 Action decode_put(Arguments& arguments);
 Action decode_delete(Arguments& arguments);
 Action decode_touch(Arguments& arguments);
+Action decode_watch(Arguments& arguments);
 Action decode_mget(Arguments& arguments);
 Action decode_mput(Arguments& arguments);
 Action decode_scan(Arguments& arguments);

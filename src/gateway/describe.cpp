@@ -12,9 +12,9 @@ namespace {
 using wire::Packer;
 
 constexpr std::uint64_t protocol_version = 1;
-constexpr std::array<std::string_view, 11> features{"errors.map",    "kv.scan",      "request_id", "cluster.init",
-                                                    "repair.status", "cluster.join", "kv.upload",  "kv.touch",
-                                                    "atomic.get",    "bucket.set",   "kv.retry_age"};
+constexpr std::array<std::string_view, 12> features{"errors.map",    "kv.scan",      "request_id",   "cluster.init",
+                                                    "repair.status", "cluster.join", "kv.upload",    "kv.touch",
+                                                    "atomic.get",    "bucket.set",   "kv.retry_age", "atomic.watch"};
 
 /// Returns "" if unknown. Only a live member that names no release runs the first one.
 std::string_view release_of(const wire::MemberUpdate& member) {
@@ -127,7 +127,7 @@ void pack_members(Packer& packer, const std::vector<port::MemberInfo>& members) 
 }
 
 void pack_status(Packer& packer, const port::StatusReply& status) {
-  Fields fields(packer, 14 + !status.warnings.empty());
+  Fields fields(packer, 15 + !status.warnings.empty());
   fields.boolean("ready", status.ready);
   fields.id("cluster_id", status.cluster.value);
   fields.natural("epoch", status.epoch.value);
@@ -163,6 +163,7 @@ void pack_status(Packer& packer, const port::StatusReply& status) {
     for (const NodeId node : other.missed) wire::pack_str(packer, to_string(node));
   }
   fields.boolean("upgrade_finished", status.upgrade_finished);
+  fields.boolean("upgrade_pending", status.upgrade_pending);
   pack_security(packer, status.security);
   pack_texts(fields, packer, "warnings", status.warnings);
 }

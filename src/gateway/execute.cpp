@@ -227,7 +227,9 @@ std::optional<port::ClientRequest> single_request(const Gateway& gateway, Operat
   }
   const Options& options = operation.options;
   if (auto* atomic = std::get_if<op::Atomic>(&operation.action))
-    return port::AtomicRequest{std::move(atomic->key), std::move(atomic->operation), options.timeout};
+    return port::AtomicRequest{std::move(atomic->key), std::move(atomic->operation),
+                               atomic->watched_version && !options.timeout ? watch_timeout_default : options.timeout,
+                               atomic->watched_version};
   if (auto* touch = std::get_if<op::Touch>(&operation.action))
     return port::TouchRequest{std::move(touch->key), touch->ttl_ms,      options.w,
                               options.timeout,       options.request_id, options.retry_age_ms};

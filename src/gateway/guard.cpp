@@ -160,6 +160,11 @@ Result<> Guard::check_bucket(const Method& method, std::optional<BytesView> buck
   return fail(ErrorCode::denied, denial(*account_, method, bucket));
 }
 
+Result<> Guard::check_again(const Method& method, BytesView bucket) {
+  if (auto verdict = check_login(method.name); !verdict) return verdict;
+  return account_ == nullptr ? Result<>() : check_bucket(method, bucket);
+}
+
 Result<> Guard::recheck(bool running) {
   if (auto verdict = login_verdict(); !verdict && (anonymous_ || !user_.empty())) {
     audit(AuditEvent::Kind::logged_out, {}, {}, verdict.error().code);

@@ -24,6 +24,8 @@ class Guard {
   Result<> check_login(std::string_view method);
   /// Checks login and permission. Fails with `denied` for whatever no grant allows.
   Result<> check(const Operation& operation);
+  /// Checks login and permission again for an operation that has waited.
+  Result<> check_again(const Method& method, BytesView bucket);
   /// Fails if a change of access has taken away the login, or the bucket of the transfer that is `running`.
   Result<> recheck(bool running);
   /// Returns whether the caller may read a bucket, or without one every bucket.

@@ -19,6 +19,7 @@ inline constexpr std::size_t value_bytes_max = 8 * 1024 * 1024;
 inline constexpr std::size_t batch_items_max = 1000;
 inline constexpr std::uint64_t scan_items_default = 100;
 inline constexpr std::uint64_t timeout_ms_max = 60'000;
+inline constexpr Duration watch_timeout_default = 30s;
 /// Bounds every integer of the protocol, because JavaScript and Lua keep numbers as doubles.
 inline constexpr std::uint64_t integer_max = (std::uint64_t{1} << 53) - 1;
 
@@ -85,6 +86,7 @@ struct Touch {
 struct Atomic {
   ring::Key key;  ///< from ring::Key::make_atomic()
   wire::AtomicOperation operation{};
+  std::optional<std::uint64_t> watched_version{};  ///< as in port::AtomicRequest
 };
 
 /// One part for each item, in any order, then Done.
@@ -100,7 +102,8 @@ struct Scan {
   std::uint32_t limit{};
   bool all_pages{};
   bool atomic{};
-  Token first{};  ///< as in port::ScanRequest
+  Token first{};    ///< as in port::ScanRequest
+  bool receipts{};  ///< likewise
 };
 
 /// Data: a range of a large value. With `streamed` the bytes come as parts, and the result is empty.
@@ -201,7 +204,7 @@ struct Call {
   std::uint64_t tag{};             ///< chosen by the protocol
   std::optional<Secret> secret{};  ///< set if the result may have handles or upload tokens to sign
   /// With a secret: the key read, or the start of every scanned key. Of hello: the user. Of an administrative action:
-  /// its audit subject.
+  /// its audit subject. Of a watch: its bucket.
   Bytes subject{};
   /// "atomic" or "plain" if the result, or the present part, found no key but one of that kind (other_kind.hpp).
   std::string_view other_kind{};

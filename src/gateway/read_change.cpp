@@ -68,6 +68,12 @@ port::ChangeRequest read_replace(Arguments& arguments) {
 
 port::ChangeRequest read_relabel(Arguments& arguments) { return with_options(arguments, Kind::relabel, {}); }
 
+port::ChangeRequest read_recover(Arguments& arguments) {
+  auto request = with_options(arguments, Kind::remove, {});
+  request.force = true;
+  return request;
+}
+
 port::ChangeRequest read_abort(Arguments& arguments) { return with_options(arguments, Kind::abort, {}); }
 
 port::ChangeRequest read_plan(Arguments& arguments) {

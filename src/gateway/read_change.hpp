@@ -12,6 +12,8 @@ port::ChangeRequest read_change_of_nodes(Arguments& arguments, port::ChangeReque
 port::ChangeRequest read_replace(Arguments& arguments);
 /// cluster.relabel.
 port::ChangeRequest read_relabel(Arguments& arguments);
+/// cluster.recover: a forced removal of nobody.
+port::ChangeRequest read_recover(Arguments& arguments);
 /// cluster.abort.
 port::ChangeRequest read_abort(Arguments& arguments);
 /// cluster.plan: a dry run of the change that its options name; of a rebalance if they name none.

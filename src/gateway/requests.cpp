@@ -34,8 +34,8 @@ port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Option
 }
 
 port::ScanRequest scan_request(const op::Scan& scan, const Options& options) {
-  return {scan.bucket,     scan.prefix, scan.cursor, scan.limit,       options.r,
-          options.timeout, scan.atomic, scan.first,  options.keys_only};
+  return {scan.bucket,     scan.prefix, scan.cursor, scan.limit,        options.r,
+          options.timeout, scan.atomic, scan.first,  options.keys_only, scan.receipts};
 }
 
 void read_for_write(Task& task, const op::Put& put, Then<port::ClientReply&&> then) {

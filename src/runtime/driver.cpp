@@ -229,6 +229,7 @@ void Driver::carry_out(port::Halt& effect) {
 void Driver::add_counters(port::StatsReply& reply) const {
   reply.counters.emplace_back("client_connections", clients_.connections());
   reply.counters.emplace_back("client_requests_in_flight", clients_.in_flight());
+  reply.counters.emplace_back("client_watches", clients_.watches());
   reply.counters.emplace_back("clients_cut_off", clients_.cut_off());
   reply.counters.emplace_back("clients_dismissed", clients_.dismissed());
   reply.counters.emplace_back("clients_evicted", clients_.evicted());
@@ -248,6 +249,8 @@ std::vector<port::Metric> Driver::metrics() const {
                                 static_cast<double>(clients_.connections())));
   metrics.push_back(port::gauge("starling_requests_in_flight", "Requests of clients that are not answered yet.",
                                 static_cast<double>(clients_.in_flight())));
+  metrics.push_back(
+      port::gauge("starling_watches", "Watches of clients that are waiting.", static_cast<double>(clients_.watches())));
   metrics.push_back(port::gauge("starling_peer_connections", "Connections to other nodes that are up.",
                                 static_cast<double>(links_.links_up())));
   security_.append_to(metrics);

@@ -233,10 +233,10 @@ void Session::refuse(const Error& error) {
   respond(error.code == ErrorCode::timed_out ? error_response(408, error) : error_response(error));
 }
 
-/// Answers only a request that is still arriving. An error would misreport a write in flight, and on an idle connection
-/// it would answer no request.
+/// Answers only a watch, or a request that is still arriving. An error would misreport a write in flight, and on an
+/// idle connection it would answer no request.
 void Session::expel(const Error& error) {
-  if (!now_.whole && parser_.mid_message()) return refuse(error);
+  if (channel_.watches() > 0 || (!now_.whole && parser_.mid_message())) return refuse(error);
   closing_ = true;
 }
 

@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <string>
 
-#include "base/random.hpp"
 #include "gateway/channel.hpp"
 #include "gateway/redis/parser.hpp"
 #include "gateway/redis/resp.hpp"
@@ -18,8 +17,7 @@ inline Bytes bucket_of(int database) { return redis_bucket(database); }
 /// The state that a client sets on its connection.
 struct Connection {
   Channel& channel;
-  Random random;  ///< for request ids
-  std::uint64_t id = 1 + random.below(integer_max);
+  std::uint64_t id{};
   resp::Version version = resp::Version::resp2;
   int database{};
   Bytes name{};

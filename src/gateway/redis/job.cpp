@@ -32,8 +32,6 @@ void Job::submit(const ring::Key& key, wire::AtomicOperation operation, bool wri
   static const Method& get = method_named("atomic.get");
   static const Method& put = method_named("atomic.put");
   const bool changes = operation.kind != wire::AtomicOperation::Kind::get;
-  // With an id, the core can resend the operation to another replica.
-  if (changes) operation.request_id = connection_.random.nonzero();
   possible_writes_ += changes;
   connection_.channel.submit({writes || changes ? &put : &get, {}, op::Atomic{key, std::move(operation)}},
                              requests_.insert({std::move(then), changes}));

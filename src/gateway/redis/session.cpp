@@ -25,7 +25,7 @@ class Session final : public Conversation {
   Session(Gateway& gateway, Settings settings, const ChannelLimits& limits)
       : Conversation(gateway, {Caller::Via::redis}, limits),
         settings_(settings),
-        connection_{channel_, Random(gateway.random())} {}
+        connection_{channel_, 1 + gateway.random() % integer_max} {}
 
   void refuse(const Error& error) override;
   void on_shutdown() override;

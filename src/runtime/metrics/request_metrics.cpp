@@ -11,8 +11,8 @@ namespace starling::runtime {
 
 namespace {
 
-constexpr std::array<std::string_view, 8> kind_names{"get",   "put",        "delete",       "scan",
-                                                     "touch", "atomic_get", "atomic_write", "other"};
+constexpr std::array<std::string_view, 9> kind_names{"get",        "put",          "delete",       "scan", "touch",
+                                                     "atomic_get", "atomic_write", "atomic_watch", "other"};
 constexpr std::array<double, 8> sibling_bounds{0, 1, 2, 3, 5, 10, 30, 100};
 
 std::string name_of_outcome(std::size_t outcome) {
@@ -26,8 +26,10 @@ RequestMetrics::RequestMetrics() : siblings_(sibling_bounds) {}
 RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request) {
   if (std::holds_alternative<port::GetRequest>(request)) return Kind::get;
   if (const auto* put = std::get_if<port::PutRequest>(&request)) return put->tombstone ? Kind::remove : Kind::put;
-  if (const auto* atomic = std::get_if<port::AtomicRequest>(&request))
+  if (const auto* atomic = std::get_if<port::AtomicRequest>(&request)) {
+    if (atomic->watched_version) return Kind::atomic_watch;
     return atomic->operation.kind == wire::AtomicOperation::Kind::get ? Kind::atomic_get : Kind::atomic_write;
+  }
   if (std::holds_alternative<port::TouchRequest>(request)) return Kind::touch;
   return std::holds_alternative<port::ScanRequest>(request) ? Kind::scan : Kind::other;
 }
@@ -57,7 +59,7 @@ void RequestMetrics::append_to(std::vector<port::Metric>& metrics) const {
       if (const std::uint64_t times = kinds_[kind].outcomes[outcome]; times > 0 || outcome == 0)
         requests.samples.push_back(
             {{{"kind", name}, {"outcome", name_of_outcome(outcome)}}, static_cast<double>(times)});
-    kinds_[kind].seconds.append_to(seconds, {{"kind", name}});
+    if (static_cast<Kind>(kind) != Kind::atomic_watch) kinds_[kind].seconds.append_to(seconds, {{"kind", name}});
   }
   siblings_.append_to(siblings, {});
   metrics.push_back(std::move(requests));

@@ -10,10 +10,10 @@
 
 namespace starling::runtime {
 
-/// Counts client requests by kind and outcome, and measures their latency.
+/// Counts client requests by kind and outcome, and measures their latency. A watch has none: it waits by design.
 class RequestMetrics {
  public:
-  enum class Kind : std::uint8_t { get, put, remove, scan, touch, atomic_get, atomic_write, other };
+  enum class Kind : std::uint8_t { get, put, remove, scan, touch, atomic_get, atomic_write, atomic_watch, other };
   static Kind kind_of(const port::ClientRequest& request);
 
   RequestMetrics();
@@ -27,7 +27,7 @@ class RequestMetrics {
     Histogram seconds{bounds_of_times()};
   };
 
-  std::array<OfKind, 8> kinds_;
+  std::array<OfKind, 9> kinds_;
   Histogram siblings_;
 };
 

@@ -40,8 +40,10 @@ void Clients::answer(port::ClientToken token, port::ClientReply&& reply) {
   const Asked* asked = asked_.find(token.value);
   if (asked == nullptr) return;
   requests_.on_answered(asked->kind, loop_.lately() - asked->since, reply);
+  const bool watch = asked->kind == RequestMetrics::Kind::atomic_watch;
   if (auto* connection = connections_.find(asked->connection)) (*connection)->reply(asked->id, std::move(reply));
   asked_.erase(token.value);
+  watches_ -= watch;
 }
 
 void Clients::recheck() {
@@ -95,13 +97,15 @@ void Clients::cut_off(ClientConnection& connection, std::string_view why) {
 }
 
 void Clients::on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest&& request) {
-  if (asked_.size() >= limits_.in_flight_max) {
-    const Error error{ErrorCode::overloaded,
-                      fmt::format("{} requests are under way on this node; try again later", limits_.in_flight_max)};
+  const RequestMetrics::Kind kind = RequestMetrics::kind_of(request);
+  const bool watch = kind == RequestMetrics::Kind::atomic_watch;
+  if ((watch ? watches() : in_flight()) >= limits_.in_flight_max) {
+    const Error error{ErrorCode::overloaded, fmt::format("{} {} are under way on this node; try again later",
+                                                         limits_.in_flight_max, watch ? "watches" : "requests")};
     return connection.reply(id, port::Failure{error, {}});
   }
-  const port::ClientToken token{
-      asked_.insert({connection.number(), id, RequestMetrics::kind_of(request), loop_.lately()})};
+  watches_ += watch;
+  const port::ClientToken token{asked_.insert({connection.number(), id, kind, loop_.lately()})};
   sink_.on_asked(token, std::move(request), loop_.wall_lately());
 }
 

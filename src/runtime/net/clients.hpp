@@ -19,8 +19,8 @@
 namespace starling::runtime {
 
 struct ClientLimits {
-  std::size_t connections_max = 10'000;  ///< beyond, a client is told so and closed
-  /// Requests of all clients that the node has not answered yet.
+  std::size_t connections_max = 20'000;  ///< beyond, a client is told so and closed
+  /// Requests of all clients that the node has not answered yet. As many watches may wait besides.
   std::size_t in_flight_max = 100'000;
   /// Answers that all clients together have not read. Beyond, who has the most is cut off.
   std::size_t unread_bytes_max = 512 * 1024 * 1024;
@@ -60,7 +60,8 @@ class Clients final : public ClientConnectionOwner {
   std::uint64_t tls_failures() const { return tls_failures_; }
   /// Returns how many connections without a login were closed to make room.
   std::uint64_t evicted() const { return evicted_count_; }
-  std::size_t in_flight() const { return asked_.size(); }
+  std::size_t in_flight() const { return asked_.size() - watches_; }
+  std::size_t watches() const { return watches_; }
   std::uint64_t cut_off() const { return cut_off_count_; }
   /// Connections that ended with a last word of ours: turned away, or no clients of ours, as health checks in HTTP.
   std::uint64_t dismissed() const { return dismissed_count_; }
@@ -103,6 +104,7 @@ class Clients final : public ClientConnectionOwner {
   std::vector<std::uint64_t> gone_;      ///< to be destroyed when none of their calls is under way
   std::deque<std::uint64_t> anonymous_;  ///< oldest first; some may be gone or have logged in since the last tick
   RequestMetrics requests_;
+  std::size_t watches_ = 0;  ///< among `asked_`
   std::size_t plain_count_ = 0;
   std::size_t plain_closed_ = 0, plain_closed_before_ = 0;
   Instant minute_ends_;

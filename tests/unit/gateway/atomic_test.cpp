@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "base/request_name.hpp"
 #include "http_client.hpp"
 #include "test_client.hpp"
 
@@ -29,6 +30,52 @@ TEST_CASE("an atomic operation is one request with all its options") {
   CHECK(client.newest<port::AtomicRequest>().operation.if_version == 0);
   client.call(3, "atomic.add", array("k", INT64_MIN));
   CHECK(client.newest<port::AtomicRequest>().operation.addend == INT64_MIN);
+}
+
+TEST_CASE("only an id of the exact form names a session, and every id keeps the hash of its text") {
+  const auto decoded = [](const std::string& id) {
+    TestClient client;
+    client.call(1, "atomic.add", array("k", 1, map("request_id", id)));
+    http::HttpClient web;
+    web.send(http::request("POST /v1/atomic/k?add=1&request_id=" + id));
+    const auto operation = client.newest<port::AtomicRequest>().operation;
+    CHECK(operation == web.newest<port::AtomicRequest>().operation);
+    CHECK(operation.request_id == request_of_words(id));
+    return std::pair(operation.session, operation.sequence);
+  };
+  CHECK(decoded("starling-session:ann:17") == std::pair(request_of_words("ann"), std::uint64_t{17}));
+  for (const std::string rest : {"", "ann", ":1", "ann:", "ann:0", "ann:01", "ann:1:2", "ann:18446744073709551616"})
+    CHECK(decoded("starling-session:" + rest).first == 0);
+  CHECK(decoded("ann:17").first == 0);
+}
+
+TEST_CASE("only a short value that needs an absent key can queue, and if_value takes it out") {
+  TestClient client;
+  const Packed queue = map("if_absent", true, "queue_ms", 9);
+  for (const Packed& options :
+       {map("queue_ms", 9), map("if_version", 1, "queue_ms", 9), map("if_absent", true, "queue_ms", 60'001)})
+    CHECK(client.answer_to(1, "atomic.put", array("k", "v", options)).contains("INVALID"));
+  CHECK(client.answer_to(1, "atomic.put", array("k", Bytes(257, 'x'), queue)).contains("INVALID"));
+  CHECK(http::status_of(http::HttpClient().send(http::request("PUT /v1/atomic/k?queue=1s", "", "v"))) == 400);
+  client.call(1, "atomic.put", array("k", Bytes(256, 'x'), queue));
+  CHECK(client.newest<port::AtomicRequest>().operation.queue_ms == 9);
+  for (const Bytes owner : {"ann", ""}) {
+    client.call(2, "atomic.delete", array("k", map("if_value", owner)));
+    CHECK(client.newest<port::AtomicRequest>().operation ==
+          wire::AtomicOperation{.kind = Kind::remove, .value = owner, .if_value = true});
+  }
+}
+
+TEST_CASE("receipts leave through atomic.scan_all, and return only through backup.atomic_put") {
+  TestClient client;
+  client.call(1, "atomic.scan_all", array(map("receipts", true)));
+  CHECK(client.newest<port::ScanRequest>().receipts);
+  const port::ScanReply page{{{.key = Bytes("b\0k", 3), .values = {"v"}, .version = 8, .receipts = "r"}}};
+  CHECK(client.answer_with(page).contains(R"("version":8,"receipts":"r"})"));
+  client.call(2, "backup.atomic_put", array("k", "v", map("receipts", bin("r"))));
+  CHECK(client.newest<port::AtomicRequest>().operation.receipts == "r");
+  CHECK(client.answer_to(3, "atomic.put", array("k", "v", map("receipts", bin("r")))).contains("INVALID"));
+  CHECK(client.answer_to(4, "atomic.scan_all", array(map("receipts", true, "keys_only", true))).contains("INVALID"));
 }
 
 TEST_CASE("each atomic method has its result") {

@@ -153,3 +153,11 @@ TEST_CASE("status tells how far a change has come, and who waits to join") {
               R"("bytes":800,"waits_for":["0000000000000002"],"silent":true}]},)"
               R"("waiting":[{"node":"0000000000000005","name":"n5","peer":"127.0.0.1:4702"}],)"));
 }
+
+TEST_CASE("a recovery is a forced removal of nobody, which cluster.remove cannot ask for") {
+  check_asked("cluster.recover", array(), {.kind = Kind::remove, .nodes = {}, .force = true});
+  check_asked("cluster.recover", array(map("dry_run", true)),
+              {.kind = Kind::remove, .nodes = {}, .dry_run = true, .force = true});
+  CHECK(refused("cluster.recover", array(map("dryrun", true))).contains("INVALID"));
+  CHECK(refused("cluster.remove", array(array(), map("force", true))).contains("INVALID"));
+}

@@ -71,7 +71,8 @@ TEST_CASE("every method that has the options of a write passes them to the core"
 TEST_CASE("no method ignores a deadline or a condition") {
   SampleStore store;
   for (const Method& method : methods()) {
-    for (const std::string& option : Names("ttl_ms expires_ms keep_ttl replace if_version if_absent")) {
+    for (const std::string& option :
+         Names("ttl_ms expires_ms keep_ttl replace if_version if_absent if_value queue_ms")) {
       if (!method.rpc || method.options.contains(option)) continue;
       CAPTURE(method.name);
       CHECK(store.exchange(Caller::Via::msgpack, store.rpc_request(method, map(option, 1))).contains("has no option"));

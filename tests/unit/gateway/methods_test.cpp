@@ -46,7 +46,7 @@ TEST_CASE("hello tells who answers") {
   CHECK(client.answer_with(port::InfoReply{.node = NodeId{0xabc}, .cluster = ClusterId{}}) ==
         R"([1,1,null,{"server":"starling","version":"0.5.0","protocol":1,"cluster_id":"","node":"0000000000000abc",)"
         R"("features":["errors.map","kv.scan","request_id","cluster.init","repair.status","cluster.join","kv.upload",)"
-        R"("kv.touch","atomic.get","bucket.set","kv.retry_age"]}])");
+        R"("kv.touch","atomic.get","bucket.set","kv.retry_age","atomic.watch"]}])");
 }
 
 TEST_CASE("a get asks for the key, and its values come back as bin") {
@@ -188,9 +188,9 @@ TEST_CASE("a scan of all buckets names the bucket of each key") {
   CHECK(scan.prefix.empty());
   CHECK(scan.cursor == "at");
   CHECK(scan.limit == 7);
-  const port::ScanReply page{.items = {{.key = "b\0k"s, .values = {"v"}, .context = "c"},
-                                       {.key = "\0k\0"s, .values = {"w"}, .context = "d"}},
-                             .cursor = ""};
+  const port::ScanReply page{
+      .items = {{.key = "b\0k"s, .values = {"v"}, .context = "c"}, {.key = "\0k\0"s, .values = {"w"}, .context = "d"}},
+      .cursor = ""};
   const Bytes expected =
       array(1, 1, nil(),
             map("items",
@@ -303,6 +303,7 @@ TEST_CASE("status carries what is wrong and what to do") {
         R"("partitions_below_quorum":4,"partitions_degraded":5,"members":[],)"
         R"("change":null,"waiting":[],"problems":[{"what":"n2 is dead","advice":"start it"}],)"
         R"("others":[{"node":"0000000000000002","missed":["0000000000000003"]}],"upgrade_finished":false,)"
+        R"("upgrade_pending":false,)"
         R"("security":{"mode":"open","key_fingerprints":[],"plain_clients":0,"plain_peers":0}}])");
 }
 

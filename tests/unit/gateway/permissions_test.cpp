@@ -20,13 +20,14 @@ std::map<std::string, Names> expected_callers() {
   const Names everybody = "backup monitor nothing other read_all reader write_all writer";
   const std::vector<std::pair<Names, Names>> rows{
       {"ping hello cluster.ring node.info node.health node.ready bucket.list", everybody},
-      {"kv.get kv.exists kv.mget kv.scan kv.read atomic.get atomic.scan", "reader writer read_all write_all backup"},
+      {"kv.get kv.exists kv.mget kv.scan kv.read atomic.get atomic.watch atomic.scan",
+       "reader writer read_all write_all backup"},
       {"kv.scan_all atomic.scan_all", "read_all write_all backup"},
       {"kv.put kv.delete kv.mput kv.mdelete kv.touch atomic.put atomic.delete atomic.add", "writer write_all"},
       {"kv.upload_begin kv.upload_write kv.upload_find kv.upload_commit kv.upload_abort", "writer write_all"},
       {"backup.read backup.write backup.get backup.put backup.atomic_put user.list", "backup"},
       {"cluster.members cluster.status node.stats repair.status uploads.list node.metrics node.documents", "monitor"},
-      {"cluster.relabel", ""},
+      {"cluster.relabel cluster.recover", ""},
       {"cluster.init cluster.join cluster.leave cluster.remove cluster.replace cluster.abort cluster.plan", ""},
       {"cluster.finish_upgrade repair.now uploads.abort uploads.sweep bucket.set", ""},
       {"user.add user.grant user.revoke user.rotate user.remove", ""}};

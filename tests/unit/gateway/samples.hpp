@@ -123,7 +123,7 @@ struct SampleStore : TinyStore {
     if (name == "id") return bin(fmt::format("{:016x}{:016x}", open.upload.begun.unix_ms, open.upload.chance));
     if (name == "handle") return bin(signer().handle(manifest));
     if (name == "token_hash") return bin(Bytes(64, 'a'));
-    if (Names("offset length partition integer ttl_ms").contains(name)) return {"\x05"};
+    if (Names("offset length partition integer ttl_ms version").contains(name)) return {"\x05"};
     return bin("film");
   }
 
@@ -134,7 +134,7 @@ struct SampleStore : TinyStore {
     if (target.ends_with("{upload}")) target = http::path_of(open);
     target += '?';
     for (const std::string_view name : http::query_parameters(method, route))
-      if (method.parameters.contains(name)) target += fmt::format("{}=film&", name);
+      if (method.parameters.contains(name)) target += fmt::format("{}={}&", name, name == "version" ? "5" : "film");
     if (method.parameters.contains("ttl_ms")) target += "ttl=5m&";
     if (method.parameters.contains("integer")) target += "add=5&";
 

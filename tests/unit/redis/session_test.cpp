@@ -1,4 +1,3 @@
-#include <set>
 #include <sstream>
 
 #include <doctest/doctest.h>
@@ -99,11 +98,11 @@ TEST_CASE_FIXTURE(Redis, "a transaction that cannot be kept is refused") {
   CHECK(other("MULTI\nSET a 1\nMGET a b\nINCR b\nEXEC").ends_with("*3 +OK *2 $1 1 $-1 :1"));
 }
 
-TEST_CASE_FIXTURE(Redis, "every write has a request id of its own, so that the core can retry it") {
+TEST_CASE_FIXTURE(Redis, "writes have no request id, so that the core gives them a session") {
   fail_next({});
   client("INCR k\nINCR k");
   other("INCR k");
-  CHECK(std::set<std::uint64_t>{0, ids.at(0), ids.at(1), ids.at(2)}.size() == 4);
+  CHECK(ids == std::vector<std::uint64_t>{0, 0, 0});
 }
 
 TEST_CASE_FIXTURE(Redis, "an error says IN_DOUBT exactly if a key may have changed") {

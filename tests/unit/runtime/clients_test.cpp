@@ -150,6 +150,19 @@ TEST_CASE("beyond what may be under way a request is overloaded at once") {
   CHECK(port.asked.size() == 3);
 }
 
+TEST_CASE("watches have a limit of their own") {
+  const std::string watch = std::string("\x94\x00\x07\xac", 4) + "atomic.watch\x92\xa1k\x01";
+  Port port({.in_flight_max = 2});
+  port.answering = false;
+  Caller caller(port);
+  caller.send(watch + watch + get_k + get_k + watch);
+  CHECK(caller.receive().contains("OVERLOADED 2 watches"));
+  CHECK((port.clients.watches() == 2 && port.clients.in_flight() == 2));
+  port.answering = true;
+  port.turn();
+  CHECK((port.clients.watches() == 0 && port.clients.in_flight() == 0));
+}
+
 TEST_CASE("a pipeline longer than the window is answered in full") {
   Port port;
   Caller caller(port);

@@ -32,6 +32,7 @@ class AtomicCodec final : public Codec {
   Result<Body> decode_head(Operation& operation) override {
     wire::AtomicOperation& atomic = std::get<op::Atomic>(operation.action).operation;
     kind_ = atomic.kind;
+    queues_ = atomic.queue_ms != 0;
     if (kind_ != Kind::get && (request_.has("if-match") || request_.has("if-none-match"))) {
       const auto version = expected_version(read_precondition(request_));
       if (!version) return std::unexpected(version.error());
@@ -59,7 +60,8 @@ class AtomicCodec final : public Codec {
     const std::string fault = !reply.found()   ? "there is no such key"
                               : expected_ == 0 ? "the key exists"
                                                : "the key has another version by now";
-    Json refusal = json_of_error({ErrorCode::invalid, fault + ": nothing was written"}, {});
+    const char* effect = queues_ ? ": the value waits in its queue, unless it is the key's" : ": nothing was written";
+    Json refusal = json_of_error({ErrorCode::invalid, fault + effect}, {});
     refusal.update(result);
     return with_version(json_response(412, refusal), reply);
   }
@@ -68,6 +70,7 @@ class AtomicCodec final : public Codec {
   using Kind = wire::AtomicOperation::Kind;
 
   Kind kind_{};
+  bool queues_{};
   std::optional<std::uint64_t> expected_;
 };
 

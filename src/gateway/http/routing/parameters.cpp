@@ -109,6 +109,9 @@ constexpr std::array spellings{
     Spelling{"keep_ttl", pack_flag, "true or false"},
     Spelling{"replace", pack_flag, "true or false"},
     Spelling{"add", pack_integer, "an integer of at most 64 bits", "integer"},
+    Spelling{"version", pack_natural, "a number, or 0 for an absent key"},
+    Spelling{"queue", pack_duration<wire::atomic_queue_ms_max>, "a time of at most 60 s, as in 10s", "queue_ms"},
+    Spelling{"if_value"},
     Spelling{"other_kind", pack_flag, "true or false"},
     Spelling{"raw", pack_flag, "true or false"},
 };
