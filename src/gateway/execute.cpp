@@ -37,6 +37,7 @@ class Write final : public Task::State {
 
   void from_upload(const UploadToken& token, std::optional<std::uint32_t> checksum) {
     put_.key = token.key;
+    upload_ = token.upload;
     large::check_upload(task_, token, checksum, [this, token] { check([this, token] { commit(token); }); });
   }
 
@@ -83,12 +84,16 @@ class Write final : public Task::State {
   }
 
   void store(const large::Manifest* manifest) {
-    task_.send(Purpose::client, put_request(task_.gateway(), std::move(put_), task_.options(), manifest),
+    port::PutRequest request = put_request(task_.gateway(), std::move(put_), task_.options(), manifest);
+    if (upload_ && request.request_id == 0 && !request.retry_age_ms)
+      return large::write_once(task_, *upload_, std::move(request));
+    task_.send(Purpose::client, std::move(request),
                [this](port::ClientReply&& reply) { task_.finish_with(std::move(reply)); });
   }
 
   Task& task_;
   op::Put put_;
+  std::optional<large::UploadId> upload_;  ///< set if the client commits it
 };
 
 /// Returns how much of a streamed value to gather before it becomes an upload.
@@ -207,9 +212,10 @@ struct Start {
   void operator()(op::UploadCommit& commit) const {
     Write& write = task.make<Write>(std::move(commit.put));
     if (!commit.find_end) return write.from_upload(commit.token, commit.checksum);
-    large::find_progress(task, commit.token, [&write, checksum = commit.checksum](const UploadToken& end, auto&&) {
-      write.from_upload(end, checksum);
-    });
+    const auto found = [self = &task, &write, checksum = commit.checksum](const UploadToken& end, const auto& entry) {
+      large::check_ended(*self, end, entry, [&write, end, checksum] { write.from_upload(end, checksum); });
+    };
+    large::find_progress(task, commit.token, found);
   }
 
   void operator()(op::Metrics&) const {

@@ -18,7 +18,7 @@ class LargeHttp(harness.SystemTest):
     def setUp(self):
         super().setUp()
         self.server = f"http://127.0.0.1:{next(harness.PORTS)}"
-        self.lone_node(listen__http=self.server.removeprefix("http://"))
+        self.alone = self.lone_node(listen__http=self.server.removeprefix("http://"))
         self.url = f"{self.server}/v1/kv/film"
         self.film, self.copy = self.root / "film", self.root / "copy"
         self.film.write_bytes(os.urandom(SIZE))
@@ -45,6 +45,23 @@ class LargeHttp(harness.SystemTest):
         with self.film.open("rb") as piped:
             self.curl("-T", "-", f"{self.server}/v1/kv/piped", stdin=piped)
         self.assertEqual(self.curl(f"{self.server}/v1/kv/piped"), self.film.read_bytes())
+
+    def test_a_repeated_commit_neither_adds_a_sibling_nor_undoes_a_delete(self) -> None:
+        commits = []
+        for size, options in (4, ""), (4, "?replace=1"), (9_000_000, "?ttl=1h"):
+            upload = json.loads(self.curl("-X", "POST", f"{self.server}/v1/uploads?key=film"))["upload"]
+            self.curl("-T", "-", upload, input=bytes(size))
+            commits.append(("-X", "POST", upload + options))
+            for _ in range(2):
+                self.assertEqual(json.loads(self.curl(*commits[-1]))["siblings"], 1)
+            self.curl("-X", "DELETE", self.url)
+            self.curl(*commits[-1])
+            self.assertEqual(self.status(self.url), "404")
+        self.alone.stop()
+        self.alone.start("ready:")
+        for commit in commits:
+            self.curl("--no-fail-with-body", *commit)  # in doubt, if the node has forgotten the write
+            self.assertEqual(self.status(self.url), "404")
 
     def test_a_download_goes_on_where_it_was(self):
         self.curl("-T", self.film, self.url)

@@ -274,6 +274,50 @@ TEST_CASE("an upload is not committed before its declared size has arrived") {
   CHECK(status_of(server.ask(request("POST " + interrupted))) == 409);
 }
 
+TEST_CASE("an upload is not committed after its piece was cut off anywhere") {
+  for (const bool chunked : {false, true})
+    for (const std::size_t size : {0, 1000, 1048576, 1100000})
+      for (const std::size_t percent : {0, 1, 10, 50, 99}) {
+        CAPTURE(fmt::format("chunked {}, {} % of {}", chunked, percent, size));
+        Server server;
+        const std::string path = server.begin();
+        const Bytes value = film.substr(0, size);
+        const std::string whole = chunked ? in_chunks("PUT " + path, value) : request("PUT " + path, "", value);
+        server.ask(whole.substr(0, whole.size() * percent / 100));
+        CHECK(status_of(server.ask(request("POST " + path))) == 409);
+        CHECK(status_of(server.get("/v1/kv/k")) == 404);
+        CHECK(status_of(server.ask(whole)) == 200);
+        CHECK(status_of(server.ask(request("POST " + path))) == 200);
+        CHECK((body_of(server.get("/v1/kv/k")) == value));
+      }
+}
+
+TEST_CASE("a later piece that is cut off before its first chunk prevents the commit") {
+  for (const std::size_t size : {2000, 1048576}) {
+    Server server;
+    const std::string path = server.begin();
+    server.put(path, film.substr(0, 1048576), "Content-Range: bytes 0-1048575/*\r\n");
+    const std::string range = fmt::format("Content-Range: bytes 1048576-{}/*\r\n", 1048575 + size);
+    const std::string piece = request("PUT " + path, range, film.substr(0, size));
+    server.ask(piece.substr(0, 1000));
+    CHECK(status_of(server.ask(request("POST " + path))) == 409);
+    CHECK(status_of(server.ask(piece)) == 200);
+    CHECK(status_of(server.ask(request("POST " + path))) == 200);
+  }
+}
+
+TEST_CASE("a repeated commit writes nothing new, and is refused with other options or after an abort") {
+  Server server;
+  const std::string path = server.begin();
+  server.put(path, "film");
+  for (int twice = 0; twice < 2; ++twice) CHECK(status_of(server.ask(request("POST " + path))) == 200);
+  for (const char* other : {"?ttl=1h", "?replace=1"})
+    CHECK(status_of(server.ask(request("POST " + path + other))) == 412);
+  CHECK(status_of(server.ask(request("DELETE " + path))) == 204);
+  for (const char* id : {"", "?request_id=7"}) CHECK(status_of(server.ask(request("POST " + path + id))) == 404);
+  CHECK(body_of(server.get("/v1/kv/k")) == "film");
+}
+
 TEST_CASE("an upload that is resumed with another file is refused by its size or its checksum") {
   constexpr std::size_t half = 1048576;
   Server server;
@@ -308,6 +352,7 @@ TEST_CASE("any request of an upload may name the content type") {
 TEST_CASE("an empty JSON object counts as no body") {
   Server server;
   const std::string path = server.begin("Content-Type: application/json\r\n", "{}");
+  CHECK(status_of(server.put(path, "")) == 200);
   CHECK(status_of(server.ask(request("POST " + path, "", R"({"w":1})"))) == 400);
   CHECK(status_of(server.ask(request("POST " + path, "", "{ }\n"))) == 200);
   CHECK(field_of(server.get("/v1/kv/k"), "Content-Type") == "text/plain; charset=utf-8");

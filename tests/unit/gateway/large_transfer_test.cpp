@@ -198,7 +198,7 @@ TEST_CASE("a commit stores a small upload in one piece, and a large one as a man
 }
 
 TEST_CASE("a commit is in doubt only if the write of the key is, and never repeats that write") {
-  for (int served = 0; served < 5; ++served) {
+  for (int served = 0; served < 7; ++served) {
     TinyStore store;
     const UploadToken whole = store.upload("film");
     int asked = 0;
@@ -206,10 +206,33 @@ TEST_CASE("a commit is in doubt only if the write of the key is, and never repea
       if (asked++ < served) return std::nullopt;
       return Error{ErrorCode::in_doubt, "1 of 3 has it"};
     };
-    CHECK(store.commit(whole).error().code == (served < 4 ? ErrorCode::unavailable : ErrorCode::in_doubt));
-    CHECK(asked == served + (served < 4 ? 5 : 1));
+    CHECK(store.commit(whole).error().code == (served < 6 ? ErrorCode::unavailable : ErrorCode::in_doubt));
+    CHECK(asked == served + (served < 6 ? 5 : 1));
     CHECK(store.read(store.key).values.empty());
   }
+}
+
+TEST_CASE("a commit without a request id is a retry of the first one that was not refused") {
+  TinyStore store;
+  const UploadToken whole = store.upload("film");
+  WallTime now = TinyStore::start;
+  store.gateway.wall_time = [&] { return now; };
+  std::vector<port::PutRequest> puts;
+  for (const ErrorCode code :
+       {ErrorCode::unavailable, ErrorCode::in_doubt, ErrorCode::unavailable, ErrorCode::in_doubt}) {
+    store.trouble = [&](const port::ClientRequest& asked) -> std::optional<Error> {
+      const auto* put = std::get_if<port::PutRequest>(&asked);
+      if (put == nullptr || put->key != store.key) return std::nullopt;
+      puts.push_back(*put);
+      return Error{code, "too few replicas"};
+    };
+    CHECK(store.commit(whole, {.content_type = puts.empty() ? "text/html" : ""}).error().code == code);
+    now.unix_ms += 1000;
+  }
+  REQUIRE(puts.size() == 4);
+  CHECK(!puts[1].retry_age_ms);
+  CHECK(puts[3].retry_age_ms == 2000U);
+  CHECK(puts[3].request_id == puts[1].request_id);
 }
 
 TEST_CASE("an aborted upload takes nothing more") {
