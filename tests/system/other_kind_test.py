@@ -1,5 +1,6 @@
 """Commands that are aimed at a plain key where an atomic one exists, and the reverse."""
 
+import json
 import pathlib
 import subprocess
 import sys
@@ -44,6 +45,16 @@ class OtherKind(harness.SystemTest):
                          ("delete --prefix a --yes", OK, "Deleted .*"))
         self.check_kvcli("plain key", ("atomic get p", NOT_FOUND, ""), ("atomic delete p", NOT_FOUND, ""),
                          ("atomic list", OK, "a"), ("atomic add p 0", OK, "0"), ("atomic put p 2", OK, r"\d+"))
+
+    def test_kvcli_names_the_other_kind_in_json(self) -> None:
+        def other_kind(command: str, key: str) -> object:
+            return json.loads(self.kvcli(f"-f json {command} {key}").stdout).get("other_kind")
+
+        for kind, key, commands in (("atomic", "a", ("get", "mget", "siblings", "delete", "touch --ttl 1h")),
+                                    ("plain", "p", ("atomic get", "atomic delete"))):
+            for command in commands:
+                self.wait_until(lambda: other_kind(command, key) == kind)
+                self.assertIsNone(other_kind(command, "none"))
 
     def test_the_protocol_and_the_library_name_the_other_kind(self):
         with self.first.connect() as client:

@@ -61,13 +61,11 @@ ExitCode atomic_get(Session& session, api::Client& client, const AtomicArguments
   const auto state = api::AtomicKeys(client).get(arguments.key, atomic_options(session, arguments));
   if (!state) return report_atomic_error(state.error());
   const Format format = session.settings.format;
-  if (format == Format::json) print_json(with_state({{"key", json_bytes(arguments.key)}}, *state));
-  if (!state->found()) {
-    const ExitCode absent = report_absent();
-    mention_plain_key(session, client, arguments.key, "get");
-    return absent;
-  }
-  if (format == Format::json) return ExitCode::ok;
+  const ExitCode code = state->found() ? ExitCode::ok : report_absent();
+  const bool plain = !state->found() && mention_plain_key(session, client, arguments.key, "get");
+  if (format == Format::json)
+    print_json(with_other_kind(with_state({{"key", json_bytes(arguments.key)}}, *state), plain, "plain"));
+  if (format == Format::json || !state->found()) return code;
   const ExitCode printed = print_value(session, client, {.size = state->value.size(), .bytes = state->value});
   if (format == Format::table) {
     print_line("");
@@ -114,8 +112,9 @@ ExitCode atomic_put(Session& session, api::Client& client, const AtomicArguments
 ExitCode atomic_delete(Session& session, api::Client& client, const AtomicArguments& arguments) {
   const auto removed = api::AtomicKeys(client).remove(arguments.key, atomic_options(session, arguments));
   if (!removed) return report_atomic_error(removed.error());
-  mention_plain_key(session, client, arguments.key, "delete");
-  if (session.settings.format == Format::json) print_json({{"applied", removed->applied}});
+  const bool plain = mention_plain_key(session, client, arguments.key, "delete");
+  if (session.settings.format == Format::json)
+    print_json(with_other_kind({{"applied", removed->applied}}, plain, "plain"));
   if (removed->applied) return ExitCode::ok;
   if (!arguments.options.if_version) return report_absent();
   say("not deleted: the key is absent or has another version");
