@@ -20,6 +20,9 @@ struct Change {
     abort,      ///< what has begun and is not read yet goes back to where it was
     rebalance,  ///< nobody comes or goes; always a dry run
     relabel,    ///< placement adopts the members' configured zones, machines and weights
+    /// After so many members have lost state that no majority can vote: all members go on from the asked node's ring.
+    /// Takes no nodes. ChangeReport::may_be_lost of a dry run states the risk.
+    recover,
   };
   Kind kind{};
   std::vector<std::string> nodes{};  ///< each by its name, its id, or the host:port of its peer address
@@ -56,7 +59,7 @@ struct ChangeReport {
   std::uint32_t zones_after{};
   std::vector<Move> moves{};
   std::vector<Load> loads{};
-  std::string may_be_lost{};  ///< of a forced remove: what, in words; empty: nothing
+  std::string may_be_lost{};  ///< of a forced remove or a recover: what, in words; empty: nothing
   /// Of a dry run of a forced remove: those of the named nodes that were alive a short while ago. They may still be,
   /// behind a network that is cut, and would end.
   std::vector<std::string> alive_lately{};

@@ -268,6 +268,8 @@ struct Status {
   bool upgrade_finished{};              ///< see Client::finish_upgrade()
   std::optional<Security> security{};   ///< of the node that answered; absent before release 0.4.0
   std::vector<std::string> warnings{};  ///< worth knowing, though all may be well
+  /// Client::finish_upgrade() has more to enable. `upgrade_finished` covers only the features of release 0.4.0.
+  bool upgrade_pending{};
 };
 
 struct NodeInfo {

@@ -315,6 +315,7 @@ api::Result<api::Status> decode_status(wire::Reader result) {
     if (name == "members") status.members = members_of(value);
     if (name == "warnings") status.warnings = byte_strings(value);
     if (name == "upgrade_finished") status.upgrade_finished = value.boolean();
+    if (name == "upgrade_pending") status.upgrade_pending = value.boolean();
     if (name == "security") status.security = security_of(value);
     if (name == "change") status.change = change_status_of(value);
     if (name == "waiting")
@@ -322,6 +323,7 @@ api::Result<api::Status> decode_status(wire::Reader result) {
     if (name == "problems")
       read_items(value, [&](wire::Reader& problem) { status.problems.push_back(problem_of(problem)); });
   });
+  status.upgrade_pending |= !status.upgrade_finished;  // nodes before release 0.5.0 do not send it
   return checked(result, std::move(status));
 }
 

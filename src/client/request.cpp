@@ -144,6 +144,7 @@ Bytes pack_scan(const api::ScanOptions& options, const RequestTerms& terms) {
   map.add_level("r", options.r);
   if (options.keys_only) map.add_flag("keys_only");
   if (options.versions) map.add_flag("versions");
+  if (options.receipts) map.add_flag("receipts");
   map.add_terms(terms);
   return pack_params(map);
 }
@@ -209,6 +210,7 @@ std::string_view change_method(api::Change::Kind kind) {
     case api::Change::Kind::abort: return "cluster.abort";
     case api::Change::Kind::rebalance: return "cluster.plan";
     case api::Change::Kind::relabel: return "cluster.relabel";
+    case api::Change::Kind::recover: return "cluster.recover";
   }
   ensure(false, "a kind of change outside its enumeration");
   return "";

@@ -29,7 +29,7 @@ TEST_CASE("a revoke warns of grants that are absent or still covered") {
 
 TEST_CASE("the status warns of plain connections beyond loopback, and of an upgrade that can be finished") {
   const api::Security open{.mode = "open"};
-  api::Status status{.epoch = 1, .security = open};
+  api::Status status{.epoch = 1, .security = open, .upgrade_pending = true};
   status.members = {{.id = "1", .name = "a", .state = "alive", .in_ring = true, .self = true},
                     {.id = "2", .name = "b", .state = "alive", .client_address = "10.0.0.2:4701", .in_ring = true}};
   CHECK(security_summary(status) == std::vector<std::string>{"Security: open, no cluster key."});
@@ -37,6 +37,8 @@ TEST_CASE("the status warns of plain connections beyond loopback, and of an upgr
   CHECK(plain_warning(status).contains("allowed on b:"));
   CHECK(security_summary(status).back().contains("kvcli cluster upgrade finish"));
   status.upgrade_finished = true;
+  CHECK(security_summary(status).back().contains("no watches"));
+  status.upgrade_pending = false;
   status.members[1].security = {.mode = "secured", .key_fingerprints = {"f"}};
   CHECK(security_summary(status) ==
         std::vector<std::string>{"Security: open, no cluster key on a; secured, key f on b."});

@@ -18,7 +18,7 @@
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
 
-/// cluster plan, join, leave, remove, replace, abort: who is a member, and who owns what.
+/// cluster plan, join, leave, remove, replace, recover, abort: who is a member, and who owns what.
 namespace starling::cli {
 namespace {
 
@@ -73,7 +73,7 @@ ExitCode confirm_loss(const std::vector<std::string>& alive, const ChangeArgumen
   return ExitCode::error;
 }
 
-/// A forced removal tells its price first, and goes on only when the operator has agreed to it.
+/// A forced removal or a recovery tells its price first, and goes on only when the operator has agreed to it.
 ExitCode confirm_force(api::Client& client, const Session& session, const ChangeArguments& arguments) {
   Change dry = arguments.change;
   dry.dry_run = true;
@@ -171,7 +171,7 @@ ExitCode change_ring(Session& session, const ChangeArguments& named) {
   api::Result<api::Client*> client = session.client();
   if (!client) return report(client.error());
   const bool dry = arguments.change.dry_run;
-  if (arguments.change.force && !dry)
+  if ((arguments.change.force || arguments.change.kind == Kind::recover) && !dry)
     if (const ExitCode agreed = confirm_force(**client, session, arguments); agreed != ExitCode::ok) return agreed;
   const api::Result<api::ChangeReport> report = begin(**client, arguments);
   if (!report) return report_change(report.error());

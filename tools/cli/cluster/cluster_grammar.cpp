@@ -75,6 +75,14 @@ void add_plan(const Builder& build, CLI::App& cluster) {
       if (one != other) one->excludes(other);
 }
 
+void add_recover(const Builder& build, CLI::App& cluster) {
+  auto arguments = change_of(Kind::recover);
+  CLI::App* recover = build.command<ChangeArguments>(
+      cluster, "recover", "Resume after most members were restored or damaged", arguments, change_ring);
+  recover->add_flag("--dry-run", arguments->change.dry_run, "Only show what may be lost");
+  recover->add_flag("--yes", arguments->yes, "Do not ask for confirmation");
+}
+
 void add_changes(const Builder& build, CLI::App& cluster) {
   add_plan(build, cluster);
   auto joined = change_of(Kind::join);
@@ -137,6 +145,7 @@ void add_cluster_commands(const Builder& build) {
   add_init(build, *cluster);
   add_status(build, *cluster, "The same as 'status'");
   add_changes(build, *cluster);
+  add_recover(build, *cluster);
   add_upgrade(build, *cluster);
 }
 

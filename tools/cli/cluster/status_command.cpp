@@ -98,6 +98,7 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
               {"waiting", json_waiting(status.waiting)},
               {"uploads", json_uploads(uploads)},
               {"upgrade_finished", status.upgrade_finished},
+              {"upgrade_pending", status.upgrade_pending},
               {"security", json_security(status.security)},
               {"warnings", warnings},
               {"problems", problems}});

@@ -9,10 +9,13 @@ ExitCode finish_upgrade(Session& session, bool yes) {
   if (!client) return report(client.error());
   const auto status = (*client)->status();
   if (!status) return report(status.error());
-  if (!status->upgrade_finished) {
-    say("Finishing the upgrade enables the features that older releases cannot read: users, expiry, overwrite,\nbucket "
-        "defaults and atomic keys.\n"
-        "It is one-way: afterwards older programs refuse the data directories and cannot join the cluster.");
+  if (status->upgrade_pending) {
+    say(status->upgrade_finished
+            ? "Finishing the upgrade enables the features that older releases cannot read: watches, lock queues\nand "
+              "safe voting after a node has lost data."
+            : "Finishing the upgrade enables the features that older releases cannot read: users, expiry, "
+              "overwrite,\nbucket defaults and atomic keys.");
+    say("It is one-way: afterwards older programs refuse the data directories and cannot join the cluster.");
     if (const ExitCode agreed = yes ? ExitCode::ok : ask_to_go_on(); agreed != ExitCode::ok) return agreed;
   }
   const auto finished = (*client)->finish_upgrade();

@@ -32,9 +32,11 @@ std::string describe_security(const api::Security& security) {
 }
 
 bool can_finish_upgrade(const api::Status& status) {
-  return status.epoch > 0 && status.security && !status.upgrade_finished &&
+  const auto self = std::ranges::find_if(status.members, &api::Member::self);
+  return status.epoch > 0 && status.security && status.upgrade_pending && self != status.members.end() &&
          std::ranges::all_of(status.members, [&](const api::Member& member) {
-           return !member.in_ring || (member.state == "alive" && security_of(member, status) != nullptr);
+           return !member.in_ring || (member.state == "alive" && member.release == self->release &&
+                                      security_of(member, status) != nullptr);
          });
 }
 
@@ -83,10 +85,10 @@ std::vector<std::string> security_summary(const api::Status& status) {
         has_key ? "when all nodes have the key and no plain connection is left, remove listen.insecure and reload"
                 : "create a key with 'kvcli security init FILE', and name it in each node's security.cluster_key");
   if (can_finish_upgrade(status))
-    paragraphs.emplace_back(
-        "All members run the new release, and the upgrade is not finished: there can be no users, "
-        "expiry or atomic keys yet.\n"
-        "  → when you no longer need the way back, run 'kvcli cluster upgrade finish'");
+    paragraphs.push_back(
+        fmt::format("All members run the new release, and the upgrade is not finished: there can be no {} yet.\n"
+                    "  → when you no longer need the way back, run 'kvcli cluster upgrade finish'",
+                    status.upgrade_finished ? "watches or lock queues" : "users, expiry or atomic keys"));
   return paragraphs;
 }
 
