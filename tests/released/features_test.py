@@ -62,6 +62,16 @@ class Features(secured.SecuredTest):
                 self.check_keys(node)
                 self.check_users_and_defaults(node)
 
+    def test_directories_after_finishing_the_upgrade(self):
+        for engine in ENGINES:
+            with self.subTest(engine):
+                node = self.start(engine, engine)
+                self.assertTrue(self.status(node)["upgrade_pending"])
+                self.kvcli(node, "cluster", "upgrade", "finish", "--yes")
+                self.assertFalse(self.status(node)["upgrade_pending"])
+                self.check_keys(node)
+                self.check_users_and_defaults(node)
+
     def test_backups(self):
         for engine in ENGINES:
             with self.subTest(engine):

@@ -39,7 +39,9 @@ class Case(two_releases.TwoReleases):
 
     def is_finished(self, node):
         with node.connect() as client:
-            return client.call("cluster.status")[b"upgrade_finished"]
+            status = client.call("cluster.status")
+        self.assertEqual(status[b"upgrade_pending"], not status[b"upgrade_finished"])  # one step finishes all levels
+        return status[b"upgrade_finished"]
 
 
 class Finishing(Case):
@@ -112,6 +114,7 @@ class Finishing(Case):
                 node = self.lone_node(f"upgraded{number}", release=RELEASED, **settings)
                 node.go_on_with(TODAY)
                 self.finish(node)
+                self.assertTrue(self.is_finished(node))
                 self.check_refuses_directory(node)
 
     def test_redis_commands_wait_for_it(self):

@@ -45,7 +45,7 @@ class TwoReleases(harness.SystemTest):
 
     def run_kvcli(self, release, node, *words, code=0, timeout="60s"):
         done = subprocess.run([release["kvcli"], "-n", f"{node.client[0]}:{node.client[1]}", "-t", timeout, *words],
-                              capture_output=True, text=True, timeout=harness.PATIENCE)
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=harness.PATIENCE)
         if code is not None:
             self.assertEqual(done.returncode, code, f"{words}: {done.stdout}{done.stderr}")
         return done

@@ -5,6 +5,7 @@ import shutil
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent / "tools"))
 from chaos.nodes import KVNODE, PATIENCE, Client, Node, RpcError, looks  # noqa: E402, F401
@@ -55,6 +56,12 @@ class SystemTest(unittest.TestCase):
         """Until it is so: what nodes learn of each other comes to each in its own time."""
         if not any(condition() for _ in looks(every)):
             self.fail(f"in vain, for {PATIENCE} s")
+
+
+def start_restored(node: Node) -> None:
+    """Starts a stopped node once with --restored."""
+    with unittest.mock.patch.object(node, "command", return_value=[*node.command(), "--restored"]):
+        node.start()
 
 
 def percentile(samples, fraction):

@@ -114,6 +114,7 @@ class OpenApi(secured.SecuredTest):
         self.changes(first)
         self.refusals(first)
         self.users()
+        self.recovery()
         second.kill()
         self.writes_that_fail(first)
         self.assertEqual(set(named()) - self.seen, set())
@@ -152,7 +153,7 @@ class OpenApi(secured.SecuredTest):
         self.tries(node, 200, "HEAD", "/v1/kv")
 
     def atomic_keys(self, node):
-        key = {"route": "/v1/atomic/{key}"}
+        key, watch = {"route": "/v1/atomic/{key}"}, {"route": "/v1/watch/{key}"}
         self.tries(node, 200, "POST", "/v1/atomic/count?add=-1", **key)
         self.tries(node, 200, "GET", "/v1/atomic/count", **key)
         self.tries(node, 200, "GET", "/v1/atomic/count", Accept="application/json", **key)
@@ -162,6 +163,11 @@ class OpenApi(secured.SecuredTest):
             self.tries(node, 304, verb, "/v1/atomic/bytes", If_None_Match=etag, **key)
             self.tries(node, 404, verb, "/v1/atomic/absent", **key)
             self.tries(node, 200, verb, "/v1/atomic")
+            self.tries(node, 200, verb, "/v1/watch/bytes?version=0", **watch)
+            self.tries(node, 200, verb, "/v1/watch/bytes?version=0", Accept="application/json", **watch)
+            self.tries(node, 304, verb, "/v1/watch/bytes?version=0", If_None_Match=etag, **watch)
+            self.tries(node, 404, verb, "/v1/watch/absent?version=1", **watch)
+        self.tries(node, 200, "GET", "/v1/watch/count?version=0", **watch)
         for verb in ("PUT", "DELETE"):
             self.tries(node, 412, verb, "/v1/atomic/bytes", If_None_Match="*", **key)
         self.tries(node, 200, "DELETE", "/v1/atomic/bytes", If_Match=etag, **key)
@@ -250,6 +256,15 @@ class OpenApi(secured.SecuredTest):
             self.ask(node, "PUT", f"/v1/kv/large{number}", bytes(1_000_000))
         self.tries(node, 200, "POST", "/v1/cluster/join", {"nodes": [third.name]})
         self.tries(node, 200, "POST", "/v1/cluster/abort", {})
+
+    def recovery(self):
+        nodes = self.cluster(2, secured=False, cluster__partitions=8)
+        for node in nodes:
+            node.kill()
+        for node in nodes:
+            harness.start_restored(node)
+        self.wait_until(lambda: self.ask(nodes[0], "POST", "/v1/cluster/recover", {"dry_run": True})[0].status == 200)
+        self.tries(nodes[0], 200, "POST", "/v1/cluster/recover", {})
 
     def refusals(self, node):
         """Whatever a page of another server asks for, it gets an error, and each method that is not there too."""
