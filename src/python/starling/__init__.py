@@ -15,8 +15,9 @@ from ._large import Reached
 from ._lock import AsyncLock, Lock
 from ._login import Login
 from ._values import Atomic, BucketSize, BucketSizes, Counter, Large, Reading, Siblings, Value, Written
+from ._watch import AsyncWatch, Watch
 
 __version__ = "0.5.0"
-__all__ = ["AsyncBucket", "AsyncClient", "AsyncFile", "AsyncLock", "Atomic", "BatchFailed", "Bucket", "BucketSize",
-           "BucketSizes", "Client", "Counter", "Error", "File", "InDoubt", "Large", "Lock", "LockError", "Login",
-           "Reached", "Reading", "Refused", "Siblings", "Unauthenticated", "Value", "Written"]
+__all__ = ["AsyncBucket", "AsyncClient", "AsyncFile", "AsyncLock", "AsyncWatch", "Atomic", "BatchFailed", "Bucket",
+           "BucketSize", "BucketSizes", "Client", "Counter", "Error", "File", "InDoubt", "Large", "Lock", "LockError",
+           "Login", "Reached", "Reading", "Refused", "Siblings", "Unauthenticated", "Value", "Watch", "Written"]

@@ -58,6 +58,16 @@ def check_timeout(name: str, seconds: object) -> float:
     return min(float(seconds), _TIMEOUT_MAX)
 
 
+def check_wait(name: str, wait: object) -> float:
+    """Returns seconds, and math.inf for None. A wait of 0 or less has already ended."""
+    seconds = math.inf if wait is None else wait.total_seconds() if isinstance(wait, datetime.timedelta) else wait
+    if not isinstance(seconds, (int, float)):
+        raise wrong_type(name, "a number of seconds", wait)
+    if math.isnan(seconds):
+        raise ValueError(f"{name} must be a number of seconds, not NaN")
+    return float(seconds)
+
+
 def check_ttl(ttl: object) -> int:
     """Returns milliseconds, and 0 for never."""
     seconds = ttl.total_seconds() if isinstance(ttl, datetime.timedelta) else ttl
@@ -76,10 +86,9 @@ def check_integer(name: str, number: object) -> int:
     return number
 
 
-def check_request_id(request_id: int) -> int:
+def check_request_id(request_id: object) -> None:
     if request_id is not None and (request_id is True or not isinstance(request_id, (int, str, bytes))):
         raise wrong_type("request_id", "an int, str or bytes", request_id)
-    return request_id
 
 
 def check_option(name: str, value: object) -> Any:

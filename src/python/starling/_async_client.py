@@ -19,6 +19,7 @@ from ._router import Addresses, Cluster
 from ._sessions import LoopSession, Sessions
 from ._sources import Source, async_pieces_of, check_source
 from ._values import Atomic, BucketSizes, Counter, Found, Large, MaybeSeen, Replace, Reading, Value, Written
+from ._watch import AsyncWatch
 
 T = TypeVar("T")
 
@@ -170,9 +171,16 @@ class AsyncBucket:
                     timeout: Optional[float] = None) -> AsyncScanIterator[Tuple[bytes, Atomic]]:
         return AsyncScanIterator(self, Scan(self._ops.with_options(timeout=timeout), prefix, cursor, atomic_pair_of))
 
-    def lock(self, name: Text, *, ttl: Ttl = LEASE, wait: Optional[float] = None) -> AsyncLock:
-        """Returns a lock on the atomic key `name`, not yet acquired. `wait` limits the seconds to wait for it."""
-        return AsyncLock(self._run, self._ops.with_options(ttl=ttl), name, wait)
+    def atomic_watch(self, key: Text, *, version: Optional[int] = None, wait: Optional[float] = None) -> AsyncWatch:
+        """Yields the key's state unless it has `version`, then each new one. Ends after `wait` seconds without one."""
+        return AsyncWatch(self._run, self._ops, key, version, wait)
+
+    def lock(self, name: Text, *, ttl: Ttl = LEASE, wait: Optional[float] = None, min_hold: Ttl = 0) -> AsyncLock:
+        """Returns a lock on the atomic key `name`, not yet acquired. `wait` limits the seconds to wait for it.
+
+        Once acquired, it stays taken for `min_hold`, even if its holder releases it or dies.
+        """
+        return AsyncLock(self._run, self._ops.with_options(ttl=ttl), name, wait, min_hold)
 
 
 class AsyncScanIterator(Generic[T]):

@@ -6,7 +6,7 @@ from typing import Any, Callable, List, Optional
 
 from ._errors import Error, InDoubt, Refused
 from ._node import Node
-from ._protocol import Request, Retry, SentId
+from ._protocol import Request, Retry, SentId, sent_id
 
 
 class Call:
@@ -21,6 +21,7 @@ class Call:
         self.attempt_started = 0.0
         self.tried: List[Node] = []  # the node of each failed attempt
         self.retry_at = 0.0
+        self.spread = 0.0  # the range of the last random delay of a waiting call
         self.in_doubt: Optional[Error] = None  # the error of an attempt that may have been applied
         self.result: Any = None
         self.error: Optional[Error] = None
@@ -69,10 +70,7 @@ class Call:
             if not isinstance(error, InDoubt):
                 message = f"an earlier attempt may have been applied; the last one ended with: {message}"
             error = InDoubt("IN_DOUBT", message, error.acked or (self.in_doubt or error).acked)
-            error.request_id, error.context = self.request.request_id, self.request.context
-            if isinstance(error.request_id, int):
-                error.request_id = SentId(error.request_id)
-                error.request_id.first_sent = self.first_sent
+            error.request_id, error.context = sent_id(self.request.request_id, self.first_sent), self.request.context
         self.result, self.error, self.elapsed = result, error, now - self.started
         self.done = True
         if self.on_done:

@@ -19,6 +19,7 @@ from ._router import Addresses, Cluster
 from ._sessions import Sessions, ThreadSession
 from ._sources import Source, check_source, pieces_of
 from ._values import Atomic, BucketSizes, Counter, Found, Large, MaybeSeen, Replace, Reading, Value, Written
+from ._watch import Watch
 
 T = TypeVar("T")
 
@@ -183,9 +184,16 @@ class Bucket:
                     timeout: Optional[float] = None) -> ScanIterator[Tuple[bytes, Atomic]]:
         return ScanIterator(self, Scan(self._ops.with_options(timeout=timeout), prefix, cursor, atomic_pair_of))
 
-    def lock(self, name: Text, *, ttl: Ttl = LEASE, wait: Optional[float] = None) -> Lock:
-        """Returns a lock on the atomic key `name`, not yet acquired. `wait` limits the seconds to wait for it."""
-        return Lock(self._run, self._ops.with_options(ttl=ttl), name, wait)
+    def atomic_watch(self, key: Text, *, version: Optional[int] = None, wait: Optional[float] = None) -> Watch:
+        """Yields the key's state unless it has `version`, then each new one. Ends after `wait` seconds without one."""
+        return Watch(self._run, self._ops, key, version, wait)
+
+    def lock(self, name: Text, *, ttl: Ttl = LEASE, wait: Optional[float] = None, min_hold: Ttl = 0) -> Lock:
+        """Returns a lock on the atomic key `name`, not yet acquired. `wait` limits the seconds to wait for it.
+
+        Once acquired, it stays taken for `min_hold`, even if its holder releases it or dies.
+        """
+        return Lock(self._run, self._ops.with_options(ttl=ttl), name, wait, min_hold)
 
 
 class ScanIterator(Generic[T]):

@@ -13,11 +13,14 @@ from . import _protocol as protocol
 from ._call import Call
 from ._errors import ERROR_KINDS, Error, InDoubt, Refused, Unauthenticated, decode_error
 from ._node import Node, State
+from ._parked import Parked
 from ._protocol import Response, Retry
 from ._router import Cluster, Router
 
-TICK = 0.02  # the longest interval between calls of tick() while a caller waits
+TICK = 0.02  # the longest interval between calls of tick() while a call is active
+_IDLE_TICK = 0.2  # while all calls are parked
 _CONNECT_TIMEOUT = 2.0
+_PING_AFTER = 1.0  # seconds of silence from a node at which calls wait
 _HEAD_START = 0.1  # of a connection attempt, before the next node is dialed too
 _RING_WAIT = 0.2  # for the first ring, without which a client cannot find its zone
 _LOCKED_OUT_BACKOFF = 0.25  # the longest pause between dials while the login works nowhere
@@ -51,6 +54,7 @@ class Dispatcher:
         self._cluster = cluster
         self._router = Router(cluster)
         self._calls: Dict[int, Call] = {}
+        self._parked = Parked(self._calls)
         self._last_msgid = 0
         self._refreshing = False
         self._ring_requested = 0.0
@@ -61,6 +65,10 @@ class Dispatcher:
         effects, self._effects = self._effects, []
         return effects
 
+    def tick_interval(self, now: float) -> float:
+        """Returns how long the next tick() may be delayed."""
+        return TICK if self._calls else min(max(self._parked.next_alarm - now, TICK), _IDLE_TICK)
+
     def start(self, call: Call, now: float) -> None:
         call.started = call.started or now
         if len(call.request.params) > protocol.REQUEST_BYTES_MAX:
@@ -68,7 +76,7 @@ class Dispatcher:
             return call.finish(now, error=Refused("INVALID", f"a request has at most {megabytes} MiB: use upload()"))
         if call.in_doubt and call.request.retry is Retry.NEVER:
             return call.finish(now, error=call.in_doubt)
-        self._last_msgid = self._last_msgid % 0xFFFFFFFF + 1
+        self._last_msgid = self._last_msgid % (protocol.PING - 1) + 1
         self._calls[self._last_msgid] = call
         self._advance(self._last_msgid, call, now)
         self._refresh_ring_if_due(now)
@@ -107,6 +115,8 @@ class Dispatcher:
 
     def disconnected(self, node: Node, problem: str, now: float, rejected: bool = False) -> None:
         """Fails the attempts in flight on a connection that broke or could not be opened."""
+        if node.watched_until:
+            self._parked.wake_all(node)
         node.close(problem, now, rejected)
         self._cluster.unresponsive.add(node.address)
         self._router.connections_changed()
@@ -121,8 +131,14 @@ class Dispatcher:
         for node in list(self._router.nodes.values()):
             if node.state is State.CONNECTING and now >= node.connect_deadline:
                 self._disconnect(node, "no response to hello", now)
+            elif now < node.watched_until:
+                self._check_alive(node, now)
+        self._parked.wake_due(now)
         for msgid, call in list(self._calls.items()):
-            if call.node:
+            if call.request.waits:
+                if call.node and now >= call.deadline:
+                    self._calls.pop(msgid).finish(now)
+            elif call.node:
                 silence = now - max(call.attempt_started, call.node.last_progress)
                 if now >= call.deadline or silence >= call.attempt_timeout:
                     self._attempt_timed_out(msgid, call, call.node, now)
@@ -153,6 +169,11 @@ class Dispatcher:
             if call.request.retry is Retry.BY_REQUEST_ID and len(call.request.params) <= _TIMED_WRITE_BYTES_MAX:
                 node.write_latency.begin(msgid, now)
             self._effects.append(Send(node, call.message(msgid, now)))
+            if call.request.waits:
+                node.watched_until, node.ping_timeout = max(node.watched_until, call.deadline), call.attempt_timeout
+                self._parked.park(msgid, call.deadline)
+        elif call.request.waits:
+            self._parked.postpone(msgid, max(now, call.retry_at))
 
     def _choose(self, call: Call, now: float) -> Optional[Node]:
         """Returns the best connected node that the call has tried least, and dials a better one if there is any."""
@@ -173,6 +194,7 @@ class Dispatcher:
         return None
 
     def _on_response(self, node: Node, response: Response, error: Optional[Error], now: float) -> None:
+        self._parked.wake(response.msgid, node)
         call = self._calls.get(response.msgid)
         if call is None or call.node is not node:
             return  # the attempt has timed out
@@ -200,6 +222,8 @@ class Dispatcher:
             call.request = call.request._replace(params=call.request.fallback_params)
         if not _is_worth_retrying(error) or call.request.retry is Retry.NEVER or call.retry_at >= call.deadline:
             self._calls.pop(msgid).finish(now, error=error)
+        elif call.request.waits:
+            self._parked.postpone(msgid, call.retry_at)
 
     def _is_rejected_everywhere(self, call: Call) -> bool:
         """Returns whether every node has failed a dial since the call began, some because of the login.
@@ -226,6 +250,15 @@ class Dispatcher:
 
     def _is_locked_out(self) -> bool:
         return not self._is_connected() and any(node.rejected for node in self._router.nodes.values())
+
+    def _check_alive(self, node: Node, now: float) -> None:
+        """Pings a silent node, and disconnects it if it is frozen. Waiting calls reveal nothing about their node."""
+        if node.last_received < node.pinged_at:
+            if now >= max(node.pinged_at, node.last_progress) + node.ping_timeout:
+                self._disconnect(node, "the node has stopped answering", now)
+        elif now >= node.last_received + _PING_AFTER:
+            node.pinged_at = now
+            self._effects.append(Send(node, protocol.ping().message(protocol.PING)))
 
     def _dial_if_due(self, node: Node, now: float) -> None:
         if node.state is not State.CLOSED:

@@ -121,6 +121,11 @@ def new_error(name: str, message: str, acked: Tuple[str, ...] = (), code: int = 
     return kind(name, message, acked, code, retryable)
 
 
+def is_outage(error: Error) -> bool:
+    """Returns whether a caller that has time should wait for the error to pass."""
+    return error.retryable or ERROR_KINDS.get(error.name, _UNKNOWN).may_have_happened
+
+
 def describe(error: OSError) -> str:
     """Returns the text of a system call's error. Re-raises any other, such as a signal handler's TimeoutError."""
     if error.errno is None:

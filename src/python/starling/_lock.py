@@ -1,39 +1,32 @@
-"""A lock with a lease: an atomic key that holds its owner's random id, and expires."""
+"""The handles of a lock with a lease."""
 
 from __future__ import annotations
 
+import asyncio
 import math
-import os
-import random
-import time
-from typing import Any, Awaitable, Callable, NamedTuple, Optional
+from contextlib import suppress
+from typing import Any, Awaitable, Callable, NoReturn, Optional
 
-from . import _atomic as atomic
-from ._arguments import to_bytes
-from ._errors import Error, InDoubt, LockError
+from ._arguments import Ttl, check_wait, to_bytes
+from ._claim import Claim
+from ._errors import Error, LockError
 from ._operations import Operations, Steps, Text
-from ._values import Atomic
 
 LEASE = 30.0
-_POLL_MIN, _POLL_MAX = 0.01, 0.25
-
-
-class _Lease(NamedTuple):
-    owner: bytes
-    token: int  # the version at acquisition
-    version: int
-    ends: float  # on the monotonic clock, counted from before the request
 
 
 class _LockSteps:
-    def __init__(self, operations: Operations, name: Text, wait: Optional[float]) -> None:
+    def __init__(self, operations: Operations, name: Text, wait: Optional[float], min_hold: Ttl) -> None:
         if not operations.options.ttl:
             raise ValueError("a lock needs a finite ttl, or a crashed holder would keep it forever")
         self._ops = operations
         self._ttl = operations.options.ttl / 1000
         self._name = to_bytes(name, "name")
-        self._wait = math.inf if wait is None else wait
-        self._lease: Optional[_Lease] = None
+        self._wait = check_wait("wait", wait)
+        self._min_hold = check_wait("min_hold", min_hold)
+        if not 0 <= self._min_hold < math.inf:
+            raise ValueError("min_hold must be a finite number of seconds, 0 or more")
+        self._claim: Optional[Claim] = None  # the last one that got the lock
 
     @property
     def token(self) -> int:
@@ -43,117 +36,108 @@ class _LockSteps:
     @property
     def time_left(self) -> float:
         """Returns the seconds for which the lease certainly lasts; 0 if the lock is not held."""
-        return max(self._lease.ends - time.monotonic(), 0.0) if self._lease else 0.0
+        return self._claim.time_left if self._claim else 0.0
 
-    def _held(self) -> _Lease:
-        if self._lease is None:
+    def _held(self) -> Claim:
+        if self._claim is None or self._claim.released:
             raise LockError("LOCK_LOST", f"the lock {self._name!r} is not held: acquire it first")
-        return self._lease
+        return self._claim
 
-    def _acquire(self) -> Steps[bool]:
-        owner, pause, deadline = os.urandom(16).hex().encode(), _POLL_MIN, time.monotonic() + self._wait
-        version = 0
-        while True:
-            began = time.monotonic()
-            try:
-                state = yield from atomic.put(self._ops, self._name, owner, if_version=version)
-            except InDoubt:
-                state = yield from atomic.get(self._ops, self._name)
-            if state.applied and time.monotonic() < began + self._ttl:
-                self._lease = _Lease(owner, state.version, state.version, began + self._ttl)
-                return True
-            was_ours, version = version != 0, state.version if state.value == owner else 0
-            if version and not was_ours:
-                continue  # ours, but little of its lease may be left: renew it
-            if (left := deadline - time.monotonic()) <= 0:
-                return False
-            yield min(pause * random.SystemRandom().uniform(0.5, 1.0), left)
-            pause = min(pause * 2, _POLL_MAX)
+    def _new_claim(self) -> Claim:
+        return Claim(self._ops, self._name, self._ttl, self._min_hold)
 
-    def _enter(self) -> Steps[None]:
-        if not (yield from self._acquire()):
-            raise LockError("LOCK_BUSY", f"the lock {self._name!r} was not free within {self._wait} s", retryable=True)
+    def _acquire(self, claim: Claim) -> Steps[bool]:
+        if (yield from claim.acquire(self._wait)):
+            self._claim = claim
+            return True
+        yield from claim.withdraw()
+        return False
 
-    def _as_owner(self, lease: _Lease, write: Callable[[int], Steps[Atomic]]) -> Steps[Atomic]:
-        """Runs write(version) on our own lease. A renewal that was in doubt may have changed its version."""
-        version = lease.version
-        while not (state := (yield from write(version))).applied:
-            state = yield from atomic.get(self._ops, self._name)
-            if state.value != lease.owner:
-                raise LockError("LOCK_LOST", f"the lease of the lock {self._name!r} has ended, so another holder may "
-                                "have run meanwhile: use a longer ttl, or call renew() sooner")
-            version = state.version
-        return state
+    def _fail_busy(self) -> NoReturn:
+        raise LockError("LOCK_BUSY", f"the lock {self._name!r} was not free within {self._wait:g} s", retryable=True)
 
-    def _renew(self) -> Steps[None]:
-        lease, began = self._held(), time.monotonic()
-        state = yield from self._as_owner(lease, lambda v: atomic.put(self._ops, self._name, lease.owner, v))
-        self._lease = lease._replace(version=state.version, ends=began + self._ttl)
-
-    def _release(self) -> Steps[None]:
-        lease, self._lease = self._held(), None
-        yield from self._as_owner(lease, lambda version: atomic.delete(self._ops, self._name, version))
+    def _wait_lost(self, timeout: Optional[float]) -> Steps[bool]:
+        return (self._claim or self._held()).wait_lost(check_wait("timeout", timeout))
 
     def _exit(self, block_raised: bool) -> Steps[None]:
         """Releases the lock. A failed release is harmless if the block ended within the lease, which then expires."""
-        if self._lease is None:
+        if self._claim is None or self._claim.released:
             return
         in_time = self.time_left > 0
         try:
-            yield from self._release()
+            yield from self._claim.release()
         except Error:
             if not in_time and not block_raised:
                 raise
 
 
 class Lock(_LockSteps):
-    """One holder's handle of a lock. It is not reentrant, and each thread needs its own."""
+    """One holder's handle of a lock. It is not reentrant, and each thread needs its own, except for wait_lost()."""
 
-    def __init__(self, run: Callable[[Steps[Any]], Any], operations: Operations, name: Text,
-                 wait: Optional[float]) -> None:
-        super().__init__(operations, name, wait)
+    def __init__(self, run: Callable[[Steps[Any]], Any], operations: Operations, name: Text, wait: Optional[float],
+                 min_hold: Ttl = 0) -> None:
+        super().__init__(operations, name, wait, min_hold)
         self._run = run
 
     def acquire(self) -> bool:
-        """Returns False if the lock was not free within `wait`."""
-        return bool(self._run(self._acquire()))
+        """Waits in the lock's queue. Returns False if its turn did not come within `wait`."""
+        claim = self._new_claim()
+        try:
+            return bool(self._run(self._acquire(claim)))
+        except BaseException:
+            with suppress(ValueError):  # the client is closed
+                self._run(claim.withdraw())
+            raise
 
     def renew(self) -> None:
         """Restarts the lease. Raises LockError if it has ended."""
-        self._run(self._renew())
+        self._run(self._held().renew())
 
     def release(self) -> None:
-        """Frees the lock. Raises LockError if the lease has ended."""
-        self._run(self._release())
+        """Frees the lock, or lets it expire when `min_hold` ends. Raises LockError if the lease has ended."""
+        self._run(self._held().release())
+
+    def wait_lost(self, timeout: Optional[float] = None) -> bool:
+        """Returns True as soon as the lease has run out or was taken away; False after `timeout` or a release."""
+        return bool(self._run(self._wait_lost(timeout)))
 
     def __enter__(self) -> Lock:
-        self._run(self._enter())
-        return self
+        return self if self.acquire() else self._fail_busy()
 
     def __exit__(self, kind: object, error: object, trace: object) -> None:
         self._run(self._exit(kind is not None))
 
 
 class AsyncLock(_LockSteps):
-    """Lock for asyncio. Each task needs its own."""
+    """Lock for asyncio. Each task needs its own, except for wait_lost()."""
 
     def __init__(self, run: Callable[[Steps[Any]], Awaitable[Any]], operations: Operations, name: Text,
-                 wait: Optional[float]) -> None:
-        super().__init__(operations, name, wait)
+                 wait: Optional[float], min_hold: Ttl = 0) -> None:
+        super().__init__(operations, name, wait, min_hold)
         self._run = run
 
     async def acquire(self) -> bool:
-        return bool(await self._run(self._acquire()))
+        claim = self._new_claim()
+        try:
+            return bool(await self._run(self._acquire(claim)))
+        except GeneratorExit:
+            raise  # a coroutine that is being closed cannot await
+        except BaseException:
+            with suppress(ValueError):  # the client is closed
+                await asyncio.shield(self._run(claim.withdraw()))
+            raise
 
     async def renew(self) -> None:
-        await self._run(self._renew())
+        await self._run(self._held().renew())
 
     async def release(self) -> None:
-        await self._run(self._release())
+        await self._run(self._held().release())
+
+    async def wait_lost(self, timeout: Optional[float] = None) -> bool:
+        return bool(await self._run(self._wait_lost(timeout)))
 
     async def __aenter__(self) -> AsyncLock:
-        await self._run(self._enter())
-        return self
+        return self if await self.acquire() else self._fail_busy()
 
     async def __aexit__(self, kind: object, error: object, trace: object) -> None:
         await self._run(self._exit(kind is not None))

@@ -62,6 +62,9 @@ class Node:
         self.head_start_until = 0.0  # no alternative to this node is dialed earlier
         self.last_received = 0.0
         self.last_progress = 0.0  # of a message that takes several reads or writes
+        self.watched_until = 0.0  # the latest deadline of the calls that were sent to wait here
+        self.pinged_at = 0.0
+        self.ping_timeout = 0.0
         self.write_latency = WriteLatency()
         self.responses = Responses()
 
@@ -78,7 +81,7 @@ class Node:
             self.dial_failed_at = self.dialed_at if rejected else now  # the login may have changed since the dial
         self.state, self.closed_at = State.CLOSED, now
         self.problem, self.rejected = problem, rejected
-        self.head_start_until = 0.0
+        self.head_start_until = self.watched_until = 0.0
         self.reconnect_at = now + min(_BACKOFF_MIN * 2 ** min(self.failures, 6), _BACKOFF_MAX)
         self.failures += 1
         self.responses = Responses()

@@ -103,6 +103,12 @@ class Operations:
         budget = self._budget()
         return self._request(make(budget.node_ms), budget)
 
+    def wait(self, request: Request, seconds: float) -> Steps[Any]:
+        """Runs a request that waits at its node. Returns its result, or None after `seconds`."""
+        calls = [Call(request, seconds, self._attempt_timeout)]
+        yield calls
+        return calls[0].outcome()
+
     def _read(self, key: bytes, budget: _Budget, for_write: bool = True, other_kind: bool = False) -> Steps[Reading]:
         request = self._read_request(key, budget, for_write, other_kind)
         return protocol.reading_of((yield from self._request(request, budget)))

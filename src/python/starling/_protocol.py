@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import math
 import os
 from typing import Any, Callable, Dict, List, Mapping, NamedTuple, Optional, Tuple, TypeVar, Union
 
@@ -12,11 +13,13 @@ from ._arguments import to_bytes
 from ._errors import malformed
 from ._placement import atomic_token_of, token_of
 from ._values import Atomic, BucketSize, BucketSizes, Counter, Large, Reading, Written, found_of
+from ._xxh3 import xxh3_64
 
 Level = Union[int, str]
 T = TypeVar("T")
 
 HELLO = 0  # the msgid of hello; requests begin at 1
+PING = 0xFFFFFFFF  # the msgid of every ping; requests end below it
 REQUEST_BYTES_MAX = 9 * 1024 * 1024
 _RESPONSE_BYTES_MAX = 1024 * 1024 * 1024
 _UNIQUE_ID = 0xABC << 52  # the prefix of request ids that are sent with one context and one value only
@@ -46,10 +49,40 @@ class Retry(enum.Enum):
     NEVER = enum.auto()  # sent at most once
 
 
+class SessionId(str):
+    """The request id of an atomic write in a session."""
+
+
+RequestId = Union[int, SessionId]
+
+
 class SentId(int):
     """The request id of a write in doubt. It lets a repeated call report its age."""
 
     first_sent = 0.0
+    session_id = ""  # the text that this number stands for
+
+
+def sent_id(request_id: RequestId, first_sent: float) -> int:
+    """Returns the id that InDoubt reports.
+
+    For a session it is the number to which nodes hash the text, so it finds the receipt even as a bare int.
+    """
+    if isinstance(request_id, SessionId):
+        sent = SentId(_number_of(request_id))
+        sent.session_id = request_id
+    elif isinstance(request_id, int) and not isinstance(request_id, SentId):
+        sent = SentId(request_id)
+    else:
+        return request_id
+    sent.first_sent = first_sent
+    return sent
+
+
+def _number_of(text: str) -> int:
+    """Hashes a textual request id as src/base/request_name.hpp does."""
+    number = xxh3_64(text.encode())
+    return number ^ (2**64 - 1) if number == 0 or number >> 52 == _UNIQUE_ID >> 52 else number
 
 
 class Request(NamedTuple):
@@ -60,12 +93,13 @@ class Request(NamedTuple):
     retry: Retry = Retry.ALWAYS
     token: Optional[int] = None  # the hash of its key
     prefers_seed: bool = False  # the result may depend on the node, so a configured one is asked if possible
-    request_id: int = 0
+    request_id: RequestId = 0
     context: bytes = b""
     fallback_params: bytes = b""  # replace `params` after an attempt found too few replicas
     feature: str = ""  # the node must list it in hello, since older releases ignore unknown options
     may_apply_late: bool = False  # a delayed attempt could meet the condition that its retry has failed
     ignores_zone: bool = False  # the clients of all zones ask the same replica
+    waits: bool = False  # the node may stay silent until the call's deadline; its result is None then
 
     def message(self, msgid: int) -> bytes:
         return b"\x94\x00" + pack(msgid) + pack(self.method) + self.params
@@ -103,6 +137,10 @@ def _params(*items: object, **options: object) -> bytes:
 
 def hello(client: str, token: str = "") -> Request:
     return Request("hello", _params(errors=b"map", client=client.encode(), token=token.encode()))
+
+
+def ping() -> Request:
+    return Request("ping", pack([]))
 
 
 def read(method: str, key: bytes, options: Options, node_ms: int, large: bool = False,
@@ -148,13 +186,21 @@ def touch(key: bytes, options: Options, node_ms: int, request_id: int) -> Reques
     return Request("kv.touch", params, Retry.BY_REQUEST_ID, token_of(options.bucket, key), False, request_id)
 
 
-def atomic(method: str, key: bytes, options: Options, node_ms: int, request_id: int, *items: object,
+def atomic(method: str, key: bytes, options: Options, node_ms: int, request_id: RequestId, *items: object,
            **others: object) -> Request:
     """Builds an operation on an atomic key. Only writes have a request id."""
-    params = _params(key, *items, bucket=options.bucket, timeout_ms=node_ms, request_id=request_id or None, **others)
+    sent = isinstance(request_id, SentId) and request_id.session_id or request_id
+    params = _params(key, *items, bucket=options.bucket, timeout_ms=node_ms, request_id=sent or None, **others)
     return Request(method, params, Retry.BY_REQUEST_ID if request_id else Retry.ALWAYS,
                    atomic_token_of(options.bucket, key), False, request_id,
                    may_apply_late=not others.get("if_version"), ignores_zone=True)
+
+
+def watch(key: bytes, token: int, version: Optional[int], options: Options, seconds: float) -> Request:
+    """Builds a read that waits for another version. Without a version it is a poll, which older nodes serve too."""
+    method, items = ("atomic.get", ()) if version is None else ("atomic.watch", (version,))
+    params = _params(key, *items, bucket=options.bucket, timeout_ms=math.ceil(seconds * 1000))
+    return Request(method, params, token=token, ignores_zone=True, waits=True)
 
 
 def scan(prefix: bytes, cursor: bytes, limit: int, keys_only: bool, options: Options, node_ms: int,
@@ -174,7 +220,8 @@ def ring() -> Request:
 
 _READ_ONLY = {"ping", "hello", "cluster.members", "cluster.ring", "cluster.status", "cluster.plan", "node.info",
               "node.stats", "repair.status", "kv.get", "kv.exists", "kv.mget", "kv.scan", "kv.scan_all", "kv.read",
-              "kv.upload_find", "user.list", "bucket.list", "atomic.get", "atomic.scan"}
+              "kv.upload_find", "user.list", "bucket.list", "atomic.get", "atomic.scan", "atomic.scan_all",
+              "atomic.watch"}
 
 
 def raw(method: str, params: Tuple[Any, ...]) -> Request:

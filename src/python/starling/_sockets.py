@@ -64,7 +64,9 @@ class Sockets:
         """Returns how long the next poll() may be delayed while no socket is ready."""
         if self.inbox:
             return 0.0
-        return TICK if all(connection.socket for connection in self._connections.values()) else 0.001
+        if not all(connection.socket for connection in self._connections.values()):
+            return 0.001
+        return self._dispatcher.tick_interval(time.monotonic())
 
     def poll(self, timeout: float) -> None:
         """Waits for the sockets, handles their events and starts the calls in the inbox.

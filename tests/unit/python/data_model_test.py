@@ -130,6 +130,11 @@ class Locks(unittest.TestCase):
         self.enterContext(unittest.mock.patch("time.monotonic", lambda: self.cluster.now))
 
     def register(self, _, method, params):
+        """Answers like a node without watch and queue."""
+        if method == "ping":
+            return "pong"
+        if method == "atomic.watch" or {"queue_ms", "if_value"} & set(params[-1]):
+            return error("UNSUPPORTED" if method == "atomic.watch" else "INVALID")
         applied = method != "atomic.get" and params[-1]["if_version"] == self.version
         if applied:
             self.writes += 1

@@ -28,3 +28,7 @@ test('unit python zones', find_program('/usr/bin/python3', 'python3'),
   args: files('zone_test.py'),
   env: {'PYTHONDONTWRITEBYTECODE': '1'},
   suite: 'unit')
+test('unit python watch', find_program('/usr/bin/python3', 'python3'),
+  args: files('watch_test.py'),
+  env: {'PYTHONDONTWRITEBYTECODE': '1'},
+  suite: 'unit')
