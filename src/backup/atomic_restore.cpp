@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "backup/saved_atomic.hpp"
 #include "starling/backup.hpp"
 
 namespace starling::backup {
@@ -10,8 +11,12 @@ namespace {
 
 struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
   AtomicRestore(const Environment& job, Overwrite rule, api::AtomicItem item,
-                std::function<void(api::Result<Fate>)> then)
-      : environment(job), overwrite(rule), saved(std::move(item)), done(std::move(then)) {}
+                std::function<void(api::Result<Fate>)> then, std::function<void()> refused)
+      : environment(job),
+        overwrite(rule),
+        saved(std::move(item)),
+        done(std::move(then)),
+        receipts_refused(std::move(refused)) {}
 
   /// Decides by the key's state, and again if that has changed before the write.
   void apply(const api::AtomicValue& current) {
@@ -27,8 +32,9 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
     }
     const Fate fate = same ? Fate::unchanged : Fate::kept;
     if (!older) return finish(fate);
-    put({{current.value, saved.version + 1}, saved.key, saved.bucket},
-        {.if_version = current.version, .keep_ttl = true}, fate);
+    api::AtomicItem raised{{current.value, saved.version + 1}, saved.key, saved.bucket};
+    if (same) raised.receipts = saved.receipts;
+    put(raised, {.if_version = current.version, .keep_ttl = true}, fate);
   }
 
   void put(const api::AtomicItem& item, api::AtomicOptions options, Fate fate) {
@@ -38,9 +44,16 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
     options.timeout = environment.write_options().timeout;
     api::Backup(environment.client, 0)
         .put_atomic(item, options, [self = shared_from_this(), fate](const api::Result<api::AtomicWritten>& written) {
-          if (!written) return self->done(written.error());
+          if (!written) return self->fail(written.error());
           written->applied ? self->finish(fate) : self->apply(*written);
         });
+  }
+
+  void fail(const api::Error& error) {
+    if (saved.receipts.empty() || !receipts_refused || !refuses_receipts(error)) return done(error);
+    receipts_refused();
+    saved.receipts.clear();
+    apply({});
   }
 
   void finish(Fate fate) const { done(expired ? Fate::expired : fate); }
@@ -51,6 +64,7 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
   Overwrite overwrite;
   api::AtomicItem saved;
   std::function<void(api::Result<Fate>)> done;
+  std::function<void()> receipts_refused;
   bool expired = environment.has_passed(saved.expires_ms);
   int attempts = 0;
 };
@@ -58,9 +72,11 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
 }  // namespace
 
 void restore_atomic(const Environment& environment, Overwrite overwrite, api::AtomicItem saved,
-                    std::function<void(api::Result<Fate>)> done) {
+                    std::function<void(api::Result<Fate>)> done, std::function<void()> receipts_refused) {
   // Assumes that the key is absent: if it is not, the failed put returns its state.
-  std::make_shared<AtomicRestore>(environment, overwrite, std::move(saved), std::move(done))->apply({});
+  std::make_shared<AtomicRestore>(environment, overwrite, std::move(saved), std::move(done),
+                                  std::move(receipts_refused))
+      ->apply({});
 }
 
 }  // namespace starling::backup

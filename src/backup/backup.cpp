@@ -88,20 +88,41 @@ struct AtomicBackup {
   const Environment& environment;
   std::optional<Bytes> cursor{};
   std::uint64_t keys{};
+  bool has_receipts{};
+  bool receipts_refused{};
 
   bool done() const { return cursor && cursor->empty(); }
+
   void next(api::Callback<PartitionBackup::Block> then) {
-    scan_atomic(
-        environment.client,
-        {.cursor = cursor.value_or(""), .timeout = environment.timeout, .r = environment.r, .all_buckets = true},
-        [this, then = std::move(then)](const api::Result<api::AtomicPage>& page) mutable {
-          if (!page) return then(page.error());
-          PartitionBackup::Block block;
-          for (const api::AtomicItem& item : page->items) block.push_back(atomic_record(item));
-          keys += block.size();
-          cursor = page->cursor;
-          then(std::move(block));
+    api::AtomicKeys(environment.client)
+        .scan(options(true), [this, then = std::move(then)](const api::Result<api::AtomicPage>& page) mutable {
+          if (page || !refuses_receipts(page.error())) return then(take(page));
+          receipts_refused = true;
+          scan_atomic(
+              environment.client, options(false),
+              [this, then = std::move(then)](const api::Result<api::AtomicPage>& bare) mutable { then(take(bare)); });
         });
+  }
+
+  api::ScanOptions options(bool receipts) const {
+    return {.cursor = cursor.value_or(""),
+            .timeout = environment.timeout,
+            .r = environment.r,
+            .all_buckets = true,
+            .receipts = receipts};
+  }
+
+  /// Returns the records of a page, and moves the cursor past it.
+  api::Result<PartitionBackup::Block> take(const api::Result<api::AtomicPage>& page) {
+    if (!page) return page.error();
+    PartitionBackup::Block block;
+    for (const api::AtomicItem& item : page->items) {
+      block.push_back(atomic_record(item));
+      has_receipts |= !item.receipts.empty();
+    }
+    keys += block.size();
+    cursor = page->cursor;
+    return block;
   }
 };
 
@@ -151,6 +172,11 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
   std::error_code ignored;
   if (source.keys == 0) std::filesystem::remove(partition_path(options.directory, atomic_file), ignored);
   metadata.counts.atomic = source.keys;
+  if (source.has_receipts) metadata.format = receipts_format;
+  if (source.receipts_refused && source.keys > 0)
+    environment.observer.note(
+        "receipts of atomic keys are NOT in this backup, so a write that is retried after a restore "
+        "can apply again: upgrade all nodes, then run 'kvcli cluster upgrade finish'");
   reader.read_atomic();
   return {};
 }
@@ -212,7 +238,7 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   metadata->counts = reader.counts();
   record_checksums(directory, *metadata);
   if (reader.has_deadlines() || metadata->counts.atomic > 0 || !metadata->buckets.empty())
-    metadata->format = extended_format;
+    metadata->format = std::max(metadata->format, extended_format);
   if (auto saved = save_metadata(directory, *metadata); !saved) return std::unexpected(saved.error());
   if (reader.damaged())
     return local_error(

@@ -64,9 +64,9 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
   try {
     const auto json = nlohmann::ordered_json::parse(file);
     const int format = json.at("starling_backup");
-    if (format < 1 || format > extended_format)
+    if (format < 1 || format > receipts_format)
       return usage_error(fmt::format("{} has format {}, and this release reads up to {}: use a newer kvcli", path,
-                                     format, extended_format));
+                                     format, receipts_format));
     Metadata metadata{.format = format,
                       .cluster = json.at("cluster"),
                       .epoch = json.at("epoch"),

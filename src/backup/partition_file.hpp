@@ -15,6 +15,8 @@ inline constexpr int backup_format = 2;
 /// Marks a backup with deadlines, atomic keys or bucket defaults, so that older programs refuse it. Its files keep
 /// format 2.
 inline constexpr int extended_format = 3;
+/// Likewise marks a backup in which atomic keys have receipts.
+inline constexpr int receipts_format = 4;
 
 /// As a partition's number, names the file of all atomic keys.
 inline constexpr std::uint32_t atomic_file = UINT32_MAX;

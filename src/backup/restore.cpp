@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <atomic>
 #include <mutex>
 
 #include "backup/atomic_restore.hpp"
@@ -75,14 +76,20 @@ Outcome<> restore_backup(const Environment& environment, const Metadata& metadat
   const Overwrite overwrite = options.replace                  ? Overwrite::always
                               : metadata.cluster == cluster_id ? Overwrite::if_older
                                                                : Overwrite::never;
+  std::atomic<bool> receipts_refused = false;
   reader.read_atomic([&](api::AtomicItem saved) {
     if (!continues()) return false;
-    writer.run(saved.key, saved.key.size() + saved.value.size(), [&](const Completion& done) {
-      restore_atomic(environment, overwrite, std::move(saved), counted(done, true));
+    writer.run(saved.key, saved.key.size() + saved.value.size() + saved.receipts.size(), [&](const Completion& done) {
+      restore_atomic(environment, overwrite, std::move(saved), counted(done, true),
+                     [&receipts_refused] { receipts_refused = true; });
     });
     return true;
   });
   const auto report = writer.finish();
+  if (receipts_refused)
+    observer.note(
+        "receipts of atomic keys were NOT restored, so a retried write can apply again: a cluster takes them "
+        "only after its upgrade is finished");
   const auto& failed = report.failed.empty() ? report.in_doubt : report.failed;
   if (failed.empty() && !observer.cancelled()) {
     if (!reader.damaged()) return {};

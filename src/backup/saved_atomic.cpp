@@ -14,11 +14,16 @@ void scan_atomic(api::Client& client, const api::ScanOptions& options, api::Call
       });
 }
 
+bool refuses_receipts(const api::Error& error) {
+  return error.code == api::ErrorCode::invalid || error.code == api::ErrorCode::unsupported;
+}
+
 Record atomic_record(const api::AtomicItem& item) {
-  ByteWriter state(3 * varint_bytes_max + item.value.size());
+  ByteWriter state(4 * varint_bytes_max + item.value.size() + item.receipts.size());
   state.varint(item.version);
   state.varint(item.expires_ms);
   state.sized_bytes(item.value);
+  if (!item.receipts.empty()) state.sized_bytes(item.receipts);
   return {item.bucket + '\0' + item.key, {std::move(state).take()}, 1};
 }
 
@@ -30,6 +35,7 @@ std::optional<api::AtomicItem> atomic_in(const Record& record) {
   item.version = state.varint();
   item.expires_ms = state.varint();
   item.value = state.sized_bytes();
+  if (!state.finished()) item.receipts = state.sized_bytes();
   if (state.failed() || !state.finished()) return std::nullopt;
   return item;
 }

@@ -5,12 +5,15 @@
 #include "backup/core/records.hpp"
 #include "backup/environment.hpp"
 
-/// Atomic keys are saved as value, version and deadline. Their rows hold ballots, which mean nothing to another
-/// cluster.
+/// Atomic keys are saved as value, version, deadline and receipts. Their rows hold ballots, which mean nothing to
+/// another cluster.
 namespace starling::backup {
 
 /// Lists a page of atomic keys. The listing is empty where the cluster does not support them yet.
 void scan_atomic(api::Client& client, const api::ScanOptions& options, api::Callback<api::AtomicPage> then);
+
+/// Returns whether this is how a cluster that is not fully upgraded answers a request with receipts.
+bool refuses_receipts(const api::Error& error);
 
 Record atomic_record(const api::AtomicItem& item);
 /// Returns nothing for a record that atomic_record() did not make.

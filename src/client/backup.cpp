@@ -62,6 +62,7 @@ void Backup::put_atomic(const AtomicItem& item, const AtomicOptions& options, Ca
   map.add_number("ttl_ms", 0);
   if (item.expires_ms != 0) map.add_number("expires_ms", item.expires_ms);
   if (options.if_version) map.add_number("if_version", *options.if_version);
+  if (!item.receipts.empty()) map.add_bytes("receipts", item.receipts);
   if (options.keep_ttl) map.add_flag("keep_ttl");
   map.add_terms(Client::Impl::terms_of(*call, request_id_of({})));
   call->params = pack_params(map, std::string_view(item.key), std::string_view(item.value));

@@ -129,7 +129,7 @@ class Kvcli(two_releases.TwoReleases):
         for command in ("backup", "export"):
             self.kvcli(TODAY, node, command, self.root / command)
         for command, file, fault in (("backup", "other", "newer kvcli"), ("export", "lines", "newer kvcli"),
-                                     ("restore", "backup", "format 3"), ("import", "export", "atomic_version")):
+                                     ("restore", "backup", "format 4"), ("import", "export", "atomic_version")):
             done = self.run_kvcli(RELEASED, node, command, self.root / file, code=None)
             self.assertNotEqual(done.returncode, OK)
             self.assertIn(fault, done.stderr)
@@ -152,14 +152,17 @@ class Kvcli(two_releases.TwoReleases):
         admin, login = ("--cluster-key", key), self.root / "shop.login"
         self.kvcli(TODAY, old, *admin, "user", "add", "shop", "--write-all", "-o", login)
         self.kvcli(RELEASED, old, "--login", login, "put", "k", "v", "--ttl", "1h")
+        self.kvcli(TODAY, old, *admin, "backup", self.root / "of today")
+        self.kvcli(RELEASED, old, "backup", "verify", self.root / "of today")
         self.kvcli(RELEASED, old, "--login", login, "atomic", "put", "name", "ann")
         for save, load, node in ("backup", "restore", restored), ("export", "import", imported):
             self.kvcli(RELEASED, old, *admin, save, self.root / save)
             self.kvcli(RELEASED, node, *admin, load, self.root / save)
             self.assertIn("expires_ms", self.kvcli(RELEASED, node, *admin, "export", "-b", ""))
             self.assertEqual(self.kvcli(RELEASED, node, *admin, "atomic", "get", "name"), "ann\n")
-        self.kvcli(TODAY, old, *admin, "backup", self.root / "of today")
-        self.kvcli(RELEASED, old, "backup", "verify", self.root / "of today")
+        self.kvcli(TODAY, old, *admin, "backup", self.root / "with receipts")
+        refused = self.run_kvcli(RELEASED, old, "backup", "verify", self.root / "with receipts", code=2)
+        self.assertIn("newer kvcli", refused.stderr)
 
     @only_in((0, 2), (0, 3), (0, 4))
     def test_the_released_one_saves_what_one_replica_lacks_though_reads_default_to_one(self):

@@ -79,6 +79,14 @@ class Copies(secured.SecuredTest):
     def test_restore(self):
         self.check_copy(["backup", "saved"], ["restore", "saved"], ["--replace", "--yes"])
 
+    def test_a_write_that_is_retried_after_a_restore_does_not_apply_again(self):
+        ids = [7, "order 7", "starling-session:0123456789abcdef:1"]
+        replies = [call(self.old, "atomic.add", "n", 1, request_id=request_id) for request_id in ids]
+        self.cli(self.old, "backup", "saved")
+        self.cli(self.new, "restore", "saved")
+        self.assertEqual([call(self.new, "atomic.add", "n", 1, request_id=request_id) for request_id in ids], replies)
+        self.assertEqual(call(self.new, "atomic.add", "n", 1, request_id=8)[b"value"], 4)
+
     def test_only_keys_that_change_are_counted_as_restored(self):
         self.cli(self.old, "backup", "saved")
 
@@ -160,7 +168,7 @@ class Copies(secured.SecuredTest):
         self.assertIn('"locks" NOT restored', self.kvcli(node, "restore", "saved", login=login).stderr)
         self.kvcli(node, "backup", "again", login=login)
         self.assertIn("4 keys (2 atomic)", self.run_kvcli("backup", "verify", "again").stderr)
-        self.assertEqual(json.loads((self.root / "again/backup.json").read_text())["starling_backup"], 3)
+        self.assertEqual(json.loads((self.root / "again/backup.json").read_text())["starling_backup"], 4)
         file = self.root / "again/atomic-keys"
         file.write_bytes(file.read_bytes().replace(b"ann", b"bob"))
         self.assertIn("atomic-keys is damaged", self.run_kvcli("backup", "verify", "again", code=1).stderr)

@@ -1,0 +1,58 @@
+"""Today's Python locks and backups work with nodes that have no watch, no lock queue and no receipts in their rows."""
+
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+import programs
+import two_releases
+from two_releases import RELEASED, TODAY
+
+sys.path.insert(0, str(programs.ROOT / "src/python"))
+import starling  # noqa: E402
+
+
+class OlderNodes(two_releases.TwoReleases):
+    def check_locks(self, node):
+        client = self.enterContext(starling.Client(node.settings["listen.client"], timeout=60))
+        tokens = []
+
+        def take(_):
+            with client.lock("job") as lock:
+                self.assertFalse(client.lock("job", wait=0.02).acquire())
+                tokens.append(lock.token)
+
+        with ThreadPoolExecutor(3) as threads:
+            list(threads.map(take, range(6)))
+        self.assertEqual(tokens, sorted(set(tokens)))
+        with self.assertRaisesRegex(starling.LockError, "LOCK_LOST"), client.lock("job", ttl=600) as lock:
+            self.assertFalse(lock.wait_lost(0.05))
+            client.atomic_delete("job")
+            self.assertTrue(lock.wait_lost(60))
+        with mock.patch("starling._claim.Claim._give_session_back", side_effect=[KeyboardInterrupt, None]):
+            self.assertRaises(KeyboardInterrupt, client.lock("job").acquire)
+        self.assertFalse(client.atomic_get("job").found)
+        self.assertRaisesRegex(starling.Refused, "UNSUPPORTED", next, client.atomic_watch("job"))
+
+    def test_locks_poll_until_the_upgrade_is_finished(self):
+        node = self.cluster(release=RELEASED)[0]
+        self.check_locks(node)
+        node.go_on_with(TODAY)
+        self.check_locks(node)
+
+    def test_backups_and_restores_say_that_they_drop_receipts(self):
+        old, new = self.lone_node("old", release=RELEASED), self.lone_node("new")
+        for node in old, new:
+            self.kvcli(TODAY, node, "atomic", "put", node.name, "v")
+        self.assertIn("receipts of atomic keys are NOT", self.run_kvcli(TODAY, old, "backup", self.root / "a").stderr)
+        self.assertNotIn("receipts", self.run_kvcli(TODAY, new, "backup", self.root / "b").stderr)
+        self.kvcli(RELEASED, old, "backup", "verify", self.root / "a")
+        self.assertIn("newer kvcli", self.run_kvcli(RELEASED, old, "restore", self.root / "b", code=2).stderr)
+        self.assertNotIn("receipts", self.run_kvcli(TODAY, new, "restore", self.root / "a").stderr)
+        self.assertIn("receipts of atomic keys were NOT", self.run_kvcli(TODAY, old, "restore", self.root / "b").stderr)
+        for node, key in (old, "new"), (new, "old"):
+            self.assertEqual(self.kvcli(TODAY, node, "atomic", "get", key), "v\n")
+
+
+if __name__ == "__main__":
+    two_releases.main()
