@@ -59,8 +59,9 @@ class Compare(unittest.TestCase):
         with self.start("--atomic", "--keys", "500", "--against", os.environ["KVNODE"]) as compare:
             tables, words = compare.communicate()
         self.assertEqual(compare.returncode, 0, words)
-        ratios = re.findall(r"\| (?:cpu|rate) \| ([\d.]+) \|", tables)
-        self.assertEqual([float(ratio) > 0 for ratio in ratios], [True] * 7, tables)
+        ratios = re.findall(r"\| (?:cpu|rate|p50) \| ([\d.]+) \|", tables)
+        self.assertEqual([float(ratio) > 0 for ratio in ratios], [True] * 9, tables)
+        self.assertRegex(tables, r"to watcher, p50 and p99 \| [\d.,]+ ms, [\d.,]+ ms \| – \|")
         self.assertRegex(tables, r"writes stop when a server is killed \| \d")
 
     def test_the_loads_have_as_many_keys_as_the_tables_say(self):

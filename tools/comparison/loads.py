@@ -61,11 +61,14 @@ VALUES = [Load(f"{verb}, 16 connections, values of {name}", workload, 16, value_
           for verb, workload in [("write", "put"), ("read", "get")]]
 
 PUT, GET = Load(FIRST), Load("read, 64 connections", "get")
+ATOMIC_PUT = Load("atomic write, 64 connections", "atomic-put")
+LONE_PUT, LONE_ATOMIC_PUT = LOADS[0], Load("atomic write, 1 connection", "atomic-put", connections=1)
 CAS = Load("compare-and-set, separate keys", "atomic-cas")
 ADD = Load("add, one key", "atomic-add", keys_max=1)
 # redis-benchmark talks to one node of Starling, so kvbench does too.
 REDIS_PAIRS = [(Load(f"{command.upper()}, redis-benchmark", f"redis-{command}", keys_max=REDIS_KEYS),
                 Load(f"atomic.{method}, through one node", f"atomic-{method}", keys_max=REDIS_KEYS, one_node=True))
                for command, method in [("set", "put"), ("get", "get"), ("incr", "add")]]
-ATOMIC = [PUT, GET, Load("write with a ttl", flags=("--ttl", "1h")), Load("overwrite", flags=("--replace",)), CAS, ADD,
+ATOMIC = [PUT, ATOMIC_PUT, LONE_PUT, LONE_ATOMIC_PUT, GET,
+          Load("write with a ttl", flags=("--ttl", "1h")), Load("overwrite", flags=("--replace",)), CAS, ADD,
           *(load for pair in REDIS_PAIRS for load in pair)]

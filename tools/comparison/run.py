@@ -17,12 +17,13 @@ from chaos.programs import program
 from comparison import debian, redis_benchmark, table
 from comparison.counters import Background, Device, descendants, resident_bytes, watch_background
 from comparison.etcd import Etcd
-from comparison.loads import ATOMIC, CAS, LOADS, PUT, VALUES, Load, select
+from comparison.loads import ATOMIC, ATOMIC_PUT, CAS, LOADS, LONE_ATOMIC_PUT, PUT, VALUES, Load, select
 from comparison.measure import fill, measure
 from comparison.outage import longest_pause
 from comparison.redis import Redis
 from comparison.starling import AtomicStarling, Starling
 from comparison.store import Store
+from comparison.watch import watch_delays
 
 Start = Callable[[pathlib.Path], Store]
 AT_REST = 0.06  # fraction of total CPU time
@@ -43,7 +44,7 @@ def starts(arguments: argparse.Namespace) -> dict[str, Start]:
             return lambda directory: AtomicStarling(title, directory, keys, engine)
         return lambda directory: Starling(title, directory, keys, storage__engine=engine)
 
-    if arguments.atomic:
+    if arguments.atomic and any(load.is_redis() for load in select(ATOMIC, arguments.only)):
         redis_benchmark.path()
     if "log" in arguments.stores:
         chosen["log"] = with_engine("Starling, log", "log")
@@ -141,6 +142,7 @@ class Comparison:
         for _ in range(self.arguments.rounds):
             for load in self.loads:
                 self.in_turn(functools.partial(self.measure, load=load), load)
+            self.in_turn(self.measure_watch)
         self.in_turn(self.measure_memory)
         self.in_turn(self.measure_outage, CAS)
 
@@ -169,6 +171,11 @@ class Comparison:
         results.loads.setdefault(load.name, []).append(figures)
         say(f"{store.title}, {load.name}: {figures.cpu:.1f} µs, {figures.rate:,.0f}/s, p99 {figures.p99:.1f} ms")
 
+    def measure_watch(self, store: Store) -> None:
+        if isinstance(store, AtomicStarling):
+            self.wait_for_rest()
+            self.stores[store.title].watch_delays += watch_delays(store.cluster.members, self.arguments.time)
+
     def measure_memory(self, store: Store) -> None:
         self.stores[store.title].resident = resident_bytes(store.processes()) / (1 << 20)
 
@@ -190,7 +197,7 @@ class Comparison:
         for title, results in self.stores.items():
             if staged and results.threads and results.loads:
                 print("\n".join(table.stages(title, results, staged)), end="\n\n")
-                if self.arguments.atomic and CAS.name in results.loads:
+                if self.arguments.atomic and {CAS.name, ATOMIC_PUT.name, LONE_ATOMIC_PUT.name} & results.loads.keys():
                     print("\n".join(table.ratios(title, self.stores)), end="\n\n")
         rounds = max(len(figures) for results in self.stores.values() for figures in results.loads.values())
         print(f"{self.arguments.keys:,} keys, values of 100 bytes where nothing else is said, medians of "

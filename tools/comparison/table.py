@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 
 from comparison.counters import Background
 from comparison.etcd import Etcd
-from comparison.loads import ADD, CAS, GET, PUT, REDIS_PAIRS
+from comparison.loads import ADD, ATOMIC_PUT, CAS, GET, LONE_ATOMIC_PUT, LONE_PUT, PUT, REDIS_PAIRS
 from comparison.measure import Figures
 
 BEFORE = "Starling before"  # the title of an older build
@@ -24,6 +24,7 @@ class Results:
         self.loads: dict[str, list[Figures]] = {}
         self.resident: float | None = None  # MiB
         self.pause: float | None = None  # seconds
+        self.watch_delays: list[float] = []  # milliseconds
 
     def median(self, load: str, figure: str) -> float | None:
         values = [getattr(figures, figure) for figures in self.loads.get(load, [])]
@@ -50,11 +51,17 @@ def short(stores: dict[str, Results], loads: list[str], clusters: bool) -> list[
             return "–"
         return f"{number(results.median(load, 'cpu'))} µs, {number(results.median(load, 'p99'))} ms"
 
+    def watch_cell(results: Results) -> str:
+        delays = sorted(results.watch_delays)
+        return ", ".join(f"{number(delays[int(len(delays) * share)])} ms" for share in (0.5, 0.99)) if delays else "–"
+
     def line(name: str, tell: Callable[[Results], str]) -> str:
         return row([name, *(tell(results) for results in stores.values())])
 
     lines = [row(["CPU for an operation, p99", *stores]), "|---" * (len(stores) + 1) + "|"]
     lines += [row([load, *(cell(results, load) for results in stores.values())]) for load in loads]
+    if any(results.watch_delays for results in stores.values()):
+        lines.append(line("from acknowledgement to watcher, p50 and p99", watch_cell))
     if clusters:
         lines += [line("copies of a write", lambda results: results.copies),
                   line("memory of all servers", lambda results: f"{number(results.resident)} MiB"),
@@ -98,7 +105,8 @@ def stages(title: str, results: Results, loads: list[str]) -> list[str]:
 
 def ratios(title: str, stores: dict[str, Results]) -> list[str]:
     """Returns the table of one store's figures, each divided by the figure that it is judged against."""
-    pairs = [("cpu", CAS, Etcd.title, CAS), ("cpu", CAS, title, PUT), ("rate", ADD, title, PUT),
+    pairs = [("cpu", ATOMIC_PUT, title, PUT), ("p50", LONE_ATOMIC_PUT, title, LONE_PUT),
+             ("cpu", CAS, Etcd.title, CAS), ("cpu", CAS, title, PUT), ("rate", ADD, title, PUT),
              ("cpu", PUT, BEFORE, PUT), ("cpu", GET, BEFORE, GET),
              *(("cpu", redis, title, native) for redis, native in REDIS_PAIRS)]
     lines = [row([title, "against", "figure", "ratio"]), "|---" * 4 + "|"]
