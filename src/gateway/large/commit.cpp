@@ -82,8 +82,7 @@ void check_upload(Task& task, const UploadToken& token, std::optional<std::uint3
 
 void check_ended(Task& task, const UploadToken& end, const Entry& entry, const Then<>& then) {
   // Only the end of a piece makes a short chunk. seal_upload() refuses an upload that is shorter than declared.
-  const bool sized = entry.declared.bytes != 0 || entry.declared.whole;
-  if (end.bytes % task.gateway().chunk_bytes != 0 || (sized && end.bytes <= entry.declared.bytes)) return then();
+  if (end.bytes % task.gateway().chunk_bytes != 0 || end.bytes <= entry.declared.bytes) return then();
   auto message =
       fmt::format("the upload has {0} bytes, and its end has not arrived: resume at {0}, then commit", end.bytes);
   task.finish(Conflict{{ErrorCode::invalid, std::move(message)}, end.bytes});

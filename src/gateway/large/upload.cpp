@@ -87,7 +87,9 @@ class Upload final : public Task::State {
 
   /// Records the size of a piece that adds to the stored bytes before its body arrives, since that may be cut off.
   void declare_early() {
-    if (declared_.bytes == 0 || task_.body_ended()) return advance();
+    if (task_.body_ended() || (declared_.bytes == 0 && !unsized_)) return advance();
+    if (unsized_ && task_.body_bytes() == 0) return task_.await_body(1, [this] { declare_early(); });
+    if (unsized_) declared_.bytes = token_.bytes + 1;
     const ring::Key first = key_of_chunk(token_.upload, token_.bytes / task_.gateway().chunk_bytes);
     task_.get(Purpose::chunk, first, {}, [this](port::GetReply&& read) {
       read.values.empty() ? record_declared([this] { advance(); }) : advance();

@@ -33,8 +33,7 @@ struct SampleStore : TinyStore {
     const large::UploadToken stored = upload(noise(inline_max + 1));
     commit(stored).value();
     manifest = {stored.upload, stored.bytes, chunk};
-    const op::UploadWrite empty_file{.token = begin().value().token, .declared = {.whole = true}};
-    open = run<Progress>("kv.upload_write", empty_file).value().token;
+    open = upload("");
   }
 
   /// Adds a user for each kind of grant, whose token is "stl_" and its name. The cluster key's token is "stl_key".
