@@ -42,7 +42,7 @@ class Quorums(harness.SystemTest):
 
     def test_every_client_deletes_and_replaces_values_that_one_replica_lacks(self):
         behind = self.replica_that_is_behind()
-        library = self.enterContext(starling.Client("{}:{}".format(*behind.client), bucket="b", timeout=60))
+        library = self.enterContext(starling.Client("{}:{}".format(*behind.client), timeout=60)).bucket("b")
 
         def http(method, key, body=None):
             url = f"http://{behind.settings['listen.http']}/v1/kv/{key}?bucket=b"
