@@ -26,12 +26,6 @@ bool is_empty_body(Bytes body) {
   return body.empty() || body == "{}" || body == "null";
 }
 
-/// Such a piece is streamed at any size, so that the upload learns of it even if its body is cut off.
-bool continues_upload(const Operation& operation) {
-  const auto* piece = std::get_if<op::UploadWrite>(&operation.action);
-  return piece != nullptr && piece->offset != 0U;
-}
-
 Response unwanted_body(const Request& request, const Endpoint& endpoint) {
   return error_response({ErrorCode::invalid, fmt::format("{} {} takes no body: send the request without one",
                                                          request.verb, endpoint.route->path)});
@@ -143,7 +137,8 @@ void Session::on_body() {
   if (now_.body == Codec::Body::document && size > value_bytes_max)
     return respond(error_response(
         413, {ErrorCode::invalid, fmt::format("the body has more than {} bytes: split the request", value_bytes_max)}));
-  const bool streams = size > unstreamed_bytes_max || continues_upload(now_.operation);
+  // A piece is streamed at any size, so that its upload learns of it even if the body is cut off.
+  const bool streams = size > unstreamed_bytes_max || std::holds_alternative<op::UploadWrite>(now_.operation.action);
   if (now_.body == Codec::Body::value && streams && !std::exchange(now_.streamed, true)) {
     now_.operation.streamed = request.length;
     channel_.submit(std::exchange(now_.operation, {}));
