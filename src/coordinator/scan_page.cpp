@@ -19,8 +19,8 @@ void drop_reaped(storage::ScanAnswer& page, const storage::ScanAnswer& other) {
   auto theirs = other.rows.begin();
   for (auto& [key, object] : page.rows) {
     while (theirs != other.rows.end() && theirs->key < key) ++theirs;
-    const bool has_row = theirs != other.rows.end() && theirs->key == key;
-    if (!has_row && causal::check_for_lost_row(object, other.absent) != causal::JoinCheck::row_lost)
+    if (theirs != other.rows.end() && theirs->key == key) continue;
+    if (!page.verified || causal::check_for_lost_row(object, other.absent) != causal::JoinCheck::row_lost)
       object = causal::join(std::move(object), other.absent);
   }
 }
@@ -28,7 +28,7 @@ void drop_reaped(storage::ScanAnswer& page, const storage::ScanAnswer& other) {
 }  // namespace
 
 Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply) {
-  storage::ScanAnswer page;
+  storage::ScanAnswer page{.verified = reply.verified};
   page.rows.reserve(reply.rows.size());
   for (const auto& row : reply.rows) {
     auto key = ring::Key::from_bytes(row.key);

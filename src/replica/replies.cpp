@@ -61,6 +61,7 @@ wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer>&& an
   auto& page = expect<storage::ScanAnswer>(*answer);
   wire::ScanReply reply{.request = request, .complete_to = std::move(page.complete_to.bytes)};
   reply.absent = causal::encode(page.absent);
+  reply.verified = page.verified;
   reply.rows.reserve(page.rows.size());
   std::size_t bytes = 0;
   for (auto& row : page.rows) {

@@ -122,6 +122,7 @@ struct ScanAnswer {
   /// looked at. Empty bytes: to its end.
   ring::Key complete_to;
   causal::Object absent{};  ///< the state of each key that has no row, as in GetAnswer
+  bool verified{};          ///< as in GetAnswer
 };
 
 /// Returns the sizes of the clients' buckets from counters, without reading rows. Counts as a read.

@@ -28,7 +28,7 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
   if (auto may = may_be_read(scan.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
   if (scan.rows_max == 0) return Result<Answer>(fail(ErrorCode::invalid, "a scan returns at least one row"));
   const causal::Seen& seen = slot(scan.partition).state.seen();
-  ScanAnswer answer{.absent = causal::fill({}, seen)};
+  ScanAnswer answer{.absent = causal::fill({}, seen), .verified = verification_.stamp(scan.partition) == 0};
   std::size_t bytes = 0;
   const RowPage page{.first = scan.first,
                      .last = scan.last,

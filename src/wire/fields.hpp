@@ -95,7 +95,9 @@ auto fields(Of<ScanRequest> auto& m) {
 }
 auto fields(Of<Row> auto& m) { return std::tie(m.key, m.object); }
 constexpr MessageKind kind(Type<ScanReply>) { return {7, "scan_reply"}; }
-auto fields(Of<ScanReply> auto& m) { return list(m.request, m.error, m.rows, m.complete_to, since(5, m.absent)); }
+auto fields(Of<ScanReply> auto& m) {
+  return list(m.request, m.error, m.rows, m.complete_to, since(5, m.absent), since(5, m.verified));
+}
 
 auto fields(Of<ActorCheck::Claim> auto& m) { return std::tie(m.partition, m.actor, m.counter); }
 constexpr MessageKind kind(Type<ActorCheck>) { return {8, "actor_check"}; }
@@ -186,7 +188,9 @@ auto fields(Of<Usage> auto& m) {
               m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security));
 }
 constexpr MessageKind kind(Type<Reach>) { return {44, "reach", 2}; }
-auto fields(Of<Reach> auto& m) { return list(m.missed, m.reply_wanted, since(3, m.usage), since(3, m.lost_rows)); }
+auto fields(Of<Reach> auto& m) {
+  return list(m.missed, m.reply_wanted, since(3, m.usage), since(3, m.lost_rows), since(5, m.recovering));
+}
 
 constexpr MessageKind kind(Type<CommitLatency>) { return {45, "commit_latency", 3}; }
 auto fields(Of<CommitLatency> auto& m) { return std::tie(m.mean, m.slow, m.reply_wanted); }

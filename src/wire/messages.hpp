@@ -142,6 +142,7 @@ struct ScanReply {
   std::vector<Row> rows;
   Bytes complete_to;
   Bytes absent{};  ///< storage::ScanAnswer::absent, encoded
+  bool verified{};  ///< as in GetReply
   friend bool operator==(const ScanReply&, const ScanReply&) = default;
 };
 
@@ -271,6 +272,7 @@ struct Reach {
   bool reply_wanted{};
   std::optional<Usage> usage{};  ///< of the sender
   std::uint64_t lost_rows{};     ///< recently found by the sender
+  std::vector<PartitionId> recovering{};
   friend bool operator==(const Reach&, const Reach&) = default;
 };
 /// The sender's recent commit latency (node/slow_disks.hpp).

@@ -330,11 +330,12 @@ TEST_CASE("a listing of atomic keys reads those on which the replicas differ") {
 }
 
 TEST_CASE("a scan hides a value whose tombstone another replica has reaped, but not one that it has missed or lost") {
-  const auto is_shown = [](const causal::Object& seen) {
-    const storage::ScanAnswer stale{.rows = {{key_of("k"), object({sibling(a1, "old")})}}};
+  const auto is_shown = [](const causal::Object& seen, bool verified = true) {
+    const storage::ScanAnswer stale{.rows = {{key_of("k"), object({sibling(a1, "old")})}}, .verified = verified};
     return join_pages({stale, {.absent = {.context = seen.context}}}).rows.at(0).object.live();
   };
   CHECK_FALSE(is_shown(object({tombstone(a2)})));
   CHECK(is_shown(object({sibling(b1, "other")})));
   CHECK(is_shown(object({sibling(a1, "old")})));
+  CHECK_FALSE(is_shown(object({sibling(a1, "old")}), false));
 }
