@@ -173,6 +173,9 @@ void ChangeRequests::force(Cluster& cluster, const Asked& asked, Instant now, po
   reply.may_be_lost = price_of(cluster, obstacles);
   if (!gone->empty())
     reply.may_be_lost += (reply.may_be_lost.empty() ? "" : " ") + price_of(cluster, *gone, alive, partition_bytes_);
+  for (const ring::Member& member : view.ring.members())
+    if (member.standing == ring::Standing::leaving && ring->find(member.id) != nullptr)
+      reply.may_be_lost += " The leave of " + short_name_of(cluster.membership, member.id) + " is cancelled: repeat it.";
   for (const NodeId node : alive) reply.alive_lately.push_back(short_name_of(cluster.membership, node));
   out.answer(asked.client, std::move(reply));
 }

@@ -44,8 +44,16 @@ struct Cluster {
 
   const ring::Ring& ring() const { return *book.ring(); }
   port::View view(Instant now) const {
-    return {ring(),       membership,      now, served_at, &handoff.owed(), peer_read, &slow_disks.members(),
-            clock.time(), votes.admitted()};
+    return {ring(),
+            membership,
+            now,
+            served_at,
+            &handoff.owed(),
+            peer_read,
+            &slow_disks.members(),
+            clock.time(),
+            votes.admitted(),
+            votes.incarnation() != 0};
   }
   /// Returns the view for a data request, and records the activity.
   port::View serving(Instant now) {
@@ -96,7 +104,7 @@ struct Cluster {
   PolicyRequests policy_requests;
   LastSeen sightings;
   QuorumWatch quorum_watch;
-  Reaches reaches;
+  Reaches reaches{recovering.partitions()};
   SlowDisks slow_disks{boot.node};
   ClusterClock clock{boot.node, boot.nonce};
   ExpirySweep expiry;

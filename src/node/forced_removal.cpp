@@ -79,7 +79,7 @@ std::string price_of(const Cluster& cluster, std::span<const NodeId> gone, std::
   if (!alive.empty())
     price += fmt::format(
         " {} may be alive: this node has missed them for less than an hour. If the network is only partitioned, they "
-        "are the working majority, and this removal shuts them down: once reconnected, they hand over their data to "
+        "may still serve clients, and this removal shuts them down: once reconnected, they hand over their data to "
         "the {} that stay here, and stop.",
         short_names_of(cluster, alive), cluster.ring().members().size() - gone.size());
   return price;
@@ -91,7 +91,7 @@ std::string price_of(const Cluster& cluster, const topology::Obstacles& obstacle
                        names_of(cluster.membership, obstacles.conflicts));
   if (obstacles.unadmitted.empty()) return {};
   return fmt::format(
-      "What {} forgot and no other member has is lost: atomic keys and their versions may go back, a held lock may be "
+      "Writes that {} forgot and no other member has: atomic keys may return to older values, a held lock may be "
       "free, and changes of users or bucket defaults may be undone.",
       names_of(cluster.membership, obstacles.unadmitted));
 }

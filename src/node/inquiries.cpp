@@ -112,8 +112,10 @@ void InquiryDispatch::operator()(port::StatusRequest&& request) {
     else if (rooms.cluster)
       member.usage = rooms.cluster->reaches.usage_of(member.update.node, now);
   }
-  auto status = make_status({rooms.ring(), std::move(known), rooms.membership, rooms.waiting(), rooms.disk.full(),
-                             rooms.membership.breaks().repeated(now)});
+  StatusSource source{rooms.ring(),    std::move(known),  rooms.membership,
+                      rooms.waiting(), rooms.disk.full(), rooms.membership.breaks().repeated(now)};
+  if (rooms.cluster) source.recovering = rooms.cluster->reaches.recovering(rooms.boot.node, now);
+  auto status = make_status(std::move(source));
   if (const auto usage = rooms.disk.usage(); usage && usage->security) status.security = *usage->security;
   if (rooms.cluster) {
     if (auto problem = agreement_problem(*rooms.cluster, now))

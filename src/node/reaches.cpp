@@ -27,7 +27,7 @@ void Reaches::ask(const port::View& view, NodeId self, port::Outbox& out) {
 void Reaches::on_message(NodeId from, const wire::Reach& reach, const port::View& view, NodeId self,
                          port::Outbox& out) {
   if (view.ring.find(from) == nullptr) return;
-  told_[from] = {reach.missed, view.now, reach.usage, reach.lost_rows};
+  told_[from] = {reach.missed, view.now, reach.usage, reach.lost_rows, reach.recovering};
   if (reach.reply_wanted) out.send(from, report(view, self, false));
 }
 
@@ -38,13 +38,23 @@ std::vector<port::Reach> Reaches::told(const port::View& view) const {
   return lately;
 }
 
+std::map<NodeId, std::set<PartitionId>> Reaches::recovering(NodeId self, Instant now) const {
+  std::map<NodeId, std::set<PartitionId>> members;
+  if (!recovering_.empty()) members[self] = recovering_;
+  for (const auto& [node, told] : told_)
+    if (now - told.at <= valid && !told.recovering.empty())
+      members[node].insert(told.recovering.begin(), told.recovering.end());
+  return members;
+}
+
 std::optional<wire::Usage> Reaches::usage_of(NodeId node, Instant now) const {
   const auto found = told_.find(node);
   return found != told_.end() && now - found->second.at <= valid ? found->second.usage : std::nullopt;
 }
 
 wire::Reach Reaches::report(const port::View& view, NodeId self, bool reply_wanted) const {
-  return {missed_by_us(view, self), reply_wanted, usage_, own_lost_rows(view.now)};
+  return {missed_by_us(view, self), reply_wanted, usage_, own_lost_rows(view.now),
+          std::vector(recovering_.begin(), recovering_.end())};
 }
 
 void Reaches::on_row_lost(Instant now, port::Outbox& out) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "port/outbox.hpp"
@@ -12,10 +13,15 @@ namespace starling::node {
 /// answers.
 class Reaches {
  public:
+  /// `recovering`: this node's recovering partitions; kept by reference.
+  explicit Reaches(const std::set<PartitionId>& recovering) : recovering_(recovering) {}
+
   void ask(const port::View& view, NodeId self, port::Outbox& out);
   void on_message(NodeId from, const wire::Reach& reach, const port::View& view, NodeId self, port::Outbox& out);
   /// Returns the members' recent reports.
   std::vector<port::Reach> told(const port::View& view) const;
+  /// Returns the recovering partitions of each member that has some, this node included.
+  std::map<NodeId, std::set<PartitionId>> recovering(NodeId self, Instant now) const;
 
   /// Sets the usage that this node reports.
   void set_usage(const std::optional<wire::Usage>& usage) { usage_ = usage; }
@@ -36,10 +42,12 @@ class Reaches {
     Instant at;
     std::optional<wire::Usage> usage;
     std::uint64_t lost_rows{};
+    std::vector<PartitionId> recovering;
   };
   std::uint64_t lost_rows_{};
   Instant lost_rows_until_;
   std::optional<wire::Usage> usage_;
+  const std::set<PartitionId>& recovering_;
   std::map<NodeId, Told> told_;
   Instant next_question_;
 };

@@ -49,6 +49,7 @@ struct View {
   const std::map<NodeId, Duration>* slow_disks{};  ///< commit latencies of the nodes with a slow disk
   ClusterTime time{};
   bool admitted{true};  ///< this node may vote: the ring has its incarnation
+  bool reincarnated{};  ///< it has lost state at some time
 
   /// What it does in large pieces keeps nobody waiting.
   bool quiet() const { return now >= served_at + 1s; }

@@ -68,10 +68,10 @@ std::vector<port::Problem> repair_problems(const RepairStatusReply& status) {
   return problems;
 }
 
-port::Problem recovering_problem(std::size_t partitions) {
-  return {fmt::format("{} partitions of this node are recovering: they accept writes, but other replicas serve reads "
+port::Problem recovering_problem(std::size_t partitions, std::string_view node) {
+  return {fmt::format("{} partitions of {} are recovering: they accept writes, but other replicas serve reads "
                       "until the missing data is fetched",
-                      partitions),
+                      partitions, node),
           "it needs all other replicas: keep them running, and remove any that is lost for good. 'kvcli repair now' "
           "speeds this up"};
 }

@@ -12,6 +12,6 @@ namespace starling::node {
 std::vector<port::Problem> repair_problems(const port::RepairStatusReply& status);
 
 /// So many partitions of this node are recovering.
-port::Problem recovering_problem(std::size_t partitions);
+port::Problem recovering_problem(std::size_t partitions, std::string_view node = "this node");
 
 }  // namespace starling::node

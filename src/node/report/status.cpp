@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "node/report/repair_words.hpp"
 #include "node/report/usage_problems.hpp"
 
 namespace starling::node {
@@ -16,14 +17,19 @@ std::string title(const wire::MemberUpdate& member) {
   return fmt::format("node '{}' ({})", member.name, to_string(member.peer));
 }
 
-void count_partitions(const ring::Ring& ring, const port::Peers& peers, port::StatusReply& status) {
-  for (std::uint32_t p = 0; p < ring.partitions(); ++p) {
-    const auto list = ring.preference_list({static_cast<std::uint16_t>(p)});
-    const auto reachable =
-        static_cast<std::size_t>(std::ranges::count_if(list, [&](NodeId node) { return peers.reachable(node); }));
-    if (reachable < list.size() / 2 + 1)
+void count_partitions(const StatusSource& source, port::StatusReply& status) {
+  for (std::uint32_t p = 0; p < source.ring->partitions(); ++p) {
+    const PartitionId partition{static_cast<std::uint16_t>(p)};
+    const auto serves = [&](NodeId node) {
+      const auto lacking = source.recovering.find(node);
+      return source.peers.reachable(node) &&
+             (lacking == source.recovering.end() || !lacking->second.contains(partition));
+    };
+    const auto list = source.ring->preference_list(partition);
+    const auto serving = static_cast<std::size_t>(std::ranges::count_if(list, serves));
+    if (serving < list.size() / 2 + 1)
       ++status.partitions_below_quorum;
-    else if (reachable < list.size())
+    else if (serving < list.size())
       ++status.partitions_degraded;
   }
 }
@@ -61,9 +67,12 @@ std::optional<port::Problem> problem_of(const port::MemberInfo& member, const St
                                        name_in_commands(update, source.members))};
     case wire::MemberState::alive: break;
   }
-  if (source.peers.reachable(update.node)) return std::nullopt;
-  return port::Problem{title(update) + " is alive but this node has no connection to it",
-                       "check the network and firewalls between the two nodes' peer addresses, TCP as well as UDP"};
+  if (!source.peers.reachable(update.node))
+    return port::Problem{title(update) + " is alive but this node has no connection to it",
+                         "check the network and firewalls between the two nodes' peer addresses, TCP as well as UDP"};
+  const auto lacking = source.recovering.find(update.node);
+  if (lacking == source.recovering.end()) return std::nullopt;
+  return recovering_problem(lacking->second.size(), title(update));
 }
 
 /// It is back at most looks, so nothing else would be told.
@@ -128,17 +137,20 @@ std::optional<port::Problem> downgrade_problem(const port::MemberInfo& member, c
       "upgrade that node"};
 }
 
-void add_partition_problems(port::StatusReply& status) {
+void add_partition_problems(bool recovering, port::StatusReply& status) {
+  const std::string advice =
+      recovering ? "start any node that is down, and let the recovery end" : "start the nodes named above again";
   if (status.partitions_below_quorum > 0)
-    status.problems.push_back({fmt::format("{} of {} partitions have fewer than a majority of their replicas "
-                                           "reachable: reads and writes at quorum fail there",
-                                           status.partitions_below_quorum, status.partitions),
-                               "start the nodes named above again; until then reads with r=one may still be answered"});
+    status.problems.push_back(
+        {fmt::format("{} of {} partitions have fewer than a majority of their replicas {} at quorum fail there",
+                     status.partitions_below_quorum, status.partitions,
+                     recovering ? "reachable and complete: requests that read" : "reachable: reads and writes"),
+         advice + "; until then reads with r=one may still be answered"});
   if (status.partitions_degraded > 0)
     status.problems.push_back({fmt::format("{} of {} partitions lack a replica: they serve at quorum, but refuse "
                                            "requests that ask for all replicas",
                                            status.partitions_degraded, status.partitions),
-                               "start the nodes named above again"});
+                               advice});
 }
 
 }  // namespace
@@ -185,7 +197,7 @@ port::StatusReply make_status(StatusSource source) {
     status.upgrade_pending = !source.ring->policy().incarnations;
     status.replicas = source.ring->replicas();
     status.partitions = source.ring->partitions();
-    count_partitions(*source.ring, source.peers, status);
+    count_partitions(source, status);
     if (auto cut = minority_problem(*source.ring, source.members, source.peers))
       status.problems.push_back(std::move(*cut));
     for (const auto& member : source.members)
@@ -194,7 +206,7 @@ port::StatusReply make_status(StatusSource source) {
       if (auto problem = unsteady_problem(member, source)) status.problems.push_back(std::move(*problem));
     for (const auto& member : source.members)
       if (auto problem = downgrade_problem(member, *source.ring)) status.problems.push_back(std::move(*problem));
-    add_partition_problems(status);
+    add_partition_problems(!source.recovering.empty(), status);
     if (auto few = few_replicas_problem(*source.ring)) status.problems.push_back(std::move(*few));
   }
   status.members = std::move(source.members);

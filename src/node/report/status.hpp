@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,7 @@ struct StatusSource {
   std::string waiting;
   bool disk_full{};
   std::map<NodeId, std::size_t> breaks{};  ///< members whose connection breaks again and again, and how often lately
+  std::map<NodeId, std::set<PartitionId>> recovering{};
 };
 
 /// Everybody in gossip or in the ring, sorted by id. A member of the ring that nobody has heard of

@@ -30,7 +30,8 @@ struct Members : port::Peers {
   std::optional<ring::Ring> ring;
   std::set<NodeId> gone;
   Instant now{100s};
-  Reaches reaches;
+  std::set<PartitionId> recovering;
+  Reaches reaches{recovering};
 };
 
 }  // namespace

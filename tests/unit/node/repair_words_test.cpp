@@ -72,5 +72,5 @@ TEST_CASE("tombstones are a problem only while somebody who has to see them is d
 TEST_CASE("partitions that are recovering are told with what to do") {
   const auto problem = recovering_problem(7);
   CHECK(problem.what.starts_with("7 partitions of this node are recovering"));
-  CHECK(problem.advice.starts_with("keep the other nodes running"));
+  CHECK(problem.advice.starts_with("it needs all other replicas: keep them running"));
 }

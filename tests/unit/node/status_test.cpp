@@ -110,6 +110,16 @@ TEST_CASE_FIXTURE(Cluster, "two dead nodes break the quorum of the partitions th
   CHECK(says(reply, "was stopped"));
 }
 
+TEST_CASE_FIXTURE(Cluster, "a recovering replica is named, and counts toward no quorum") {
+  lose(3, wire::MemberState::dead);
+  StatusSource source{&*ring, list_members(gossip, &*ring, {1}), peers, {}};
+  for (PartitionId partition : ring->partitions_of({3}))
+    if (ring->owns({4}, partition)) source.recovering[{4}].insert(partition);
+  const auto reply = make_status(source);
+  CHECK(reply.partitions_below_quorum == source.recovering.at({4}).size());
+  CHECK(says(reply, "partitions of node 'n4'"));
+}
+
 TEST_CASE_FIXTURE(Cluster, "a node that is alive without a connection is a network to look at") {
   peers.gone.insert({2});
   CHECK(says(status(), "alive but this node has no connection"));
