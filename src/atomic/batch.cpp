@@ -99,6 +99,8 @@ void run_batch(Register& state, Ballot ballot, Batch& batch, const Promises& pro
                bool is_steady) {
   if (state.ballot.round == 0) state = absent_register(ballot.round, view);
   state.ballot = ballot;
+  // All replicas may have lost the key's last writes. Their versions are unknown, but lie below that of the present.
+  if (view.reincarnated || !view.ring.lineages().empty()) state.next_version_min = initial_version(0, view.time);
   if (view.ring.policy().incarnations) state.retiring.reset();
   expire(state, view.time);
   const bool sweeps = !state.value && !batch.empty() && batch.back().purpose == Purpose::sweep;

@@ -72,7 +72,7 @@ void remove_value(Register& state, const ClusterTime& time) {
   if (state.queue.empty()) return;
   state.value = std::move(state.queue.front().value);
   state.expires = state.queue.front().expires;
-  ++state.version;
+  state.version = std::max(state.version + 1, state.next_version_min);
   state.queue.erase(state.queue.begin());
 }
 
@@ -129,7 +129,7 @@ std::optional<Receipt> change(Register& state, const Operation& operation, const
     state.value = receipt.reply = std::to_string(sum_of(state.value, operation.addend).value());
   if (!operation.receipts.empty() && !planted(Bug::receipts_not_restored))
     state.receipts.merge(decode_receipts(operation.receipts).value_or(Receipts{}));
-  receipt.version = state.version = std::max(state.version + 1, operation.version_min);
+  receipt.version = state.version = std::max({state.version + 1, state.next_version_min, operation.version_min});
   return receipt;
 }
 

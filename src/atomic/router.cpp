@@ -14,6 +14,8 @@ namespace {
 constexpr Duration subscribed_read_timeout = 2s;
 constexpr Duration retry_pause = 20ms;
 constexpr Duration failover_delay = 250ms;
+/// An admission that takes longer may need the operator, so the client is told the cause.
+constexpr Duration admission_wait = 1s;
 /// Added to the age that a client reports, for the time that its retry was in transit.
 constexpr Duration transit_allowance = 1s;
 constexpr const char* no_answer = "a replica that had the request has stopped answering";
@@ -102,12 +104,13 @@ void Router::forward(Route route, Step& step) {
   const ring::Key& key = route.request.key;
   const wire::RequestId request = step.next_request();
   const Duration left = route.deadline - step.view.now;
+  const Duration waited = *route.request.timeout - left;
+  const bool may_wait = left > 3 * retry_pause && (step.view.admitted || waited < admission_wait);
   route.since = step.view.now;
   route.proposer = choose_proposer(key, route.tried, step);
   if (route.proposer) {
     if (route.proposer != step.self) step.out.notice(port::NoticeKind::request_forwarded);
     Operation operation = route.request.operation;
-    const Duration waited = *route.request.timeout - left;
     if (operation.retry_age_ms)
       *operation.retry_age_ms += (transit_allowance + waited) / 1ms;
     else if (route.in_doubt)
@@ -115,7 +118,7 @@ void Router::forward(Route route, Step& step) {
     // The proposer gives up first, since only it can tell that a write had no effect.
     step.send(route.proposer, wire::AtomicForward{request, step.version_of(key), key.bytes, std::move(operation),
                                                   left * 9 / 10, !route.client});
-  } else if (route.error && is_transient(route.error->code) && left > 3 * retry_pause) {
+  } else if (route.error && is_transient(route.error->code) && may_wait) {
     route.tried.clear();
     route.error.reset();
   } else {

@@ -41,7 +41,8 @@ std::optional<Acceptor::Reply> Acceptor::on_accept(NodeId from, const wire::Paxo
   ensure(message.epoch == vote_.epoch, "an acceptor votes on one epoch at a time");
   if (message.ballot < vote_.promised && !planted(Bug::promise_forgotten))
     return Reply{from, wire::PaxosAccepted{vote_.epoch, message.ballot, vote_.promised}};
-  vote_.promised = vote_.accepted = message.ballot;
+  vote_.promised = std::max(vote_.promised, message.ballot);
+  vote_.accepted = message.ballot;
   vote_.ring = message.ring;
   save({from, wire::PaxosAccepted{vote_.epoch, message.ballot, message.ballot}}, out);
   return std::nullopt;

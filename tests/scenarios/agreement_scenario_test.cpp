@@ -50,11 +50,53 @@ TEST_CASE("agreement: after a restore of all nodes, plain keys work, and one com
   scene.world.run_for(15s);
   scene.write(0, {.value = "x"});
   CHECK(scene.values(1) == Values{"x"});
-  CHECK(scene.count(0).empty());
+  const Instant asked = scene.world.now();
+  CHECK(scene.refusal(0, port::AtomicRequest{ring::Key::make_atomic("", "k").value(), {}, 10s})
+            .message.contains("lost data"));
+  CHECK(scene.world.now() < asked + 1200ms);
   CHECK(scene.refusal(0, AgreementScene::setting("first")).message.contains("'kvcli cluster recover'"));
   for (HostIndex host = 0; host < 3; ++host) CHECK(scene.problems(host).contains("'kvcli cluster recover'"));
   REQUIRE(scene.force(1));
   check_working(scene, 2, 0);
+}
+
+TEST_CASE("agreement: versions that all nodes have lost are not issued again") {
+  for (const HostIndex hosts : {1, 3}) {
+    AgreementScene scene(hosts);
+    const port::AtomicRequest put{ring::Key::make_atomic("", "k").value(), {.kind = wire::AtomicOperation::Kind::put}};
+    scene.ask<port::AtomicReply>(0, put);
+    for (HostIndex host = 0; host < hosts; ++host) scene.snapshots[host] = scene.world.host(host).disk().copy();
+    const std::uint64_t lost = scene.ask<port::AtomicReply>(0, put).version;
+    for (HostIndex host = 0; host < hosts; ++host) scene.roll_back(host);
+    scene.world.run_for(15s);
+    if (hosts > 1) REQUIRE(scene.force(0));
+    scene.world.run_for(15s);
+    CHECK(scene.ask<port::AtomicReply>(0, put).version > lost);
+  }
+}
+
+/// Returns how many scans at a restored node show a key whose delete all replicas had seen and reaped.
+static std::size_t scans_with_reaped_key(QuorumLevel r) {
+  AgreementScene scene;
+  const Bytes context = scene.write(0, {.value = "x", .w = all_replicas}).context;
+  scene.snapshots[2] = scene.world.host(2).disk().copy();
+  scene.write(0, {.tombstone = true, .context = context, .w = all_replicas});
+  for (HostIndex host = 0; host < 3; ++host)
+    REQUIRE(scene.world.run_until([&] { return scene.row(host).siblings.empty(); }, 1h));
+  scene.roll_back(2);
+  std::size_t shown = 0;
+  for (int second = 0; second < 60; ++second) {
+    scene.world.run_for(1s);
+    shown += scene.ask<port::ScanReply>(2, port::ScanRequest{.bucket = "bucket", .r = r}).items.size();
+  }
+  return shown;
+}
+
+TEST_CASE("agreement: a majority with a restored node shows no deleted key") { CHECK(scans_with_reaped_key({}) == 0); }
+
+// Its recovery ends once it lacks no write. It drops values whose tombstone is reaped only when the trees are compared.
+TEST_CASE("agreement: a restored node alone shows no deleted key" * doctest::expected_failures(1)) {
+  CHECK(scans_with_reaped_key(one_replica) == 0);
 }
 
 TEST_CASE("agreement: a restored node beside a dead one needs that node, or its forced removal") {

@@ -142,7 +142,10 @@ TEST_CASE("one that is dead can be removed though another one is in doubt, and e
     scene.world.host(0).disk().move_to_another();
     scene.world.host(0).start();
     scene.world.run_for(20s);
-    scene.order(1, port::ChangeRequest::Kind::remove, {2});
+    const bool force = hosts == 3;  // the one intact member cannot readmit the other
+    if (force) CHECK(scene.asked(1, Changing::Kind::remove, {2}).contains("'kvcli cluster remove n2 --force'"));
+    const port::ChangeRequest removal{.kind = Changing::Kind::remove, .nodes = {scene.name(2)}, .force = force};
+    REQUIRE(std::holds_alternative<port::ChangeReply>(scene.world.ask(1, removal).value()));
     const auto violation = Settling(scene.world, 60s).run();
     REQUIRE_MESSAGE(!violation, violation->what);
     for (const HostIndex host : {0, 1}) CHECK(scene.get_of_all(host, 0).values.contains(put));
