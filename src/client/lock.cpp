@@ -114,7 +114,10 @@ class Lock::Lease {
     Result<bool> taken = claim(timeout_);
     // A waiter settles a doubt in its next attempt.
     const bool in_doubt = place_ == 0ms && !taken && taken.error().outcome == Outcome::in_doubt;
-    if (in_doubt) taken = claim(timeout_);
+    if (in_doubt) {
+      const auto current = keys_.get(name_, {.bucket = bucket_});
+      taken = current && current->found() && current->value != owner_ ? Result<bool>(false) : claim(timeout_);
+    }
     for (int claims = 1; claims < slow_claims_max && taken.value_or(false) && !is_fresh(); ++claims)
       taken = claim(timeout_);
     if (!taken && place_ == 0ms) return final_error(std::move(taken).error(), in_doubt || version_ != 0);
