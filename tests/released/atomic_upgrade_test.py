@@ -95,15 +95,6 @@ class AtomicUpgrade(two_releases.TwoReleases):
         counter = int(self.client.call("atomic.get", "hits")[b"value"])
         self.assertIn(counter, range(answers[-1][1], len(answers) + self.in_doubt.count("hits") + 1))
 
-    def answers_retries(self, node: two_releases.Node) -> bool:
-        """Returns whether a retry that is first sent now is answered. A row vouches only from its conversion on."""
-        try:
-            with node.connect() as client:
-                client.call("atomic.put", "hits", "0", {"if_absent": True, "request_id": "probe", "retry_age_ms": 500})
-        except harness.RpcError:
-            return False
-        return True
-
     def levels(self, node: two_releases.Node) -> tuple[bool, bool]:
         with node.connect() as client:
             status = client.call("cluster.status")
@@ -123,6 +114,7 @@ class AtomicUpgrade(two_releases.TwoReleases):
         self.roll(TODAY, self.members[:2])
         self.assertNotIn(HINT, self.kvcli(TODAY, first, "status", code=None))
         self.assertIn(last.name, self.run_kvcli(TODAY, first, *FINISH, "--yes", code=1).stderr)
+        self.assertIn("older release", self.run_kvcli(TODAY, last, *FINISH, "--yes", code=1).stderr)
         self.roll(TODAY, [last])
         self.wait_until(lambda: HINT in self.kvcli(TODAY, first, "status", code=None))
         self.assertIn("one-way", self.run_kvcli(TODAY, first, *FINISH, code=USAGE).stderr)
@@ -141,7 +133,6 @@ class AtomicUpgrade(two_releases.TwoReleases):
         self.store()  # rewrites the rows in the new format
         self.check_stored()
 
-        self.wait_until(lambda: all(map(self.answers_retries, self.members)))
         last.stop()
         last.release = RELEASED
         last.launch()

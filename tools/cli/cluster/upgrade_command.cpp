@@ -1,14 +1,32 @@
+#include <algorithm>
+#include <cstring>
+
 #include "cli/agreement.hpp"
 #include "cli/commands.hpp"
 #include "cli/security/policy_report.hpp"
 
 namespace starling::cli {
+namespace {
+
+/// Such a node would answer only for the upgrade to its own release.
+bool answered_by_older_member(const api::Status& status) {
+  const auto self = std::ranges::find_if(status.members, &api::Member::self);
+  return self != status.members.end() && std::ranges::any_of(status.members, [&](const api::Member& member) {
+           return member.in_ring && strverscmp(member.release.c_str(), self->release.c_str()) > 0;
+         });
+}
+
+}  // namespace
 
 ExitCode finish_upgrade(Session& session, bool yes) {
   const auto client = session.client();
   if (!client) return report(client.error());
   const auto status = (*client)->status();
   if (!status) return report(status.error());
+  if (answered_by_older_member(*status)) {
+    say("kvcli: the node runs an older release than other members: upgrade every member first");
+    return ExitCode::error;
+  }
   if (status->upgrade_pending) {
     say(status->upgrade_finished
             ? "Finishing the upgrade enables the features that older releases cannot read: watches, lock queues\nand "
