@@ -44,8 +44,8 @@ class Quorums(harness.SystemTest):
         behind = self.replica_that_is_behind()
         library = self.enterContext(starling.Client("{}:{}".format(*behind.client), timeout=60)).bucket("b")
 
-        def http(method, key, body=None):
-            url = f"http://{behind.settings['listen.http']}/v1/kv/{key}?bucket=b"
+        def http(method, target, body=None):
+            url = f"http://{behind.settings['listen.http']}/v1/kv/{target}bucket=b"
             urllib.request.urlopen(urllib.request.Request(url, body, method=method), timeout=60).close()
 
         writes = {"kvcli delete": lambda key: self.kvcli(behind, "-b", "b", "delete", key),
@@ -53,8 +53,8 @@ class Quorums(harness.SystemTest):
                   "python delete": library.delete,
                   "python mdelete": lambda key: library.mdelete([key]),
                   "python put": lambda key: library.put(key, "new"),
-                  "http delete": lambda key: http("DELETE", key),
-                  "http put": lambda key: http("PUT", key, b"new")}
+                  "http delete": lambda key: http("DELETE", f"{key}?"),
+                  "http put": lambda key: http("PUT", f"{key}?replace=1&", b"new")}
         for key, (name, write) in zip(KEYS[:140], itertools.cycle(writes.items())):
             write(key)
             values = [value[:3] for value in library.read(key, r="all").values]
