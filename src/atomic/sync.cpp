@@ -27,9 +27,10 @@ Sync::Sync(Ceiling& ceiling, BytesView witnessed, bool damaged, const std::set<P
   ByteReader in(witnessed);
   in.require(in.byte() == witnessed_format && !planted(Bug::witness_not_saved));
   while (!in.finished() && !in.failed()) {
-    auto& [version, vote] = witnessed_[NodeId{in.fixed64()}];
-    version = {in.varint()};
-    vote = {{static_cast<std::uint16_t>(in.varint())}, {in.fixed64()}, in.varint()};
+    const NodeId peer{in.fixed64()};
+    const Epoch version{in.varint()};
+    const wire::AtomicSyncReply::Vote vote{{static_cast<std::uint16_t>(in.varint())}, {in.fixed64()}, in.varint()};
+    witnessed_.try_emplace(peer, version, vote);
   }
 }
 
