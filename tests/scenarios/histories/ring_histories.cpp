@@ -111,8 +111,11 @@ std::vector<Violation> write_at_one_who_left() {
   scene.world.run_for(30s);
   const auto ring = ring_at(scene.world, stays);
   REQUIRE((ring->settled() && ring->epoch().value > 1));
+  scene.world.host(leaves).kill();
   scene.world.heal();
-  REQUIRE(scene.world.run_until([&] { return !scene.world.host(leaves).up(); }, 60s));
+  scene.world.host(leaves).start();  // connects to all at once: it hands over only to the owners that it reaches
+  scene.world.run_for(60s);
+  scene.world.host(leaves).kill();
   scene.world.retire(leaves);
   return scene.verdict_with_replicas(1);
 }
