@@ -313,6 +313,24 @@ def rollback(column):
     return cluster
 
 
+@event
+def recover(column):
+    """All nodes start as restored ones, one of them a round behind, and the operator follows the status."""
+    cluster = populated(column)
+    cluster.leave_one_behind()
+    for node in cluster.members:
+        node.kill()
+    for node in cluster.members:
+        node.flags = ["--restored"]
+        node.launch()
+    for node in cluster.members:
+        node.wait_for("ready:")
+    wait_until(lambda: "kvcli cluster recover" in cluster.kvcli("status", code=None).stdout, "the status has advice")
+    eventually(lambda: cluster.kvcli("cluster", "recover", "--yes"))
+    cluster.await_contact()
+    return cluster
+
+
 def fill_disk(cluster, node):
     """Takes the free space, and then the space that the node has preallocated."""
     def is_full():

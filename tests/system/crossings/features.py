@@ -1,5 +1,7 @@
 """The rows of the table."""
 
+import concurrent.futures
+import contextlib
 import hashlib
 import os
 import secrets
@@ -155,6 +157,33 @@ class AtomicKeys(Feature):
         expect(bucket.write("atomic.add", "counter", 1, request_id=request_id)[b"value"], total, "the counter")
         bucket.record_atomic("counter", b"%d" % total, None)
         cluster.truth.held[self.name, cluster.prefix] = cluster.name, request_id, total
+
+
+class Locks(Feature):
+    name = "locks"
+
+    def write(self, cluster, number):
+        """Passes a lock along its queue while a waiter watches it through another node."""
+        bucket, key = cluster.bucket(self.name), f"lock {number}"
+        version = bucket.atomic_put(key, if_absent=True)
+        if any(node.call("cluster.status").get(b"upgrade_pending", True) for node in cluster.running()):
+            return
+        for waiter in ("cancelled", "first", "second"):
+            expect(bucket.write("atomic.put", key, waiter, if_absent=True, queue_ms=60_000)[b"applied"], False, waiter)
+        bucket.write("atomic.delete", key, if_value="cancelled")
+
+        def watch(node):
+            with node.connect() as client:
+                for _ in looks(every=0.2):
+                    with contextlib.suppress(RpcError):
+                        return client.call("atomic.watch", cluster.prefix + key, version, {"bucket": self.name})
+
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            woken = pool.submit(watch, cluster.coordinator())
+            bucket.write("atomic.delete", key, if_version=version)
+            expect(woken.result(timeout=20)[b"value"], b"first", "the next holder, before the watch's own timeout")
+        bucket.write("atomic.delete", key, if_value="second")
+        bucket.atomic_put(key)
 
 
 class RedisClient(redis_harness.RespClient):
