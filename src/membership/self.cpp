@@ -25,9 +25,8 @@ Self::Heard Self::hear(const MemberUpdate& said) {
   // No other process runs at our own address, so that is a life which this directory has forgotten.
   if (is_other_life && said.peer == statement_.peer)
     return begin_generation_after(said.generation) ? Heard::outgrown : Heard::known;
-  if (said.generation > statement_.generation) return is_trusted_ ? answer_rival(said) : answer_later_life(said);
+  if (is_other_life) return is_trusted_ ? answer_rival(said) : answer_later_life(said);
   if (said.generation < statement_.generation) return accused ? Heard::stale : Heard::known;
-  if (said.nonce != statement_.nonce) return is_trusted_ ? answer_rival(said) : Heard::copied;
   if (has_left()) return Heard::known;
   if (said.state == MemberState::left) {
     // Final for this generation, even if a member made it up.

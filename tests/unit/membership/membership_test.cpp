@@ -165,6 +165,9 @@ TEST_CASE("our identity in another process stops us, once, with words that say w
   auto copy = member.about_us(MemberState::alive);
   copy.nonce += 1;
   copy.peer.port += 1;
+  member.say(LoneMember::peer(0), wire::Gossip{}, {copy});
+  REQUIRE(member.halts.empty());  // it may be a boot that our directory has forgotten
+  ++copy.generation.value;
   member.say(LoneMember::us(), wire::Ping{1, {}}, {copy}, LoneMember::address_of(NodeId{60}));
   member.say(LoneMember::peer(0), wire::Gossip{}, {copy});
   CHECK(member.count(NoticeKind::identity_copied) == 1);

@@ -77,11 +77,13 @@ TEST_CASE("once we have left, nothing brings us back") {
   CHECK(self.has_left());
 }
 
-TEST_CASE("another nonce in our generation is a copy of our directory") {
+TEST_CASE("another nonce in our generation may be a forgotten boot; it is a copy if it answers") {
   Self self(boot());
   auto copy = heard(MemberState::alive, 0);
   copy.nonce = 98;
   copy.peer.port = 1;
+  CHECK(self.hear(copy) == Self::Heard::outgrown);
+  copy.generation = self.statement().generation;
   CHECK(self.hear(copy) == Self::Heard::copied);
 }
 
