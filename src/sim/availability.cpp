@@ -44,6 +44,14 @@ class Replicas {
       return has_quorum(list, strength, [&](HostIndex host) { return conditions_.has_space(host, started()); });
     });
   }
+  /// Paxos needs the same replicas for both.
+  bool can_vote() const {
+    return std::ranges::all_of(ring_.write_lists(partition_), [&](std::span<const NodeId> list) {
+      return has_quorum(list, Op::Strength::majority, [&](HostIndex host) {
+        return conditions_.reads(host, partition_, started()) && conditions_.has_space(host, started());
+      });
+    });
+  }
 
   /// Returns whether the node coordinates a write itself.
   bool include_asked() const {
@@ -116,6 +124,7 @@ std::optional<Exemption> Availability::find_obstacle(const Needs& needs, const A
     const Replicas replicas(conditions_, attempt, *ring, partition);
     if ((needs.read && !replicas.can_read(*needs.read)) || (needs.write && !replicas.can_write(*needs.write)))
       return Exemption::no_quorum;
+    if (needs.chooses_replica && !replicas.can_vote()) return Exemption::no_quorum;
     if (needs.write && !needs.chooses_replica && replicas.overlook_full_disk()) return Exemption::undetected_failure;
     const bool chooses = needs.chooses_replica || (needs.write && !replicas.include_asked());
     if (chooses && !replicas.are_clearly_up_or_down()) return Exemption::undetected_failure;
