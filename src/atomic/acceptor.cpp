@@ -13,6 +13,8 @@ namespace starling::atomic {
 
 namespace {
 
+/// A disk that has not answered for so long takes no prepares, so that routers move on to another proposer.
+constexpr Duration disk_hang = 3s;
 constexpr std::size_t closed_slots = 65'536;
 constexpr std::size_t open_keys_max = 65'536;
 
@@ -60,6 +62,9 @@ void Acceptor::begin(Work work, Step& step) {
   if (epoch_of(work.request) != step.version_of(work.key))  // it has waited
     return reply(work, Error{ErrorCode::stale_ring, "the replicas of the key have changed; try again"}, 0, step);
   if (auto may = sync_.may_vote(partition, step.view); !may) return reply(work, may.error(), 0, step);
+  const bool hangs = !stored_.empty() && step.view.now >= stored_.begin()->second.submitted + disk_hang;
+  if (hangs && std::holds_alternative<wire::AtomicPrepare>(work.request))
+    return reply(work, Error{ErrorCode::not_ready, "the disk of a replica of the key does not answer"}, 0, step);
   const std::uint64_t round = round_of(work.request);
   ceiling_.observe(round, step);
   if (round > ceiling_.durable()) return above_ceiling_.push_back(std::move(work));
@@ -103,6 +108,7 @@ bool Acceptor::accept_own(const wire::AtomicAccept& accept, storage::Put put, St
 void Acceptor::submit(wire::RequestId request, Work work, storage::Command command, Step& step) {
   ensure(round_of(work.request) <= ceiling_.durable(), "a restart keeps every promise");
   Open& key = open(work.key.token);
+  work.submitted = step.view.now;
   work.promised_before = std::exchange(key.promised, std::max(key.promised, round_of(work.request)));
   ++(std::holds_alternative<wire::AtomicPrepare>(work.request) ? key.reads : key.writes);
   stored_.emplace_hint(stored_.end(), request, std::move(work));

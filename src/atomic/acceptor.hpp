@@ -45,6 +45,7 @@ class Acceptor {
     Request request;
     std::size_t bytes{};
     std::uint64_t promised_before{};
+    Instant submitted{};
   };
   /// The state of a key that has an open promise, or work in storage.
   struct Open {

@@ -78,6 +78,14 @@ TEST_CASE_FIXTURE(PaxosWorld, "operations from all nodes share a round") {
   CHECK(writes == 2 * 3);
 }
 
+TEST_CASE_FIXTURE(PaxosWorld, "a proposer whose disk hangs leaves writes to another replica") {
+  ask(a, put("x"));
+  host(a).disk_stalled = true;
+  ask(a, put("hangs"));
+  skip(1min);
+  CHECK(ask(d, put("y")).value().applied);
+}
+
 TEST_CASE_FIXTURE(PaxosWorld, "writes without an id leave one receipt for each node") {
   for (std::uint64_t i = 0; i < 200; ++i) ask(NodeId{i % 4 + 1}, increment());
   CHECK(row(c).siblings.at(0).value.size() < 256);
