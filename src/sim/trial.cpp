@@ -258,6 +258,10 @@ class Trial {
       result_.story = story_of(atomics_.history(), all.front().ops, faults_in_order());
     for (const Coverage& part : {ledger_.coverage(), of_history.coverage, plain_.coverage, atomic_.coverage})
       result_.coverage.add(part);
+    if (votes_lost_ && has_reported_two_rings()) {  // the cluster then waits for its operator
+      all.clear();
+      result_.coverage.excuse("one ring", Exemption::unnoticed_rollback);
+    }
     result_.hosts = setting_.hosts;
     result_.seed = config_.seed;
     result_.trace = world_.trace().hash();
@@ -272,6 +276,14 @@ class Trial {
       result_.in_doubt += op.outcome == Outcome::in_doubt ? 1 : 0;
       result_.stood_in += op.stood_in ? 1 : 0;
     }
+  }
+
+  /// Returns whether one epoch has two rings, and at least two nodes have said so.
+  bool has_reported_two_rings() {
+    std::size_t reporters = 0;
+    for (HostIndex host = 0; host < world_.hosts(); ++host)
+      reporters += world_.host(host).noticed(port::NoticeKind::rings_conflict) > 0 ? 1 : 0;
+    return reporters >= 2 && std::ranges::count(ledger_.violations(), "one ring", &Violation::rule) > 0;
   }
 
   /// Returns whether another fault may cut off or restart the nodes that would expose a rollback or a copy.
@@ -292,6 +304,7 @@ class Trial {
     const bool loses_votes = is_clone || (fault.kind == FaultKind::restore && !setting_.announces_restores);
     const ring::Ring* ring = moves_.ring_of(forgetful_);
     if (!loses_votes || !ring || !may_go_unnoticed(fault)) return;
+    votes_lost_ = true;
     for (std::size_t key = 0; key < AtomicWorkload::keys; ++key) {
       if (!ring->owns(world_.host(forgetful_).id(), ring->partition_of(atomics_.token_of(key)))) continue;
       Instant& since = rollbacks_.try_emplace(key, unbounded).first->second;
@@ -329,6 +342,7 @@ class Trial {
   AtomicWorkload atomics_{world_, config_.seed, atomic_};
   Availability atomic_availability_{conditions_, atomic_};
   std::map<std::size_t, Instant> rollbacks_;
+  bool votes_lost_{};  ///< perhaps, to a rollback or copy that no node could detect
   Dump end_;
   TrialResult result_;
   bool recovering_{};
