@@ -99,6 +99,15 @@ TEST_CASE("agreement: a restored node alone shows no deleted key" * doctest::exp
   CHECK(scans_with_reaped_key(one_replica) == 0);
 }
 
+TEST_CASE("a new member learns of a hung disk that cannot store its ring") {
+  AgreementScene scene;
+  scene.world.host(2).disk().stall(1min);
+  scene.write(0, {.value = "x"});
+  scene.world.add_host({scene.world.host(0).peer()}).start();
+  scene.world.run_for(15s);
+  CHECK(scene.problems(3).contains("is slow"));
+}
+
 TEST_CASE("agreement: a restored node beside a dead one needs that node, or its forced removal") {
   AgreementScene scene;
   REQUIRE(scene.count(0) == "1");
