@@ -41,8 +41,8 @@ int Wal::on_commit(void* self, sqlite3*, const char*, int pages) {
 Result<> Wal::maintain(Engine::Pace pace) {
   const bool idle = pace == Engine::Pace::idle;
   if (beside_ && !idle) return checkpoint_in_background();
-  if (pages_ <= (idle ? 0 : begin_pages_)) return {};
-  if (idle) return empty();
+  if (idle && (pages_ > 0 || untruncated_)) return empty();
+  if (pages_ <= begin_pages_) return {};
   auto folded = fold_states();
   return folded ? checkpoint(SQLITE_CHECKPOINT_PASSIVE) : folded;
 }
@@ -99,6 +99,7 @@ Result<> Wal::checkpoint(int mode) {
   if (!done) return std::unexpected(done.error());
   ensure(done->in_log == done->moved, "a reader was left open");
   pages_ = 0;
+  untruncated_ = mode != SQLITE_CHECKPOINT_TRUNCATE;
   ++checkpoints_;
   return {};
 }
