@@ -114,9 +114,10 @@ class Lock::Lease {
     Result<bool> taken = claim(timeout_);
     // A waiter settles a doubt in its next attempt.
     const bool in_doubt = place_ == 0ms && !taken && taken.error().outcome == Outcome::in_doubt;
-    if (in_doubt) {
+    if (in_doubt) taken = claim(timeout_);
+    if (in_doubt && !taken && taken.error().outcome == Outcome::in_doubt) {
       const auto current = keys_.get(name_, {.bucket = bucket_});
-      taken = current && current->found() && current->value != owner_ ? Result<bool>(false) : claim(timeout_);
+      if (current && current->found() && current->value != owner_) return false;
     }
     for (int claims = 1; claims < slow_claims_max && taken.value_or(false) && !is_fresh(); ++claims)
       taken = claim(timeout_);

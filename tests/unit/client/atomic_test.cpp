@@ -204,6 +204,12 @@ TEST_CASE("a lock settles an acquisition in doubt by the owner id, and starts a 
   CHECK(script.options(3) == R"({"if_version":8,"ttl_ms":3600000})");
 }
 
+TEST_CASE("a lock whose attempts stay in doubt is busy if a read finds another holder") {
+  ScriptedNode script({"IN_DOUBT", "DENIED", "IN_DOUBT", "DENIED", held_by_other, held_by_other});
+  api::Client client = client_of({script.node.address()});
+  CHECK(api::Lock::acquire(client, "job", {.ttl = 1h, .wait = 0s}).error().code == api::ErrorCode::timed_out);
+}
+
 TEST_CASE("a release deletes a newer version only if the owner is the same") {
   for (const char* current : {own_at_8, held_by_other}) {
     ScriptedNode script({applied_as_7, R"({"applied": false})", current, applied_as_9});
