@@ -44,7 +44,7 @@ class Wal {
   std::uint64_t begin_pages_;  ///< WAL size at which a checkpoint starts
   std::uint64_t pages_{};
   bool untruncated_{};  ///< the last checkpoint has left the file at its size
-  bool committed_{};  ///< true after the first commit
+  bool committed_{};    ///< true after the first commit
   std::uint64_t checkpoints_{};
 };
 
