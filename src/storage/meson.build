@@ -3,7 +3,7 @@ storage_sources = files(
   'log/compactor.cpp', 'log/disk_files.cpp', 'log/entry.cpp', 'log/file_names.cpp', 'log/frame.cpp', 'log/index.cpp', 'log/log.cpp',
   'log/log_engine.cpp', 'log/recovery.cpp', 'log/free_space.cpp', 'log/salvage_log.cpp', 'log/saved_index.cpp', 'log/segment_cache.cpp', 'log/segment_copy.cpp', 'reserve.cpp', 'log/store.cpp', 'memory/memory_engine.cpp', 'partition_index.cpp', 'pending_changes.cpp', 'renaming.cpp', 'replaced_writes.cpp', 'row.cpp', 'row_page.cpp', 'salvage.cpp', 'seal.cpp',
   'bucket_index.cpp', 'outline.cpp', 'log/row_labels.cpp', 'log/store_scan.cpp', 'sqlite/bucket_table.cpp',
-  'log/damage.cpp', 'log/files.cpp', 'log/manifest.cpp', 'log/staged_log.cpp',
+  'log/damage.cpp', 'log/files.cpp', 'log/log_reads.cpp', 'log/manifest.cpp', 'log/staged_log.cpp',
   'shard_full_disk.cpp', 'shard_hints.cpp', 'shard_pages.cpp', 'shard_partitions.cpp', 'shard_reads.cpp',
   'shard_recovery.cpp', 'shard_trees.cpp', 'sibling_limits.cpp', 'sqlite/check_mark.cpp', 'sqlite/checkpointer.cpp',
   'sqlite/configure.cpp', 'sqlite/database.cpp', 'sqlite/file_layer.cpp', 'sqlite/file_lock.cpp',
