@@ -23,7 +23,6 @@ namespace {
 
 /// Returns false during a rolling upgrade: an older replica recognises a retry only by the id as the client sent it.
 bool all_bind_requests(const ReplicaSet& replicas, const Step& step) {
-  if (step.view.ring.policy().upgrade_finished) return true;  // gossip may not have told the releases yet
   for (std::uint32_t place = 0; place < replicas.size(); ++place) {
     const NodeId node = replicas[place];
     if (node != step.self && step.view.peers.speaks(node) < 3 && step.reachable(node)) return false;

@@ -36,7 +36,8 @@ void Membership::start(ClusterId cluster, std::vector<wire::MemberUpdate> known,
   rearm(now, out);
 }
 
-void Membership::on_ring(Epoch epoch, std::set<NodeId> members) {
+void Membership::on_ring(Epoch epoch, std::set<NodeId> members, wire::Version required) {
+  required_ = required;
   courier_.set_epoch(epoch);
   outreach_.expect(std::move(members));
 }
@@ -79,7 +80,7 @@ wire::Version Membership::spoken_by_all() const {
 
 wire::Version Membership::speaks(NodeId node) const {
   const auto* member = view_.find(node);
-  return member ? member->speaks : wire::oldest_version;
+  return member ? std::max(member->speaks, required_) : required_;
 }
 
 bool Membership::suspected(NodeId node) const {

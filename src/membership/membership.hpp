@@ -62,7 +62,8 @@ class Membership final : public port::Peers {
 
   /// Our ring, before start() and whenever it changes. Gossip carries its epoch, so a node that is behind learns so.
   /// Its members are missed until they are back, those too that said goodbye: who was stopped will start again.
-  void on_ring(Epoch epoch, std::set<NodeId> members);
+  /// They all speak the `required` version of the peer protocol, even if gossip has not said so yet.
+  void on_ring(Epoch epoch, std::set<NodeId> members, wire::Version required = wire::oldest_version);
   struct EpochHeard {
     Epoch epoch;
     NodeId from;
@@ -139,6 +140,7 @@ class Membership final : public port::Peers {
   std::set<NodeId> broken_;
   FlapDetector breaks_;
   EpochHeard highest_epoch_;
+  wire::Version required_{wire::oldest_version};
 };
 
 }  // namespace starling::membership

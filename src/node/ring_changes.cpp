@@ -129,7 +129,7 @@ void RingChanges::on_saved(Cluster& cluster, const Result<storage::Answer>& answ
 /// The order matters: what this node has to do for the change must be known before anybody asks how far it has come.
 void RingChanges::adopt(Cluster& cluster, const ring::Ring& before, Instant now, port::Outbox& out) {
   const ring::Ring& ring = cluster.ring();
-  cluster.membership.on_ring(ring.epoch(), member_ids(ring));
+  cluster.membership.on_ring(ring.epoch(), member_ids(ring), port::required_version(ring));
   cluster.votes.on_ring(ring);
   cluster.voters.on_ring();
   if (!cluster.votes.admitted()) cluster.votes.recover_votes(now, out);

@@ -395,6 +395,13 @@ TEST_CASE("what the book says of ourselves makes this life later than that one")
   CHECK(room.self().generation == Generation{8});
 }
 
+TEST_CASE("a member that gossip has not described speaks the version that the ring requires") {
+  LoneMember member;
+  const NodeId unheard{77};
+  member.room.on_ring(Epoch{2}, {LoneMember::us(), unheard}, wire::policy_version);
+  CHECK(member.room.speaks(unheard) == wire::policy_version);
+}
+
 TEST_CASE("stale timers are ignored") {
   LoneMember member(2);
   member.forget();
