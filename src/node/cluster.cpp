@@ -121,12 +121,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   secret_rollover.poll(view(now), epochs, votes, out);
   clock.tick(view(now), out);
   atomic.poll(view(now), out);
-  slow_disks.tick(view(now), tickets, out);
-  // A hung disk cannot store the ring that names a new member.
-  if (const auto slow = slow_disks.members().find(boot.node); slow != slow_disks.members().end())
-    for (const wire::MemberUpdate& other : membership.members())
-      if (ring().find(other.node) == nullptr && other.node != boot.node && membership.reachable(other.node))
-        out.send(other.node, wire::CommitLatency{.mean = slow->second, .slow = true});
+  slow_disks.tick(view(now), membership, tickets, out);
   save_addresses(out);
   schedule_poll(now, out);
 }

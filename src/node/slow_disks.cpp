@@ -43,7 +43,8 @@ void SlowDisks::on_message(NodeId from, const wire::CommitLatency& report, Insta
   if (report.reply_wanted) out.send(from, wire::CommitLatency{.mean = latency_, .slow = slow_.contains(self_)});
 }
 
-void SlowDisks::tick(const port::View& view, port::Tickets& tickets, port::Outbox& out) {
+void SlowDisks::tick(const port::View& view, const membership::Membership& gossip, port::Tickets& tickets,
+                     port::Outbox& out) {
   std::erase_if(reports_,
                 [&](const auto& entry) { return view.now - entry.second.received > latency_report_lifetime; });
   std::erase_if(slow_, [&](const auto& entry) { return entry.first != self_ && !reports_.contains(entry.first); });
@@ -59,8 +60,10 @@ void SlowDisks::tick(const port::View& view, port::Tickets& tickets, port::Outbo
   const bool slow = slow_.contains(self_);
   const wire::CommitLatency report{.mean = slow ? slow_[self_] : latency_, .slow = slow, .reply_wanted = true};
   std::vector<NodeId> recipients;
-  for (const ring::Member& member : view.ring.members())
-    if (member.id != self_ && view.peers.reachable(member.id)) recipients.push_back(member.id);
+  for (const wire::MemberUpdate& other : gossip.members())  // a hung disk cannot store the ring that names a new member
+    if (other.node != self_ && gossip.reachable(other.node) && (slow || view.ring.find(other.node) != nullptr))
+      recipients.push_back(other.node);
+  std::ranges::sort(recipients);
   if (!slow && !was_slow && recipients.size() > compared_members_max) {
     std::ranges::rotate(recipients, std::ranges::upper_bound(recipients, self_));
     recipients.resize(compared_members_max);

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 
+#include "membership/membership.hpp"
 #include "port/client.hpp"
 #include "port/outbox.hpp"
 #include "port/peers.hpp"
@@ -25,7 +26,7 @@ class SlowDisks {
   void on_stored(const port::StorageAnswered& stored, Instant now);
   void on_message(NodeId from, const wire::CommitLatency& report, Instant now, port::Outbox& out);
   /// Ends a measuring period. Call it once a second.
-  void tick(const port::View& view, port::Tickets& tickets, port::Outbox& out);
+  void tick(const port::View& view, const membership::Membership& gossip, port::Tickets& tickets, port::Outbox& out);
 
   /// Returns the slow members, possibly this node too, with their commit latencies.
   const std::map<NodeId, Duration>& members() const { return slow_; }
