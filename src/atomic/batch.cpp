@@ -30,6 +30,12 @@ Register absent_register(std::uint64_t round, const port::View& view) {
   return state;
 }
 
+/// Returns the lowest version for a new value. If all replicas may have lost the key's last writes, their versions are
+/// unknown, but lie below that of the present.
+std::uint64_t version_min(const port::View& view) {
+  return view.reincarnated || !view.ring.lineages().empty() ? initial_version(0, view.time) : 0;
+}
+
 Result<> check_time(const Register& state, const Job& job, const ClusterTime& time) {
   const bool sets_deadline = job.operation.ttl_ms > 0U || job.operation.queue_ms != 0;
   if (!time.latest && (sets_deadline || (state.value && state.expires != 0)))
@@ -75,7 +81,7 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, const Promises& pr
   if (!possible) return std::unexpected(std::move(possible.error()));
 
   job.is_in_state = changes(state, operation);
-  auto receipt = change(state, operation, view.time);
+  auto receipt = change(state, operation, view.time, version_min(view));
   if (!receipt) return result_of(state, operation, nullptr, view.time);
   receipt->fingerprint = job.fingerprint;
   receipt->session = state.retiring ? 0 : operation.session;
@@ -99,17 +105,15 @@ void run_batch(Register& state, Ballot ballot, Batch& batch, const Promises& pro
                bool is_steady) {
   if (state.ballot.round == 0) state = absent_register(ballot.round, view);
   state.ballot = ballot;
-  // All replicas may have lost the key's last writes. Their versions are unknown, but lie below that of the present.
-  if (view.reincarnated || !view.ring.lineages().empty()) state.next_version_min = initial_version(0, view.time);
   if (view.ring.policy().incarnations) state.retiring.reset();
-  expire(state, view.time);
+  expire(state, view.time, version_min(view));
   const bool sweeps = !state.value && !batch.empty() && batch.back().purpose == Purpose::sweep;
   if (state.retiring && promises.settled()) retire_receipts(state, sweeps ? 0 : receipts_kept);
 
   for (Job& job : batch) {
     const std::uint64_t version_before = state.version;
     job.result = run_job(state, job, promises, view);
-    expire(state, view.time);
+    expire(state, view.time, version_min(view));
     ensure(state.version >= version_before, "a key's version only grows");
   }
   const std::uint64_t now_ms = view.time.earliest.unix_ms;

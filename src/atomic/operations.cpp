@@ -65,14 +65,14 @@ void enqueue(Register& state, const Operation& operation, const ClusterTime& tim
 }
 
 /// The first waiter takes the value's place in the same step, so that no other client finds the key absent.
-void remove_value(Register& state, const ClusterTime& time) {
+void remove_value(Register& state, const ClusterTime& time, std::uint64_t version_min) {
   state.value.reset();
   drop_expired_waiters(state, time);
   if (planted(Bug::queue_ignored)) state.queue.clear();
   if (state.queue.empty()) return;
   state.value = std::move(state.queue.front().value);
   state.expires = state.queue.front().expires;
-  state.version = std::max(state.version + 1, state.next_version_min);
+  state.version = std::max(state.version + 1, version_min);
   state.queue.erase(state.queue.begin());
 }
 
@@ -94,9 +94,9 @@ std::uint64_t initial_version(std::uint64_t round, const ClusterTime& time) {
   return planted(Bug::version_restarted) ? 0 : std::max(round, by_time);
 }
 
-bool expire(Register& state, const ClusterTime& time) {
+bool expire(Register& state, const ClusterTime& time, std::uint64_t version_min) {
   if (!state.value || !time.has_passed(state.expires)) return false;
-  remove_value(state, time);
+  remove_value(state, time, version_min);
   return true;
 }
 
@@ -111,7 +111,8 @@ bool overflows_queue(const Register& state, const Operation& operation, const Cl
   return waits(state, operation) && state.queue.size() >= queue_max && std::ranges::all_of(state.queue, is_rival);
 }
 
-std::optional<Receipt> change(Register& state, const Operation& operation, const ClusterTime& time) {
+std::optional<Receipt> change(Register& state, const Operation& operation, const ClusterTime& time,
+                              std::uint64_t version_min) {
   if (withdraws(state, operation)) state.queue.erase(std::ranges::find(state.queue, operation.value, &Waiter::value));
   if (!applies(state, operation)) {
     if (waits(state, operation)) enqueue(state, operation, time);
@@ -119,7 +120,7 @@ std::optional<Receipt> change(Register& state, const Operation& operation, const
   }
   Receipt receipt;
   if (operation.kind == Operation::Kind::remove) {
-    remove_value(state, time);
+    remove_value(state, time, version_min);
     return receipt;
   }
   const bool keeps_deadline = state.value && (operation.keep_ttl || operation.kind == Operation::Kind::add);
@@ -129,7 +130,7 @@ std::optional<Receipt> change(Register& state, const Operation& operation, const
     state.value = receipt.reply = std::to_string(sum_of(state.value, operation.addend).value());
   if (!operation.receipts.empty() && !planted(Bug::receipts_not_restored))
     state.receipts.merge(decode_receipts(operation.receipts).value_or(Receipts{}));
-  receipt.version = state.version = std::max({state.version + 1, state.next_version_min, operation.version_min});
+  receipt.version = state.version = std::max({state.version + 1, version_min, operation.version_min});
   return receipt;
 }
 

@@ -21,8 +21,9 @@ std::uint64_t fingerprint_of(const Operation& operation, Token key);
 /// follows the time, so that a cluster restored from a backup without the key is unlikely to repeat them.
 std::uint64_t initial_version(std::uint64_t round, const ClusterTime& time);
 
-/// Removes the value if its deadline has passed. Returns whether it did.
-bool expire(Register& state, const ClusterTime& time);
+/// Removes the value if its deadline has passed. Returns whether it did. Here and in change(), a new value gets at
+/// least `version_min`.
+bool expire(Register& state, const ClusterTime& time, std::uint64_t version_min);
 
 /// Returns whether the operation changes the value or the queue.
 bool changes(const Register& state, const Operation& operation);
@@ -30,7 +31,8 @@ bool changes(const Register& state, const Operation& operation);
 bool overflows_queue(const Register& state, const Operation& operation, const ClusterTime& time);
 
 /// Runs the operation. Returns its receipt if it is applied. A time to live needs `time.latest`.
-std::optional<Receipt> change(Register& state, const Operation& operation, const ClusterTime& time);
+std::optional<Receipt> change(Register& state, const Operation& operation, const ClusterTime& time,
+                              std::uint64_t version_min);
 
 /// Returns the answer to an operation that has this receipt, or null if it is not applied.
 wire::AtomicResult result_of(const Register& state, const Operation& operation, const Receipt* receipt,

@@ -10,8 +10,8 @@ namespace {
 
 wire::AtomicResult apply_at(std::uint64_t ms, Register& state, const Operation& operation) {
   const ClusterTime time{WallTime{ms}, WallTime{ms}};
-  expire(state, time);
-  const auto receipt = change(state, operation, time);
+  expire(state, time, 0);
+  const auto receipt = change(state, operation, time, 0);
   return result_of(state, operation, receipt ? &*receipt : nullptr, time);
 }
 
