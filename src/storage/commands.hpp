@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -134,6 +135,13 @@ struct MeasureBucketsAnswer {
   std::vector<BucketSize> buckets;  ///< ordered by (bucket, atomic); none without keys
 };
 
+/// What another replica holds in a range of keys. A value that it has seen and does not hold has been replaced, even if
+/// the tombstone is reaped and no row says so.
+struct Inventory {
+  ring::Key after, last;  ///< with empty bytes: before, and behind, all keys of that token
+  causal::Seen seen, held;
+};
+
 /// Joins many rows of one partition with what is stored, as Merge does with one. Damaged rows are passed over; then
 /// the answer is the first such error, the others are joined all the same, and `seen` is not. Durable when answered.
 /// Far cheaper than a Merge for each where none of them is there yet.
@@ -143,6 +151,7 @@ struct MergePage {
   /// With the last page: all rows that it speaks of are in this page or in those before it, which are durable.
   std::optional<causal::Seen> seen{};
   bool transferred{};  ///< the partition is new here, so nothing is known of the writes that these rows replaced
+  std::shared_ptr<const Inventory> inventory{};  ///< of the page's range: the values that it shows as replaced go
 };
 
 /// Keeps a hint: we owe `target` the present state of this key. Durable when answered.

@@ -27,6 +27,7 @@ struct PartitionSurvey {
   bool tree_built{};
   bool damaged{};  ///< a row that was to be read is damaged: Recover it
   std::uint64_t unverified{};  ///< 0, or the stamp for MarkVerified
+  bool recovering{};           ///< its reads are refused (RefuseReads)
 };
 struct SurveyAnswer {
   std::vector<PartitionSurvey> partitions;  ///< in the order of the question
@@ -62,6 +63,7 @@ struct ScanUnseen {
   std::uint32_t rows_max{};
   std::uint32_t bytes_max{};  ///< of returned objects; the first row always fits
   bool whole{};               ///< `not_ready` while reads of the partition are refused (RefuseReads): it may lack some
+  bool lists_held{};
 };
 struct UnseenRow {
   ring::Key key;
@@ -71,6 +73,7 @@ struct ScanUnseenAnswer {
   causal::Seen seen;  ///< ours, as of this page
   std::vector<UnseenRow> rows;
   ring::Key complete_to;  ///< all up to this key was looked at; empty bytes: to the end
+  causal::Seen held{};    ///< with `lists_held`: the dots of all siblings in this page's range
 };
 
 /// Removes the tombstones that every one of `witnesses` (all other replicas) has seen, and rows that

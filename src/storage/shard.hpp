@@ -124,6 +124,7 @@ class Shard {
   Outcome<Answer> execute(const GetDigest& get);
   Outcome<Answer> execute(Put& put);
   Outcome<Answer> execute(Merge& merge);
+  Result<> drop_replaced(PartitionId partition, const Inventory& inventory);
   Outcome<Answer> execute(const Scan& scan);
   Outcome<Answer> execute(const KeepHint& hint);
   Outcome<Answer> execute(const KeepPayload& keep);

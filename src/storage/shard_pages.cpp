@@ -56,6 +56,11 @@ Shard::Outcome<Answer> Shard::execute(const ScanUnseen& scan) {
   auto complete_to = page.read_rows(*engine_, [&](const ring::Key& key, BytesView row) -> Result<Verdict> {
     const auto object = open_row(key.token, key.bytes, row);
     if (!object) return std::unexpected(object.error());
+    if (scan.lists_held) {
+      const auto decoded = causal::decode_stored_object(*object);
+      if (!decoded) return std::unexpected(decoded.error());
+      for (const causal::Sibling& sibling : decoded->siblings) answer.held.add(sibling.dot);
+    }
     const auto lacks = causal::holds_unseen(*object, scan.seen);
     if (!lacks) return std::unexpected(lacks.error());
     if (!*lacks) return Verdict::passed_over;

@@ -14,14 +14,13 @@ namespace {
 constexpr std::size_t rows_per_step = 1000;
 constexpr std::size_t bytes_per_step = 4 * 1024 * 1024;
 
-/// Calls `visit` with each key of the partition and its decoded row. `visit` may write.
+/// Calls `visit` with each key of the range and its decoded row. `visit` may write.
 template <class Visit>
-Result<> for_each_row(Engine& engine, const Recover& range, const Visit& visit) {
-  ring::Key after{.bytes = {}, .token = range.first};
+Result<> for_each_row(Engine& engine, ring::Key after, Token last, const Visit& visit) {
   for (bool more = true; std::exchange(more, false);) {
     std::vector<std::pair<ring::Key, Bytes>> page;
     std::size_t bytes = 0;
-    auto done = engine.scan(after, range.last, [&](Token token, BytesView key, BytesView row) {
+    auto done = engine.scan(after, last, [&](Token token, BytesView key, BytesView row) {
       page.emplace_back(ring::Key{.bytes = Bytes(key), .token = token}, row);
       bytes += row.size();
       more = page.size() == rows_per_step || bytes >= bytes_per_step;
@@ -53,7 +52,8 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   causal::Seen shown;
   RecoverAnswer answer;
   bool rewrite = false;
-  auto done = for_each_row(*engine_, recover, [&](const ring::Key& key, const Result<causal::Object>& object) {
+  const ring::Key first{.bytes = {}, .token = recover.first};
+  auto done = for_each_row(*engine_, first, recover.last, [&](const ring::Key& key, const auto& object) {
     ++(object ? answer.kept : answer.lost);
     if (!object) {
       digests_.keep(key.token, 0);
@@ -67,7 +67,7 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   });
   // The rows of a salvaged log already carry their contexts, so this transaction stays small.
   if (done && (rewrite || !shown.base().covers(before)))
-    done = for_each_row(*engine_, recover, [&](const ring::Key& key, Result<causal::Object> object) -> Result<> {
+    done = for_each_row(*engine_, first, recover.last, [&](const ring::Key& key, auto object) -> Result<> {
       if (!object) return fail(ErrorCode::storage_failed, object.error().message);
       object->context.join(before);
       for (const causal::Sibling& sibling : object->siblings) object->context.advance(sibling.dot);
@@ -78,6 +78,22 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   verification_.invalidate(recover.partition);
   touch(recover.partition);
   return answer;
+}
+
+/// Damaged rows are left to the next read or scrub, which recovers the partition.
+Result<> Shard::drop_replaced(PartitionId partition, const Inventory& inventory) {
+  const auto is_replaced = [&](const causal::Sibling& sibling) {
+    return !sibling.tombstone && inventory.seen.contains(sibling.dot) && !inventory.held.contains(sibling.dot);
+  };
+  const ring::Key& last = inventory.last;
+  return for_each_row(*engine_, inventory.after, last.token, [&](const ring::Key& key, auto object) -> Result<> {
+    const bool is_in_range = last.bytes.empty() || key.token < last.token || key.bytes <= last.bytes;
+    if (!is_in_range || !object || std::erase_if(object->siblings, is_replaced) == 0) return {};
+    verification_.invalidate(partition);  // or the row would be defended
+    causal::Object rest = causal::fill(*std::move(object), slot(partition).state.seen());
+    const auto merged = merge(partition, key, std::move(rest), Incoming::of_many);
+    return merged ? Result<>{} : std::unexpected(merged.error());
+  });
 }
 
 /// Handles a merge that would leave the key without siblings (causal/lost_row.hpp). Returns nothing if the merge is to

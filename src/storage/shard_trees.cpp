@@ -39,6 +39,7 @@ Shard::Outcome<Answer> Shard::execute(const Survey& survey) {
     found.seen = slot.state.seen();
     found.damaged = slot.damaged;
     found.unverified = verification_.stamp(partition);
+    found.recovering = unread_.contains(partition);
     if (!slot.index || !slot.index->built()) continue;
     const MerkleTree& tree = slot.index->tree();
     found.root = tree.root();

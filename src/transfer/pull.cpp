@@ -17,7 +17,7 @@ constexpr Duration between_pages = 5ms;
 }  // namespace
 
 std::uint64_t bytes_of(const wire::PullReply& page) {
-  std::uint64_t bytes = page.seen.size();
+  std::uint64_t bytes = page.seen.size() + page.held.size();
   for (const auto& row : page.rows) bytes += row.key.size() + row.object.size();
   return bytes;
 }
@@ -59,7 +59,8 @@ void Pull::ask(Pace& pace, port::Step& step) {
                                                 .after = after_.bytes,
                                                 .bytes_max = next_page_bytes(step),
                                                 .whole = manner_.purpose == Purpose::transfer,
-                                                .ttl = manner_.patience});
+                                                .ttl = manner_.patience,
+                                                .lists_held = lists_held_});
   if (gives_way_) pace.wait_for(between_pages, step.view.now);
 }
 
@@ -98,10 +99,13 @@ Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
   if (!seen) return std::unexpected(std::move(seen.error()));
   if (!promised_) promised_ = *seen;
   at_end_ = reply.complete_to.empty();
+  const auto tokens = step.tokens_of(share_.second);
+  const ring::Key page_after = after_.bytes.empty() ? ring::Key{.bytes = {}, .token = tokens.first} : after_;
   if (!at_end_) {
     auto complete_to = ring::Key::from_bytes(std::move(reply.complete_to));
     if (!complete_to) return std::unexpected(std::move(complete_to.error()));
-    if (*complete_to <= after_) return starling::fail(ErrorCode::malformed, "a pulled page does not advance");
+    if (*complete_to <= page_after || complete_to->token > tokens.last)
+      return starling::fail(ErrorCode::malformed, "a pulled page does not advance");
     after_ = *std::move(complete_to);
   }
   merging_since_ = step.view.now;
@@ -118,7 +122,13 @@ Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
     page.rows.push_back({*std::move(key), causal::fill(*std::move(object), *seen)});
   }
   step.out.count(port::NoticeKind::row_pulled, page.rows.size());
-  if (page.rows.empty() && !at_end_) return {};
+  if (lists_held_ && !reply.held.empty()) {
+    auto held = causal::decode_seen(reply.held);
+    if (!held) return std::unexpected(std::move(held.error()));
+    const ring::Key last = at_end_ ? ring::Key{.bytes = {}, .token = tokens.last} : after_;
+    page.inventory = std::make_shared<storage::Inventory>(page_after, last, *std::move(seen), *std::move(held));
+  }
+  if (page.rows.empty() && !at_end_ && !page.inventory) return {};
   stage_ = Stage::merging;
   waiting_ = step.store(std::move(page));
   return {};
@@ -128,7 +138,9 @@ Pull::Progress Pull::on_storage(port::Ticket ticket, Result<storage::Answer>& an
   if ((stage_ != Stage::surveying && stage_ != Stage::merging) || ticket != waiting_) return Progress::not_mine;
   if (!answer) return fail();
   if (stage_ == Stage::merging) return after_page(pace, step);
-  const causal::Seen& ours = port::expect<storage::SurveyAnswer>(*answer).partitions.at(0).seen;
+  const storage::PartitionSurvey& survey = port::expect<storage::SurveyAnswer>(*answer).partitions.at(0);
+  const causal::Seen& ours = survey.seen;
+  lists_held_ = survey.recovering && step.view.ring.owns(share_.first, share_.second);
   if (wanted_ && ours.covers(*wanted_)) {
     stage_ = Stage::idle;
     return Progress::done;

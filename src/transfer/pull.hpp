@@ -72,6 +72,7 @@ class Pull {
   std::optional<causal::Seen> promised_;  ///< their seen as of the first page
   ring::Key after_;
   bool at_end_{};
+  bool lists_held_{};  ///< an old copy also drops the values whose tombstones the others have reaped
   wire::RequestId request_;
   port::Ticket waiting_;
   bool gives_way_{};  ///< to those who asked something of this node when the page was asked for

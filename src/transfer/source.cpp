@@ -49,7 +49,8 @@ void Source::on_message(NodeId from, wire::PullRequest pull, Step& step) {
       .after = *std::move(after),
       .rows_max = page_rows_max,
       .bytes_max = std::min(pull.bytes_max, step.view.quiet() ? page_bytes_max : busy_page_bytes_max),
-      .whole = pull.whole && !replaces_the_dead(pull.partition, step.view)};
+      .whole = pull.whole && !replaces_the_dead(pull.partition, step.view),
+      .lists_held = pull.lists_held};
   const Duration ttl = pull.ttl;
   asked_.look_up(from, ttl, std::move(pull), std::move(scan), step);
 }
@@ -71,7 +72,8 @@ void Source::answer(NodeId from, const wire::PullRequest& pull, storage::ScanUns
                         .error = {},
                         .seen = causal::encode(page.seen),
                         .rows = {},
-                        .complete_to = std::move(page.complete_to.bytes)};
+                        .complete_to = std::move(page.complete_to.bytes),
+                        .held = pull.lists_held ? causal::encode(page.held) : Bytes()};
   reply.rows.reserve(page.rows.size());
   std::uint64_t bytes = 0;
   for (auto& row : page.rows) {

@@ -213,10 +213,10 @@ auto fields(Of<RepairViews> auto& m) {
 }
 constexpr MessageKind kind(Type<PullRequest>) { return {25, "pull_request"}; }
 auto fields(Of<PullRequest> auto& m) {
-  return std::tie(m.request, m.epoch, m.partition, m.seen, m.after, m.bytes_max, m.whole, m.ttl);
+  return list(m.request, m.epoch, m.partition, m.seen, m.after, m.bytes_max, m.whole, m.ttl, since(5, m.lists_held));
 }
 constexpr MessageKind kind(Type<PullReply>) { return {26, "pull_reply"}; }
-auto fields(Of<PullReply> auto& m) { return std::tie(m.request, m.error, m.seen, m.rows, m.complete_to); }
+auto fields(Of<PullReply> auto& m) { return list(m.request, m.error, m.seen, m.rows, m.complete_to, since(5, m.held)); }
 constexpr MessageKind kind(Type<SumsRequest>) { return {27, "sums_request"}; }
 auto fields(Of<SumsRequest> auto& m) { return std::tie(m.request, m.epoch, m.partition, m.bits, m.nodes, m.ttl); }
 constexpr MessageKind kind(Type<SumsReply>) { return {28, "sums_reply"}; }

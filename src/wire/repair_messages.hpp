@@ -50,6 +50,7 @@ struct PullRequest {
   std::uint32_t bytes_max{};
   bool whole{};  ///< only if the replica lacks nothing that it may have acknowledged
   Duration ttl{};
+  bool lists_held{};
   friend bool operator==(const PullRequest&, const PullRequest&) = default;
 };
 struct PullReply {
@@ -58,6 +59,7 @@ struct PullReply {
   Bytes seen;             ///< the replier's, as of this page
   std::vector<Row> rows;  ///< not filled: as they are stored there, which `seen` completes
   Bytes complete_to;
+  Bytes held{};  ///< storage::ScanUnseenAnswer::held, encoded; empty unless asked for
   friend bool operator==(const PullReply&, const PullReply&) = default;
 };
 

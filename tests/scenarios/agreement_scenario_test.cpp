@@ -94,10 +94,7 @@ static std::size_t scans_with_reaped_key(QuorumLevel r) {
 
 TEST_CASE("agreement: a majority with a restored node shows no deleted key") { CHECK(scans_with_reaped_key({}) == 0); }
 
-// Its recovery ends once it lacks no write. It drops values whose tombstone is reaped only when the trees are compared.
-TEST_CASE("agreement: a restored node alone shows no deleted key" * doctest::expected_failures(1)) {
-  CHECK(scans_with_reaped_key(one_replica) == 0);
-}
+TEST_CASE("agreement: a restored node alone shows no deleted key") { CHECK(scans_with_reaped_key(one_replica) == 0); }
 
 TEST_CASE("a new member learns of a hung disk that cannot store its ring") {
   AgreementScene scene;
