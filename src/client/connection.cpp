@@ -136,6 +136,8 @@ void Connection::send(std::uint32_t msgid, std::string_view method, BytesView pa
   if (!std::exchange(dirty_, true)) loop_.flush_later(*this);
 }
 
+void Connection::send_clock(std::uint64_t connected_ms) { append_clock(out_, connected_ms); }
+
 void Connection::flush() {
   dirty_ = false;
   if (!open_ || out_.empty()) return;

@@ -51,6 +51,8 @@ class Connection final : private Flushable, private Resolver::Receiver {
   void open(const std::string& host, std::uint16_t port, std::optional<Tls> tls = {});
   /// `params` is one packed array.
   void send(std::uint32_t msgid, std::string_view method, BytesView params);
+  /// Queues a reading of the clock, which leaves with the next request.
+  void send_clock(std::uint64_t connected_ms);
   void close();
   bool is_open() const { return open_; }
   /// The cluster key that the node has proved; empty if none.

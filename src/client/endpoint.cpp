@@ -12,6 +12,7 @@ constexpr Duration connect_timeout = 2s;
 constexpr Duration first_pause = 50ms;
 constexpr Duration longest_pause = 2s;
 constexpr Duration away_at_least = 250ms;
+constexpr Duration clock_period = 100ms;
 constexpr std::size_t much_to_go = 64 * 1024;
 
 }  // namespace
@@ -65,7 +66,12 @@ void Endpoint::tell_of_look_up(Instant now) {
 }
 
 void Endpoint::send(std::uint32_t msgid, std::string_view method, BytesView params) {
-  if (owed_++ == 0) last_life_ = Loop::now();
+  const Instant now = Loop::now();
+  if (owed_++ == 0) last_life_ = now;
+  if (next_clock_ && now >= *next_clock_) {
+    connection_.send_clock((now - began_) / 1ms);
+    next_clock_ = now + clock_period;
+  }
   connection_.send(msgid, method, params);
 }
 
@@ -112,6 +118,7 @@ void Endpoint::on_hello_answer(const Connection::Answer& answer) {
     const auto features = byte_strings(value);
     has_expiry_ = std::ranges::count(features, "kv.touch") > 0;
     takes_retry_age_ = std::ranges::count(features, "kv.retry_age") > 0;
+    next_clock_ = std::ranges::count(features, "clock") > 0 ? std::optional(began_) : std::nullopt;
   });
   if (!content.ok()) return give_up("the node answers the greeting with something else");
   if (std::exchange(usable_, true)) return;  // it was asked for life

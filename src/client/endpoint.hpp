@@ -103,6 +103,7 @@ class Endpoint final : private Connection::Listener {
   std::string node_id_, cluster_id_;
   bool has_expiry_{};
   bool takes_retry_age_{};
+  std::optional<Instant> next_clock_;  ///< when a request needs a new reading; unset if the node takes none
   std::uint32_t failures_{};
   Instant next_try_;
   Instant began_;  ///< this try

@@ -46,6 +46,13 @@ void append_request(Bytes& out, std::uint32_t msgid, std::string_view method, By
   out.append(params);
 }
 
+void append_clock(Bytes& out, std::uint64_t connected_ms) {
+  wire::BytesSink sink(out);
+  wire::Packer packer(sink);
+  wire::pack_str(packer.pack_array(3).pack(2U), "clock");
+  packer.pack_array(1).pack(connected_ms);
+}
+
 Bytes pack_hello(std::string_view client_name, std::string_view token) {
   OptionsMap map;
   map.add_bytes("errors", "map");

@@ -29,6 +29,8 @@ enum class Large : std::uint8_t {
 
 /// The whole message: `params` is one packed array.
 void append_request(Bytes& out, std::uint32_t msgid, std::string_view method, BytesView params);
+/// Appends the notification that dates the requests after it.
+void append_clock(Bytes& out, std::uint64_t connected_ms);
 
 Bytes pack_hello(std::string_view client_name, std::string_view token = {});
 /// The result is made in `memory`, which is empty and may have room.

@@ -163,7 +163,8 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
               .sloppy = request.sloppy,
               .flags = flags,
               .expires = request.expires,
-              .retry_age_ms = request.retry_age_ms};
+              .retry_age_ms = request.retry_age_ms,
+              .delay_ms = request.delay_ms};
   const auto start = [&](Request&& begun) {
     state_->requests.start(std::move(begun), bytes, *deadline, view, out, request.trace);
   };
@@ -193,7 +194,8 @@ void Coordinator::on_client(port::ClientToken client, port::TouchRequest request
               .client_request = request.request_id,
               .hlc = HybridClock::bounded(0, view.time),
               .flags = causal::touch_flag,
-              .retry_age_ms = request.retry_age_ms};
+              .retry_age_ms = request.retry_age_ms,
+              .delay_ms = request.delay_ms};
   if (auto possible = resolve(write.w, {}, list_size(view.ring, write.partition)); !possible)
     return refuse(client, std::move(possible.error()), out);
   if (request.retry_age_ms && request.request_id == 0) return refuse(client, age_without_id(), out);

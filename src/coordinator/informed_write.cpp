@@ -16,6 +16,8 @@ namespace starling::coordinator {
 namespace {
 
 constexpr Duration time_poll = 5ms;
+/// A client may have retried an attempt that is so old.
+constexpr std::uint64_t late_ms = 500;
 /// First attempts add no retry record to a key that has this many.
 constexpr std::size_t optional_records_max = 64;
 
@@ -32,7 +34,7 @@ InformedWrite::InformedWrite(Requester requester, Intent intent, port::QuorumLev
     : requester_(requester),
       intent_(std::move(intent)),
       write_id_(id_to_look_for(intent_, write)),
-      read_(write.key, r, write_id_),
+      read_(write.key, r, write_id_, write.retry_age_ms.has_value()),
       write_(std::move(write)),
       ttl_ms_(ttl_ms) {}
 
@@ -55,11 +57,12 @@ Progress InformedWrite::begin(Step& step) {
 
 Progress InformedWrite::on_read(Read::Outcome outcome, Step& step) {
   if (!outcome) return read_.outdated() ? Progress::next_stage : Progress::waiting;
+  if (!*outcome && witnesses_needed_ != 0) return doubt(step);
   if (!*outcome) return give_up(std::move(outcome->error()), step);
   if (read_.found_attempt() && !planted(Bug::late_overwrite_applied)) return repeat(**outcome, step);
-  if (write_id_ != 0 && write_.retry_age_ms) {
-    if (const auto progress = check_retry(**outcome, step)) return *progress;
-    write_.recorded = true;
+  if (write_id_ != 0) {
+    if (const auto progress = check_attempt(**outcome, step)) return *progress;
+    write_.recorded |= write_.retry_age_ms.has_value();
   }
   return std::visit([&](const auto& intent) { return decide(intent, **outcome, step); }, intent_);
 }
@@ -87,23 +90,28 @@ Progress InformedWrite::repeat(causal::Object& current, Step& step) {
   return Progress::next_stage;
 }
 
-std::optional<Progress> InformedWrite::check_retry(const causal::Object& current, Step& step) {
-  // An attempt that reached a quorum is on one of any so many replicas, or was replaced there.
+std::optional<Progress> InformedWrite::check_attempt(const causal::Object& current, Step& step) {
   if (witnesses_needed_ == 0) witnesses_needed_ = read_.needed();
-  const std::uint64_t age_ms = *write_.retry_age_ms + static_cast<std::uint64_t>((step.view.now - *began_) / 1ms);
-  if (read_.count_remembering(age_ms) >= witnesses_needed_ || planted(Bug::forgotten_write_repeated))
-    return std::nullopt;
+  const auto waited_ms = static_cast<std::uint64_t>((step.view.now - *began_) / 1ms);
+  const std::uint64_t age_ms = write_.retry_age_ms.value_or(0) + write_.delay_ms;
+  const bool may_miss_earlier = write_.retry_age_ms && !planted(Bug::forgotten_write_repeated) &&
+                                !would_remember(read_.witnesses(), witnesses_needed_, current, age_ms + waited_ms);
+  const bool may_miss_later = write_.delay_ms + waited_ms >= late_ms && !std::holds_alternative<PlainPut>(intent_) &&
+                              !meets_every_attempt(write_, read_.needed(), step.view);
+  if (!may_miss_earlier && !may_miss_later) return std::nullopt;
+
   auto seen = open_context(step.founders_secret, step.view.ring.policy(), write_.key.token, write_.context);
   if (!seen) return give_up(std::move(seen.error()), step);
-  if (is_unchanged_since_first_attempt(current, write_, *seen, read_.reaped_ms())) return std::nullopt;
+  if (is_unchanged(current, write_, age_ms, *seen, read_.reaped_ms())) return std::nullopt;
   if (replicas_up(write_, step.view, step.self) > read_.needed()) {
-    read_ = Read(write_.key, {port::QuorumLevel::Kind::number, read_.needed() + 1}, write_id_);
+    read_ = Read(write_.key, {port::QuorumLevel::Kind::number, read_.needed() + 1}, write_id_, true);
     return Progress::next_stage;
   }
-  leave_in_doubt(requester_,
-                 "the replicas do not remember writes as old as its first attempt, and the key may have changed "
-                 "since: read it, and send a new write if one is still needed",
-                 {}, step.out);
+  return doubt(step);
+}
+
+Progress InformedWrite::doubt(Step& step) {
+  leave_in_doubt(requester_, unverifiable_attempt_message, {}, step.out);
   return Progress::finished;
 }
 
@@ -189,6 +197,7 @@ Progress InformedWrite::give_up(Error error, Step& step) {
 
 void InformedWrite::on_deadline(Step& step) {
   step.out.notice(port::NoticeKind::request_timed_out);
+  if (witnesses_needed_ != 0 && reading()) return void(doubt(step));
   give_up(reading() ? Error{ErrorCode::timed_out, "the values to replace could not be read in time"} : unknown_time(),
           step);
 }

@@ -31,7 +31,8 @@ using Intent = std::variant<Deletion, SavedValue, Overwrite, Touch, Expiry, Plai
 /// change.
 ///
 /// An attempt of a write that has taken effect only replicates the key's state again. A retry that finds no earlier
-/// attempt is written if the replicas would remember one, or the key has not changed. Otherwise it ends in doubt.
+/// attempt is written if the replicas would remember one, or the key has not changed. Otherwise it ends in doubt. So
+/// does a late attempt whose retry may have been done at replicas that it cannot read.
 class InformedWrite {
  public:
   enum class Stage : std::uint8_t {
@@ -69,8 +70,8 @@ class InformedWrite {
   bool reading() const { return stage_ == Stage::reading; }
   Progress on_read(Read::Outcome outcome, Step& step);
   Progress repeat(causal::Object& current, Step& step);
-  /// Returns nothing if a retry that found no earlier attempt may be written.
-  std::optional<Progress> check_retry(const causal::Object& current, Step& step);
+  /// Returns nothing if an attempt that found no other may be written.
+  std::optional<Progress> check_attempt(const causal::Object& current, Step& step);
   Progress decide(Deletion, const causal::Object& current, Step& step);
   Progress decide(const SavedValue& saved, const causal::Object& current, Step& step);
   Progress decide(Overwrite, const causal::Object& current, Step& step);
@@ -80,6 +81,7 @@ class InformedWrite {
   void cover(const causal::VersionVector& replaced, const Step& step);
   /// Continues with the write, or answers that there is nothing to write.
   Progress write_if(bool changes, Step& step);
+  Progress doubt(Step& step);
   Progress give_up(Error error, Step& step);
 
   Requester requester_;

@@ -17,6 +17,9 @@ struct ReplicaCount {
   }
 
   std::uint32_t majority() const { return all / 2 + 1; }
+  std::uint32_t written_by(const Write& write) const {
+    return write.sloppy ? 1 : resolve(write.w, {}, all).value_or(1);
+  }
   /// Prefers named levels, which keep their meaning if the list changes during the read.
   port::QuorumLevel level(std::uint32_t replicas) const {
     using Kind = port::QuorumLevel::Kind;
@@ -51,7 +54,7 @@ port::QuorumLevel level_before_delete(const Write& write, const Config& config, 
 port::QuorumLevel level_before_update(const Write& write, const Config& config, const View& view, NodeId self) {
   const ReplicaCount replicas(write.partition, view, self);
   const auto r = resolve(defaults_for(write.key, view).r, config.read, replicas.all).value_or(0);
-  const auto w = write.sloppy ? 1 : resolve(write.w, {}, replicas.all).value_or(1);
+  const auto w = replicas.written_by(write);
   return replicas.level(std::min(std::max(r, replicas.majority()), std::max(replicas.up, w)));
 }
 
@@ -82,8 +85,13 @@ port::QuorumLevel level_before_restore(PartitionId partition, const Config& conf
 
 port::QuorumLevel level_before_retry(const Write& write, const View& view, NodeId self) {
   const ReplicaCount replicas(write.partition, view, self);
-  const auto w = write.sloppy ? 1 : resolve(write.w, {}, replicas.all).value_or(1);
+  const auto w = replicas.written_by(write);
   return replicas.level(std::min(w, replicas.majority()));
+}
+
+bool meets_every_attempt(const Write& write, std::uint32_t read, const View& view) {
+  const ReplicaCount replicas(write.partition, view, {});
+  return read + replicas.written_by(write) > replicas.all;
 }
 
 std::uint32_t replicas_up(const Write& write, const View& view, NodeId self) {

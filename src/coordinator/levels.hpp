@@ -34,6 +34,9 @@ port::QuorumLevel level_before_restore(PartitionId partition, const Config& conf
 /// Returns the level at which the retry of a plain put looks for earlier attempts: a majority, or W if that is less.
 port::QuorumLevel level_before_retry(const Write& write, const View& view, NodeId self);
 
+/// Returns whether a read of so many replicas finds any attempt of the write that was done.
+bool meets_every_attempt(const Write& write, std::uint32_t read, const View& view);
+
 /// Returns the number of reachable replicas.
 std::uint32_t replicas_up(const Write& write, const View& view, NodeId self);
 

@@ -33,7 +33,7 @@ Read::Outcome Read::begin(Step& step) {
   if (auto enough = enough_reachable(replicas, attempt_->heard, step); !enough)
     return std::unexpected(std::move(enough.error()));
   for (std::uint32_t asked = 0; asked < attempt_->heard.needed(); ++asked)
-    ask(*attempt_->full.next(step), asked == 0, step);
+    ask(*attempt_->full.next(step), asked == 0 || is_retry_, step);
   wake_when_late(step);
   return std::nullopt;
 }
@@ -48,7 +48,7 @@ Read::Outcome Read::on_storage(Result<storage::Answer>&& answer, Step& step) {
   if (!answer) return failed(*place, answer.error().code, step);
   auto* got = std::get_if<storage::GetAnswer>(&*answer);
   ensure(got != nullptr, "storage answered a get with something else");
-  take_memory(*place, got->write, true);
+  take_memory(got->write, &got->object);
   return take_object(*place, std::move(got->object), got->verified, step);
 }
 
@@ -60,13 +60,17 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
   if (in_full && attempt_->joining && reply.object.empty()) return std::nullopt;  // its digest, a second time
   if (!attempt_->somebody_late && !attempt_->joining && key_.kind != ring::KeyKind::chunk)
     step.read_latency.of(attempt_->is_remote(*place)).on_answer(step.view.now - attempt_->began);
-  take_memory(*place, {reply.write_replaced, reply.remembered_ms, reply.reaped_ms}, in_full);
-  if (!in_full) return take_digest(*place, reply.digest, step);
+  const storage::WriteMemory memory{reply.write_replaced, reply.remembered_ms, reply.reaped_ms, reply.received_ms};
+  if (!in_full) {
+    take_memory(memory, nullptr);
+    return take_digest(*place, reply.digest, step);
+  }
   auto object = decode_peer_object(reply.object);
   if (!object) {
     step.out.notice(port::NoticeKind::message_malformed, port::Severity::warning, from, object.error().message);
     return failed(*place, ErrorCode::malformed, step);
   }
+  take_memory(memory, &*object);
   return take_object(*place, std::move(*object), reply.verified, step);
 }
 
@@ -152,22 +156,13 @@ Read::Outcome Read::take_object(std::uint32_t place, causal::Object&& object, bo
   return conclude(step);
 }
 
-void Read::take_memory(std::uint32_t place, const storage::WriteMemory& memory, bool in_full) {
+void Read::take_memory(const storage::WriteMemory& memory, const causal::Object* object) {
   if (write_id_ == 0) return;
-  attempt_->remembered_ms.at(place) = memory.remembered_ms.value_or(UINT64_MAX);  // an older replica does not say
+  if (is_retry_ && object != nullptr) attempt_->witnesses.push_back({memory, object->context});
   attempt_->reaped_ms = std::max(attempt_->reaped_ms, memory.reaped_ms);
   if (!memory.replaced) return;
-  attempt_->found_write |= in_full;
+  attempt_->found_write |= object != nullptr;
   attempt_->agree = false;  // the state that replaced the write is needed in full
-}
-
-std::uint32_t Read::count_remembering(std::uint64_t age_ms) const {
-  std::uint32_t count = 0;
-  for (std::uint32_t place = 0; place < attempt_->full.replicas().size(); ++place) {
-    const bool is_in_result = attempt_->agree || attempt_->full.has_answered(place);
-    if (is_in_result && attempt_->remembered_ms.at(place) > age_ms) ++count;
-  }
-  return count;
 }
 
 void Read::compare(std::uint64_t digest) {
@@ -200,7 +195,7 @@ Read::Outcome Read::compare_in_full(Step& step) {
 /// that saves a round trip if the replicas differ, but not from another zone.
 bool Read::hedges_in_full() const {
   constexpr std::size_t small_bytes_max = 16 * 1024;
-  if (attempt_->answers.empty() || !attempt_->agree) return true;
+  if (attempt_->answers.empty() || !attempt_->agree || is_retry_) return true;
   std::size_t bytes = 0;
   for (const causal::Sibling& sibling : attempt_->answers.front().object.siblings) bytes += sibling.value.size();
   return bytes <= small_bytes_max && !attempt_->asked_remote;

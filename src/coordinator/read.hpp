@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -9,6 +8,7 @@
 #include "causal/object.hpp"
 #include "coordinator/asking.hpp"
 #include "coordinator/read_repair.hpp"
+#include "coordinator/retries.hpp"
 #include "coordinator/step.hpp"
 #include "ring/key.hpp"
 #include "storage/commands.hpp"
@@ -27,8 +27,9 @@ class Read {
   /// Nothing while under way. An error says that too few replicas could answer.
   using Outcome = std::optional<Result<causal::Object>>;
 
-  Read(ring::Key key, port::QuorumLevel r, std::uint64_t write_id = 0)
-      : key_(std::move(key)), r_(r), write_id_(write_id) {}
+  /// For a retry all replicas are asked in full, because a digest shows no tombstone.
+  Read(ring::Key key, port::QuorumLevel r, std::uint64_t write_id = 0, bool is_retry = false)
+      : key_(std::move(key)), r_(r), write_id_(write_id), is_retry_(is_retry) {}
 
   /// Asks whom the ring names now; may be called again, under a new number.
   Outcome begin(Step& step);
@@ -43,8 +44,8 @@ class Read {
   bool found_attempt() const { return attempt_ && attempt_->found_write; }
   /// Returns how many replicas the finished read needed.
   std::uint32_t needed() const { return attempt_->heard.needed(); }
-  /// Returns how many of the replicas that have answered would remember a replacement of that write for so long.
-  std::uint32_t count_remembering(std::uint64_t age_ms) const;
+  /// Returns what the replicas that have answered a retry's read remember.
+  const std::vector<Witness>& witnesses() const { return attempt_->witnesses; }
   /// Returns the highest storage::WriteMemory::reaped_ms of the answers.
   std::uint64_t reaped_ms() const { return attempt_->reaped_ms; }
 
@@ -57,7 +58,7 @@ class Read {
   Outcome give_up(Step& step);
   Outcome take_digest(std::uint32_t place, std::uint64_t digest, Step& step);
   Outcome take_object(std::uint32_t place, causal::Object&& object, bool verified, Step& step);
-  void take_memory(std::uint32_t place, const storage::WriteMemory& memory, bool in_full);
+  void take_memory(const storage::WriteMemory& memory, const causal::Object* object);
   void compare(std::uint64_t digest);
   Outcome conclude(Step& step);
   causal::Object everything_heard(Step& step);
@@ -82,7 +83,7 @@ class Read {
     bool agree{true};
     bool somebody_late{};
     bool found_write{};
-    std::array<std::uint64_t, ring::replicas_max + 1> remembered_ms{};  ///< by place
+    std::vector<Witness> witnesses;
     std::uint64_t reaped_ms{};
     bool stalled{};  ///< too few can answer until all go by the same ring
     std::optional<std::uint64_t> digest;
@@ -93,6 +94,7 @@ class Read {
   ring::Key key_;
   port::QuorumLevel r_;
   std::uint64_t write_id_;
+  bool is_retry_;
   std::optional<Attempt> attempt_;
   bool outdated_{};
 };

@@ -32,10 +32,23 @@ std::uint64_t single_use_id(const Write& write) {
   return sibling.request;
 }
 
-bool is_unchanged_since_first_attempt(const causal::Object& current, const Write& retry,
-                                      const causal::VersionVector& seen, std::uint64_t reaped_ms) {
-  const std::uint64_t now_ms = HybridClock::unix_ms(retry.hlc);
-  const std::uint64_t age_ms = retry.retry_age_ms.value_or(0);
+bool would_remember(std::span<const Witness> witnesses, std::uint32_t needed, const causal::Object& current,
+                    std::uint64_t age_ms) {
+  std::uint32_t remembering = 0;
+  std::optional<causal::VersionVector> received;
+  for (const auto& [memory, context] : witnesses) {
+    const bool is_older_release = !memory.remembered_ms;
+    if (is_older_release || memory.remembered_ms > age_ms) ++remembering;
+    if (is_older_release || memory.received_ms > age_ms) (received ? *received : received.emplace()).join(context);
+  }
+  return remembering >= needed && received && std::ranges::all_of(current.siblings, [&](const auto& sibling) {
+           return causal::is_retry_record(sibling) || received->covers(sibling.dot);
+         });
+}
+
+bool is_unchanged(const causal::Object& current, const Write& write, std::uint64_t age_ms,
+                  const causal::VersionVector& seen, std::uint64_t reaped_ms) {
+  const std::uint64_t now_ms = HybridClock::unix_ms(write.hlc);
   const auto is_recent = [&](std::uint64_t unix_ms) { return unix_ms + age_ms > now_ms + rounding_ms; };
   if (causal::count_retry_records(current) == current.siblings.size()) {
     const bool by_wrong_clock = reaped_ms > now_ms + absence_trusted_ms;
@@ -44,7 +57,7 @@ bool is_unchanged_since_first_attempt(const causal::Object& current, const Write
   // A replacement leaves a sibling that the client cannot have read. Without a context, only its time can show that.
   return std::ranges::all_of(current.siblings, [&](const causal::Sibling& sibling) {
     if (causal::is_retry_record(sibling)) return true;
-    return retry.context.empty() ? !is_recent(HybridClock::unix_ms(sibling.hlc)) : seen.covers(sibling.dot);
+    return write.context.empty() ? !is_recent(HybridClock::unix_ms(sibling.hlc)) : seen.covers(sibling.dot);
   });
 }
 

@@ -31,7 +31,8 @@ struct Write {
   Bytes base{};                ///< these three as in storage::Put
   bool recorded{};
   bool repeat{};
-  std::optional<std::uint64_t> retry_age_ms{};  ///< when the coordinator received it
+  std::optional<std::uint64_t> retry_age_ms{};  ///< these two as in port::PutRequest
+  std::uint64_t delay_ms{};
 };
 
 /// Who is told how a write ended: a client of ours, a node that forwarded one of its own, or the expiry sweep.

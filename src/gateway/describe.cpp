@@ -12,9 +12,10 @@ namespace {
 using wire::Packer;
 
 constexpr std::uint64_t protocol_version = 1;
-constexpr std::array<std::string_view, 12> features{"errors.map",    "kv.scan",      "request_id",   "cluster.init",
+constexpr std::array<std::string_view, 13> features{"errors.map",    "kv.scan",      "request_id",   "cluster.init",
                                                     "repair.status", "cluster.join", "kv.upload",    "kv.touch",
-                                                    "atomic.get",    "bucket.set",   "kv.retry_age", "atomic.watch"};
+                                                    "atomic.get",    "bucket.set",   "kv.retry_age", "atomic.watch",
+                                                    "clock"};
 
 /// Returns "" if unknown. Only a live member that names no release runs the first one.
 std::string_view release_of(const wire::MemberUpdate& member) {

@@ -237,8 +237,8 @@ std::optional<port::ClientRequest> single_request(const Gateway& gateway, Operat
                                atomic->watched_version && !options.timeout ? watch_timeout_default : options.timeout,
                                atomic->watched_version};
   if (auto* touch = std::get_if<op::Touch>(&operation.action))
-    return port::TouchRequest{std::move(touch->key), touch->ttl_ms,      options.w,
-                              options.timeout,       options.request_id, options.retry_age_ms};
+    return port::TouchRequest{std::move(touch->key), touch->ttl_ms,        options.w,       options.timeout,
+                              options.request_id,    options.retry_age_ms, options.delay_ms};
   if (auto* scan = std::get_if<op::Scan>(&operation.action);
       scan != nullptr && !scan->all_pages && !options.legacy_backup)
     return scan_request(*scan, operation.options);

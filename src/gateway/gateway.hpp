@@ -57,6 +57,7 @@ struct Budget {
 /// The state that all channels of a node share, and the services of its driver. Outlives the channels.
 struct Gateway {
   std::function<WallTime()> wall_time = [] { return WallTime{}; };
+  std::function<Instant()> now = [] { return Instant{}; };
   /// Draws upload ids, which must be unguessable: a node uses the system's generator.
   std::function<std::uint64_t()> random = [n = std::uint64_t{}]() mutable { return ++n; };
   /// Returns the name of a member that does not speak this peer protocol version; empty if all do.

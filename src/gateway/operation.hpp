@@ -44,6 +44,7 @@ struct Options {
   bool reports_other_kind{};                    ///< the result has a place for Call::other_kind
   bool other_kind{};                            ///< a read that finds nothing looks up the other kind of key
   std::optional<QuorumLevel> for_write{};       ///< as in port::GetRequest
+  std::uint64_t delay_ms{};                     ///< as in port::PutRequest
 };
 
 /// What clients can ask for, independent of any protocol. Each comment names the result.

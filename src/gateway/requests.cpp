@@ -30,7 +30,8 @@ port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Option
           .ttl_ms = put.ttl_ms ? put.ttl_ms : options.ttl_ms,
           .replace = put.sibling ? false : options.replace,
           .expires = put.expires,
-          .retry_age_ms = options.retry_age_ms};
+          .retry_age_ms = options.retry_age_ms,
+          .delay_ms = options.delay_ms};
 }
 
 port::ScanRequest scan_request(const op::Scan& scan, const Options& options) {

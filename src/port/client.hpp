@@ -52,6 +52,7 @@ struct PutRequest {
   std::optional<bool> replace{};  ///< overwrites all values, and the last write wins. Unset: the bucket's default
   std::uint64_t expires{};        ///< if not 0, the deadline itself, in place of `ttl_ms`
   std::optional<std::uint64_t> retry_age_ms{};  ///< of a retry: the time since the first attempt was sent
+  std::uint64_t delay_ms{};                     ///< how long this attempt was in transit, if the client tells its time
 };
 /// Gives the values of a key a new deadline. Answered by a PutReply, with no siblings if the key is absent.
 struct TouchRequest {
@@ -60,7 +61,8 @@ struct TouchRequest {
   QuorumLevel w{};
   std::optional<Duration> timeout{};
   std::uint64_t request_id{};
-  std::optional<std::uint64_t> retry_age_ms{};  ///< as in PutRequest
+  std::optional<std::uint64_t> retry_age_ms{};  ///< these two as in PutRequest
+  std::uint64_t delay_ms{};
 };
 /// A page over all partitions, in token order.
 struct ScanRequest {

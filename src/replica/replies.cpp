@@ -31,7 +31,8 @@ wire::ReadReply full_reply(wire::RequestId request, Result<storage::Answer>&& an
           .verified = got.verified,
           .write_replaced = got.write.replaced,
           .remembered_ms = got.write.remembered_ms,
-          .reaped_ms = got.write.reaped_ms};
+          .reaped_ms = got.write.reaped_ms,
+          .received_ms = got.write.received_ms};
 }
 
 wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer>&& answer) {

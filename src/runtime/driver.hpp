@@ -90,6 +90,7 @@ class Driver final : public EventSink {
   bool in_cluster_ = false;
   bool stopping_ = false;
   gateway::Gateway gateway_{.wall_time = wall_time,
+                            .now = [this] { return loop_.now(); },
                             .random = system_random,
                             .older_member = [this](wire::Version version) { return node_.older_member(version); },
                             .levels = [this] { return std::pair(node_.config().read, node_.config().write); }};

@@ -6,6 +6,7 @@
 
 #include "atomic/batch.hpp"
 #include "base/cluster_time.hpp"
+#include "coordinator/retries.hpp"
 #include "sim/keys.hpp"
 
 namespace starling::sim {
@@ -155,6 +156,11 @@ std::optional<Exemption> Availability::excuse_failure(Needs needs, const std::ve
     if (conditions_.lacks_clocks(attempt.began)) return Exemption::unknown_time;
     needs.read = Op::Strength::majority;
     if (lacks_time && find_obstacle(needs, attempt)) return Exemption::unknown_time;
+  }
+  if (attempt.words.contains(coordinator::unverifiable_attempt_message)) {
+    attempt.began = attempts.front().began;
+    if (find_obstacle({.token = needs.token, .read = Op::Strength::all}, attempt))
+      return Exemption::unverifiable_attempt;
   }
   // Replicas must remember a write only if they have been the same, and serving, since its first attempt.
   attempt.began = attempts.front().began - Grace::settled;

@@ -19,6 +19,7 @@
 #include "storage/partition_index.hpp"
 #include "storage/pending_changes.hpp"
 #include "storage/replaced_writes.hpp"
+#include "storage/unreceived_writes.hpp"
 #include "storage/verification.hpp"
 
 namespace starling::storage {
@@ -88,6 +89,7 @@ class Shard {
     std::uint64_t life{};                 ///< how often it was dropped or recovered, since the shard is open
     std::uint64_t gained_ms{};            ///< when it was last dropped, recovered or transferred here
     std::optional<PartitionIndex> index;  ///< none until a command needs it
+    UnreceivedWrites unreceived{};
 
     bool is_kept() const { return going || state != causal::PartitionState{}; }
   };

@@ -165,6 +165,7 @@ Shard::Outcome<Answer> Shard::execute(MergePage& page) {
   if (!page.seen) return Done{};
   if (page.transferred) slot(page.partition).gained_ms = replaced_.now_ms();
   if (!slot(page.partition).state.seen().covers(*page.seen)) verification_.invalidate(page.partition);
+  slot(page.partition).unreceived.on_adopted(slot(page.partition).state.seen(), *page.seen);
   slot(page.partition).state.join_seen(*page.seen);
   touch(page.partition);
   return Done{};

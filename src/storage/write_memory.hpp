@@ -11,6 +11,9 @@ struct WriteMemory {
   /// For so long the replica has forgotten no replacement of the write. Unset if no id was asked for.
   std::optional<std::uint64_t> remembered_ms{};
   std::uint64_t reaped_ms{};  ///< when the newest tombstone that it has reaped was written, since 1970
+  /// For so long the key's context has covered no new write that the replica has not received, and whose request id it
+  /// therefore does not know. Valid only with the full state.
+  std::uint64_t received_ms{};
 };
 
 }  // namespace starling::storage

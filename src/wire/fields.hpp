@@ -66,7 +66,7 @@ auto fields(Of<ReadRequest> auto& m) {
 constexpr MessageKind kind(Type<ReadReply>) { return {1, "read_reply"}; }
 auto fields(Of<ReadReply> auto& m) {
   return list(m.request, m.error, m.digest, m.object, since(3, m.verified), since(4, m.write_replaced),
-              since(5, m.remembered_ms), since(5, m.reaped_ms));
+              since(5, m.remembered_ms), since(5, m.reaped_ms), since(5, m.received_ms));
 }
 constexpr MessageKind kind(Type<MergeRequest>) { return {2, "merge_request"}; }
 auto fields(Of<MergeRequest> auto& m) {

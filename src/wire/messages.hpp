@@ -48,9 +48,10 @@ struct ReadReply {
   std::uint64_t digest{};
   Bytes object;     ///< filled and encoded when asked in full, else empty
   bool verified{};  ///< as in storage::GetAnswer
-  bool write_replaced{};  ///< these three as in storage::WriteMemory
+  bool write_replaced{};  ///< these four as in storage::WriteMemory
   std::optional<std::uint64_t> remembered_ms{};
   std::uint64_t reaped_ms{};
+  std::uint64_t received_ms{};
   friend bool operator==(const ReadReply&, const ReadReply&) = default;
 };
 

@@ -225,42 +225,37 @@ TEST_CASE("retries: an age without a request id is refused") {
   CHECK(scene.refusal(0, port::TouchRequest{.key = scene.key, .retry_age_ms = 1}).code == ErrorCode::invalid);
 }
 
-// In the next three histories, no node that an attempt reaches can tell it from a write that has never run.
-
-TEST_CASE("retries: an attempt that only one replica has shown is not repeated" * doctest::expected_failures(1)) {
+TEST_CASE("retries: an attempt that only one replica has shown is not repeated") {
   RetryScene scene;
   scene.begin(Retried::put);
   scene.strand(0);
   scene.start(0);
   scene.write(1, {.tombstone = true, .context = scene.read(0, one_replica).context});
-  scene.retry(1);
+  SUBCASE("while that replica is cut off") { CHECK(scene.retry(1) == RetryScene::in_doubt); }
+  SUBCASE("after anti-entropy") {
+    scene.heal();
+    scene.world.run_for(20s);
+    CHECK(scene.retry(1) == RetryScene::done);
+  }
   CHECK(scene.values(1).empty());
+  scene.check_everywhere({});
 }
 
-TEST_CASE("retries: a late attempt at w=one leaves an isolated replica's newer value" * doctest::expected_failures(1)) {
-  RetryScene scene;
-  scene.begin(Retried::overwrite);
-  scene.part({0});
-  scene.world.run_for(15s);
-  auto late = std::get<port::PutRequest>(scene.next_attempt());
-  late.w = one_replica;
-  scene.retry(1);
-  scene.write(0, {.value = "new", .w = one_replica, .replace = true});
-  scene.world.ask(0, late);
-  CHECK(scene.values(0, one_replica) == Values{"new"});
-}
-
-TEST_CASE("retries: a first attempt that is held back until all have forgotten it leaves a newer value" *
-          doctest::expected_failures(1)) {
-  RetryScene scene;
-  scene.begin(Retried::overwrite);
-  const port::ClientRequest late = scene.next_attempt();
-  scene.retry(1);
-  scene.overwrite(1, "new");
-  scene.world.run_for(5min);
-  scene.restart(scene.owners);
-  scene.world.ask(0, late);
-  CHECK(scene.values(1) == Values{"new"});
+TEST_CASE("retries: a late attempt at w=one leaves an isolated replica's newer value") {
+  for (const Retried kind : {Retried::overwrite, Retried::remove}) {
+    RetryScene scene;
+    scene.begin(kind);
+    scene.part({0});
+    scene.world.run_for(15s);
+    auto late = std::get<port::PutRequest>(scene.next_attempt());
+    late.w = one_replica;
+    scene.world.run_for(1s);
+    REQUIRE(scene.retry(1) == RetryScene::done);
+    scene.write(0, {.value = "new", .w = one_replica, .replace = true});
+    late.delay_ms = (scene.world.now() - *scene.first_sent) / 1ms;
+    CHECK(scene.refusal(0, late).code == ErrorCode::in_doubt);
+    CHECK(scene.values(0, one_replica) == Values{"new"});
+  }
 }
 
 /// Gives every write the request id 1.

@@ -52,7 +52,9 @@ bool begins_array(char byte) {
 }  // namespace
 
 Session::Session(Gateway& gateway, const ChannelLimits& limits)
-    : Conversation(gateway, {Caller::Via::msgpack}, limits), scan_({.bytes_max = request_bytes_max}) {}
+    : Conversation(gateway, {Caller::Via::msgpack}, limits),
+      scan_({.bytes_max = request_bytes_max}),
+      clock_(gateway.now()) {}
 
 // --- Bytes in ---
 
@@ -111,14 +113,21 @@ void Session::handle(BytesView message) {
   wire::Reader reader(message);
   const std::size_t items = reader.array();
   const std::uint64_t type = reader.natural();
-  // We know no notifications, and a request sent as one wants no answer: then it gets no effect either.
-  if (reader.ok() && items == 3 && type == notification_type) return;
+  if (reader.ok() && items == 3 && type == notification_type) return on_notification(reader.rest());
   const std::uint64_t msgid = reader.natural(integer_max);
   if (!reader.ok() || items != 4 || type != request_type)
     return close_with(msgid, {ErrorCode::malformed, "a request is [0, msgid, method, params]"});
   const BytesView method = reader.bytes();
   if (!reader.ok()) return respond(msgid, {ErrorCode::malformed, "the method must be a str"});
   serve(msgid, method, reader.rest());
+}
+
+/// A request that is sent as a notification wants no answer, so it gets no effect either.
+void Session::on_notification(BytesView method_and_params) {
+  wire::Reader reader(method_and_params);
+  const bool is_clock = reader.bytes() == "clock" && reader.array() == 1;
+  const std::chrono::milliseconds reading(reader.natural(ring::ttl_ms_max));
+  if (is_clock && reader.ok()) clock_.on_reading(reading, channel_.gateway().now());
 }
 
 void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
@@ -131,6 +140,12 @@ void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
     return respond(msgid, {ErrorCode::unsupported, fmt::format("there is no method {}", gateway::quoted(name))});
   auto operation = decode(*method, params);
   if (!operation) return respond(msgid, operation.error());
+  if (method->permission == Permission::write) {
+    const Duration delay = clock_.delay(channel_.gateway().now());
+    if (delay > ClientClock::delay_max)  // or the client's clock has paused, which a new connection corrects
+      return close_with(msgid, {ErrorCode::in_doubt, "the write arrived too late to rule out that it was retried"});
+    operation->options.delay_ms = delay / 1ms;
+  }
   older_export_.on_request(*operation, params);
   errors_ = operation->options.errors.value_or(errors_);
   std::uint64_t tag = msgid;

@@ -5,6 +5,7 @@
 
 #include "base/slot_table.hpp"
 #include "gateway/conversation.hpp"
+#include "gateway/msgpack/client_clock.hpp"
 #include "gateway/older_export.hpp"
 #include "wire/msgpack_scan.hpp"
 
@@ -38,6 +39,7 @@ class Session final : public Conversation {
   bool recognise_client();
   std::size_t handle_all(BytesView input);
   void handle(BytesView message);
+  void on_notification(BytesView method_and_params);
   void serve(std::uint64_t msgid, BytesView name, BytesView params);
   void finish(Batch& batch);
   void respond(std::uint64_t msgid, const Error& error);
@@ -52,6 +54,7 @@ class Session final : public Conversation {
   SlotTable<Batch> batches_{0};
   std::size_t gathered_bytes_{};
   OlderExport older_export_;
+  ClientClock clock_;
 };
 
 }  // namespace starling::gateway

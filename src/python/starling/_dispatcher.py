@@ -168,7 +168,7 @@ class Dispatcher:
             call.node, call.attempt_started = node, now
             if call.request.retry is Retry.BY_REQUEST_ID and len(call.request.params) <= _TIMED_WRITE_BYTES_MAX:
                 node.write_latency.begin(msgid, now)
-            self._effects.append(Send(node, call.message(msgid, now)))
+            self._effects.append(Send(node, node.clock(now) + call.message(msgid, now)))
             if call.request.waits:
                 node.watched_until, node.ping_timeout = max(node.watched_until, call.deadline), call.attempt_timeout
                 self._parked.park(msgid, call.deadline)

@@ -6,11 +6,12 @@ import enum
 from typing import Dict, Tuple
 
 from ._arguments import wrong_type
-from ._protocol import Responses
+from ._protocol import Responses, pack
 
 Address = Tuple[str, int]
 
 _BACKOFF_MIN, _BACKOFF_MAX = 0.05, 2.0
+_CLOCK_PERIOD = 0.1
 _LATENCY_LIFETIME = 10.0  # seconds after which a slow node is tried again
 
 
@@ -63,6 +64,7 @@ class Node:
         self.last_received = 0.0
         self.last_progress = 0.0  # of a message that takes several reads or writes
         self.watched_until = 0.0  # the latest deadline of the calls that were sent to wait here
+        self.next_clock = 0.0
         self.pinged_at = 0.0
         self.ping_timeout = 0.0
         self.write_latency = WriteLatency()
@@ -76,12 +78,19 @@ class Node:
         host, port = self.address
         return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
+    def clock(self, now: float) -> bytes:
+        """Returns the notification that dates the next request, if one is due. It exposes late attempts."""
+        if now < self.next_clock or "clock" not in self.features:
+            return b""
+        self.next_clock = now + _CLOCK_PERIOD
+        return pack([2, "clock", [round((now - self.dialed_at) * 1000)]])
+
     def close(self, problem: str, now: float, rejected: bool = False) -> None:
         if self.state is State.CONNECTING:
             self.dial_failed_at = self.dialed_at if rejected else now  # the login may have changed since the dial
         self.state, self.closed_at = State.CLOSED, now
         self.problem, self.rejected = problem, rejected
-        self.head_start_until = self.watched_until = 0.0
+        self.head_start_until = self.watched_until = self.next_clock = 0.0
         self.reconnect_at = now + min(_BACKOFF_MIN * 2 ** min(self.failures, 6), _BACKOFF_MAX)
         self.failures += 1
         self.responses = Responses()

@@ -1,0 +1,52 @@
+#include <doctest/doctest.h>
+
+#include "test_client.hpp"
+
+namespace starling::gateway {
+namespace {
+
+struct TimedClient : TestClient {
+  TimedClient() {
+    gateway.now = [this] { return now; };
+  }
+
+  /// Sends a put at this reading of the client's clock. Returns the response if it is refused.
+  std::string put(Duration sent, Duration arrives) {
+    now = Instant{arrives};
+    session.feed(array(2, "clock", array(sent / 1ms)).bytes, asked);
+    return answer_to(1, "kv.put", array("key", "value"));
+  }
+  std::uint64_t delay_ms() { return std::get<port::PutRequest>(asked.back().request).delay_ms; }
+
+  Instant now;
+};
+
+TEST_CASE_FIXTURE(TimedClient, "clock: a write carries its time in transit") {
+  put(5s, 1s);  // the client took long to connect
+  CHECK(delay_ms() == 0);
+  put(6s, 5s);
+  CHECK(delay_ms() == 2999);
+  put(9s, 5s);
+  CHECK(delay_ms() == 0);
+}
+
+TEST_CASE_FIXTURE(TimedClient, "clock: a slow clock is no delay") {
+  put(240h - 2min, 240h);
+  CHECK(delay_ms() == 0);
+}
+
+TEST_CASE_FIXTURE(TimedClient,
+                  "clock: a first attempt that is held back until all may have forgotten it does not run") {
+  CHECK(put(1s, 5min).contains("IN_DOUBT"));
+  CHECK(asked.empty());
+  CHECK(session.closing());
+}
+
+TEST_CASE_FIXTURE(TimedClient, "clock: a client that sends no readings has no delay") {
+  now = Instant{1h};
+  answer_to(1, "kv.put", array("key", "value"));
+  CHECK(delay_ms() == 0);
+}
+
+}  // namespace
+}  // namespace starling::gateway
