@@ -88,6 +88,7 @@ class Trial {
       Disk& disk = world_.host(host).disk();
       disk.on_committed = [this, host](const auto& command, const auto& answer) {
         ledger_.on_committed(command, answer);
+        note_second_ring(host);
         moves_.on_committed(host, command, answer, world_.now());
         deliveries_.on_committed(host, command, answer, world_.now());
       };
@@ -246,22 +247,27 @@ class Trial {
            .clocks = conditions_.clocks()},
           of_history);
     atomics_.check({conditions_.clocks(), rollbacks_});
-    // The causes before the consequences.
+    std::vector<Violation> of_disks = ledger_.violations(), plain = of_history.take(), atomic = atomic_.take();
+    std::vector<Violation> of_clients = plain_.take();
     std::vector<Violation>& all = result_.violations;
-    const auto found = of_history.take();
-    all.insert(all.begin(), found.begin(), found.end());
-    all.insert(all.begin(), ledger_.violations().begin(), ledger_.violations().end());
-    std::ranges::move(plain_.take(), std::back_inserter(all));
+    if (split_ && split_->unwitnessed && has_reported_two_rings()) {  // the cluster then waits for its operator
+      result_.coverage.excuse("one ring", Exemption::unnoticed_rollback);
+      all.clear();  // of the recovery
+      std::erase_if(of_disks, [](const Violation& one) { return one.rule == "one ring"; });
+      drop_after_split(plain, [this](OpId id) { return history_.ops[id].ended; });
+      drop_after_split(of_clients, [this](OpId id) { return history_.ops[id].ended; });
+      drop_after_split(atomic, [this](OpId id) { return atomics_.history()[id].ended(); });
+    }
+    // The causes before the consequences.
+    all.insert(all.begin(), plain.begin(), plain.end());
+    all.insert(all.begin(), of_disks.begin(), of_disks.end());
+    std::ranges::move(of_clients, std::back_inserter(all));
     if (!all.empty()) result_.story = story_of(history_, all.front().key, faults_in_order());
-    std::ranges::move(atomic_.take(), std::back_inserter(all));
+    std::ranges::move(atomic, std::back_inserter(all));
     if (!all.empty() && result_.story.empty())
       result_.story = story_of(atomics_.history(), all.front().ops, faults_in_order());
     for (const Coverage& part : {ledger_.coverage(), of_history.coverage, plain_.coverage, atomic_.coverage})
       result_.coverage.add(part);
-    if (votes_lost_ && has_reported_two_rings()) {  // the cluster then waits for its operator
-      all.clear();
-      result_.coverage.excuse("one ring", Exemption::unnoticed_rollback);
-    }
     result_.hosts = setting_.hosts;
     result_.seed = config_.seed;
     result_.trace = world_.trace().hash();
@@ -278,12 +284,31 @@ class Trial {
     }
   }
 
-  /// Returns whether one epoch has two rings, and at least two nodes have said so.
+  /// Notes when a host saves the second ring of an epoch, and whether a node with the first could have prevented it.
+  void note_second_ring(HostIndex saver) {
+    if (split_ || ledger_.violations().empty() || ledger_.violations().back().rule != "one ring") return;
+    split_ = {world_.now(), votes_lost_};
+    const Instant since = world_.now() - Grace::settled;
+    const ring::Ring* before = moves_.ring_of(saver);
+    for (HostIndex host = 0; before != nullptr && host < world_.hosts(); ++host)
+      if (const ring::Ring* ring = moves_.ring_of(host);
+          host != forgetful_ && ring != nullptr && ring->epoch() > before->epoch() &&
+          conditions_.is(host, Conditions::Machine::serving, since) &&
+          conditions_.are(host, forgetful_, Conditions::Way::open, since))
+        split_->unwitnessed = false;
+  }
+
+  void drop_after_split(std::vector<Violation>& violations, const std::function<Instant(OpId)>& end_of) const {
+    std::erase_if(violations, [&](const Violation& one) {
+      return std::ranges::any_of(one.ops, [&](OpId id) { return end_of(id) >= split_->at; });
+    });
+  }
+
   bool has_reported_two_rings() {
     std::size_t reporters = 0;
     for (HostIndex host = 0; host < world_.hosts(); ++host)
       reporters += world_.host(host).noticed(port::NoticeKind::rings_conflict) > 0 ? 1 : 0;
-    return reporters >= 2 && std::ranges::count(ledger_.violations(), "one ring", &Violation::rule) > 0;
+    return reporters >= 2;
   }
 
   /// Returns whether another fault may cut off or restart the nodes that would expose a rollback or a copy.
@@ -343,6 +368,11 @@ class Trial {
   Availability atomic_availability_{conditions_, atomic_};
   std::map<std::size_t, Instant> rollbacks_;
   bool votes_lost_{};  ///< perhaps, to a rollback or copy that no node could detect
+  struct Split {
+    Instant at;
+    bool unwitnessed;
+  };
+  std::optional<Split> split_;
   Dump end_;
   TrialResult result_;
   bool recovering_{};
