@@ -1,16 +1,12 @@
 #include "coordinator/coordinator.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "base/request_name.hpp"
 #include "causal/visibility.hpp"
-#include "coordinator/hybrid_clock.hpp"
-#include "coordinator/in_flight.hpp"
 #include "coordinator/levels.hpp"
-#include "coordinator/peer_object.hpp"
+#include "coordinator/state.hpp"
 #include "port/complete_read.hpp"
 #include "port/every_bucket.hpp"
 #include "port/hints.hpp"
@@ -18,16 +14,6 @@
 namespace starling::coordinator {
 
 namespace {
-
-void refuse(port::ClientToken client, Error error, port::Outbox& out) {
-  out.answer(client, port::Failure{std::move(error), {}});
-}
-
-Result<Instant> deadline_of(std::optional<Duration> timeout, const Config& config, Instant now) {
-  const Duration wait = timeout.value_or(config.timeout);
-  if (wait > Duration::zero() && wait <= config.timeout_max) return now + wait;
-  return fail(ErrorCode::invalid, fmt::format("timeout_ms is 1 to {}", config.timeout_max / 1ms));
-}
 
 std::size_t bytes_of(const port::PutRequest& request) {
   return request.key.bytes.size() + request.value.size() + (request.context ? request.context->size() : 0);
@@ -41,31 +27,6 @@ std::span<const storage::KeptHint> hints_of(const storage::Answer& answer) {
 
 std::uint32_t list_size(const ring::Ring& ring, PartitionId partition) {
   return static_cast<std::uint32_t>(ring.preference_list(partition).size());
-}
-
-Error no_such_partition(const ring::Ring& ring) {
-  return {ErrorCode::invalid, fmt::format("there are {} partitions", ring.partitions())};
-}
-
-/// What standard stands for.
-port::QuorumLevel level_of(port::QuorumLevel asked, port::QuorumLevel configured) {
-  using Kind = port::QuorumLevel::Kind;
-  if (asked.kind != Kind::standard) return asked;
-  return configured.kind != Kind::standard ? configured : port::QuorumLevel{Kind::quorum, 0};
-}
-
-Result<> check_new_features(const View& view, std::uint64_t ttl_ms = 0) {
-  auto allowed = ring::check_upgraded(view.ring.policy(), "expiring or last-write-wins values");
-  return allowed ? ring::check_ttl(ttl_ms) : allowed;
-}
-
-/// Decodes a key's state from a backup. Fails if members that run an older release would misread it.
-Result<causal::Object> decode_saved_state(BytesView bytes, const View& view) {
-  auto state = decode_peer_object(bytes);
-  const auto is_new = [](const auto& sibling) { return sibling.expires != 0 || causal::reads_first(sibling.flags); };
-  if (state && std::ranges::any_of(state->siblings, is_new))
-    if (auto allowed = check_new_features(view); !allowed) return std::unexpected(std::move(allowed.error()));
-  return state;
 }
 
 std::uint32_t conflict_flags(const port::PutRequest& request, const ring::BucketDefaults& defaults) {
@@ -91,29 +52,6 @@ Result<ring::Key> check(const wire::ForwardWrite& request, const ring::Ring& rin
 }
 
 }  // namespace
-
-class Coordinator::State {
- public:
-  State(const Config& config_of_node, NodeId self_id, const Secret& secret, Random random)
-      : config(config_of_node), self(self_id), requests(config, self_id, secret, random) {}
-
-  /// Admits a client's request and returns its deadline, or refuses it and returns nothing.
-  std::optional<Instant> admit(port::ClientToken client, std::size_t bytes, std::optional<Duration> timeout,
-                               Instant now, port::Outbox& out) const {
-    const auto admitted = requests.admit(bytes, out);
-    const auto deadline = admitted ? deadline_of(timeout, config, now) : std::unexpected(admitted.error());
-    if (deadline) return *deadline;
-    refuse(client, deadline.error(), out);
-    return std::nullopt;
-  }
-
-  Config config;
-  NodeId self;
-  HybridClock clock;
-  Removals removals;
-  InFlight requests;
-  std::vector<NodeId> unhinted;
-};
 
 Coordinator::Coordinator(Config config, NodeId self, Secret secret, Random random)
     : state_(std::make_unique<State>(config, self, secret, random)) {}
@@ -248,77 +186,6 @@ void Coordinator::on_client(port::ClientToken client, port::BucketsRequest reque
   if (request.defaults_only) return out.answer(client, port::BucketsReply{view.ring.policy().buckets});
   if (const auto deadline = state_->admit(client, 0, request.timeout, view.now, out))
     state_->requests.start(BucketsRequest(client), 0, *deadline, view, out);
-}
-
-void Coordinator::on_client(port::ClientToken client, port::BackupScanRequest request, const View& view,
-                            port::Outbox& out) {
-  const auto deadline = state_->admit(client, 0, request.timeout, view.now, out);
-  if (!deadline) return;
-  auto start = decode_cursor(request.cursor, view.ring);
-  if (!start) return refuse(client, start.error(), out);
-  if (request.partition.value >= view.ring.partitions()) return refuse(client, no_such_partition(view.ring), out);
-  if (request.cursor.empty()) start->partition = request.partition;
-  if (start->partition != request.partition)
-    return refuse(client, {ErrorCode::invalid, "the cursor belongs to another partition"}, out);
-  request.r = level_or(request.r, level_of_backup(request.partition, state_->config, view));
-  ScanRequest scan(client, request, std::move(*start), state_->requests.step_at(*deadline, view, out));
-  state_->requests.start(std::move(scan), 0, *deadline, view, out);
-}
-
-void Coordinator::on_client(port::ClientToken client, port::BackupGetRequest request, const View& view,
-                            port::Outbox& out) {
-  const auto bytes = request.key.bytes.size();
-  const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
-  if (!deadline) return;
-  const PartitionId partition = view.ring.partition_of(request.key.token);
-  request.r = level_or(request.r, level_before_restore(partition, state_->config, view, state_->self));
-  GetRequest get(client, Read(std::move(request.key), request.r), GetRequest::Reply::state);
-  state_->requests.start(std::move(get), bytes, *deadline, view, out);
-}
-
-void Coordinator::on_client(port::ClientToken client, port::RestoreRequest request, const View& view,
-                            port::Outbox& out) {
-  const auto bytes = request.key.bytes.size() + request.state.size();
-  const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
-  if (!deadline) return;
-  if (auto state = decode_saved_state(request.state, view); !state) return refuse(client, state.error(), out);
-  const auto partition = view.ring.partition_of(request.key.token);
-  Write write{.key = std::move(request.key),
-              .partition = partition,
-              .value = std::move(request.state),
-              .context = {},
-              .w = level_of(request.w, state_->config.write)};
-  state_->requests.start(JoinRequest(client, std::move(write)), bytes, *deadline, view, out);
-}
-
-void Coordinator::on_client(port::ClientToken client, port::RewindRequest request, WallTime wall, const View& view,
-                            port::Outbox& out) {
-  const auto bytes = request.key.bytes.size() + request.state.size();
-  const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
-  if (!deadline) return;
-  const auto state = decode_saved_state(request.state, view);
-  if (!state) return refuse(client, state.error(), out);
-  std::vector<const causal::Sibling*> values;
-  for (const causal::Sibling& sibling : state->siblings)
-    if (causal::is_value(sibling)) values.push_back(&sibling);
-  if (request.index >= values.size())
-    return refuse(client, {ErrorCode::invalid, fmt::format("the state has {} values", values.size())}, out);
-  const causal::Sibling& value = *values[request.index];
-  SavedValue saved{causal::live_dots(*state), value.dot, request.as_sibling};
-  // The loser of an overwrite must stay hidden, so it is written as long expired.
-  const bool lost = causal::has_lost(*state, value, defaults_for(request.key, view).replace);
-  Write write{.key = request.key,
-              .partition = view.ring.partition_of(request.key.token),
-              .value = value.value,
-              .context = {},
-              .w = level_of(request.w, state_->config.write),
-              .client_request = request.request_id,
-              .hlc = lost ? 0 : state_->clock.tick(wall),
-              .flags = value.flags & causal::keep_flag,
-              .expires = lost ? 1 : causal::deadline_of(*state, value)};
-  const auto r = level_before_restore(write.partition, state_->config, view, state_->self);
-  InformedWrite rewind(client, std::move(saved), r, std::move(write));
-  state_->requests.start(std::move(rewind), bytes, *deadline, view, out);
 }
 
 void Coordinator::on_forward(NodeId from, wire::ForwardWrite request, const View& view, port::Outbox& out) {

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <fmt/format.h>
+
+#include "coordinator/coordinator.hpp"
+#include "coordinator/hybrid_clock.hpp"
+#include "coordinator/in_flight.hpp"
+
+/// The coordinator's state, and the checks that its handlers of requests share.
+namespace starling::coordinator {
+
+inline Result<Instant> deadline_of(std::optional<Duration> timeout, const Config& config, Instant now) {
+  const Duration wait = timeout.value_or(config.timeout);
+  if (wait > Duration::zero() && wait <= config.timeout_max) return now + wait;
+  return fail(ErrorCode::invalid, fmt::format("timeout_ms is 1 to {}", config.timeout_max / 1ms));
+}
+
+inline Error no_such_partition(const ring::Ring& ring) {
+  return {ErrorCode::invalid, fmt::format("there are {} partitions", ring.partitions())};
+}
+
+/// Returns the level that `asked` stands for at a node with this setting.
+inline port::QuorumLevel level_of(port::QuorumLevel asked, port::QuorumLevel configured) {
+  using Kind = port::QuorumLevel::Kind;
+  if (asked.kind != Kind::standard) return asked;
+  return configured.kind != Kind::standard ? configured : port::QuorumLevel{Kind::quorum, 0};
+}
+
+inline Result<> check_new_features(const View& view, std::uint64_t ttl_ms = 0) {
+  auto allowed = ring::check_upgraded(view.ring.policy(), "expiring or last-write-wins values");
+  return allowed ? ring::check_ttl(ttl_ms) : allowed;
+}
+
+class Coordinator::State {
+ public:
+  State(const Config& config_of_node, NodeId self_id, const Secret& secret, Random random)
+      : config(config_of_node), self(self_id), requests(config, self_id, secret, random) {}
+
+  /// Admits a client's request and returns its deadline, or refuses it and returns nothing.
+  std::optional<Instant> admit(port::ClientToken client, std::size_t bytes, std::optional<Duration> timeout,
+                               Instant now, port::Outbox& out) const {
+    const auto admitted = requests.admit(bytes, out);
+    const auto deadline = admitted ? deadline_of(timeout, config, now) : std::unexpected(admitted.error());
+    if (deadline) return *deadline;
+    refuse(client, deadline.error(), out);
+    return std::nullopt;
+  }
+
+  Config config;
+  NodeId self;
+  HybridClock clock;
+  Removals removals;
+  InFlight requests;
+  std::vector<NodeId> unhinted;
+};
+
+}  // namespace starling::coordinator
