@@ -1,0 +1,49 @@
+#pragma once
+
+#include "protocol/atomic.hpp"
+
+/// The methods of backup and restore.
+namespace starling::protocol {
+
+// clang-format off
+inline constexpr Option partition{.name = "partition", .type = Type::number, .since = "0.1.0",
+    .help = "The number of a partition", .max = 4095, .flag = "--partition"};
+inline constexpr Option backup_format{.name = "format", .type = Type::number, .since = "0.4.0",
+    .help = "The newest backup format that the client writes", .min = 1, .fallback = 1};
+inline constexpr Option stored_key{.name = "key", .type = Type::bytes, .since = "0.2.0",
+    .help = "The bucket, a zero byte and the key"};
+inline constexpr Option state{.name = "state", .type = Type::opaque, .since = "0.2.0",
+    .help = "A state as backup.read returned it"};
+inline constexpr Option rewind{.name = "rewind", .type = Type::number, .since = "0.2.0",
+    .help = "Write the state's N-th value anew, in place of the key's values", .min = 1, .max = integer_max >> 32};
+inline constexpr Option beside{.name = "beside", .type = Type::flag, .since = "0.2.0",
+    .help = "With rewind: keep the key's values as siblings"};
+inline constexpr Option stored_value{.name = "value", .type = Type::bytes, .since = "0.4.0",
+    .help = "A value as it is stored, with its envelope", .max = value_bytes_max + 65'536};
+inline constexpr Option version_min{.name = "version_min", .type = Type::number, .since = "0.4.0",
+    .help = "The new version is at least this"};
+inline constexpr Option receipts{.name = "receipts", .type = Type::opaque, .since = "0.5.0",
+    .help = "Receipts as atomic.scan_all returned them, to be added to the key's", .max = atomic_value_bytes_max};
+
+inline constexpr Method backup_methods[]{
+  {.name = "backup.read", .since = "0.2.0", .permission = Permission::backup, .effect = Effect::reads,
+   .target = Target::replica, .help = "Read the stored states of a partition", .parameters = {&partition},
+   .options = {&cursor, &limit, &backup_format, &r, &timeout_ms},
+   .result = "{items: [[key, [state ...], values] ...], cursor}"},
+  {.name = "backup.write", .since = "0.2.0", .permission = Permission::backup, .effect = Effect::by_request_id,
+   .target = Target::replica, .help = "Restore a stored state", .parameters = {&stored_key, &state},
+   .options = {&rewind, &beside, &w, &timeout_ms, &request_id}, .result = "{siblings, context?}"},
+  {.name = "backup.get", .since = "0.4.0", .permission = Permission::backup, .effect = Effect::reads,
+   .target = Target::replica, .help = "Read the stored state of a key", .parameters = {&stored_key},
+   .options = {&r, &timeout_ms}, .result = "{states, context}"},
+  {.name = "backup.put", .since = "0.4.0", .permission = Permission::backup, .effect = Effect::by_request_id,
+   .target = Target::replica, .help = "Write a value as it is stored", .parameters = {&stored_key, &stored_value},
+   .options = {&context, &expires_ms, &w, &timeout_ms, &request_id}, .result = "{siblings, context?}"},
+  {.name = "backup.atomic_put", .since = "0.4.0", .permission = Permission::backup, .effect = Effect::by_request_id,
+   .target = Target::proposer, .help = "Restore an atomic key", .parameters = {&key, &atomic_value},
+   .options = {{&if_version, &version_min, &ttl_ms, &keep_ttl, &expires_ms, &receipts}, atomic_write_options},
+   .result = atomic_written, .strict = true},
+};
+// clang-format on
+
+}  // namespace starling::protocol

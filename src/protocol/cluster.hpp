@@ -1,0 +1,123 @@
+#pragma once
+
+#include "protocol/backup.hpp"
+
+/// The methods about connections, nodes and the ring.
+namespace starling::protocol {
+
+inline constexpr std::size_t members_max = 1024;
+
+constexpr Route json_get(std::string_view path) { return {{"GET", "HEAD"}, path, Format::json}; }
+constexpr Route json_post(std::string_view path) { return {{"POST"}, path, Format::json}; }
+
+// clang-format off
+inline constexpr Option errors{.name = "errors", .type = Type::choice, .since = "0.1.0",
+    .help = "This connection's error format", .choices = {"string", "map"}};
+inline constexpr Option client_name{.name = "client", .type = Type::any, .since = "0.1.0",
+    .help = "The client's name; nodes neither log nor store it"};
+inline constexpr Option token{.name = "token", .type = Type::bytes, .since = "0.4.0",
+    .help = "The token of a login file"};
+inline constexpr Option peers{.name = "peers", .type = Type::list, .since = "0.1.0",
+    .help = "The peer addresses of the founding nodes", .max = members_max};
+inline constexpr Option expected_nodes{.name = "expected_nodes", .type = Type::number, .since = "0.4.0",
+    .help = "How large the cluster will grow; decides the number of partitions", .min = 1, .max = members_max,
+    .flag = "--expected-nodes"};
+inline constexpr Option nodes{.name = "nodes", .type = Type::one_or_list, .since = "0.1.0",
+    .help = "Nodes, by name, id or peer address", .max = members_max};
+inline constexpr Option old_node{.name = "old", .type = Type::bytes, .since = "0.1.0", .help = "The member to replace"};
+inline constexpr Option new_node{.name = "new", .type = Type::bytes, .since = "0.1.0",
+    .help = "The node that takes its place"};
+inline constexpr Option dry_run{.name = "dry_run", .type = Type::flag, .since = "0.1.0",
+    .help = "Only report what would happen", .flag = "--dry-run", .never_ignored = true};
+inline constexpr Option force{.name = "force", .type = Type::flag, .since = "0.1.0",
+    .help = "Remove nodes after the loss of a majority", .flag = "--force"};
+inline constexpr Option allow_skew{.name = "allow_skew", .type = Type::flag, .since = "0.4.0",
+    .help = "Admit a node whose join is held because it would unbalance the zones", .flag = "--allow-skew"};
+inline constexpr Option plan_join{.name = "join", .type = Type::one_or_list, .since = "0.1.0",
+    .help = "Plan for these nodes to join", .max = members_max};
+inline constexpr Option plan_leave{.name = "leave", .type = Type::one_or_list, .since = "0.1.0",
+    .help = "Plan for these members to leave", .max = members_max};
+inline constexpr Option plan_remove{.name = "remove", .type = Type::one_or_list, .since = "0.1.0",
+    .help = "Plan the removal of these members", .max = members_max};
+inline constexpr Option plan_replace{.name = "replace", .type = Type::one_or_list, .since = "0.1.0",
+    .help = "Plan to replace the first node by the second", .max = members_max};
+
+inline constexpr std::string_view change_result = "{epoch, moving, moves, loads, warnings, ...}";
+
+inline constexpr Method cluster_methods[]{
+  {.name = "ping", .since = "0.1.0", .permission = Permission::login, .effect = Effect::reads, .target = Target::node,
+   .help = "Check that the node answers", .result = "\"pong\""},
+  {.name = "hello", .since = "0.1.0", .permission = Permission::login, .effect = Effect::reads, .target = Target::node,
+   .help = "Log in, and learn the node's features", .options = {&errors, &client_name, &token},
+   .result = "{server, version, protocol, cluster_id, node, features, user?}"},
+  {.name = "cluster.members", .since = "0.1.0", .permission = Permission::monitor, .effect = Effect::reads,
+   .target = Target::cluster, .help = "List the nodes that gossip knows", .result = "[member ...]",
+   .routes = {json_get("/v1/cluster/members")}},
+  {.name = "cluster.ring", .since = "0.1.0", .permission = Permission::login, .effect = Effect::reads,
+   .target = Target::cluster, .help = "Read the ring, to route requests",
+   .result = "{hash, cluster_id, epoch, replicas, partitions, stage, members, assignment, moving}",
+   .routes = {json_get("/v1/cluster/ring")}},
+  {.name = "cluster.status", .since = "0.1.0", .permission = Permission::monitor, .effect = Effect::reads,
+   .target = Target::cluster, .help = "Report the cluster's health",
+   .result = "{ready, cluster_id, epoch, members, change, problems, upgrade_pending, security, ...}",
+   .routes = {json_get("/v1/cluster/status")}},
+  {.name = "cluster.init", .since = "0.1.0", .permission = Permission::admin, .effect = Effect::once,
+   .target = Target::node, .help = "Found a cluster", .parameters = {&peers}, .options = {&expected_nodes},
+   .result = "{cluster_id, members, partitions, warnings?}", .routes = {json_post("/v1/cluster/init")}},
+  {.name = "cluster.join", .since = "0.1.0", .permission = Permission::admin, .effect = Effect::once,
+   .target = Target::node, .help = "Add nodes to the ring", .parameters = {&nodes},
+   .options = {&allow_skew, &dry_run, &timeout_ms}, .result = change_result, .routes = {json_post("/v1/cluster/join")}},
+  {.name = "cluster.leave", .since = "0.1.0", .permission = Permission::admin, .effect = Effect::once,
+   .target = Target::node, .help = "Have running members hand over their data and leave", .parameters = {&nodes},
+   .options = {&dry_run, &timeout_ms}, .result = change_result, .routes = {json_post("/v1/cluster/leave")}},
+  {.name = "cluster.remove", .since = "0.1.0", .permission = Permission::admin, .effect = Effect::once,
+   .target = Target::node, .help = "Remove dead members", .parameters = {&nodes},
+   .options = {&force, &dry_run, &timeout_ms}, .result = change_result, .routes = {json_post("/v1/cluster/remove")}},
+  {.name = "cluster.replace", .since = "0.1.0", .permission = Permission::admin, .effect = Effect::once,
+   .target = Target::node, .help = "Give a member's place to a new node", .parameters = {&old_node, &new_node},
+   .options = {&allow_skew, &dry_run, &timeout_ms}, .result = change_result,
+   .routes = {json_post("/v1/cluster/replace")}},
+  {.name = "cluster.relabel", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
+   .target = Target::node, .help = "Apply the members' new zones, machines and weights",
+   .options = {&dry_run, &timeout_ms}, .result = change_result, .routes = {json_post("/v1/cluster/relabel")}},
+  {.name = "cluster.recover", .since = "0.5.0", .permission = Permission::admin, .effect = Effect::once,
+   .target = Target::node, .help = "Resume after most members were restored or damaged",
+   .options = {&dry_run, &timeout_ms}, .result = change_result, .routes = {json_post("/v1/cluster/recover")},
+   .strict = true},
+  {.name = "cluster.abort", .since = "0.1.0", .permission = Permission::admin, .effect = Effect::once,
+   .target = Target::node, .help = "Undo the ring change that is under way", .options = {&timeout_ms},
+   .result = change_result, .routes = {json_post("/v1/cluster/abort")}},
+  {.name = "cluster.plan", .since = "0.1.0", .permission = Permission::admin, .effect = Effect::reads,
+   .target = Target::cluster, .help = "Show what a change would move",
+   .options = {&plan_join, &plan_leave, &plan_remove, &plan_replace, &force, &dry_run, &timeout_ms},
+   .result = change_result, .routes = {json_post("/v1/cluster/plan")}},
+  {.name = "node.info", .since = "0.1.0", .permission = Permission::login, .effect = Effect::reads,
+   .target = Target::node, .help = "Describe the node, with its default levels",
+   .result = "{node, name, cluster_id, generation, peer, client, ready, version, time_ms?, r?, w?}",
+   .routes = {json_get("/v1/node/info")}},
+  {.name = "node.stats", .since = "0.1.0", .permission = Permission::monitor, .effect = Effect::reads,
+   .target = Target::node, .help = "Read the node's counters", .result = "{counter: integer ...}",
+   .routes = {json_get("/v1/node/stats")}},
+  {.name = "repair.status", .since = "0.1.0", .permission = Permission::monitor, .effect = Effect::reads,
+   .target = Target::node, .help = "Report when the node's partitions were last compared",
+   .result = "{interval_ms, kept_for_ms, rows_pulled, bytes_pulled, bytes_sent, peers, partitions}",
+   .routes = {json_get("/v1/repair/status")}},
+  {.name = "repair.now", .since = "0.1.0", .permission = Permission::admin, .effect = Effect::idempotent,
+   .target = Target::node, .help = "Compare the node's partitions now, and again after five seconds",
+   .options = {&partition}, .result = "{partitions}", .routes = {json_post("/v1/repair/now")}},
+  {.name = "node.health", .since = "0.2.0", .permission = Permission::none, .effect = Effect::reads,
+   .target = Target::node, .help = "Check that the process runs",
+   .routes = {{{"GET", "HEAD"}, "/healthz", Format::probe}}, .rpc = false},
+  {.name = "node.ready", .since = "0.2.0", .permission = Permission::none, .effect = Effect::reads,
+   .target = Target::node, .help = "Check that the node serves",
+   .routes = {{{"GET", "HEAD"}, "/readyz", Format::probe}}, .rpc = false},
+  {.name = "node.metrics", .since = "0.2.0", .permission = Permission::monitor, .effect = Effect::reads,
+   .target = Target::node, .help = "Read the metrics for Prometheus",
+   .routes = {{{"GET", "HEAD"}, "/metrics", Format::metrics}}, .rpc = false},
+  {.name = "node.documents", .since = "0.2.0", .permission = Permission::monitor, .effect = Effect::reads,
+   .target = Target::node, .help = "Fetch the status page, or the OpenAPI description",
+   .routes = {{{"GET", "HEAD"}, "/", Format::page}, {{"GET", "HEAD"}, "/openapi.json", Format::openapi}}, .rpc = false},
+};
+// clang-format on
+
+}  // namespace starling::protocol

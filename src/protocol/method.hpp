@@ -1,0 +1,97 @@
+#pragma once
+
+#include "protocol/option.hpp"
+
+namespace starling::protocol {
+
+/// What a caller needs. `none` needs no login, and `login` no grant.
+enum class Permission : std::uint8_t { none, login, read, write, monitor, backup, admin };
+
+/// Whether a method writes, which decides what a client does after an attempt without an answer.
+enum class Effect : std::uint8_t {
+  reads,          ///< it is retried
+  idempotent,     ///< it writes, and is retried
+  by_request_id,  ///< it writes, and is retried with the same request id
+  once,           ///< it writes, and is not retried: a late attempt could undo a later change
+};
+
+/// The nodes that a client asks.
+enum class Target : std::uint8_t {
+  replica,   ///< a replica of the key or partition, and then any member
+  proposer,  ///< the first reachable replica of the atomic key, where the requests of all clients share rounds
+  member,    ///< any
+  transfer,  ///< any; it continues an upload or download, so a client waits for one to come back
+  cluster,   ///< one that the client was given, and then any member
+  node,      ///< only one that the client was given, because the result depends on it
+};
+
+/// The form of a route's request and response. Selects a codec of gateway/http.
+enum class Format : std::uint8_t {
+  value,    ///< a value as raw bytes
+  listing,  ///< a page of keys
+  atomic,
+  upload,
+  batch,         ///< JSON items with keys, and with values if the method writes
+  batch_delete,  ///< JSON items with keys and contexts
+  pairs,         ///< arrays of {"encoding", "data"}
+  json,          ///< the method's parameters and result as JSON objects
+  probe,
+  metrics,
+  page,
+  openapi,
+};
+
+struct Route {
+  List<std::string_view, 3> verbs;
+  std::string_view path;  ///< a final "{...}" matches the rest, and is the method's first parameter
+  Format format{};
+  const Option* extra{};  ///< is in this route's query under its own name, although it has no Option::http
+  bool smaller_store{};   ///< subject to http.smaller_stores; a put replaces the key's values
+};
+
+/// One row of the method table.
+struct Method {
+  std::string_view name;
+  std::string_view since;  ///< the first release that has it
+  Permission permission{};
+  Effect effect{};
+  Target target{};
+  std::string_view help;
+  /// Positional. The last may be given as an option if `options` lists it too.
+  List<const Option*, parameters_max> parameters{};
+  Options options{};
+  std::string_view result{};  ///< its shape, for the reference
+  List<Route, 3> routes{};
+  std::string_view text_verb{};  ///< its command on the text port
+  bool strict{};                 ///< refuses unknown options, which the methods of the first releases ignore
+  bool rpc = true;               ///< callable by name over MessagePack-RPC
+  bool manages_users{};          ///< needs a login over TLS, whatever the security mode
+
+  constexpr bool writes() const { return effect != Effect::reads; }
+  bool has(const Option& option) const { return parameters.contains(&option) || options.contains(&option); }
+  /// Returns null if the method has no such option.
+  constexpr const Option* find_option(std::string_view option) const {
+    for (const Option* own : options)
+      if (own->name == option) return own;
+    return nullptr;
+  }
+};
+
+struct QueryParameter {
+  std::string_view name;
+  const Option* option{};
+};
+
+/// Calls `visit` with each parameter that the query of a route may have.
+void for_each_in_query(const Method& method, const Route& route, const auto& visit) {
+  if (route.format == Format::pairs || route.format == Format::json) return;
+  for (const Option* parameter : method.parameters) {
+    const bool in_path_or_body = route.path.ends_with('}') && parameter->type == Type::bytes;
+    if (!parameter->http.empty() && !in_path_or_body) visit(QueryParameter{parameter->http, parameter});
+  }
+  for (const Option* option : method.options)
+    if (!option->http.empty() && !method.parameters.contains(option)) visit(QueryParameter{option->http, option});
+  if (route.extra != nullptr) visit(QueryParameter{route.extra->name, route.extra});
+}
+
+}  // namespace starling::protocol
