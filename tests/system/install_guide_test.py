@@ -14,7 +14,8 @@ from chaos.programs import SOURCE, program
 
 HOSTS = {"db-1": "192.0.2.1", "db-2": "192.0.2.2", "db-3": "192.0.2.3"}
 # Each block that starts with "# on HOST", as (HOST, commands).
-STEPS = re.findall(r"(?s)```sh\n# on (.*?)\n(.*?)```", (SOURCE / "docs/install.md").read_text())
+STEPS = [step for page in ("docs/install.md", "docs/troubleshooting.md")
+         for step in re.findall(r"(?s)```sh\n# on (.*?)\n(.*?)```", (SOURCE / page).read_text())]
 ALONE = "the node that stayed alone"
 KVCLI = "kvcli --cluster-key cluster.key"
 ISOLATED = ["unshare", *(["--map-root-user"] if os.geteuid() else []), "--net", "--pid", "--kill-child", "--mount-proc"]

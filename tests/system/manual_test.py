@@ -47,7 +47,8 @@ class Manual(harness.SystemTest):
     def test_operator_commands_succeed(self) -> None:
         node, film = self.lone_node(), os.urandom(100_000)
         (self.root / "film.mp4").write_bytes(film)
-        for command in self.commands("docs/operations.md") + self.commands("docs/performance.md"):
+        pages = ("docs/operations.md", "docs/kvcli.md", "docs/performance.md")
+        for command in (command for page in pages for command in self.commands(page)):
             self.shell(node, command)
         self.assertEqual((self.root / "copy.mp4").read_bytes(), film)
 
@@ -70,10 +71,16 @@ class Manual(harness.SystemTest):
     @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
     def test_data_model_commands_succeed(self) -> None:
         http = f"127.0.0.1:{next(harness.PORTS)}"
-        script = "".join(self.blocks("docs/data-model.md", "sh")).replace("localhost:4703", http)
+        blocks = self.blocks("docs/data-model.md", "sh") + self.blocks("docs/locks.md", "sh")
+        script = "".join(blocks).replace("localhost:4703", http)
         output = self.shell(self.lone_node(listen__http=http), "set -e\n" + script)
         self.assertIn("ann", output)
         self.assertRegex(output[-1], r"running with token \d+")
+
+    def test_every_exit_code_of_kvcli_is_listed(self) -> None:
+        declared = re.findall(r"(?m)^  \w+ = (\d+),", (SOURCE / "tools/cli/exit_code.hpp").read_text())
+        self.assertTrue(declared)
+        self.assertEqual(re.findall(r"(?m)^\| (\d+) \|", (SOURCE / "docs/operations.md").read_text()), declared)
 
     def test_configuration_examples_are_valid(self) -> None:
         file = self.root / "example.toml"
