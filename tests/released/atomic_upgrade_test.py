@@ -48,7 +48,7 @@ class AtomicUpgrade(two_releases.TwoReleases):
                 if time.monotonic() - begun > PATIENCE or getattr(error, "name", "CONNECTION_LOST") not in RETRYABLE:
                     raise
             first_sent, node = first_sent or begun, node + 1
-            time.sleep(0.02)
+            harness.elapse(0.02, "backoff before a retry")
 
     def count(self, writer: int) -> None:
         """Half of the writers use a session, and the others opaque ids."""

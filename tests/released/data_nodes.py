@@ -7,7 +7,7 @@ import socket
 from collections.abc import Iterator
 
 import two_releases
-from chaos.nodes import looks
+from harness import wait_until
 
 DATA = two_releases.programs.ROOT / "tests/released" / two_releases.programs.RELEASE
 DIRECTORIES = DATA / "data.tar.xz"
@@ -33,11 +33,9 @@ class DataNode(two_releases.Node):
 @contextlib.contextmanager
 def addresses() -> Iterator[None]:
     """They are used by one test at a time, whatever checkout it is of: the one that has this port."""
-    for _ in looks(every=0.5, patience=600):
-        with contextlib.suppress(OSError), socket.create_server(("127.41.86.1", 4700)):
-            yield
-            return
-    raise AssertionError("another test has used the addresses 127.41.86.* for 10 minutes")
+    with wait_until(lambda: socket.create_server(("127.41.86.1", 4700)), "no other test uses the addresses 127.41.86.*",
+                    every=0.5, patience=600, tolerate=OSError):
+        yield
 
 
 def told(value: bytes) -> str:

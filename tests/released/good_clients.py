@@ -6,7 +6,7 @@ import random
 import threading
 import time
 
-from chaos.nodes import RpcError
+from harness import RpcError, elapse, wait_until
 
 # So many seconds a client tries one request, at one node after the other.
 PATIENCE = 30
@@ -53,7 +53,7 @@ class GoodClient:
                 in_doubt = True
             self.repeated[reason] += 1
             self.leave()
-            time.sleep(0.02)
+            elapse(0.02, "backoff before a retry")
         raise (InDoubt if in_doubt else Refused)(f"{method} {params}: {last}")
 
     def leave(self):
@@ -83,6 +83,7 @@ class Load:
         self.elements = collections.defaultdict(set)  # of the shared sets, by key
         self.counts = collections.Counter()
         self.repeated = collections.Counter()
+        self.rounds = [0] * clients  # completed by each client
         self.words = []  # on what went wrong
         self.stopping = threading.Event()
         self.threads = [threading.Thread(target=self.write, args=(i,), daemon=True) for i in range(clients)]
@@ -108,8 +109,15 @@ class Load:
                 self.counted(self.overwrite, client, f"session {me}", f"visit {number}")
             if number % 10 == 0 and deletable:
                 self.counted(self.delete, client, random.choice(deletable))
+            self.rounds[me] = number
         client.leave()
         self.counts["clients that ended in order"] += 1
+
+    def wait_for_rounds(self, more: int) -> None:
+        """Waits until every client has completed `more` further rounds, or a request has gone wrong."""
+        goals = [done + more for done in self.rounds]
+        wait_until(lambda: self.words or all(done >= goal for done, goal in zip(self.rounds, goals)),
+                   lambda: f"the clients reach the rounds {goals}; they are at {self.rounds}")
 
     def counted(self, request, client, key, *value):
         """Whether it was done."""

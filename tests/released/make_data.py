@@ -14,8 +14,9 @@ import tempfile
 
 import data_nodes
 import two_releases
-from chaos.nodes import Client, looks
+from chaos.nodes import Client
 from data_nodes import AWAY, DataNode, told
+from harness import wait_until
 
 EXPECTED = {"": {}, "pictures": {}}  # bucket → key → its values, in order; none if it was deleted
 
@@ -54,11 +55,11 @@ def begin_to_join(nodes: list[DataNode], newcomer: DataNode) -> dict:
     newcomer.start()
     with nodes[0].connect() as client:
         client.call("cluster.join", newcomer.peer, {"timeout_ms": 60_000})
-        for _ in looks(every=0.05):
+
+        def status_with_rows() -> dict | None:
             status = client.call("cluster.status")
-            if status[b"change"][b"newcomers"][0][b"rows"] > 0:
-                return status
-    raise AssertionError("the newcomer has fetched nothing")
+            return status if status[b"change"][b"newcomers"][0][b"rows"] > 0 else None
+        return wait_until(status_with_rows, "the joining node has fetched rows", every=0.05)
 
 
 def is_missed(client: Client, name: str) -> bool:
@@ -78,7 +79,7 @@ def make(nodes: list[DataNode]) -> dict:
             node.wait_for("ready:")
         write_with_all(client)
         members[-1].stop()
-        assert any(is_missed(client, AWAY) for _ in looks(every=0.2))
+        wait_until(lambda: is_missed(client, AWAY))
         stand_ins = write_without_one(client)
     assert stand_ins > 0
     status = begin_to_join(present, newcomer)

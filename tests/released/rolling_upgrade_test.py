@@ -17,7 +17,7 @@ class RollingUpgrade(two_releases.TwoReleases):
         for node in members:
             self.begin(f"{node.name} goes on with {words}")
             node.go_on_with(release)
-            time.sleep(1)  # the clients use every mix of the two
+            self.load.wait_for_rounds(25)  # the clients use every mix of the two
 
     def wait_until_settled(self):
         self.wait_until(lambda: are_settled(self.members))
@@ -48,7 +48,7 @@ class RollingUpgrade(two_releases.TwoReleases):
         """It is dead for a while, comes back with this program, and gets what it missed from the others."""
         node.kill()
         kept = self.write_sloppily(100)
-        time.sleep(2)
+        self.load.wait_for_rounds(50)
         self.wait_until(lambda: self.hints_owed_to(node) > 0)
         node.release = release
         node.start("ready:")
@@ -75,7 +75,7 @@ class RollingUpgrade(two_releases.TwoReleases):
         node.stop()
         shutil.copytree(data, backup)
         node.start("ready:")
-        time.sleep(2)
+        self.load.wait_for_rounds(50)
         node.stop()
         shutil.rmtree(data)
         backup.rename(data)

@@ -44,7 +44,7 @@ class Unrest:
 
     def freeze(self, node):
         node.freeze()
-        time.sleep(self.chance.uniform(0.2, 4))
+        harness.elapse(self.chance.uniform(0.2, 4), "the length of the freeze")
         node.thaw()
 
     def move(self, node):
@@ -102,7 +102,7 @@ class Applications(harness.SystemTest):
             self.run_program("LOADER", input="".join(f"{key}={value}\n" for key, value in records.items()))
             for key, values in self.read(records).items():
                 self.assertIn(records[key], values)
-            time.sleep(2)
+            harness.elapse(2, "paces the loads")
         return records
 
     def read(self, keys):

@@ -157,7 +157,7 @@ class Commands(unittest.TestCase):
             return {"partitions": 1}
 
         def tell_late(_):
-            time.sleep(0.5)
+            harness.elapse(0.5, "the answer is slower than the comparison")
             copy = {"node": ident("n2"), "verified_ms_ago": int(1000 * (time.monotonic() - compared[0]))}
             return {"peers": [{"node": ident("n2"), "reachable": True}],
                     "partitions": [{"partition": 0, "copies": [copy]}]}
@@ -423,12 +423,16 @@ class Commands(unittest.TestCase):
         os.close(slave)
         os.write(master, says.encode())
         heard = ""
-        for _ in harness.looks(every=0.02):
+
+        def has_ended():
+            nonlocal heard
             if select.select([master], [], [], 0.1)[0]:
                 try:
                     heard += os.read(master, 4096).decode()
                 except OSError:
-                    break  # all of it was read, and the other end is closed
+                    return True  # all of it was read, and the other end is closed
+            return False
+        harness.wait_until(has_ended, lambda: f"kvcli ends after {heard!r}", every=0.02)
         os.close(master)
         return process.wait(harness.PATIENCE), heard
 

@@ -61,12 +61,11 @@ class Terminal:
         os.write(self.master, keys)
 
     def hear(self, words):
-        for _ in harness.looks(every=0.02):
-            if words in self.heard:
-                break
-            if select.select([self.master], [], [], 0.1)[0]:
+        def has_heard():
+            if words not in self.heard and select.select([self.master], [], [], 0.1)[0]:
                 self.heard += os.read(self.master, 4096).decode(errors="replace")
-        self.test.assertIn(words, self.heard)
+            return words in self.heard
+        harness.wait_until(has_heard, lambda: f"{words!r} is in {self.heard!r}", every=0.02)
         self.heard = self.heard.split(words, 1)[1]
 
     def leave(self):
@@ -205,6 +204,19 @@ class OneNode(harness.SystemTest):
         script = b"put k 'two words'\n# a remark\n\nget k\nget nothing\nget k\nexit\nget nothing\n"
         self.assertEqual(self.cli.text("shell", stdin=script, code=NOT_FOUND), "two words\ntwo words\n")
         self.assertIn("siblings", self.cli.text("shell", stdin=b"help\n"))
+
+    def test_the_shell_changes_its_bucket(self):
+        script = b"put k plain\nuse carts\nput k milk\nuse two words\nget k\nuse ''\nget k\n"
+        self.assertEqual(self.cli.text("shell", stdin=script, code=USAGE), "milk\nplain\n")
+        self.assertIn("Change the bucket", self.cli.text("shell", stdin=b"help use\n"))
+        self.cli.text("bucket", "set", "carts", "--ttl", "1h")
+        shell = self.terminal()
+        shell.type(b"use car\t\n")
+        shell.hear("starling:carts> ")
+        shell.type(b"get k\n")
+        shell.hear("milk")
+        shell.hear("starling:carts> ")
+        shell.leave()
 
     def test_the_shell_completes_commands_and_keeps_a_history(self):
         shell = self.terminal()

@@ -14,9 +14,9 @@ The operations are `get`, `delete`, `set` (reads, then writes KEY=VALUE) and `pu
 import itertools
 import os
 import pathlib
+import select
 import subprocess
 import sys
-import time
 import unittest
 from collections.abc import Callable
 
@@ -24,7 +24,15 @@ import harness
 from session_checker import Checker
 
 KEYS = [f"session{i}" for i in range(24)]
+RING_POLL_BYTES_MAX = 100  # more unread bytes than these include a write
 PYTHON_DRIVER = [sys.executable, str(pathlib.Path(__file__).with_name("fault_driver.py"))]
+
+
+def unread_bytes(node: harness.Node) -> int:
+    """Returns the number of bytes that wait in the node's established client connections."""
+    rows = (line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:])
+    return sum(int(queues.split(":")[1], 16) for _, local, _, state, queues, *_ in rows
+               if state == "01" and local.endswith(f":{node.client[1]:04X}"))
 
 
 class Scenarios:
@@ -78,17 +86,28 @@ class Scenarios:
         self.three[0].thaw()
 
     def test_kill(self) -> None:
+        def kill() -> None:
+            # A client that has found the node slow sends it nothing, and then the driver's replies end the wait.
+            self.wait_until(lambda: unread_bytes(node) > RING_POLL_BYTES_MAX
+                            or select.select([self.driver.stdout], [], [], 0)[0], every=0.02)
+            node.kill()
+
         for node in self.three:
             node.freeze()  # so that it dies with requests in flight
-            self.succeed("put", meanwhile=lambda: (time.sleep(0.1), node.kill()))
+            self.succeed("put", meanwhile=kill)
             self.replace_or_delete()
             node.start("ready:")
 
     def test_retry(self) -> None:
         """Without a quorum, each write is attempted at several nodes. It must end as one value."""
+        def thaw() -> None:
+            harness.elapse(3.5, "the freeze outlasts two attempt timeouts")
+            for node in self.three[1:]:
+                node.thaw()
+
         for node in self.three[1:]:
             node.freeze()
-        self.succeed("put", meanwhile=lambda: (time.sleep(3.5), [node.thaw() for node in self.three[1:]]))
+        self.succeed("put", meanwhile=thaw)
         self.checker.verify(self.three)
         self.replace_or_delete()
 

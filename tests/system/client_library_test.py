@@ -4,11 +4,11 @@ import json
 import os
 import signal
 import subprocess
-import time
 
 import harness
 
 STEADY_WRITER = os.environ["STEADY_WRITER"]
+WRITER_KEYS = [f"writer {i}" for i in range(16)]  # each thread of steady_writer counts up in one
 
 
 def addresses_of(nodes):
@@ -23,6 +23,20 @@ class ClientLibrary(harness.SystemTest):
                                        stderr=subprocess.PIPE, text=True)
         self.addCleanup(self.writer.kill)
 
+    def wait_for_writes(self):
+        """Waits until every thread of the writer has made 50 more writes, read at all running nodes."""
+        running = [node for node in self.three if node.runs()]
+        with running[0].connect() as client:
+            def counts():
+                return [max(map(int, client.get(key, r=len(running))[b"values"]), default=0) for key in WRITER_KEYS]
+            before = self.wait_until(counts, tolerate=harness.RpcError)
+            self.wait_until(lambda: all(now >= then + 50 for now, then in zip(counts(), before)),
+                            "every thread has written more", tolerate=harness.RpcError)
+
+    def wait_for_writer_at(self, node):
+        with node.connect() as client:
+            self.wait_until(lambda: client.call("node.stats")[b"client_connections"] > 1, "the writer is connected")
+
     def outcome(self):
         out, words = self.writer.communicate(timeout=harness.PATIENCE)
         self.assertEqual(self.writer.returncode, 0, words)
@@ -32,19 +46,20 @@ class ClientLibrary(harness.SystemTest):
 
     def test_kill_9_of_one_node_after_the_other_fails_no_call_and_loses_no_write(self):
         for node in self.three * 2:
-            time.sleep(0.7)
+            self.wait_for_writer_at(node)
+            self.wait_for_writes()
             node.kill()
-            time.sleep(0.7)
+            self.wait_for_writes()
             node.start("ready:")
         self.outcome()
 
     def test_a_node_that_hangs_fails_no_call(self):
         for node in self.three:
-            time.sleep(0.5)
+            self.wait_for_writes()
             node.process.send_signal(signal.SIGSTOP)
-            time.sleep(3)
+            harness.elapse(3, "the freeze outlasts the attempt timeout")
             node.process.send_signal(signal.SIGCONT)
-        time.sleep(0.5)
+        self.wait_for_writes()
         self.outcome()
 
 

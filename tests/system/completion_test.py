@@ -24,7 +24,6 @@ class Terminal:
     """A shell at which a person sits who can type kvcli."""
 
     def __init__(self, test, *command):
-        self.test = test
         self.heard = ""
         self.terminal, slave = pty.openpty()
         environment = {**os.environ, "PATH": f"{KVCLI.parent}:{os.environ['PATH']}", "TERM": "dumb", "PS1": "ready> "}
@@ -42,12 +41,11 @@ class Terminal:
         os.write(self.terminal, keys.encode())
 
     def hear(self, words):
-        for _ in harness.looks(every=0.02):
-            if words in self.heard:
-                break
-            if select.select([self.terminal], [], [], 0.1)[0]:
+        def has_heard():
+            if words not in self.heard and select.select([self.terminal], [], [], 0.1)[0]:
                 self.heard += os.read(self.terminal, 4096).decode(errors="replace")
-        self.test.assertIn(words, self.heard)
+            return words in self.heard
+        harness.wait_until(has_heard, lambda: f"{words!r} is in {self.heard!r}", every=0.02)
         self.heard = self.heard.split(words, 1)[1]
 
 

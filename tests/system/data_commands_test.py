@@ -6,7 +6,6 @@ import pathlib
 import pty
 import signal
 import subprocess
-import time
 
 import harness
 from cli_test import ERROR, KVBENCH, KVCLI, NOT_FOUND, OK, SIBLINGS, UNAVAILABLE, USAGE, Cli
@@ -176,7 +175,7 @@ class Locks(CommandTest):
 
     def test_the_lease_is_renewed_and_signals_are_forwarded(self):
         holder, _ = self.hold("6s")
-        time.sleep(7)
+        harness.elapse(7, "the first lease runs out")
         self.assertEqual(self.attempt("echo", "ran", code=CONFLICT), "")
         holder.terminate()
         self.assertEqual(holder.wait(harness.PATIENCE), 42)

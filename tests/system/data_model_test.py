@@ -53,7 +53,7 @@ class Applications(harness.SystemTest):
         self.assertEqual(client["large"].size, 9 << 20)
         self.assertEqual([client.touch(key, 0.05) for key in ("batch", "large", "missing")], [True, True, False])
         client.touch("one", math.inf)
-        time.sleep(0.2)
+        harness.elapse(0.2, "the TTL runs out")
         self.assertEqual([(key, found, found.ttl) for key, found in client.items()], [(b"one", b"V", None)])
 
     def test_receipts_survive_a_crash_without_filling_the_manifest(self):
@@ -123,18 +123,22 @@ class UnderFaults(harness.SystemTest):
         self.members = Cluster(self.root, keys=1000)
         self.addCleanup(self.members.close)
         self.healed = threading.Event()
+        self.counts = []
 
     def client(self):
         return self.enterContext(starling.Client(addresses(self.members.founders), timeout=30))
 
-    def inject_faults(self):
+    def inject_faults(self, counters):
+        def wait_for_increments():
+            harness.wait_for_more(400, lambda: len(self.counts), unless=lambda: any(one.done() for one in counters))
+
         try:
             for number, node in enumerate(self.members.founders):
-                time.sleep(1)
+                wait_for_increments()
                 kill_for(node, 1)
-                time.sleep(1)
+                wait_for_increments()
                 node.freeze()
-                time.sleep(2.5)
+                harness.elapse(2.5, "the length of the freeze")
                 node.thaw()
                 if number == 1:
                     self.members.join()
@@ -173,10 +177,9 @@ class UnderFaults(harness.SystemTest):
                 self.healed.wait(0.005)
 
     def count(self):
-        client, counts = self.client(), []
+        client = self.client()
         while not self.healed.wait(0.03):
-            counts.append(client.atomic_add("counter").value)
-        return counts
+            self.counts.append(client.atomic_add("counter").value)
 
     def take_locks(self, tokens):
         client = self.client()
@@ -190,10 +193,10 @@ class UnderFaults(harness.SystemTest):
             races = pool.submit(self.race)
             counters = [pool.submit(self.count) for _ in range(16)]
             holders = [pool.submit(self.take_locks, tokens) for _ in range(3)]
-            self.inject_faults()
-        counts = sorted(count for counter in counters for count in counter.result())
-        for holder in holders:
-            holder.result()
+            self.inject_faults(counters)
+        for worker in counters + holders:
+            worker.result()
+        counts = sorted(self.counts)
         print(f"{races.result()} races, {len(counts)} increments, {len(tokens)} leases")
         self.assertTrue(counts == list(range(1, len(counts) + 1)), "an increment was lost or counted twice")
         self.assertEqual(int(self.client().atomic_get("counter").value), len(counts))

@@ -6,9 +6,8 @@ import pathlib
 import re
 import shutil
 import subprocess
-import time
 
-from harness import PATIENCE
+from harness import PATIENCE, wait_until
 
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
 # On the disk after every file, that takes many minutes: so it is made in memory.
@@ -96,11 +95,12 @@ class EmptyDebian:
         self.process = subprocess.Popen(
             self.container("--boot", "--private-network", "--volatile=overlay"), stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        end = time.monotonic() + PATIENCE
-        while self.run("systemctl", "is-system-running", "--wait").stdout.strip() not in ("running", "degraded"):
-            if time.monotonic() > end or self.process.poll() is not None:
+
+        def has_booted():
+            if self.process.poll() is not None:
                 raise RuntimeError("the empty Debian does not boot")
-            time.sleep(0.2)
+            return self.run("systemctl", "is-system-running", "--wait").stdout.strip() in ("running", "degraded")
+        wait_until(has_booted, "the empty Debian has booted")
 
     def run(self, *command):
         """As root in it."""

@@ -42,8 +42,9 @@ class Expiry(harness.SystemTest):
             list(pool.map(write, range(len(nodes))))
 
     def wait_until_reaped(self, nodes: list[harness.Node]) -> None:
-        polls = harness.looks(1, harness.PATIENCE + KEYS / 500)
-        self.assertTrue(any(all(reaped(node) >= KEYS for node in nodes) for _ in polls), list(map(reaped, nodes)))
+        self.wait_until(lambda: all(reaped(node) >= KEYS for node in nodes),
+                        lambda: f"each node has reaped {KEYS} keys, not {list(map(reaped, nodes))}",
+                        every=1, patience=harness.PATIENCE + KEYS / 500)
 
     def test_expired_keys_give_their_disk_space_back_without_a_request(self) -> None:
         nodes = self.cluster(storage__engine="log")

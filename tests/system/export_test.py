@@ -9,7 +9,6 @@ import signal
 import socket
 import subprocess
 import threading
-import time
 
 import harness
 
@@ -140,7 +139,7 @@ class ExportTest(harness.SystemTest):
         importing = self.start(self.into, "import", "f")
         self.wait_until(lambda: len(everything(self.new)) > 100)
         self.new.process.send_signal(signal.SIGSTOP)
-        time.sleep(2)
+        harness.elapse(2, "the freeze outlasts the timeout of kvcli")
         self.new.process.send_signal(signal.SIGCONT)
         _, words = importing.communicate(timeout=harness.PATIENCE)
         self.assertEqual(importing.returncode, 0, words)
@@ -336,7 +335,7 @@ class ExportTest(harness.SystemTest):
         for line in (self.root / "f").read_bytes().splitlines(keepends=True):
             importing.stdin.write(line)
             importing.stdin.flush()
-            time.sleep(0.2)
+            harness.elapse(0.2, "only a slow import shows its progress")
         importing.stdin.close()
         self.assertEqual(importing.wait(harness.PATIENCE), OK)
         self.assertRegex(os.read(master, 65536).decode(), r"\r\d+ keys, \d+ B")

@@ -5,9 +5,10 @@ import os
 import pathlib
 import signal
 import sys
-import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+
+import harness
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "src/python"))
 import starling  # noqa: E402
@@ -84,7 +85,7 @@ def main() -> int:
         elif child := os.fork():
             while not (ended := os.waitpid(child, os.WNOHANG))[0]:
                 assert reply(*driver.run("get", 0, "", ["missing"])) == "done"
-                time.sleep(0.01)
+                harness.elapse(0.01, "paces the parent's reads")
             return os.waitstatus_to_exitcode(ended[1])
     return 0
 

@@ -15,7 +15,7 @@ import sys
 import threading
 import time
 import unittest
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 
 import harness
 from session_checker import Checker
@@ -62,22 +62,23 @@ class Gunicorn(harness.SystemTest):
                 values = request(random.choice(self.ports), "GET", key)
                 self.assertFalse(self.checker.lost(key, values), (key, values))
                 self.stale.extend(self.checker.resurrected(key, values))
-                time.sleep(random.uniform(0, 0.6))
+                harness.elapse(random.uniform(0, 0.6), "paces the user, so that sessions span faults")
             request(self.ports[1], "GET", f"impatient/{key}")
 
-    def inject_faults(self) -> None:
+    def inject_faults(self, users: list[Future[None]]) -> None:
         end = time.monotonic() + DURATION
-        for node, freeze in zip(itertools.cycle(self.nodes), itertools.cycle([True, False])):
-            time.sleep(1.5)
-            if freeze:
+        for faults, node in enumerate(itertools.cycle(self.nodes), 1):
+            harness.wait_for_more(2 * USERS, lambda: len(self.checker.histories),
+                                  unless=lambda: any(user.done() for user in users))
+            if faults % 2:
                 node.freeze()
-                time.sleep(3)
+                harness.elapse(3, "the freeze outlasts the attempt timeout")
                 node.thaw()
             else:
                 node.kill()
-                time.sleep(1)
+                harness.elapse(1, "the length of the outage")
                 node.start("ready:")
-            if time.monotonic() >= end:
+            if faults >= len(self.nodes) and time.monotonic() >= end:
                 return
 
     def test_sessions_survive_kills_and_freezes(self) -> None:
@@ -86,13 +87,14 @@ class Gunicorn(harness.SystemTest):
         self.checker, self.stopping, self.stale = Checker(), threading.Event(), []
         with ThreadPoolExecutor(USERS) as threads:
             try:
-                users = threads.map(self.use_sessions, range(USERS))
+                users = [threads.submit(self.use_sessions, user) for user in range(USERS)]
                 for port in self.ports:
                     request(port, "GET", "ready")
-                self.inject_faults()
+                self.inject_faults(users)
             finally:
                 self.stopping.set()
-            list(users)
+            for user in users:
+                user.result()
         self.checker.verify(self.nodes)
         self.assertGreaterEqual(len(self.checker.histories), USERS)
         print(f"{len(self.checker.histories)} sessions; {len(self.stale)} reads briefly showed a delayed attempt")

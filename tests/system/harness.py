@@ -4,8 +4,11 @@ import pathlib
 import shutil
 import sys
 import tempfile
+import time
 import unittest
 import unittest.mock
+from collections.abc import Callable
+from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent / "tools"))
 from chaos.nodes import KVNODE, PATIENCE, Client, Node, RpcError, looks  # noqa: E402, F401
@@ -14,6 +17,36 @@ from chaos.ports import PORTS  # noqa: E402, F401
 # What the product gives a request and a silent member by itself is too little where any process may stand still for
 # seconds. Tests of these times set their own.
 UNHURRIED = {"quorum.timeout": "10s", "gossip.probe_period": "3s", "gossip.probe_timeout": "1s"}
+
+
+def wait_until(condition: Callable[[], Any], what: str | Callable[[], str] = "the condition holds", *,
+               every: float = 0.2, patience: float = PATIENCE, tolerate: type[Exception] | tuple[()] = ()) -> Any:
+    """Polls until `condition` returns a true value, and returns that value.
+
+    `what` describes the condition in the failure; a function is called only then. An exception of the type `tolerate`
+    counts as false, and the failure shows the last one.
+    """
+    last = None
+    for _ in looks(every, patience):
+        try:
+            if result := condition():
+                return result
+        except tolerate as error:
+            last = error
+    message = f"waited {patience} s in vain until {what() if callable(what) else what}"
+    raise AssertionError(f"{message}: {last}" if last else message) from last
+
+
+def wait_for_more(more: int, count: Callable[[], int], unless: Callable[[], object] = lambda: False) -> None:
+    """Waits until a load's `count` has grown by `more`, or `unless` shows a failure, which the caller must report."""
+    goal = count() + more
+    wait_until(lambda: count() >= goal or unless(), lambda: f"the load reaches {goal}; it is at {count()}", every=0.02)
+
+
+def elapse(seconds: float, reason: str) -> None:
+    """Sleeps where time is the subject: a TTL, a fault's length, pacing, or showing that nothing happens."""
+    assert reason
+    time.sleep(seconds)
 
 
 class SystemTest(unittest.TestCase):
@@ -52,10 +85,7 @@ class SystemTest(unittest.TestCase):
             node.wait_for("ready:")
         return nodes
 
-    def wait_until(self, condition, every=0.2):
-        """Until it is so: what nodes learn of each other comes to each in its own time."""
-        if not any(condition() for _ in looks(every)):
-            self.fail(f"in vain, for {PATIENCE} s")
+    wait_until = staticmethod(wait_until)
 
 
 def start_restored(node: Node) -> None:

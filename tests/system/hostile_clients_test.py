@@ -33,7 +33,7 @@ class Bystanders:
                         began = time.monotonic()
                         client.put(key, "v" * 100, context=client.get(key)[b"context"])
                         samples.append((began, time.monotonic() - began))
-                        time.sleep(0.002)
+                        harness.elapse(0.002, "paces the bystander")
             except Exception as error:
                 failures.append(repr(error))
 
@@ -152,7 +152,7 @@ class HostileClients(harness.SystemTest):
         with node.connect() as client:
             client.put("large", b"x" * (1 << 20))
         bystanders, elsewhere = Bystanders(node), Bystanders(spared)
-        time.sleep(6)
+        harness.elapse(6, "the window in which undisturbed latency is measured")
 
         slow = socket.create_connection(node.client)
         hostile_since = time.monotonic()
@@ -176,12 +176,14 @@ class HostileClients(harness.SystemTest):
         slow.settimeout(harness.PATIENCE)
         answer = drain(slow)
         slow_ended = time.monotonic()
-        deaf_is_closed = self.is_closed(deaf)
-        stop.set()
-        for thread in threads:
-            thread.join()
-        samples, failures = bystanders.finish()
-        samples_elsewhere, failures_elsewhere = elsewhere.finish()
+        try:
+            self.wait_until(lambda: self.is_closed(deaf), "a client that never reads is cut off")
+        finally:
+            stop.set()
+            for thread in threads:
+                thread.join()
+            samples, failures = bystanders.finish()
+            samples_elsewhere, failures_elsewhere = elsewhere.finish()
         for connection in [*crowd, slow, deaf]:
             connection.close()
 
@@ -197,7 +199,6 @@ class HostileClients(harness.SystemTest):
         self.assertIn(b"TIMED_OUT", answer)
         # After 30 s; all of its bytes would take longer than this.
         self.assertLess(slow_ended - hostile_since, 90)
-        self.assertTrue(deaf_is_closed, "a client that never reads is cut off")
         self.assertLess(during, 3 * max(before, meanwhile) + 0.05)
 
     def send_a_byte_a_second(self, connection, stop):
@@ -226,13 +227,10 @@ class HostileClients(harness.SystemTest):
             stop.wait(0.02)
 
     def is_closed(self, connection):
-        for _ in harness.looks(every=0.2):
-            try:
-                connection.send(b"\x00")
-            except BlockingIOError:
-                pass
-            except OSError:
-                return True
+        try:
+            connection.send(b"\x00")
+        except OSError as error:
+            return not isinstance(error, BlockingIOError)
         return False
 
 

@@ -2,15 +2,22 @@
 
 import json
 import os
+import pathlib
 import shutil
 import subprocess
-import time
 import unittest
 
 import harness
 
 SIZE = 40_000_000
 SLOWLY = ["--limit-rate", "10M"]
+INTERRUPT_AT = 16_000_000  # more than socket buffers hold, and than a value without chunks
+
+
+def file_bytes(process: subprocess.Popen[bytes]) -> int:
+    """Returns the bytes that the process has read or written, whichever is more. send() and recv() do not count."""
+    counts = dict(line.split(": ") for line in pathlib.Path(f"/proc/{process.pid}/io").read_text().splitlines())
+    return max(int(counts["rchar"]), int(counts["wchar"]))
 
 
 @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
@@ -30,7 +37,7 @@ class LargeHttp(harness.SystemTest):
     def interrupted(self, *arguments):
         """A transfer that takes some seconds, and whose program is killed before it is over."""
         with subprocess.Popen(["curl", "-sS", *SLOWLY, *arguments], stdout=subprocess.DEVNULL) as curl:
-            time.sleep(1.5)
+            self.wait_until(lambda: curl.poll() is not None or file_bytes(curl) > INTERRUPT_AT, every=0.02)
             self.assertIsNone(curl.poll())
             curl.kill()
 

@@ -92,7 +92,7 @@ class LargeValues(harness.SystemTest):
                 transfer = self.start(*words)
                 while transfer.poll() is None:
                     client.call("kv.mget", ["small"] * 50, {})
-                    time.sleep(0.05)
+                    harness.elapse(0.05, "paces the small requests")
                 self.assertEqual(transfer.returncode, OK, transfer.stderr.read())
                 self.assertGreater(time.monotonic() - began, 1)
         self.assertEqual(self.sum_of("copy"), film)

@@ -2,7 +2,6 @@
 
 import shutil
 import subprocess
-import time
 
 import harness
 from chaos.programs import program
@@ -63,9 +62,15 @@ class LogEngine(harness.SystemTest):
                 self.wait_until(lambda: all(usage(field)))
 
     def kill_and_stop(self, nodes):
+        def is_linked(node):
+            with node.connect() as client:
+                return client.call("node.stats")[b"peer_links"] >= len(nodes) - 1
+
         load = Workload(nodes, connections=8)
+        self.addCleanup(load.finish)
         for life in range(6):
-            time.sleep(1)
+            self.wait_until(lambda: all(map(is_linked, nodes)), "any two nodes can form a quorum")
+            harness.wait_for_more(1000, lambda: len(load.acknowledged), unless=lambda: load.failures)
             load.kill(nodes[life % 3])
             load.start(nodes[life % 3])
         load.finish()

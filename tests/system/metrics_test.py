@@ -5,7 +5,6 @@ import pathlib
 import re
 import subprocess
 import tempfile
-import time
 import unittest
 import urllib.parse
 import urllib.request
@@ -89,19 +88,13 @@ class MetricsTest(harness.SystemTest):
         self.promtool("check", "rules", MONITORING / "alerts.yml")
         self.promtool("check", "metrics", input=fetch(f"http://{nodes[0].settings['listen.http']}/metrics"))
         server = self.prometheus(nodes)
-
-        def is_scraped():
-            try:
-                return len(self.ask(server, "starling_ready == 1")) == 3
-            except OSError:
-                return False
-        self.wait_until(is_scraped)
+        self.wait_until(lambda: len(self.ask(server, "starling_ready == 1")) == 3, tolerate=OSError)
         with nodes[0].connect() as client:
             for second in range(6):  # so that there are rates
                 for call in (["put", "value", {}], ["get", {}], ["delete", {}]):
                     client.call(f"kv.{call[0]}", f"key{second}", *call[1:])
                 client.call("kv.scan", {})
-                time.sleep(1)
+                harness.elapse(1, "one scrape interval, in which no alert may fire")
         for expr in expressions():
             with self.subTest(expr):
                 self.assertTrue(self.ask(server, expr) or "outcome!=" in expr)

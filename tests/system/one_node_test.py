@@ -44,7 +44,7 @@ class OneNode(harness.SystemTest):
         began = time.monotonic()
         while node.runs() and time.monotonic() - began < 0.3:  # one that comes a second later ends it on the spot
             node.process.send_signal(signal.SIGTERM)
-            time.sleep(0.0005)
+            harness.elapse(0.0005, "paces the signals")
         self.assertEqual(node.process.wait(harness.PATIENCE), 0)
         self.assertIn("stopped", node.log_text())
 

@@ -9,6 +9,7 @@ import tempfile
 import unittest
 
 import empty_debian
+import harness
 
 BUILD = pathlib.Path(os.environ["BUILD"])
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -93,8 +94,8 @@ class Package(unittest.TestCase):
         before = self.does("systemctl", "show", "-p", "MainPID", "kvnode")
         self.does("sed", "-i", 's/^timeout = .*/timeout = "3s"/', "/etc/starling/kvnode.toml")
         self.does("systemctl", "reload", "kvnode")
-        self.does("timeout", "60", "sh", "-c",
-                  "until journalctl -u kvnode --no-pager | grep 'quorum.timeout'; do sleep 0.2; done")
+        harness.wait_until(lambda: "quorum.timeout" in self.does("journalctl", "-u", "kvnode", "--no-pager"),
+                           patience=60)
         self.assertEqual(self.does("systemctl", "show", "-p", "MainPID", "kvnode"), before)
         self.does("kvcli", "put", "greeting", "hello")
 

@@ -5,7 +5,6 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-import time
 
 sys.dont_write_bytecode = True
 import harness  # noqa: E402
@@ -27,9 +26,9 @@ class Nodes(list):
 
 def take(page: Browser, name: str, headline: str, dark: bool = False, after: float = 0) -> None:
     page.shape(WIDTH, 900, dark)
-    if not any(headline in page.run("document.querySelector('h1')?.innerText ?? ''") for _ in harness.looks(0.2)):
-        sys.exit(f"the page never says '{headline}'")
-    time.sleep(after)
+    harness.wait_until(lambda: headline in page.run("document.querySelector('h1')?.innerText ?? ''"),
+                       f"the page says '{headline}'")
+    harness.elapse(after, "the page gathers its curves")
     subprocess.run(["pngquant", "--force", "--output", IMAGES / name, "-"], input=page.picture(), check=True)
 
 

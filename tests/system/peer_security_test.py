@@ -8,7 +8,6 @@ import socket
 import ssl
 import subprocess
 import threading
-import time
 from pathlib import Path
 
 import harness
@@ -65,8 +64,7 @@ class Load:
         return self
 
     def progress(self):
-        goal = self.done + 10
-        assert any(self.done >= goal or self.failures for _ in harness.looks(0.02))
+        harness.wait_for_more(10, lambda: self.done, unless=lambda: self.failures)
 
     def __exit__(self, *_):
         try:
@@ -238,7 +236,8 @@ class Changes(PeerTest):
             plain = peer_connections(nodes)
             for node in nodes:
                 node.configure(insecure=True)
-                time.sleep(1.5)
+                node.wait_for("with the cluster key")
+                harness.elapse(1.5, "no request may fail while the links run in this mix of modes")
                 load.progress()
             self.wait_for_new_links(nodes, plain)
         login = self.admin(nodes[0])
@@ -248,7 +247,7 @@ class Changes(PeerTest):
                 self.assertEqual(self.status(node)["security"]["plain_peers"], 0)
                 node.configure()
                 self.wait_until(lambda: self.status(node)["security"]["mode"] == "secured")
-                time.sleep(3)
+                harness.elapse(3, "no link may be replaced after the reload")
             self.assertEqual(peer_connections(nodes), encrypted)
         self.assert_undisturbed(nodes)
         for node in nodes:

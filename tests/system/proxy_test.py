@@ -8,7 +8,6 @@ import shutil
 import socket
 import subprocess
 import tempfile
-import time
 import unittest
 
 import harness
@@ -95,7 +94,7 @@ class Proxy(harness.SystemTest):
                 reader.sendall(request.encode())
                 reader.shutdown(socket.SHUT_WR)
                 readers.append((reader, value))
-        time.sleep(3)  # longer than a closing connection waits for the client's goodbye
+        harness.elapse(3, "longer than a closing connection waits for the client's goodbye")
         for reader, value in readers:
             with reader.makefile("rb") as response:
                 self.assertTrue(response.read().endswith(value))

@@ -142,7 +142,7 @@ class Cluster(Case):
         client = self.client(unaware, *others, login=login.path)
         with ThreadPoolExecutor() as threads:
             written = threads.submit(client.put, "k", "v")
-            time.sleep(0.5)
+            harness.elapse(0.5, "the call must not fail while the only running node rejects the login")
             for node in others:
                 node.thaw()
             self.assertEqual(written.result().siblings, 1)
@@ -158,13 +158,16 @@ class Cluster(Case):
             (self.root / "new.login").replace(login.path)
             for node in nodes:
                 node.install_keys(both)
-            time.sleep(5)  # nodes reread their key every two seconds
+            for node in nodes:
+                self.wait_until(lambda: len(self.status(node)["security"]["key_fingerprints"]) == 2)
+                self.wait_until(lambda: self.kvcli(node, "get", "none", login=login, code=None).returncode == 3,
+                                f"{node.name} accepts the new token")
+            harness.wait_for_more(100, lambda: len(load.written), unless=lambda: load.failures)
             self.run_kvcli("--cluster-key", both, "security", "update-login", login.path)
             for node in nodes:
                 node.install_keys(new_key)
                 self.wait_until(lambda: self.kvcli(node, "get", "none", key=new_key, code=None).returncode == 3)
-            written = len(load.written)
-            self.wait_until(lambda: load.failures or len(load.written) > written + 20)
+            harness.wait_for_more(21, lambda: len(load.written), unless=lambda: load.failures)
         finally:
             load.end()
         self.assertEqual((load.failures, load.lost()), ([], []))

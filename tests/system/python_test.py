@@ -15,7 +15,6 @@ import socket
 import subprocess
 import sys
 import threading
-import time
 import unittest
 import unittest.mock
 from concurrent.futures import ThreadPoolExecutor
@@ -123,8 +122,7 @@ class UnderFaults(harness.SystemTest):
 
     def wait_for_writes(self, load):
         """Until so many more keys are written that every node was the first replica of some."""
-        wanted = len(load.written) + 80
-        self.wait_until(lambda: len(load.written) >= wanted or load.failures, every=0.02)
+        harness.wait_for_more(80, lambda: len(load.written), unless=lambda: load.failures)
 
     def check(self, load):
         load.end()
@@ -338,7 +336,7 @@ class OneNode(harness.SystemTest):
         resolve = socket.getaddrinfo
 
         def slowly(*arguments, **options):
-            time.sleep(3)
+            harness.elapse(3, "the name server is slower than the connect timeout")
             return resolve(*arguments, **options)
 
         async def use():

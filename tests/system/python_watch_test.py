@@ -45,8 +45,7 @@ class Base(harness.SystemTest):
 
 
 async def until(condition):
-    while not condition():
-        await asyncio.sleep(0.01)
+    await asyncio.to_thread(harness.wait_until, condition, every=0.01)
 
 
 class ThreeNodes(Base):
@@ -110,7 +109,7 @@ class OneNode(Base):
             await until(lambda: len(self.waited_at) >= 10_000)
             await client.put("plain", "v", timeout=30)
             before = time.process_time()
-            await asyncio.sleep(1)
+            await asyncio.to_thread(harness.elapse, 1, "the window in which idle CPU time is measured")
             self.assertLess(time.process_time() - before, 0.1)
             await asyncio.gather(*(client.atomic_put(f"k{i}", str(i)) for i in range(100)))
             self.assertEqual([int(state.value) for state in await heard], [*range(100)] * 100)

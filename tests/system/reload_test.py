@@ -20,10 +20,9 @@ class ConfiguredNode(harness.Node):
         """What the node says of it, up to these words."""
         before = len(self.log_text())
         self.process.send_signal(signal.SIGHUP)
-        for _ in harness.looks(every=0.02):
-            if words in self.log_text()[before:]:
-                return self.log_text()[before:]
-        raise AssertionError(f"'{words}' was not said: {self.log_text()[before:]}")
+        harness.wait_until(lambda: words in self.log_text()[before:],
+                           lambda: f"'{words}' is said: {self.log_text()[before:]}", every=0.02)
+        return self.log_text()[before:]
 
 
 class Reload(harness.SystemTest):
@@ -78,12 +77,12 @@ class Reload(harness.SystemTest):
         while b"ready:" not in said:
             said += os.read(terminal, 4096)
         os.close(terminal)
-        for _ in harness.looks(every=0.05):
-            if os.waitpid(pid, os.WNOHANG)[0] == pid:
-                return
-        os.kill(pid, signal.SIGKILL)
-        os.waitpid(pid, 0)
-        self.fail("it runs on without its terminal")
+        try:
+            self.wait_until(lambda: os.waitpid(pid, os.WNOHANG)[0] == pid, "it ends with its terminal", every=0.05)
+        except AssertionError:
+            os.kill(pid, signal.SIGKILL)
+            os.waitpid(pid, 0)
+            raise
 
 
 if __name__ == "__main__":

@@ -3,7 +3,6 @@
 import json
 import os
 import subprocess
-import time
 
 import harness
 from chaos.cluster import are_settled
@@ -88,13 +87,13 @@ class RingChange(Changing):
         joining.wait_for("ready:")
         self.members.append(joining)
         joining.kill()
-        time.sleep(1)
+        harness.elapse(1, "the length of the outage")
         joining.start("ready:")
         self.wait_until_settled()
         with self.members[0].connect() as client:
             client.call("cluster.leave", "node2", {"timeout_ms": 60000})
         self.members[2].kill()
-        time.sleep(1)
+        harness.elapse(1, "the length of the outage")
         self.members[2].start("ready:")
         leaving = self.members.pop(1)
         self.assertEqual(leaving.process.wait(harness.PATIENCE), 0)

@@ -1,7 +1,6 @@
 """Checks that keys with one writer each lose no acknowledged write and resurrect no replaced value."""
 
 import collections
-import time
 from collections.abc import Iterable
 
 import harness
@@ -42,14 +41,12 @@ class Checker:
 
         A loss fails at once. A delayed attempt may show until its node has caught up, and must then disappear.
         """
-        deadline = time.monotonic() + harness.PATIENCE
         for node in nodes:
-            time.sleep(0.3)
+            harness.elapse(0.3, "a delayed attempt must not bring back a replaced value")
             with node.connect() as client:
                 for key in self.histories:
-                    while problem := self._problem(client, key):
-                        assert time.monotonic() < deadline, f"{key}: {problem}"
-                        time.sleep(0.2)
+                    harness.wait_until(lambda: not self._problem(client, key),
+                                       lambda: f"{key} is right: {self._problem(client, key)}")
 
     def _problem(self, client: harness.Client, key: str) -> str:
         try:

@@ -140,11 +140,11 @@ class ThreeNodes(harness.SystemTest):
         kills = 0
         deadline = time.monotonic() + 30
         while time.monotonic() < deadline or kills < 10:
-            time.sleep(chance.uniform(0.3, 1.0))
+            harness.elapse(chance.uniform(0.3, 1.0), "the kill comes at a random moment, even during recovery")
             victim = chance.choice(nodes)
             load.kill(victim)
             kills += 1
-            time.sleep(chance.uniform(0.0, 0.5))
+            harness.elapse(chance.uniform(0.0, 0.5), "the length of the outage")
             load.start(victim)
         self.wait_until(lambda: len(load.acknowledged) > 1000)
         load.finish()

@@ -41,13 +41,16 @@ class ZoneClients(unittest.TestCase):
 
     def assert_only_z3_coordinates(self, read):
         """Tries repeatedly, because on a busy machine a new client stops waiting for its connection."""
-        for _ in harness.looks(every=1, patience=20):
+        def only_z3_coordinates():
             before = self.coordinated_reads()
             read()
             after = self.coordinated_reads()
-            if after[:2] == before[:2] and after[2] > before[2]:
-                return
-        self.fail(f"the nodes' read requests went from {before} to {after}")
+            attempts.append(f"from {before} to {after}")
+            return after[:2] == before[:2] and after[2] > before[2]
+
+        attempts = []
+        harness.wait_until(only_z3_coordinates, lambda: f"only z3 coordinates; read requests went {attempts[-1]}",
+                           every=1, patience=20)
 
     def tool(self, name, line, **variables):
         return subprocess.run([os.environ[name], *line.split()], capture_output=True, text=True, check=False,

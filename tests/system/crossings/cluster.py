@@ -16,6 +16,7 @@ from chaos.programs import program
 from chaos.security import ClusterKey, Login
 from crossings.bucket import Bucket
 from crossings.truth import Truth, atomic_rows, expect, plain_rows
+from harness import wait_until
 
 HINTS_MAX = 150  # more than one round leaves
 SETTINGS = {**harness.UNHURRIED, "quorum.timeout": "60s", "cluster.partitions": 16, "cluster.init": "false",
@@ -26,17 +27,9 @@ ADMIN = "tester"
 BALLAST = "ballast"  # a bucket that only takes space, and is left out of listings
 
 
-def wait_until(condition, what):
-    if not any(condition() for _ in looks(every=0.1)):
-        raise AssertionError(f"waited {PATIENCE} s in vain until {what}")
-
-
 def eventually(check):
-    """Repeats a check until it passes."""
-    for _ in looks(every=0.5):
-        with contextlib.suppress(AssertionError):
-            return check()
-    return check()
+    """Repeats a check until it passes, and returns its result."""
+    return wait_until(lambda: [check()], "the check passes", every=0.5, tolerate=AssertionError)[0]
 
 
 class Column:

@@ -9,9 +9,10 @@ import subprocess
 import programs
 from chaos.nodes import KVNODE, RpcError
 from chaos.programs import execute, succeeds
-from crossings.cluster import BALLAST, Cluster, eventually, wait_until
+from crossings.cluster import BALLAST, Cluster, eventually
 from crossings.features import error_of
 from crossings.truth import Range, Truth, expect
+from harness import wait_until
 
 EVENTS = {}
 

@@ -1,15 +1,15 @@
 """The rows of the table."""
 
 import concurrent.futures
-import contextlib
 import hashlib
 import os
 import secrets
 
 import redis_harness
 from chaos.nodes import Client, RpcError, looks
-from crossings.cluster import ADMIN, TRANSIENT, eventually, wait_until
+from crossings.cluster import ADMIN, TRANSIENT, eventually
 from crossings.truth import HOUR, INLINE_MAX, deadline_of, expect, now_ms
+from harness import wait_until
 from starling import _placement
 
 FEATURES = []
@@ -174,9 +174,8 @@ class Locks(Feature):
 
         def watch(node):
             with node.connect() as client:
-                for _ in looks(every=0.2):
-                    with contextlib.suppress(RpcError):
-                        return client.call("atomic.watch", cluster.prefix + key, version, {"bucket": self.name})
+                params = cluster.prefix + key, version, {"bucket": self.name}
+                return wait_until(lambda: client.call("atomic.watch", *params), "the watch ends", tolerate=RpcError)
 
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             woken = pool.submit(watch, cluster.coordinator())
