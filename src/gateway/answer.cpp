@@ -8,12 +8,12 @@
 
 #include "base/ensure.hpp"
 #include "base/error_table.hpp"
-#include "gateway/atomic.hpp"
-#include "gateway/buckets.hpp"
+#include "gateway/handlers/atomic.hpp"
+#include "gateway/handlers/buckets.hpp"
 #include "gateway/describe.hpp"
 #include "gateway/large/envelope.hpp"
 #include "gateway/ttl.hpp"
-#include "gateway/users.hpp"
+#include "gateway/handlers/users.hpp"
 
 namespace starling::gateway {
 
@@ -93,7 +93,7 @@ bool any_typed(const std::vector<Bytes>& values) {
 /// What a client is told that has not said that it can read large values.
 std::optional<Error> too_large(const Call& call, const Outcome& reply) {
   const auto* read = std::get_if<port::GetReply>(&reply);
-  if (read == nullptr || call.options.large || call.method->name == "kv.exists") return std::nullopt;
+  if (read == nullptr || call.options.large) return std::nullopt;
   for (const Bytes& value : read->values)
     if (const auto manifest = large::manifest_in(value))
       return Error{ErrorCode::unsupported,
@@ -106,22 +106,18 @@ std::optional<Error> too_large(const Call& call, const Outcome& reply) {
 /// Returns the error of a reply that is no failure of the core, but has no result for this call.
 std::optional<Error> refusal_of(const Call& call, const Outcome& reply) {
   if (const auto* conflict = std::get_if<Conflict>(&reply)) return conflict->error;
-  if (const auto* atomic = std::get_if<port::AtomicReply>(&reply); atomic && call.method->name == "atomic.add")
-    if (const auto counter = counter_of(*atomic); !counter) return counter.error();
+  if (const auto check = handler_of(*call.method).check)
+    if (const auto checked = check(reply); !checked) return checked.error();
   return too_large(call, reply);
 }
 
-/// Packs the result of a request that succeeded, in the shape of its method.
+/// Packs the result of a request that succeeded, unless its handler has another shape for it.
 class ResultPacker {
  public:
   ResultPacker(Packer& packer, const Call& call) : packer_(packer), call_(call) {}
 
   void operator()(const port::GetReply& reply) {
     const bool found = !reply.values.empty();
-    if (call_.method->name == "kv.exists") {
-      packer_.pack(found);
-      return;
-    }
     const bool typed = any_typed(reply.values);
     const std::uint64_t ttl_ms = ttl_of_key(reply.ttls_ms);
     Fields fields = result_fields((reply.trace.empty() ? 3 : 5) + typed + !reply.ttls_ms.empty() + (ttl_ms != 0));
@@ -147,7 +143,6 @@ class ResultPacker {
   }
 
   void operator()(const port::PutReply& reply) {
-    if (call_.method->name == "kv.touch") return result_fields(1).boolean("found", reply.siblings > 0);
     const std::uint32_t optional =
         (reply.context.empty() ? 0 : 1) + (reply.trace.empty() ? 0 : 1) + (reply.stand_ins.empty() ? 0 : 1);
     Fields fields = result_fields(1 + optional);
@@ -169,10 +164,7 @@ class ResultPacker {
   void operator()(const port::MembersReply& reply) { pack_members(packer_, reply.members); }
   void operator()(const port::RingReply& reply) { pack_ring(packer_, reply); }
   void operator()(const port::StatusReply& reply) { pack_status(packer_, reply); }
-  void operator()(const port::InfoReply& reply) {
-    call_.method->name == "hello" ? pack_hello(packer_, reply, call_.subject)
-                                  : pack_info(packer_, reply, call_.options);
-  }
+  void operator()(const port::InfoReply& reply) { pack_info(packer_, reply, call_.options); }
   void operator()(const port::StatsReply& reply) { pack_stats(packer_, reply); }
   void operator()(const port::InitReply& reply) {
     Fields fields(packer_, 3 + !reply.warnings.empty());
@@ -191,10 +183,10 @@ class ResultPacker {
   void operator()(const port::ChangeReply& reply) { pack_change(packer_, reply); }
   void operator()(const port::PolicyReply& reply) { pack_policy_reply(packer_, reply); }
   void operator()(const port::UsersReply& reply) { pack_users(packer_, reply); }
-  void operator()(const port::AtomicReply& reply) { pack_atomic(packer_, *call_.method, reply, call_.other_kind); }
+  void operator()(const port::AtomicReply& reply) { pack_atomic(packer_, call_, reply); }
   void operator()(const port::BucketsReply& reply) { pack_buckets(packer_, reply); }
 
-  void operator()(const Done&) { call_.method->name == "ping" ? packer_.pack("pong") : packer_.pack_nil(); }
+  void operator()(const Done&) { packer_.pack_nil(); }
   void operator()(const Data& data) { pack_bin(packer_, data.bytes); }
 
   void operator()(const Progress& progress) {
@@ -236,12 +228,6 @@ class ResultPacker {
 
   void operator()(const port::BackupReply& reply) {
     Fields fields(packer_, 2);
-    if (call_.method->name == "backup.get" && !reply.items.empty()) {
-      fields.array("states", reply.items.front().states.size());
-      for (const Bytes& state : reply.items.front().states) pack_bin(packer_, state);
-      fields.bytes("context", reply.context);
-      return;
-    }
     fields.array("items", reply.items.size());
     for (const auto& item : reply.items) {
       packer_.pack_array(3);
@@ -258,7 +244,7 @@ class ResultPacker {
 
   /// Starts the map of a scanned key that has so many further fields.
   Fields pack_scanned_key(BytesView key, std::uint32_t further) {
-    const bool all_buckets = call_.method->name.ends_with(".scan_all");
+    const bool all_buckets = !call_.method->has(protocol::bucket);
     Fields fields(packer_, all_buckets + 1 + further);
     const std::size_t bucket_end = all_buckets ? key.find('\0') : 0;  // see port::every_bucket
     if (all_buckets) fields.bytes("bucket", key.substr(0, bucket_end));
@@ -329,8 +315,12 @@ void pack_outcome(Packer& packer, ErrorShape shape, const Call& call, const Outc
     packer.pack_nil();
     return;
   }
-  packer.pack_nil();
-  std::visit(ResultPacker(packer, call), reply);
+  pack_result(packer.pack_nil(), call, reply);
+}
+
+void pack_result(Packer& packer, const Call& call, const Outcome& reply) {
+  const auto pack = handler_of(*call.method).pack;
+  pack != nullptr ? pack(packer, call, reply) : std::visit(ResultPacker(packer, call), reply);
 }
 
 }  // namespace starling::gateway

@@ -6,7 +6,7 @@
 #include "base/error.hpp"
 #include "base/ids.hpp"
 #include "gateway/describe.hpp"
-#include "gateway/methods.hpp"
+#include "gateway/operation.hpp"
 #include "port/client.hpp"
 #include "wire/msgpack_packer.hpp"
 
@@ -18,6 +18,8 @@ void pack_error(wire::Packer& packer, ErrorShape shape, const Error& error, std:
 
 /// The last two items of a response, `error, result`: one of them nil. Also one item of a batch.
 void pack_outcome(wire::Packer& packer, ErrorShape shape, const Call& call, const Outcome& reply);
+/// Packs only the result, of a reply that has one.
+void pack_result(wire::Packer& packer, const Call& call, const Outcome& reply);
 
 /// What was done for a request, as a field "trace", and which writes values come from, as "origins".
 void pack_trace(Fields& fields, wire::Packer& packer, std::span<const port::TraceStep> trace);

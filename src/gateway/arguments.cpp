@@ -1,6 +1,7 @@
 #include "gateway/arguments.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -12,7 +13,30 @@ namespace starling::gateway {
 
 namespace {
 
+using protocol::Type;
+
 constexpr std::size_t options_max = 64;
+
+std::string_view noun_of(const Option& option) { return option.noun.empty() ? option.name : option.noun; }
+
+QuorumLevel::Kind level_named(BytesView word) {
+  using enum QuorumLevel::Kind;
+  return word == "one" ? one : word == "quorum" ? quorum : word == "all" ? all : standard;
+}
+
+bool is_never_ignored(BytesView name) {
+  return std::ranges::any_of(protocol::methods, [&](const Method& method) {
+    return std::ranges::any_of(method.options,
+                               [&](const Option* one) { return one->never_ignored && one->name == name; });
+  });
+}
+
+/// Returns whether one of the first `count` entries of a map has this name.
+bool has_entry(wire::Reader entries, std::size_t count, BytesView name) {
+  for (; count > 0; --count, entries.skip())
+    if (entries.bytes() == name) return true;
+  return false;
+}
 
 }  // namespace
 
@@ -33,14 +57,14 @@ Arguments::Arguments(BytesView params, const Method& method) : method_(method) {
     fail(ErrorCode::malformed, fmt::format("this method takes {} parameters and then an options map, not {} in all",
                                            positional_count, count));
   } else {
-    for (std::size_t i = 0; i < positional_count; ++i) positional_[i] = reader.skip();
-    if (count > positional_count) {
-      read_options(reader.rest());
-    } else if (method.strict && count > 0 && wire::Reader(positional_[count - 1]).peek() == wire::Kind::map &&
-               method.options.contains(method.parameters.back())) {
-      read_options(positional_[count - 1]);
-      positional_[count - 1] = option(method.parameters.back());
+    for (const Option* parameter : method.parameters) {
+      const bool is_option =
+          count == positional_count && reader.peek() == wire::Kind::map && method.options.contains(parameter);
+      is_option ? read_options(reader.skip()) : add(*parameter, reader.skip());
+      if (is_option && !has(*parameter)) fail(ErrorCode::malformed, fmt::format("{} is missing", parameter->name));
     }
+    if (count > positional_count) read_options(reader.rest());
+    check_exclusions();
   }
 }
 
@@ -49,182 +73,151 @@ void Arguments::read_options(BytesView encoded) {
   if (reader.nil()) return;
   if (reader.peek() == wire::Kind::array && reader.array() == 0) return;
   const std::size_t count = reader.map();
-  if (!reader.ok()) return fail(ErrorCode::malformed, "the options must be a map");
   if (count > options_max) return fail(ErrorCode::invalid, fmt::format("at most {} options", options_max));
-  options_.reserve(count);
-  for (std::size_t i = 0; i < count; ++i) {
+  const wire::Reader entries = reader;
+  for (std::size_t i = 0; i < count && reader.ok() && !error_; ++i) {
     const BytesView name = reader.bytes();
     if (!reader.ok()) return fail(ErrorCode::malformed, "the name of an option must be a str");
-    if (!option(name).empty())
+    const Option* option = method_.find_option(name);
+    if ((option == nullptr || has(*option)) && has_entry(entries, i, name))
       return fail(ErrorCode::malformed, fmt::format("the option {} is there twice", quoted(name)));
-    options_.emplace_back(name, reader.skip());
+    if (!reader.nil()) option != nullptr ? add(*option, reader.skip()) : check_unknown(name, reader.skip());
   }
   if (!reader.ok()) fail(ErrorCode::malformed, "the options must be a map");
-  // Ignoring this one would do what the client wanted to avoid.
-  if (flag("dry_run") && !method_.options.contains("dry_run"))
-    fail(ErrorCode::invalid, fmt::format("{} has no dry run: nothing was done", method_.name));
-  std::erase_if(options_, [&](const auto& given) {
-    constexpr BytesView packed_false = "\xc2";
-    if (wire::Reader(given.second).nil()) return true;
-    if (method_.options.contains(given.first)) return false;
-    if (given.second != packed_false && refuses(given.first))
-      fail(ErrorCode::invalid, fmt::format("{} has no option {}: nothing was done", method_.name, quoted(given.first)));
-    return true;
-  });
 }
 
-/// Returns whether an option that the method lacks is an error. A condition or a deadline always is.
-bool Arguments::refuses(BytesView name) const {
-  static const Names binding = "ttl_ms expires_ms keep_ttl replace if_version if_absent if_value queue_ms";
-  // Libraries send a timeout with every call.
-  return method_.strict ? name != "timeout_ms" : binding.contains(name);
+void Arguments::check_unknown(BytesView name, BytesView encoded) {
+  constexpr BytesView packed_false = "\xc2";
+  if (encoded == packed_false || name == protocol::timeout_ms.name) return;  // libraries send a timeout with every call
+  if (!method_.strict && !is_never_ignored(name)) return;
+  const std::string lacking = name == protocol::dry_run.name ? "dry run" : "option " + quoted(name);
+  fail(ErrorCode::invalid, fmt::format("{} has no {}: nothing was done", method_.name, lacking));
+}
+
+void Arguments::check_exclusions() {
+  for (const Argument& given : std::span(given_).first(count_)) {
+    const Option* other = given.option->excludes;
+    if (other != nullptr && given.number != 0 && (other->type == Type::opaque ? has(*other) : flag(*other)))
+      fail(ErrorCode::invalid,
+           fmt::format("{} and {} exclude each other: send one of them", given.option->name, other->name));
+  }
+}
+
+void Arguments::add(const Option& option, BytesView encoded) {
+  const Argument given = read(option, encoded);
+  if (!has(option) && given.option != nullptr)
+    given_.at(count_++) = given;
+  else if (find(option).number != given.number)
+    fail(ErrorCode::invalid, fmt::format("{} is both a parameter and an option: send one of them", option.name));
+}
+
+Arguments::Argument Arguments::read(const Option& option, BytesView encoded) {
+  wire::Reader reader(encoded);
+  switch (option.type) {
+    case Type::flag:
+      if (reader.peek() != wire::Kind::boolean)
+        fail(ErrorCode::malformed, fmt::format("{} must be true or false", option.name));
+      return {&option, reader.boolean()};
+    case Type::number:
+    case Type::duration:
+    case Type::ttl:
+    case Type::checksum: return {&option, read_number(option, encoded, option.min, option.max)};
+    case Type::integer:
+      if (reader.peek() == wire::Kind::negative) return {&option, wire::read_head(encoded).number};
+      return {&option, read_number(option, encoded, 0, INT64_MAX)};
+    case Type::bytes:
+    case Type::opaque: return {&option, 0, read_bytes(encoded, option)};
+    case Type::choice:
+      if (const BytesView word = read_bytes(encoded, option); std::ranges::count(option.choices, word) == 0)
+        fail(ErrorCode::invalid,
+             fmt::format("{} must be '{}', not {}", option.name, fmt::join(option.choices, "' or '"), quoted(word)));
+      return {&option, 0, reader.bytes()};
+    case Type::request_id: {
+      if (const BytesView text = wire::Reader(encoded).bytes(); reader.peek() == wire::Kind::bytes)
+        return {&option, request_of_words(text), text};
+      const std::uint64_t id = reader.natural();
+      if (!reader.ok()) fail(ErrorCode::malformed, "request_id must be an integer, str or bin");
+      if (id == 0) fail(ErrorCode::invalid, "request_id must not be 0");
+      return {&option, id};
+    }
+    case Type::level:
+    case Type::level_or_flag:
+    case Type::level_or_default: return read_level(option, encoded);
+    case Type::list:
+    case Type::one_or_list: return {&option, 0, encoded};
+    case Type::any: break;
+  }
+  return {&option, 0, reader.bytes()};
+}
+
+Arguments::Argument Arguments::read_level(const Option& option, BytesView encoded) {
+  wire::Reader reader(encoded);
+  if (option.type == Type::level_or_flag && reader.peek() == wire::Kind::boolean)
+    return {reader.boolean() ? &option : nullptr};
+  // How many replicas there are, only the coordinator knows; it refuses what is above.
+  if (reader.peek() != wire::Kind::bytes) return {&option, read_number(option, encoded, 1, ring::replicas_max)};
+  const BytesView word = reader.bytes();
+  if (level_named(word) == QuorumLevel::Kind::standard && (option.type != Type::level_or_default || word != "default"))
+    fail(ErrorCode::invalid,
+         fmt::format("{} must be a number, 'one', 'quorum' or 'all', not {}", option.name, quoted(word)));
+  return {&option, 0, word};
+}
+
+std::uint64_t Arguments::read_number(const Option& option, BytesView encoded, std::uint64_t min, std::uint64_t max) {
+  wire::Reader reader(encoded);
+  const wire::Kind kind = reader.peek();
+  const std::uint64_t value = reader.natural(max);
+  if (reader.ok() && value >= min) return value;
+  if (kind == wire::Kind::natural || (kind == wire::Kind::negative && !method_.parameters.contains(&option)))
+    fail(ErrorCode::invalid, fmt::format("{} must be from {} to {}", noun_of(option), min, max));
+  else
+    fail(ErrorCode::malformed, fmt::format("{} must be {}", noun_of(option),
+                                           kind == wire::Kind::negative ? "a natural number" : "an integer"));
+  return min;
+}
+
+BytesView Arguments::read_bytes(BytesView encoded, const Option& option) {
+  wire::Reader reader(encoded);
+  const BytesView found = reader.bytes();
+  if (!reader.ok()) fail(ErrorCode::malformed, fmt::format("{} must be str or bin", noun_of(option)));
+  if (found.size() <= option.max) return found;
+  fail(ErrorCode::invalid,
+       fmt::format("the {} has {} bytes; at most {} are allowed", option.name, found.size(), option.max));
+  return {};
+}
+
+std::vector<BytesView> Arguments::read_items(BytesView encoded, const Option& option) {
+  wire::Reader reader(encoded);
+  if (option.type == Type::one_or_list && reader.peek() == wire::Kind::bytes) return {encoded};
+  const std::size_t count = reader.array();
+  if (!reader.ok()) fail(ErrorCode::malformed, fmt::format("{} must be an array", noun_of(option)));
+  if (count > option.max)
+    fail(ErrorCode::invalid, fmt::format("{} are {}; at most {} are allowed", noun_of(option), count, option.max));
+  std::vector<BytesView> found(error_ ? 0 : count);
+  for (BytesView& item : found) item = reader.skip();
+  return found;
 }
 
 void Arguments::fail(ErrorCode code, std::string message) {
   if (!error_) error_ = Error{code, std::move(message)};
 }
 
-BytesView Arguments::option(std::string_view name) const {
-  const auto found = std::ranges::find(options_, name, &std::pair<BytesView, BytesView>::first);
-  return found == options_.end() ? BytesView{} : found->second;
+const Arguments::Argument& Arguments::find(const Option& option) const {
+  return *std::ranges::find(given_.begin(), given_.begin() + count_, &option, &Argument::option);
 }
 
-BytesView Arguments::bytes(BytesView encoded, std::string_view what) {
-  wire::Reader reader(encoded);
-  const BytesView found = reader.bytes();
-  if (!reader.ok()) fail(ErrorCode::malformed, fmt::format("{} must be str or bin", what));
-  return found;
+QuorumLevel Arguments::level(const Option& option) const {
+  const Argument& given = find(option);
+  return {given.number != 0 ? QuorumLevel::Kind::number : level_named(given.bytes),
+          static_cast<std::uint32_t>(given.number)};
 }
 
-std::vector<BytesView> Arguments::items(BytesView encoded, std::string_view what, std::size_t max) {
-  wire::Reader reader(encoded);
-  const std::size_t count = reader.array();
-  if (!reader.ok()) fail(ErrorCode::malformed, fmt::format("{} must be an array", what));
-  if (count > max) fail(ErrorCode::invalid, fmt::format("{} are {}; at most {} are allowed", what, count, max));
-  std::vector<BytesView> found;
-  if (error_) return found;
-  found.reserve(count);
-  for (std::size_t i = 0; i < count; ++i) found.push_back(reader.skip());
-  return found;
+std::vector<BytesView> Arguments::items(const Option& option) {
+  return has(option) ? read_items(bytes(option), option) : std::vector<BytesView>();
 }
 
-ring::Key Arguments::key(BytesView encoded, Result<ring::Key> (*make)(BytesView, BytesView)) {
-  const BytesView name = bytes(encoded, "a key");
-  const BytesView bucket_option = option("bucket");
-  const BytesView bucket = bucket_option.empty() ? BytesView{} : bytes(bucket_option, "bucket");
-  if (error_) return {};
-  auto made = make(bucket, name);
-  if (made) return std::move(*made);
-  error_ = std::move(made.error());
-  return {};
-}
-
-Bytes Arguments::value(BytesView encoded) {
-  const BytesView found = bytes(encoded, "a value");
-  if (found.size() <= limits().bytes) return Bytes(found);
-  fail(ErrorCode::invalid, fmt::format("the value has {} bytes; at most {} are allowed", found.size(), limits().bytes));
-  return {};
-}
-
-std::uint64_t Arguments::natural(BytesView encoded, std::string_view what, std::uint64_t max) {
-  wire::Reader reader(encoded);
-  if (reader.peek() != wire::Kind::natural)
-    fail(ErrorCode::malformed, fmt::format("{} must be a natural number", what));
-  const std::uint64_t number = reader.natural(max);
-  if (!reader.ok()) fail(ErrorCode::invalid, fmt::format("{} must be at most {}", what, max));
-  return number;
-}
-
-std::int64_t Arguments::integer(BytesView encoded, std::string_view what) {
-  const wire::Head head = wire::read_head(encoded);
-  if (head.kind == wire::Kind::negative) return static_cast<std::int64_t>(head.number);
-  if (head.kind != wire::Kind::natural) fail(ErrorCode::malformed, fmt::format("{} must be an integer", what));
-  return static_cast<std::int64_t>(natural(encoded, what, INT64_MAX));
-}
-
-Address Arguments::address(BytesView encoded) {
-  const BytesView text = bytes(encoded, "a peer address");
-  if (error_) return {};
-  if (auto parsed = parse_address(text)) return *parsed;
-  fail(ErrorCode::invalid, fmt::format("{} is no peer address: write IP:PORT, as in 127.0.0.1:4702", quoted(text)));
-  return {};
-}
-
-std::optional<Bytes> Arguments::bytes_option(std::string_view name) {
-  const BytesView encoded = option(name);
-  if (encoded.empty() || wire::Reader(encoded).peek() == wire::Kind::nil) return std::nullopt;
-  return Bytes(bytes(encoded, name));
-}
-
-std::optional<std::uint64_t> Arguments::natural_option(std::string_view name, std::uint64_t max) {
-  if (option(name).empty()) return std::nullopt;
-  return number(name, 0, max, 0);
-}
-
-bool Arguments::flag(std::string_view name) {
-  const BytesView encoded = option(name);
-  wire::Reader reader(encoded);
-  if (encoded.empty() || reader.nil()) return false;
-  const bool value = reader.boolean();
-  if (!reader.ok()) fail(ErrorCode::malformed, fmt::format("{} must be true or false", name));
-  return value;
-}
-
-std::uint64_t Arguments::number(std::string_view name, std::uint64_t min, std::uint64_t max, std::uint64_t standard) {
-  const BytesView encoded = option(name);
-  wire::Reader reader(encoded);
-  if (encoded.empty() || reader.nil()) return standard;
-  const wire::Kind kind = reader.peek();
-  if (kind != wire::Kind::natural && kind != wire::Kind::negative) {
-    fail(ErrorCode::malformed, fmt::format("{} must be an integer", name));
-    return standard;
-  }
-  const std::uint64_t value = reader.natural(max);
-  if (reader.ok() && value >= min) return value;
-  fail(ErrorCode::invalid, fmt::format("{} must be from {} to {}", name, min, max));
-  return standard;
-}
-
-port::QuorumLevel Arguments::level(std::string_view name) {
-  using Level = port::QuorumLevel;
-  const BytesView encoded = option(name);
-  wire::Reader reader(encoded);
-  if (encoded.empty() || reader.nil()) return {};
-  if (reader.peek() == wire::Kind::bytes) {
-    const BytesView word = reader.bytes();
-    if (word == "one") return {Level::Kind::one, 0};
-    if (word == "quorum") return {Level::Kind::quorum, 0};
-    if (word == "all") return {Level::Kind::all, 0};
-    fail(ErrorCode::invalid, fmt::format("{} must be a number, 'one', 'quorum' or 'all', not {}", name, quoted(word)));
-    return {};
-  }
-  // How many replicas there are, only the coordinator knows; it refuses what is above.
-  return {Level::Kind::number, static_cast<std::uint32_t>(number(name, 1, ring::replicas_max, 1))};
-}
-
-std::optional<Duration> Arguments::timeout() {
-  constexpr std::uint64_t none = 0;
-  const std::uint64_t timeout_ms = number("timeout_ms", 1, timeout_ms_max, none);
-  if (timeout_ms == none) return std::nullopt;
-  return std::chrono::milliseconds(timeout_ms);
-}
-
-std::uint64_t Arguments::deadline() {
-  const std::uint64_t expires = number("expires_ms", 1, integer_max, 0);
-  if (expires != 0 && ttl_ms().value_or(0) != 0)
-    fail(ErrorCode::invalid, "ttl_ms and expires_ms exclude each other: send one of them");
-  return expires;
-}
-
-std::uint64_t Arguments::request_id() {
-  const BytesView encoded = option("request_id");
-  wire::Reader reader(encoded);
-  if (encoded.empty() || reader.nil()) return 0;
-  if (reader.peek() == wire::Kind::bytes) return request_of_words(reader.bytes());
-  const std::uint64_t id = reader.natural();
-  if (!reader.ok()) fail(ErrorCode::malformed, "request_id must be an integer, str or bin");
-  if (reader.ok() && id == 0) fail(ErrorCode::invalid, "request_id must not be 0");
-  return id;
+ring::Key Arguments::key(BytesView name, Result<ring::Key> (*make)(BytesView, BytesView)) {
+  return value_or_fail(make(bytes(protocol::bucket), name));
 }
 
 }  // namespace starling::gateway

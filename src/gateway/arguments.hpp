@@ -8,72 +8,74 @@
 #include <utility>
 #include <vector>
 
-#include "base/address.hpp"
-#include "base/bytes.hpp"
-#include "base/error.hpp"
-#include "base/time.hpp"
-#include "gateway/methods.hpp"
-#include "port/client.hpp"
-#include "ring/key.hpp"
+#include "gateway/operation.hpp"
 
 namespace starling::gateway {
 
-/// The parameters of one request: so many by position, then one options map that may be absent.
-/// Options that the method table does not list are ignored, unless refuses() says otherwise. Like wire::Reader, the
-/// first error sticks and every later answer is a harmless default: look at error() at the end.
+/// The parameters of one request: so many by position, then one options map that may be absent. Checks each against its
+/// row of the method table. Like wire::Reader, the first error sticks and every later answer is a harmless default:
+/// look at error() at the end.
 ///
 /// Wrong types are `malformed`, broken bounds `invalid` with the bound in the text. Nil for an
 /// option is the same as none, an empty array the same as an empty map.
 class Arguments {
  public:
-  static constexpr std::size_t positional_max = 3;
-
   Arguments(BytesView params, const Method& method);
 
-  const Method::Limits& limits() const { return method_.limits; }
-  /// The names and encoded values of the options that were given and that the method has.
-  const auto& options() const { return options_; }
+  bool has(const Option& option) const { return find(option).option != nullptr; }
+  // These return the default if the option was not given.
+  bool flag(const Option& option) const { return find(option).number != 0; }
+  std::uint64_t number(const Option& option) const { return optional<std::uint64_t>(option).value_or(option.fallback); }
+  BytesView bytes(const Option& option) const { return find(option).bytes; }
+  QuorumLevel level(const Option& option) const;
+  /// Returns a number, a flag or Bytes, or nothing if the option was not given.
+  template <class T>
+  std::optional<T> optional(const Option& option) const {
+    const Argument& given = find(option);
+    if (given.option == nullptr) return std::nullopt;
+    if constexpr (std::same_as<T, Bytes>)
+      return Bytes(given.bytes);
+    else
+      return static_cast<T>(given.number);
+  }
+  /// Returns the encoded items of a list.
+  std::vector<BytesView> items(const Option& option);
+  /// Returns the key in the bucket that the options name.
+  ring::Key key(BytesView name, Result<ring::Key> (*make)(BytesView, BytesView) = ring::Key::make);
+  ring::Key key() { return key(bytes(protocol::key)); }
 
-  /// The encoded positional parameter.
-  BytesView positional(std::size_t i) const { return positional_.at(i); }
-  /// The encoded option; empty where there is none.
-  BytesView option(std::string_view name) const;
+  // These decode an item of a list.
+  BytesView read_bytes(BytesView encoded, const Option& option);
+  std::vector<BytesView> read_items(BytesView encoded, const Option& option);
 
-  /// The contents of an encoded str or bin.
-  BytesView bytes(BytesView encoded, std::string_view what);
-  /// The encoded items of an encoded array.
-  std::vector<BytesView> items(BytesView encoded, std::string_view what, std::size_t max);
-
-  /// With the bucket that the options name.
-  ring::Key key(BytesView encoded, Result<ring::Key> (*make)(BytesView, BytesView) = ring::Key::make);
-  Bytes value(BytesView encoded);
-  std::uint64_t natural(BytesView encoded, std::string_view what, std::uint64_t max);
-  std::int64_t integer(BytesView encoded, std::string_view what);
-  Address address(BytesView encoded);
-
-  std::optional<Bytes> bytes_option(std::string_view name);
-  std::optional<std::uint64_t> natural_option(std::string_view name, std::uint64_t max);
-  bool flag(std::string_view name);
-  std::uint64_t number(std::string_view name, std::uint64_t min, std::uint64_t max, std::uint64_t standard);
-  /// r or w: a number, "one", "quorum" or "all".
-  port::QuorumLevel level(std::string_view name);
-  std::optional<Duration> timeout();
-  std::optional<std::uint64_t> ttl_ms() { return natural_option("ttl_ms", ring::ttl_ms_max); }
-  /// Returns the option expires_ms, or 0.
-  std::uint64_t deadline();
-  /// An integer as it is, anything longer by its hash; 0 where there is none.
-  std::uint64_t request_id();
-
+  template <class T>
+  T value_or_fail(Result<T> result) {
+    if (result) return *std::move(result);
+    fail(result.error().code, std::move(result.error().message));
+    return {};
+  }
   void fail(ErrorCode code, std::string message);
   const std::optional<Error>& error() const { return error_; }
 
  private:
+  struct Argument {
+    const Option* option{};
+    std::uint64_t number{};
+    BytesView bytes{};  ///< of a str or bin; a list stays encoded
+  };
+
+  const Argument& find(const Option& option) const;
   void read_options(BytesView encoded);
-  bool refuses(BytesView name) const;
+  void check_unknown(BytesView name, BytesView encoded);
+  void check_exclusions();
+  void add(const Option& option, BytesView encoded);
+  Argument read(const Option& option, BytesView encoded);
+  Argument read_level(const Option& option, BytesView encoded);
+  std::uint64_t read_number(const Option& option, BytesView encoded, std::uint64_t min, std::uint64_t max);
 
   const Method& method_;
-  std::array<BytesView, positional_max> positional_;
-  std::vector<std::pair<BytesView, BytesView>> options_;  ///< name, encoded value
+  std::array<Argument, protocol::parameters_max + protocol::options_max + 1> given_;  ///< an empty one follows the last
+  std::size_t count_{};
   std::optional<Error> error_;
 };
 

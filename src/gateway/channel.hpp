@@ -2,8 +2,6 @@
 
 #include <cstdint>
 #include <list>
-#include <memory>
-#include <optional>
 #include <vector>
 
 #include "base/slot_table.hpp"
@@ -46,8 +44,9 @@ struct Asked {
   port::ClientRequest request;
 };
 
-/// The entry point of the gateway, for one caller: authorises operations, admits them against the node's budget, and
-/// runs them as core requests. Does no I/O. The driver calls poll() after submitting, and whenever has_work().
+/// The entry point of the gateway, for one caller. Authorises each operation, admits it against the node's budget, runs
+/// it as a task, and answers. Knows no method, and does no I/O. The driver calls poll() after submitting, and whenever
+/// has_work().
 class Channel {
  public:
   Channel(Gateway& gateway, Caller caller, Receiver& receiver, const ChannelLimits& limits = {});
@@ -71,9 +70,9 @@ class Channel {
     return in_flight() < limits_.in_flight_pause / (half ? 2 : 1) && held_ < limits_.in_flight_pause_bytes &&
            may_read();
   }
-  /// Returns the number of requests that count against the window. Watches do not, because they are mostly idle.
-  std::size_t in_flight() const { return pending_.size() - watches_ + blocked_.size(); }
-  std::size_t watches() const { return watches_; }
+  /// Returns the number of requests that count against the window. Those of Purpose::wait do not.
+  std::size_t in_flight() const { return steps_.size() - waiting_ + blocked_.size(); }
+  std::size_t waiting() const { return waiting_; }
   /// Charges the budget with the current size of the receiver's buffers.
   void account();
   /// Fails with OVERLOADED if the budget does not allow so many more bytes.
@@ -90,27 +89,14 @@ class Channel {
  private:
   friend class Task;
 
-  struct Pending {
-    Call call;
-    std::size_t bytes{};
-    bool reads{};                      ///< the size of its reply is unknown
-    std::unique_ptr<Task::Step> step;  ///< null: the reply is the operation's result
-    Token key{};                       ///< of a get
-    bool watch{};
-  };
-
-  Result<> authorize(Operation& operation);
-  void complete(Call& call, const Action& action) const;
-  void deliver(const Call& call, Outcome&& outcome);
-  void send(port::ClientRequest&& request, Pending&& pending);
+  void answer(const Call& call, Outcome&& outcome);
+  void send(port::ClientRequest&& request, Task::Step&& step);
   void hold(std::size_t bytes);
   void release(std::size_t bytes);
   Result<> admit_output(std::size_t bytes) const;
   Outcome outcome_of(port::ClientReply&& reply) const;
-  Outcome outcome_of_watch(const Call& call, port::ClientReply&& reply);
   bool may_read() const;
   bool can_resume() const;
-  void reap();
 
   Gateway& gateway_;
   Guard guard_;
@@ -118,12 +104,13 @@ class Channel {
   ChannelLimits limits_;
   std::vector<Asked> requests_;
   std::list<Task> tasks_;
-  SlotTable<Pending> pending_{0};
+  std::list<Task> ended_;  ///< destroyed only where none of their functions is running
+  SlotTable<Task::Step> steps_{0};
   std::vector<Task*> blocked_;  ///< wait for the client to read, oldest first
   Task* streaming_{};
   std::size_t downloads_{};  ///< resumed and not blocked again
   std::size_t reads_{};
-  std::size_t watches_{};
+  std::size_t waiting_{};
   std::size_t held_{};      ///< bytes of operations
   std::size_t buffered_{};  ///< bytes of the receiver
 };

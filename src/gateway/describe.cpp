@@ -3,7 +3,7 @@
 #include <array>
 
 #include "base/ensure.hpp"
-#include "gateway/buckets.hpp"
+#include "gateway/handlers/buckets.hpp"
 
 namespace starling::gateway {
 
@@ -12,10 +12,6 @@ namespace {
 using wire::Packer;
 
 constexpr std::uint64_t protocol_version = 1;
-constexpr std::array<std::string_view, 13> features{"errors.map",    "kv.scan",      "request_id",   "cluster.init",
-                                                    "repair.status", "cluster.join", "kv.upload",    "kv.touch",
-                                                    "atomic.get",    "bucket.set",   "kv.retry_age", "atomic.watch",
-                                                    "clock"};
 
 /// Returns "" if unknown. Only a live member that names no release runs the first one.
 std::string_view release_of(const wire::MemberUpdate& member) {
@@ -78,8 +74,8 @@ void pack_hello(Packer& packer, const port::InfoReply& info, std::string_view us
   fields.natural("protocol", protocol_version);
   fields.id("cluster_id", info.cluster.value);
   fields.id("node", info.node.value);
-  fields.array("features", features.size());
-  for (const std::string_view feature : features) wire::pack_str(packer, feature);
+  fields.array("features", std::size(protocol::features));
+  for (const std::string_view feature : protocol::features) wire::pack_str(packer, feature);
   if (!user.empty()) fields.text("user", user);
 }
 

@@ -8,8 +8,8 @@
 
 #include <fmt/format.h>
 
-#include "base/ensure.hpp"
 #include "gateway/batch.hpp"
+#include "gateway/conceal.hpp"
 #include "gateway/large/cleanup.hpp"
 #include "gateway/large/commit.hpp"
 #include "gateway/large/download.hpp"
@@ -17,6 +17,7 @@
 #include "gateway/large/sweep.hpp"
 #include "gateway/large/upload.hpp"
 #include "gateway/older_export.hpp"
+#include "gateway/other_kind.hpp"
 #include "gateway/requests.hpp"
 
 namespace starling::gateway {
@@ -87,8 +88,7 @@ class Write final : public Task::State {
     port::PutRequest request = put_request(task_.gateway(), std::move(put_), task_.options(), manifest);
     if (upload_ && request.request_id == 0 && !request.retry_age_ms)
       return large::write_once(task_, *upload_, std::move(request));
-    task_.send(Purpose::client, std::move(request),
-               [this](port::ClientReply&& reply) { task_.finish_with(std::move(reply)); });
+    task_.forward(std::move(request));
   }
 
   Task& task_;
@@ -149,48 +149,132 @@ void scan_pages(Task& task, op::Scan scan) {
 
 void emit_each(Task& task, std::vector<port::ClientRequest> requests, std::size_t index = 0) {
   if (index == requests.size()) return task.finish(Done{});
-  task.send(Purpose::client, requests[index], [&task, requests, index](port::ClientReply&& reply) {
+  task.send(Purpose::client, port::ClientRequest(requests[index]), [&task, requests, index](port::ClientReply&& reply) {
     task.emit(index, std::move(reply));
     emit_each(task, requests, index + 1);
   });
 }
 
+/// Fails if a put with `queue_ms` cannot wait. Not part of decoding, because HTTP adds the condition and value later.
+Result<> check_queueing(const wire::AtomicOperation& operation) {
+  if (operation.queue_ms == 0) return {};
+  if (operation.if_version != 0U)
+    return fail(ErrorCode::invalid,
+                "only a put that needs an absent key can wait in its queue: add if_absent, or over HTTP "
+                "If-None-Match: *");
+  if (operation.value.size() <= wire::atomic_queued_bytes_max) return {};
+  return fail(ErrorCode::invalid, fmt::format("the value has {} bytes; at most {} can wait in a queue",
+                                              operation.value.size(), wire::atomic_queued_bytes_max));
+}
+
+/// Withholds the reply from a caller who has lost access while waiting. One write can end thousands of watches, which
+/// nothing paces, so their values leave half of the budget to other requests.
+void watch_key(Task& task, port::AtomicRequest&& request) {
+  constexpr Duration timeout_default = 30s;
+  constexpr std::size_t guaranteed_bytes = 1024;
+  auto on_change = [&task, bucket = Bytes(request.key.bucket())](port::ClientReply&& reply) {
+    if (auto allowed = task.guard().check_again(*task.call().method, bucket); !allowed)
+      return task.fail(allowed.error());
+    const Budget& budget = task.gateway().budget;
+    if (const std::size_t bytes = payload_of(reply); bytes > guaranteed_bytes && budget.used + bytes > budget.limit / 2)
+      return task.fail({ErrorCode::overloaded, "this node is short of memory for the values of watches: watch again"});
+    task.finish_with(std::move(reply));
+  };
+  request.timeout = request.timeout.value_or(timeout_default);
+  task.send(Purpose::wait, std::move(request), std::move(on_change));
+}
+
 struct Start {
   Task& task;
   std::optional<std::uint64_t> streamed;
+  const Options& options = task.options();
 
-  void operator()(op::Ping&) const { task.finish(Done{}); }
-  void operator()(op::Batch& batch) const { run_batch(task, std::move(batch)); }
-  void operator()(op::Scan& scan) const {
-    scan.all_pages ? scan_pages(task, std::move(scan)) : scan_for_older_export(task, scan);
+  /// Sends the one request of an action, whose reply is the result.
+  void send(bool checked, port::ClientRequest&& request) const {
+    send_checking(task, std::move(request), checked,
+                  [self = &task](port::ClientReply&& reply) { self->finish_with(std::move(reply)); });
   }
-  void operator()(op::UploadAbort& abort) const { large::abort_upload(task, abort.token.upload, false); }
-  void operator()(op::UploadsAbort& abort) const { large::abort_upload(task, abort.upload, true); }
-  void operator()(op::UploadsList& list) const { large::list_uploads(task, list.recent); }
-  void operator()(op::Sweep& sweep) const { large::sweep(task, sweep.now); }
-  void operator()(op::Get&) const { ensure(false, "a get is a single request"); }
-  void operator()(op::Touch&) const { ensure(false, "a touch is a single request"); }
-  void operator()(op::Atomic&) const { ensure(false, "an atomic operation is a single request"); }
-  void operator()(op::Hello&) const { ensure(false, "a hello is a single request"); }
-  void operator()(op::Direct&) const { ensure(false, "a direct operation is a single request"); }
+  bool checks(const auto& action) const { return checks_other_kind(task.gateway(), action, options); }
+
+  /// Has the result's handles and upload tokens signed. `key` is the one that is read, or the start of all scanned.
+  void sign(BytesView key = {}) const {
+    task.call().secret = task.gateway().access.secret();
+    if (task.signs()) task.call().subject = key;
+  }
+  bool gets_handles() const { return options.large || task.guard().via() != Caller::Via::msgpack; }
+
+  void operator()(op::Get& get) const {
+    if (gets_handles()) sign(get.key.bytes);
+    const bool checked = checks(get);
+    if (task.admit(task.gateway().budget.known_size(get.key.token)))
+      send(checked, get_request(std::move(get), options));
+  }
 
   void operator()(op::Put& put) const {
+    if (const bool checked = checks(put); !streamed && !reads_first(put))
+      return send(checked, put_request(task.gateway(), std::move(put), options));
     if (!streamed) task.set_body(std::exchange(put.value, {}));
     task.make<Write>(std::move(put)).from_body(streamed ? gathered_max(task.gateway(), *streamed) : 0);
   }
 
+  void operator()(op::Touch& touch) const {
+    send(checks(touch), port::TouchRequest{touch.key, touch.ttl_ms, options.w, options.timeout, options.request_id,
+                                           options.retry_age_ms, options.delay_ms});
+  }
+
+  void operator()(op::Atomic& atomic) const {
+    if (auto possible = check_queueing(atomic.operation); !possible) return task.fail(possible.error());
+    const bool checked = checks(atomic);
+    port::AtomicRequest request{std::move(atomic.key), std::move(atomic.operation), options.timeout,
+                                atomic.watched_version};
+    atomic.watched_version ? watch_key(task, std::move(request)) : send(checked, std::move(request));
+  }
+
+  void operator()(op::Batch& batch) const {
+    if (gets_handles()) sign();
+    run_batch(task, std::move(batch));
+  }
+
+  void operator()(op::Scan& scan) const {
+    if (auto revealed = reveal_cursor(task.gateway(), scan.cursor); !revealed) return task.fail(revealed.error());
+    sign(scan.bucket == port::every_bucket ? Bytes() : scan.bucket + '\0');
+    if (scan.all_pages) return scan_pages(task, std::move(scan));
+    options.legacy_backup ? scan_for_older_export(task, scan) : send(checks(scan), scan_request(scan, options));
+  }
+
+  void operator()(op::Hello&) const {
+    task.call().subject = task.guard().user();
+    task.forward(port::InfoRequest{});
+  }
+
+  void operator()(op::Direct& direct) const {
+    if (options.legacy_backup) return read_for_older_backup(task, std::move(direct.request));
+    if (std::holds_alternative<port::InfoRequest>(direct.request))
+      std::tie(task.call().options.r, task.call().options.w) = task.gateway().levels();  // for the result
+    task.forward(std::move(direct.request));
+  }
+
+  void operator()(op::Ping&) const { task.finish(Done{}); }
+  void operator()(op::UploadAbort& abort) const { large::abort_upload(task, abort.token.upload, false); }
+  void operator()(op::UploadsAbort& abort) const { large::abort_upload(task, abort.upload, true); }
+  void operator()(op::UploadsList& list) const { large::list_uploads(task, list.recent); }
+  void operator()(op::Sweep& sweep) const { large::sweep(task, sweep.now); }
+
   void operator()(op::Read& read) const {
+    sign(read.signature.key);
     task.await_reader([self = &task, read] {
       large::download(*self, read, [self](Bytes&& bytes) { self->finish(Data{std::move(bytes)}); });
     });
   }
 
   void operator()(op::UploadBegin& begin) const {
+    sign();
     task.set_body({});
     large::begin_upload(task, begin.key, begin.declared, report_progress(task));
   }
 
   void operator()(op::UploadWrite& piece) const {
+    sign();
     if (!streamed) task.set_body(std::move(piece.value));
     if (piece.offset) return write_at(task, piece);
     UploadToken& token = piece.token;
@@ -202,6 +286,7 @@ struct Start {
   }
 
   void operator()(op::UploadFind& find) const {
+    sign();
     large::find_progress(task, find.token, [self = &task, given = find.token](const UploadToken& end, auto&&) {
       Progress progress = progress_at(self->gateway(), end);
       progress.found_from = given;
@@ -224,28 +309,6 @@ struct Start {
 };
 
 }  // namespace
-
-std::optional<port::ClientRequest> single_request(const Gateway& gateway, Operation& operation) {
-  if (auto* get = std::get_if<op::Get>(&operation.action)) return get_request(std::move(*get), operation.options);
-  if (auto* put = std::get_if<op::Put>(&operation.action)) {
-    if (operation.streamed || reads_first(*put)) return std::nullopt;
-    return put_request(gateway, std::move(*put), operation.options);
-  }
-  const Options& options = operation.options;
-  if (auto* atomic = std::get_if<op::Atomic>(&operation.action))
-    return port::AtomicRequest{std::move(atomic->key), std::move(atomic->operation),
-                               atomic->watched_version && !options.timeout ? watch_timeout_default : options.timeout,
-                               atomic->watched_version};
-  if (auto* touch = std::get_if<op::Touch>(&operation.action))
-    return port::TouchRequest{std::move(touch->key), touch->ttl_ms,        options.w,       options.timeout,
-                              options.request_id,    options.retry_age_ms, options.delay_ms};
-  if (auto* scan = std::get_if<op::Scan>(&operation.action);
-      scan != nullptr && !scan->all_pages && !options.legacy_backup)
-    return scan_request(*scan, operation.options);
-  if (auto* direct = std::get_if<op::Direct>(&operation.action)) return std::move(direct->request);
-  if (std::holds_alternative<op::Hello>(operation.action)) return port::InfoRequest{};
-  return std::nullopt;
-}
 
 void execute(Task& task, Operation&& operation) { std::visit(Start{task, operation.streamed}, operation.action); }
 

@@ -39,6 +39,12 @@ std::optional<BytesView> proven_bucket(const Op& action, const std::optional<Sec
   return named_bucket(action);
 }
 
+bool names_reserved_bucket(const Action& action) {
+  const auto reserved = [](const auto& one) { return std::visit(named_bucket, one) == ring::reserved_bucket; };
+  const auto* batch = std::get_if<op::Batch>(&action);
+  return batch == nullptr ? reserved(action) : std::ranges::any_of(batch->items, reserved);
+}
+
 std::string denial(const Account& account, const Method& method, std::optional<BytesView> bucket) {
   const auto lacks = [&](std::string_view fault, std::string_view flag) {
     return fmt::format("user {0} {1}: an administrator can run kvcli user grant {0} {2}", account.name, fault, flag);
@@ -55,9 +61,9 @@ std::string denial(const Account& account, const Method& method, std::optional<B
     return lacks(fmt::format("may not {} {}", verb, bucket->empty() ? "the default bucket" : "bucket " + name),
                  fmt::format("--{} {}", verb, name));
   }
-  if (method.parameters.contains("upload"))
+  if (method.has(protocol::upload))
     return "this upload's token is not signed by the cluster, so it needs write_all: begin a new upload";
-  if (method.parameters.contains("handle"))
+  if (method.has(protocol::handle))
     return "this handle is not signed by the cluster, so it needs read_all: read the key again";
   return lacks(fmt::format("may not {} every bucket", verb), fmt::format("--{}-all", verb));
 }
@@ -123,6 +129,8 @@ Result<> Guard::check_login(std::string_view method) {
 Result<> Guard::check(const Operation& operation) {
   const Method& method = *operation.method;
   transfer_.reset();
+  if (const auto* hello = std::get_if<op::Hello>(&operation.action); hello != nullptr && hello->login)
+    present(hello->login);
   if (method.permission == Permission::none && !lacks_tls()) return {};
   if (auto verdict = check_login(method.name); !verdict) return verdict;
   // Otherwise any client could add an administrator who outlives the securing.
@@ -136,7 +144,9 @@ Result<> Guard::check(const Operation& operation) {
     audit(AuditEvent::Kind::denied, method.name, {}, error.code);
     return std::unexpected(error);
   }
-  return account_ == nullptr ? Result<>() : check_grants(operation);
+  if (auto granted = account_ == nullptr ? Result<>() : check_grants(operation); !granted) return granted;
+  if (!names_reserved_bucket(operation.action)) return {};
+  return fail(ErrorCode::invalid, "the cluster keeps that bucket for itself: choose another name");
 }
 
 Result<> Guard::check_grants(const Operation& operation) {

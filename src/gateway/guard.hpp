@@ -22,7 +22,7 @@ class Guard {
 
   /// Fails with `unauthenticated` if the caller needs a valid login and has none.
   Result<> check_login(std::string_view method);
-  /// Checks login and permission. Fails with `denied` for whatever no grant allows.
+  /// Takes the token of a hello, and checks login and permission. Fails with `denied` for whatever no grant allows.
   Result<> check(const Operation& operation);
   /// Checks login and permission again for an operation that has waited.
   Result<> check_again(const Method& method, BytesView bucket);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/arguments.hpp"
 #include "gateway/requests.hpp"
 #include "gateway/task.hpp"
 #include "port/complete_read.hpp"
@@ -49,20 +48,26 @@ void check_atomic_keys(Task& task, const op::Scan& scan, const Bytes& cursor) {
   });
 }
 
+template <class Request>
+bool asks_for(const Operation& operation) {
+  const auto* direct = std::get_if<op::Direct>(&operation.action);
+  return direct != nullptr && std::holds_alternative<Request>(direct->request);
+}
+
 }  // namespace
 
-void OlderExport::on_request(Operation& operation, BytesView params) {
-  if (std::holds_alternative<op::Hello>(operation.action)) {
-    older_kvcli_ = Arguments(params, *operation.method).bytes_option("client") == "kvcli";
+void OlderExport::on_request(Operation& operation) {
+  if (const auto* hello = std::get_if<op::Hello>(&operation.action)) {
+    older_kvcli_ = hello->client == "kvcli";
     stage_ = Stage::greeted;
     return;
   }
   auto* scan = std::get_if<op::Scan>(&operation.action);
   const bool marked = scan != nullptr && scan->cursor.starts_with(export_cursor_mark);
   if (marked) scan->cursor.erase(0, 1);  // also for a newer kvcli, which may resume that export
-  if (!older_kvcli_ || operation.method->name == "cluster.ring") return;
+  if (!older_kvcli_ || asks_for<port::RingRequest>(operation)) return;
   if (scan == nullptr || scan->atomic || !scan->prefix.empty()) {
-    stage_ = stage_ == Stage::greeted && operation.method->name == "node.info" ? Stage::informed : Stage::other;
+    stage_ = stage_ == Stage::greeted && asks_for<port::InfoRequest>(operation) ? Stage::informed : Stage::other;
     return;
   }
   stage_ = stage_ == Stage::informed || stage_ == Stage::exporting || marked ? Stage::exporting : Stage::other;
@@ -76,6 +81,18 @@ void OlderExport::on_request(Operation& operation, BytesView params) {
 
 void scan_for_older_export(Task& task, const op::Scan& scan) {
   scan.cursor.empty() ? check_atomic_keys(task, scan, {}) : scan_plain_keys(task, scan);
+}
+
+void read_for_older_backup(Task& task, port::ClientRequest&& request) {
+  task.send(Purpose::client, std::move(request), [&task](port::ClientReply&& reply) {
+    const auto* page = std::get_if<port::BackupReply>(&reply);
+    const auto is_atomic = [](const auto& item) { return ring::classify(item.key) == ring::KeyKind::atomic; };
+    if (page == nullptr || (task.gateway().access.buckets().empty() && std::ranges::none_of(page->items, is_atomic)))
+      return task.finish_with(std::move(reply));
+    task.fail({ErrorCode::invalid,
+               "the cluster has atomic keys or bucket defaults, which this program cannot save: take the backup with a "
+               "newer kvcli"});
+  });
 }
 
 }  // namespace starling::gateway

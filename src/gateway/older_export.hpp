@@ -2,7 +2,6 @@
 
 #include <cstdint>
 
-#include "gateway/methods.hpp"
 #include "gateway/operation.hpp"
 
 namespace starling::gateway {
@@ -18,7 +17,7 @@ class OlderExport {
  public:
   /// Takes each request of the connection. Sets the level of an export's scans, and Options::legacy_backup on those of
   /// one before 0.4.0.
-  void on_request(Operation& operation, BytesView params);
+  void on_request(Operation& operation);
 
  private:
   enum class Stage : std::uint8_t { greeted, informed, exporting, other };
@@ -29,5 +28,7 @@ class OlderExport {
 
 /// Scans a page with Options::legacy_backup. Fails if the export would lack deadlines or atomic keys.
 void scan_for_older_export(Task& task, const op::Scan& scan);
+/// Reads a page of a backup with Options::legacy_backup. Fails if the backup would lack atomic keys or bucket defaults.
+void read_for_older_backup(Task& task, port::ClientRequest&& request);
 
 }  // namespace starling::gateway

@@ -9,19 +9,12 @@
 #include "gateway/large/envelope.hpp"
 #include "gateway/large/signature.hpp"
 #include "gateway/large/upload_token.hpp"
+#include "gateway/methods.hpp"
 #include "gateway/precondition.hpp"
 #include "port/client.hpp"
 #include "port/every_bucket.hpp"
 
 namespace starling::gateway {
-
-inline constexpr std::size_t value_bytes_max = 8 * 1024 * 1024;
-inline constexpr std::size_t batch_items_max = 1000;
-inline constexpr std::uint64_t scan_items_default = 100;
-inline constexpr std::uint64_t timeout_ms_max = 60'000;
-inline constexpr Duration watch_timeout_default = 30s;
-/// Bounds every integer of the protocol, because JavaScript and Lua keep numbers as doubles.
-inline constexpr std::uint64_t integer_max = (std::uint64_t{1} << 53) - 1;
 
 enum class ErrorShape : std::uint8_t { string, map };
 
@@ -56,6 +49,7 @@ struct Ping {};
 /// InfoReply. With a token, logs the caller in.
 struct Hello {
   std::optional<TokenHash> login{};
+  Bytes client{};
 };
 
 /// GetReply, with values as they are stored (large/envelope.hpp).
@@ -170,7 +164,6 @@ struct Metrics {};
 /// The reply to one core request that is not limited to a bucket: administration and backup.
 struct Direct {
   port::ClientRequest request;
-  std::size_t bytes{};  ///< of its payload
 };
 
 }  // namespace op
@@ -188,8 +181,6 @@ inline constexpr auto named_bucket = [](const auto& action) -> std::optional<Byt
   return std::nullopt;
 };
 
-struct Method;
-
 struct Operation {
   const Method* method{};
   Options options{};
@@ -205,7 +196,7 @@ struct Call {
   std::uint64_t tag{};             ///< chosen by the protocol
   std::optional<Secret> secret{};  ///< set if the result may have handles or upload tokens to sign
   /// With a secret: the key read, or the start of every scanned key. Of hello: the user. Of an administrative action:
-  /// its audit subject. Of a watch: its bucket.
+  /// its audit subject.
   Bytes subject{};
   /// "atomic" or "plain" if the result, or the present part, found no key but one of that kind (other_kind.hpp).
   std::string_view other_kind{};

@@ -37,17 +37,19 @@ bool has_keys(const port::ClientReply& reply) {
 }
 
 void look_up_other_kind(Task& task, port::ClientRequest lookup, int pages_left, const Then<bool>& then) {
-  task.send(Purpose::client, lookup, [&task, lookup, pages_left, then](port::ClientReply&& reply) mutable {
-    const auto* page = std::get_if<port::ScanReply>(&reply);
-    if (has_keys(reply) || page == nullptr || page->cursor.empty() || pages_left == 1) return then(has_keys(reply));
-    std::get<port::ScanRequest>(lookup).cursor = page->cursor;
-    look_up_other_kind(task, std::move(lookup), pages_left - 1, then);
-  });
+  task.send(Purpose::client, port::ClientRequest(lookup),
+            [&task, lookup, pages_left, then](port::ClientReply&& reply) mutable {
+              const auto* page = std::get_if<port::ScanReply>(&reply);
+              if (has_keys(reply) || page == nullptr || page->cursor.empty() || pages_left == 1)
+                return then(has_keys(reply));
+              std::get<port::ScanRequest>(lookup).cursor = page->cursor;
+              look_up_other_kind(task, std::move(lookup), pages_left - 1, then);
+            });
 }
 
 }  // namespace
 
-void send_checking(Task& task, port::ClientRequest request, bool checks, Then<port::ClientReply&&> then) {
+void send_checking(Task& task, port::ClientRequest&& request, bool checks, Then<port::ClientReply&&> then) {
   if (!checks) return task.send(Purpose::client, std::move(request), std::move(then));
   const auto* put = std::get_if<port::PutRequest>(&request);
   const bool always = put != nullptr && is_redis_bucket(put->key.bucket());
@@ -56,7 +58,7 @@ void send_checking(Task& task, port::ClientRequest request, bool checks, Then<po
     if (std::holds_alternative<port::Failure>(reply) || (has_keys(reply) && !always)) return then(std::move(reply));
     const auto kept = std::make_shared<port::ClientReply>(std::move(reply));
     look_up_other_kind(task, lookup, lookup_pages_max, [&task, kept, other, then](bool found) {
-      task.set_other_kind(found ? other : std::string_view());
+      task.call().other_kind = found ? other : std::string_view();
       then(std::move(*kept));
     });
   };

@@ -27,6 +27,6 @@ bool checks_other_kind(const Gateway& gateway, const Op& action, const Options& 
 
 /// Sends a client's request. If `checks` is set and it finds nothing, looks up the other kind before it continues.
 /// A failed lookup does not fail the request.
-void send_checking(Task& task, port::ClientRequest request, bool checks, Then<port::ClientReply&&> then);
+void send_checking(Task& task, port::ClientRequest&& request, bool checks, Then<port::ClientReply&&> then);
 
 }  // namespace starling::gateway

@@ -20,7 +20,8 @@ struct RetryRule {
 /// change and the records of uploads merge, so both are repeated even when in doubt. The next sweep repeats a sweep.
 RetryRule rule_for(Purpose purpose) {
   switch (purpose) {
-    case Purpose::client: return {.attempts = 1};
+    case Purpose::client:
+    case Purpose::wait: return {.attempts = 1};
     case Purpose::upload_record: return {.attempts = 5};
     case Purpose::chunk: return {.attempts = 5, .timeout = 10s};
     case Purpose::sweep: return {.attempts = 1, .timeout = 10s};
@@ -28,51 +29,62 @@ RetryRule rule_for(Purpose purpose) {
   return {};
 }
 
-std::size_t written_bytes(const port::ClientRequest& request) {
-  const auto* put = std::get_if<port::PutRequest>(&request);
-  return put == nullptr ? 0 : put->value.size();
-}
-
 }  // namespace
 
-Task::Task(Channel& channel, const Call& call, std::size_t bytes) : channel_(channel), call_(call), held_(bytes) {
-  channel_.hold(bytes);
-}
+Task::Task(Channel& channel, const Operation& operation, std::uint64_t tag)
+    : channel_(channel), call_{operation.method, operation.options, tag} {}
 
 Gateway& Task::gateway() const { return channel_.gateway(); }
 
+Guard& Task::guard() const { return channel_.guard(); }
+
 // --- Core requests ---
 
-void Task::send(Purpose purpose, port::ClientRequest request, Then<port::ClientReply&&> then) {
+void Task::send(Purpose purpose, port::ClientRequest&& request, Then<port::ClientReply&&> then) {
   if (finished_) return;
+  Budget& budget = gateway().budget;
+  Step step{.task = this, .purpose = purpose, .then = std::move(then), .bytes = payload_of(request)};
   // The charge for a value moves from the task to the request that writes it.
-  const std::size_t moved = std::min(held_, written_bytes(request));
+  const std::size_t moved = std::min(held_, step.bytes);
   held_ -= moved;
   channel_.release(moved);
-  if (purpose == Purpose::client && moved > 0) gateway().budget.observe(moved);
-  attempt(std::make_unique<Step>(Step{*this, purpose, std::move(then), 0, std::move(request)}));
+  if (purpose == Purpose::client && moved > 0) budget.observe(moved);
+  if (purpose == Purpose::chunk) step.bytes = gateway().chunk_bytes;
+  step.reads = purpose == Purpose::client && returns_payload(request);
+  if (const auto* put = std::get_if<port::PutRequest>(&request)) budget.note_size(put->key.token, put->value.size());
+  if (const auto* get = std::get_if<port::GetRequest>(&request)) {
+    step.key = get->key.token;
+    step.bytes += budget.known_size(step.key);
+  }
+  attempt(std::move(request), std::move(step));
 }
 
-void Task::attempt(std::unique_ptr<Step> step) {
+void Task::forward(port::ClientRequest&& request) {
+  send(Purpose::client, std::move(request), [this](port::ClientReply&& reply) { finish_with(std::move(reply)); });
+}
+
+void Task::attempt(port::ClientRequest&& request, Step&& step) {
   ++steps_;
-  const bool last = ++step->attempts == rule_for(step->purpose).attempts;
-  port::ClientRequest request = last ? std::move(step->request) : step->request;
-  const std::size_t bytes = step->purpose == Purpose::chunk ? gateway().chunk_bytes : written_bytes(request);
-  const bool reads = step->purpose == Purpose::client && !std::holds_alternative<port::PutRequest>(request);
-  channel_.send(std::move(request), {{}, bytes, reads, std::move(step)});
+  if (++step.attempts < rule_for(step.purpose).attempts) step.retry = std::make_unique<port::ClientRequest>(request);
+  channel_.send(std::move(request), std::move(step));
 }
 
-void Task::on_reply(std::unique_ptr<Step> step, port::ClientReply&& reply) {
+void Task::on_reply(Step& step, port::ClientReply&& reply) {
   --steps_;
-  if (finished_) return;
+  if (finished_) return end_if_idle();
+  if (step.reads) {
+    const std::size_t bytes = payload_of(reply);
+    gateway().budget.observe(bytes);
+    if (std::holds_alternative<port::GetReply>(reply)) gateway().budget.note_size(step.key, bytes);
+  }
   if (auto* failure = std::get_if<port::Failure>(&reply)) {
     ErrorCode& code = failure->error.code;
-    const bool transient = meaning_of(code).retryable || code == ErrorCode::in_doubt;
-    if (transient && step->attempts < rule_for(step->purpose).attempts) return attempt(std::move(step));
+    if (const auto retry = std::move(step.retry); retry && (meaning_of(code).retryable || code == ErrorCode::in_doubt))
+      return attempt(std::move(*retry), std::move(step));
     // Whatever became of an internal request, the client's key is unchanged.
-    if (step->purpose != Purpose::client && meaning_of(code).may_have_happened) code = ErrorCode::unavailable;
+    if (step.purpose != Purpose::client && meaning_of(code).may_have_happened) code = ErrorCode::unavailable;
   }
-  step->then(std::move(reply));
+  step.then(std::move(reply));
 }
 
 template <class Reply>
@@ -140,11 +152,14 @@ void Task::stop_download() {
   if (std::exchange(downloading_, false)) --channel_.downloads_;
 }
 
+bool Task::admit(std::size_t bytes) {
+  const auto admitted = channel_.admit(bytes);
+  if (!admitted) fail(admitted.error());
+  return admitted.has_value();
+}
+
 bool Task::reserve(std::size_t bytes) {
-  if (auto admitted = channel_.admit(bytes); !admitted) {
-    fail(admitted.error());
-    return false;
-  }
+  if (!admit(bytes)) return false;
   held_ += bytes;
   channel_.hold(bytes);
   return true;
@@ -174,7 +189,12 @@ void Task::finish(Outcome&& outcome) {
   std::erase(channel_.blocked_, this);
   if (channel_.streaming_ == this) channel_.streaming_ = nullptr;
   channel_.release(std::exchange(held_, 0));
-  channel_.deliver(call_, std::move(outcome));
+  channel_.answer(call_, std::move(outcome));
+  end_if_idle();
+}
+
+void Task::end_if_idle() {
+  if (steps_ == 0) channel_.ended_.splice(channel_.ended_.end(), channel_.tasks_, place_);
 }
 
 void Task::finish_with(port::ClientReply&& reply) { finish(channel_.outcome_of(std::move(reply))); }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -11,14 +12,17 @@
 namespace starling::gateway {
 
 class Channel;
+class Guard;
 
 template <class... Results>
 using Then = std::function<void(Results...)>;
 
-/// What a core request is for. Selects a row of the retry table in task.cpp.
-enum class Purpose : std::uint8_t { client, upload_record, chunk, sweep };
+/// What a core request is for. Selects a row of the retry table in task.cpp. `wait` is a client's request that is
+/// mostly idle, so that thousands can share a connection.
+enum class Purpose : std::uint8_t { client, wait, upload_record, chunk, sweep };
 
-/// An operation of several steps. Each step names its continuation, and none runs after the task has finished.
+/// A running operation, of one step or many. Each step names its continuation, and none runs after the task has
+/// finished.
 class Task {
  public:
   /// State that lives as long as its task, so that continuations can refer to it.
@@ -26,11 +30,13 @@ class Task {
     virtual ~State() = default;
   };
 
-  Task(Channel& channel, const Call& call, std::size_t bytes);
+  Task(Channel& channel, const Operation& operation, std::uint64_t tag);
   Task(const Task&) = delete;
   Task& operator=(const Task&) = delete;
 
   Gateway& gateway() const;
+  Guard& guard() const;
+  Call& call() { return call_; }
   const Options& options() const { return call_.options; }
   bool signs() const { return call_.secret.has_value(); }
 
@@ -40,7 +46,9 @@ class Task {
   }
 
   /// Sends a core request, retries it as its purpose allows, and passes on the last reply.
-  void send(Purpose purpose, port::ClientRequest request, Then<port::ClientReply&&> then);
+  void send(Purpose purpose, port::ClientRequest&& request, Then<port::ClientReply&&> then);
+  /// Sends a client's request whose reply is the result.
+  void forward(port::ClientRequest&& request);
   /// Like send(), with the operation's timeout. A failure goes to fail(). get() also returns expired and overwritten
   /// values: chunks have to stay for as long as their manifest is stored.
   void get(Purpose purpose, ring::Key key, port::QuorumLevel r, Then<port::GetReply&&> then);
@@ -59,6 +67,8 @@ class Task {
   void await_reader(Then<> then);
   /// Charges the budget until the bytes are written or the task ends. Fails the task and returns false if it is spent.
   bool reserve(std::size_t bytes);
+  /// Like reserve(), without the charge.
+  bool admit(std::size_t bytes);
   /// Returns whether another read of unknown size may start.
   bool may_read() const;
   /// Fails with OVERLOADED if the client cannot be given further values.
@@ -68,8 +78,6 @@ class Task {
   /// A get of a batch names its `key` if the task signs().
   bool emit(std::size_t index, port::ClientReply&& reply, BytesView key = {});
   void emit(Data data);
-  /// Sets Call::other_kind for the next part or the result.
-  void set_other_kind(std::string_view kind) { call_.other_kind = kind; }
   void finish(Outcome&& outcome);
   void finish_with(port::ClientReply&& reply);
   /// Finishes with an error, or calls `on_failure` if that is set.
@@ -80,27 +88,33 @@ class Task {
  private:
   friend class Channel;
 
+  /// A core request in flight.
   struct Step {
-    Task& task;
+    Task* task{};
     Purpose purpose{};
     Then<port::ClientReply&&> then;
     int attempts{};
-    port::ClientRequest request{};  ///< kept for a retry
+    std::unique_ptr<port::ClientRequest> retry{};  ///< a copy, unless this is the last attempt
+    std::size_t bytes{};
+    bool reads{};  ///< the size of its reply is unknown
+    Token key{};   ///< of a get
   };
 
   template <class Reply>
   Then<port::ClientReply&&> or_fail(Then<Reply&&> then);
-  void attempt(std::unique_ptr<Step> step);
-  void on_reply(std::unique_ptr<Step> step, port::ClientReply&& reply);
+  void attempt(port::ClientRequest&& request, Step&& step);
+  void on_reply(Step& step, port::ClientReply&& reply);
+  void end_if_idle();
   bool wants_body() const { return body_bytes() < body_wanted_; }
   void add_body(BytesView bytes, bool last);
   void resume();
   void stop_download();
 
   Channel& channel_;
+  std::list<Task>::iterator place_;
   Call call_;
   std::vector<std::unique_ptr<State>> states_;
-  std::size_t held_;
+  std::size_t held_{};
   std::size_t steps_{};  ///< in flight
   Bytes body_;
   std::size_t body_taken_{};

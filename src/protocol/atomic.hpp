@@ -22,7 +22,8 @@ inline constexpr Option if_value{.name = "if_value", .type = Type::bytes, .since
     .help = "Only if the key has this value, which also leaves the key's queue", .max = atomic_value_bytes_max,
     .http = "if_value", .never_ignored = true};
 inline constexpr Option keep_ttl{.name = "keep_ttl", .type = Type::flag, .since = "0.4.0",
-    .help = "Keep the key's deadline", .http = "keep_ttl", .flag = "--keep-ttl", .never_ignored = true};
+    .help = "Keep the key's deadline", .http = "keep_ttl", .flag = "--keep-ttl", .flag_excludes = &ttl_ms,
+    .never_ignored = true};
 inline constexpr Option queue_ms{.name = "queue_ms", .type = Type::duration, .since = "0.5.0",
     .help = "With if_absent: wait so long in the key's queue to become its next value", .min = 1, .max = 60'000,
     .http = "queue", .never_ignored = true};

@@ -18,7 +18,7 @@ inline constexpr Option rewind{.name = "rewind", .type = Type::number, .since = 
     .help = "Write the state's N-th value anew, in place of the key's values", .min = 1, .max = integer_max >> 32};
 inline constexpr Option beside{.name = "beside", .type = Type::flag, .since = "0.2.0",
     .help = "With rewind: keep the key's values as siblings"};
-inline constexpr Option stored_value{.name = "value", .type = Type::bytes, .since = "0.4.0",
+inline constexpr Option stored_value{.name = "value", .type = Type::bytes, .since = "0.3.0",
     .help = "A value as it is stored, with its envelope", .max = value_bytes_max + 65'536};
 inline constexpr Option version_min{.name = "version_min", .type = Type::number, .since = "0.4.0",
     .help = "The new version is at least this"};
@@ -33,10 +33,10 @@ inline constexpr Method backup_methods[]{
   {.name = "backup.write", .since = "0.2.0", .permission = Permission::backup, .effect = Effect::by_request_id,
    .target = Target::replica, .help = "Restore a stored state", .parameters = {&stored_key, &state},
    .options = {&rewind, &beside, &w, &timeout_ms, &request_id}, .result = "{siblings, context?}"},
-  {.name = "backup.get", .since = "0.4.0", .permission = Permission::backup, .effect = Effect::reads,
+  {.name = "backup.get", .since = "0.3.0", .permission = Permission::backup, .effect = Effect::reads,
    .target = Target::replica, .help = "Read the stored state of a key", .parameters = {&stored_key},
    .options = {&r, &timeout_ms}, .result = "{states, context}"},
-  {.name = "backup.put", .since = "0.4.0", .permission = Permission::backup, .effect = Effect::by_request_id,
+  {.name = "backup.put", .since = "0.3.0", .permission = Permission::backup, .effect = Effect::by_request_id,
    .target = Target::replica, .help = "Write a value as it is stored", .parameters = {&stored_key, &stored_value},
    .options = {&context, &expires_ms, &w, &timeout_ms, &request_id}, .result = "{siblings, context?}"},
   {.name = "backup.atomic_put", .since = "0.4.0", .permission = Permission::backup, .effect = Effect::by_request_id,

@@ -18,12 +18,12 @@ inline constexpr Option client_name{.name = "client", .type = Type::any, .since 
 inline constexpr Option token{.name = "token", .type = Type::bytes, .since = "0.4.0",
     .help = "The token of a login file"};
 inline constexpr Option peers{.name = "peers", .type = Type::list, .since = "0.1.0",
-    .help = "The peer addresses of the founding nodes", .max = members_max};
+    .help = "The peer addresses of the founding nodes", .max = members_max, .noun = "the founding peers"};
 inline constexpr Option expected_nodes{.name = "expected_nodes", .type = Type::number, .since = "0.4.0",
     .help = "How large the cluster will grow; decides the number of partitions", .min = 1, .max = members_max,
     .flag = "--expected-nodes"};
 inline constexpr Option nodes{.name = "nodes", .type = Type::one_or_list, .since = "0.1.0",
-    .help = "Nodes, by name, id or peer address", .max = members_max};
+    .help = "Nodes, by name, id or peer address", .max = members_max, .noun = "the nodes"};
 inline constexpr Option old_node{.name = "old", .type = Type::bytes, .since = "0.1.0", .help = "The member to replace"};
 inline constexpr Option new_node{.name = "new", .type = Type::bytes, .since = "0.1.0",
     .help = "The node that takes its place"};
@@ -34,13 +34,13 @@ inline constexpr Option force{.name = "force", .type = Type::flag, .since = "0.1
 inline constexpr Option allow_skew{.name = "allow_skew", .type = Type::flag, .since = "0.4.0",
     .help = "Admit a node whose join is held because it would unbalance the zones", .flag = "--allow-skew"};
 inline constexpr Option plan_join{.name = "join", .type = Type::one_or_list, .since = "0.1.0",
-    .help = "Plan for these nodes to join", .max = members_max};
+    .help = "Plan for these nodes to join", .max = members_max, .flag = "--join"};
 inline constexpr Option plan_leave{.name = "leave", .type = Type::one_or_list, .since = "0.1.0",
-    .help = "Plan for these members to leave", .max = members_max};
+    .help = "Plan for these members to leave", .max = members_max, .flag = "--leave"};
 inline constexpr Option plan_remove{.name = "remove", .type = Type::one_or_list, .since = "0.1.0",
-    .help = "Plan the removal of these members", .max = members_max};
+    .help = "Plan the removal of these members", .max = members_max, .flag = "--remove"};
 inline constexpr Option plan_replace{.name = "replace", .type = Type::one_or_list, .since = "0.1.0",
-    .help = "Plan to replace the first node by the second", .max = members_max};
+    .help = "Plan to replace the first node by the second", .max = members_max, .flag = "--replace"};
 
 inline constexpr std::string_view change_result = "{epoch, moving, moves, loads, warnings, ...}";
 

@@ -18,9 +18,9 @@ inline constexpr Option stored{.name = "stored", .type = Type::number, .since = 
     .help = "The offset up to which the client has all acknowledgements"};
 inline constexpr Option checksum{.name = "checksum", .type = Type::checksum, .since = "0.5.0",
     .help = "The CRC-32 of the value, up to the end of this piece", .max = UINT32_MAX};
-inline constexpr Option recent{.name = "recent", .type = Type::flag, .since = "0.4.0",
+inline constexpr Option recent{.name = "recent", .type = Type::flag, .since = "0.3.0",
     .help = "Only uploads begun in the last two days"};
-inline constexpr Option upload_id{.name = "id", .type = Type::bytes, .since = "0.4.0",
+inline constexpr Option upload_id{.name = "id", .type = Type::bytes, .since = "0.3.0",
     .help = "The id of an upload, as uploads.list shows it"};
 
 inline constexpr Method large_methods[]{
@@ -39,19 +39,19 @@ inline constexpr Method large_methods[]{
    .options = {&w, &timeout_ms}, .result = "{upload, offset, piece, ahead, key, checksum?, checksum_offset?}",
    .routes = {{{"GET", "HEAD"}, "/v1/uploads/{upload}", Format::upload}}},
   {.name = "kv.upload_commit", .since = "0.2.0", .permission = Permission::write, .effect = Effect::by_request_id,
-   .target = Target::member, .help = "Make an upload its key's value", .parameters = {&upload},
+   .target = Target::transfer, .help = "Make an upload its key's value", .parameters = {&upload},
    .options = {{&checksum}, put_options}, .result = write_result,
    .routes = {{{"POST"}, "/v1/uploads/{upload}", Format::value, &checksum}}},
   {.name = "kv.upload_abort", .since = "0.2.0", .permission = Permission::write, .effect = Effect::idempotent,
    .target = Target::member, .help = "Give up an upload", .parameters = {&upload}, .options = {&w, &timeout_ms},
    .result = "nil", .routes = {{{"DELETE"}, "/v1/uploads/{upload}", Format::upload}}},
-  {.name = "uploads.list", .since = "0.4.0", .permission = Permission::monitor, .effect = Effect::reads,
+  {.name = "uploads.list", .since = "0.3.0", .permission = Permission::monitor, .effect = Effect::reads,
    .target = Target::member, .help = "List up to 1,000 unfinished uploads", .options = {&recent},
    .result = "[{id, bucket, key, state, bytes, age_ms} ...]"},
-  {.name = "uploads.abort", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::idempotent,
+  {.name = "uploads.abort", .since = "0.3.0", .permission = Permission::admin, .effect = Effect::idempotent,
    .target = Target::member, .help = "Give up any client's upload, and delete its chunks", .parameters = {&upload_id},
    .result = "nil"},
-  {.name = "uploads.sweep", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::idempotent,
+  {.name = "uploads.sweep", .since = "0.3.0", .permission = Permission::admin, .effect = Effect::idempotent,
    .target = Target::node, .help = "Delete the chunks that no value needs; nodes call it themselves", .rpc = false},
 };
 // clang-format on

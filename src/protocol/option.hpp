@@ -40,11 +40,13 @@ struct Option {
   std::uint64_t max{integer_max};
   std::uint64_t fallback{};  ///< the default of a number
   std::array<std::string_view, 2> choices{};
-  std::string_view http{};     ///< its name in a query, if it has one
-  std::string_view flag{};     ///< its name in kvcli, likewise
-  const Option* excludes{};    ///< only one of the two may be set to something other than false or 0
-  bool never_ignored{};        ///< a method that lacks it refuses it, even if that method is not strict
-  std::string_view feature{};  ///< a node that does not list this in `hello` may ignore it
+  std::string_view http{};        ///< its name in a query, if it has one
+  std::string_view flag{};        ///< its name in kvcli, likewise
+  const Option* excludes{};       ///< only one of the two may be set to something other than false or 0
+  const Option* flag_excludes{};  ///< kvcli also refuses it together with this one
+  bool never_ignored{};           ///< a method that lacks it refuses it, even if that method is not strict
+  std::string_view feature{};     ///< a node that does not list this in `hello` may ignore it
+  std::string_view noun{};        ///< for messages, if its name is not enough
 };
 
 /// A list for constant expressions.

@@ -10,11 +10,12 @@ inline constexpr std::size_t batch_items_max = 1000;
 inline constexpr std::uint64_t ttl_ms_max = std::uint64_t{36'525} * 24 * 60 * 60 * 1000;
 
 // clang-format off
-inline constexpr Option key{.name = "key", .type = Type::bytes, .since = "0.1.0", .help = "The key", .http = "key"};
+inline constexpr Option key{.name = "key", .type = Type::bytes, .since = "0.1.0", .help = "The key", .http = "key",
+    .noun = "a key"};
 inline constexpr Option value{.name = "value", .type = Type::bytes, .since = "0.1.0", .help = "The value",
-    .max = value_bytes_max, .http = "value"};
+    .max = value_bytes_max, .http = "value", .noun = "a value"};
 inline constexpr Option keys{.name = "keys", .type = Type::list, .since = "0.1.0", .help = "The keys",
-    .max = batch_items_max};
+    .max = batch_items_max, .noun = "the keys"};
 inline constexpr Option items{.name = "items", .type = Type::list, .since = "0.1.0",
     .help = "Arrays of a key, a value and optionally a context", .max = batch_items_max};
 inline constexpr Option bucket{.name = "bucket", .type = Type::bytes, .since = "0.1.0",
@@ -42,7 +43,7 @@ inline constexpr Option expires_ms{.name = "expires_ms", .type = Type::number, .
 inline constexpr Option replace{.name = "replace", .type = Type::flag, .since = "0.4.0",
     .help = "Overwrite every value in one request: the last write wins", .http = "replace", .flag = "--replace",
     .excludes = &context, .never_ignored = true, .feature = "kv.touch"};
-inline constexpr Option content_type{.name = "content_type", .type = Type::bytes, .since = "0.4.0",
+inline constexpr Option content_type{.name = "content_type", .type = Type::bytes, .since = "0.3.0",
     .help = "Stored with the value, and returned with it"};
 inline constexpr Option sloppy{.name = "sloppy", .type = Type::flag, .since = "0.1.0",
     .help = "Use fallback nodes if too few replicas are reachable", .http = "sloppy", .flag = "--sloppy"};
@@ -50,7 +51,7 @@ inline constexpr Option trace{.name = "trace", .type = Type::flag, .since = "0.2
     .help = "Show each node's steps and their timing", .flag = "--trace"};
 inline constexpr Option large{.name = "large", .type = Type::flag, .since = "0.2.0",
     .help = "The client can read large values"};
-inline constexpr Option raw{.name = "raw", .type = Type::flag, .since = "0.2.0",
+inline constexpr Option raw{.name = "raw", .type = Type::flag, .since = "0.3.0",
     .help = "Return the bytes of the value, whatever the Accept header says"};
 inline constexpr Option other_kind{.name = "other_kind", .type = Type::flag, .since = "0.5.0",
     .help = "If the key is absent, look for one of the other kind", .http = "other_kind"};

@@ -15,9 +15,9 @@ inline constexpr Option conflicts{.name = "conflicts", .type = Type::choice, .si
 inline constexpr Option default_ttl_ms{.name = "ttl_ms", .type = Type::ttl, .since = "0.4.0",
     .help = "The time to live of values that are written without one", .max = ttl_ms_max, .flag = "--ttl"};
 inline constexpr Option default_r{.name = "r", .type = Type::level_or_default, .since = "0.4.0",
-    .help = "The level of the bucket's reads"};
+    .help = "The level of the bucket's reads", .flag = "-r"};
 inline constexpr Option default_w{.name = "w", .type = Type::level_or_default, .since = "0.4.0",
-    .help = "The level of the bucket's writes"};
+    .help = "The level of the bucket's writes", .flag = "-w"};
 inline constexpr Option defaults_only{.name = "defaults_only", .type = Type::flag, .since = "0.4.0",
     .help = "Omit the sizes, and the buckets without defaults"};
 inline constexpr Option user_name{.name = "name", .type = Type::bytes, .since = "0.4.0", .help = "The user"};

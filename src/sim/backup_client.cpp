@@ -60,7 +60,7 @@ void BackupClient::get(BytesView key, api::Callback<api::StoredState> then) {
 
 void BackupClient::join(BytesView key, BytesView state, api::Callback<api::Written> then) {
   port::RestoreRequest restore{stored_key(key), Bytes(state)};
-  request<port::PutReply>("backup.write", gateway::op::Direct{std::move(restore), state.size()}, std::move(then));
+  request<port::PutReply>("backup.write", gateway::op::Direct{std::move(restore)}, std::move(then));
 }
 
 void BackupClient::put(BytesView key, BytesView value, BytesView context, std::uint64_t deadline,
@@ -71,7 +71,7 @@ void BackupClient::put(BytesView key, BytesView value, BytesView context, std::u
                          .ttl_ms = 0,
                          .replace = false,
                          .expires = deadline};
-  request<port::PutReply>("backup.put", gateway::op::Direct{std::move(write), value.size()}, std::move(then));
+  request<port::PutReply>("backup.put", gateway::op::Direct{std::move(write)}, std::move(then));
 }
 
 void MemoryBackup::add(const std::vector<backup::Record>& block) {

@@ -61,7 +61,7 @@ void FileClients::submit(std::string_view method, gateway::Action action, Next n
   HostIndex host = random_.below(world_.hosts());
   while (!world_.in_service(host)) host = (host + 1) % world_.hosts();
   const bool writes_key =
-      world_.host(host).up() && (method == "kv.put" || method == "kv.mput" || method == "kv.upload_commit");
+      world_.host(host).up() && gateway::method_named(method).effect == protocol::Effect::by_request_id;
   auto done = [this, writes_key, then = std::move(next)](std::optional<Results> results) {
     const auto note = [&](const gateway::Outcome& outcome) {
       const auto* failure = std::get_if<port::Failure>(&outcome);

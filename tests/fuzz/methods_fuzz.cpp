@@ -25,9 +25,9 @@ Bytes mutated(const gateway::SampleStore& store, const gateway::Sample& sample, 
   const std::size_t replaced = pieces.byte() % 8;
   const gateway::Method& method = *sample.method;
   if (how == 0) return sample.bytes;
-  if (how == 1 && sample.via == gateway::Caller::Via::msgpack && !method.options.empty())
+  if (how == 1 && sample.via == gateway::Caller::Via::msgpack && method.options.size() > 0)
     return store.rpc_request(method,
-                             gateway::map(method.options[where % method.options.size()], gateway::Packed{text}));
+                             gateway::map(method.options[where % method.options.size()]->name, gateway::Packed{text}));
   if (sample.route != nullptr) {
     const auto names = gateway::http::query_parameters(method, *sample.route);
     if (how == 1 && !names.empty())

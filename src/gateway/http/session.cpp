@@ -216,7 +216,7 @@ void Session::send_more() {
       send(std::move(*bytes));
     } else {
       now_.downloading = true;
-      channel_.submit({&method_named("kv.read"), now_.operation.options, std::get<op::Read>(piece)});
+      channel_.submit({&protocol::method("kv.read"), now_.operation.options, std::get<op::Read>(piece)});
     }
   }
 }
@@ -238,7 +238,7 @@ void Session::refuse(const Error& error) {
 /// Answers only a watch, or a request that is still arriving. An error would misreport a write in flight, and on an
 /// idle connection it would answer no request.
 void Session::expel(const Error& error) {
-  if (channel_.watches() > 0 || (!now_.whole && parser_.mid_message())) return refuse(error);
+  if (channel_.waiting() > 0 || (!now_.whole && parser_.mid_message())) return refuse(error);
   closing_ = true;
 }
 

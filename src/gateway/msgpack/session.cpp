@@ -131,22 +131,22 @@ void Session::on_notification(BytesView method_and_params) {
 }
 
 void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
-  const Method* method = find_method(name);
+  const Method* method = protocol::find_method(name);
   Guard& guard = channel_.guard();
-  if (name != "hello" || guard.lacks_tls())
+  if (method == nullptr || !method->has(protocol::token) || guard.lacks_tls())
     if (const auto verdict = guard.check_login(method != nullptr ? method->name : std::string_view()); !verdict)
       return guard.lacks_tls() ? close_with(msgid, verdict.error()) : respond(msgid, verdict.error());
   if (method == nullptr || !method->rpc)
     return respond(msgid, {ErrorCode::unsupported, fmt::format("there is no method {}", gateway::quoted(name))});
   auto operation = decode(*method, params);
   if (!operation) return respond(msgid, operation.error());
-  if (method->permission == Permission::write) {
+  if (method->writes()) {
     const Duration delay = clock_.delay(channel_.gateway().now());
     if (delay > ClientClock::delay_max)  // or the client's clock has paused, which a new connection corrects
       return close_with(msgid, {ErrorCode::in_doubt, "the write arrived too late to rule out that it was retried"});
     operation->options.delay_ms = delay / 1ms;
   }
-  older_export_.on_request(*operation, params);
+  older_export_.on_request(*operation);
   errors_ = operation->options.errors.value_or(errors_);
   std::uint64_t tag = msgid;
   if (const auto* batch = std::get_if<op::Batch>(&operation->action))

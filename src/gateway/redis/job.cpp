@@ -29,8 +29,8 @@ std::optional<Bytes> Job::run() {
 }
 
 void Job::submit(const ring::Key& key, wire::AtomicOperation operation, bool writes, Then<Outcome&&> then) {
-  static const Method& get = method_named("atomic.get");
-  static const Method& put = method_named("atomic.put");
+  const Method& get = protocol::method("atomic.get");
+  const Method& put = protocol::method("atomic.put");
   const bool changes = operation.kind != wire::AtomicOperation::Kind::get;
   possible_writes_ += changes;
   connection_.channel.submit({writes || changes ? &put : &get, {}, op::Atomic{key, std::move(operation)}},
@@ -38,7 +38,7 @@ void Job::submit(const ring::Key& key, wire::AtomicOperation operation, bool wri
 }
 
 void Job::submit(op::Scan scan, Then<Outcome&&> then) {
-  connection_.channel.submit({&method_named("atomic.scan"), {.keys_only = true}, std::move(scan)},
+  connection_.channel.submit({&protocol::method("atomic.scan"), {.keys_only = true}, std::move(scan)},
                              requests_.insert({std::move(then)}));
 }
 

@@ -129,7 +129,7 @@ Result<Query> parse_scan(const Words& words) {
   const auto cursor = to_integer(words[1]);
   if (!cursor || *cursor < 0 || std::cmp_greater(*cursor, integer_max))
     return fail(ErrorCode::invalid, "invalid cursor");
-  Query query{.cursor = static_cast<std::uint64_t>(*cursor), .count = scan_items_default};
+  Query query{.cursor = static_cast<std::uint64_t>(*cursor), .count = protocol::limit.fallback};
   for (std::size_t at = 2; at < words.size(); at += 2) {
     if (at + 1 == words.size()) return resp::syntax_error();
     const Bytes option = lowercase(words[at]);
@@ -168,7 +168,7 @@ Result<std::unique_ptr<Job>> flush_keys(Connection& connection, const Invocation
   for (int database = 0; database < databases; ++database) {
     if (command->name == "flushdb" && database != connection.database) continue;
     scans.push_back(scan_of(database));
-    const auto allowed = connection.channel.guard().check({&method_named("atomic.delete"), {}, scans.back()});
+    const auto allowed = connection.channel.guard().check({&protocol::method("atomic.delete"), {}, scans.back()});
     if (!allowed) return std::unexpected(allowed.error());
   }
   return std::make_unique<Flush>(connection, std::move(scans));

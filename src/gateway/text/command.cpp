@@ -14,7 +14,7 @@ const Method* method_of_verb(BytesView typed) {
   if (typed.size() != verb_bytes || typed.back() != ' ') return nullptr;
   typed.remove_suffix(1);
   const auto same = [](char letter, char lower) { return (letter | 0x20) == lower; };
-  for (const Method& method : methods())
+  for (const Method& method : protocol::methods)
     if (std::ranges::equal(typed, method.text_verb, same)) return &method;
   return nullptr;
 }
@@ -35,7 +35,7 @@ Result<std::optional<TextCommand>> read_text_command(BytesView input, bool ended
     return fail(ErrorCode::unsupported, "HTTP is served at the address of listen.http");
   if (!ended && (http_version.starts_with(rest) || rest == "\r")) return std::nullopt;
 
-  if (method->parameters.contains("value")) {
+  if (method->has(protocol::value)) {
     rest.remove_prefix(rest.starts_with("\r\n") ? 2 : std::min<std::size_t>(rest.size(), 1));
     return TextCommand{method, key, rest};
   }

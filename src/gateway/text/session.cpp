@@ -56,13 +56,13 @@ bool TextSession::read_command() {
   }
   input_.erase(0, input_.size() - (*command)->rest.size());
 
-  stage_ = method->name == "kv.put" ? Stage::value : Stage::response;
+  stage_ = method->has(protocol::value) ? Stage::value : Stage::response;
   if (stage_ == Stage::value) {
     const Bytes value = std::exchange(input_, {});
-    channel_.submit({method, {}, op::Put{.key = *std::move(key), .read_first = true}, method->limits.bytes});
+    channel_.submit({method, {}, op::Put{.key = *std::move(key), .read_first = true}, value_bytes_max});
     channel_.write(value, false);
     if (ended_) end_value();
-  } else if (method->name == "kv.delete") {
+  } else if (method->writes()) {
     channel_.submit({method, {}, op::Put{.key = *std::move(key), .tombstone = true}});
   } else {
     channel_.submit({method, {}, op::Get{*std::move(key)}});
@@ -88,7 +88,7 @@ void TextSession::send_value(std::vector<Bytes>& values, const large::Signer& si
   const large::Content content = large::unwrap(std::move(values.front()));
   if (content.manifest() == nullptr) return respond(std::get<Bytes>(content.value), "\n");
   const large::Manifest& value = *content.manifest();
-  channel_.submit({&method_named("kv.read"), {}, op::Read{value, 0, value.bytes, true, signer.sign(value)}});
+  channel_.submit({&protocol::method("kv.read"), {}, op::Read{value, 0, value.bytes, true, signer.sign(value)}});
 }
 
 void TextSession::refuse(const Error& error) {

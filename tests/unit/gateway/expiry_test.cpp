@@ -19,7 +19,7 @@ std::vector<port::PutRequest> puts_for(SampleStore store, Caller::Via via, const
 TEST_CASE("every put passes ttl and replace on, and leaves both to the bucket otherwise") {
   const SampleStore store;
   for (const Sample& sample : store.samples()) {
-    if (sample.method->permission != Permission::write || !sample.method->options.contains("replace")) continue;
+    if (sample.method->permission != Permission::write || !sample.method->has(protocol::replace)) continue;
     CAPTURE(sample.bytes);
     const auto plain = puts_for(store, sample.via, sample.bytes);
     REQUIRE(!plain.empty());

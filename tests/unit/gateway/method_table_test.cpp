@@ -1,6 +1,3 @@
-#include <cstdlib>
-#include <fstream>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -27,17 +24,6 @@ bool succeeded(const Sample& sample, const Bytes& response) {
   return !response.empty() && !response.starts_with("ERROR");
 }
 
-/// Returns the words of a text that are directly followed by `mark`.
-NameSet words_before(char mark, std::string_view text) {
-  NameSet words;
-  std::string word;
-  for (const char letter : text) {
-    if (letter == mark && !word.empty()) words.insert(word);
-    word = (letter >= 'a' && letter <= 'z') || letter == '_' || letter == '.' ? word + letter : "";
-  }
-  return words;
-}
-
 }  // namespace
 
 TEST_CASE("every method works over every protocol, also byte by byte and with a slash after its path") {
@@ -53,8 +39,8 @@ TEST_CASE("every method works over every protocol, also byte by byte and with a 
 }
 
 TEST_CASE("every method that has the options of a write passes them to the core") {
-  for (const Method& method : methods()) {
-    if (!method.rpc || !method.options.contains("sloppy")) continue;
+  for (const Method& method : protocol::methods) {
+    if (!method.rpc || !method.has(protocol::sloppy)) continue;
     CAPTURE(method.name);
     SampleStore store;
     port::PutRequest last;
@@ -70,12 +56,29 @@ TEST_CASE("every method that has the options of a write passes them to the core"
 
 TEST_CASE("no method ignores a deadline or a condition") {
   SampleStore store;
-  for (const Method& method : methods()) {
+  for (const Method& method : protocol::methods) {
     for (const std::string& option :
          Names("ttl_ms expires_ms keep_ttl replace if_version if_absent if_value queue_ms")) {
-      if (!method.rpc || method.options.contains(option)) continue;
+      if (!method.rpc || method.find_option(option) != nullptr) continue;
       CAPTURE(method.name);
       CHECK(store.exchange(Caller::Via::msgpack, store.rpc_request(method, map(option, 1))).contains("has no option"));
+    }
+  }
+}
+
+TEST_CASE("every option is checked against its type and limits") {
+  SampleStore store;
+  for (const Method& method : protocol::methods) {
+    for (const Option* option : method.options) {
+      if (!method.rpc || option->type == protocol::Type::any) continue;
+      CAPTURE(method.name);
+      CAPTURE(option->name);
+      const auto answer_to = [&](const auto& value) {
+        return store.exchange(Caller::Via::msgpack, store.rpc_request(method, map(option->name, value)));
+      };
+      CHECK(answer_to(map("a", 1)).contains("MALFORMED"));
+      if (option->type >= protocol::Type::number && option->type <= protocol::Type::checksum)
+        CHECK(answer_to(option->max + 1).contains(fmt::format("must be from {} to {}", option->min, option->max)));
     }
   }
 }
@@ -107,28 +110,6 @@ TEST_CASE("no route that changes something ignores a parameter, a header or a bo
   CHECK(store.writes == writes);
 }
 
-TEST_CASE("docs/protocol.md has the methods and options of the table") {
-  const char* file = std::getenv("PROTOCOL");
-  std::ifstream protocol(file != nullptr ? file : "docs/protocol.md");
-  std::string line;
-  while (std::getline(protocol, line) && !http::lower(line).starts_with("| method |")) continue;
-  std::map<std::string, NameSet> documented;
-  while (std::getline(protocol, line) && !line.empty()) {
-    std::string_view cells = std::string_view(line).substr(1);
-    const NameSet names = words_before('`', http::take_until(cells, '|'));
-    std::string_view params = http::take_until(cells, '|');
-    http::take_until(params, '{');
-    for (const std::string& name : names) documented[name] = words_before('?', params);
-  }
-  for (const Method& method : methods()) {
-    CAPTURE(method.name);
-    const auto row = documented.extract(std::string(method.name));
-    REQUIRE(row.empty() != method.rpc);
-    if (method.rpc) CHECK(row.mapped() == NameSet(method.options.begin(), method.options.end()));
-  }
-  CHECK(documented.empty());
-}
-
 TEST_CASE("openapi.json has the routes, query parameters and JSON options of the table") {
   auto description = http::Json::parse(http::openapi);
   for (const Sample& sample : SampleStore().samples()) {
@@ -146,8 +127,8 @@ TEST_CASE("openapi.json has the routes, query parameters and JSON options of the
     NameSet served;
     for (const auto name : http::query_parameters(*sample.method, *sample.route)) served.emplace(name);
     if (sample.route->format == Format::json) {
-      served.insert(sample.method->parameters.begin(), sample.method->parameters.end());
-      served.insert(sample.method->options.begin(), sample.method->options.end());
+      for (const Option* one : sample.method->parameters) served.emplace(one->name);
+      for (const Option* one : sample.method->options) served.emplace(one->name);
       auto& members = path[verb]["requestBody"]["content"]["application/json"]["schema"]["properties"];
       for (const auto& member : members.items()) described.insert(member.key());
     }

@@ -83,8 +83,8 @@ struct Secured : SampleStore {
 
 void check_matrix(SecurityMode mode) {
   const auto callers = expected_callers();
-  REQUIRE(callers.size() == methods().size());
-  for (const Method& method : methods()) REQUIRE(callers.contains(std::string(method.name)));
+  REQUIRE(callers.size() == protocol::methods.size());
+  for (const Method& method : protocol::methods) REQUIRE(callers.contains(std::string(method.name)));
   Secured prepared;
   ring::Policy earlier = prepared.policy;
   earlier.users.push_back({"removed", hash_token("stl_removed"), {}, {.admin = true}});

@@ -15,6 +15,7 @@
 #include "gateway/http/routing/parameters.hpp"
 #include "gateway/http/session.hpp"
 #include "gateway/text/session.hpp"
+#include "names.hpp"
 #include "test_client.hpp"
 
 namespace starling::gateway {
@@ -58,12 +59,12 @@ struct SampleStore : TinyStore {
   /// Returns a request for every method over every protocol, route and verb.
   std::vector<Sample> samples() const {
     std::vector<Sample> all;
-    for (const Method& method : methods()) {
+    for (const Method& method : protocol::methods) {
       const Packed options = method.strict ? map() : map("large", true);
       if (method.rpc) all.push_back({&method, Caller::Via::msgpack, rpc_request(method, options)});
       if (!method.text_verb.empty()) all.push_back({&method, Caller::Via::text, Bytes(method.text_verb) + " film\n"});
       for (const Route& route : method.routes)
-        for (const std::string& verb : route.verbs)
+        for (std::string_view verb : route.verbs)
           all.push_back({&method, Caller::Via::http, http_request(method, route, verb), &route});
     }
     return all;
@@ -71,7 +72,7 @@ struct SampleStore : TinyStore {
 
   Bytes rpc_request(const Method& method, const Packed& options) const {
     std::vector<Packed> params;
-    for (const std::string& name : method.parameters) params.push_back(parameter(method, name));
+    for (const Option* one : method.parameters) params.push_back(parameter(method, one->name));
     params.push_back(options);
     return request(1, method.name, list(params));
   }
@@ -127,25 +128,27 @@ struct SampleStore : TinyStore {
     return bin("film");
   }
 
-  Bytes http_request(const Method& method, const Route& route, const std::string& verb) const {
+  Bytes http_request(const Method& method, const Route& route, std::string_view verb) const {
     std::string target(route.path);
     if (target.ends_with("{key}")) target = target.substr(0, target.find('{')) + "film";
     if (target.ends_with("{value}")) target = http::path_of(manifest, signer());
     if (target.ends_with("{upload}")) target = http::path_of(open);
     target += '?';
-    for (const std::string_view name : http::query_parameters(method, route))
-      if (method.parameters.contains(name)) target += fmt::format("{}={}&", name, name == "version" ? "5" : "film");
-    if (method.parameters.contains("ttl_ms")) target += "ttl=5m&";
-    if (method.parameters.contains("integer")) target += "add=5&";
+    for_each_in_query(method, route, [&](const protocol::QueryParameter& one) {
+      const protocol::Type type = one.option->type;
+      const char* text = type == protocol::Type::bytes ? "film" : type == protocol::Type::ttl ? "5m" : "5";
+      if (method.parameters.contains(one.option)) target += fmt::format("{}={}&", one.name, text);
+    });
 
-    Bytes body = route.path.ends_with('}') && method.parameters.contains("value") ? "film" : "";
-    if (route.format == Format::batch) body = R"([{"key":"film","value":"1"}])";
+    const bool has_value = method.has(protocol::value) || method.has(protocol::atomic_value);
+    Bytes body = route.path.ends_with('}') && has_value ? "film" : "";
+    if (route.format == Format::batch || route.format == Format::batch_delete) body = R"([{"key":"film","value":"1"}])";
     if (route.format == Format::pairs && verb != "GET")
       body = R"([{"key":{"encoding":"string","data":"film"},"value":{"encoding":"binary","data":"AA=="}}])";
     if (route.format == Format::json && verb == "POST") {
       auto object = http::Json::object();
-      for (const std::string& name : method.parameters)
-        object[name] = http::json_of_msgpack(parameter(method, name).bytes);
+      for (const Option* one : method.parameters)
+        object[std::string(one->name)] = http::json_of_msgpack(parameter(method, one->name).bytes);
       body = http::to_text(object);
     }
     return fmt::format("{} {} HTTP/1.1\r\nContent-Length: {}\r\n\r\n{}", verb, target, body.size(), body);

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "../gateway/names.hpp"
 #include "fake_node.hpp"
 #include "gateway/redis/commands.hpp"
 

@@ -1,4 +1,4 @@
-#include "gateway/atomic.hpp"
+#include "gateway/handlers/atomic.hpp"
 
 #include <memory>
 #include <string>
@@ -50,11 +50,7 @@ class AtomicCodec final : public Codec {
     auto& reply = std::get<port::AtomicReply>(outcome);
     if (kind_ == Kind::get) return represent(request_, std::move(reply));
     if (kind_ == Kind::add && !reply.applied) return error_response(counter_of(reply).error());
-    Bytes packed;
-    wire::BytesSink sink(packed);
-    wire::Packer packer(sink);
-    pack_atomic(packer, *call.method, reply);
-    const Json result = json_of_msgpack(packed);
+    const Json result = json_of_result(call, outcome);
     if (reply.applied || !expected_ || expected_ == reply.version)
       return with_version(json_response(200, result), reply);
     const std::string fault = !reply.found()   ? "there is no such key"

@@ -121,13 +121,12 @@ class BatchCodec final : public Codec {
   };
 
   Result<> add_item(op::Batch& batch, BatchItem& item) {
-    const Method* method = endpoint_.method;
     const auto key = ring::Key::make(item.bucket.value_or(bucket_), item.key);
     if (!key) return std::unexpected(key.error());
     context_bytes_ += item.values.size() * item.context.value_or("").size();
-    if (method->name == "kv.mget")
+    if (!endpoint_.method->writes())
       batch.items.emplace_back(op::Get{*key});
-    else if (method->name == "kv.mdelete")
+    else if (endpoint_.route->format == Format::batch_delete)
       batch.items.emplace_back(op::Put{.key = *key, .context = item.context, .tombstone = true});
     else if (item.values.empty())
       return fail(ErrorCode::invalid, "there is no value");
@@ -135,11 +134,11 @@ class BatchCodec final : public Codec {
       return fail(ErrorCode::invalid, std::string(replace_with_context));
     else if (replaces_ && item.values.size() > 1)
       return fail(ErrorCode::invalid, "replace leaves one value, and this item has several: send one");
-    else if (batch.items.size() + item.values.size() > method->limits.items)
-      return fail(ErrorCode::invalid, fmt::format("a batch has at most {} values", method->limits.items));
-    else if (context_bytes_ > method->limits.bytes)
+    else if (batch.items.size() + item.values.size() > batch_items_max)
+      return fail(ErrorCode::invalid, fmt::format("a batch has at most {} values", batch_items_max));
+    else if (context_bytes_ > value_bytes_max)
       return fail(ErrorCode::invalid,
-                  fmt::format("the contexts of all values have more than {} bytes", method->limits.bytes));
+                  fmt::format("the contexts of all values have more than {} bytes", value_bytes_max));
     else
       for (std::size_t i = 0; i < item.values.size(); ++i) batch.items.emplace_back(put_of(*key, item, i));
 

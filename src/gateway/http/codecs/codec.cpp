@@ -1,10 +1,19 @@
 #include "gateway/http/codecs/codec.hpp"
 
+#include "gateway/answer.hpp"
 #include "gateway/http/json/errors.hpp"
 
 namespace starling::gateway::http {
 
 Response Codec::encode_failure(const port::Failure& failure) { return error_response(failure.error, failure.acked); }
+
+Json json_of_result(const Call& call, const Outcome& outcome) {
+  Bytes packed;
+  wire::BytesSink sink(packed);
+  wire::Packer packer(sink);
+  pack_result(packer, call, outcome);
+  return json_of_msgpack(packed);
+}
 
 std::unique_ptr<Codec> make_codec(const Request& request, const Endpoint& endpoint) {
   switch (endpoint.route->format) {
@@ -12,7 +21,8 @@ std::unique_ptr<Codec> make_codec(const Request& request, const Endpoint& endpoi
     case Format::listing: return listing_codec(request, endpoint);
     case Format::atomic: return atomic_codec(request, endpoint);
     case Format::upload: return upload_codec(request, endpoint);
-    case Format::batch: return batch_codec(request, endpoint);
+    case Format::batch:
+    case Format::batch_delete: return batch_codec(request, endpoint);
     case Format::pairs: return pairs_codec(request, endpoint);
     case Format::json: return json_codec(request, endpoint);
     case Format::metrics: return metrics_codec(request, endpoint);

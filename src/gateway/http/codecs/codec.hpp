@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "gateway/http/json/json.hpp"
 #include "gateway/http/routing/router.hpp"
 
 namespace starling::gateway::http {
@@ -37,6 +38,9 @@ class Codec {
   const Endpoint& endpoint_;
   std::size_t gathered_bytes_ = 0;
 };
+
+/// Returns a result in the shape that it has over MessagePack.
+Json json_of_result(const Call& call, const Outcome& outcome);
 
 /// Returns the codec of a route. Request and endpoint must outlive it.
 std::unique_ptr<Codec> make_codec(const Request& request, const Endpoint& endpoint);

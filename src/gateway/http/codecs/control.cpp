@@ -23,14 +23,15 @@ Result<Bytes> pack_params(const Method& method, Json object) {
   wire::BytesSink sink(params);
   wire::Packer packer(sink);
   packer.pack_array(static_cast<std::uint32_t>(method.parameters.size() + 1));
-  for (const std::string& name : method.parameters) {
+  for (const Option* parameter : method.parameters) {
+    const std::string name(parameter->name);
     if (!object.contains(name))
       return fail(ErrorCode::malformed, fmt::format("the JSON object must have \"{}\"", name));
     pack_json(packer, object[name]);
     object.erase(name);
   }
   for (const auto& [name, value] : object.items())
-    if (!method.options.contains(name) && !value.is_null() && value != false)
+    if (method.find_option(name) == nullptr && !value.is_null() && value != false)
       return fail(ErrorCode::invalid,
                   fmt::format("{} has no option {}: see /openapi.json", method.name, gateway::quoted(name)));
   pack_json(packer, object);
@@ -55,11 +56,7 @@ class JsonCodec final : public Codec {
   }
 
   Response encode(const Call& call, Outcome&& outcome) override {
-    Bytes packed;
-    wire::BytesSink sink(packed);
-    wire::Packer packer(sink);
-    pack_outcome(packer.pack_array(2), ErrorShape::map, call, outcome);
-    return json_response(200, json_of_msgpack(packed).back());
+    return json_response(200, json_of_result(call, outcome));
   }
 };
 

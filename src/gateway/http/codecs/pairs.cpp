@@ -51,7 +51,7 @@ class PairsCodec : public Codec {
   Result<Body> decode_head(Operation& operation) override {
     auto* scan = std::get_if<op::Scan>(&operation.action);
     if (scan == nullptr) return Body::document;
-    *scan = {.limit = static_cast<std::uint32_t>(endpoint_.method->limits.items), .all_pages = true};
+    *scan = {.limit = static_cast<std::uint32_t>(batch_items_max), .all_pages = true};
     return Body::none;
   }
 
@@ -59,7 +59,7 @@ class PairsCodec : public Codec {
     const auto array = JsonReader().read(body, "the body");
     if (!array) return std::unexpected(array.error());
     if (!array->is_array()) return fail(ErrorCode::malformed, "the body must be a JSON array");
-    if (const std::size_t max = endpoint_.method->limits.items; array->size() > max)
+    if (const std::size_t max = batch_items_max; array->size() > max)
       return fail(ErrorCode::invalid, fmt::format("the items are {}; at most {} are allowed", array->size(), max));
     for (const Json& pair : *array)
       if (const auto added = decode_pair(std::get<op::Batch>(operation.action), pair); !added)

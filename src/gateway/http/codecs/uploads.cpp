@@ -68,7 +68,7 @@ class UploadCodec final : public Codec {
     const auto* progress = std::get_if<Progress>(&outcome);
     if (progress == nullptr) return Response(204);
     const std::uint64_t offset = progress->token.bytes;
-    if (call.method->name != "kv.upload_begin")
+    if (call.method->has(protocol::upload))
       return json_response(200, {{"offset", offset}}).with("Starling-Offset", std::to_string(offset));
     const std::string url = base_url(request_) + path_of(signed_with(call.secret, progress->token));
     return json_response(201, {{"upload", url}}).with("Location", url).with("Starling-Offset", "0");

@@ -115,7 +115,7 @@ class ListingCodec final : public Codec {
 
 std::unique_ptr<Codec> value_codec(const Request& request, const Endpoint& endpoint) {
   if (endpoint.method->permission == Permission::read) return std::make_unique<ReadCodec>(request, endpoint);
-  if (endpoint.method->name == "kv.touch") return std::make_unique<TouchCodec>(request, endpoint);
+  if (request.verb == "PATCH") return std::make_unique<TouchCodec>(request, endpoint);
   return std::make_unique<WriteCodec>(request, endpoint);
 }
 

@@ -1,7 +1,5 @@
 #include "gateway/http/routing/parameters.hpp"
 
-#include <algorithm>
-#include <array>
 #include <charconv>
 #include <cstdint>
 #include <string>
@@ -19,144 +17,82 @@ namespace starling::gateway::http {
 
 namespace {
 
-// Each of these packs the text of a parameter as its option, and returns whether the text was valid.
-
-bool pack_text(wire::Packer& packer, std::string_view text) {
-  wire::pack_str(packer, text);
-  return true;
+template <class Integer>
+std::optional<Integer> read_integer(std::string_view text, int base) {
+  Integer number{};
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number, base);
+  return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
 }
 
-bool pack_natural(wire::Packer& packer, std::string_view text) {
-  const auto number = read_natural(text);
-  if (number) packer.pack_uint64(*number);
-  return number.has_value();
-}
-
-bool pack_level(wire::Packer& packer, std::string_view text) {
-  return pack_natural(packer, text) || pack_text(packer, text);
-}
-
-bool pack_flag(wire::Packer& packer, std::string_view text) {
-  const auto flag = read_flag(text);
-  if (flag) packer.pack(*flag);
-  return flag.has_value();
-}
-
-bool pack_base64(wire::Packer& packer, std::string_view text) {
-  const auto bytes = from_base64(text);
-  if (bytes) wire::pack_bin(packer, *bytes);
-  return bytes.has_value();
-}
-
-bool pack_integer(wire::Packer& packer, std::string_view text) {
-  std::int64_t number{};
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  packer.pack_int64(number);
-  return error == std::errc() && end == text.end();
-}
-
-bool pack_checksum(wire::Packer& packer, std::string_view text) {
-  std::uint32_t number{};
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number, 16);
-  packer.pack_uint32(number);
-  return error == std::errc() && end == text.end();
-}
-
-template <std::uint64_t ms_max>
-bool pack_duration(wire::Packer& packer, std::string_view text) {
+std::optional<std::uint64_t> read_duration(std::string_view text, std::uint64_t ms_max) {
   constexpr std::pair<std::string_view, std::uint64_t> units[]{
       {"ms", 1}, {"s", 1s / 1ms}, {"m", 1min / 1ms}, {"h", 1h / 1ms}, {"d", 24h / 1ms}};
   for (const auto& [unit, ms] : units) {
-    if (!text.ends_with(unit)) continue;
-    const auto number = read_natural(text.substr(0, text.size() - unit.size()));
-    if (!number || *number > ms_max / ms) return false;
-    packer.pack_uint64(*number * ms);
-    return true;
+    const auto number = text.ends_with(unit) ? read_natural(text.substr(0, text.size() - unit.size())) : std::nullopt;
+    if (number && *number <= ms_max / ms) return *number * ms;
   }
-  return false;
+  return std::nullopt;
 }
 
-bool pack_ttl(wire::Packer& packer, std::string_view text) {
-  return pack_duration<ring::ttl_ms_max>(packer, text == "0" || text == "never" ? "0s" : text);
+/// Packs the text of a query's parameter as its option's type.
+Result<> pack_text(wire::Packer& packer, const protocol::QueryParameter& parameter, BytesView text) {
+  const Option& option = *parameter.option;
+  const auto pack = [&](const auto& value, std::string_view must_be) -> Result<> {
+    if (value) packer.pack(*value);
+    if (value) return {};
+    const std::string expected = fmt::format(fmt::runtime(must_be), option.max / 1000);
+    return fail(ErrorCode::invalid,
+                fmt::format("{} must be {}, not {}", parameter.name, expected, gateway::quoted(text)));
+  };
+  using enum protocol::Type;
+  switch (option.type) {
+    case flag: return pack(read_flag(text), "true or false");
+    case number: return pack(read_natural(text), "a number");
+    case duration: return pack(read_duration(text, option.max), "a time of at most {} s, as in 500ms or 2s");
+    case ttl:
+      return pack(read_duration(text == "0" || text == "never" ? "0s" : text, option.max),
+                  "'never' or a time of at most 100 years, as in 500ms, 30s, 10m, 12h or 7d");
+    case checksum: return pack(read_integer<std::uint32_t>(text, 16), "a CRC-32 in 8 hex digits");
+    case integer: return pack(read_integer<std::int64_t>(text, 10), "an integer of at most 64 bits");
+    case opaque: return pack(from_base64(text), "as an earlier response had it");
+    default: break;
+  }
+  if (option.type == level && read_natural(text)) return pack(read_natural(text), {});
+  wire::pack_str(packer, text);
+  return {};
 }
 
-/// How an option is written in a query.
-struct Spelling {
-  std::string_view name;
-  bool (*pack)(wire::Packer&, std::string_view) = pack_text;
-  std::string_view must_be{};
-  std::string_view option = name;
-};
-
-constexpr std::array spellings{
-    Spelling{"key"},
-    Spelling{"value"},
-    Spelling{"bucket"},
-    Spelling{"prefix"},
-    Spelling{"request_id"},
-    Spelling{"retry_age", pack_duration<ring::ttl_ms_max>, "a whole number and a unit, as in 1500ms or 30s",
-             "retry_age_ms"},
-    Spelling{"r", pack_level},
-    Spelling{"w", pack_level},
-    Spelling{"timeout", pack_duration<timeout_ms_max>, "a time of at most 60 s, as in 500ms or 2s", "timeout_ms"},
-    Spelling{"after", pack_base64, "the 'after' of the previous page", "cursor"},
-    Spelling{"limit", pack_natural, "a number"},
-    Spelling{"keys", pack_flag, "true or false", "keys_only"},
-    Spelling{"sloppy", pack_flag, "true or false"},
-    Spelling{"trace", pack_flag, "true or false"},
-    Spelling{"ttl", pack_ttl, "'never' or a time of at most 100 years, as in 500ms, 30s, 10m, 12h or 7d", "ttl_ms"},
-    Spelling{"checksum", pack_checksum, "a CRC-32 in 8 hex digits"},
-    Spelling{"keep_ttl", pack_flag, "true or false"},
-    Spelling{"replace", pack_flag, "true or false"},
-    Spelling{"add", pack_integer, "an integer of at most 64 bits", "integer"},
-    Spelling{"version", pack_natural, "a number, or 0 for an absent key"},
-    Spelling{"queue", pack_duration<wire::atomic_queue_ms_max>, "a time of at most 60 s, as in 10s", "queue_ms"},
-    Spelling{"if_value"},
-    Spelling{"other_kind", pack_flag, "true or false"},
-    Spelling{"raw", pack_flag, "true or false"},
-};
-
-bool in_query(const Spelling& spelling, const Method& method, const Route& route) {
-  if (route.format == Format::pairs || route.format == Format::json) return false;
-  if (spelling.name == "raw") return method.name == "kv.get";
-  if (spelling.name == "checksum") return method.name == "kv.upload_commit";
-  if (spelling.name == "trace") return method.name == "kv.mget";
-  if (spelling.name == "key" || spelling.name == "value")
-    return !route.path.ends_with('}') && method.parameters.contains(spelling.name);
-  return method.options.contains(spelling.option) || method.parameters.contains(spelling.option);
+/// Returns the first parameter of the endpoint's query that matches.
+std::optional<protocol::QueryParameter> find_in_query(const Endpoint& endpoint, const auto& matches) {
+  std::optional<protocol::QueryParameter> found;
+  for_each_in_query(*endpoint.method, *endpoint.route, [&](const protocol::QueryParameter& parameter) {
+    if (!found && matches(parameter)) found = parameter;
+  });
+  return found;
 }
 
-Result<> pack_spelled(wire::Packer& packer, const Spelling& spelling, BytesView text) {
-  if (spelling.pack(packer, text)) return {};
-  return fail(ErrorCode::invalid,
-              fmt::format("{} must be {}, not {}", spelling.name, spelling.must_be, gateway::quoted(text)));
-}
-
-Result<> pack_positional(wire::Packer& packer, const std::string& name, const Endpoint& endpoint) {
+Result<> pack_positional(wire::Packer& packer, const Option* option, const Endpoint& endpoint) {
   const auto& [method, route, target] = endpoint;
-  const bool in_path = route->path.ends_with('}');
-  if (in_path && name == method->parameters.front()) {
+  if (route->path.ends_with('}') && option == method->parameters[0]) {
     const auto rest = decode_percent(std::string_view(target.path).substr(route->path.find('{')));
     if (!rest) return std::unexpected(rest.error());
-    wire::pack_bin(packer, name == "key" ? *rest : handle_in_path(*rest));
-  } else if (in_path && name == "value") {
-    wire::pack_bin(packer, {});
-  } else if (const auto spelling = std::ranges::find(spellings, name, &Spelling::option); spelling != spellings.end()) {
-    const auto given = target.query.find(std::string(spelling->name));
-    if (given != target.query.end()) return pack_spelled(packer, *spelling, given->second);
+    wire::pack_bin(packer, option->type == protocol::Type::opaque ? handle_in_path(*rest) : *rest);
+  } else if (const auto parameter = find_in_query(endpoint, [&](const auto& one) { return one.option == option; })) {
+    const auto given = target.query.find(std::string(parameter->name));
+    if (given != target.query.end()) return pack_text(packer, *parameter, given->second);
     return fail(ErrorCode::invalid,
-                fmt::format("the address has no {0}: write {1}?{0}=...", spelling->name, target.path));
-  } else if (name == "offset" || name == "length") {
-    packer.pack_uint64(0);
+                fmt::format("the address has no {0}: write {1}?{0}=...", parameter->name, target.path));
+  } else if (option->type == protocol::Type::bytes) {
+    wire::pack_bin(packer, {});
   } else {
-    packer.pack_array(0);
+    option->type == protocol::Type::number ? packer.pack_uint64(0) : packer.pack_array(0);
   }
   return {};
 }
 
 Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView text, const Endpoint& endpoint) {
-  const auto spelling = std::ranges::find(spellings, name, &Spelling::name);
-  if (spelling == spellings.end() || !in_query(*spelling, *endpoint.method, *endpoint.route)) {
+  const auto parameter = find_in_query(endpoint, [&](const auto& one) { return one.name == name; });
+  if (!parameter) {
     const auto known = query_parameters(*endpoint.method, *endpoint.route);
     std::string advice =
         known.empty() ? "this address takes no parameters" : fmt::format("use {}", fmt::join(known, ", "));
@@ -165,8 +101,8 @@ Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView te
       advice += "; for buckets and options use /v1/batch/get, /v1/batch/put or /v1/kv";
     return fail(ErrorCode::invalid, fmt::format("there is no parameter {} here: {}", gateway::quoted(name), advice));
   }
-  wire::pack_str(packer, spelling->option);
-  if (!endpoint.method->parameters.contains(spelling->option)) return pack_spelled(packer, *spelling, text);
+  wire::pack_str(packer, parameter->option->name);
+  if (!endpoint.method->parameters.contains(parameter->option)) return pack_text(packer, *parameter, text);
   packer.pack_nil();  // it is among the positional parameters
   return {};
 }
@@ -181,8 +117,7 @@ std::optional<bool> read_flag(std::string_view text) {
 
 std::vector<std::string_view> query_parameters(const Method& method, const Route& route) {
   std::vector<std::string_view> names;
-  for (const Spelling& spelling : spellings)
-    if (in_query(spelling, method, route)) names.push_back(spelling.name);
+  for_each_in_query(method, route, [&](const protocol::QueryParameter& parameter) { names.push_back(parameter.name); });
   return names;
 }
 
@@ -195,12 +130,12 @@ Result<Operation> decode_target(const Request& request, const Endpoint& endpoint
   const bool has_query = endpoint.route->smaller_store || endpoint.route->path.starts_with("/v1/");
   packer.pack_array(static_cast<std::uint32_t>(method.parameters.size() + has_query));
   if (!has_query) return decode(method, params);
-  for (const std::string& name : method.parameters)
-    if (auto packed = pack_positional(packer, name, endpoint); !packed) return std::unexpected(packed.error());
+  for (const Option* parameter : method.parameters)
+    if (auto packed = pack_positional(packer, parameter, endpoint); !packed) return std::unexpected(packed.error());
 
-  const auto context = method.options.contains("context") ? request.field("starling-context") : "";
+  const auto context = method.has(protocol::context) ? request.field("starling-context") : "";
   packer.pack_map(static_cast<std::uint32_t>(endpoint.target.query.size() + !context.empty()));
-  if (!context.empty() && !pack_base64(packer.pack("context"), context))
+  if (!context.empty() && !pack_text(packer.pack("context"), {{}, &protocol::context}, context))
     return fail(ErrorCode::bad_context, "the header Starling-Context is not base64");
   for (const auto& [name, text] : endpoint.target.query)
     if (auto packed = pack_option(packer, name, text, endpoint); !packed) return std::unexpected(packed.error());

@@ -26,7 +26,7 @@ bool matches(std::string_view pattern, std::string_view path) {
 /// Fills in method and route, or returns why there are none.
 std::optional<Response> find_route(const Request& request, const Settings& settings, Endpoint& endpoint) {
   std::vector<std::string_view> verbs;
-  for (const Method& method : methods()) {
+  for (const Method& method : protocol::methods) {
     for (const Route& route : method.routes) {
       if (!matches(route.path, endpoint.target.path)) continue;
       if (route.smaller_store && !settings.smaller_stores)
@@ -65,24 +65,26 @@ std::optional<Response> check_headers(const Request& request, const Endpoint& en
         .with("Accept-Encoding", "identity");
   if (differs("x-http-method-override", lower(request.verb)))
     return refuse(400, "X-HTTP-Method-Override is not supported: use the method itself");
-  if (request.has("content-range") && endpoint.method->name != "kv.upload_write")
+  const Method& method = *endpoint.method;
+  const Format format = endpoint.route->format;
+  if (request.has("content-range") && (format != Format::upload || !method.has(protocol::value)))
     return refuse(400, "Content-Range is not supported here: send the whole body, or resume through /v1/uploads");
 
   // Only a single value has an entity tag.
-  const bool tagged = endpoint.route->format == Format::value || endpoint.route->format == Format::atomic;
-  if ((request.verb == "PATCH" || endpoint.method->name == "atomic.add") &&
-      (request.has("if-match") || request.has("if-none-match")))
+  const bool tagged = format == Format::value || format == Format::atomic;
+  const bool unconditional = method.writes() && !method.has(protocol::context) && !method.has(protocol::if_version);
+  if (tagged && unconditional && (request.has("if-match") || request.has("if-none-match")))
     return refuse(412, "this request cannot be conditional: use If-Match and If-None-Match with PUT or DELETE");
   if (!tagged && ((request.has("if-match") && (!safe || request.field("if-match") != "*")) ||
                   (!safe && request.has("if-none-match"))))
     return refuse(
         412, "this address has no ETag: If-Match and If-None-Match apply to one key, or to the commit of an upload");
-  if (safe || endpoint.method->permission == Permission::read) return std::nullopt;
+  if (safe || method.permission == Permission::read) return std::nullopt;
   if (request.has("if-unmodified-since") && !request.has("if-match"))
     return refuse(412, "values have no modification date: use If-Match with an ETag");
   if (request.has("starling-ttl-ms")) return refuse(400, "Starling-TTL-Ms is a response header: write ?ttl=10m");
   if (request.has("range")) return refuse(400, "Range applies to reads only: a write covers the whole value");
-  if (!request.field("starling-context").empty() && !endpoint.method->options.contains("context"))
+  if (!request.field("starling-context").empty() && !method.has(protocol::context))
     return refuse(400,
                   "Starling-Context has no effect here: send it with a write of one key, or the commit of an upload");
   return std::nullopt;

@@ -6,7 +6,7 @@
 
 #include "gateway/http/syntax/message.hpp"
 #include "gateway/http/syntax/target.hpp"
-#include "gateway/methods.hpp"
+#include "gateway/operation.hpp"
 
 namespace starling::gateway::http {
 

@@ -2,14 +2,12 @@
 
 #include <string>
 
-#include "gateway/arguments.hpp"
+#include "gateway/handlers/handler.hpp"
 #include "port/policy.hpp"
-#include "wire/msgpack_packer.hpp"
 
 /// The parameters and results of the user.* methods and of cluster.finish_upgrade.
 namespace starling::gateway {
 
-port::PolicyRequest read_policy_change(Arguments& arguments, ring::PolicyChange::Kind kind);
 void pack_policy_reply(wire::Packer& packer, const port::PolicyReply& reply);
 void pack_users(wire::Packer& packer, const port::UsersReply& reply);
 

@@ -2,15 +2,12 @@
 
 #include <string>
 
-#include "gateway/arguments.hpp"
 #include "gateway/describe.hpp"
-#include "wire/msgpack_packer.hpp"
+#include "gateway/handlers/handler.hpp"
 
 /// The parameters and results of the bucket.* methods.
 namespace starling::gateway {
 
-Action decode_bucket_list(Arguments& arguments);
-Action decode_bucket_set(Arguments& arguments);
 /// Packs a field with the level, or nothing if that is `standard`.
 void pack_default_level(Fields& fields, std::string_view name, QuorumLevel level);
 void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply);

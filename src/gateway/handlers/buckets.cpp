@@ -1,12 +1,10 @@
-#include "gateway/buckets.hpp"
+#include "gateway/handlers/buckets.hpp"
 
 #include <array>
 #include <map>
 #include <utility>
 
 #include <fmt/format.h>
-
-#include "wire/msgpack_reader.hpp"
 
 namespace starling::gateway {
 
@@ -18,12 +16,6 @@ std::string level_name(QuorumLevel level) {
   constexpr std::array names{"default", "one", "quorum", "all"};
   if (level.kind == QuorumLevel::Kind::number) return std::to_string(level.number);
   return names.at(std::to_underlying(level.kind));
-}
-
-std::optional<QuorumLevel> read_default_level(Arguments& arguments, std::string_view name) {
-  const BytesView encoded = arguments.option(name);
-  if (encoded.empty()) return std::nullopt;
-  return wire::Reader(encoded).bytes() == "default" ? QuorumLevel() : arguments.level(name);
 }
 
 /// Returns why the list is incomplete, or nothing.
@@ -38,28 +30,30 @@ std::string warning_of(const port::BucketsReply& reply) {
                      wire::listed_buckets_max);
 }
 
-}  // namespace
-
-Action decode_bucket_list(Arguments& arguments) {
-  return op::Direct{port::BucketsRequest{arguments.flag("defaults_only"), arguments.timeout()}};
+Action decode_bucket_list(Arguments& arguments, Options& options) {
+  return op::Direct{port::BucketsRequest{arguments.flag(protocol::defaults_only), options.timeout}};
 }
 
-Action decode_bucket_set(Arguments& arguments) {
-  port::PolicyRequest request;
-  request.timeout = arguments.timeout();
+Action decode_bucket_set(Arguments& arguments, Options& options) {
+  port::PolicyRequest request{.timeout = options.timeout};
   request.change.kind = ring::PolicyChange::Kind::set_bucket;
   ring::BucketChange& change = request.change.bucket;
-  change.bucket = arguments.bytes(arguments.positional(0), "a bucket's name");
-  if (const auto conflicts = arguments.bytes_option("conflicts")) {
-    change.replace = *conflicts == conflicts_name(true);
-    if (*conflicts != conflicts_name(*change.replace))
-      arguments.fail(ErrorCode::invalid,
-                     fmt::format("conflicts must be 'latest' or 'siblings', not {}", gateway::quoted(*conflicts)));
-  }
-  change.ttl_ms = arguments.ttl_ms();
-  change.r = read_default_level(arguments, "r");
-  change.w = read_default_level(arguments, "w");
+  change.bucket = arguments.bytes(protocol::bucket_name);
+  if (arguments.has(protocol::conflicts)) change.replace = arguments.bytes(protocol::conflicts) == conflicts_name(true);
+  change.ttl_ms = arguments.optional<std::uint64_t>(protocol::default_ttl_ms);
+  if (arguments.has(protocol::default_r)) change.r = arguments.level(protocol::default_r);
+  if (arguments.has(protocol::default_w)) change.w = arguments.level(protocol::default_w);
   return op::Direct{std::move(request)};
+}
+
+}  // namespace
+
+std::span<const Handler> bucket_handlers() {
+  static constexpr Handler handlers[]{
+      {protocol::method("bucket.list"), decode_bucket_list},
+      {protocol::method("bucket.set"), decode_bucket_set},
+  };
+  return handlers;
 }
 
 void pack_default_level(Fields& fields, std::string_view name, QuorumLevel level) {

@@ -1,4 +1,4 @@
-#include "gateway/users.hpp"
+#include "gateway/handlers/users.hpp"
 
 #include <algorithm>
 #include <array>
@@ -22,8 +22,8 @@ constexpr std::array roles{Role{"monitor", &ring::Grants::monitor}, Role{"backup
                            Role{"admin", &ring::Grants::admin}};
 
 /// Never quotes the text: a caller may have sent the token itself by mistake.
-TokenHash read_token_hash(Arguments& arguments, BytesView encoded, std::string_view what) {
-  const BytesView hex = arguments.bytes(encoded, what);
+TokenHash read_token_hash(Arguments& arguments, const Option& option) {
+  const BytesView hex = arguments.bytes(option);
   TokenHash hash{};
   bool valid = hex.size() == 2 * hash.size();
   for (std::size_t i = 0; valid && i < hash.size(); ++i) {
@@ -31,24 +31,23 @@ TokenHash read_token_hash(Arguments& arguments, BytesView encoded, std::string_v
     valid = std::from_chars(digits, digits + 2, hash[i], 16).ptr == digits + 2;
   }
   if (!valid)
-    arguments.fail(ErrorCode::invalid, fmt::format("{} must be the 64 hex digits of a BLAKE2b-256 hash", what));
+    arguments.fail(ErrorCode::invalid, fmt::format("{} must be the 64 hex digits of a BLAKE2b-256 hash", option.name));
   return hash;
 }
 
-std::set<Bytes> read_set(Arguments& arguments, std::string_view option) {
+std::set<Bytes> read_set(Arguments& arguments, const Option& option) {
   std::set<Bytes> names;
-  if (const BytesView encoded = arguments.option(option); !encoded.empty())
-    for (const BytesView item : arguments.items(encoded, option, ring::policy_bytes_max / 2))
-      names.emplace(arguments.bytes(item, "a bucket or role"));
+  for (const BytesView item : arguments.items(option))
+    names.emplace(arguments.read_bytes(item, {.noun = "a bucket or role"}));
   return names;
 }
 
 ring::Grants read_grants(Arguments& arguments) {
-  ring::Grants grants{.read = read_set(arguments, "read"),
-                      .write = read_set(arguments, "write"),
-                      .read_all = arguments.flag("read_all"),
-                      .write_all = arguments.flag("write_all")};
-  std::set<Bytes> named = read_set(arguments, "roles");
+  ring::Grants grants{.read = read_set(arguments, protocol::read_buckets),
+                      .write = read_set(arguments, protocol::write_buckets),
+                      .read_all = arguments.flag(protocol::read_all),
+                      .write_all = arguments.flag(protocol::write_all)};
+  std::set<Bytes> named = read_set(arguments, protocol::roles);
   for (const Role& role : roles) grants.*role.granted = named.erase(Bytes(role.name)) > 0;
   if (!named.empty())
     arguments.fail(ErrorCode::invalid,
@@ -75,20 +74,33 @@ void pack_user(wire::Packer& packer, const ring::User& user) {
     fields.text("previous_token_hash", fmt::format("{:02x}", fmt::join(*user.previous_token, "")));
 }
 
-}  // namespace
-
-port::PolicyRequest read_policy_change(Arguments& arguments, ring::PolicyChange::Kind kind) {
-  using Kind = ring::PolicyChange::Kind;
+template <ring::PolicyChange::Kind kind>
+Action decode_policy_change(Arguments& arguments, Options& options) {
   ring::PolicyChange change;
   change.kind = kind;
-  change.keep_old = arguments.flag("keep_old");
-  if (kind != Kind::finish_upgrade) change.user.name = arguments.bytes(arguments.positional(0), "a user's name");
-  if (kind == Kind::add || kind == Kind::rotate)
-    change.user.token = read_token_hash(arguments, arguments.positional(1), "token_hash");
-  if (const BytesView previous = arguments.option("previous_token_hash"); !previous.empty())
-    change.user.previous_token = read_token_hash(arguments, previous, "previous_token_hash");
+  change.keep_old = arguments.flag(protocol::keep_old);
+  change.user.name = arguments.bytes(protocol::user_name);
+  if (arguments.has(protocol::token_hash)) change.user.token = read_token_hash(arguments, protocol::token_hash);
+  if (arguments.has(protocol::previous_token_hash))
+    change.user.previous_token = read_token_hash(arguments, protocol::previous_token_hash);
   change.user.grants = read_grants(arguments);
-  return {std::move(change), arguments.timeout()};
+  return op::Direct{port::PolicyRequest{std::move(change), options.timeout}};
+}
+
+}  // namespace
+
+std::span<const Handler> user_handlers() {
+  using Edit = ring::PolicyChange::Kind;
+  static constexpr Handler handlers[]{
+      {protocol::method("cluster.finish_upgrade"), decode_policy_change<Edit::finish_upgrade>},
+      {protocol::method("user.list"), decode_direct<port::UsersRequest>},
+      {protocol::method("user.add"), decode_policy_change<Edit::add>},
+      {protocol::method("user.grant"), decode_policy_change<Edit::grant>},
+      {protocol::method("user.revoke"), decode_policy_change<Edit::revoke>},
+      {protocol::method("user.rotate"), decode_policy_change<Edit::rotate>},
+      {protocol::method("user.remove"), decode_policy_change<Edit::remove>},
+  };
+  return handlers;
 }
 
 void pack_policy_reply(wire::Packer& packer, const port::PolicyReply& reply) {

@@ -1,0 +1,51 @@
+#include "gateway/audit.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "gateway/handlers/buckets.hpp"
+#include "gateway/handlers/users.hpp"
+
+namespace starling::gateway {
+namespace {
+
+constexpr std::size_t audit_subject_bytes_max = 512;
+
+bool is_audited(const Method& method) { return method.permission == Permission::admin || method.manages_users; }
+
+std::string audit_subject(const Action& action) {
+  if (const auto* abort = std::get_if<op::UploadsAbort>(&action))
+    return to_hex(abort->upload.begun.unix_ms) + to_hex(abort->upload.chance);
+  const auto* direct = std::get_if<op::Direct>(&action);
+  if (direct == nullptr) return {};
+  if (const auto* policy = std::get_if<port::PolicyRequest>(&direct->request)) {
+    const ring::PolicyChange& change = policy->change;
+    return change.kind == ring::PolicyChange::Kind::set_bucket ? summary_of(change.bucket) : summary_of(change.user);
+  }
+  std::vector<std::string> words;
+  if (const auto* init = std::get_if<port::InitRequest>(&direct->request))
+    for (const Address& peer : init->peers) words.push_back(to_string(peer));
+  if (const auto* change = std::get_if<port::ChangeRequest>(&direct->request)) {
+    if (change->dry_run) words.emplace_back("dry_run");
+    if (change->force) words.emplace_back("force");
+    for (const port::NodeName& node : change->nodes) words.push_back(node.words);
+  }
+  return fmt::format("{}", fmt::join(words, " "));
+}
+
+}  // namespace
+
+void audit_request(const Guard& guard, Call& call, const Action& action) {
+  if (!is_audited(*call.method)) return;
+  call.subject = audit_subject(action).substr(0, audit_subject_bytes_max);
+  guard.audit(AuditEvent::Kind::requested, call.method->name, call.subject);
+}
+
+void audit_result(const Guard& guard, const Call& call, const Outcome& outcome) {
+  if (!is_audited(*call.method)) return;
+  if (const auto* failure = std::get_if<port::Failure>(&outcome))
+    return guard.audit(AuditEvent::Kind::failed, call.method->name, call.subject, failure->error.code);
+  guard.audit(AuditEvent::Kind::succeeded, call.method->name, call.subject);
+}
+
+}  // namespace starling::gateway

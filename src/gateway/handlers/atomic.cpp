@@ -1,0 +1,101 @@
+#include "gateway/handlers/atomic.hpp"
+
+#include <charconv>
+
+#include "base/request_name.hpp"
+#include "gateway/describe.hpp"
+
+namespace starling::gateway {
+
+namespace {
+
+/// Sets session and sequence if the id is "starling-session:NAME:NUMBER". Any other text is an ordinary id.
+void read_session(BytesView id, wire::AtomicOperation& operation) {
+  if (!id.starts_with(session_id_prefix)) return;
+  id.remove_prefix(session_id_prefix.size());
+  const std::size_t colon = id.find(':');
+  if (colon == 0 || colon == BytesView::npos) return;
+  const BytesView number = id.substr(colon + 1);
+  std::uint64_t sequence{};
+  const auto [end, error] = std::from_chars(number.begin(), number.end(), sequence);
+  if (error != std::errc() || end != number.end() || number.starts_with('0')) return;
+  operation.session = request_of_words(id.substr(0, colon));
+  operation.sequence = sequence;
+}
+
+template <wire::AtomicOperation::Kind kind>
+Action decode_atomic(Arguments& arguments, Options& options) {
+  const bool if_value = arguments.has(protocol::if_value);
+  wire::AtomicOperation operation{
+      .kind = kind,
+      .value = Bytes(arguments.bytes(if_value ? protocol::if_value : protocol::atomic_value)),
+      .addend = static_cast<std::int64_t>(arguments.number(protocol::addend)),
+      .if_version = arguments.flag(protocol::if_absent) ? 0 : arguments.optional<std::uint64_t>(protocol::if_version),
+      .ttl_ms = options.ttl_ms,
+      .keep_ttl = arguments.flag(protocol::keep_ttl),
+      .version_min = arguments.number(protocol::version_min),
+      .request_id = options.request_id,
+      .expires = arguments.number(protocol::expires_ms),
+      .retry_age_ms = options.retry_age_ms,
+      .queue_ms = arguments.number(protocol::queue_ms),
+      .if_value = if_value,
+      .receipts = Bytes(arguments.bytes(protocol::receipts))};
+  if (operation.request_id == request_of_words(""))
+    arguments.fail(ErrorCode::invalid, "request_id is empty: give each write its own, or omit it");
+  if (kind != wire::AtomicOperation::Kind::get) read_session(arguments.bytes(protocol::request_id), operation);
+  return op::Atomic{arguments.key(arguments.bytes(protocol::key), ring::Key::make_atomic), std::move(operation),
+                    arguments.optional<std::uint64_t>(protocol::version)};
+}
+
+Result<> check_added(const Outcome& reply) {
+  const auto counter = counter_of(std::get<port::AtomicReply>(reply));
+  return counter ? Result<>() : std::unexpected(counter.error());
+}
+
+void pack_deleted(wire::Packer& packer, const Call& call, const Outcome& outcome) {
+  const auto& reply = std::get<port::AtomicReply>(outcome);
+  if (reply.found() && !reply.applied) return pack_atomic(packer, call, reply);
+  fields_with_other_kind(packer, 1, call.other_kind).boolean("applied", reply.applied);
+}
+
+}  // namespace
+
+std::span<const Handler> atomic_handlers() {
+  using AtomicKind = wire::AtomicOperation::Kind;
+  static constexpr Handler handlers[]{
+      {protocol::method("atomic.get"), decode_atomic<AtomicKind::get>},
+      {protocol::method("atomic.put"), decode_atomic<AtomicKind::put>},
+      {protocol::method("atomic.add"), decode_atomic<AtomicKind::add>, nullptr, check_added},
+      {protocol::method("atomic.delete"), decode_atomic<AtomicKind::remove>, pack_deleted},
+      {protocol::method("atomic.watch"), decode_atomic<AtomicKind::get>},
+      {protocol::method("atomic.scan"), decode_scan<true, false>},
+      {protocol::method("atomic.scan_all"), decode_scan<true, true>},
+      {protocol::method("backup.atomic_put"), decode_atomic<AtomicKind::put>},
+  };
+  return handlers;
+}
+
+Result<std::int64_t> counter_of(const port::AtomicReply& reply) {
+  std::int64_t counter{};
+  const char* end = reply.value.data() + reply.value.size();
+  if (reply.applied && std::from_chars(reply.value.data(), end, counter).ptr == end) return counter;
+  return fail(ErrorCode::invalid,
+              "the key's value is not a decimal integer, or the sum would not fit in 64 bits: nothing was added");
+}
+
+void pack_atomic(wire::Packer& packer, const Call& call, const port::AtomicReply& reply) {
+  const bool conditional = call.method->has(protocol::if_version);
+  const bool shows_ttl = reply.ttl_ms != 0 && !(conditional && reply.applied);
+  Fields fields = fields_with_other_kind(packer, (reply.applied ? 2 : 3 + conditional) + shows_ttl, call.other_kind);
+  if (conditional) fields.boolean("applied", reply.applied);
+  if (!reply.applied) {
+    fields.boolean("found", reply.found());
+    reply.found() ? fields.bytes("value", reply.value) : void(packer.pack("value").pack_nil());
+  } else if (!conditional) {
+    packer.pack("value").pack_int64(counter_of(reply).value());
+  }
+  fields.natural("version", reply.version);
+  if (shows_ttl) fields.natural("ttl_ms", reply.ttl_ms);
+}
+
+}  // namespace starling::gateway

@@ -1,0 +1,72 @@
+#include "gateway/describe.hpp"
+#include "gateway/handlers/handler.hpp"
+
+namespace starling::gateway {
+namespace {
+
+/// The first format of backups that has atomic keys and bucket defaults.
+constexpr std::uint64_t atomic_backup_format = 3;
+
+ring::Key stored_key_of(Arguments& arguments) {
+  const BytesView bytes = arguments.bytes(protocol::stored_key);
+  if (ring::classify(bytes) == ring::KeyKind::atomic)
+    arguments.fail(ErrorCode::invalid, "this is an atomic key: use atomic.get and backup.atomic_put");
+  return arguments.value_or_fail(ring::Key::from_bytes(Bytes(bytes)));
+}
+
+Action decode_backup_read(Arguments& arguments, Options& options) {
+  options.legacy_backup = arguments.number(protocol::backup_format) < atomic_backup_format;
+  const PartitionId partition{static_cast<std::uint16_t>(arguments.number(protocol::partition))};
+  const auto limit = static_cast<std::uint32_t>(arguments.number(protocol::limit));
+  return op::Direct{
+      port::BackupScanRequest{partition, Bytes(arguments.bytes(protocol::cursor)), limit, options.r, options.timeout}};
+}
+
+Action decode_backup_write(Arguments& arguments, Options& options) {
+  ring::Key key = stored_key_of(arguments);
+  Bytes state(arguments.bytes(protocol::state));
+  if (const auto rewind = arguments.optional<std::uint32_t>(protocol::rewind))
+    return op::Direct{port::RewindRequest{std::move(key), std::move(state), *rewind - 1,
+                                          arguments.flag(protocol::beside), options.w, options.timeout,
+                                          options.request_id}};
+  return op::Direct{port::RestoreRequest{std::move(key), std::move(state), options.w, options.timeout}};
+}
+
+Action decode_backup_get(Arguments& arguments, Options& options) {
+  return op::Direct{port::BackupGetRequest{stored_key_of(arguments), options.r, options.timeout}};
+}
+
+void pack_states(wire::Packer& packer, const Call&, const Outcome& outcome) {
+  const auto& reply = std::get<port::BackupReply>(outcome);
+  const auto states = reply.items.empty() ? std::span<const Bytes>() : reply.items.front().states;
+  Fields fields(packer, 2);
+  fields.array("states", states.size());
+  for (const Bytes& state : states) wire::pack_bin(packer, state);
+  fields.bytes("context", reply.context);
+}
+
+Action decode_backup_put(Arguments& arguments, Options& options) {
+  return op::Direct{port::PutRequest{.key = stored_key_of(arguments),
+                                     .value = Bytes(arguments.bytes(protocol::stored_value)),
+                                     .context = arguments.optional<Bytes>(protocol::context),
+                                     .w = options.w,
+                                     .timeout = options.timeout,
+                                     .request_id = options.request_id,
+                                     .ttl_ms = 0,  // no default of the bucket applies
+                                     .replace = false,
+                                     .expires = arguments.number(protocol::expires_ms)}};
+}
+
+}  // namespace
+
+std::span<const Handler> backup_handlers() {
+  static constexpr Handler handlers[]{
+      {protocol::method("backup.read"), decode_backup_read},
+      {protocol::method("backup.write"), decode_backup_write},
+      {protocol::method("backup.get"), decode_backup_get, pack_states},
+      {protocol::method("backup.put"), decode_backup_put},
+  };
+  return handlers;
+}
+
+}  // namespace starling::gateway

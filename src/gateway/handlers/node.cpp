@@ -1,0 +1,68 @@
+#include <fmt/format.h>
+
+#include "gateway/describe.hpp"
+#include "gateway/handlers/handler.hpp"
+
+namespace starling::gateway {
+namespace {
+
+void pack_pong(wire::Packer& packer, const Call&, const Outcome&) { packer.pack("pong"); }
+
+Action decode_hello(Arguments& arguments, Options& options) {
+  if (arguments.has(protocol::errors))
+    options.errors = arguments.bytes(protocol::errors) == "map" ? ErrorShape::map : ErrorShape::string;
+  op::Hello hello{.client = Bytes(arguments.bytes(protocol::client_name))};
+  if (arguments.has(protocol::token)) hello.login = hash_token(arguments.bytes(protocol::token));
+  return hello;
+}
+
+void pack_greeting(wire::Packer& packer, const Call& call, const Outcome& reply) {
+  pack_hello(packer, std::get<port::InfoReply>(reply), call.subject);
+}
+
+Action decode_init(Arguments& arguments, Options&) {
+  port::InitRequest init;
+  init.expected_nodes = arguments.optional<std::uint32_t>(protocol::expected_nodes);
+  for (const BytesView peer : arguments.items(protocol::peers)) {
+    const BytesView text = arguments.read_bytes(peer, {.noun = "a peer address"});
+    if (const auto address = parse_address(text))
+      init.peers.push_back(*address);
+    else
+      arguments.fail(ErrorCode::invalid,
+                     fmt::format("{} is no peer address: write IP:PORT, as in 127.0.0.1:4702", gateway::quoted(text)));
+  }
+  return op::Direct{std::move(init)};
+}
+
+Action decode_repair_now(Arguments& arguments, Options&) {
+  port::RepairNowRequest now;
+  if (const auto partition = arguments.optional<std::uint16_t>(protocol::partition))
+    now.partition = PartitionId{*partition};
+  return op::Direct{now};
+}
+
+Action decode_ready(Arguments&, Options&) { return op::Direct{port::StatusRequest{.ask_members = false}}; }
+
+}  // namespace
+
+std::span<const Handler> node_handlers() {
+  static constexpr Handler handlers[]{
+      {protocol::method("ping"), decode_as<op::Ping>, pack_pong},
+      {protocol::method("hello"), decode_hello, pack_greeting},
+      {protocol::method("cluster.members"), decode_direct<port::MembersRequest>},
+      {protocol::method("cluster.ring"), decode_direct<port::RingRequest>},
+      {protocol::method("cluster.status"), decode_direct<port::StatusRequest>},
+      {protocol::method("node.info"), decode_direct<port::InfoRequest>},
+      {protocol::method("node.stats"), decode_direct<port::StatsRequest>},
+      {protocol::method("repair.status"), decode_direct<port::RepairStatusRequest>},
+      {protocol::method("cluster.init"), decode_init},
+      {protocol::method("repair.now"), decode_repair_now},
+      {protocol::method("node.health"), decode_as<op::Ping>},
+      {protocol::method("node.ready"), decode_ready},
+      {protocol::method("node.metrics"), decode_as<op::Metrics>},
+      {protocol::method("node.documents"), decode_as<op::Ping>},
+  };
+  return handlers;
+}
+
+}  // namespace starling::gateway
