@@ -19,12 +19,7 @@ bool is_atomic_round(const wire::Message& message) {
 bool is_routine(const port::Event& event) {
   using port::Room;
   if (const auto* asked = std::get_if<port::ClientAsked>(&event))
-    return std::holds_alternative<port::GetRequest>(asked->request) ||
-           std::holds_alternative<port::PutRequest>(asked->request) ||
-           std::holds_alternative<port::TouchRequest>(asked->request) ||
-           std::holds_alternative<port::AtomicRequest>(asked->request) ||
-           std::holds_alternative<port::BackupGetRequest>(asked->request) ||
-           std::holds_alternative<port::RestoreRequest>(asked->request);
+    return std::visit([](const auto& request) { return requires { request.key; }; }, asked->request);
   if (const auto* stored = std::get_if<port::StorageAnswered>(&event))
     return stored->answer && (stored->ticket.room == Room::coordinator || stored->ticket.room == Room::replica ||
                               (stored->ticket.room == Room::atomic &&

@@ -34,10 +34,10 @@ bool InquiryDispatch::refused() const {
   return true;
 }
 
-bool InquiryDispatch::serves(const ring::Key& key) const {
-  if (key.kind != ring::KeyKind::atomic) return serves();
+bool InquiryDispatch::refused(const ring::Key& key) const {
+  if (key.kind != ring::KeyKind::atomic) return false;
   out.answer(client, port::Failure{.error = {ErrorCode::invalid, "the key is atomic: use the atomic methods"}});
-  return false;
+  return true;
 }
 
 bool InquiryDispatch::in_no_cluster() const {
@@ -54,47 +54,9 @@ std::vector<port::MemberInfo> InquiryDispatch::members() const {
   return list;
 }
 
-void InquiryDispatch::operator()(port::GetRequest&& request) {
-  if (serves(request.key))
-    rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
-}
-
-void InquiryDispatch::operator()(port::PutRequest&& request) {
-  if (serves(request.key))
-    rooms.cluster->coordinator.on_client(client, std::move(request), wall, rooms.cluster->serving(now), out);
-}
-
-void InquiryDispatch::operator()(port::TouchRequest&& request) {
-  if (serves(request.key))
-    rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
-}
-
-void InquiryDispatch::operator()(port::ScanRequest&& request) {
-  if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
-}
-
 void InquiryDispatch::operator()(port::AtomicRequest&& request) {
   if (!request.timeout) request.timeout = rooms.config.timeout;
   if (serves()) rooms.cluster->atomic.on_client(client, std::move(request), rooms.cluster->serving(now), out);
-}
-
-void InquiryDispatch::operator()(port::BackupScanRequest&& request) {
-  if (serves()) rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
-}
-
-void InquiryDispatch::operator()(port::BackupGetRequest&& request) {
-  if (serves(request.key))
-    rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
-}
-
-void InquiryDispatch::operator()(port::RestoreRequest&& request) {
-  if (serves(request.key))
-    rooms.cluster->coordinator.on_client(client, std::move(request), rooms.cluster->serving(now), out);
-}
-
-void InquiryDispatch::operator()(port::RewindRequest&& request) {
-  if (serves(request.key))
-    rooms.cluster->coordinator.on_client(client, std::move(request), wall, rooms.cluster->serving(now), out);
 }
 
 void InquiryDispatch::operator()(port::MembersRequest&&) { out.answer(client, port::MembersReply{members()}); }

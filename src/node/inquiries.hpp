@@ -12,15 +12,20 @@ struct InquiryDispatch {
   Instant now;
   port::Outbox& out;
 
-  void operator()(port::GetRequest&& request);
-  void operator()(port::PutRequest&& request);
-  void operator()(port::TouchRequest&& request);
+  /// Any request without an overload of its own is the coordinator's.
+  template <class Request>
+  void operator()(Request&& request) {
+    if constexpr (requires { request.key; })
+      if (refused(request.key)) return;
+    if (!serves()) return;
+    coordinator::Coordinator& coordinator = rooms.cluster->coordinator;
+    const port::View view = rooms.cluster->serving(now);
+    if constexpr (requires { coordinator.on_client(client, request, wall, view, out); })
+      coordinator.on_client(client, std::forward<Request>(request), wall, view, out);
+    else
+      coordinator.on_client(client, std::forward<Request>(request), view, out);
+  }
   void operator()(port::AtomicRequest&& request);
-  void operator()(port::ScanRequest&& request);
-  void operator()(port::BackupScanRequest&& request);
-  void operator()(port::BackupGetRequest&& request);
-  void operator()(port::RestoreRequest&& request);
-  void operator()(port::RewindRequest&& request);
   void operator()(port::MembersRequest&& request);
   void operator()(port::RingRequest&& request);
   void operator()(port::StatusRequest&& request);
@@ -38,8 +43,8 @@ struct InquiryDispatch {
   bool refused() const;
   /// Also while its actors are confirmed: then other replicas issue the writes.
   bool serves() const { return rooms.life == Rooms::Life::confirming || !refused(); }
-  /// Also refuses an atomic key, whose row only Paxos may change.
-  bool serves(const ring::Key& key) const;
+  /// Refuses an atomic key, whose row only Paxos may change.
+  bool refused(const ring::Key& key) const;
   bool in_no_cluster() const;
   std::vector<port::MemberInfo> members() const;
 };
