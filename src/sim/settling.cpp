@@ -40,7 +40,7 @@ void admit_held_joiners(World& world, HostIndex host, const port::StatusReply& s
 
 std::optional<Violation> Settling::run() {
   moved_ = world_.now();
-  bool aborted = false;
+  bool aborted = false, forced = false;
   while (!look()) {
     world_.run_for(check_every);
     if (world_.now() < moved_ + patience_) continue;
@@ -51,6 +51,11 @@ std::optional<Violation> Settling::run() {
                                           newest_->settled() ? "settled" : "not settled", why);
     if (why.empty()) return Violation{"liveness", state + "nobody says why", {}};
     if (newest_->settled()) break;  // the next change waits for a node, and says so
+    if (!forced && remove_lost_by_force()) {
+      forced = true;
+      moved_ = world_.now();
+      continue;
+    }
     if (std::exchange(aborted, true) || newest_->stage() == ring::Stage::read_new)
       return Violation{"liveness", state, {}};
     abort();
@@ -164,6 +169,23 @@ std::string Settling::blocker() {
       if (problem.what.find("the ring") != std::string::npos) words.insert(problem.what);
   }
   return fmt::format("{}", fmt::join(words, "; "));
+}
+
+/// Follows the advice of the status if a member is lost for good, and another has had to give up its votes.
+bool Settling::remove_lost_by_force() {
+  port::ChangeRequest removal{.kind = port::ChangeRequest::Kind::remove, .nodes = {}, .force = true, .timeout = {}};
+  std::set<NodeId> in_service;
+  for (HostIndex host = 0; host < world_.hosts(); ++host)
+    if (world_.in_service(host)) in_service.insert(world_.host(host).id());
+  for (const ring::Member& member : newest_->members())
+    if (!in_service.contains(member.id)) removal.nodes.push_back({to_string(member.id), {}});
+  const auto advises_it = [](const port::Problem& problem) {
+    return problem.what.contains("forgotten votes") && problem.advice.contains("--force");
+  };
+  for (HostIndex host = 0; host < world_.hosts() && !removal.nodes.empty(); ++host)
+    if (const auto status = status_of(host); status && std::ranges::any_of(status->problems, advises_it))
+      return world_.ask(host, removal).has_value();
+  return false;
 }
 
 void Settling::abort() {
