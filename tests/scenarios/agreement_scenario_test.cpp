@@ -96,6 +96,27 @@ TEST_CASE("agreement: a majority with a restored node shows no deleted key") { C
 
 TEST_CASE("agreement: a restored node alone shows no deleted key") { CHECK(scans_with_reaped_key(one_replica) == 0); }
 
+TEST_CASE("agreement: a restored node drops exactly the deleted keys, over several pages") {
+  AgreementScene scene;
+  const auto select = [&](int number) { scene.key = ring::Key::make("bucket", std::to_string(number)).value(); };
+  for (int number = 0; number < 90; ++number) {
+    select(number);
+    scene.write(0, {.value = "old", .w = all_replicas});
+  }
+  scene.snapshots[2] = scene.world.host(2).disk().copy();
+  for (int number = 0; number < 60; ++number) {
+    select(number);
+    scene.write(0, {.tombstone = number >= 30, .value = Bytes(number < 30 ? 40'000 : 0, 'n'), .w = all_replicas});
+  }
+  REQUIRE(scene.world.run_until([&] { return scene.row(0).siblings.empty() && scene.row(1).siblings.empty(); }, 1h));
+  scene.roll_back(2);
+  REQUIRE(scene.world.run_until([&] { return scene.world.host(2).noticed(port::NoticeKind::recovered) > 0; }, 1min));
+  for (int number = 0; number < 90; ++number) {
+    select(number);
+    CHECK(scene.values(2, one_replica).size() == (number < 30 ? 2 : number < 60 ? 0 : 1));
+  }
+}
+
 TEST_CASE("a new member learns of a hung disk that cannot store its ring") {
   AgreementScene scene;
   scene.world.host(2).disk().stall(1min);

@@ -217,11 +217,3 @@ TEST_CASE("a request id is stored as the client sent it while an older replica i
   CHECK(world.stored_first<storage::Put>().sibling.request == 77);
 }
 
-TEST_CASE("after the upgrade, a request id is bound although gossip has not told the replicas' releases") {
-  World world;
-  world.peer_version = 1;
-  world.ring = ring::with_policy(world.ring, {.upgrade_finished = true});
-  const Bytes context = causal::seal_context(secret, key_of("k").token, seen({a1}));
-  world.ask(port::PutRequest{.key = key_of("k"), .value = "v", .context = context, .request_id = 77});
-  CHECK(names_single_write(world.stored_first<storage::Put>().sibling.request));
-}

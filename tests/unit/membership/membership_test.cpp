@@ -396,7 +396,7 @@ TEST_CASE("what the book says of ourselves makes this life later than that one")
 }
 
 TEST_CASE("a member that gossip has not described speaks the version that the ring requires") {
-  LoneMember member;
+  LoneMember member(1);
   const NodeId unheard{77};
   member.room.on_ring(Epoch{2}, {LoneMember::us(), unheard}, wire::policy_version);
   CHECK(member.room.speaks(unheard) == wire::policy_version);
