@@ -81,7 +81,7 @@ void report_boot(const storage::BootRecord& boot, bool left_alone, Log& log) {
   if (boot.fresh) log.info("the data directory is new: this is a new node");
   if (left_alone)
     log.info("this node was an empty single-node cluster and cluster.seeds names others: joining them as a new node");
-  if (boot.unclean_stop)
+  if (boot.unclean_stop && boot.damage.empty())
     log.info(
         "the last process of this node did not end cleanly: it was killed, or the machine lost power. "
         "Nothing has to be done");

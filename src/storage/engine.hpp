@@ -153,6 +153,8 @@ class Engine {
 
   using Record = std::pair<std::string, Bytes>;
   virtual Result<std::vector<Record>> load_records() = 0;
+  /// For a salvage: omits the record of a clean stop, if that lets the others be read. It is by far the largest.
+  virtual Result<std::vector<Record>> load_essential_records() { return load_records(); }
   /// Empty bytes remove it.
   virtual Result<> save_record(const std::string& name, BytesView bytes) = 0;
 

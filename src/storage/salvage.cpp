@@ -23,7 +23,7 @@ class Salvaging {
     if (done) done = copy_rows();
     if (done) done = copy_states();
     if (done) done = copy_hints();
-    if (done && salvage_.lost.empty() && damaged_.buckets())
+    if (done && salvage_.lost.empty() && damaged_.buckets() && damaged_.load_records())
       done = fail(ErrorCode::invalid, "everything could be read: nothing is damaged");
     if (done)
       done = write([&] { return save_sealed_record(fresh_, lost_ranges_record, encode_ranges(salvage_.lost)); });
@@ -42,8 +42,9 @@ class Salvaging {
   }
 
   Result<> copy_records() {
-    const auto records = damaged_.load_records();
-    if (!records) return std::unexpected(records.error());
+    auto records = damaged_.load_records();
+    if (!records) records = damaged_.load_essential_records();
+    if (!records) return fail(records.error().code, "the records with the node's identity and ring cannot be read");
     return write([&] {
       Result<> done;
       for (const auto& [name, bytes] : *records)

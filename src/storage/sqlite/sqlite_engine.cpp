@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "storage/records.hpp"
 #include "storage/sqlite/bucket_table.hpp"
 #include "storage/sqlite/database.hpp"
 #include "storage/sqlite/free_space.hpp"
@@ -67,7 +68,7 @@ Result<std::unique_ptr<SqliteEngine>> SqliteEngine::open(const SqliteOptions& op
   const std::pair<Statement*, const char*> statements[] = {
       {&state->begin, "BEGIN IMMEDIATE"},
       {&state->commit, "COMMIT"},
-      {&state->load_records, "SELECT name, bytes FROM records ORDER BY name"},
+      {&state->load_records, "SELECT name, bytes FROM records WHERE name IS NOT ?1 ORDER BY name"},
       {&state->save_record, "INSERT OR REPLACE INTO records VALUES (?1, ?2)"},
       {&state->erase_record, "DELETE FROM records WHERE name = ?1"},
   };
@@ -189,9 +190,14 @@ Result<> SqliteEngine::scan_hints(NodeId target, const ring::Key& after, const H
 
 Result<std::vector<Engine::HintCount>> SqliteEngine::count_hints() { return state_->hints.count(state_->database); }
 
-Result<std::vector<Engine::Record>> SqliteEngine::load_records() {
+Result<std::vector<Engine::Record>> SqliteEngine::load_essential_records() {
+  return load_records_except(clean_stop_record);
+}
+
+Result<std::vector<Engine::Record>> SqliteEngine::load_records_except(std::string_view omitted) {
   std::vector<Record> records;
   Statement& load = state_->load_records;
+  load.bind(1, omitted);
   int code = SQLITE_ROW;
   while ((code = load.step()) == SQLITE_ROW) records.emplace_back(load.bytes(0), load.bytes(1));
   load.reset();

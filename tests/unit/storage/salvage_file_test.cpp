@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "storage/boot.hpp"
+#include "storage/records.hpp"
 #include "storage/shard.hpp"
 #include "support/temp_directory.hpp"
 
@@ -84,4 +85,18 @@ TEST_CASE("a file whose records are damaged is not salvaged: without its identit
   CHECK_FALSE(salvage_file(directory.options));
   CHECK(std::filesystem::exists(directory.path()));
   CHECK_FALSE(std::filesystem::exists(directory.path().native() + damaged_suffix));
+}
+
+TEST_CASE("damage to the saved Merkle trees loses no row") {
+  Directory directory;
+  {
+    auto engine = SqliteEngine::open(directory.options).value();
+    REQUIRE((engine->begin() && engine->save_record(clean_stop_record, Bytes(150'000, 't')) && engine->commit()));
+  }
+  directory.flip(static_cast<std::streamoff>(std::filesystem::file_size(directory.path()) - 50'000));
+  REQUIRE_FALSE(SqliteEngine::open(directory.options).value()->load_records());
+  const auto saved = salvage_file(directory.options);
+  REQUIRE(saved);
+  CHECK(saved->rows == keys);
+  CHECK(saved->lost.empty());
 }
