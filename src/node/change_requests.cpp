@@ -242,7 +242,7 @@ void ChangeRequests::after_step(Cluster& cluster, Instant now, port::Outbox& out
   for (auto& [client, result] : cluster.conductor.take_outcomes()) {
     auto warnings = warnings_.extract(client);
     if (!result) {
-      if (result.error().code == ErrorCode::not_ready) result.error().message = why_not_begun(cluster);
+      if (result.error().code == ErrorCode::not_ready) result.error().message = why_not_begun(cluster, now);
       refuse(client, std::move(result.error()), out);
       continue;
     }

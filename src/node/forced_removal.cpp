@@ -87,8 +87,10 @@ std::string price_of(const Cluster& cluster, std::span<const NodeId> gone, std::
 
 std::string price_of(const Cluster& cluster, const topology::Obstacles& obstacles) {
   if (!obstacles.conflicts.empty())
-    return fmt::format("Changes of members, users and bucket defaults that only the ring of {} has are undone.",
-                       names_of(cluster.membership, obstacles.conflicts));
+    return fmt::format(
+        "Changes of members, users and bucket defaults that only the ring of {} has are undone. The rollback that "
+        "caused two rings may also have lost writes to atomic keys: check counters and locks.",
+        names_of(cluster.membership, obstacles.conflicts));
   if (obstacles.unadmitted.empty()) return {};
   return fmt::format(
       "Writes that {} forgot and no other member has: atomic keys may return to older values, a held lock may be "

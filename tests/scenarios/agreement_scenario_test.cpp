@@ -138,6 +138,35 @@ TEST_CASE("agreement: a restored node beside a dead one needs that node, or its 
   CHECK(scene.knows(2, "first") == scene.world.host(0).up());
 }
 
+TEST_CASE("agreement: the status names the way out of a join that waits for a recovery and a lost node") {
+  AgreementScene scene;
+  REQUIRE(scene.count(0) == "1");
+  const Epoch before = ring_at(scene.world, 0)->epoch();
+  scene.roll_back(1);
+  REQUIRE(scene.world.run_until([&] { return ring_at(scene.world, 0)->epoch() > before; }, 10s));
+  scene.world.retire(2);
+  scene.world.add_host().start();
+  scene.world.run_for(15s);
+  scene.order(0, Kind::replace, {1, 3});
+  scene.world.run_for(15s);
+  CHECK(scene.problems(1).contains("run 'kvcli cluster abort', and then remove it"));
+  scene.order(0, Kind::abort, {});
+  scene.world.run_for(15s);
+  scene.order(0, Kind::remove, {2});
+  scene.world.run_for(1min);
+  CHECK(scene.count(0) == "2");
+}
+
+TEST_CASE("the status counts no partition as writable whose next replicas lack a quorum") {
+  AgreementScene scene;
+  scene.order(0, Kind::leave, {2});
+  scene.world.host(1).kill();
+  scene.world.run_for(15s);
+  REQUIRE(ring_at(scene.world, 0)->stage() == ring::Stage::read_old);
+  REQUIRE_FALSE(scene.succeeds(0, port::PutRequest{.key = scene.key}));
+  CHECK(scene.ask<port::StatusReply>(0, port::StatusRequest{}).partitions_below_quorum == 1);
+}
+
 TEST_CASE("agreement: two rings stop all changes until the operator has chosen one") {
   for (const HostIndex kept : {0, 2}) {
     for (const int further : {0, 5}) {

@@ -68,6 +68,22 @@ std::set<NodeId> awaited_and_gone(const Cluster& cluster) {
   return gone;
 }
 
+/// A new replica cannot fetch from one that is recovering, and that one waits for every member that is not removed.
+std::optional<port::Problem> blocked_by_recovery(const Cluster& cluster, Instant now) {
+  const ring::Ring& ring = cluster.ring();
+  std::set<NodeId> down;
+  for (const auto& [recovering, partitions] : cluster.reaches.recovering(cluster.boot.node, now))
+    for (const PartitionId partition : ring.moving_partitions())
+      for (const NodeId node : ring.preference_list(partition))
+        if (partitions.contains(partition) && !cluster.membership.reachable(node) &&
+            ring.find(node)->standing != ring::Standing::leaving)
+          down.insert(node);
+  if (down.empty() || ring.stage() != ring::Stage::read_old) return std::nullopt;
+  return port::Problem{
+      fmt::format("the change of the ring waits for a recovery, which needs {}", names_of(cluster.membership, down)),
+      "start kvnode there again. If it is lost for good, run 'kvcli cluster abort', and then remove it"};
+}
+
 void add_stall(const Cluster& cluster, Instant now, port::StatusReply& status) {
   const auto gone = awaited_and_gone(cluster);
   if (!status.change) {
@@ -78,6 +94,7 @@ void add_stall(const Cluster& cluster, Instant now, port::StatusReply& status) {
     return;
   }
   if (now < cluster.conductor.since() + stalled_after) return;
+  if (auto blocked = blocked_by_recovery(cluster, now)) status.problems.insert(status.problems.begin(), *blocked);
   std::set<NodeId> sources;
   for (const auto& newcomer : status.change->newcomers)
     sources.insert(newcomer.waits_for.begin(), newcomer.waits_for.end());
@@ -99,7 +116,8 @@ void add_estranged(const Cluster& cluster, port::StatusReply& status) {
 
 }  // namespace
 
-std::string why_not_begun(const Cluster& cluster) {
+std::string why_not_begun(const Cluster& cluster, Instant now) {
+  if (const auto blocked = blocked_by_recovery(cluster, now)) return blocked->what + ": " + blocked->advice;
   const auto gone = awaited_and_gone(cluster);
   if (const auto& awaited = cluster.conductor.awaited(); gone.empty() && !awaited.empty() && cluster.ring().settled())
     return "the change begins once the members have deleted the partitions that they handed over earlier";

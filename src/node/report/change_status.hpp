@@ -8,6 +8,6 @@ namespace starling::node {
 /// on waits for, in words for the operator.
 void add_change(const Cluster& cluster, Instant now, port::StatusReply& status);
 /// For an operator whose change was not begun in time.
-std::string why_not_begun(const Cluster& cluster);
+std::string why_not_begun(const Cluster& cluster, Instant now);
 
 }  // namespace starling::node

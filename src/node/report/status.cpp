@@ -27,7 +27,11 @@ void count_partitions(const StatusSource& source, port::StatusReply& status) {
     };
     const auto list = source.ring->preference_list(partition);
     const auto serving = static_cast<std::size_t>(std::ranges::count_if(list, serves));
-    if (serving < list.size() / 2 + 1)
+    const auto refuses_writes = [&](std::span<const NodeId> written) {
+      const auto is_up = [&](NodeId node) { return source.peers.reachable(node); };
+      return 2 * std::ranges::count_if(written, is_up) <= std::ssize(written);
+    };
+    if (serving < list.size() / 2 + 1 || std::ranges::any_of(source.ring->write_lists(partition), refuses_writes))
       ++status.partitions_below_quorum;
     else if (serving < list.size())
       ++status.partitions_degraded;
