@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "base/base64.hpp"
+#include "base/request_name.hpp"
 #include "http_client.hpp"
 
 using namespace starling;
@@ -213,4 +214,15 @@ TEST_CASE("Content-Encoding means nothing without a body") {
 
 TEST_CASE("a parameter of /fetch is refused with the address that takes it") {
   CHECK(has(HttpClient().send(request("POST /fetch?bucket=z", "", "[]")), "/v1/batch/get"));
+}
+
+TEST_CASE("a single-use request id keeps its meaning in a query") {
+  const auto id_of = [](const std::string& text) {
+    HttpClient client;
+    client.send(request("PUT /v1/kv/k?replace=1&request_id=" + text, "", "v"));
+    return client.newest<port::PutRequest>().request_id;
+  };
+  CHECK(id_of("12375891776014123009") == (single_write | 1));
+  CHECK(id_of("0xabc0000000000001") == (single_write | 1));
+  CHECK(id_of("7") == request_of_words("7"));
 }

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/base64.hpp"
+#include "base/request_name.hpp"
 #include "gateway/decode.hpp"
 #include "gateway/http/routing/handles.hpp"
 #include "gateway/http/syntax/fields.hpp"
@@ -32,6 +33,14 @@ std::optional<std::uint64_t> read_duration(std::string_view text, std::uint64_t 
     if (number && *number <= ms_max / ms) return *number * ms;
   }
   return std::nullopt;
+}
+
+/// Returns a single-use id in decimal or hexadecimal. Any other id stays text, and so does one of an atomic write,
+/// because older nodes must recognise its retries.
+std::optional<std::uint64_t> read_single_use_id(const Method& method, std::string_view text) {
+  const bool is_hex = text.starts_with("0x");
+  const auto id = read_integer<std::uint64_t>(text.substr(is_hex ? 2 : 0), is_hex ? 16 : 10);
+  return id && names_single_write(*id) && method.target != protocol::Target::proposer ? id : std::nullopt;
 }
 
 /// Packs the text of a query's parameter as its option's type.
@@ -102,8 +111,13 @@ Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView te
     return fail(ErrorCode::invalid, fmt::format("there is no parameter {} here: {}", gateway::quoted(name), advice));
   }
   wire::pack_str(packer, parameter->option->name);
-  if (!endpoint.method->parameters.contains(parameter->option)) return pack_text(packer, *parameter, text);
-  packer.pack_nil();  // it is among the positional parameters
+  const bool is_id = parameter->option->type == protocol::Type::request_id;
+  if (const auto id = is_id ? read_single_use_id(*endpoint.method, text) : std::nullopt)
+    packer.pack_uint64(*id);
+  else if (endpoint.method->parameters.contains(parameter->option))
+    packer.pack_nil();  // it is among the positional parameters
+  else
+    return pack_text(packer, *parameter, text);
   return {};
 }
 
