@@ -63,7 +63,7 @@ bool TextSession::read_command() {
     channel_.write(value, false);
     if (ended_) end_value();
   } else if (method->writes()) {
-    channel_.submit({method, {}, op::Put{.key = *std::move(key), .tombstone = true}});
+    channel_.submit({method, {.reports_other_kind = true}, op::Put{.key = *std::move(key), .tombstone = true}});
   } else {
     channel_.submit({method, {}, op::Get{*std::move(key)}});
   }
@@ -77,6 +77,8 @@ void TextSession::on_part(const Call&, std::size_t, Outcome&& outcome) {
 void TextSession::on_result(const Call& call, Outcome&& outcome) {
   if (const auto* failure = std::get_if<port::Failure>(&outcome)) return respond(error_line(failure->error));
   if (auto* read = std::get_if<port::GetReply>(&outcome)) return send_value(read->values, call.signer());
+  if (!call.other_kind.empty())
+    return respond(error_line({ErrorCode::not_found, "the key is atomic, and stays: use 'kvcli atomic delete'"}));
   std::holds_alternative<Data>(outcome) ? respond("", "\n") : respond("OK\n");
 }
 

@@ -142,3 +142,11 @@ TEST_CASE("a client that sends nothing is owed nothing") {
   Socket socket;
   CHECK(!socket.session.end(socket.asked));
 }
+
+TEST_CASE("DEL does not report success for an atomic key") {
+  Socket socket;
+  socket.gateway.access.set_policy({.upgrade_finished = true});
+  socket.send("DEL k\n");
+  CHECK(socket.answer_with(port::PutReply{.unchanged = true}).empty());
+  CHECK(socket.answer_with(port::AtomicReply{.version = 7}).contains("the key is atomic"));
+}
