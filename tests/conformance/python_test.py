@@ -27,42 +27,21 @@ def options_of(case):
 
 
 def request_of(case):
-    key, options, timeout = bytes_of(case.get("key", "")), options_of(case), case.get("timeout_ms")
+    params = [bytes_of(case[name]) for name in ("key", "handle", "upload", "value") if name in case]
+    params += [case[name] for name in ("offset", "length", "integer") if name in case]
+    options = {name: bytes_of(case[name]) for name in ("context", "prefix", "cursor") if name in case}
+    options |= {name: case[name] for name in ("request_id", "if_version", "limit", "keys_only") if name in case}
+    method = f"kv.{case['call']}".replace("kv.atomic_", "atomic.")
     match case["call"]:
         case "hello":
             return _protocol.hello(case["client"])
         case "ring":
             return _protocol.ring()
-        case "get" | "exists" as method:
-            return _protocol.read(f"kv.{method}", key, options, timeout)
         case "look":
-            return _protocol.read("kv.get", key, options, timeout, large=True)
-        case "read":
-            return _protocol.read_part(bytes_of(case["handle"]), case["offset"], case["length"], timeout)
-        case "upload_begin":
-            return _protocol.upload("kv.upload_begin", key, bucket=options.bucket, timeout_ms=timeout)
-        case "upload_find" | "upload_abort" as method:
-            return _protocol.upload(f"kv.{method}", bytes_of(case["upload"]), timeout_ms=timeout)
-        case "upload_write":
-            return _protocol.upload("kv.upload_write", bytes_of(case["upload"]), bytes_of(case["value"]), w=options.w,
-                                    timeout_ms=timeout)
-        case "upload_commit":
-            return _protocol.commit(bytes_of(case["upload"]), bytes_of(case.get("context", "")), options, timeout,
-                                    case["request_id"])
+            method, options["large"] = "kv.get", True
         case "touch":
-            return _protocol.touch(key, options, timeout, case["request_id"])
-        case "atomic_put":
-            return _protocol.atomic("atomic.put", key, options, timeout, 0, bytes_of(case["value"]),
-                                    if_version=case["if_version"])
-        case "atomic_add":
-            return _protocol.atomic("atomic.add", key, options, timeout, case["request_id"], case["integer"])
-        case "scan":
-            return _protocol.scan(bytes_of(case.get("prefix", "")), bytes_of(case.get("cursor", "")), case["limit"],
-                                  case.get("keys_only", False), options, timeout)
-        case "put" | "delete" as method:
-            value = bytes_of(case["value"]) if method == "put" else None
-            return _protocol.write(f"kv.{method}", key, value, bytes_of(case.get("context", "")), options, timeout,
-                                   case["request_id"])
+            params.append(case["ttl_ms"])
+    return _protocol.request(method, options_of(case), case.get("timeout_ms"), *params, **options)
 
 
 class Bytes(unittest.TestCase):

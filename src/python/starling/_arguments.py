@@ -5,7 +5,9 @@ from __future__ import annotations
 import datetime
 import inspect
 import math
-from typing import Any, Iterable, List, TypeVar, Union
+from typing import Any, Dict, Iterable, List, TypeVar, Union
+
+from ._table import METHODS
 
 T = TypeVar("T")
 #: A time to live: seconds or a timedelta, and math.inf for never.
@@ -14,6 +16,7 @@ Ttl = Union[float, datetime.timedelta]
 BINARY = (bytes, bytearray, memoryview)
 TEXT = (str, *BINARY)
 _TIMEOUT_MAX = 1e9  # stands for infinity, which has no value in milliseconds
+_DEFAULT_TYPES = {**METHODS["kv.get"].options, **METHODS["kv.put"].options}
 
 
 def wrong_type(name: str, expected: str, value: object) -> TypeError:
@@ -91,16 +94,33 @@ def check_request_id(request_id: object) -> None:
         raise wrong_type("request_id", "an int, str or bytes", request_id)
 
 
-def check_option(name: str, value: object) -> Any:
-    """Returns the value of an option as Options and requests hold it."""
+def _check_type(name: str, kind: str, value: object) -> Any:
+    """Checks an option against its type in the method table. The node checks its limits."""
+    if kind == "flag":
+        if not isinstance(value, int):
+            raise wrong_type(name, "True or False", value)
+        return bool(value)
+    if value is None:
+        return None
+    if kind == "level":
+        if isinstance(value, bool) or not isinstance(value, (int, str, bytes)):
+            raise wrong_type(name, 'an int, "one", "quorum" or "all"', value)
+    elif kind in ("number", "integer", "duration", "ttl"):
+        return check_integer(name, value)
+    return to_bytes(value, name) if kind == "bytes" else value
+
+
+def check_options(method: str, options: Dict[str, Any]) -> Dict[str, Any]:
+    """Returns the options of a method as a request holds them, without the flags that are off."""
+    types = METHODS[method].options
+    return {name: checked for name, value in options.items()
+            if (checked := _check_type(name, types[name], value)) is not False}
+
+
+def check_default(name: str, value: object) -> Any:
+    """Returns the value of an option as Options holds it."""
     if name == "timeout":
         return check_timeout(name, value)
     if name == "ttl":
         return check_ttl(value)
-    if name in ("sloppy", "replace", "if_absent", "keep_ttl"):
-        if not isinstance(value, int):
-            raise wrong_type(name, "True or False", value)
-        return bool(value)
-    if name in ("r", "w") and (isinstance(value, bool) or not isinstance(value, (int, str, bytes))):
-        raise wrong_type(name, 'an int, "one", "quorum" or "all"', value)
-    return value
+    return _check_type(name, _DEFAULT_TYPES[name], value)

@@ -46,9 +46,8 @@ class Call:
         """Encodes the next attempt. With its age, replicas can tell if they may have forgotten the write."""
         assert self.node
         request = self.request
-        takes_age = request.method.startswith("atomic.") or "kv.retry_age" in self.node.features
-        if self.is_retry and request.retry is Retry.BY_REQUEST_ID and takes_age:
-            request = request.with_retry_age(now - self.first_sent)
+        if self.is_retry and request.retry is Retry.BY_REQUEST_ID:
+            request = request.with_retry_age(now - self.first_sent, self.node.features)
         return request.message(msgid)
 
     def outcome(self) -> Any:

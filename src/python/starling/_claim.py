@@ -8,7 +8,6 @@ from contextlib import suppress
 from typing import Callable
 
 from . import _atomic as atomic
-from . import _protocol as protocol
 from ._errors import Error, InDoubt, LockError, Refused, is_outage
 from ._operations import TIMEOUT, Operations, Steps
 from ._values import Atomic
@@ -78,9 +77,8 @@ class Claim:
         queues = queues and not version
         condition = {"if_absent": True, "queue_ms": round(self._place * 1000)} if queues else {"if_version": version}
         try:
-            state = protocol.atomic_of((yield from atomic.write(
-                self._ops, "atomic.put", self._name, self._session.next_id(), self._owner, ttl_ms=round(ttl * 1000),
-                **condition)))
+            state = yield from atomic.put(self._ops, self._name, self._owner, self._session.next_id(),
+                                          ttl_ms=round(ttl * 1000), **condition)
         except InDoubt:
             return (yield from atomic.get(self._ops, self._name))
         except Refused as error:
@@ -111,10 +109,10 @@ class Claim:
 
     def _delete_if_ours(self, ops: Operations) -> Steps[None]:
         try:
-            yield from atomic.write(ops, "atomic.delete", self._name, self._session.next_id(), if_value=self._owner)
+            yield from atomic.delete(ops, self._name, self._session.next_id(), if_value=self._owner)
         except Refused as error:
             if error.name in _NO_QUEUE and (state := (yield from atomic.get(ops, self._name))).value == self._owner:
-                yield from atomic.delete(ops, self._name, state.version)
+                yield from atomic.delete(ops, self._name, if_version=state.version)
 
     def _give_session_back(self) -> None:
         session, self._session = self._session, WriteSession()  # an interruption may still lead to withdraw()
@@ -130,7 +128,7 @@ class Claim:
         if (hold := self._hold_until - time.monotonic()) > 0:
             yield from self._expire_in(hold)
         else:
-            yield from self._as_owner(lambda version: atomic.delete(self._ops, self._name, version))
+            yield from self._as_owner(lambda version: atomic.delete(self._ops, self._name, if_version=version))
 
     def wait_lost(self, timeout: float) -> Steps[bool]:
         """Returns whether the lease was lost. Another thread or task may renew or release it meanwhile."""
@@ -145,7 +143,7 @@ class Claim:
 
     def _expire_in(self, seconds: float) -> Steps[None]:
         ops, began = self._ops.with_options(ttl=seconds), time.monotonic()
-        state = yield from self._as_owner(lambda version: atomic.put(ops, self._name, self._owner, version))
+        state = yield from self._as_owner(lambda version: atomic.put(ops, self._name, self._owner, if_version=version))
         self._version, self._ends = state.version, began + seconds
 
     def _as_owner(self, write: Callable[[int], Steps[Atomic]]) -> Steps[Atomic]:

@@ -1,4 +1,4 @@
-"""The plain client: each call blocks until it has an outcome."""
+"""The plain client: each call blocks until it has an outcome. tools/generate derives _async_client.py from it."""
 
 from __future__ import annotations
 
@@ -7,17 +7,17 @@ from typing import (Any, Dict, Generic, Iterable, Iterator, Mapping, Optional, T
                     overload)
 
 from . import _atomic as atomic
-from ._arguments import Ttl, to_bytes
+from ._arguments import Ttl, check_timeout, to_bytes
 from ._files import File
 from ._large import TRANSFER_TIMEOUT, Progress, Upload, open_value
 from ._lock import LEASE, Lock
 from ._login import LoginOption, login_source
 from ._operations import (ATTEMPT_TIMEOUT, TIMEOUT, Change, K, Merge, Operations, Scan, SeenAll, Steps, Text,
-                          atomic_pair_of, key_of, pair_of)
+                          key_of, pair_of)
 from ._protocol import Level, Options
 from ._router import Addresses, Cluster
 from ._sessions import Sessions, ThreadSession
-from ._sources import Source, check_source, pieces_of
+from ._sources import Source, upload_from
 from ._values import Atomic, BucketSizes, Counter, Found, Large, MaybeSeen, Replace, Reading, Value, Written
 from ._watch import Watch
 
@@ -54,6 +54,8 @@ class Bucket:
                                          ttl=ttl, replace=replace)
         return Bucket(self._sessions, options)
 
+    # Blocking only, since operators cannot be awaited.
+
     def __getitem__(self, key: Text) -> Found:
         return self._run(self._ops.get_existing(key))
 
@@ -68,6 +70,8 @@ class Bucket:
 
     def __iter__(self) -> Iterator[bytes]:
         return self.keys()
+
+    # Both clients.
 
     @overload
     def get(self, key: Text, default: None = None, *, r: Optional[Level] = None,
@@ -86,7 +90,7 @@ class Bucket:
         return self._run(self._ops.with_options(r=r, timeout=timeout).read(key))
 
     def exists(self, key: Text, *, r: Optional[Level] = None, timeout: Optional[float] = None) -> bool:
-        """Returns `key in bucket`, with options."""
+        """Returns whether the key has a value, without fetching it."""
         return self._run(self._ops.with_options(r=r, timeout=timeout).exists(key))
 
     def put(self, key: Text, value: Text, *, seen: MaybeSeen = Replace.CURRENT, request_id: int = 0,
@@ -103,18 +107,8 @@ class Bucket:
 
         `timeout` limits the time without progress. `progress` receives each Reached; `go_on` resumes from its token.
         """
-        check_source(source, allow_async=False)
         upload = Upload(self._ops.for_write(seen, w=w, timeout=timeout, ttl=ttl, replace=replace), key, seen, progress)
-        pieces = pieces_of(source, self._run(upload.begin(go_on)), bool(go_on))
-        while True:
-            try:
-                piece = next(pieces, None)
-            except Exception:
-                self._run(upload.abort())
-                raise
-            if piece is None:
-                return self._run(upload.commit())
-            self._run(upload.write(piece))
+        return upload_from(source, upload, go_on, self._run)
 
     def open(self, key: Union[Text, Value, Large], *, r: Optional[Level] = None,
              timeout: float = TRANSFER_TIMEOUT) -> File:
@@ -153,7 +147,8 @@ class Bucket:
 
     def keys(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
              timeout: Optional[float] = None) -> ScanIterator[bytes]:
-        return ScanIterator(self, Scan(self._ops.with_options(r=r, timeout=timeout), prefix, cursor, key_of))
+        ops = self._ops.with_options(r=r, timeout=timeout)
+        return ScanIterator(self, Scan(ops, prefix, cursor, key_of, keys_only=True))
 
     def items(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
               timeout: Optional[float] = None) -> ScanIterator[Tuple[bytes, Found]]:
@@ -168,12 +163,13 @@ class Bucket:
                    timeout: Optional[float] = None) -> Atomic:
         """Writes if the condition holds. Otherwise the result is false, and has the present value and version."""
         ops = self._ops.with_options(ttl=ttl, timeout=timeout)
-        return self._run(atomic.put(ops, key, value, if_version, if_absent, keep_ttl, request_id))
+        steps = atomic.put(ops, key, value, request_id, if_version=if_version, if_absent=if_absent, keep_ttl=keep_ttl)
+        return self._run(steps)
 
     def atomic_delete(self, key: Text, *, if_version: Optional[int] = None, request_id: int = 0,
                       timeout: Optional[float] = None) -> Atomic:
         """Deletes the key. The result is false if it is absent or has another version."""
-        return self._run(atomic.delete(self._ops.with_options(timeout=timeout), key, if_version, request_id))
+        return self._run(atomic.delete(self._ops.with_options(timeout=timeout), key, request_id, if_version=if_version))
 
     def atomic_add(self, key: Text, amount: int = 1, *, ttl: Optional[Ttl] = None, request_id: int = 0,
                    timeout: Optional[float] = None) -> Counter:
@@ -182,7 +178,8 @@ class Bucket:
 
     def atomic_scan(self, prefix: Text = b"", *, cursor: bytes = b"",
                     timeout: Optional[float] = None) -> ScanIterator[Tuple[bytes, Atomic]]:
-        return ScanIterator(self, Scan(self._ops.with_options(timeout=timeout), prefix, cursor, atomic_pair_of))
+        ops = self._ops.with_options(timeout=timeout)
+        return ScanIterator(self, Scan(ops, prefix, cursor, pair_of, "atomic.scan", r=None))
 
     def atomic_watch(self, key: Text, *, version: Optional[int] = None, wait: Optional[float] = None) -> Watch:
         """Yields the key's state unless it has `version`, then each new one. Ends after `wait` seconds without one."""
@@ -228,6 +225,7 @@ class Client(Bucket):
         file or a Login; the default is the path in STARLING_LOGIN, and False means none. Calls prefer the nodes of
         `zone`; the default is STARLING_ZONE, and "" means none.
         """
+        attempt_timeout = check_timeout("attempt_timeout", attempt_timeout)
         super().__init__(Sessions(Cluster(nodes, name, login_source(login), zone), ThreadSession),
                          Operations(Options(), attempt_timeout).with_options(timeout=timeout))
 

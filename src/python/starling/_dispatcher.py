@@ -159,9 +159,9 @@ class Dispatcher:
         elif now >= call.deadline or self._is_rejected_everywhere(call):
             self._calls.pop(msgid).finish(now, error=self._final_error(call))
         elif now >= call.retry_at and (node := self._choose(call, now)):
-            if call.request.feature and call.request.feature not in node.features:
-                message = (f"{node} runs a release without ttl and replace: upgrade all nodes, then "
-                           "run 'kvcli cluster upgrade finish'")
+            if call.request.features and not set(call.request.features).issubset(node.features):
+                message = (f"{node} runs a release that would ignore an option of this call, such as ttl or replace: "
+                           "upgrade all nodes, then run 'kvcli cluster upgrade finish'")
                 return self._calls.pop(msgid).finish(now, error=Refused("UNSUPPORTED", message))
             if failure := call.error or call.in_doubt:
                 _log_retry(call.request.method, node, failure)
@@ -258,7 +258,7 @@ class Dispatcher:
                 self._disconnect(node, "the node has stopped answering", now)
         elif now >= node.last_received + _PING_AFTER:
             node.pinged_at = now
-            self._effects.append(Send(node, protocol.ping().message(protocol.PING)))
+            self._effects.append(Send(node, protocol.raw("ping").message(protocol.PING)))
 
     def _dial_if_due(self, node: Node, now: float) -> None:
         if node.state is not State.CLOSED:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import zlib
+from contextlib import suppress
 from typing import Any, Callable, List, NamedTuple, Optional, Union
 
 from . import _protocol as protocol
@@ -10,7 +11,6 @@ from ._arguments import check_function, check_token, to_bytes
 from ._call import Call
 from ._errors import Error, Refused, malformed
 from ._operations import Operations, Steps, Text
-from ._protocol import Request
 from ._values import Large, MaybeSeen, Replace, Value, Written, context_of
 
 MEBIBYTE = 1 << 20
@@ -36,6 +36,13 @@ def _other_source() -> Refused:
     return Refused("INVALID", "the upload was begun with other bytes than the source has: begin a new one")
 
 
+def _transfer_call(ops: Operations, method: str, *params: object, **options: object) -> Call:
+    timeout = ops.options.timeout or TRANSFER_TIMEOUT
+    attempt = timeout / _ATTEMPTS
+    request = protocol.request(method, ops.options, protocol.node_timeout_ms(attempt), *params, **options)
+    return Call(request, timeout, attempt)
+
+
 class Upload:
     """Sends a value in pieces. Readers see it only after commit()."""
 
@@ -47,7 +54,6 @@ class Upload:
         self._context = None if seen is Replace.CURRENT else context_of(seen)
         check_function("progress", progress, optional=True)
         self._progress = progress
-        self._timeout = TRANSFER_TIMEOUT if operations.options.timeout is None else operations.options.timeout
         self._buffer = bytearray()
         self._piece = self._write_bytes = MEBIBYTE
         self._checksum: Optional[int] = 0  # the CRC-32 of the bytes before the buffer, if they were all seen
@@ -55,9 +61,8 @@ class Upload:
         self._expected = 0  # the CRC-32 of all stored bytes
         self.reached = Reached(0, b"")
 
-    def _request(self, make: Callable[[int], Request]) -> Steps[Any]:
-        attempt = self._timeout / _ATTEMPTS
-        calls = [Call(make(protocol.node_timeout_ms(attempt)), self._timeout, attempt)]
+    def _request(self, method: str, *params: object, **options: object) -> Steps[Any]:
+        calls = [_transfer_call(self._ops, method, *params, **options)]
         yield calls
         [call] = calls
         if call.elapsed < 0.5:
@@ -73,7 +78,7 @@ class Upload:
             self._context = (yield from self._ops.read(self._key, for_write=True)).context
         if not token:
             return 0
-        found = yield from self._request(lambda ms: protocol.upload("kv.upload_find", token, timeout_ms=ms))
+        found = yield from self._request("kv.upload_find", token, w=None)
         self._advance(found)
         if found.get("key", self._key) != self._key:
             raise Refused("INVALID", "go_on belongs to the upload of another key")
@@ -108,10 +113,8 @@ class Upload:
 
     def _send(self, minimum: int) -> Steps[None]:
         """Sends from the buffer while it holds at least `minimum` bytes."""
-        options = self._ops.options
         if not self.reached.token:
-            self._advance((yield from self._request(
-                lambda ms: protocol.upload("kv.upload_begin", self._key, bucket=options.bucket, timeout_ms=ms))))
+            self._advance((yield from self._request("kv.upload_begin", self._key, w=None)))
         while len(self._buffer) >= minimum and self._buffer:
             count = min(self._write_bytes, len(self._buffer))
             if count > self._piece:
@@ -119,8 +122,7 @@ class Upload:
             piece, token = bytes(self._buffer[:count]), self.reached.token
             if self._checksum is not None:
                 self._checksum = zlib.crc32(piece, self._checksum)
-            self._advance((yield from self._request(lambda ms: protocol.upload(
-                "kv.upload_write", token, piece, checksum=self._checksum, w=options.w, timeout_ms=ms))))
+            self._advance((yield from self._request("kv.upload_write", token, piece, checksum=self._checksum)))
             del self._buffer[:count]
             if self._progress:
                 self._progress(self.reached)
@@ -132,25 +134,21 @@ class Upload:
         if not self.reached.token:
             return (yield from self._ops.put(self._key, bytes(self._buffer), self._context))
         yield from self._send(1)
-        context, request_id = self._context, protocol.new_request_id()
-        return protocol.written_of((yield from self._request(lambda ms: protocol.commit(
-            self.reached.token, context, self._ops.options, ms, request_id))))
+        return protocol.written_of((yield from self._request(
+            "kv.upload_commit", self.reached.token, context=self._context, request_id=protocol.new_request_id())))
 
     def abort(self) -> Steps[None]:
         """Discards the stored pieces. If that fails, the upload expires by itself."""
-        token = self.reached.token
-        if token:
-            try:
-                yield from self._request(lambda ms: protocol.upload("kv.upload_abort", token, timeout_ms=ms))
-            except Error:
-                pass
+        if self.reached.token:
+            with suppress(Error):
+                yield from self._request("kv.upload_abort", self.reached.token, w=None)
 
 
 class Download:
     """Reads ranges of a large or small value."""
 
     def __init__(self, operations: Operations, value: Union[Value, Large]) -> None:
-        self._timeout = TRANSFER_TIMEOUT if operations.options.timeout is None else operations.options.timeout
+        self._ops = operations
         self._value = value
         self._window = 1
         self._next = 0  # the offset of the next sequential read
@@ -165,11 +163,9 @@ class Download:
         end = min(offset + length, self.size)
         calls: List[Call] = []
         lengths: List[int] = []
-        attempt = self._timeout / _ATTEMPTS
         while offset < end and len(calls) < self._window:
             count = min(end - offset, MEBIBYTE - offset % MEBIBYTE)
-            request = protocol.read_part(self._value.handle, offset, count, protocol.node_timeout_ms(attempt))
-            calls.append(Call(request, self._timeout, attempt))
+            calls.append(_transfer_call(self._ops, "kv.read", self._value.handle, offset, count, r=None))
             lengths.append(count)
             offset += count
         if calls:

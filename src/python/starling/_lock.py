@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import math
 from contextlib import suppress
-from typing import Any, Awaitable, Callable, NoReturn, Optional
+from typing import Any, Callable, NoReturn, Optional
 
 from ._arguments import Ttl, check_wait, to_bytes
 from ._claim import Claim
@@ -16,9 +16,11 @@ LEASE = 30.0
 
 
 class _LockSteps:
-    def __init__(self, operations: Operations, name: Text, wait: Optional[float], min_hold: Ttl) -> None:
+    def __init__(self, run: Callable[[Steps[Any]], Any], operations: Operations, name: Text, wait: Optional[float],
+                 min_hold: Ttl = 0) -> None:
         if not operations.options.ttl:
             raise ValueError("a lock needs a finite ttl, or a crashed holder would keep it forever")
+        self._run = run
         self._ops = operations
         self._ttl = operations.options.ttl / 1000
         self._name = to_bytes(name, "name")
@@ -74,11 +76,6 @@ class _LockSteps:
 class Lock(_LockSteps):
     """One holder's handle of a lock. It is not reentrant, and each thread needs its own, except for wait_lost()."""
 
-    def __init__(self, run: Callable[[Steps[Any]], Any], operations: Operations, name: Text, wait: Optional[float],
-                 min_hold: Ttl = 0) -> None:
-        super().__init__(operations, name, wait, min_hold)
-        self._run = run
-
     def acquire(self) -> bool:
         """Waits in the lock's queue. Returns False if its turn did not come within `wait`."""
         claim = self._new_claim()
@@ -110,11 +107,6 @@ class Lock(_LockSteps):
 
 class AsyncLock(_LockSteps):
     """Lock for asyncio. Each task needs its own, except for wait_lost()."""
-
-    def __init__(self, run: Callable[[Steps[Any]], Awaitable[Any]], operations: Operations, name: Text,
-                 wait: Optional[float], min_hold: Ttl = 0) -> None:
-        super().__init__(operations, name, wait, min_hold)
-        self._run = run
 
     async def acquire(self) -> bool:
         claim = self._new_claim()

@@ -6,18 +6,19 @@ finished calls, which may be copies of the original ones.
 
 from __future__ import annotations
 
+import functools
 import math
 import random
 import time
 from typing import Any, Callable, Dict, Generator, Generic, Iterable, List, Mapping, Optional, Tuple, TypeVar, Union
 
 from . import _protocol as protocol
-from ._arguments import (Ttl, check_function, check_keys, check_option, check_request_id, check_timeout, check_token,
-                         check_ttl, to_bytes, wrong_type)
+from ._arguments import (Ttl, check_default, check_function, check_keys, check_request_id, check_token, check_ttl,
+                         to_bytes, wrong_type)
 from ._call import Call
 from ._errors import BatchFailed, Error, Refused
 from ._protocol import Item, Options, Request
-from ._values import (Atomic, BucketSizes, Found, Large, MaybeSeen, Replace, Reading, Seen, Siblings, Value, Written,
+from ._values import (BucketSizes, Found, Large, MaybeSeen, Replace, Reading, Seen, Siblings, Value, Written,
                       context_of, found_of)
 
 Text = Union[str, bytes]
@@ -45,15 +46,11 @@ class _Budget:
 
     def __init__(self, options: Options, attempt_timeout: float) -> None:
         self.left = TIMEOUT if options.timeout is None else options.timeout
-        self._attempt_timeout = attempt_timeout
+        self.attempt = min(self.left, attempt_timeout)  # how long to wait for one node before trying another
 
     def spend(self, seconds: float) -> None:
         self.left = max(self.left - seconds, 0.001)
-
-    @property
-    def attempt(self) -> float:
-        """Returns how long to wait for one node before trying another."""
-        return min(self.left, self._attempt_timeout)
+        self.attempt = min(self.left, self.attempt)
 
     @property
     def node_ms(self) -> int:
@@ -75,11 +72,11 @@ class Operations:
 
     def __init__(self, options: Options, attempt_timeout: float) -> None:
         self.options = options
-        self._attempt_timeout = check_timeout("attempt_timeout", attempt_timeout)
+        self._attempt_timeout = attempt_timeout
 
     def with_options(self, **changed: Any) -> Operations:
         """Returns a copy with other options. None keeps an option as it is."""
-        given = {name: check_option(name, value) for name, value in changed.items() if value is not None}
+        given = {name: check_default(name, value) for name, value in changed.items() if value is not None}
         return Operations(self.options._replace(**given), self._attempt_timeout) if given else self
 
     def for_write(self, seen: object, **changed: Any) -> Operations:
@@ -98,14 +95,14 @@ class Operations:
         budget.spend(calls[0].elapsed)
         return calls[0].outcome()
 
-    def request(self, make: Callable[[int], Request]) -> Steps[Any]:
-        """Runs the request that `make` builds for a node's timeout in milliseconds, and returns its result."""
+    def request(self, method: str, /, *params: object, **options: object) -> Steps[Any]:
+        """Runs a method of the table, and returns its result."""
         budget = self._budget()
-        return self._request(make(budget.node_ms), budget)
+        return self._request(protocol.request(method, self.options, budget.node_ms, *params, **options), budget)
 
     def wait(self, request: Request, seconds: float) -> Steps[Any]:
         """Runs a request that waits at its node. Returns its result, or None after `seconds`."""
-        calls = [Call(request, seconds, self._attempt_timeout)]
+        calls = [Call(request._replace(waits=True), seconds, self._attempt_timeout)]
         yield calls
         return calls[0].outcome()
 
@@ -117,12 +114,13 @@ class Operations:
         """Builds a read. Before a write it falls back from a quorum to as few replicas as the write needs."""
         options = self.options
         level = "one" if options.sloppy else options.w
-        if not for_write or options.r is not None or level in (None, "quorum", "all"):
-            return protocol.read("kv.get", key, options, budget.node_ms, large=True, other_kind=other_kind,
-                                 for_write=(level or True) if for_write else None)
-        node_ms = protocol.node_timeout_ms(min(budget.attempt, budget.left / 3))
-        fallback = protocol.read("kv.get", key, options._replace(r=level), node_ms, large=True)
-        request = protocol.read("kv.get", key, options, node_ms, large=True, other_kind=other_kind, for_write=level)
+        falls_back = for_write and options.r is None and level not in (None, "quorum", "all")
+        node_ms = protocol.node_timeout_ms(min(budget.attempt, budget.left / 3)) if falls_back else budget.node_ms
+        request = protocol.request("kv.get", options, node_ms, key, large=True, other_kind=other_kind or None,
+                                   for_write=(level or True) if for_write else None)
+        if not falls_back:
+            return request
+        fallback = protocol.request("kv.get", options, node_ms, key, large=True, r=level)
         return request._replace(fallback_params=fallback.params)
 
     def _write(self, key: bytes, value: Optional[bytes], context: bytes, budget: _Budget,
@@ -132,13 +130,14 @@ class Operations:
 
     def _write_request(self, key: bytes, value: Optional[bytes], context: bytes, budget: _Budget,
                        request_id: int = 0) -> Request:
-        return protocol.write("kv.delete" if value is None else "kv.put", key, value, context, self.options,
-                              budget.node_ms, request_id or protocol.new_request_id())
+        method, params = ("kv.delete", [key]) if value is None else ("kv.put", [key, value])
+        return protocol.request(method, self.options, budget.node_ms, *params, context=context,
+                                request_id=request_id or protocol.new_request_id())
 
     # One key.
 
     def read(self, key: Text, for_write: bool = False) -> Steps[Reading]:
-        return (yield from self._read(to_bytes(key), self._budget(), for_write))
+        return self._read(to_bytes(key), self._budget(), for_write)
 
     def get(self, key: Text, default: T) -> Steps[Union[Found, T]]:
         found = found_of((yield from self.read(key)))
@@ -152,13 +151,11 @@ class Operations:
         return found
 
     def exists(self, key: Text) -> Steps[bool]:
-        result = yield from self.request(lambda ms: protocol.read("kv.exists", to_bytes(key), self.options, ms))
-        return protocol.bool_of(result)
+        return protocol.bool_of((yield from self.request("kv.exists", to_bytes(key))))
 
     def touch(self, key: Text, ttl: Ttl) -> Steps[bool]:
-        name, options = to_bytes(key), self.options._replace(ttl=check_ttl(ttl))
-        result = yield from self.request(lambda ms: protocol.touch(name, options, ms, protocol.new_request_id()))
-        return protocol.touched_of(result)
+        steps = self.request("kv.touch", to_bytes(key), check_ttl(ttl), request_id=protocol.new_request_id())
+        return _touched_of((yield from steps))
 
     def put(self, key: Text, value: Text, seen: MaybeSeen, request_id: int = 0) -> Steps[Written]:
         name, content, budget = to_bytes(key), to_bytes(value), self._budget()
@@ -299,17 +296,16 @@ class Operations:
         done.update(deleted)
         return _batch_result(failed, {key: written for key, written in done.items() if key not in failed})
 
-    def page(self, prefix: bytes, cursor: bytes, keys_only: bool, atomic_keys: bool) -> Steps[protocol.Page]:
+    def page(self, method: str, **options: object) -> Steps[protocol.Page]:
         budget = self._budget()
         budget = _Budget(self.options, budget.left / 2)  # a frozen node leaves half for another
-        request = protocol.scan(prefix, cursor, _PAGE_ITEMS, keys_only, self.options, budget.node_ms, atomic_keys)
+        request = protocol.request(method, self.options, budget.node_ms, limit=_PAGE_ITEMS, **options)
         return protocol.page_of((yield from self._request(request, budget)))
 
     # Other methods.
 
     def buckets(self) -> Steps[BucketSizes]:
-        budget = self._budget()
-        return protocol.buckets_of((yield from self._request(protocol.buckets(budget.node_ms), budget)))
+        return protocol.buckets_of((yield from self.request("bucket.list")))
 
     def call(self, method: str, params: Tuple[Any, ...]) -> Steps[Any]:
         """Calls any method. One attempt may use the whole timeout."""
@@ -323,9 +319,8 @@ class Scan(Generic[T]):
     """Walks a bucket page by page. After an exception it continues with the same item."""
 
     def __init__(self, operations: Operations, prefix: Text, cursor: Optional[bytes],
-                 convert: Callable[[Item], T]) -> None:
-        self._operations = operations
-        self._prefix = to_bytes(prefix, "prefix")
+                 convert: Callable[[Item], T], method: str = "kv.scan", **options: object) -> None:
+        self._page = functools.partial(operations.page, method, prefix=to_bytes(prefix, "prefix"), **options)
         self._convert = convert
         self.items: List[T] = []  # the rest of the current page, reversed
         self._current = self._next = None if cursor is None else check_token("cursor", cursor)
@@ -337,8 +332,7 @@ class Scan(Generic[T]):
     def fill(self) -> Steps[bool]:
         """Fetches pages until `items` is not empty. Returns False at the end of the bucket."""
         while not self.items and (cursor := self._next) is not None:
-            page = yield from self._operations.page(self._prefix, cursor, keys_only=self._convert is key_of,
-                                                    atomic_keys=self._convert is atomic_pair_of)
+            page = yield from self._page(cursor=cursor)
             items = [self._convert(item) for item in reversed(page.items)]
             if self._next == cursor:  # else another task has fetched this page meanwhile
                 self.items, self._current, self._next = items, cursor, page.cursor or None
@@ -349,12 +343,13 @@ def key_of(item: Item) -> bytes:
     return item.key
 
 
-def pair_of(item: Item) -> Tuple[bytes, Found]:
+def pair_of(item: Item) -> Tuple[bytes, Any]:
     return item.key, item.found
 
 
-def atomic_pair_of(item: Item) -> Tuple[bytes, Atomic]:
-    return item.key, item.found
+@protocol.checked
+def _touched_of(result: Dict[str, Any]) -> bool:
+    return bool(result["found"])
 
 
 def _merged(reading: Reading, merge: Optional[Merge]) -> bytes:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import enum
-import math
 import os
 from typing import Any, Callable, Dict, List, Mapping, NamedTuple, Optional, Tuple, TypeVar, Union
 
@@ -12,6 +11,7 @@ import msgpack  # type: ignore[import]
 from ._arguments import to_bytes
 from ._errors import malformed
 from ._placement import atomic_token_of, token_of
+from ._table import FEATURES, METHODS
 from ._values import Atomic, BucketSize, BucketSizes, Counter, Large, Reading, Written, found_of
 from ._xxh3 import xxh3_64
 
@@ -36,10 +36,6 @@ class Options(NamedTuple):
     ttl: Optional[int] = None  # milliseconds; 0: never
     replace: Optional[bool] = None
 
-    @property
-    def feature(self) -> str:
-        return "kv.touch" if self.ttl or self.replace else ""
-
 
 class Retry(enum.Enum):
     """Whether a request may be sent again."""
@@ -47,6 +43,10 @@ class Retry(enum.Enum):
     ALWAYS = enum.auto()  # idempotent
     BY_REQUEST_ID = enum.auto()  # a write: replicas recognize a retry by its id
     NEVER = enum.auto()  # sent at most once
+
+
+_RETRIES = {"reads": Retry.ALWAYS, "idempotent": Retry.ALWAYS, "by_request_id": Retry.BY_REQUEST_ID,
+            "once": Retry.NEVER}
 
 
 class SessionId(str):
@@ -92,26 +92,33 @@ class Request(NamedTuple):
     params: bytes
     retry: Retry = Retry.ALWAYS
     token: Optional[int] = None  # the hash of its key
-    prefers_seed: bool = False  # the result may depend on the node, so a configured one is asked if possible
+    target: str = "member"  # the nodes to ask, as in the method table
     request_id: RequestId = 0
     context: bytes = b""
-    fallback_params: bytes = b""  # replace `params` after an attempt found too few replicas
-    feature: str = ""  # the node must list it in hello, since older releases ignore unknown options
+    features: Tuple[str, ...] = ()  # the node must list them in hello, since older releases ignore unknown options
     may_apply_late: bool = False  # a delayed attempt could meet the condition that its retry has failed
     ignores_zone: bool = False  # the clients of all zones ask the same replica
+    fallback_params: bytes = b""  # replace `params` after an attempt found too few replicas
     waits: bool = False  # the node may stay silent until the call's deadline; its result is None then
 
-    def message(self, msgid: int) -> bytes:
-        return b"\x94\x00" + pack(msgid) + pack(self.method) + self.params
+    @property
+    def prefers_seed(self) -> bool:
+        """Whether the result may depend on the node, so that a configured one is asked if possible."""
+        return self.target in ("cluster", "node")
 
-    def with_retry_age(self, seconds: float) -> Request:
-        *items, options = msgpack.unpackb(self.params, raw=False)
-        return self._replace(params=_params(*items, **options, retry_age_ms=max(round(seconds * 1000), 0)))
+    def message(self, msgid: int) -> bytes:
+        return b"\x94" + pack((0, msgid, self.method))[1:] + self.params  # 0x94 begins an array of four
+
+    def with_retry_age(self, seconds: float, features: Tuple[str, ...]) -> Request:
+        """Adds the age if a node with these features takes it. Every node does for atomic keys."""
+        if self.target != "proposer" and FEATURES["retry_age_ms"] not in features:
+            return self
+        *params, options = msgpack.unpackb(self.params, raw=False)
+        return self._replace(params=pack([*params, {**options, "retry_age_ms": max(round(seconds * 1000), 0)}]))
 
 
 def pack(value: object) -> bytes:
-    packed = msgpack.packb(value, use_bin_type=True)
-    assert isinstance(packed, bytes)
+    packed: bytes = msgpack.Packer().pack(value)
     return packed
 
 
@@ -130,103 +137,48 @@ def node_timeout_ms(attempt_timeout: float) -> int:
     return min(max(round(attempt_timeout * 900), 1), 60_000)
 
 
-def _params(*items: object, **options: object) -> bytes:
-    """Encodes positional parameters and the options that are set."""
-    return pack([*items, {name: value for name, value in options.items() if value is not None and value != b""}])
+def request(name: str, defaults: Options, node_ms: Optional[int], /, *params: Any, **own: Any) -> Request:
+    """Builds a request as the method table says, with its `own` options and the `defaults` that the method takes."""
+    method, bucket = METHODS[name], defaults.bucket
+    assert own.keys() <= method.options.keys(), f"{name} lacks one of the options {list(own)}"
+    request_id, context = own.get("request_id", 0), own.get("context", b"")
+    # The conformance suite fixes this order. A context overrides a default of replace=True.
+    offered = {"bucket": bucket, "context": None, "prefix": None, "cursor": None, "limit": None, "r": defaults.r,
+               "w": defaults.w, "sloppy": defaults.sloppy or None, "large": None, "keys_only": None,
+               "timeout_ms": node_ms, "request_id": None, "ttl_ms": defaults.ttl,
+               "replace": None if context and defaults.replace else defaults.replace, **own}
+    options: Dict[str, Any] = {}
+    features: Tuple[str, ...] = ()
+    for option, value in offered.items():
+        if value is not None and value != b"" and option in method.options:
+            options[option] = value
+            if option in FEATURES and value:
+                features += (FEATURES[option],)
+    is_atomic, token = method.target == "proposer", None
+    if is_atomic:
+        token = atomic_token_of(bucket, params[0])
+        if isinstance(request_id, SentId) and request_id.session_id:
+            options["request_id"] = request_id.session_id
+    elif method.target == "replica":
+        token = token_of(bucket, params[0])
+    may_apply_late = is_atomic and not own.get("if_version")
+    return Request(name, pack([*params, options]), _RETRIES[method.effect], token, method.target, request_id, context,
+                   features, may_apply_late, ignores_zone=is_atomic)
+
+
+def raw(name: str, params: Tuple[Any, ...] = ()) -> Request:
+    """Builds a request with exactly these parameters, for a configured node. Only a known read is retried."""
+    reads = name in METHODS and METHODS[name].effect == "reads"
+    return Request(name, pack(list(params)), Retry.ALWAYS if reads else Retry.NEVER, target="node")
 
 
 def hello(client: str, token: str = "") -> Request:
-    return Request("hello", _params(errors=b"map", client=client.encode(), token=token.encode()))
-
-
-def ping() -> Request:
-    return Request("ping", pack([]))
-
-
-def read(method: str, key: bytes, options: Options, node_ms: int, large: bool = False,
-         other_kind: bool = False, for_write: object = None) -> Request:
-    """Builds a read. With `large` the node returns handles of large values instead of an error."""
-    params = _params(key, bucket=options.bucket, r=options.r, large=large or None, other_kind=other_kind or None,
-                     for_write=for_write, timeout_ms=node_ms)
-    return Request(method, params, token=token_of(options.bucket, key))
-
-
-def read_part(handle: bytes, offset: int, length: int, node_ms: int) -> Request:
-    return Request("kv.read", _params(handle, offset, length, timeout_ms=node_ms))
-
-
-def upload(method: str, *items: bytes, **options: object) -> Request:
-    """Builds any request of an upload except the commit. All are idempotent."""
-    return Request(method, _params(*items, **options))
-
-
-def _value_options(options: Options, context: bytes) -> Dict[str, object]:
-    """Returns the options of writes that store a value. A context overrides a default of replace=True."""
-    return {"ttl_ms": options.ttl, "replace": None if context and options.replace else options.replace}
-
-
-def commit(token: bytes, context: bytes, options: Options, node_ms: int, request_id: int) -> Request:
-    params = _params(token, context=context, w=options.w, sloppy=options.sloppy or None, timeout_ms=node_ms,
-                     request_id=request_id, **_value_options(options, context))
-    return Request("kv.upload_commit", params, Retry.BY_REQUEST_ID, None, False, request_id, context,
-                   feature=options.feature)
-
-
-def write(method: str, key: bytes, value: Optional[bytes], context: bytes, options: Options, node_ms: int,
-          request_id: int) -> Request:
-    params = _params(key, *(() if value is None else (value,)), bucket=options.bucket, context=context, w=options.w,
-                     sloppy=options.sloppy or None, timeout_ms=node_ms, request_id=request_id,
-                     **({} if value is None else _value_options(options, context)))
-    return Request(method, params, Retry.BY_REQUEST_ID, token_of(options.bucket, key), False, request_id, context,
-                   feature="" if value is None else options.feature)
-
-
-def touch(key: bytes, options: Options, node_ms: int, request_id: int) -> Request:
-    params = _params(key, options.ttl, bucket=options.bucket, w=options.w, timeout_ms=node_ms, request_id=request_id)
-    return Request("kv.touch", params, Retry.BY_REQUEST_ID, token_of(options.bucket, key), False, request_id)
-
-
-def atomic(method: str, key: bytes, options: Options, node_ms: int, request_id: RequestId, *items: object,
-           **others: object) -> Request:
-    """Builds an operation on an atomic key. Only writes have a request id."""
-    sent = isinstance(request_id, SentId) and request_id.session_id or request_id
-    params = _params(key, *items, bucket=options.bucket, timeout_ms=node_ms, request_id=sent or None, **others)
-    return Request(method, params, Retry.BY_REQUEST_ID if request_id else Retry.ALWAYS,
-                   atomic_token_of(options.bucket, key), False, request_id,
-                   may_apply_late=not others.get("if_version"), ignores_zone=True)
-
-
-def watch(key: bytes, token: int, version: Optional[int], options: Options, seconds: float) -> Request:
-    """Builds a read that waits for another version. Without a version it is a poll, which older nodes serve too."""
-    method, items = ("atomic.get", ()) if version is None else ("atomic.watch", (version,))
-    params = _params(key, *items, bucket=options.bucket, timeout_ms=math.ceil(seconds * 1000))
-    return Request(method, params, token=token, ignores_zone=True, waits=True)
-
-
-def scan(prefix: bytes, cursor: bytes, limit: int, keys_only: bool, options: Options, node_ms: int,
-         atomic_keys: bool = False) -> Request:
-    params = _params(bucket=options.bucket, prefix=prefix, cursor=cursor, limit=limit,
-                     r=None if atomic_keys else options.r, keys_only=keys_only or None, timeout_ms=node_ms)
-    return Request("atomic.scan" if atomic_keys else "kv.scan", params)
-
-
-def buckets(node_ms: int) -> Request:
-    return Request("bucket.list", _params(timeout_ms=node_ms))
+    return request("hello", Options(), None, errors=b"map", client=client.encode(), token=token.encode())
 
 
 def ring() -> Request:
-    return Request("cluster.ring", _params(), ignores_zone=True)
-
-
-_READ_ONLY = {"ping", "hello", "cluster.members", "cluster.ring", "cluster.status", "cluster.plan", "node.info",
-              "node.stats", "repair.status", "kv.get", "kv.exists", "kv.mget", "kv.scan", "kv.scan_all", "kv.read",
-              "kv.upload_find", "user.list", "bucket.list", "atomic.get", "atomic.scan", "atomic.scan_all",
-              "atomic.watch"}
-
-
-def raw(method: str, params: Tuple[Any, ...]) -> Request:
-    return Request(method, pack(list(params)), Retry.ALWAYS if method in _READ_ONLY else Retry.NEVER,
-                   prefers_seed=True)
+    """Builds the client's own request for the ring, which any connected node may answer."""
+    return Request("cluster.ring", pack([{}]), ignores_zone=True)
 
 
 class Response(NamedTuple):
@@ -313,11 +265,6 @@ def atomic_of(result: Dict[str, Any]) -> Atomic:
 @checked
 def counter_of(result: Dict[str, Any]) -> Counter:
     return Counter(int(result["value"]), int(result["version"]), _ttl_of(result))
-
-
-@checked
-def touched_of(result: Dict[str, Any]) -> bool:
-    return bool(result["found"])
 
 
 @checked

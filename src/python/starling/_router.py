@@ -99,7 +99,8 @@ class Router:
 
     def candidates(self, request: Request, replicas: List[Node], attempts: int = 0) -> List[Node]:
         """Returns every node that may take the request, the best first."""
-        if request.prefers_seed and not all(node.failures for node in self._seeds):
+        only_seeds = request.target == "node" or request.target == "cluster" and not attempts
+        if only_seeds and not all(node.failures for node in self._seeds):
             return self._seeds
         connected = [node for node in self.nodes.values() if node.usable]
         self._round_robin += 1

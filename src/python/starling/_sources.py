@@ -1,20 +1,53 @@
-"""Reads the source of an upload as pieces of bytes."""
+"""Feeds an upload from its source, in pieces of bytes."""
 
 from __future__ import annotations
 
 import asyncio
 import inspect
 import io
-from typing import AbstractSet, Any, AsyncIterable, AsyncIterator, Iterable, Iterator, Mapping, Union
+from typing import AbstractSet, Any, AsyncIterable, AsyncIterator, Callable, Iterable, Iterator, Mapping, Union, cast
 
 from ._arguments import BINARY, TEXT, to_bytes, wrong_type
-from ._large import MEBIBYTE
-from ._values import Siblings
+from ._large import MEBIBYTE, Upload
+from ._operations import Steps
+from ._values import Siblings, Written
 
 Source = Union[bytes, bytearray, memoryview, Iterable[bytes], Any]
+AsyncSource = Union[Source, AsyncIterable[bytes]]
 
 
-def check_source(source: object, allow_async: bool) -> None:
+def upload_from(source: Source, upload: Upload, token: bytes, run: Callable[[Steps[Any]], Any]) -> Written:
+    """Sends the source and commits it, resuming at `token` if there is one. Aborts if the source raises."""
+    _check_source(source, allow_async=False)
+    pieces = pieces_of(source, run(upload.begin(token)), bool(token))
+    while True:
+        try:
+            piece = next(pieces, None)
+        except Exception:
+            run(upload.abort())
+            raise
+        if piece is None:
+            return cast(Written, run(upload.commit()))
+        run(upload.write(piece))
+
+
+async def async_upload_from(source: AsyncSource, upload: Upload, token: bytes,
+                            run: Callable[[Steps[Any]], Any]) -> Written:
+    _check_source(source, allow_async=True)
+    pieces = async_pieces_of(source, await run(upload.begin(token)), bool(token))
+    while True:
+        try:
+            piece = await pieces.__anext__()
+        except StopAsyncIteration:
+            break
+        except Exception:
+            await asyncio.shield(run(upload.abort()))
+            raise
+        await run(upload.write(piece))
+    return cast(Written, await run(upload.commit()))
+
+
+def _check_source(source: object, allow_async: bool) -> None:
     if isinstance(source, io.TextIOBase):
         raise TypeError('source is a text file: open it with mode "rb"')
     if _has_async_read(source):

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
+import math
 import random
 import time
-from typing import Any, Awaitable, Callable, List, Optional
+from typing import Any, Callable, List, Optional
 
 from . import _atomic as atomic
 from . import _protocol as protocol
 from ._arguments import check_integer, check_wait, to_bytes
 from ._errors import Error, is_outage
 from ._operations import Operations, Steps, Text
-from ._placement import atomic_token_of
 from ._values import Atomic
 
 _NO_VERSION = 2**53 - 1  # differs from the version of every key, so a node answers at once
@@ -32,10 +32,11 @@ def next_state(ops: Operations, key: bytes, version: int, deadline: float, may_p
     With `may_poll` it reads repeatedly if the cluster cannot watch.
     """
     polls, longest = False, _PAUSE_MIN
-    token, round_seconds = atomic_token_of(ops.options.bucket, key), _RANDOM.uniform(_ROUND_MIN, _ROUND_MAX)
+    round_seconds = _RANDOM.uniform(_ROUND_MIN, _ROUND_MAX)
     while (left := deadline - time.monotonic()) > 0:
         seconds = min(left, round_seconds)
-        request = protocol.watch(key, token, None if polls else version, ops.options, seconds)
+        method, params = ("atomic.get", ()) if polls else ("atomic.watch", (version,))
+        request = protocol.request(method, ops.options, math.ceil(seconds * 1000), key, *params)
         try:
             result = yield from ops.wait(request, seconds)
             if result is not None and (state := protocol.atomic_of(result)).version != version:
@@ -53,7 +54,9 @@ def next_state(ops: Operations, key: bytes, version: int, deadline: float, may_p
 
 
 class _WatchSteps:
-    def __init__(self, operations: Operations, key: Text, version: Optional[int], wait: Optional[float]) -> None:
+    def __init__(self, run: Callable[[Steps[Any]], Any], operations: Operations, key: Text, version: Optional[int],
+                 wait: Optional[float]) -> None:
+        self._run = run
         self._ops = operations
         self._key = to_bytes(key)
         self._version = _NO_VERSION if version is None else check_integer("version", version)
@@ -76,11 +79,6 @@ class _WatchSteps:
 class Watch(_WatchSteps):
     """Iterates over the states of an atomic key. After an exception it continues from the last state."""
 
-    def __init__(self, run: Callable[[Steps[Any]], Any], operations: Operations, key: Text, version: Optional[int],
-                 wait: Optional[float]) -> None:
-        super().__init__(operations, key, version, wait)
-        self._run = run
-
     def __iter__(self) -> Watch:
         return self
 
@@ -92,11 +90,6 @@ class Watch(_WatchSteps):
 
 class AsyncWatch(_WatchSteps):
     """Watch for asyncio. Each task needs its own."""
-
-    def __init__(self, run: Callable[[Steps[Any]], Awaitable[Any]], operations: Operations, key: Text,
-                 version: Optional[int], wait: Optional[float]) -> None:
-        super().__init__(operations, key, version, wait)
-        self._run = run
 
     def __aiter__(self) -> AsyncWatch:
         return self

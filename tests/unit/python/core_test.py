@@ -371,7 +371,7 @@ class Operations(unittest.TestCase):
             return {"items": [{"key": key} for key in keys], "cursor": cursor}
 
         cluster = FakeCluster(script)
-        scan = Scan(cluster.ops, "", b"", key_of)
+        scan = Scan(cluster.ops, "", b"", key_of, keys_only=True)
 
         def advance():
             return scan.items.pop() if cluster.run(scan.fill()) else None

@@ -1,5 +1,6 @@
 """Scripted nodes and a fake clock that drive the core of the Python client without I/O."""
 
+import io
 import pathlib
 import sys
 
@@ -34,6 +35,7 @@ class FakeCluster:
         self.rejecting = set()  # these refuse the login
         self.now = 1000.0
         self.requests = []  # (address, method, params)
+        self.notifications = []  # (number of earlier requests, method, params)
         self.open = set()
         self.closed = []
         self.dispatcher = _dispatcher.Dispatcher(_router.Cluster(seeds, "test", zone=zone))
@@ -78,7 +80,11 @@ class FakeCluster:
                         self.open.add(effect.node)
                         self.dispatcher.connected(effect.node, self.now)
                 elif effect.node in self.open and str(effect.node) not in self.frozen:
-                    self.answer(effect.node, *msgpack.unpackb(effect.data, raw=False)[1:])
+                    for kind, *message in msgpack.Unpacker(io.BytesIO(effect.data), raw=False):
+                        if kind == 2:
+                            self.notifications.append((len(self.requests), *message))
+                        else:
+                            self.answer(effect.node, *message)
 
     def answer(self, node, msgid, method, params):
         address = str(node)

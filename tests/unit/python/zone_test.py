@@ -5,7 +5,6 @@ import unittest
 from unittest import mock
 
 from fake_cluster import FakeCluster, error
-from starling import _protocol
 
 RESULT = {"values": [], "context": b"seen", "siblings": 1, "items": [], "cursor": b""}
 
@@ -25,7 +24,7 @@ def put(cluster):
 
 
 def scan(cluster):
-    return asked(cluster, cluster.ops.page(b"", b"", False, False))
+    return asked(cluster, cluster.ops.page("kv.scan"))
 
 
 class Zones(unittest.TestCase):
@@ -72,7 +71,7 @@ class Zones(unittest.TestCase):
     def test_atomic_keys_and_the_writes_of_updates_go_to_the_first_replica(self):
         cluster = cluster_for("c")
         self.assertEqual(asked(cluster, cluster.ops.update("k", lambda _: "v", max)), ["c:1", "a:1"])
-        atomic = cluster.ops.request(lambda ms: _protocol.atomic("atomic.get", b"k", cluster.ops.options, ms, 0))
+        atomic = cluster.ops.request("atomic.get", b"k")
         self.assertEqual(asked(cluster, atomic), ["a:1"])
 
     def test_an_unknown_zone_is_reported_once(self):
