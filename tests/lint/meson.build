@@ -3,6 +3,8 @@ test('lint finds planted violations', lint, args: '--self-test', suite: 'lint')
 test('the house is in shape', lint, args: meson.project_source_root(), suite: 'lint')
 test('nobody but the simulator has planted bugs', find_program('planted.py'),
   args: [meson.project_build_root(), kvnode, kvcli, kvbench, kvcheck, kvsim], suite: 'lint')
+test('generated files are current', find_program('../../tools/generate'), args: '--check',
+  env: {'CXX': ' '.join(cpp.cmd_array())}, suite: 'lint', timeout: 120)
 test('a question or a typo starts no build', find_program('typed'), suite: 'lint')
 test('libraries go where Debian has them', find_program('library_directory'), suite: ['lint', 'deep'], timeout: 300)
 
