@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -151,7 +150,7 @@ struct MergePage {
   /// With the last page: all rows that it speaks of are in this page or in those before it, which are durable.
   std::optional<causal::Seen> seen{};
   bool transferred{};  ///< the partition is new here, so nothing is known of the writes that these rows replaced
-  std::shared_ptr<const Inventory> inventory{};  ///< of the page's range: the values that it shows as replaced go
+  std::vector<Inventory> inventories{};  ///< of the page's range: the values that they show as replaced go
 };
 
 /// Keeps a hint: we owe `target` the present state of this key. Durable when answered.

@@ -160,8 +160,8 @@ Shard::Outcome<Answer> Shard::execute(MergePage& page) {
     if (!*merged && !passed_over) passed_over = merged->error();
   }
   if (passed_over) return Result<Answer>(std::unexpected(*std::move(passed_over)));
-  if (page.inventory)
-    if (auto dropped = drop_replaced(page.partition, *page.inventory); !dropped) return std::unexpected(dropped.error());
+  for (const Inventory& inventory : page.inventories)
+    if (auto dropped = drop_replaced(page.partition, inventory); !dropped) return std::unexpected(dropped.error());
   if (!page.seen) return Done{};
   if (page.transferred) slot(page.partition).gained_ms = replaced_.now_ms();
   if (!slot(page.partition).state.seen().covers(*page.seen)) verification_.invalidate(page.partition);

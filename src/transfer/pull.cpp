@@ -126,9 +126,9 @@ Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
     auto held = causal::decode_seen(reply.held);
     if (!held) return std::unexpected(std::move(held.error()));
     const ring::Key last = at_end_ ? ring::Key{.bytes = {}, .token = tokens.last} : after_;
-    page.inventory = std::make_shared<storage::Inventory>(page_after, last, *std::move(seen), *std::move(held));
+    page.inventories.push_back({page_after, last, *std::move(seen), *std::move(held)});
   }
-  if (page.rows.empty() && !at_end_ && !page.inventory) return {};
+  if (page.rows.empty() && !at_end_ && page.inventories.empty()) return {};
   stage_ = Stage::merging;
   waiting_ = step.store(std::move(page));
   return {};
