@@ -10,13 +10,11 @@ sim_include = [src_include, public_include]
 core_objects = []
 foreach room : hash_libs + [
     base_lib, ring_lib, wire_lib, port_lib, node_sound, gateway_core_lib, gateway_redis_lib, large_format_lib, backup_core_lib,
-    causal_sound, storage_sound, links_sound, membership_sound, topology_sound,
-    atomic_sound, coordinator_sound, replica_sound, handoff_sound, transfer_sound, repair_sound, recovery_sound]
+    causal_sound, storage_sound, links_sound, request_protocols_sound, cluster_protocols_sound]
   core_objects += room.extract_all_objects(recursive: false)
 endforeach
 planted_core_lib = static_library('planted_core',
-  causal_planted, storage_planted, links_planted, membership_planted, topology_planted, coordinator_planted,
-  atomic_planted, replica_planted, handoff_planted, transfer_planted, repair_planted, recovery_planted, node_planted,
+  causal_planted, storage_planted, links_planted, protocols_planted, node_planted,
   objects: core_objects,
   include_directories: src_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <string>
 
-#include "membership/bounds.hpp"
 #include "membership/health.hpp"
 #include "membership/suspicion.hpp"
+#include "support/gossip_bounds.hpp"
 #include "support/gossip_clusters.hpp"
 #include "support/lone_member.hpp"
 

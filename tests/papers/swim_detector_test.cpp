@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "membership/bounds.hpp"
+#include "support/gossip_bounds.hpp"
 #include "support/gossip_clusters.hpp"
 #include "support/lone_member.hpp"
 #include "wire/codec.hpp"

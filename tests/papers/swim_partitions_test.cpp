@@ -4,8 +4,8 @@
 #include <numeric>
 #include <span>
 
-#include "membership/bounds.hpp"
 #include "membership/suspicion.hpp"
+#include "support/gossip_bounds.hpp"
 #include "support/gossip_clusters.hpp"
 #include "support/lone_member.hpp"
 

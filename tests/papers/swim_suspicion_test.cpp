@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "membership/bounds.hpp"
 #include "membership/suspicion.hpp"
+#include "support/gossip_bounds.hpp"
 #include "support/gossip_clusters.hpp"
 #include "support/lone_member.hpp"
 

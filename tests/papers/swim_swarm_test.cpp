@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "membership/bounds.hpp"
+#include "support/gossip_bounds.hpp"
 #include "support/gossip_clusters.hpp"
 
 /// The two promises of SWIM together, after any history: once the network is quiet, everybody who is up

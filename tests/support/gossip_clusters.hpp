@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "membership/bounds.hpp"
+#include "support/gossip_bounds.hpp"
 #include "support/gossip_network.hpp"
 
 namespace starling::test {

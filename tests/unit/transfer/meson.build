@@ -1,4 +1,4 @@
 test('unit transfer',
      executable('unit_transfer', 'fed_together_test.cpp', 'moving_test.cpp',
-                dependencies: [repair, causal, storage, test_main]),
+                dependencies: [protocols, causal, storage, test_main]),
      suite: 'unit')
