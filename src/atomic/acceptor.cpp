@@ -30,10 +30,9 @@ Epoch epoch_of(const Acceptor::Request& request) {
 std::optional<causal::Dot> dot_of(const wire::AtomicAccept& accept) {
   ByteReader in(accept.object);
   for (std::uint64_t left = causal::skip_to_siblings(in); left > 0 && !in.failed(); --left) {
-    const causal::Sibling sibling = causal::read_sibling_head(in);
-    if (sibling.tombstone) continue;
-    if (sibling.hlc == accept.round && !in.failed()) return sibling.dot;
-    in.sized_bytes();
+    BytesView value;
+    const causal::Sibling sibling = causal::read_sibling(in, value);
+    if (!sibling.tombstone && sibling.hlc == accept.round && !in.failed()) return sibling.dot;
   }
   return std::nullopt;
 }

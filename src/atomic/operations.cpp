@@ -4,7 +4,6 @@
 #include <charconv>
 #include <string>
 
-#include "base/byte_stream.hpp"
 #include "base/hash.hpp"
 #include "base/planted.hpp"
 
@@ -79,13 +78,10 @@ void remove_value(Register& state, const ClusterTime& time, std::uint64_t versio
 }  // namespace
 
 std::uint64_t fingerprint_of(const Operation& operation, Token key) {
-  ByteWriter out(10 * sizeof(std::uint64_t));
-  for (const std::uint64_t word : {operation.request_id, key.value, static_cast<std::uint64_t>(operation.kind),
-                                   hash64(operation.value), static_cast<std::uint64_t>(operation.addend),
-                                   operation.if_version.value_or(UINT64_MAX), operation.ttl_ms.value_or(UINT64_MAX),
-                                   operation.expires, std::uint64_t{operation.keep_ttl}, operation.version_min})
-    out.fixed64(word);
-  return hash64(std::move(out).take());
+  return hash_words(operation.request_id, key.value, static_cast<std::uint64_t>(operation.kind),
+                    hash64(operation.value), static_cast<std::uint64_t>(operation.addend),
+                    operation.if_version.value_or(UINT64_MAX), operation.ttl_ms.value_or(UINT64_MAX), operation.expires,
+                    std::uint64_t{operation.keep_ttl}, operation.version_min);
 }
 
 std::uint64_t initial_version(std::uint64_t round, const ClusterTime& time) {

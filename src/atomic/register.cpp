@@ -5,14 +5,11 @@
 #include "atomic/retired_receipts.hpp"
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
+#include "ring/register_head.hpp"
 
 namespace starling::atomic {
 
 namespace {
-
-// storage/outline.cpp reads these formats too.
-constexpr std::uint8_t retiring_format = 1;
-constexpr std::uint8_t register_format = 2;
 
 Bytes encode_receipts_and_queue(const Register& state) {
   ByteWriter out(encode(state.receipts), 0);
@@ -32,13 +29,15 @@ bool decode_receipts_and_queue(BytesView bytes, Register& state) {
 
 Result<Register> from_sibling(const causal::Sibling& sibling) {
   ByteReader in(sibling.value);
-  const std::uint8_t format = in.byte();
-  Register state{.ballot = {Epoch{in.varint()}, sibling.hlc}, .version = in.varint(), .expires = sibling.expires};
-  if (format == retiring_format)
-    read_retiring(in, state);
-  else
-    in.require(format == register_format && decode_receipts_and_queue(in.sized_bytes(), state));
-  if (in.byte() != 0) state.value = in.sized_bytes();
+  const ring::RegisterHead head = ring::read_register_head(in);
+  Register state{.ballot = {head.epoch, sibling.hlc},
+                 .version = head.version,
+                 .expires = sibling.expires,
+                 .retiring = head.retiring};
+  for (const auto& [fingerprint, version, counter] : head.short_receipts)
+    state.receipts.add(from_wire({fingerprint, version, counter}));
+  if (!head.retiring) in.require(decode_receipts_and_queue(head.receipts_and_queue, state));
+  if (head.has_value) state.value = in.sized_bytes();
   in.require(state.value || state.queue.empty());
   if (!in.finished()) return fail(ErrorCode::malformed, "the row of an atomic key cannot be decoded");
   return state;
@@ -50,22 +49,22 @@ bool outranks(Ballot a, Ballot b) { return planted(Bug::ballot_without_version) 
 
 causal::Sibling to_sibling(const Register& state) {
   ensure(state.queue.empty() || (state.value && !state.retiring), "values wait only for a key that exists");
-  const Bytes middle = state.retiring ? encode_retiring(state) : encode_receipts_and_queue(state);
-  ByteWriter out(5 * varint_bytes_max + middle.size() + (state.value ? state.value->size() : 0));
-  out.byte(state.retiring ? retiring_format : register_format);
-  out.varint(state.ballot.epoch.value);
-  out.varint(state.version);
-  state.retiring ? out.bytes(middle) : out.sized_bytes(middle);
-  out.byte(state.value ? 1 : 0);
+  const Bytes middle = state.retiring ? Bytes() : encode_receipts_and_queue(state);
+  const ring::RegisterHead head{
+      .epoch = state.ballot.epoch,
+      .version = state.version,
+      .retiring = state.retiring,
+      .short_receipts = state.retiring ? short_receipts(state) : std::vector<ring::ShortReceipt>(),
+      .receipts_and_queue = middle,
+      .has_value = state.value.has_value()};
+  ByteWriter out((5 + 3 * head.short_receipts.size()) * varint_bytes_max + middle.size() +
+                 (state.value ? state.value->size() : 0));
+  ring::write_register_head(out, head);
   if (state.value) out.sized_bytes(*state.value);
   return {.dot = {}, .hlc = state.ballot.round, .value = std::move(out).take(), .expires = state.expires};
 }
 
-Ballot ballot_of(const causal::Sibling& proposal) {
-  ByteReader in(proposal.value);
-  in.byte();  // format
-  return {Epoch{in.varint()}, proposal.hlc};
-}
+Ballot ballot_of(const causal::Sibling& proposal) { return {ring::register_epoch(proposal.value), proposal.hlc}; }
 
 const causal::Sibling* top_sibling(const causal::Object& row) {
   const causal::Sibling* top = nullptr;

@@ -14,10 +14,6 @@ constexpr std::size_t retired_max = 400'000;
 constexpr std::uint8_t undated_page_format = 1;
 constexpr std::uint64_t stored_pages = 128;
 
-wire::AtomicReceipt read_retired(ByteReader& in) {
-  return {in.fixed64(), in.varint(), static_cast<std::int64_t>(in.varint())};
-}
-
 wire::AtomicReceipt to_wire(const Receipt& receipt) {
   wire::AtomicReceipt retired{receipt.fingerprint, receipt.version};
   std::from_chars(receipt.reply.data(), receipt.reply.data() + receipt.reply.size(), retired.counter);
@@ -30,24 +26,12 @@ Receipt from_wire(const wire::AtomicReceipt& receipt) {
   return {receipt.fingerprint, receipt.version, std::to_string(receipt.counter)};
 }
 
-Bytes encode_retiring(const Register& state) {
-  const auto& receipts = state.receipts.others.entries;
-  ByteWriter out(varint_bytes_max * (2 + 3 * receipts.size()));
-  out.varint(receipts.size());
-  for (const Receipt& receipt : receipts) {
-    out.fixed64(receipt.fingerprint);
-    out.varint(receipt.version);
-    out.varint(static_cast<std::uint64_t>(to_wire(receipt).counter));
-  }
-  out.varint(state.retiring.value_or(0));
-  return std::move(out).take();
-}
-
-void read_retiring(ByteReader& in, Register& state) {
-  const std::size_t count = in.count(sizeof(Receipt::fingerprint));
-  for (std::size_t i = 0; i < count; ++i) state.receipts.add(from_wire(read_retired(in)));
-  state.retiring = in.varint();
-  in.require(state.retiring <= count);
+std::vector<ring::ShortReceipt> short_receipts(const Register& state) {
+  std::vector<ring::ShortReceipt> receipts;
+  receipts.reserve(state.receipts.others.entries.size());
+  for (const Receipt& receipt : state.receipts.others.entries)
+    receipts.push_back({receipt.fingerprint, receipt.version, to_wire(receipt).counter});
+  return receipts;
 }
 
 std::vector<wire::AtomicReceipt> retiring_receipts(const Register& state) {
@@ -75,7 +59,8 @@ RetiredReceipts::RetiredReceipts(const std::map<std::string, Bytes>& records, In
     const std::uint64_t page = in.varint();
     for (std::size_t left = in.count(sizeof(Receipt::fingerprint)); left > 0; --left) {
       in.varint();  // partition
-      add(std::array{read_retired(in)}, now);
+      const auto [fingerprint, version, counter] = ring::read_short_receipt(in);
+      add(std::array{wire::AtomicReceipt{fingerprint, version, counter}}, now);
     }
     saved_ms[page] = saved;
     last_page_ = std::max(last_page_, page);

@@ -13,11 +13,6 @@ namespace {
 constexpr Duration tick = 10ms;
 constexpr Duration sweep_timeout = 2s;
 
-BytesView record_named(const storage::BootRecord& boot, const char* name) {
-  const auto found = boot.records.find(name);
-  return found == boot.records.end() ? BytesView() : found->second;
-}
-
 }  // namespace
 
 struct Service::Roles {
@@ -25,9 +20,9 @@ struct Service::Roles {
       : self(boot.node),
         last_request(port::first_request(port::Room::atomic, boot.nonce)),
         clock(now),
-        ceiling(record_named(boot, Ceiling::record_name)),
+        ceiling(boot.record(Ceiling::record_name)),
         retired(boot.records, now),
-        sync(ceiling, record_named(boot, storage::witnessed_votes_record), !boot.damage.empty() || !boot.lost.empty(),
+        sync(ceiling, boot.record(storage::witnessed_votes_record), !boot.damage.empty() || !boot.lost.empty(),
              recovering),
         proposer(ceiling, acceptor, sync, retired, clock, Random(boot.nonce)),
         router(Random(~boot.nonce)) {}

@@ -4,6 +4,7 @@
 
 #include "backup/partition_file.hpp"
 #include "backup/saved_atomic.hpp"
+#include "ring/key.hpp"
 
 namespace starling::backup {
 
@@ -69,9 +70,7 @@ void BackupReader::report(const Failure& damage) {
 }
 
 std::optional<SavedKey> BackupReader::check(const Record& record) {
-  const std::size_t separator = record.key.find('\0');
-  const auto bucket = std::string_view(record.key).substr(0, separator);
-  const auto key = std::string_view(record.key).substr(separator + 1);
+  const auto [bucket, key] = ring::split_names(record.key);
   if (!is_client_key(record) || !selects(buckets_, bucket) || !key.starts_with(prefix_)) return std::nullopt;
   ++(record.values > 0 ? counts_.keys : counts_.deleted);
   auto saved = catalog_.resolve(record);

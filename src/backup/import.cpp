@@ -8,6 +8,7 @@
 
 #include "backup/core/steps.hpp"
 #include "backup/key_import.hpp"
+#include "ring/key.hpp"
 #include "text/line_reader.hpp"
 
 namespace starling::backup {
@@ -123,7 +124,7 @@ class Import {
   }
 
   void submit(ExportedKey& item) {
-    const std::string id = item.bucket + '\0' + item.key;
+    const std::string id = ring::join_names(item.bucket, item.key);
     while (!claim(id)) writer_.finish();
     std::size_t bytes = id.size();
     for (const std::string& value : item.values) bytes += value.size();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/byte_stream.hpp"
+#include "ring/key.hpp"
 
 namespace starling::backup {
 
@@ -24,13 +25,13 @@ Record atomic_record(const api::AtomicItem& item) {
   state.varint(item.expires_ms);
   state.sized_bytes(item.value);
   if (!item.receipts.empty()) state.sized_bytes(item.receipts);
-  return {item.bucket + '\0' + item.key, {std::move(state).take()}, 1};
+  return {ring::join_names(item.bucket, item.key), {std::move(state).take()}, 1};
 }
 
 std::optional<api::AtomicItem> atomic_in(const Record& record) {
-  const std::size_t separator = record.key.find('\0');
-  if (separator == Bytes::npos || record.states.size() != 1) return std::nullopt;
-  api::AtomicItem item{{}, record.key.substr(separator + 1), record.key.substr(0, separator)};
+  const auto [bucket, key] = ring::split_names(record.key);
+  if (key.empty() || record.states.size() != 1) return std::nullopt;
+  api::AtomicItem item{{}, Bytes(key), Bytes(bucket)};
   ByteReader state(record.states.front());
   item.version = state.varint();
   item.expires_ms = state.varint();

@@ -65,6 +65,13 @@ class ByteWriter {
   std::size_t size_{};  ///< so much of it is written
 };
 
+/// Returns the encoding of a single varint.
+inline Bytes encode_varint(std::uint64_t value) {
+  ByteWriter out(varint_bytes_max);
+  out.varint(value);
+  return std::move(out).take();
+}
+
 /// Reads what a ByteWriter wrote, from anybody. The first thing that is wrong makes it fail for
 /// good: it then yields zeros and empty views, so a decoder checks once, at its end. Only the
 /// shortest form of an integer is taken, so that equal values have one encoding.
@@ -110,6 +117,8 @@ class ByteReader {
     failed_ = true;
     rest_ = {};
   }
+  /// Returns the bytes that are not read yet.
+  BytesView rest() const { return rest_; }
   bool failed() const { return failed_; }
   /// Everything was read and nothing was wrong.
   bool finished() const { return !failed_ && rest_.empty(); }

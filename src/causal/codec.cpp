@@ -162,13 +162,6 @@ void write(ByteWriter& out, const Sibling& sibling) {
   if (!sibling.tombstone) out.sized_bytes(sibling.value);
 }
 
-/// Its value stays where it is.
-Sibling read_sibling(ByteReader& in, BytesView& value) {
-  Sibling sibling = read_sibling_head(in);
-  value = sibling.tombstone ? BytesView{} : in.sized_bytes();
-  return sibling;
-}
-
 void write(ByteWriter& out, const Object& object) {
   write(out, object.context);
   out.varint(object.siblings.size());

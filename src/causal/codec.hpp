@@ -41,5 +41,11 @@ Result<PartitionState> decode_partition_state(BytesView bytes);
 std::uint64_t skip_to_siblings(ByteReader& in);
 /// Reads a sibling without its value, which follows with its length unless the sibling is a tombstone.
 Sibling read_sibling_head(ByteReader& in);
+/// Reads a whole sibling. Its value is not copied: `value` becomes a view of it.
+inline Sibling read_sibling(ByteReader& in, BytesView& value) {
+  Sibling sibling = read_sibling_head(in);
+  value = sibling.tombstone ? BytesView{} : in.sized_bytes();
+  return sibling;
+}
 
 }  // namespace starling::causal

@@ -1,11 +1,8 @@
 #include "causal/object.hpp"
 
 #include <algorithm>
-#include <array>
-#include <bit>
 #include <utility>
 
-#include "base/byte_stream.hpp"
 #include "base/ensure.hpp"
 #include "base/hash.hpp"
 #include "base/planted.hpp"
@@ -92,9 +89,7 @@ namespace {
 
 /// 0 for no dots, and for nothing else.
 std::uint64_t hash_with(std::uint64_t hash, Dot dot) {
-  const std::array words{little_endian(hash), little_endian(dot.actor.value), little_endian(dot.n)};
-  const auto bytes = std::bit_cast<std::array<char, sizeof words>>(words);
-  const std::uint64_t next = hash64({bytes.data(), bytes.size()});
+  const std::uint64_t next = hash_words(hash, dot.actor.value, dot.n);
   return next == 0 ? 1 : next;
 }
 

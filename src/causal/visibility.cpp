@@ -13,6 +13,11 @@ namespace {
 
 constexpr std::size_t target_bytes = 16;
 
+void write_target(ByteWriter& out, Dot dot) {
+  out.fixed64(dot.actor.value);
+  out.fixed64(dot.n);
+}
+
 template <class Predicate>
 bool any_target(const Sibling& touch, Predicate predicate) {
   ByteReader in(touch.value);
@@ -126,11 +131,17 @@ bool remove_expired(Object& filled, std::uint64_t now, bool latest_bucket) {
 
 Bytes touch_targets(const Object& object, std::uint64_t now) {
   ByteWriter out(object.siblings.size() * target_bytes);
-  for (const Sibling& sibling : object.siblings) {
-    if (!is_value(sibling) || has_expired(object, sibling, now)) continue;
-    out.fixed64(sibling.dot.actor.value);
-    out.fixed64(sibling.dot.n);
-  }
+  for (const Sibling& sibling : object.siblings)
+    if (is_value(sibling) && !has_expired(object, sibling, now)) write_target(out, sibling.dot);
+  return std::move(out).take();
+}
+
+Bytes renamed_targets(const Sibling& touch, const std::map<Dot, Dot>& dots) {
+  ByteWriter out(touch.value.size());
+  any_target(touch, [&](Dot target) {
+    if (const auto found = dots.find(target); found != dots.end()) write_target(out, found->second);
+    return false;
+  });
   return std::move(out).take();
 }
 

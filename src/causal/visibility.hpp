@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "causal/object.hpp"
@@ -47,6 +48,8 @@ bool remove_expired(Object& filled, std::uint64_t now, bool latest_bucket);
 
 /// Returns the content of a touch record for all values that have not expired.
 Bytes touch_targets(const Object& object, std::uint64_t now);
+/// Returns the content of a touch record with each dot replaced by its entry in `dots`. Other dots are left out.
+Bytes renamed_targets(const Sibling& touch, const std::map<Dot, Dot>& dots);
 /// Removes the touch records whose values are all gone, or touched again by the sibling `newest`.
 void remove_obsolete_touches(Object& filled, Dot newest = {});
 

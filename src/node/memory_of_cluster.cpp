@@ -12,11 +12,6 @@ namespace starling::node {
 
 namespace {
 
-Bytes record(const storage::BootRecord& boot, const char* name) {
-  auto found = boot.records.find(name);
-  return found == boot.records.end() ? Bytes{} : found->second;
-}
-
 std::string unreadable(const char* what, const std::string& why) {
   return fmt::format("the {} in the data directory cannot be read ({}). {}", what, why, start_over_advice);
 }
@@ -25,13 +20,13 @@ std::string unreadable(const char* what, const std::string& why) {
 
 MemoryOfCluster recall(const storage::BootRecord& boot) {
   MemoryOfCluster memory;
-  const Bytes cluster = record(boot, topology::cluster_record_name);
-  const Bytes ring = record(boot, topology::ring_record_name);
-  memory.vote = record(boot, topology::Acceptor::record_name);
-  memory.incarnation = record(boot, topology::Incarnation::record_name);
-  memory.pending_founding = record(boot, topology::proposal_record_name);
-  memory.invitation = record(boot, topology::invitation_record_name);
-  memory.fenced = !record(boot, fence_record_name).empty();
+  const BytesView cluster = boot.record(topology::cluster_record_name);
+  const BytesView ring = boot.record(topology::ring_record_name);
+  memory.vote = boot.record(topology::Acceptor::record_name);
+  memory.incarnation = boot.record(topology::Incarnation::record_name);
+  memory.pending_founding = boot.record(topology::proposal_record_name);
+  memory.invitation = boot.record(topology::invitation_record_name);
+  memory.fenced = !boot.record(fence_record_name).empty();
   if (ring.empty()) {
     // Without a ring the cluster was never decided, unless what is missing here has been damaged.
     if (!boot.lost.empty()) memory.unreadable = unreadable("ring", "it was not among the salvaged records");
@@ -55,7 +50,7 @@ MemoryOfCluster recall(const storage::BootRecord& boot) {
 std::vector<wire::MemberUpdate> known_members(const storage::BootRecord& boot, const topology::ClusterRecord& cluster) {
   std::map<NodeId, wire::MemberUpdate> known;
   for (const auto& contact : cluster.contacts) known[contact.node] = {.node = contact.node, .peer = contact.peer};
-  for (auto& member : decode_book(record(boot, book_record_name))) known[member.node] = std::move(member);
+  for (auto& member : decode_book(boot.record(book_record_name))) known[member.node] = std::move(member);
   known.erase(boot.node);
   std::vector<wire::MemberUpdate> list;
   for (auto& [id, member] : known) list.push_back(std::move(member));

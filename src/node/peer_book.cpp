@@ -1,5 +1,6 @@
 #include "node/peer_book.hpp"
 
+#include "base/byte_order.hpp"
 #include "wire/codec.hpp"
 
 namespace starling::node {
@@ -8,7 +9,7 @@ Bytes encode_book(const std::vector<wire::MemberUpdate>& members) {
   Bytes out;
   for (const auto& member : members) {
     const Bytes bytes = wire::encode_kept(member);
-    for (int shift = 24; shift >= 0; shift -= 8) out.push_back(static_cast<char>(bytes.size() >> shift));
+    append_big_endian(out, bytes.size(), 4);
     out += bytes;
   }
   return out;
@@ -17,8 +18,7 @@ Bytes encode_book(const std::vector<wire::MemberUpdate>& members) {
 std::vector<wire::MemberUpdate> decode_book(BytesView bytes) {
   std::vector<wire::MemberUpdate> members;
   while (bytes.size() >= 4) {
-    std::size_t size = 0;
-    for (char byte : bytes.substr(0, 4)) size = size << 8 | static_cast<std::uint8_t>(byte);
+    const std::size_t size = from_big_endian(bytes.substr(0, 4));
     bytes.remove_prefix(4);
     if (size > bytes.size()) break;
     if (auto member = wire::decode_kept_member(bytes.substr(0, size))) members.push_back(std::move(*member));

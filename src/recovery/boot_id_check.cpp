@@ -36,9 +36,7 @@ BootIdCheck::BootIdCheck(const storage::BootRecord& boot, Address peer, port::Ti
       unknown_until_{boot.generation.value - 1},
       elsewhere_(boot.elsewhere),
       tickets_(tickets) {
-  const auto record = boot.records.find(record_name);
-  if (record == boot.records.end()) return;
-  ByteReader in(record->second);
+  ByteReader in(boot.record(record_name));
   const wire::BootId told{Generation{in.varint()}, in.fixed64()};
   const std::uint64_t start_before = in.varint();
   if (!in.finished()) return;

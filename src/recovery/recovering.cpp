@@ -32,7 +32,7 @@ bool overlaps(const storage::TokenRange& range, const ring::Ring& ring, Partitio
 }  // namespace
 
 Recovering::Recovering(const storage::BootRecord& boot) : lost_(boot.lost) {
-  if (const auto kept = boot.records.find(record_name); kept != boot.records.end()) decode(kept->second, partitions_);
+  decode(boot.record(record_name), partitions_);
 }
 
 void Recovering::start(bool in_doubt, const ring::Ring& ring, NodeId self, port::Tickets& tickets, port::Outbox& out) {

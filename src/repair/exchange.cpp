@@ -91,7 +91,6 @@ std::optional<Exchange::Traffic> Exchange::on_storage(port::Ticket ticket, Resul
 }
 
 std::uint64_t Exchange::push(One one, const causal::Object& merged, Pace& pace, Step& step) {
-  ++exchanged_;
   step.out.notice(port::NoticeKind::key_exchanged);
   if (causal::fingerprint(merged) == one.theirs) return 0;
   Bytes object = causal::encode(merged);

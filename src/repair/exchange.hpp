@@ -39,7 +39,6 @@ class Exchange {
   std::optional<Traffic> on_reply(NodeId from, const wire::MergeReply& reply, const Pace& pace, Step& step);
 
   /// By all exchanges so far.
-  std::uint64_t keys() const { return exchanged_; }
   std::uint64_t bytes_sent() const { return bytes_sent_; }
 
  private:
@@ -61,7 +60,6 @@ class Exchange {
   std::map<port::Ticket, One> reading_;
   std::map<wire::RequestId, One> pushed_;
   Instant deadline_;
-  std::uint64_t exchanged_{};
   std::uint64_t bytes_sent_{};
 };
 

@@ -311,7 +311,6 @@ Status Repair::status(const View& view) const {
   status.rows_pulled = pull_.rows();
   status.bytes_pulled = pull_.bytes();
   status.bytes_pushed = transfer_.bytes_sent() + exchange_.bytes_sent();
-  status.keys_exchanged = exchange_.keys();
   status.tombstones_reaped = reaper_.reaped();
   return status;
 }

@@ -13,18 +13,10 @@ Duration pause(const Step& step) {
   return step.config.scrub_period / static_cast<std::int64_t>(partitions);
 }
 
-Bytes encode(PartitionId partition) {
-  ByteWriter out(varint_bytes_max);
-  out.varint(partition.value);
-  return std::move(out).take();
-}
-
 }  // namespace
 
 Scrub::Scrub(const storage::BootRecord& boot) {
-  const auto kept = boot.records.find(record_name);
-  if (kept == boot.records.end()) return;
-  ByteReader in(kept->second);
+  ByteReader in(boot.record(record_name));
   const std::uint64_t partition = in.varint();
   if (in.finished()) last_ = PartitionId{static_cast<std::uint16_t>(partition)};
 }
@@ -39,7 +31,7 @@ void Scrub::on_timer(const std::vector<PartitionId>& held, Trees& trees, Step& s
   const auto after = last_ ? std::ranges::upper_bound(held, *last_) : held.begin();
   last_ = after == held.end() ? held.front() : *after;
   step.store(storage::DropTree{*last_});
-  step.store(storage::SaveRecord{record_name, encode(*last_)});
+  step.store(storage::SaveRecord{record_name, encode_varint(last_->value)});
   trees.want(*last_);
 }
 

@@ -28,11 +28,9 @@ struct Status {
   };
   std::vector<Pair> pairs;  ///< by peer, then by partition
   std::vector<Waiting> waiting;
-  std::uint64_t looks{};  ///< compared with others, at whosever wish
   std::uint64_t rows_pulled{};
   std::uint64_t bytes_pulled{};
   std::uint64_t bytes_pushed{};    ///< sent to others who pulled or lacked it
-  std::uint64_t keys_exchanged{};  ///< that differed though both had seen the same
   std::uint64_t tombstones_reaped{};
 };
 

@@ -38,16 +38,12 @@ Result<Key> Key::make(BytesView bucket, BytesView key) {
   if (auto checked = check(bucket, key); !checked) return std::unexpected(std::move(checked.error()));
   if (bucket == reserved_bucket && key.starts_with(atomic_prefix))
     return fail(ErrorCode::invalid, "the cluster keeps that bucket for itself: choose another name");
-  Bytes bytes;
-  bytes.reserve(bucket.size() + 1 + key.size());
-  bytes.append(bucket).push_back(separator);
-  bytes.append(key);
-  return placed(std::move(bytes));
+  return placed(join_names(bucket, key));
 }
 
 Result<Key> Key::make_atomic(BytesView bucket, BytesView key) {
   if (auto checked = check(bucket, key); !checked) return std::unexpected(std::move(checked.error()));
-  return placed(fmt::format("{1}{0}{2}{3}{0}{4}", separator, reserved_bucket, atomic_prefix, bucket, key));
+  return placed(join_atomic_names(bucket, key));
 }
 
 Result<Key> Key::from_bytes(Bytes bytes) {
@@ -59,14 +55,7 @@ Result<Key> Key::from_bytes(Bytes bytes) {
   return placed(std::move(bytes));
 }
 
-BytesView Key::bucket() const {
-  const BytesView names = client_names(bytes, kind);
-  return names.substr(0, names.find(separator));
-}
-
-BytesView Key::key() const {
-  const BytesView names = client_names(bytes, kind);
-  return names.substr(names.find(separator) + 1);
-}
+BytesView Key::bucket() const { return split_names(client_names(bytes, kind)).bucket; }
+BytesView Key::key() const { return split_names(client_names(bytes, kind)).key; }
 
 }  // namespace starling::ring

@@ -12,6 +12,42 @@ namespace starling::ring {
 inline constexpr std::size_t key_bytes_max = 4096;
 inline constexpr std::size_t bucket_bytes_max = 255;
 
+struct KeyNames {
+  BytesView bucket, key;
+};
+/// Returns the joined form of the names (Key::bytes), unchecked. For a prefix of a key it returns a prefix.
+inline Bytes join_names(BytesView bucket, BytesView key) {
+  Bytes bytes;
+  bytes.reserve(bucket.size() + 1 + key.size());
+  bytes.append(bucket).push_back('\0');
+  bytes.append(key);
+  return bytes;
+}
+/// Returns the joined form of an atomic key, likewise.
+inline Bytes join_atomic_names(BytesView bucket, BytesView key) {
+  Bytes bytes = join_names(reserved_bucket, atomic_prefix);
+  bytes.reserve(bytes.size() + bucket.size() + 1 + key.size());
+  bytes.append(bucket).push_back('\0');
+  bytes.append(key);
+  return bytes;
+}
+/// Undoes join_names(). Without a separator, the key is empty.
+inline KeyNames split_names(BytesView joined) {
+  const std::size_t end = joined.find('\0');
+  return {joined.substr(0, end), end == BytesView::npos ? BytesView() : joined.substr(end + 1)};
+}
+
+/// Returns the prefix that all keys of this key's space share. A key space holds a bucket's ordinary keys, its atomic
+/// keys, or one other kind of reserved key. Returns nothing for a prefix too short to name one.
+inline BytesView key_space_of(BytesView key) {
+  constexpr std::size_t kind_end = reserved_bucket.size() + 2;
+  const KeyKind kind = classify(key);
+  if (kind != KeyKind::client && kind != KeyKind::atomic)
+    return key.substr(0, key.size() < kind_end ? 0 : kind_end);
+  const std::size_t separator = key.find('\0', kind == KeyKind::atomic ? kind_end : 0);
+  return key.substr(0, separator == BytesView::npos ? 0 : separator + 1);
+}
+
 /// A key of a bucket and its place in the hash space, computed once where a request enters.
 /// `bytes` is bucket, 0, key: ordered by bucket first; a bucket has no zero byte, a key may.
 struct Key {

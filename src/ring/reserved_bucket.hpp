@@ -19,8 +19,6 @@ inline constexpr BytesView atomic_prefix = "a";
 
 /// The size of every chunk of a value but the last.
 inline constexpr std::size_t chunk_bytes = 256 * 1024;
-/// Starts a stored value that is a manifest or has a content type.
-inline constexpr BytesView envelope_magic{"\xff\x08\x9d\x65\x2a\xfa\x1d\x50\x12\x37\xe1\x68\x66\x05\x8d\x5d", 16};
 
 enum class KeyKind : std::uint8_t {
   client,

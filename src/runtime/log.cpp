@@ -1,5 +1,6 @@
 #include "runtime/log.hpp"
 
+#include <fmt/format.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
@@ -7,6 +8,7 @@
 
 #include "base/ensure.hpp"
 #include "base/printable.hpp"
+#include "runtime/wall_time.hpp"
 
 namespace starling::runtime {
 
@@ -68,11 +70,10 @@ std::vector<std::pair<std::string, std::uint64_t>> Log::counts() const {
 }
 
 void Log::audit(std::string_view json) {
-  if (format_ == LogFormat::text) return logger_->info("audit: {}", json);
-  const auto now =
-      std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
-  logger_->info(R"({{"unix_ms":{},"level":"info","node":"{}","kind":"audit","message":"audit","audit":{}}})",
-                now.count(), node_, json);
+  if (format_ == LogFormat::text) return logger_->log(spdlog::level::info, fmt::format("audit: {}", json));
+  logger_->log(spdlog::level::info,
+               fmt::format(R"({{"unix_ms":{},"level":"info","node":"{}","kind":"audit","message":"audit","audit":{}}})",
+                           wall_time().unix_ms, node_, json));
 }
 
 void Log::write(port::Severity severity, std::string_view kind, std::string_view sentence, NodeId about) {
@@ -86,9 +87,7 @@ void Log::write_line(port::Severity severity, std::string_view kind, std::string
     logger_->log(level, printable(sentence));
     return;
   }
-  const auto now =
-      std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
-  nlohmann::ordered_json line{{"unix_ms", now.count()}, {"level", name_of(severity)}, {"node", node_}};
+  nlohmann::ordered_json line{{"unix_ms", wall_time().unix_ms}, {"level", name_of(severity)}, {"node", node_}};
   if (!kind.empty()) line["kind"] = kind;
   if (about) line["about"] = to_string(about);
   line["message"] = sentence;

@@ -7,6 +7,7 @@
 #include <limits>
 #include <optional>
 
+#include "base/byte_order.hpp"
 #include "base/ensure.hpp"
 #include "security/random.hpp"
 
@@ -32,11 +33,6 @@ std::uint64_t random_gossip_id() {
   std::array<std::uint8_t, 8> bytes{};
   fill_random(bytes);
   return std::bit_cast<std::uint64_t>(bytes);
-}
-
-template <class Number>
-void append_little_endian(Number number, Bytes& out) {
-  for (std::size_t i = 0; i < sizeof number; ++i) out += static_cast<char>(number >> (8 * i));
 }
 
 template <class Number>
@@ -92,9 +88,9 @@ Bytes GossipCipher::encrypt(const Key& key, const Header& header, BytesView data
   GossipNonce nonce{};
   fill_random(std::span(nonce).first(gossip_nonce_bytes));
   Bytes packet(nonce.begin(), nonce.begin() + gossip_nonce_bytes);
-  append_little_endian(header.channel, packet);
-  append_little_endian(header.ticket, packet);
-  append_little_endian(header.counter, packet);
+  append_little_endian(packet, header.channel, sizeof header.channel);
+  append_little_endian(packet, header.ticket, sizeof header.ticket);
+  append_little_endian(packet, header.counter, sizeof header.counter);
   packet += datagram;
   packet.append(gossip_tag_bytes, '\0');
   auto* text = reinterpret_cast<unsigned char*>(packet.data()) + gossip_nonce_bytes;

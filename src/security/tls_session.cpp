@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/byte_order.hpp"
 #include "base/ensure.hpp"
 #include "base/release.hpp"
 #include "security/tls.hpp"
@@ -55,12 +56,6 @@ BIO* new_bio(CallBuffers& buffers) {
   return bio;
 }
 
-std::size_t big_endian(BytesView bytes) {
-  std::size_t number = 0;
-  for (const char byte : bytes) number = number << 8 | static_cast<std::uint8_t>(byte);
-  return number;
-}
-
 }  // namespace
 
 struct TlsSession::State {
@@ -109,7 +104,7 @@ Result<> TlsSession::State::accept_records(BytesView received, Bytes& plaintext)
   const Bytes joined_input = std::exchange(pending, {}).append(received);
   BytesView rest = joined_input;
   while (!established && rest.size() >= record_header_bytes) {
-    const std::size_t length = big_endian(rest.substr(3, 2));
+    const std::size_t length = from_big_endian(rest.substr(3, 2));
     if (length > handshake_bytes_max) return too_large();
     if (rest.size() < record_header_bytes + length) break;
     buffers.input = rest.substr(0, record_header_bytes + length);
@@ -129,7 +124,7 @@ Result<> TlsSession::State::accept_records(BytesView received, Bytes& plaintext)
 bool TlsSession::State::fits_hello_limit(BytesView fragment) {
   if (hello_left == 0) {
     if (fragment.size() < message_header_bytes) return false;
-    hello_left = message_header_bytes + big_endian(fragment.substr(1, 3));
+    hello_left = message_header_bytes + from_big_endian(fragment.substr(1, 3));
   }
   if (hello_left > handshake_bytes_max || fragment.size() > hello_left) return false;
   hello_left -= fragment.size();

@@ -77,7 +77,7 @@ class Booting {
     if (!loaded) return std::unexpected(std::move(loaded.error()));
     boot_.fresh = loaded->empty();
     for (auto& [name, sealed] : *loaded) {
-      if (const auto bytes = unseal(sealed, hash64(name))) {
+      if (const auto bytes = unseal_record(name, sealed)) {
         boot_.records.emplace(name, *bytes);
         continue;
       }

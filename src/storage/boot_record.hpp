@@ -39,6 +39,12 @@ struct BootRecord {
   std::vector<ActorClaim>
       retired;  ///< actors that this boot has put in doubt, and how far other replicas may know them
   std::vector<std::string> damage;  ///< what could not be read and how it was replaced, in words for the log
+
+  /// Returns the record of that name; empty if there is none.
+  BytesView record(const char* name) const {
+    const auto found = records.find(name);
+    return found == records.end() ? BytesView() : found->second;
+  }
 };
 
 }  // namespace starling::storage

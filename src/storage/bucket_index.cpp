@@ -19,15 +19,6 @@ std::uint64_t memory_of(const BucketIndex::Space& space) {
 
 }  // namespace
 
-BytesView key_space_of(BytesView key) {
-  constexpr std::size_t kind_end = ring::reserved_bucket.size() + 2;
-  const ring::KeyKind kind = ring::classify(key);
-  if (kind != ring::KeyKind::client && kind != ring::KeyKind::atomic)
-    return key.substr(0, key.size() < kind_end ? 0 : kind_end);
-  const std::size_t separator = key.find('\0', kind == ring::KeyKind::atomic ? kind_end : 0);
-  return key.substr(0, separator == BytesView::npos ? 0 : separator + 1);
-}
-
 BucketIndex::Id BucketIndex::add(BytesView prefix) {
   if (const auto known = find(prefix)) return *known;
   if (unused_.empty()) {
@@ -78,8 +69,8 @@ std::optional<Token> BucketIndex::next_token(Id id, Token first, Token last) con
 
 Result<> BucketIndex::scan(BytesView prefix, ring::Key after, Token last, const Engine::RowVisitor& visit,
                            const ScanFrom& scan_from) const {
-  if (key_space_of(prefix).empty()) return scan_from(after, visit);
-  const auto id = find(key_space_of(prefix));
+  if (ring::key_space_of(prefix).empty()) return scan_from(after, visit);
+  const auto id = find(ring::key_space_of(prefix));
   if (!id) return {};
   for (auto resume = next_token(*id, after.token, last); resume;) {
     if (*resume != after.token) after = {.bytes = {}, .token = *resume};

@@ -10,15 +10,12 @@
 
 #include "base/ids.hpp"
 #include "causal/bitmap.hpp"
+#include "ring/key.hpp"
 #include "storage/bucket_size.hpp"
 #include "storage/engine.hpp"
 #include "storage/outline.hpp"
 
 namespace starling::storage {
-
-/// Returns the prefix that all keys of this key's space share. A key space holds a bucket's ordinary keys, its atomic
-/// keys, or one other kind of reserved key. Returns nothing for a prefix too short to name one.
-BytesView key_space_of(BytesView key);
 
 /// One of 2^20 equal token ranges. With a billion keys in the cluster it holds a thousand rows.
 struct Cell {

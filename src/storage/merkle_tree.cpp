@@ -1,7 +1,6 @@
 #include "storage/merkle_tree.hpp"
 
 #include <algorithm>
-#include <array>
 #include <bit>
 #include <numeric>
 
@@ -16,9 +15,7 @@ namespace starling::storage {
 namespace {
 
 std::uint64_t hash_of(Token token, causal::Dot dot) {
-  const std::array words{little_endian(token.value), little_endian(dot.actor.value), little_endian(dot.n)};
-  const auto bytes = std::bit_cast<std::array<char, sizeof words>>(words);
-  return hash64({bytes.data(), bytes.size()});
+  return hash_words(token.value, dot.actor.value, dot.n);
 }
 
 /// So many bits a token inside the partition has.

@@ -24,4 +24,16 @@ inline Result<> save_sealed_record(Engine& engine, const std::string& name, Byte
   return engine.save_record(name, bytes);
 }
 
+/// Returns the content of a stored record, or nothing if it is damaged.
+inline std::optional<BytesView> unseal_record(BytesView name, BytesView sealed) { return unseal(sealed, hash64(name)); }
+
+/// Returns the content of one record; empty if it is missing or damaged.
+inline Result<Bytes> load_sealed_record(Engine& engine, BytesView wanted) {
+  const auto stored = engine.load_records();
+  if (!stored) return std::unexpected(stored.error());
+  for (const auto& [name, sealed] : *stored)
+    if (name == wanted) return Bytes(unseal_record(name, sealed).value_or(BytesView()));
+  return Bytes();
+}
+
 }  // namespace starling::storage

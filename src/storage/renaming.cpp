@@ -23,7 +23,7 @@ Result<Loaded> load(Engine& engine) {
   if (!sealed_records) return std::unexpected(std::move(sealed_records.error()));
   Loaded loaded;
   for (const auto& [name, sealed] : *sealed_records) {
-    const auto bytes = unseal(sealed, hash64(name));
+    const auto bytes = unseal_record(name, sealed);
     if (!bytes) return fail(ErrorCode::malformed, "the record \"" + name + "\" in the data directory is damaged");
     if (name == identity_record) loaded.identity = decode_identity(*bytes).value_or(Identity{});
     if (!name.starts_with(reserved_prefix)) loaded.records.emplace(name, *bytes);

@@ -1,10 +1,7 @@
 #include "storage/replaced_writes.hpp"
 
 #include <algorithm>
-#include <array>
-#include <bit>
 
-#include "base/byte_stream.hpp"
 #include "base/hash.hpp"
 #include "base/request_name.hpp"
 #include "causal/retry_record.hpp"
@@ -14,9 +11,7 @@ namespace starling::storage {
 namespace {
 
 Token write_fingerprint(std::uint64_t generation, const ring::Key& key, std::uint64_t request) {
-  const std::array words{little_endian(generation), little_endian(key.token.value), little_endian(request)};
-  const auto bytes = std::bit_cast<std::array<char, sizeof words>>(words);
-  return Token{hash64({bytes.data(), bytes.size()})};
+  return Token{hash_words(generation, key.token.value, request)};
 }
 
 }  // namespace

@@ -27,11 +27,9 @@ bool seen_by_all(causal::Dot dot, const std::vector<causal::Seen>& witnesses) {
 }  // namespace
 
 Result<> Shard::load_reaped_ms() {
-  const auto records = engine_->load_records();
-  if (!records) return std::unexpected(records.error());
-  reaped_ms_ = 0;
-  for (const auto& [name, sealed] : *records)
-    if (name == reaped_record) reaped_ms_ = ByteReader(unseal(sealed, hash64(name)).value_or(BytesView())).varint();
+  const auto record = load_sealed_record(*engine_, reaped_record);
+  if (!record) return std::unexpected(record.error());
+  reaped_ms_ = ByteReader(*record).varint();
   return {};
 }
 
@@ -96,9 +94,7 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
     answer.rows_gone += says_nothing ? 1 : 0;
   }
   if (reaped_ms_ != reaped_before) {
-    ByteWriter out(varint_bytes_max);
-    out.varint(reaped_ms_);
-    if (auto saved = save_sealed_record(*engine_, reaped_record, std::move(out).take()); !saved)
+    if (auto saved = save_sealed_record(*engine_, reaped_record, encode_varint(reaped_ms_)); !saved)
       return std::unexpected(std::move(saved.error()));
   }
   answer.more = slot.index->reaped_to() != slot.index->start();

@@ -8,14 +8,10 @@
 namespace starling::storage {
 
 Result<> Verification::load(Engine& engine) {
-  const auto stored = engine.load_records();
+  const auto stored = load_sealed_record(engine, record_name);
   if (!stored) return std::unexpected(stored.error());
   stamps_.clear();
-  for (const auto& [name, sealed] : *stored) {
-    if (name != record_name) continue;
-    for (ByteReader in(unseal(sealed, hash64(name)).value_or(BytesView())); !in.failed() && !in.finished();)
-      invalidate({static_cast<std::uint16_t>(in.varint())});
-  }
+  for (ByteReader in(*stored); !in.failed() && !in.finished();) invalidate({static_cast<std::uint16_t>(in.varint())});
   changed_ = false;
   return {};
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/byte_order.hpp"
+
 namespace starling::topology {
 
 namespace {
@@ -10,14 +12,9 @@ namespace {
 constexpr std::size_t head_bytes = 8 + 16 + 8;
 constexpr std::size_t contact_bytes = 8 + 16 + 2;
 
-void put_int(std::uint64_t value, int bytes, Bytes& out) {
-  for (int shift = (bytes - 1) * 8; shift >= 0; shift -= 8) out.push_back(static_cast<char>(value >> shift));
-}
-
 /// Cuts a big-endian integer from the front.
 std::uint64_t take_int(BytesView& from, std::size_t bytes) {
-  std::uint64_t value = 0;
-  for (char byte : from.substr(0, bytes)) value = value << 8 | static_cast<std::uint8_t>(byte);
+  const std::uint64_t value = from_big_endian(from.substr(0, bytes));
   from.remove_prefix(bytes);
   return value;
 }
@@ -32,13 +29,13 @@ void take_array(BytesView& from, std::array<std::uint8_t, size>& into) {
 
 Bytes encode(const ClusterRecord& record) {
   Bytes out;
-  put_int(record.cluster.value, 8, out);
+  append_big_endian(out, record.cluster.value, 8);
   out.append(record.secret.begin(), record.secret.end());
-  put_int(record.founder.value, 8, out);
+  append_big_endian(out, record.founder.value, 8);
   for (const auto& contact : record.contacts) {
-    put_int(contact.node.value, 8, out);
+    append_big_endian(out, contact.node.value, 8);
     out.append(contact.peer.ip.begin(), contact.peer.ip.end());
-    put_int(contact.peer.port, 2, out);
+    append_big_endian(out, contact.peer.port, 2);
   }
   return out;
 }

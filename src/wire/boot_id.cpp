@@ -1,5 +1,6 @@
 #include "wire/boot_id.hpp"
 
+#include "base/byte_order.hpp"
 #include "base/byte_stream.hpp"
 #include "wire/codec.hpp"
 
@@ -46,8 +47,7 @@ std::optional<BootIdQuery> decode_boot_id_query(BytesView datagram) {
   call.life.generation = {in.fixed64()};
   call.life.nonce = in.fixed64();
   for (std::uint8_t& byte : call.peer.ip) byte = in.byte();
-  call.peer.port = static_cast<std::uint16_t>(in.byte() << 8);
-  call.peer.port = static_cast<std::uint16_t>(call.peer.port | in.byte());
+  call.peer.port = static_cast<std::uint16_t>(from_big_endian(in.bytes(2)));
   seal_datagram(body);
   if (body != datagram) return std::nullopt;
   return call;

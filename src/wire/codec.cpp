@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/byte_order.hpp"
 #include "base/ensure.hpp"
 #include "base/hash.hpp"
 #include "wire/read.hpp"
@@ -41,9 +42,8 @@ Result<T> decode(BytesView bytes, const char* what, Version version) {
 constexpr std::size_t first_datagram_items = 5;
 
 Bytes seal_of(BytesView body) {
-  const std::uint64_t hash = hash64(body);
   Bytes seal;
-  for (std::size_t i = 0; i < datagram_seal_bytes; ++i) seal += static_cast<char>(hash >> (8 * i));
+  append_little_endian(seal, hash64(body), datagram_seal_bytes);
   return seal;
 }
 
@@ -53,8 +53,7 @@ void write(Writer& writer, const Address& address) {
   if (!address) return pack_bin(writer, {});
   const std::size_t from = is_v4_mapped(address) ? v4_mapped_at : 0;
   Bytes bytes(reinterpret_cast<const char*>(address.ip.data() + from), address.ip.size() - from);
-  bytes += static_cast<char>(address.port >> 8);
-  bytes += static_cast<char>(address.port & 0xff);
+  append_big_endian(bytes, address.port, 2);
   pack_bin(writer, bytes);
 }
 

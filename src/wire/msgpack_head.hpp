@@ -40,12 +40,7 @@ template <class Uint>
 Uint load_big_endian(const char* at) {
   Uint value;
   std::memcpy(&value, at, sizeof value);
-  if constexpr (std::endian::native == std::endian::little) {
-    if constexpr (sizeof value == 2) value = __builtin_bswap16(value);
-    if constexpr (sizeof value == 4) value = __builtin_bswap32(value);
-    if constexpr (sizeof value == 8) value = __builtin_bswap64(value);
-  }
-  return value;
+  return std::endian::native == std::endian::little ? std::byteswap(value) : value;
 }
 
 /// A head whose number takes sizeof(Int) bytes after the marker.

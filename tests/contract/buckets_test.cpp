@@ -107,7 +107,7 @@ FOR_EACH_DISK("a scan of a small key space reads little, beside chunks and thous
     for (const auto& [key, row] : wanted) {
       const std::uint64_t before = bytes_read();
       std::size_t visited = 0;
-      REQUIRE(store.disk().engine().scan_beginning({key_space_of(key.bytes)}, {}, last_token, [&](auto...) {
+      REQUIRE(store.disk().engine().scan_beginning({ring::key_space_of(key.bytes)}, {}, last_token, [&](auto...) {
         ++visited;
         return Engine::Visit::go_on;
       }));

@@ -151,7 +151,7 @@ TEST_CASE("a bucket is listed whole after a salvage") {
     ++listed;
     return Engine::Visit::go_on;
   };
-  const Bytes prefix(storage::key_space_of(key(0).bytes));
+  const Bytes prefix(ring::key_space_of(key(0).bytes));
   REQUIRE(log.engine().scan_beginning({.prefix = prefix}, {}, Token{UINT64_MAX}, count));
   CHECK(listed == 20);
 }

@@ -59,7 +59,7 @@ class Survivor {
     for (const auto& space : (*buckets)->spaces()) excess = excess + space.totals;
     const Dump dump = machine_.dump().value();
     for (const auto& [token, key, row] : dump.rows) {
-      const auto space = (*buckets)->find(key_space_of(key));
+      const auto space = (*buckets)->find(ring::key_space_of(key));
       if (!space || !(*buckets)->next_token(*space, token, token)) return "the bucket index lacks a row";
       excess = excess + -RowTotals::of(key, row);
     }

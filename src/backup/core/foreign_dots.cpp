@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/byte_stream.hpp"
 #include "base/hash.hpp"
 #include "base/request_name.hpp"
 #include "causal/fork_mark.hpp"
@@ -15,10 +14,7 @@ namespace starling::backup {
 namespace {
 
 causal::Dot renamed(causal::Dot dot, const Origin& origin) {
-  ByteWriter out(16);
-  out.fixed64(dot.actor.value);
-  out.fixed64(origin.foreign_id);
-  return {ActorId{hash64(std::move(out).take()) | 1}, dot.n};
+  return {ActorId{hash_words(dot.actor.value, origin.foreign_id) | 1}, dot.n};
 }
 
 bool may_collide(const causal::Object& saved, const causal::Object& current, const Origin& origin) {
@@ -38,18 +34,6 @@ causal::Dot dot_in(const causal::Object& current, const causal::Sibling& saved, 
   return current.find(dot) != nullptr || same == current.siblings.end() ? dot : same->dot;
 }
 
-Bytes renamed_targets(BytesView targets, const std::map<causal::Dot, causal::Dot>& dots) {
-  ByteWriter out(targets.size());
-  ByteReader in(targets);
-  for (std::size_t left = targets.size() / 16; left > 0; --left) {
-    const auto target = dots.find({{in.fixed64()}, in.fixed64()});
-    if (target == dots.end()) continue;
-    out.fixed64(target->second.actor.value);
-    out.fixed64(target->second.n);
-  }
-  return std::move(out).take();
-}
-
 std::uint64_t hash_of_write(BytesView key, const causal::Sibling& write) { return hash64(key) ^ write.hlc; }
 
 }  // namespace
@@ -64,7 +48,7 @@ causal::Object joinable(causal::Object saved, const causal::Object& current, con
   for (causal::Sibling& sibling : saved.siblings) {
     if (dots[sibling.dot] != renamed(sibling.dot, origin)) continue;
     sibling.dot = dots[sibling.dot];
-    if (causal::is_touch(sibling)) sibling.value = renamed_targets(sibling.value, dots);
+    if (causal::is_touch(sibling)) sibling.value = causal::renamed_targets(sibling, dots);
     // A replica that has replaced the inherited write would drop this one as a late attempt of it.
     if (names_single_write(sibling.request)) sibling.request ^= origin.foreign_id >> 32;
     result.siblings.push_back(std::move(sibling));

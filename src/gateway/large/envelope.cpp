@@ -5,52 +5,16 @@
 #include <utility>
 
 #include "gateway/large/checksum.hpp"
-#include "ring/reserved_bucket.hpp"
-#include "wire/msgpack_packer.hpp"
-#include "wire/msgpack_reader.hpp"
+#include "ring/envelope.hpp"
 
 namespace starling::gateway::large {
 
 namespace {
 
-/// Random once, and the same for ever. What follows it: [type, manifest or nil], and then the bytes of a plain value.
-constexpr BytesView magic = ring::envelope_magic;
+static_assert(UploadId::bytes == ring::upload_id_bytes);
 
-/// storage/outline.cpp reads the value's size from this encoding.
-void pack(wire::Packer& packer, const Manifest& manifest) {
-  packer.pack_array(3);
-  wire::pack_bin(packer, encode(manifest.upload));
-  packer.pack(manifest.bytes);
-  packer.pack(manifest.chunk_bytes);
-}
-
-std::optional<Manifest> read_manifest(wire::Reader& reader) {
-  const std::size_t fields = reader.array();
-  const BytesView upload = reader.bytes();
-  const std::uint64_t bytes = reader.natural();
-  const std::uint64_t chunk = reader.natural();
-  if (!reader.ok() || fields != 3 || upload.size() != UploadId::bytes || bytes == 0 || chunk == 0) return std::nullopt;
-  return Manifest{.upload = decode_upload_id(upload), .bytes = bytes, .chunk_bytes = chunk};
-}
-
-/// The plain value's bytes are `rest`, a view into what was read.
-struct Envelope {
-  BytesView type;
-  std::optional<Manifest> manifest;
-  BytesView rest;
-};
-
-std::optional<Envelope> open(BytesView stored) {
-  if (!stored.starts_with(magic)) return std::nullopt;
-  wire::Reader reader(stored.substr(magic.size()));
-  const std::size_t fields = reader.array();
-  Envelope opened{.type = reader.bytes(), .manifest = {}, .rest = {}};
-  const bool plain = reader.nil();
-  if (!plain) opened.manifest = read_manifest(reader);
-  if (!reader.ok() || fields != 2 || plain == opened.manifest.has_value() || (!plain && !reader.at_end()))
-    return std::nullopt;
-  opened.rest = reader.rest();
-  return opened;
+Manifest manifest_from(const ring::ManifestView& view) {
+  return {.upload = decode_upload_id(view.upload), .bytes = view.bytes, .chunk_bytes = view.chunk_bytes};
 }
 
 }  // namespace
@@ -61,40 +25,33 @@ std::uint64_t Content::size() const {
 }
 
 Bytes wrap(Content content) {
-  auto* plain = std::get_if<Bytes>(&content.value);
-  if (plain != nullptr && content.type.empty() && !plain->starts_with(magic)) return std::move(*plain);
-  Bytes out(magic);
-  wire::BytesSink sink(out);
-  wire::Packer packer(sink);
-  packer.pack_array(2);
-  wire::pack_bin(packer, content.type);
-  if (plain == nullptr) {
-    pack(packer, *content.manifest());
-    return out;
-  }
-  packer.pack_nil();
-  return out += *plain;
+  if (const Manifest* large = content.manifest())
+    return ring::encode_envelope(
+        {content.type, ring::ManifestView{encode(large->upload), large->bytes, large->chunk_bytes}});
+  Bytes& plain = std::get<Bytes>(content.value);
+  if (content.type.empty() && !plain.starts_with(ring::envelope_magic)) return std::move(plain);
+  return ring::encode_envelope({.type = content.type, .value = plain});
 }
 
 Content unwrap(Bytes stored) {
-  auto opened = open(stored);
+  auto opened = ring::open_envelope(stored);
   if (!opened) return {.value = std::move(stored), .type = {}};
-  if (opened->manifest) return {.value = *opened->manifest, .type = Bytes(opened->type)};
-  return {.value = Bytes(opened->rest), .type = Bytes(opened->type)};
+  if (opened->manifest) return {.value = manifest_from(*opened->manifest), .type = Bytes(opened->type)};
+  return {.value = Bytes(opened->value), .type = Bytes(opened->type)};
 }
 
 std::optional<Manifest> manifest_in(BytesView stored) {
-  const auto opened = open(stored);
-  return opened ? opened->manifest : std::nullopt;
+  const auto opened = ring::open_envelope(stored);
+  return opened ? opened->manifest.transform(manifest_from) : std::nullopt;
 }
 
 BytesView value_in(BytesView stored) {
-  const auto opened = open(stored);
-  return opened ? opened->rest : stored;
+  const auto opened = ring::open_envelope(stored);
+  return opened ? opened->value : stored;
 }
 
 BytesView type_in(BytesView stored) {
-  const auto opened = open(stored);
+  const auto opened = ring::open_envelope(stored);
   return opened ? opened->type : BytesView();
 }
 
@@ -103,23 +60,19 @@ bool is_valid_type(BytesView type) {
   return type.size() <= 32 * 1024 && std::ranges::none_of(type, is_control);
 }
 
-bool is_wrapped(BytesView stored) { return open(stored).has_value(); }
+bool is_wrapped(BytesView stored) { return ring::open_envelope(stored).has_value(); }
 
 Bytes encode(const Manifest& manifest) {
   Bytes out;
-  wire::BytesSink sink(out);
-  wire::Packer packer(sink);
-  pack(packer, manifest);
+  ring::append_manifest(out, {encode(manifest.upload), manifest.bytes, manifest.chunk_bytes});
   return with_checksum(std::move(out));
 }
 
 Result<Manifest> decode_manifest(BytesView handle) {
-  const auto body = without_checksum(handle);
-  wire::Reader reader(body.value_or(BytesView()));
-  auto manifest = read_manifest(reader);
-  if (!manifest || !reader.at_end())
+  const auto manifest = ring::decode_manifest(without_checksum(handle).value_or(BytesView()));
+  if (!manifest)
     return fail(ErrorCode::invalid, "this names no large value: a handle is used exactly as kv.get answered it");
-  return *manifest;
+  return manifest_from(*manifest);
 }
 
 }  // namespace starling::gateway::large

@@ -46,7 +46,7 @@ Bytes encode_copy_state(const CopyState& state) {
 CopyState decode_copy_state(BytesView bytes) {
   ByteReader in(bytes);
   CopyState state{.fingerprint = in.fixed64(), .after = {.bytes = {}, .token = Token{in.fixed64()}}};
-  if (!in.failed()) state.after.bytes = bytes.substr(16);
+  state.after.bytes = in.rest();
   return state;
 }
 

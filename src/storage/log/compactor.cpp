@@ -18,12 +18,6 @@ constexpr SlotId oldest_slot{};
 /// Returns the bytes to scan per transaction. A segment overruns its size by its last frame, and must fit the reserve.
 std::uint64_t piece_bytes(const Log& log) { return std::min<std::uint64_t>(256 * 1024, log.segment_bytes() / 4); }
 
-Bytes encode_oldest(std::uint32_t segment) {
-  ByteWriter out(varint_bytes_max);
-  out.varint(segment);
-  return std::move(out).take();
-}
-
 /// Consecutive entries of one table, looked up in its index as a batch.
 struct Run {
   static constexpr std::size_t size_max = 32;
@@ -90,7 +84,7 @@ Result<std::uint32_t> Compactor::move_piece(std::uint32_t segment, std::uint64_t
     if (done) at = frame->next;
   }
   if (done && at >= log.end_of(segment))
-    done = store_.write({.table = own_table, .id = oldest_slot, .key = {}, .row = encode_oldest(segment + 1)});
+    done = store_.write({.table = own_table, .id = oldest_slot, .key = {}, .row = encode_varint(segment + 1)});
   if (done) done = store_.commit();
   if (!done) store_.rollback();
   if (!done) return std::unexpected(std::move(done.error()));

@@ -55,9 +55,8 @@ struct HintRow {
   BytesView payload;
 };
 HintRow decode_hint(BytesView row) {
-  const std::uint64_t partition = ByteReader(row).varint();
-  row.remove_prefix(partition < 0x80 ? 1 : partition < 0x4000 ? 2 : 3);
-  return {PartitionId{static_cast<std::uint16_t>(partition)}, row};
+  ByteReader in(row);
+  return {PartitionId{static_cast<std::uint16_t>(in.varint())}, in.rest()};
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ bool has_row_in(const Index& rows, BucketIndex::Id space, Cell cell) {
 
 RowLabel RowLabels::label_of(const Entry& entry) {
   if (entry.erased || entry.table != rows_table) return {};
-  return {buckets_.add(key_space_of(entry.key)), content_of(entry.key, entry.row)};
+  return {buckets_.add(ring::key_space_of(entry.key)), content_of(entry.key, entry.row)};
 }
 
 RowLabel RowLabels::label_of(const Index::Slot& slot) const {

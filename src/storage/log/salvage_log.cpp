@@ -90,8 +90,8 @@ class LogSalvage {
 
   Result<> count_partitions() {
     if (is_dropping_.empty()) return {};
-    const std::uint64_t token = hash64(ring_record);
-    const auto stored = ring::decode_ring(unseal(records_[Token{token}].second, token).value_or(BytesView()));
+    const BytesView sealed = records_[Token{hash64(ring_record)}].second;
+    const auto stored = ring::decode_ring(unseal_record(ring_record, sealed).value_or(BytesView()));
     if (!stored) return fail(ErrorCode::storage_failed, "neither the log nor its manifest has the ring");
     contexts_.set_partitions(stored->partitions());
     return {};

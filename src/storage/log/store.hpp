@@ -26,7 +26,6 @@ class Store {
   void rollback();
   /// Makes all commits durable.
   Result<> sync() { return log_->sync(); }
-  bool in_transaction() const { return in_transaction_; }
 
   /// Adds a key that the table does not have.
   Result<> insert(TableId table, const ring::Key& key, BytesView row);

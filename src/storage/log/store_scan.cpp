@@ -21,7 +21,7 @@ struct Store::Scanner {
   Bytes outline{};
 
   Result<> run() {
-    if (const BytesView prefix = filter != nullptr ? key_space_of(filter->prefix) : ""; !prefix.empty()) {
+    if (const BytesView prefix = filter != nullptr ? ring::key_space_of(filter->prefix) : ""; !prefix.empty()) {
       space = store.buckets().find(prefix);
       if (!space) return {};
     }
@@ -65,7 +65,7 @@ struct Store::Scanner {
 
   void prefetch() {
     const bool skips_values =
-        filter != nullptr && (filter->names_only || filter->prefix != key_space_of(filter->prefix));
+        filter != nullptr && (filter->names_only || filter->prefix != ring::key_space_of(filter->prefix));
     std::vector<Place> places;
     places.reserve(batch.size());
     for (auto [id, place, tag] : batch) {

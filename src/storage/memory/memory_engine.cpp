@@ -26,7 +26,7 @@ std::optional<Bytes> MemoryEngine::exchange(std::map<Key, Bytes>& table, const K
 }
 
 void MemoryEngine::index_row(const ring::Key& key, const Bytes* before, const Bytes* after) {
-  const BytesView prefix = key_space_of(key.bytes);
+  const BytesView prefix = ring::key_space_of(key.bytes);
   const BucketIndex::Id space = buckets_.add(prefix);
   const Cell cell = Cell::of(key.token);
   if (after != nullptr) buckets_.count(space, RowTotals::of(key.bytes, *after));
@@ -34,7 +34,7 @@ void MemoryEngine::index_row(const ring::Key& key, const Bytes* before, const By
   if (after != nullptr) return buckets_.mark(space, cell);
   auto it = rows_.lower_bound({.bytes = {}, .token = cell.first()});
   for (; it != rows_.end() && it->first.token <= cell.last(); ++it)
-    if (key_space_of(it->first.bytes) == prefix) return;
+    if (ring::key_space_of(it->first.bytes) == prefix) return;
   buckets_.unmark(space, cell);
   buckets_.prune();
 }

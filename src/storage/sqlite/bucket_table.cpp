@@ -73,7 +73,7 @@ Result<> BucketTable::load() {
 
 Result<> BucketTable::rebuild() {
   return rows_.scan(database_, {}, Token{~std::uint64_t{0}}, [&](Token token, BytesView key, BytesView row) {
-    const BucketIndex::Id id = index_.add(key_space_of(key));
+    const BucketIndex::Id id = index_.add(ring::key_space_of(key));
     index_.count(id, RowTotals::of(key, row));
     index_.mark(id, Cell::of(token));
     return Engine::Visit::go_on;
@@ -88,7 +88,7 @@ void BucketTable::apply(BucketIndex::Id id, const Change& change) {
 
 void BucketTable::change(Token token, BytesView key, const RowTotals& before, const RowTotals& after) {
   if (before == after) return;
-  const BucketIndex::Id id = index_.add(key_space_of(key));
+  const BucketIndex::Id id = index_.add(ring::key_space_of(key));
   const Cell cell = Cell::of(token);
   Change& change = changes_[id];
   change.totals = change.totals + after + -before;
@@ -139,7 +139,7 @@ Result<> BucketTable::keep_occupied_cells(BytesView prefix, Change& change) {
     bool occupied = false;
     auto scanned = rows_.scan_beginning(database_, keys_only, {.bytes = {}, .token = cell.first()}, cell.last(),
                                         [&](Token, BytesView key, BytesView) {
-                                          occupied = key_space_of(key) == prefix;
+                                          occupied = ring::key_space_of(key) == prefix;
                                           return occupied ? Engine::Visit::stop : Engine::Visit::go_on;
                                         });
     if (!scanned) return scanned;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/byte_order.hpp"
 #include "storage/seal.hpp"
 
 namespace starling::storage {
@@ -14,11 +15,7 @@ namespace {
 constexpr int header_bytes = 100;
 
 /// The first page has the header, and in it the application's id, the highest byte first.
-bool is_ours(BytesView first_page) {
-  std::uint32_t id = 0;
-  for (const char byte : first_page.substr(68, 4)) id = id << 8 | static_cast<unsigned char>(byte);
-  return id == application_id;
-}
+bool is_ours(BytesView first_page) { return from_big_endian(first_page.substr(68, 4)) == application_id; }
 
 std::uint64_t number_of_page(sqlite3_int64 at) { return 1 + static_cast<std::uint64_t>(at) / page_bytes; }
 std::size_t offset_in_page(sqlite3_int64 at) { return static_cast<std::uint64_t>(at) % page_bytes; }
