@@ -7,11 +7,14 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 COMPARE = os.environ["COMPARE"]
 sys.path.insert(0, os.path.dirname(COMPARE))
+from chaos.counters import descendants  # noqa: E402
+from chaos.nodes import wait_until  # noqa: E402
+from chaos.programs import SOURCE  # noqa: E402
+from comparison.docs import BLOCK, PAGES  # noqa: E402
 from comparison.loads import LOADS  # noqa: E402
 
 
@@ -72,13 +75,53 @@ class Compare(unittest.TestCase):
             for line in compare.stderr:
                 if "write, 1 connection" in line:
                     break
-            time.sleep(0.2)
+            wait_until(lambda: len(descendants(compare.pid)) > 3, "kvbench runs beside the nodes")
             self.assertNotEqual(self.of_its_nodes(), [])
             compare.send_signal(signal.SIGINT)
             compare.communicate()
         self.assertEqual(compare.returncode, 130)
         self.assertEqual(list(self.directory.iterdir()), [])
         self.assertEqual(self.of_its_nodes(), [])
+
+
+class WriteDocs(unittest.TestCase):
+    def setUp(self):
+        self.tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.tree / "docs").mkdir()
+        for page in PAGES:
+            (self.tree / page).write_text(BLOCK.sub(r"<!-- generated: \1 -->\nSTALE\n<!-- end -->",
+                                                    (SOURCE / page).read_text()))
+        self.before = self.pages()
+
+    def pages(self):
+        return "".join((self.tree / page).read_text() for page in PAGES)
+
+    def compare(self, *flags, status):
+        done = subprocess.run([sys.executable, COMPARE, "--write-docs", self.tree, "--stores", "log", "--keys", "500",
+                               "--rounds", "1", "--time", "0.5", *flags], capture_output=True, text=True)
+        self.assertEqual(done.returncode, status, done.stderr)
+        return done.stderr
+
+    def test_one_run_replaces_every_block_and_nothing_else(self):
+        self.compare("--only", "write, 64", "--against", os.environ["KVNODE"], status=0)
+        after = self.pages()
+        self.assertEqual(BLOCK.sub("", after), BLOCK.sub("", self.before))
+        self.assertNotIn("STALE", after)
+        self.assertNotIn(os.environ["KVNODE"], after)
+        self.assertRegex(after, r"watcher, p50 and p99: \d")
+        for row in ("CPU with 64 connections, µs", "write, 64 connections", "atomic write, 64 connections"):
+            baseline, value, ratio = (float(cell.replace(",", "")) for cell in re.search(
+                rf"\| {row} \| ([\d.,]+) \| ([\d.,]+) \| ([\d.]+)× \|", after).groups())
+            self.assertAlmostEqual(value / baseline / ratio, 1, delta=0.05)
+
+    def test_a_failed_run_changes_no_page(self):
+        self.assertIn("the pages are unchanged", self.compare("--against", "/bin/echo", status=1))
+        self.assertEqual(self.pages(), self.before)
+
+    def test_mistakes_are_reported_before_the_run(self):
+        self.assertIn("neither --atomic", self.compare("--atomic", status=2))
+        (self.tree / "README.md").write_text("no markers")
+        self.assertRegex(self.compare(status=1), r"^compare: .*generated: headlines")
 
 
 if __name__ == "__main__":

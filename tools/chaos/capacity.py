@@ -1,7 +1,6 @@
 """Recipes for many keys and high request rates."""
 
 import argparse
-import json
 import time
 from collections import Counter
 from collections.abc import Callable
@@ -9,7 +8,7 @@ from fnmatch import fnmatch
 from typing import Any
 
 from chaos.cluster import Cluster
-from chaos.load import bench
+from chaos.load import run_bench
 
 SHARE_OF_HIGHEST = 0.7
 # Up to 1,024 requests in flight, so that lagging nodes can batch larger commits. Keys are uniform, because this
@@ -20,13 +19,8 @@ MANY_CLIENTS = ("--pipeline", 16, "--uniform")
 def closed_loop(cluster: Cluster, plan: argparse.Namespace, workload: str, *words: object) -> dict[str, Any]:
     """Runs kvbench for a sixth of the plan's time and returns its report."""
     processes = ",".join(str(node.process.pid) for node in cluster.members)
-    with bench(cluster, plan.keys, "--workload", workload, "--closed", "--time", f"{plan.time / 6 * 1000:.0f}ms",
-               "--cpu-of", processes, *words) as running:
-        said = running.stdout.read()
-    if running.returncode != 0:
-        raise AssertionError(f"kvbench --workload {workload} has failed: {said}")
-    report: dict[str, Any] = json.loads(said)
-    return report
+    return run_bench(cluster, plan.keys, workload, "--time", f"{plan.time / 6 * 1000:.0f}ms", "--cpu-of", processes,
+                     *words)
 
 
 def highest_rate(cluster: Cluster, plan: argparse.Namespace) -> float:
@@ -55,9 +49,8 @@ def peer_bytes(cluster: Cluster, kind: str = "") -> Counter[int]:
     sent: Counter[int] = Counter()
     for node in cluster.nodes:
         if node.runs():
-            with node.connect() as client:
-                sent[node.process.pid] = sum(count for name, count in client.call("node.stats").items()
-                                             if fnmatch(name.decode(), f"peer_sent.{kind}*.bytes"))
+            sent[node.process.pid] = sum(count for name, count in node.call("node.stats").items()
+                                         if fnmatch(name.decode(), f"peer_sent.{kind}*.bytes"))
     return sent
 
 
@@ -95,6 +88,7 @@ def request_costs(cluster: Cluster, plan: argparse.Namespace) -> None:
 
 
 def costs(cluster: Cluster, plan: argparse.Namespace) -> None:
+    """Prints the cost of requests, starts and a join with the plan's amount of data."""
     node = cluster.members[-1]
     rest(cluster)
     files = [file for file in (node.directory / "data").rglob("*") if not file.name.endswith("reserve")]

@@ -5,7 +5,7 @@ import itertools
 import random
 import time
 
-from chaos.nodes import PATIENCE, Node, RpcError, looks
+from chaos.nodes import PATIENCE, Node, RpcError, looks, wait_until
 from chaos.security import ClusterKey
 
 BUCKETS = ("", "missed")  # that the recipes write to
@@ -83,6 +83,10 @@ class Cluster:
         node.login = self.admin
         return node
 
+    def stop(self):
+        for node in self.members:
+            node.stop()
+
     def close(self):
         for node in self.nodes:
             if node.runs():
@@ -96,11 +100,13 @@ class Cluster:
         for _ in looks(every=0.5):
             for node in self.members:
                 try:
-                    with node.connect() as client:
-                        return client.call(method, *params)
+                    return node.call(method, *params)
                 except (OSError, RpcError) as error:
                     refusal = error
         raise refusal
+
+    def call_each(self, method):
+        return [node.call(method) for node in self.members]
 
     def newcomer(self, **settings):
         """Runs, and is no member yet, or asks to be one by itself."""
@@ -110,8 +116,8 @@ class Cluster:
 
     def change(self, method, *nodes):
         # While another change is under way, nobody can say what this one will move.
-        with contextlib.suppress(OSError, RpcError), self.members[0].connect() as client:
-            self.moves_least += client.call(method, *nodes, {"dry_run": True})[b"moves_least"]
+        with contextlib.suppress(OSError, RpcError):
+            self.moves_least += self.members[0].call(method, *nodes, {"dry_run": True})[b"moves_least"]
         self.call(method, *nodes, {"timeout_ms": 60_000})
 
     def join(self):
@@ -138,8 +144,7 @@ class Cluster:
         """Where replicas were not found to hold the same yet, in words."""
         words = []
         for node in self.members:
-            with node.connect() as client:
-                status = client.call("repair.status")
+            status = node.call("repair.status")
             names = {peer[b"node"]: peer[b"name"].decode() for peer in status[b"peers"]}
             words += [f"{node.name} owes {peer[b'name'].decode()} {peer[b'hints_owed']} writes"
                       for peer in status[b"peers"] if peer[b"hints_owed"]]
@@ -150,20 +155,11 @@ class Cluster:
         return words
 
     def wait_until_alike(self):
-        for node in self.members:
-            with node.connect() as client:
-                client.call("repair.now")
+        self.call_each("repair.now")
         self.wait_until(lambda: not self.not_alike(), "all replicas hold the same", why=self.not_alike)
 
     def wait_until(self, condition, words, why=list):
-        """Members may be dead meanwhile."""
-        for _ in looks(every=0.5, patience=self.patience):
-            try:
-                if condition():
-                    return
-            except (OSError, RpcError):
-                continue
-        raise AssertionError(f"in vain, for {self.patience:.0f} s: {words}. " + "; ".join(why()[:5]))
+        wait_until(condition, words, why, every=0.5, patience=self.patience)
 
 
 def kill_for(node, seconds):

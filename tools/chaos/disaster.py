@@ -1,5 +1,6 @@
 """Backs up a serving cluster, destroys it, and restores to fewer nodes."""
 
+import contextlib
 import pathlib
 import time
 
@@ -52,12 +53,9 @@ def lose_and_restore(cluster: Cluster) -> None:
 
     directory = pathlib.Path(cluster.directory) / "again"
     directory.mkdir()
-    again = Cluster(directory, len(before), secured=cluster.key is not None)
-    try:
+    with contextlib.closing(Cluster(directory, len(before), secured=cluster.key is not None)) as again:
         restored = kvcli(again, "restore", kept)
         after = everything(again)
-    finally:
-        again.close()
     lost = [key for key, values in before.items() if after.get(key) != values]
     print(f"{len(before)} keys of {members} nodes: saved in {saved:.1f} s, {size:.0f} MB, "
           f"and restored to {len(again.members)} nodes in {restored:.1f} s; {len(lost)} lost")

@@ -1,5 +1,6 @@
 """Recipes that transfer large values: alone, in parallel, and beside small requests."""
 
+import argparse
 import concurrent.futures
 import filecmp
 import os
@@ -45,8 +46,9 @@ def copy_three_times(file: pathlib.Path, name: str) -> float:
     return time.monotonic() - begun
 
 
-def alone(cluster: Cluster, mebibytes: int) -> None:
-    file = random_file(cluster, mebibytes)
+def alone(cluster: Cluster, plan: argparse.Namespace) -> None:
+    """Moves one large value in and out while no client asks anything else."""
+    file = random_file(cluster, plan.size)
     back = file.with_name("back")
     rounds = []
     for number in range(ROUNDS):
@@ -56,7 +58,7 @@ def alone(cluster: Cluster, mebibytes: int) -> None:
             raise AssertionError("a large value came back with other bytes")
         back.unlink()
     copied, written, read = (statistics.median(seconds) for seconds in zip(*rounds))
-    print(f"{mebibytes} MiB, medians of {ROUNDS}: three synced copies of the file {copied:.2f} s, "
+    print(f"{plan.size} MiB, medians of {ROUNDS}: three synced copies of the file {copied:.2f} s, "
           f"in {written:.2f} s ({written / copied:.2f} times), out {read:.2f} s ({read / copied:.2f} times)")
 
 

@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import functools
 import itertools
 import json
 import os
@@ -12,8 +13,10 @@ import threading
 import time
 
 from chaos.cluster import Cluster
+from chaos.counters import TICKS, machine_ticks
 from chaos.nodes import RpcError
 from chaos.programs import program
+from chaos.workers import Workers
 
 KVBENCH = program("kvbench")
 
@@ -37,16 +40,22 @@ def bench(cluster, keys, *words, **options):
     return subprocess.Popen(command, stdout=subprocess.PIPE, text=True, **options)
 
 
+def run_bench(cluster, keys, workload, *words):
+    """Runs a closed loop to its end, and returns kvbench's report."""
+    with bench(cluster, keys, "--workload", workload, "--closed", *words) as running:
+        report = running.stdout.read()
+    if running.returncode != 0:
+        raise AssertionError(f"kvbench --workload {workload} has failed: {report}")
+    return json.loads(report)
+
+
 def load_keys(cluster, keys, value_size=100):
-    pipeline = 8 if value_size <= 1000 else 1
-    if bench(cluster, keys, "--workload", "load", "--closed", "--value-size", value_size, "--pipeline", pipeline).wait() != 0:
-        raise AssertionError("not all keys could be loaded")
+    run_bench(cluster, keys, "load", "--value-size", value_size, "--pipeline", 8 if value_size <= 1000 else 1)
 
 
 def stolen_seconds() -> float:
     """For so long each processor of this virtual machine had work, and the host did not let it run."""
-    with open("/proc/stat", encoding="ascii") as counts:
-        return int(counts.readline().split()[8]) / os.sysconf("SC_CLK_TCK") / (os.cpu_count() or 1)
+    return machine_ticks()["steal"] / TICKS / (os.cpu_count() or 1)
 
 
 class Bench:
@@ -102,7 +111,7 @@ class Bench:
         return sum(ended - begun for name, begun, ended in self.phases if name in names)
 
 
-class Writers:
+class Writers(Workers):
     """Each counts up in a key of its own, in place of what it wrote before, and tries again what failed."""
 
     def __init__(self, cluster, count=4, rest=0.1):  # more of them would be what the others notice
@@ -110,10 +119,7 @@ class Writers:
         self.rest = rest
         self.done = self.failed = self.checked = 0
         self.lost = []
-        self.stopping = threading.Event()
-        self.threads = [threading.Thread(target=self.write, args=(f"writer {i}",), daemon=True) for i in range(count)]
-        for thread in self.threads:
-            thread.start()
+        super().__init__(*(functools.partial(self.write, f"writer {i}") for i in range(count)))
 
     def write(self, key):
         acknowledged, number, context = 0, 0, None
@@ -136,14 +142,12 @@ class Writers:
         self.checked += 1
 
     def end(self):
-        self.stopping.set()
-        for thread in self.threads:
-            thread.join()
+        self.close()
         if self.checked != len(self.threads):
             raise AssertionError("not all writers could read back what they wrote")
 
 
-class Witness:
+class Witness(Workers):
     """Writes each of its keys once, so that no later write can hide the loss of an earlier one."""
 
     AT_ONCE = 10
@@ -151,9 +155,7 @@ class Witness:
     def __init__(self, cluster: Cluster):
         self.cluster = cluster
         self.acknowledged: list[str] = []
-        self.stopping = threading.Event()
-        self.thread = threading.Thread(target=self.write, daemon=True)
-        self.thread.start()
+        super().__init__(self.write)
 
     def write(self) -> None:
         numbers = itertools.count()
@@ -166,8 +168,7 @@ class Witness:
 
     def end(self) -> list[str]:
         """The keys that were acknowledged and are not there."""
-        self.stopping.set()
-        self.thread.join()
+        self.close()
         lost = []
         for first in range(0, len(self.acknowledged), 500):
             keys = self.acknowledged[first:first + 500]

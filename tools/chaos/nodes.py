@@ -2,7 +2,6 @@
 
 import contextlib
 import itertools
-import os
 import pathlib
 import shutil
 import signal
@@ -13,6 +12,7 @@ import time
 
 import msgpack
 
+from chaos import counters
 from chaos.ports import PORTS
 from chaos.programs import program
 
@@ -95,6 +95,15 @@ def looks(every, patience=PATIENCE):
         time.sleep(every)
 
 
+def wait_until(condition, words, why=list, every=0.1, patience=PATIENCE):
+    """Polls until the condition holds. Servers may be dead or refuse meanwhile."""
+    for _ in looks(every, patience):
+        with contextlib.suppress(OSError, RpcError):
+            if condition():
+                return
+    raise AssertionError(f"in vain, for {patience:.0f} s: {words}. " + "; ".join(why()[:5]))
+
+
 class Node:
     """One kvnode process with a directory of its own."""
 
@@ -173,6 +182,11 @@ class Node:
     def connect(self, timeout=PATIENCE, login=None):
         return Client(self.client, timeout, login or self.login)
 
+    def call(self, method, *params, timeout=PATIENCE):
+        """Sends one request on a new connection."""
+        with self.connect(timeout) as client:
+            return client.call(method, *params)
+
     def stop(self):
         """As a service manager would. Returns the exit code."""
         self.process.send_signal(signal.SIGTERM)
@@ -192,16 +206,10 @@ class Node:
         self.process.send_signal(signal.SIGCONT)
 
     def resident_bytes(self):
-        pages = int(pathlib.Path(f"/proc/{self.process.pid}/statm").read_text().split()[1])
-        return pages * os.sysconf("SC_PAGE_SIZE")
-
-    def counts(self) -> list[str]:
-        """The fields of proc_pid_stat(5), from the state on."""
-        return pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
+        return counters.resident_bytes([self.process.pid])
 
     def page_faults(self) -> int:
-        return int(self.counts()[7])
+        return int(counters.stat(self.process.pid)[7])
 
     def cpu_seconds(self):
-        fields = self.counts()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return counters.cpu_seconds([self.process.pid])

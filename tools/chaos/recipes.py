@@ -5,9 +5,9 @@ import random
 import sqlite3
 import time
 
-from chaos import capacity, disaster, large
+from chaos import disaster, large
 from chaos.cluster import Cluster, kill_for
-from chaos.load import Bench, Witness, bench, load_keys
+from chaos.load import Bench, Witness, load_keys, run_bench
 
 QUIET = "quiet"
 HEALING = "it comes back"
@@ -48,8 +48,7 @@ def outage(cluster, load, plan):
     with load.phase("one node dead"):
         node.kill()
         # In a bucket of their own: kvbench would take the other one's writes for stale.
-        if bench(cluster, plan.missed, "--workload", "load", "--closed", "--bucket", "missed").wait() != 0:
-            raise AssertionError("the others did not take all writes")
+        run_bench(cluster, plan.missed, "load", "--bucket", "missed")
     with load.phase(HEALING):
         node.start("ready:")
         cluster.wait_until(lambda: not owes_hints(cluster), "no hint is left")
@@ -59,12 +58,11 @@ def outage(cluster, load, plan):
 def owes_hints(cluster):
     time.sleep(0.5)  # asking costs the nodes something too
     return any(peer[b"hints_owed"] for node in cluster.members[:-1]
-               for peer in ask(node, "repair.status")[b"peers"])
+               for peer in node.call("repair.status")[b"peers"])
 
 
 def ask(node, method):
-    with node.connect() as client:
-        return client.call(method)
+    return node.call(method)
 
 
 def storm(cluster, load, plan):
@@ -134,28 +132,17 @@ def uploads(cluster: Cluster, load: Bench, plan: argparse.Namespace) -> None:
     rest(load, plan.time / 12)
 
 
-def upload(cluster: Cluster, plan: argparse.Namespace) -> None:
-    """One large value goes in and out while no client asks anything else."""
-    large.alone(cluster, plan.size)
-
-
 def peak(cluster: Cluster, load: Bench, plan: argparse.Namespace) -> None:
     """Replicas are compared and a node joins, near the highest rate."""
     rest(load, plan.time / 3)
     with load.phase("replicas are compared"):
         for _ in range(round(plan.time / 6)):
-            for node in cluster.members:
-                ask(node, "repair.now")
+            cluster.call_each("repair.now")
             time.sleep(1)
     with load.phase("a node joins"):
         cluster.join()
         cluster.wait_until_settled()
     rest(load, plan.time / 6, "after the join")
-
-
-def costs(cluster: Cluster, plan: argparse.Namespace) -> None:
-    """What requests, starts and a join take with so much data."""
-    capacity.costs(cluster, plan)
 
 
 def backup(cluster, load, plan):
@@ -171,22 +158,17 @@ def backup(cluster, load, plan):
 
 def deletes(cluster, plan):
     """All keys are deleted: while all replicas are there, and while one is dead that comes back."""
-    delete_all(cluster, plan)
+    run_bench(cluster, plan.keys, "clear")
     wait_until_empty(cluster, plan, "all replicas were there")
     load_keys(cluster, plan.keys)
     away = cluster.members[-1]
     away.kill()
-    delete_all(cluster, plan)
+    run_bench(cluster, plan.keys, "clear")
     time.sleep(30)
-    for problem in ask(cluster.members[0], "cluster.status")[b"problems"]:
+    for problem in cluster.members[0].call("cluster.status")[b"problems"]:
         print(f"{away.name} is dead:", problem[b"what"].decode())
     away.start("ready:")
     wait_until_empty(cluster, plan, f"{away.name} came back")
-
-
-def delete_all(cluster, plan):
-    if bench(cluster, plan.keys, "--workload", "clear", "--closed").wait() != 0:
-        raise AssertionError("not all keys could be deleted")
 
 
 def wait_until_empty(cluster, plan, words):
@@ -198,8 +180,7 @@ def wait_until_empty(cluster, plan, words):
     cluster.wait_until(lambda: not any(tombstones(cluster)), "the last tombstones go",
                        why=lambda: [f"{tombstones(cluster)} wait"])
     seconds = time.monotonic() - begun
-    for node in cluster.members:
-        node.stop()
+    cluster.stop()
     rows = sum(node.query("SELECT count(*) FROM rows") for node in cluster.members)
     print(f"{words}: {rows} rows are left after {seconds:.0f} s")
     if rows:
@@ -211,11 +192,11 @@ def wait_until_empty(cluster, plan, words):
 
 
 def reaped(cluster):
-    return [ask(node, "node.stats").get(b"tombstone_reaped", 0) for node in cluster.members]
+    return [node.call("node.stats").get(b"tombstone_reaped", 0) for node in cluster.members]
 
 
 def tombstones(cluster):
-    return [sum(partition[b"tombstones"] for partition in ask(node, "repair.status")[b"partitions"])
+    return [sum(partition[b"tombstones"] for partition in node.call("repair.status")[b"partitions"])
             for node in cluster.members]
 
 
@@ -226,7 +207,7 @@ def transfer(cluster, plan):
     time.sleep(2)
     cluster.call("cluster.join", node.peer, {"timeout_ms": 60_000})
     begun = time.monotonic()
-    while (change := ask(cluster.members[0], "cluster.status")[b"change"]) and change[b"stage"] == b"read_old":
+    while (change := cluster.members[0].call("cluster.status")[b"change"]) and change[b"stage"] == b"read_old":
         time.sleep(0.03)
     seconds = time.monotonic() - begun
     cluster.members.append(node)

@@ -1,10 +1,11 @@
 """Runs one measuring recipe and prints its report."""
 
 import argparse
+import contextlib
 import sys
 import time
 
-from chaos import capacity, disaster, recipes
+from chaos import capacity, disaster, large, recipes
 from chaos.cluster import Cluster
 from chaos.load import Bench, Writers, load_keys
 from chaos.speedometer import Speedometer
@@ -12,6 +13,8 @@ from chaos.traffic import Traffic, row_bytes
 
 PARTITIONS = 256  # the nodes' default
 USUAL_RATE = 1000
+WITHOUT_LOAD = {"transfer": recipes.transfer, "deletes": recipes.deletes, "upload": large.alone,
+                "costs": capacity.costs}
 
 
 def row(load: Bench, name: str, phases: list[str]) -> None:
@@ -39,7 +42,7 @@ def report(load: Bench, writers: Writers) -> None:
 
 def report_speed(speedometer: Speedometer, begun: float, load: Bench) -> None:
     """Prints the machine's speed per phase. At 70 % speed, a 70 % load saturates it."""
-    speedometer.end()
+    speedometer.close()
     phases = [("before the load", begun, load.phases[0][1]), *load.phases]
     print("the speed of this machine, as a share of its fastest second:")
     for name, first, last in phases:
@@ -76,7 +79,7 @@ def run_under_load(arguments: argparse.Namespace, cluster: Cluster) -> int:
     load.end()
     writers.end()
     if traffic:
-        traffic.end()
+        traffic.close()
     print("kvchaos: do all replicas hold the same?", file=sys.stderr, flush=True)
     cluster.wait_until_alike()
     report(load, writers)
@@ -94,23 +97,17 @@ def run_under_load(arguments: argparse.Namespace, cluster: Cluster) -> int:
     return 1 if writers.lost or load.report["stale_reads"] else 0
 
 
-def run_alone(arguments: argparse.Namespace, cluster: Cluster) -> int:
-    getattr(recipes, arguments.recipe)(cluster, arguments)
-    return 0
-
-
 def run(arguments: argparse.Namespace) -> int:
     """Runs the recipe and returns the exit status."""
     settings = recipes.SETTINGS.get(arguments.recipe, {}) | dict(arguments.node)
-    cluster = None
     try:
         cluster = Cluster(arguments.inside, arguments.keys, secured=arguments.secured, **settings)
-        load_keys(cluster, arguments.keys, arguments.bytes)
-        recipe = run_alone if arguments.recipe in ("transfer", "deletes", "upload", "costs") else run_under_load
-        return recipe(arguments, cluster)
+        with contextlib.closing(cluster):
+            load_keys(cluster, arguments.keys, arguments.bytes)
+            if arguments.recipe not in WITHOUT_LOAD:
+                return run_under_load(arguments, cluster)
+            WITHOUT_LOAD[arguments.recipe](cluster, arguments)
+            return 0
     except AssertionError as failure:
         print(f"kvchaos: {failure}", file=sys.stderr)
         return 1
-    finally:
-        if cluster:
-            cluster.close()

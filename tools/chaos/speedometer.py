@@ -2,28 +2,23 @@
 
 import collections
 import statistics
-import threading
 import time
 
+from chaos.workers import Workers
 
-class Speedometer:
+
+class Speedometer(Workers):
     """Does the same small work 20 times a second, and notes the CPU time that it takes."""
 
     def __init__(self) -> None:
         self.took: dict[int, list[float]] = collections.defaultdict(list)  # by the second of time.monotonic()
-        self.stopping = threading.Event()
-        self.thread = threading.Thread(target=self.work, daemon=True)
-        self.thread.start()
+        super().__init__(self.work)
 
     def work(self) -> None:
         while not self.stopping.wait(0.05):
             begun = time.thread_time()
             sum(range(10_000))
             self.took[int(time.monotonic())].append(time.thread_time() - begun)
-
-    def end(self) -> None:
-        self.stopping.set()
-        self.thread.join()
 
     def between(self, begun: float, ended: float) -> str:
         """Formats the interval's lowest and highest speed, relative to the fastest second overall."""

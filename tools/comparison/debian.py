@@ -51,6 +51,9 @@ def fetch(name: str, package: str) -> None:
         unpacked = pathlib.Path(folder) / "root"
         for file in pathlib.Path(folder).glob("*.deb"):
             subprocess.run(["dpkg-deb", "-x", file, unpacked], check=True)
+        link = unpacked / "usr/bin" / name
+        if link.is_symlink() and not link.exists():  # redis-server links into redis-tools, which may be installed
+            (link.parent / link.readlink()).symlink_to("/usr/bin" / link.readlink())
         unpacked.rename(FOLDER / package)
 
 

@@ -5,16 +5,15 @@ import json
 import pathlib
 import urllib.request
 
+from chaos.nodes import wait_until
 from chaos.ports import PORTS
 from chaos.programs import program
-from comparison import debian
 from comparison.loads import Load
-from comparison.store import Server, Store, wait_until
+from comparison.store import OtherStore, Server
 
 
 class EtcdServer(Server):
     def __init__(self, path: str, directory: pathlib.Path, port: int, peer: int, members: str):
-        self.port = port
         super().__init__([
             path, "--name", directory.name, "--data-dir", "data", "--log-level", "error",
             "--listen-client-urls", f"http://127.0.0.1:{port}",
@@ -22,12 +21,15 @@ class EtcdServer(Server):
             "--listen-peer-urls", f"http://127.0.0.1:{peer}",
             "--initial-advertise-peer-urls", f"http://127.0.0.1:{peer}",
             "--initial-cluster", members, "--quota-backend-bytes", str(8 << 30),
-        ], directory, debian.environment(path))
+        ], directory, port)
 
     def call(self, path: str, **words: str) -> dict[str, object]:
         request = urllib.request.Request(f"http://127.0.0.1:{self.port}/v3/{path}", json.dumps(words).encode())
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=1) as answer:
             return dict(json.load(answer))
+
+    def write(self, key: str) -> None:
+        self.call("kv/put", key=base64.b64encode(key.encode()).decode(), value="dmFsdWU=")
 
     def leads(self) -> bool:
         status = self.call("maintenance/status")
@@ -35,8 +37,8 @@ class EtcdServer(Server):
         return isinstance(header, dict) and status.get("leader") == header["member_id"]
 
 
-class Etcd(Store):
-    title = "etcd"
+class Etcd(OtherStore):
+    servers: list[EtcdServer]
     copies = "3, at least 2 synced"
     value_bytes_max = 16 << 10  # otherbench's limit
 
@@ -44,29 +46,14 @@ class Etcd(Store):
         ports = [(f"etcd{i}", next(PORTS), next(PORTS)) for i in range(3)]
         members = ",".join(f"{name}=http://127.0.0.1:{peer}" for name, _, peer in ports)
         self.servers = [EtcdServer(path, directory / name, port, peer, members) for name, port, peer in ports]
-        for server in self.servers:
-            server.wait_for(server.port)
         wait_until(lambda: any(server.leads() for server in self.servers), "etcd has a leader")
 
     def supports(self, load: Load) -> bool:
         return load.is_plain() or load.workload == "atomic-cas"
 
-    def processes(self) -> list[int]:
-        return [server.process.pid for server in self.servers if server.process.poll() is None]
-
     def bench(self, workload: str, load: Load) -> list[str]:
         nodes = ",".join(f"127.0.0.1:{server.port}" for server in self.servers)
         return [program("otherbench"), "etcd", "--nodes", nodes, "--workload", workload]
-
-    def write(self, key: str) -> None:
-        trouble = OSError()
-        for server in self.servers:
-            try:
-                server.call("kv/put", key=base64.b64encode(key.encode()).decode(), value="dmFsdWU=")
-                return
-            except OSError as error:
-                trouble = error
-        raise trouble
 
     def kill_one(self) -> None:
         """Kills the leader."""

@@ -43,32 +43,28 @@ def select(loads: list[Load], texts: list[str]) -> list[Load]:
     return [load for load in loads if any(load.name in (one.name, one.paced_by) for one in named)]
 
 
-FIRST = "write, 64 connections"
-
-LOADS = [
-    Load("write, 1 connection", connections=1),
-    Load(FIRST),
-    Load("write, 256 connections", connections=256),
-    Load("write, 48 connections, 16 deep", connections=48, pipeline=16),
-    Load("read, 64 connections", "get"),
-    Load("read, 6 shared connections, 11 deep", "get", connections=6, pipeline=11),
-    Load("write, 70 % of the rate of 256", connections=256, paced_by="write, 256 connections"),
-    Load("read, 70 % of the rate of 64", "get", paced_by="read, 64 connections"),
-]
+LONE_PUT = Load("write, 1 connection", connections=1)
+PUT = Load("write, 64 connections")
+WIDE_PUT = Load("write, 256 connections", connections=256)
+DEEP_PUT = Load("write, 48 connections, 16 deep", connections=48, pipeline=16)
+GET = Load("read, 64 connections", "get")
+DEEP_GET = Load("read, 6 shared connections, 11 deep", "get", connections=6, pipeline=11)
+LOADS = [LONE_PUT, PUT, WIDE_PUT, DEEP_PUT, GET, DEEP_GET,
+         Load("write, 70 % of the rate of 256", connections=256, paced_by=WIDE_PUT.name),
+         Load("read, 70 % of the rate of 64", "get", paced_by=GET.name)]
 
 VALUES = [Load(f"{verb}, 16 connections, values of {name}", workload, 16, value_bytes=size)
           for name, size in [("10 B", 10), ("1 KiB", 1 << 10), ("64 KiB", 64 << 10), ("1 MiB", 1 << 20)]
           for verb, workload in [("write", "put"), ("read", "get")]]
 
-PUT, GET = Load(FIRST), Load("read, 64 connections", "get")
 ATOMIC_PUT = Load("atomic write, 64 connections", "atomic-put")
-LONE_PUT, LONE_ATOMIC_PUT = LOADS[0], Load("atomic write, 1 connection", "atomic-put", connections=1)
+LONE_ATOMIC_PUT = Load("atomic write, 1 connection", "atomic-put", connections=1)
 CAS = Load("compare-and-set, separate keys", "atomic-cas")
 ADD = Load("add, one key", "atomic-add", keys_max=1)
 # redis-benchmark talks to one node of Starling, so kvbench does too.
 REDIS_PAIRS = [(Load(f"{command.upper()}, redis-benchmark", f"redis-{command}", keys_max=REDIS_KEYS),
                 Load(f"atomic.{method}, through one node", f"atomic-{method}", keys_max=REDIS_KEYS, one_node=True))
                for command, method in [("set", "put"), ("get", "get"), ("incr", "add")]]
-ATOMIC = [PUT, ATOMIC_PUT, LONE_PUT, LONE_ATOMIC_PUT, GET,
-          Load("write with a ttl", flags=("--ttl", "1h")), Load("overwrite", flags=("--replace",)), CAS, ADD,
-          *(load for pair in REDIS_PAIRS for load in pair)]
+OPERATIONS = [Load("write with a ttl", flags=("--ttl", "1h")), Load("overwrite", flags=("--replace",)), CAS, ADD,
+              *(load for pair in REDIS_PAIRS for load in pair)]
+ATOMIC = [PUT, ATOMIC_PUT, LONE_PUT, LONE_ATOMIC_PUT, GET, *OPERATIONS]

@@ -3,13 +3,12 @@
 import collections
 import json
 import subprocess
-import threading
 import time
 from typing import NamedTuple
 
 from chaos.capacity import SHARE_OF_HIGHEST
+from chaos.counters import TICKS, Background, Device, cpu_seconds, thread_ticks
 from chaos.load import Times
-from comparison.counters import TICKS, Background, Device, cpu_seconds, thread_ticks
 from comparison.loads import Load
 from comparison.store import Store
 
@@ -25,6 +24,7 @@ class Figures(NamedTuple):
     written: float | None  # device bytes per operation, unless other writers dominate
     bench_share: float | None  # the load generator's share of one core
     threads: dict[str, float]  # microseconds for an operation, by the name of the thread
+    warnings: tuple[str, ...] = ()  # failed requests, and the load generator's messages
 
 
 class Mark(NamedTuple):
@@ -59,7 +59,7 @@ class Meter:
     def figures(self, background: Background, bench_cpu: float) -> Figures:
         done = self.times.total()
         if len(self.marks) < 2 or not done:
-            raise AssertionError(f"{self.store.title} did nothing: " + " ".join(self.words))
+            raise AssertionError("no request was done: " + " ".join(self.words))
         first, last = self.marks[0], self.marks[-1]
         seconds = last.at - first.at
         written = None
@@ -70,19 +70,18 @@ class Meter:
         return Figures((last.cpu - first.cpu) * 1e6 / done, done / seconds, p50, p99, p999, written,
                        bench_cpu * done / seconds / 1e6,
                        {name: (ticks - first.threads[name]) * 1e6 / TICKS / done
-                        for name, ticks in last.threads.items()})
+                        for name, ticks in last.threads.items()}, tuple(self.words))
 
 
-def fill(store: Store, load: Load, keys: int) -> None:
+def fill(store: Store, workload: str, load: Load, keys: int) -> None:
     """Writes all keys that the load needs."""
-    workload = "atomic-load" if load.workload.startswith("atomic-") else "load"
     words = [*store.bench(workload, load._replace(paced_by="")), "--keys", str(load.keys(keys)),
              "--value-size", str(load.value_bytes), "--connections", "16"]
     if load.value_bytes <= 1000:
         words += ["--pipeline", "16"]
     done = subprocess.run(words, capture_output=True, text=True, check=False)
     if done.returncode != 0:
-        raise AssertionError(f"{store.title} could not be filled: {done.stdout} {done.stderr}")
+        raise AssertionError(f"the keys could not be written: {done.stdout} {done.stderr}")
 
 
 def measure(store: Store, load: Load, keys: int, seconds: float, device: Device, background: Background,
@@ -97,15 +96,9 @@ def measure(store: Store, load: Load, keys: int, seconds: float, device: Device,
     meter = Meter(store, device)
     with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as bench:
         assert bench.stdout and bench.stderr
-        reports: list[str] = []
-        reader = threading.Thread(target=lambda: reports.append(bench.stdout.read()), daemon=True)  # type: ignore
-        reader.start()
         for line in bench.stderr:
             meter.hear(line)
-        reader.join()
-    report = json.loads(reports[0] or "{}")
+        report = json.loads(bench.stdout.read() or "{}")  # short enough to wait in its pipe
     if failed := sum(report.get("errors", {}).values()):
         meter.words.append(f"{failed} failed: {report['errors']}")
-    for word in meter.words:
-        print(f"compare: {store.title}, {load.name}: {word}", flush=True)
     return meter.figures(background, report.get("bench_cpu_us_per_operation", 0))

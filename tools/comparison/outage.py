@@ -1,49 +1,37 @@
 """Measures the write outage after a server is killed."""
 
+import contextlib
+import functools
 import itertools
-import threading
 import time
 
-from comparison.store import Store, wait_until
+from chaos.nodes import RpcError, wait_until
+from chaos.workers import Workers
+from comparison.store import Store
 
 WRITERS = 12  # each has a key of its own, and the keys are spread over all servers
 
 
-class Writer:
-    """Writes one key continuously, retrying failures at once."""
+class Writers(Workers):
+    """Each writes one key continuously, retrying failures at once."""
 
-    def __init__(self, store: Store, key: str):
-        self.store = store
-        self.key = key
-        self.done: list[float] = []  # completion times
-        self.stopping = threading.Event()
-        self.thread = threading.Thread(target=self.write, daemon=True)
-        self.thread.start()
+    def __init__(self, store: Store):
+        self.done: list[list[float]] = [[] for _ in range(WRITERS)]  # completion times
+        super().__init__(*(functools.partial(self.write, store, number) for number in range(WRITERS)))
 
-    def write(self) -> None:
+    def write(self, store: Store, number: int) -> None:
         while not self.stopping.wait(0.01):
-            try:
-                self.store.write(self.key)
-                self.done.append(time.monotonic())
-            except OSError:
-                continue
-
-    def longest_pause(self, since: float) -> float:
-        """Returns the longest gap between successful writes, in seconds."""
-        return max(later - sooner for sooner, later in itertools.pairwise(self.done) if later > since)
+            with contextlib.suppress(OSError, RpcError):
+                store.write(f"writer {number}")
+                self.done[number].append(time.monotonic())
 
 
 def longest_pause(store: Store) -> float:
-    """Returns the longest write outage of any key."""
-    writers = [Writer(store, f"writer {i}") for i in range(WRITERS)]
-    try:
-        wait_until(lambda: all(len(writer.done) > 2 for writer in writers), "all keys can be written")
+    """Returns the longest gap between two successful writes of a key, in seconds."""
+    with contextlib.closing(Writers(store)) as writers:
+        wait_until(lambda: all(len(times) > 2 for times in writers.done), "all keys can be written")
         killed = time.monotonic()
         store.kill_one()
-        wait_until(lambda: all(writer.done[-1] > killed + 2 for writer in writers), "all keys can be written again")
-    finally:
-        for writer in writers:
-            writer.stopping.set()
-        for writer in writers:
-            writer.thread.join(10)
-    return max(writer.longest_pause(killed) for writer in writers)
+        wait_until(lambda: all(times[-1] > killed + 2 for times in writers.done), "all keys can be written again")
+    return max(later - sooner for times in writers.done for sooner, later in itertools.pairwise(times)
+               if later > killed)

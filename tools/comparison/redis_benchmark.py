@@ -3,8 +3,8 @@
 import csv
 import subprocess
 
+from chaos.counters import cpu_seconds
 from comparison import debian
-from comparison.counters import cpu_seconds
 from comparison.loads import Load
 from comparison.measure import Figures
 from comparison.store import Store
@@ -24,7 +24,7 @@ def run(store: Store, load: Load, keys: int, requests: int) -> Figures:
     cpu = cpu_seconds(store.processes()) - before
     rows = list(csv.DictReader(line for line in done.stdout.splitlines() if line.startswith('"')))
     if done.returncode != 0 or not rows:
-        raise AssertionError(f"{store.title}, {load.name}: {done.stdout} {done.stderr}")
+        raise AssertionError(f"{load.name}: {done.stdout} {done.stderr}")
     rate, p50, p99 = (float(rows[0][column]) for column in ("rps", "p50_latency_ms", "p99_latency_ms"))
     return Figures(cpu * 1e6 / requests, rate, p50, p99, None, None, None, {})
 

@@ -4,7 +4,7 @@ import pathlib
 
 from chaos.cluster import Cluster
 from chaos.load import KVBENCH
-from chaos.nodes import KVNODE, Client, RpcError
+from chaos.nodes import KVNODE
 from chaos.ports import PORTS
 from comparison.loads import VALUE_BYTES, VALUES, Load
 from comparison.store import Store
@@ -20,14 +20,22 @@ def bucket_of(load: Load) -> str:
 class Starling(Store):
     copies = "3, at least 2 synced"
 
-    def __init__(self, title: str, directory: pathlib.Path, keys: int, secured: bool = False, **settings: str):
-        self.title = title
+    def __init__(self, directory: pathlib.Path, keys: int, atomic: bool, secured: bool, **settings: str):
+        """If `atomic`, it runs every load, has a Redis port at its first node, and writes atomic keys in an outage."""
+        self.atomic = atomic
         self.threads = {pathlib.Path(settings.get("program", KVNODE)).name: "loop", "disk": "disk",
                         "checkpoint": "checkpoint"}
         self.cluster = Cluster(directory, keys, secured=secured, buckets={"", *map(bucket_of, VALUES)}, **settings)
+        if atomic:
+            first, port = self.cluster.members[0], next(PORTS)
+            first.stop()
+            first.settings["listen.redis"] = f"127.0.0.1:{port}"
+            first.start("ready:")
+            self.redis_flags = ["-h", "127.0.0.1", "-p", str(port)]
+            self.cluster.call("cluster.finish_upgrade")
 
     def supports(self, load: Load) -> bool:
-        return load.is_plain()
+        return self.atomic or load.is_plain()
 
     def processes(self) -> list[int]:
         return [node.process.pid for node in self.cluster.members if node.runs()]
@@ -40,33 +48,11 @@ class Starling(Store):
         return words if load.paced_by else [*words, "--closed"]
 
     def write(self, key: str) -> None:
-        try:
-            with self.cluster.connect_as_user(timeout=1) as client:
-                self.write_with(client, key)
-        except RpcError as error:
-            raise OSError(str(error)) from error
-
-    def write_with(self, client: Client, key: str) -> None:
-        client.put(key, "value", context=client.get(key)[b"context"])
+        with self.cluster.connect_as_user(timeout=1) as client:
+            if self.atomic:
+                client.call("atomic.put", key, "value")
+            else:
+                client.put(key, "value", context=client.get(key)[b"context"])
 
     def kill_one(self) -> None:
         self.cluster.members[0].kill()
-
-
-class AtomicStarling(Starling):
-    """Runs every load, has a Redis port at its first node, and writes atomic keys during an outage."""
-
-    def __init__(self, title: str, directory: pathlib.Path, keys: int, engine: str):
-        super().__init__(title, directory, keys, storage__engine=engine)
-        first, port = self.cluster.members[0], next(PORTS)
-        first.stop()
-        first.settings["listen.redis"] = f"127.0.0.1:{port}"
-        first.start("ready:")
-        self.redis_flags = ["-h", "127.0.0.1", "-p", str(port)]
-        self.cluster.call("cluster.finish_upgrade")
-
-    def supports(self, load: Load) -> bool:
-        return True
-
-    def write_with(self, client: Client, key: str) -> None:
-        client.call("atomic.put", key, "value")

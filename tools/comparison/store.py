@@ -1,20 +1,20 @@
 """The interface of a compared store: a local cluster, a load generator and a client."""
 
 import abc
+import contextlib
 import pathlib
-import signal
 import socket
 import subprocess
-from collections.abc import Callable
+from collections.abc import Sequence
 
-from chaos.nodes import PATIENCE, looks
+from chaos.nodes import wait_until
+from comparison import debian
 from comparison.loads import Load
 
 
 class Store(abc.ABC):
     """A cluster is started by the constructor."""
 
-    title: str  # the column heading
     copies: str  # describes the copies of an acknowledged write
     value_bytes_max = 8 << 20
     threads: dict[str, str] = {}  # maps kernel thread names to table labels
@@ -34,46 +34,47 @@ class Store(abc.ABC):
 
     @abc.abstractmethod
     def write(self, key: str) -> None:
-        """Writes a key through any server. Raises an exception on failure."""
+        """Writes a key through any server. Raises OSError or RpcError on failure."""
 
     @abc.abstractmethod
     def kill_one(self) -> None:
         """Kills a server that writes depend on."""
 
 
-class Server:
-    """A process of another store."""
+class Server(abc.ABC):
+    """A process of another store. An error reply raises OSError, like a lost connection."""
 
-    def __init__(self, command: list[str], directory: pathlib.Path, environment: dict[str, str]):
+    def __init__(self, command: list[str], directory: pathlib.Path, port: int):
         directory.mkdir(parents=True, exist_ok=True)
-        self.name = directory.name
+        self.port = port
         self.log = directory / "log"
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(command, cwd=directory, env=environment,
+            self.process = subprocess.Popen(command, cwd=directory, env=debian.environment(command[0]),
                                             stdout=log, stderr=log, stdin=subprocess.DEVNULL)
+        wait_until(self.listens, f"{directory.name} listens on port {port}")
 
-    def wait_for(self, port: int) -> None:
-        for _ in looks(every=0.05):
-            if self.process.poll() is not None:
-                raise AssertionError(f"{self.name} ended: {self.log.read_text(errors='replace')[-2000:]}")
-            try:
-                socket.create_connection(("127.0.0.1", port), timeout=1).close()
-                return
-            except OSError:
-                continue
-        raise AssertionError(f"nothing listens on port {port} after {PATIENCE} s")
+    def listens(self) -> bool:
+        if self.process.poll() is not None:
+            raise AssertionError(f"{self.log.parent.name} ended: {self.log.read_text(errors='replace')[-2000:]}")
+        with socket.create_connection(("127.0.0.1", self.port), timeout=1):
+            return True
+
+    @abc.abstractmethod
+    def write(self, key: str) -> None: ...
 
     def kill(self) -> None:
-        self.process.send_signal(signal.SIGKILL)
+        self.process.kill()
         self.process.wait()
 
 
-def wait_until(is_so: Callable[[], bool], words: str) -> None:
-    """Polls until the condition holds, tolerating servers that are still starting."""
-    for _ in looks(every=0.1):
-        try:
-            if is_so():
-                return
-        except (OSError, RuntimeError):
-            continue
-    raise AssertionError(f"in vain, for {PATIENCE} s: {words}")
+class OtherStore(Store):
+    servers: Sequence[Server]
+
+    def processes(self) -> list[int]:
+        return [server.process.pid for server in self.servers if server.process.poll() is None]
+
+    def write(self, key: str) -> None:
+        for server in self.servers:
+            with contextlib.suppress(OSError):  # the server is down or does not own the key
+                return server.write(key)
+        raise OSError(f"no server has written {key}")

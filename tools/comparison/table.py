@@ -4,118 +4,132 @@ import os
 import pathlib
 import platform
 import statistics
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
 
-from comparison.counters import Background
-from comparison.etcd import Etcd
-from comparison.loads import ADD, ATOMIC_PUT, CAS, GET, LONE_ATOMIC_PUT, LONE_PUT, PUT, REDIS_PAIRS
+from chaos.counters import Background
+from comparison.loads import ADD, ATOMIC_PUT, CAS, GET, LONE_ATOMIC_PUT, LONE_PUT, PUT, REDIS_PAIRS, VALUES, Load
 from comparison.measure import Figures
 
-BEFORE = "Starling before"  # the title of an older build
+TITLES = {"log": "Starling, log", "tls": "Starling, TLS", "before-sync": "Starling, before sync",
+          "large-cache": "Starling, large cache", "small-cache": "Starling, small cache", "sqlite": "Starling, SQLite",
+          "redis": "Redis Cluster", "etcd": "etcd", "against": "Starling before"}
 BUSY = 0.9  # above this share of a core, the load generator is the bottleneck
 
 
+@dataclass
 class Results:
     """One store's measurements."""
 
-    def __init__(self, copies: str, threads: dict[str, str]):
-        self.copies = copies
-        self.threads = threads
-        self.loads: dict[str, list[Figures]] = {}
-        self.resident: float | None = None  # MiB
-        self.pause: float | None = None  # seconds
-        self.watch_delays: list[float] = []  # milliseconds
+    copies: str = "–"
+    threads: dict[str, str] = field(default_factory=dict)
+    loads: dict[Load, list[Figures]] = field(default_factory=dict)
+    resident: float | None = None  # MiB
+    pause: float | None = None  # seconds
+    watch_delays: list[float] = field(default_factory=list)  # milliseconds
 
-    def median(self, load: str, figure: str) -> float | None:
+    def median(self, load: Load, figure: str) -> float | None:
         values = [getattr(figures, figure) for figures in self.loads.get(load, [])]
         return statistics.median(values) if values and None not in values else None
 
+    def watch_delay(self) -> str:
+        """Formats the p50 and the p99."""
+        delays = sorted(self.watch_delays)
+        return ", ".join(number(delays[int(len(delays) * share)], " ms") for share in (0.5, 0.99)) if delays else "–"
 
-def number(value: float | None) -> str:
+
+Stores = dict[str, Results]  # by the keys of TITLES
+
+
+def number(value: float | None, unit: str = "") -> str:
     """Formats to three significant digits."""
     if value is None:
         return "–"
-    if value >= 100:
-        return f"{value:,.0f}"
-    return f"{value:.1f}" if value >= 10 else f"{value:.2f}"
+    decimals = 0 if value >= 100 else 1 if value >= 10 else 2
+    return f"{value:,.{decimals}f}{unit}"
 
 
-def row(cells: Iterable[str]) -> str:
-    return "| " + " | ".join(cells) + " |"
+def ratio(value: float | None, baseline: float | None) -> float | None:
+    return value / baseline if value and baseline else None
 
 
-def short(stores: dict[str, Results], loads: list[str], clusters: bool) -> list[str]:
+def markdown(columns: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    """Returns a table, or nothing if it has no rows."""
+    head, *body = ("| " + " | ".join(cells) + " |" for cells in (columns, *rows))
+    return "\n".join([head, "|---" * len(columns) + "|", *body]) if body else ""
+
+
+def short(stores: Stores, loads: list[Load], clusters: bool = False) -> str:
     """Returns the summary table, with a column per store."""
-    def cell(results: Results, load: str) -> str:
-        if results.median(load, "cpu") is None:
-            return "–"
-        return f"{number(results.median(load, 'cpu'))} µs, {number(results.median(load, 'p99'))} ms"
+    def cell(results: Results, load: Load) -> str:
+        cpu, p99 = results.median(load, "cpu"), results.median(load, "p99")
+        return "–" if cpu is None else f"{number(cpu)} µs, {number(p99)} ms"
 
-    def watch_cell(results: Results) -> str:
-        delays = sorted(results.watch_delays)
-        return ", ".join(f"{number(delays[int(len(delays) * share)])} ms" for share in (0.5, 0.99)) if delays else "–"
-
-    def line(name: str, tell: Callable[[Results], str]) -> str:
-        return row([name, *(tell(results) for results in stores.values())])
-
-    lines = [row(["CPU for an operation, p99", *stores]), "|---" * (len(stores) + 1) + "|"]
-    lines += [row([load, *(cell(results, load) for results in stores.values())]) for load in loads]
-    if any(results.watch_delays for results in stores.values()):
-        lines.append(line("from acknowledgement to watcher, p50 and p99", watch_cell))
-    if clusters:
-        lines += [line("copies of a write", lambda results: results.copies),
-                  line("memory of all servers", lambda results: f"{number(results.resident)} MiB"),
-                  line("writes stop when a server is killed",
-                       lambda results: f"{number(results.pause)} s" if results.pause else "–")]
-    return lines
+    columns = stores.values()
+    rows = [[load.name, *(cell(results, load) for results in columns)] for load in loads]
+    if clusters and loads:
+        if any(results.watch_delays for results in columns):
+            rows.append(["from acknowledgement to watcher, p50 and p99", *map(Results.watch_delay, columns)])
+        rows += [["copies of a write", *(results.copies for results in columns)],
+                 ["memory of all servers", *(number(results.resident, " MiB") for results in columns)],
+                 ["writes stop when a server is killed", *(number(results.pause, " s") for results in columns)]]
+    return markdown(["CPU for an operation, p99", *(TITLES[name] for name in stores)], rows)
 
 
-def whole(stores: dict[str, Results], loads: list[str]) -> list[str]:
+def whole(stores: Stores, loads: list[Load], details: bool = False) -> str:
     """Returns the full table, with a row per load and store."""
-    lines = [row(["", "store", "CPU, µs", "operations/s", "p50, ms", "p99, ms", "p99.9, ms", "p99 / p50",
-                  "written for one, kB"]), "|---" * 9 + "|"]
-    for load in loads:
-        for title, results in stores.items():
-            if load not in results.loads:
-                continue
-            cpu, rate, p50, p99, p999, written, share = (
-                results.median(load, figure) for figure in Figures._fields[:-1])
-            limit = " (1)" if (share or 0) > BUSY else ""
-            if load.startswith("read"):
-                written = None  # caused by earlier writes
-            lines.append(row([load, title, number(cpu), number(rate) + limit, number(p50), number(p99), number(p999),
-                              number((p99 or 0) / (p50 or 1)), number(written and written / 1000)]))
-    if any("(1)" in line for line in lines):
-        lines += ["", "(1) The program that loads took a whole processor: the servers could do more."]
-    return lines
+    columns = ["", "store", "CPU, µs", "operations/s", "p50, ms", "p99, ms"]
+    if details:
+        columns += ["p99.9, ms", "p99 / p50", "written for one, kB"]
+
+    def row(load: Load, name: str) -> list[str]:
+        cpu, rate, p50, p99, p999, written, share = (stores[name].median(load, each) for each in Figures._fields[:7])
+        if load.workload == "get":
+            written = None  # caused by earlier writes
+        return [load.name, TITLES[name], number(cpu), number(rate, " (1)" if (share or 0) > BUSY else ""),
+                *map(number, (p50, p99, p999, ratio(p99, p50), written and written / 1000))][:len(columns)]
+
+    text = markdown(columns, (row(load, name) for load in loads for name in stores if load in stores[name].loads))
+    if "(1)" in text:
+        text += "\n\n(1) The program that loads took a whole processor: the servers could do more."
+    return text
 
 
-def stages(title: str, results: Results, loads: list[str]) -> list[str]:
+def stages(name: str, results: Results) -> str:
     """Returns the table of CPU per thread, in microseconds per operation."""
-    def time_of(load: str, part: str) -> float:
+    def time_of(load: Load, part: str) -> float:
         return statistics.median(figures.threads.get(part, 0) for figures in results.loads[load])
 
-    loads = [load for load in loads if load in results.loads]
-    parts = {f"{thread}, {where}": f"{name}, {where}" for thread, name in results.threads.items()
+    loads = [load for load in results.loads if load not in VALUES and not load.is_redis()]
+    parts = {f"{thread}, {where}": f"{label}, {where}" for thread, label in results.threads.items()
              for where in ("program", "kernel")}
     used = [part for part in parts if any(time_of(load, part) for load in loads)]
-    lines = [row([title, *(parts[part] for part in used)]), "|---" * (len(used) + 1) + "|"]
-    return lines + [row([load, *(number(time_of(load, part)) for part in used)]) for load in loads]
+    return markdown([TITLES[name], *(parts[part] for part in used)],
+                    ([load.name, *(number(time_of(load, part)) for part in used)] for load in loads if used))
 
 
-def ratios(title: str, stores: dict[str, Results]) -> list[str]:
+def ratios(name: str, stores: Stores) -> str:
     """Returns the table of one store's figures, each divided by the figure that it is judged against."""
-    pairs = [("cpu", ATOMIC_PUT, title, PUT), ("p50", LONE_ATOMIC_PUT, title, LONE_PUT),
-             ("cpu", CAS, Etcd.title, CAS), ("cpu", CAS, title, PUT), ("rate", ADD, title, PUT),
-             ("cpu", PUT, BEFORE, PUT), ("cpu", GET, BEFORE, GET),
-             *(("cpu", redis, title, native) for redis, native in REDIS_PAIRS)]
-    lines = [row([title, "against", "figure", "ratio"]), "|---" * 4 + "|"]
+    pairs = [("cpu", ATOMIC_PUT, name, PUT), ("p50", LONE_ATOMIC_PUT, name, LONE_PUT),
+             ("cpu", CAS, "etcd", CAS), ("cpu", CAS, name, PUT), ("rate", ADD, name, PUT),
+             ("cpu", PUT, "against", PUT), ("cpu", GET, "against", GET),
+             *(("cpu", redis, name, native) for redis, native in REDIS_PAIRS)]
+    rows = []
     for figure, load, other, baseline in pairs:
-        ours = stores[title].median(load.name, figure)
-        theirs = stores[other].median(baseline.name, figure) if other in stores else None
-        if ours and theirs:
-            lines.append(row([load.name, baseline.name if other == title else other, figure, number(ours / theirs)]))
-    return lines
+        if found := ratio(stores[name].median(load, figure), stores.get(other, Results()).median(baseline, figure)):
+            rows.append([load.name, baseline.name if other == name else TITLES[other], figure, number(found)])
+    return markdown([TITLES[name], "against", "figure", "ratio"], rows)
+
+
+def report(stores: Stores, loads: list[Load]) -> str:
+    """Returns all tables that have rows."""
+    tables = [short(stores, [load for load in loads if load not in VALUES], clusters=True),
+              short(stores, [load for load in loads if load in VALUES]), whole(stores, loads, details=True)]
+    for name, results in stores.items():
+        tables.append(stages(name, results))
+        if results.threads and {CAS, ATOMIC_PUT, LONE_ATOMIC_PUT} & results.loads.keys():
+            tables.append(ratios(name, stores))
+    return "\n\n".join(filter(None, tables))
 
 
 def machine(synced: float) -> str:

@@ -126,6 +126,6 @@ class Lab(Cluster):
 
     def await_convergence(self) -> None:
         """Runs anti-entropy, and gives it the time for its second comparison before believing the result."""
-        self.wait_until(lambda: [host.call("repair.now") for host in self.members], "anti-entropy starts")
+        self.wait_until(lambda: self.call_each("repair.now"), "anti-entropy starts")
         self.idle(6)
         self.wait_until_alike()

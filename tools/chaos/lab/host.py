@@ -48,9 +48,8 @@ class Host(Node):
         self.settings |= {f"listen.{name}": str(endpoint) for name, endpoint in self.endpoints().items()}
         return [*self.link.enter, "env", *self.environment, *super().command(), *self.flags]
 
-    def call(self, method: str, *params: object) -> Any:
-        with self.connect(timeout=20) as client:
-            return client.call(method, *params)
+    def call(self, method: str, *params: object, timeout: float = 20) -> Any:
+        return super().call(method, *params, timeout=timeout)
 
     def node_id(self) -> str:
         """Reads the id from the log, because a secured node admits no user until it has a ring."""

@@ -1,9 +1,7 @@
 """Records what the cluster says about its health, and when this machine stalls."""
 
-import contextlib
 import itertools
 import threading
-from collections.abc import Iterator
 
 import starling
 
@@ -12,6 +10,7 @@ from chaos.drivers.python import connect
 from chaos.trial.history import History
 from chaos.trial.plan import GRACE
 from chaos.trial.progress import Progress
+from chaos.workers import Workers
 from chaos.workloads.load import Load
 
 TICK = 0.25
@@ -49,16 +48,7 @@ def watch_machine(load: Load, progress: Progress, stopping: threading.Event) -> 
         last = load.history.now()
 
 
-@contextlib.contextmanager
-def monitored(load: Load, observer: Target, progress: Progress) -> Iterator[None]:
-    stopping = threading.Event()
-    threads = [threading.Thread(target=poll_status, args=(observer, load.history, stopping), daemon=True),
-               threading.Thread(target=watch_machine, args=(load, progress, stopping), daemon=True)]
-    for thread in threads:
-        thread.start()
-    try:
-        yield
-    finally:
-        stopping.set()
-        for thread in threads:
-            thread.join()
+class Monitor(Workers):
+    def __init__(self, load: Load, observer: Target, progress: Progress):
+        super().__init__(lambda: poll_status(observer, load.history, self.stopping),
+                         lambda: watch_machine(load, progress, self.stopping))

@@ -22,7 +22,7 @@ from chaos.nodes import KVNODE, RpcError
 from chaos.sandbox import stop_request
 from chaos.trial import final, locality
 from chaos.trial.history import History
-from chaos.trial.monitor import monitored
+from chaos.trial.monitor import Monitor
 from chaos.trial.plan import GRACE, Plan
 from chaos.trial.progress import Progress
 from chaos.workloads.load import Load
@@ -138,7 +138,7 @@ class Trial:
             target.placement = placement_of(lab, target)
             with self.recording(target, "in network namespaces" if machine.network else "on loopback") as load:
                 with self.noting_errors():
-                    with monitored(load, observer, self.progress), contextlib.closing(load):
+                    with contextlib.closing(Monitor(load, observer, self.progress)), contextlib.closing(load):
                         self.inject(lab, load, faults)
                     self.progress.say("waiting for the replicas to converge, and reading every key")
                     with self.noting_errors():  # the reads then show which keys differ
@@ -155,7 +155,7 @@ class Trial:
         target = attached_target(self.plan, addresses)
         self.left_out = {"the convergence check": "a cluster that kvchaos started"}
         with self.recording(target, f"at {addresses}, bucket {target.bucket}") as load:
-            with monitored(load, target, self.progress), contextlib.closing(load):
+            with contextlib.closing(Monitor(load, target, self.progress)), contextlib.closing(load):
                 self.await_end()
             with self.noting_errors():
                 final.read_keys(load)

@@ -10,13 +10,14 @@ TICKS = os.sysconf("SC_CLK_TCK")
 SECTOR = 512  # the fixed unit of /proc/diskstats, in bytes
 
 
+def stat(process: int) -> list[str]:
+    """Returns the fields of proc_pid_stat(5), from the state on."""
+    return pathlib.Path(f"/proc/{process}/stat").read_text().rsplit(")", 1)[1].split()
+
+
 def cpu_seconds(processes: list[int]) -> float:
     """Returns user plus system time, including exited children."""
-    ticks = 0
-    for process in processes:
-        fields = pathlib.Path(f"/proc/{process}/stat").read_text().rsplit(")", 1)[1].split()
-        ticks += sum(map(int, fields[11:15]))
-    return ticks / TICKS
+    return sum(int(ticks) for process in processes for ticks in stat(process)[11:15]) / TICKS
 
 
 def thread_ticks(processes: list[int]) -> collections.Counter[str]:
@@ -40,7 +41,7 @@ def descendants(process: int) -> list[int]:
     children: dict[int, list[int]] = {}
     for folder in pathlib.Path("/proc").glob("[0-9]*"):
         try:
-            parent = int((folder / "stat").read_text().rsplit(")", 1)[1].split()[1])
+            parent = int(stat(int(folder.name))[1])
         except (OSError, IndexError):
             continue  # the process has exited
         children.setdefault(parent, []).append(int(folder.name))
@@ -67,19 +68,21 @@ class Device:
 
 
 class Background(NamedTuple):
-    """The machine's load while the comparison is idle."""
+    """The machine's load between two measurements."""
 
     busy: float  # fraction of CPU time
     written: float  # bytes a second
 
 
-def watch_background(device: Device, seconds: float) -> Background:
-    def idle_and_all() -> tuple[int, int]:
-        fields = list(map(int, pathlib.Path("/proc/stat").read_text().splitlines()[0].split()[1:9]))
-        return fields[3] + fields[4], sum(fields)
+def machine_ticks() -> collections.Counter[str]:
+    """Returns the ticks of all processors, by their state."""
+    states = ("user", "nice", "system", "idle", "iowait", "irq", "softirq", "steal")
+    return collections.Counter(dict(zip(states, map(int, pathlib.Path("/proc/stat").read_text().split()[1:]))))
 
-    idle, total, written = *idle_and_all(), device.written_bytes() or 0
+
+def watch_background(device: Device, seconds: float) -> Background:
+    before, written = machine_ticks(), device.written_bytes() or 0
     time.sleep(seconds)
-    idle_then, total_then = idle_and_all()
-    busy = 1 - (idle_then - idle) / max(total_then - total, 1)
+    ticks = machine_ticks() - before
+    busy = 1 - (ticks["idle"] + ticks["iowait"]) / max(ticks.total(), 1)
     return Background(busy, ((device.written_bytes() or 0) - written) / seconds)
