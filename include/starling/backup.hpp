@@ -60,9 +60,6 @@ class Backup {
               Callback<Written> then);
 
  private:
-  void submit(std::string_view key, std::string_view state, const Rewind* which, const WriteOptions& options,
-              Callback<Written> then);
-
   Client& client_;
   std::uint32_t partitions_;
 };

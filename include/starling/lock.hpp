@@ -56,6 +56,9 @@ class Lock {
   std::stop_token lost() const;
   /// Returns the earliest time at which the present lease can run out.
   std::chrono::steady_clock::time_point expires() const;
+  /// Returns why the lease has not been renewed since the last success, which explains a lost lock. `not_found` means
+  /// that the key was changed. Returns nothing if no renewal has failed, as when the process was paused.
+  std::optional<Error> renewal_error() const;
 
   /// Stops renewing and deletes the key if this holder still owns it. Fails with `not_found` if it does not. After
   /// another error the lease runs out by itself. Within `min_hold`, it sets the key to expire at the end of that

@@ -79,7 +79,7 @@ bool selects(const Buckets& buckets, std::string_view bucket) {
   return !buckets || std::ranges::find(*buckets, bucket) != buckets->end();
 }
 
-bool is_transient(const api::Error& error) { return client::worth_repeating(client::Repeat::always, error, true); }
+bool is_transient(const api::Error& error) { return client::is_outage(error); }
 
 std::string quote_key(std::string_view key) {
   constexpr std::size_t shown_max = 200;

@@ -11,7 +11,7 @@ namespace starling::client {
 /// A thread-safe pool of Call objects, which saves an allocation per call.
 class CallPool {
  public:
-  /// Returns an empty call, whose `params` may keep their capacity.
+  /// Returns an empty call, whose request may keep its memory.
   std::unique_ptr<Call> take();
   void keep(std::unique_ptr<Call> call);
 

@@ -40,6 +40,23 @@ void fill_in(ClientOptions& options) {
   if (const char* zone = secure_getenv("STARLING_ZONE"); zone != nullptr && !options.zone) options.zone = zone;
 }
 
+/// Reads the key and calls `write` with its context, under one deadline. A node could read for a delete itself, but a
+/// delayed attempt would then remove values written after the delete was acknowledged.
+void read_first(auto& impl, std::string_view key, WriteOptions options, Callback<Written> then, auto write,
+                bool other_kind = false) {
+  const Instant deadline = Loop::now() + impl.timeout_of(options.timeout);
+  ReadOptions reading = read_before(options);
+  reading.other_kind = other_kind;
+  Callback<Holding> on_read = [options = std::move(options), deadline, then = std::move(then),
+                               write = std::move(write)](Result<Holding> current) mutable {
+    if (!current) return then(std::unexpected(std::move(current).error()));
+    options.context = std::move(current->context);
+    options.timeout = std::max(milliseconds(1), std::chrono::ceil<milliseconds>(deadline - Loop::now()));
+    write(*current, options, std::move(then));
+  };
+  impl.submit(impl.new_read(protocol::method("kv.get"), key, reading, true), std::move(on_read));
+}
+
 }  // namespace
 
 Result<Client> Client::open(ClientOptions options) {
@@ -71,87 +88,67 @@ Client::Client(Client&&) noexcept = default;
 Client& Client::operator=(Client&&) noexcept = default;
 
 void Client::get(std::string_view key, const ReadOptions& options, Callback<Reading> then) {
-  impl_->read("kv.get", key, options, decode_reading, std::move(then));
+  impl_->submit(impl_->new_read(protocol::method("kv.get"), key, options), std::move(then));
 }
 Result<Reading> Client::get(std::string_view key, const ReadOptions& options) {
-  return wait_for<Reading>(impl_->background, [&](Callback<Reading> then) { get(key, options, std::move(then)); });
+  return impl_->wait<Reading>([&](auto then) { get(key, options, then); });
 }
 
 void Client::exists(std::string_view key, const ReadOptions& options, Callback<bool> then) {
-  impl_->read("kv.exists", key, options, decode_bool, std::move(then));
+  impl_->submit(impl_->new_read(protocol::method("kv.exists"), key, options), std::move(then));
 }
 Result<bool> Client::exists(std::string_view key, const ReadOptions& options) {
-  return wait_for<bool>(impl_->background, [&](Callback<bool> then) { exists(key, options, std::move(then)); });
+  return impl_->wait<bool>([&](auto then) { exists(key, options, then); });
 }
 
 void Client::put(std::string_view key, std::string_view value, const WriteOptions& options, Callback<Written> then) {
-  impl_->put(key, value, options, request_id_of(options), std::move(then));
+  impl_->submit(impl_->new_write(protocol::method("kv.put"), {key, value}, options), std::move(then));
 }
 Result<Written> Client::put(std::string_view key, std::string_view value, const WriteOptions& options) {
-  return wait_for<Written>(impl_->background,
-                           [&](Callback<Written> then) { put(key, value, options, std::move(then)); });
+  return impl_->wait<Written>([&](auto then) { put(key, value, options, then); });
 }
 
 void Client::set(std::string_view key, std::string_view value, const WriteOptions& options, Callback<Written> then) {
   if (!options.context.empty() || options.replace.value_or(false)) return put(key, value, options, std::move(then));
-  impl_->replace_current(key, value, options, std::move(then));
+  auto write = [&impl = *impl_, key = std::string(key), value = std::string(value)](
+                   const Holding&, const WriteOptions& seen, Callback<Written> done) {
+    impl.submit(impl.new_write(protocol::method("kv.put"), {key, value}, seen), std::move(done));
+  };
+  read_first(*impl_, key, options, std::move(then), std::move(write));
 }
 Result<Written> Client::set(std::string_view key, std::string_view value, const WriteOptions& options) {
-  return wait_for<Written>(impl_->background,
-                           [&](Callback<Written> then) { set(key, value, options, std::move(then)); });
+  return impl_->wait<Written>([&](auto then) { set(key, value, options, then); });
 }
 
 void Client::remove(std::string_view key, const WriteOptions& options, Callback<Written> then) {
-  if (options.context.empty()) return impl_->remove_current(key, options, std::move(then));
-  impl_->remove(key, options, std::move(then));
+  if (!options.context.empty())
+    return impl_->submit(impl_->new_write(protocol::method("kv.delete"), {key}, options), std::move(then));
+  auto write = [&impl = *impl_, key = std::string(key)](const Holding& held, const WriteOptions& seen,
+                                                        Callback<Written> done) {
+    if (!held.found()) return done(Written{.context = seen.context, .other_kind = held.other_kind});
+    impl.submit(impl.new_write(protocol::method("kv.delete"), {key}, seen), std::move(done));
+  };
+  read_first(*impl_, key, options, std::move(then), std::move(write), true);
 }
 Result<Written> Client::remove(std::string_view key, const WriteOptions& options) {
-  return wait_for<Written>(impl_->background, [&](Callback<Written> then) { remove(key, options, std::move(then)); });
+  return impl_->wait<Written>([&](auto then) { remove(key, options, then); });
 }
 
 void Client::touch(std::string_view key, milliseconds ttl, const WriteOptions& options, Callback<bool> then) {
-  if (!options.context.empty() || options.sloppy)
-    return then(refuse(ErrorCode::invalid, "touch reads the key itself: it takes no context and cannot be sloppy"));
-  auto call = impl_->call_on_key("kv.touch", options.bucket, key, Repeat::by_request_id, options.timeout);
-  call->params = pack_touch(key, ttl, options, Impl::terms_of(*call, request_id_of(options)));
-  call->stop = options.stop;
-  impl_->submit(std::move(call), decode_found, std::move(then));
+  impl_->submit(impl_->new_write(protocol::method("kv.touch"), {key, ttl.count()}, options), std::move(then), "found");
 }
 Result<bool> Client::touch(std::string_view key, milliseconds ttl, const WriteOptions& options) {
-  return wait_for<bool>(impl_->background, [&](Callback<bool> then) { touch(key, ttl, options, std::move(then)); });
+  return impl_->wait<bool>([&](auto then) { touch(key, ttl, options, then); });
 }
 
 void Client::scan(const ScanOptions& options, Callback<ScanPage> then) {
-  auto call = impl_->new_call(options.all_buckets ? "kv.scan_all" : "kv.scan", Repeat::always, options.timeout);
-  call->params = pack_scan(options, Impl::terms_of(*call));
+  const auto& method = options.all_buckets ? protocol::method("kv.scan_all") : protocol::method("kv.scan");
+  auto call = impl_->new_call(method, {}, options, options.timeout);
   call->stop = options.stop;
-  impl_->submit(std::move(call), decode_scan_page, std::move(then));
+  impl_->submit(std::move(call), std::move(then));
 }
 Result<ScanPage> Client::scan(const ScanOptions& options) {
-  return wait_for<ScanPage>(impl_->background, [&](Callback<ScanPage> then) { scan(options, std::move(then)); });
-}
-
-Result<std::vector<Member>> Client::members() { return impl_->ask("cluster.members", decode_members); }
-Result<RingInfo> Client::ring() { return impl_->ask("cluster.ring", decode_ring_info); }
-Result<Status> Client::status() { return impl_->ask("cluster.status", decode_status); }
-Result<NodeInfo> Client::info() { return impl_->ask("node.info", decode_info); }
-Result<NodeStats> Client::stats() { return impl_->ask("node.stats", decode_stats); }
-Result<RepairStatus> Client::repair_status() { return impl_->ask("repair.status", decode_repair_status); }
-Result<std::uint32_t> Client::repair_now(std::optional<std::uint32_t> partition) {
-  return impl_->ask("repair.now", decode_repairing, Repeat::always, pack_repair_now(partition));
-}
-Result<Founded> Client::init(std::span<const std::string> peer_addresses, std::optional<std::uint32_t> expected_nodes) {
-  auto founded = impl_->ask("cluster.init", decode_founded, Repeat::never, pack_init(peer_addresses, expected_nodes));
-  if (founded && expected_nodes && founded->partitions == 0)
-    founded->warnings.emplace_back(
-        "the node runs a release before 0.4.0: it ignored the expected number of nodes and used its "
-        "cluster.partitions");
-  return founded;
-}
-Result<ChangeReport> Client::change(const Change& change) {
-  const bool moves_nothing = change.dry_run || change.kind == Change::Kind::rebalance;
-  return impl_->ask(change_method(change.kind), decode_change_report, moves_nothing ? Repeat::always : Repeat::never,
-                    pack_change(change, {impl_->server_timeout(impl_->timeout_of({})), 0}));
+  return impl_->wait<ScanPage>([&](auto then) { scan(options, then); });
 }
 
 Result<ScanPage> Pager::next() {

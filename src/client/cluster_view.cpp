@@ -4,7 +4,7 @@
 #include <set>
 
 #include "base/hash.hpp"
-#include "ring/reserved_bucket.hpp"
+#include "ring/key.hpp"
 
 namespace starling::client {
 namespace {
@@ -65,7 +65,7 @@ Token token_of(std::string_view bucket, std::string_view key) {
 }
 
 Token atomic_token_of(std::string_view bucket, std::string_view key) {
-  return token_of(ring::reserved_bucket, Bytes(ring::atomic_prefix).append(bucket).append(1, '\0').append(key));
+  return {hash64(ring::join_atomic_names(bucket, key))};
 }
 
 std::size_t partition_of(Token token, std::size_t partitions) {

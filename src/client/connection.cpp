@@ -3,7 +3,6 @@
 #include <sys/ioctl.h>
 
 #include "base/ensure.hpp"
-#include "client/request.hpp"
 
 namespace starling::client {
 namespace {
@@ -131,8 +130,8 @@ std::size_t Connection::bytes_to_go() const {
   return uv_stream_get_write_queue_size(stream()) + static_cast<std::size_t>(in_system);
 }
 
-void Connection::send(std::uint32_t msgid, std::string_view method, BytesView params) {
-  append_request(out_, msgid, method, params);
+void Connection::send(std::uint32_t msgid, const Request& request) {
+  append_request(out_, msgid, request);
   if (!std::exchange(dirty_, true)) loop_.flush_later(*this);
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/bytes.hpp"
 #include "client/loop.hpp"
+#include "client/request.hpp"
 #include "client/resolver.hpp"
 #include "security/tls.hpp"
 #include "wire/msgpack_reader.hpp"
@@ -49,12 +50,10 @@ class Connection final : private Flushable, private Resolver::Receiver {
   /// Begins to connect; a name is looked up first, and each of its addresses tried. on_open or on_broken follows, the
   /// latter perhaps before this returns. With `tls`, on_open follows the handshake.
   void open(const std::string& host, std::uint16_t port, std::optional<Tls> tls = {});
-  /// `params` is one packed array.
-  void send(std::uint32_t msgid, std::string_view method, BytesView params);
+  void send(std::uint32_t msgid, const Request& request);
   /// Queues a reading of the clock, which leaves with the next request.
   void send_clock(std::uint64_t connected_ms);
   void close();
-  bool is_open() const { return open_; }
   /// The cluster key that the node has proved; empty if none.
   std::string_view fingerprint() const { return session_ ? session_->fingerprint() : std::string_view(); }
   /// It waits for a name server.

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "client/answer.hpp"
-#include "client/atomic_codec.hpp"
+#include "client/cluster_answer.hpp"
 #include "client/error.hpp"
 #include "client/request.hpp"
 
@@ -27,6 +26,29 @@ bool hints_at_change(api::ErrorCode code) {
   return code == connection_lost || code == unavailable || code == not_ready || code == timed_out;
 }
 
+api::Error missing_features_error(const Call& call, Features missing) {
+  std::string options;
+  for (const protocol::Option* option : call.request.method().options)
+    if ((feature_named(option->feature) & missing) != 0)
+      options.append(options.empty() ? "" : ", ").append(option->name);
+  return {.code = api::ErrorCode::unsupported,
+          .message = call.asked->name() + " runs a release without " + options +
+                     ": upgrade every member, then run 'kvcli cluster upgrade finish'"};
+}
+
+/// Returns whether the attempt says how long ago the first one began. Release 0.4.0 does not list that feature: it
+/// takes the age for atomic keys, but refuses a touch that has one.
+bool states_age(const Call& call) {
+  if ((!call.in_doubt && !call.retry_age) || !call.request.method().has(protocol::retry_age_ms)) return false;
+  return call.target == Target::proposer ||
+         (call.asked->features() & feature_named(protocol::retry_age_ms.feature)) != 0;
+}
+
+Request with_time(Request request, const protocol::Option& option, std::chrono::milliseconds time) {
+  request.add(option, std::optional(time));
+  return request;
+}
+
 }  // namespace
 
 Dispatcher::Dispatcher(Loop& loop, const api::ClientOptions& options, Credentials credentials,
@@ -44,7 +66,7 @@ void Dispatcher::start(std::unique_ptr<Call> call) {
   }
   if (call->session) {
     call->session = sessions_.take(random_);
-    call->params = append_option(std::move(call->params), "request_id", call->session->request_id());
+    call->request.add(protocol::request_id, call->session->request_id());
   }
   if (call->watch_until) ++watches_;
   do ++last_msgid_;
@@ -75,35 +97,29 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
   if (!call.asked) {
     if (router_.is_locked_out(call)) return finish_failed(msgid, call, router_.no_node_error(true));
     const bool refused_earlier = router_.retry_logins_refused_before(call.began);
-    if (options_.fail_fast && !call.has_begun && !refused_earlier && router_.nobody_can_be_reached())
+    if (options_.fail_fast && call.target != Target::transfer && !refused_earlier && router_.nobody_can_be_reached())
       finish_failed(msgid, call, router_.no_node_error());
     return;
   }
-  if (call.needs_expiry && !call.asked->has_expiry()) {
-    std::string words = call.asked->name() +
-                        " runs a release without ttl and replace: upgrade every member, then run "
-                        "'kvcli cluster upgrade finish'";
-    return finish_failed(msgid, call, {api::ErrorCode::unsupported, {}, std::move(words), {}});
-  }
+  if (const Features missing = call.request.needs() & ~call.asked->features(); missing != 0)
+    return finish_failed(msgid, call, missing_features_error(call, missing));
   call.attempt_began = Loop::now();
   if (call.watch_until) {
     // Silence is normal for so long. The endpoint's greetings detect a frozen node meanwhile.
     const auto left = std::max(1ms, std::chrono::ceil<std::chrono::milliseconds>(*call.watch_until - Loop::now()));
     call.attempt_timeout = left + options_.attempt_timeout;
-    return call.asked->send(msgid, call.method, append_option(call.params, "timeout_ms", left));
+    return call.asked->send(msgid, with_time(call.request, protocol::timeout_ms, left));
   }
-  const bool states_age = (call.in_doubt || call.retry_age) &&
-                          (call.atomic || (call.method.starts_with("kv.") && call.asked->takes_retry_age()));
-  if (!states_age || call.repeat != Repeat::by_request_id) return call.asked->send(msgid, call.method, call.params);
+  if (!states_age(call)) return call.asked->send(msgid, call.request);
   const auto elapsed = std::chrono::ceil<std::chrono::milliseconds>(call.attempt_began - call.began);
-  call.asked->send(msgid, call.method, append_option(call.params, "retry_age_ms", call.retry_age.value_or(0ms) + elapsed));
+  call.asked->send(msgid, with_time(call.request, protocol::retry_age_ms, call.retry_age.value_or(0ms) + elapsed));
 }
 
 void Dispatcher::on_answer(Endpoint& endpoint, const Connection::Answer& answer) {
   auto found = calls_.find(answer.msgid);
   if (found == calls_.end() || found->second->asked != &endpoint) return;  // it ended, or went elsewhere
   const Call& call = *found->second;
-  if (call.repeat == Repeat::by_request_id && endpoint.last_progress() - call.attempt_began >= slow_write)
+  if (call.effect == Effect::by_request_id && endpoint.last_progress() - call.attempt_began >= slow_write)
     next_refresh_ = std::min(next_refresh_, Loop::now() + ring_refresh_pause);
   if (!answer.failed) return finish(answer.msgid, answer.content);
   api::Error error = decode_error(answer.content);
@@ -121,13 +137,13 @@ void Dispatcher::on_attempt_failed(std::uint32_t msgid, Call& call, api::Error e
   if (error.outcome == api::Outcome::in_doubt) call.in_doubt = true;
   if (hints_at_change(error.code)) next_refresh_ = std::min(next_refresh_, Loop::now() + ring_refresh_pause);
   const bool too_few = error.code == api::ErrorCode::unavailable || error.code == api::ErrorCode::timed_out;
-  if (too_few && !call.fallback_params.empty()) call.params = std::exchange(call.fallback_params, {});
+  if (too_few && call.fallback) call.request = std::move(*std::exchange(call.fallback, {}));
   const Duration pause = pause_before_retry(error.code, call.attempts, random_);
   call.retry_at = Loop::now() + (call.watch_until ? watch_pause_factor * pause : pause);
-  if (!worth_repeating(call.repeat, error, asked != nullptr) || call.retry_at >= call.deadline)
+  if (!worth_repeating(call.effect, error, asked != nullptr) || call.retry_at >= call.deadline)
     return finish_failed(msgid, call, std::move(error));
   tell({.kind = api::Client::Event::Kind::repeated,
-        .method = call.method,
+        .method = call.name(),
         .what = error.message,
         .attempts = call.attempts,
         .took = std::chrono::duration_cast<std::chrono::microseconds>(Loop::now() - call.began),
@@ -149,7 +165,7 @@ void Dispatcher::finish(std::uint32_t msgid, api::Result<wire::Reader> result) {
   if (options_.on_event) {
     const Duration took = Loop::now() - call->began;
     tell({.kind = api::Client::Event::Kind::ended,
-          .method = call->method,
+          .method = call->name(),
           .what = result ? std::string_view() : std::string_view(result.error().message),
           .attempts = call->attempts + (result ? 1 : 0),
           .took = std::chrono::duration_cast<std::chrono::microseconds>(took)});
@@ -170,9 +186,9 @@ void Dispatcher::hand_over(Call& call, api::Result<wire::Reader> result) {
 
 void Dispatcher::tell_of_throw(const Call& call, const char* what) {
   if (options_.on_event)
-    return tell({.kind = api::Client::Event::Kind::callback_threw, .method = call.method, .what = what});
+    return tell({.kind = api::Client::Event::Kind::callback_threw, .method = call.name(), .what = what});
   std::fprintf(stderr, "starling: a callback of %s has thrown, and the client goes on: %s\n",
-               std::string(call.method).c_str(), what);
+               std::string(call.name()).c_str(), what);
 }
 
 void Dispatcher::tell(api::Client::Event event, const Endpoint* where) {
@@ -215,12 +231,11 @@ void Dispatcher::on_unusable(Endpoint& endpoint, const std::string& why) {
   for_calls(asked_it, [&](std::uint32_t msgid, Call& call) {
     ++call.lost;
     // The node may have done all of it before it broke.
-    auto outcome = call.repeat == Repeat::always ? api::Outcome::refused : api::Outcome::in_doubt;
     std::string words = "lost " + endpoint.name() + ": " + why;
-    on_attempt_failed(msgid, call, {api::ErrorCode::connection_lost, outcome, std::move(words), {}});
+    on_attempt_failed(msgid, call, {api::ErrorCode::connection_lost, call.unanswered(), std::move(words), {}});
   });
   if (!options_.fail_fast || !router_.nobody_can_be_reached()) return;
-  for_calls([](const Call& call) { return !call.asked && !call.has_begun; },
+  for_calls([](const Call& call) { return !call.asked && call.target != Target::transfer; },
             [&](std::uint32_t msgid, Call& call) { attempt(msgid, call); });
 }
 
@@ -242,15 +257,14 @@ void Dispatcher::tick() {
 
 void Dispatcher::tick_call(std::uint32_t msgid, Call& call, Instant now) {
   if (call.stop.stop_requested()) {
-    if (call.asked && call.repeat != Repeat::always) call.in_doubt = true;
+    if (call.asked && call.unanswered() == api::Outcome::in_doubt) call.in_doubt = true;
     return finish_failed(msgid, call, {api::ErrorCode::timed_out, {}, "its caller has stopped it", {}});
   }
   if (!call.asked && now < call.deadline) return attempt(msgid, call);
   if (!call.asked) return finish_failed(msgid, call, call.last_error ? *std::move(call.last_error) : router_.no_node_error());
   // Others are asked first for a while. The calls of others there have their own time.
   if (call.asked->last_progress() < call.attempt_began) call.asked->doubt();
-  auto outcome = call.repeat == Repeat::always ? api::Outcome::refused : api::Outcome::in_doubt;
-  on_attempt_failed(msgid, call, {api::ErrorCode::timed_out, outcome, "the node did not answer in time", {}});
+  on_attempt_failed(msgid, call, {api::ErrorCode::timed_out, call.unanswered(), "the node did not answer in time", {}});
 }
 
 bool Dispatcher::was_disturbed() const { return Loop::now() < disturbed_.load() + settled_after; }
@@ -265,7 +279,7 @@ void Dispatcher::stop() {
   stopped_ = true;
   for_calls([](const Call&) { return true; },
             [&](std::uint32_t msgid, Call& call) {
-              if (call.asked && call.repeat != Repeat::always) call.in_doubt = true;
+              if (call.asked && call.unanswered() == api::Outcome::in_doubt) call.in_doubt = true;
               finish_failed(msgid, call, {api::ErrorCode::connection_lost, {}, "the client was closed", {}});
             });
 }
@@ -276,8 +290,8 @@ void Dispatcher::refresh_ring() {
                                                          : search_period);
   if (std::exchange(refreshing_, true)) return;
   auto call = std::make_unique<Call>();
-  call->method = "cluster.ring";
-  call->params = pack_nothing();
+  call->request.begin(protocol::method("cluster.ring"), {});
+  call->target = Target::member;  // the configured nodes may be cut off from the others
   call->routing = Routing::ring_order;
   call->attempt_timeout = options_.attempt_timeout;
   call->began = Loop::now();
@@ -285,7 +299,7 @@ void Dispatcher::refresh_ring() {
   call->finish = [this](api::Result<wire::Reader> result) {
     refreshing_ = false;
     if (!result) return;
-    if (api::Result<api::RingInfo> ring = decode_ring_info(*result)) on_ring(*std::move(ring));
+    if (api::Result<api::RingInfo> ring = decode<api::RingInfo>(*result)) on_ring(*std::move(ring));
   };
   start(std::move(call));
 }

@@ -52,7 +52,7 @@ void Endpoint::connect() {
 }
 
 void Endpoint::greet() {
-  connection_.send(hello_msgid, "hello", pack_hello(client_name_, login_.token_for(connection_.fingerprint())));
+  connection_.send(hello_msgid, hello_request(client_name_, login_.token_for(connection_.fingerprint())));
 }
 
 void Endpoint::retry_soon() { next_try_ = std::min(next_try_, failed_at_ + 2 * first_pause); }
@@ -65,14 +65,14 @@ void Endpoint::tell_of_look_up(Instant now) {
   listener_.on_unusable(*this, why_);
 }
 
-void Endpoint::send(std::uint32_t msgid, std::string_view method, BytesView params) {
+void Endpoint::send(std::uint32_t msgid, const Request& request) {
   const Instant now = Loop::now();
   if (owed_++ == 0) last_life_ = now;
   if (next_clock_ && now >= *next_clock_) {
     connection_.send_clock((now - began_) / 1ms);
     next_clock_ = now + clock_period;
   }
-  connection_.send(msgid, method, params);
+  connection_.send(msgid, request);
 }
 
 /// Bytes that move are life, however long a message takes. Where none do, the node may have much to do for what it
@@ -105,22 +105,22 @@ void Endpoint::on_answer(Connection&, const Connection::Answer& answer) {
 }
 
 void Endpoint::on_hello_answer(const Connection::Answer& answer) {
-  wire::Reader content = answer.content;
   if (answer.failed) {
-    const api::Error error = decode_error(content);
+    const api::Error error = decode_error(answer.content);
     const bool refused = error.code == api::ErrorCode::unauthenticated;
     return refused && usable_ ? log_in_again(error.message) : break_off(connection_, error.message, refused);
   }
-  read_fields(content, [&](BytesView name, wire::Reader& value) {
-    if (name == "node") node_id_ = value.bytes();
-    if (name == "cluster_id") cluster_id_ = value.bytes();
-    if (name != "features") return;
-    const auto features = byte_strings(value);
-    has_expiry_ = std::ranges::count(features, "kv.touch") > 0;
-    takes_retry_age_ = std::ranges::count(features, "kv.retry_age") > 0;
-    next_clock_ = std::ranges::count(features, "clock") > 0 ? std::optional(began_) : std::nullopt;
+  std::vector<std::string> features;
+  Field hello{{}, answer.content};
+  hello.for_each([&](Field& field) {
+    field("node", node_id_);
+    field("cluster_id", cluster_id_);
+    field("features", features);
   });
-  if (!content.ok()) return give_up("the node answers the greeting with something else");
+  if (!hello.value.ok()) return give_up("the node answers the greeting with something else");
+  features_ = 0;
+  for (const std::string& feature : features) features_ |= feature_named(feature);
+  next_clock_ = (features_ & feature_named("clock")) != 0 ? std::optional(began_) : std::nullopt;
   if (std::exchange(usable_, true)) return;  // it was asked for life
   trying_ = false;
   owed_ = 0;

@@ -50,10 +50,7 @@ class Endpoint final : private Connection::Listener {
   const std::string& node_id() const { return node_id_; }
   /// The id of its cluster, likewise; empty too where it was in none.
   const std::string& cluster_id() const { return cluster_id_; }
-  /// Whether the node knows the options `ttl_ms` and `replace`.
-  bool has_expiry() const { return has_expiry_; }
-  /// Returns whether plain writes may state their age. Release 0.4.0 refuses a touch that does.
-  bool takes_retry_age() const { return takes_retry_age_; }
+  Features features() const { return features_; }
   /// When a request or an answer last got on, as far as has been looked. A large one does so for long.
   Instant last_progress() const { return last_progress_; }
   /// A request has waited here in vain, and the node has shown no life since.
@@ -66,7 +63,7 @@ class Endpoint final : private Connection::Listener {
 
   /// Connects if it is time to; asks a node that owes answers and is silent if it is there, and gives it up in the end.
   void tick(Instant now);
-  void send(std::uint32_t msgid, std::string_view method, BytesView params);
+  void send(std::uint32_t msgid, const Request& request);
   void give_up(const std::string& why) { on_broken(connection_, why); }
   /// Gives up a connection whose login the node no longer accepts. The next one may have a newer login, so this is not
   /// yet a failure.
@@ -101,8 +98,7 @@ class Endpoint final : private Connection::Listener {
   std::string why_;
   Instant failed_at_;
   std::string node_id_, cluster_id_;
-  bool has_expiry_{};
-  bool takes_retry_age_{};
+  Features features_{};
   std::optional<Instant> next_clock_;  ///< when a request needs a new reading; unset if the node takes none
   std::uint32_t failures_{};
   Instant next_try_;

@@ -56,10 +56,10 @@ api::Error client::decode_error(wire::Reader error) {
     return {code, outcome_of(code), std::string(words.substr(std::min(space + 1, words.size()))), {}};
   }
   api::Error decoded{Code::malformed, api::Outcome::refused, {}, {}};
-  read_fields(error, [&](BytesView name, wire::Reader& value) {
-    if (name == "name") decoded.code = code_named(value.bytes());
-    if (name == "message") decoded.message = value.bytes();
-    if (name == "acked") read_items(value, [&](wire::Reader& node) { decoded.acked.emplace_back(node.bytes()); });
+  Field{{}, error}.for_each([&](Field& field) {
+    if (field.name == "name") decoded.code = code_named(field.value.bytes());
+    field("message", decoded.message);
+    field("acked", decoded.acked);
   });
   decoded.outcome = outcome_of(decoded.code);
   return decoded;

@@ -18,10 +18,10 @@ std::uint64_t end_of(const Range& range, std::uint64_t size) {
 }  // namespace
 
 void Client::look(std::string_view key, const ReadOptions& options, Callback<Holding> then) {
-  impl_->read("kv.get", key, options, decode_holding, std::move(then), Large::told);
+  impl_->submit(impl_->new_read(protocol::method("kv.get"), key, options, true), std::move(then));
 }
 Result<Holding> Client::look(std::string_view key, const ReadOptions& options) {
-  return wait_for<Holding>(impl_->background, [&](Callback<Holding> then) { look(key, options, std::move(then)); });
+  return impl_->wait<Holding>([&](auto then) { look(key, options, then); });
 }
 
 Result<void> Client::read(const AnyValue& value, const Sink& sink, Range range, milliseconds timeout) {
@@ -40,8 +40,8 @@ Result<void> Client::read(const AnyValue& value, const Sink& sink, Range range, 
   for (std::uint64_t next = range.from; next < end || !ahead.empty();) {
     while (next < end && ahead.size() < window.size()) {
       const std::uint64_t length = std::min<std::uint64_t>(end - next, mebibyte - next % mebibyte);
-      auto pack = [&](const RequestTerms& terms) { return pack_read_part(value.handle, next, length, terms); };
-      ahead.push_back({length, {*impl_, "kv.read", stall_timeout(timeout), pack, decode_bytes}});
+      auto call = new_transfer(*impl_, protocol::method("kv.read"), {value.handle, next, length}, {.timeout = timeout});
+      ahead.push_back({length, {*impl_, std::move(call)}});
       next += length;
     }
     auto answer = ahead.front().call.wait();

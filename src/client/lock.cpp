@@ -102,6 +102,10 @@ class Lock::Lease {
   bool held() const { return !released_ && !lost_.stop_requested() && LeaseClock::now() < gives_up_at(); }
   std::stop_token lost() const { return lost_.get_token(); }
   LeaseClock::time_point expires() const { return began_.load() + ttl_; }
+  std::optional<Error> renewal_error() const {
+    const std::lock_guard lock(mutex_);
+    return renewal_error_;
+  }
 
  private:
   LeaseClock::time_point gives_up_at() const { return expires() - ttl_ / 4; }
@@ -229,14 +233,25 @@ class Lock::Lease {
     return !stop.stop_requested();
   }
 
+  void record_renewal(const Result<bool>& renewed) {
+    const std::lock_guard lock(mutex_);
+    if (renewed) return renewal_error_.reset();
+    // The end of the lease cuts the last attempts short, and their timeouts would hide the cause.
+    const ErrorCode code = renewed.error().code;
+    if (!renewal_error_ || (code != ErrorCode::timed_out && code != ErrorCode::in_doubt))
+      renewal_error_ = renewed.error();
+  }
+
   void keep_renewing(const std::stop_token& stop) {
     leave_signals_to_others();
     for (auto next = began_.load() + ttl_ / 4; await_renewal(next, stop) && held();) {
       const milliseconds timeout = std::clamp(time_until(gives_up_at()), 1ms, std::max(ttl_ / 4, renewal_timeout_min));
       const Result<bool> renewed = claim(timeout, stop);
       if (renewed && !*renewed) break;
+      if (!stop.stop_requested()) record_renewal(renewed);
       next = renewed ? began_.load() + ttl_ / 4 : std::min(LeaseClock::now() + ttl_ / 50, gives_up_at());
     }
+    if (held()) record_renewal(refuse(ErrorCode::not_found, "its key was changed or deleted"));
     if (!released_) lost_.request_stop();
   }
 
@@ -259,6 +274,8 @@ class Lock::Lease {
   std::uint64_t version_{};                    ///< the last known under this owner; the renewer's while it runs
   std::atomic<LeaseClock::time_point> began_;  ///< when the last applied put was sent: its lease began no earlier
   std::atomic<bool> released_{};
+  mutable std::mutex mutex_;
+  std::optional<Error> renewal_error_;  ///< under the mutex
   std::stop_source lost_;
   std::jthread renewer_;
 };
@@ -284,6 +301,7 @@ std::uint64_t Lock::token() const { return lease_->token(); }
 bool Lock::held() const { return lease_ && lease_->held(); }
 std::stop_token Lock::lost() const { return lease_->lost(); }
 LeaseClock::time_point Lock::expires() const { return lease_->expires(); }
+std::optional<Error> Lock::renewal_error() const { return lease_->renewal_error(); }
 Result<void> Lock::release() { return lease_ ? lease_->release() : Result<void>(); }
 
 }  // namespace starling::api

@@ -1,9 +1,8 @@
 client_sources = files(
-  'answer.cpp', 'background.cpp', 'backup.cpp', 'batch.cpp', 'bulk.cpp', 'change_answer.cpp', 'client.cpp', 'cluster_view.cpp',
-  'connection.cpp', 'credentials.cpp', 'dispatcher.cpp', 'router.cpp',
-  'endpoint.cpp', 'error.cpp', 'forks.cpp', 'large.cpp', 'loop.cpp', 'repair_answer.cpp', 'request.cpp', 'resolver.cpp', 'retry.cpp',
-  'atomic.cpp', 'atomic_codec.cpp', 'buckets.cpp', 'lock.cpp', 'watch.cpp',
-  'call_pool.cpp', 'update.cpp', 'upload.cpp', 'uploads.cpp', 'users.cpp', 'window.cpp')
+  'administration.cpp', 'atomic.cpp', 'background.cpp', 'backup.cpp', 'batch.cpp', 'bulk.cpp', 'call_pool.cpp',
+  'client.cpp', 'cluster_view.cpp', 'connection.cpp', 'credentials.cpp', 'dispatcher.cpp', 'endpoint.cpp', 'error.cpp',
+  'forks.cpp', 'large.cpp', 'lock.cpp', 'loop.cpp', 'request.cpp', 'resolver.cpp', 'retry.cpp', 'router.cpp',
+  'update.cpp', 'upload.cpp', 'watch.cpp', 'window.cpp')
 if programs
   # With the look-up of names, so that a program needs no library of that room.
   client_lib = static_library('client', client_sources,

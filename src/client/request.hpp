@@ -1,19 +1,28 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <variant>
 
 #include "base/bytes.hpp"
-#include "starling/backup.hpp"
-#include "starling/types.hpp"
-#include "starling/users.hpp"
+#include "client/options.hpp"
 
-/// The parameters of the protocol's methods, packed once and sent as often as it takes. Each is one
-/// array; its last item is the map of options, in which what was not said is left out.
 namespace starling::client {
+
+/// A set of protocol::features, with one bit for each.
+using Features = std::uint64_t;
+static_assert(std::size(protocol::features) <= 64);
+
+/// Returns 0 for an unknown name.
+constexpr Features feature_named(std::string_view name) {
+  for (std::size_t i = 0; i < std::size(protocol::features); ++i)
+    if (protocol::features[i] == name) return Features{1} << i;
+  return 0;
+}
 
 /// What a request says of itself beyond its key and value.
 struct RequestTerms {
@@ -21,51 +30,92 @@ struct RequestTerms {
   std::uint64_t request_id{};  ///< of a write
 };
 
-/// What a read does with a value of more than one piece.
-enum class Large : std::uint8_t {
-  refused,  ///< with an error
-  told,     ///< its size and its handle stand for it
+using Parameter = std::variant<std::string_view, std::int64_t, std::uint64_t, std::span<const std::string>>;
+using Parameters = std::initializer_list<Parameter>;
+
+/// A method and its parameters, packed once and sent as often as it takes. They are one array; its last item is the
+/// map of options, in which what was not said is left out.
+class Request {
+ public:
+  Request() = default;
+  /// Makes an empty request that will be packed into `memory`.
+  explicit Request(Bytes memory) : params_(std::move(memory)) {}
+  template <class Options = NoOptions>
+  Request(const protocol::Method& method, Parameters parameters, const Options& options = {},
+          const RequestTerms& terms = {}) {
+    begin(method, parameters);
+    add_all(options, terms);
+  }
+
+  /// Packs the positional parameters and an empty map.
+  void begin(const protocol::Method& method, std::span<const Parameter> parameters);
+
+  template <class Options>
+  void add_all(const Options& options, const RequestTerms& terms) {
+    const auto add_member = [this](const protocol::Option& option, const auto& member) { add(option, member); };
+    for_each_option(options, add_member);
+    add(protocol::timeout_ms, terms.timeout);
+    add(protocol::request_id, terms.request_id);
+    if constexpr (std::same_as<Options, api::WriteOptions>) {
+      const bool stores_value = method_->has(protocol::expires_ms);
+      if (stores_value) for_each_value_option(options, add_member);
+    }
+  }
+
+  /// Adds an option, unless its value is empty, zero or false. A value out of bounds is sent, for the node to refuse.
+  void add(const protocol::Option& option, const auto& value) {
+    if (is_set(value)) add_entry(option, value);
+  }
+  /// Adds an option if it has a value, even an empty one.
+  template <class T>
+  void add(const protocol::Option& option, const std::optional<T>& value) {
+    if (value) add_entry(option, *value);
+  }
+
+  const protocol::Method& method() const { return *method_; }
+  const Bytes& params() const { return params_; }
+  Bytes take_memory() { return std::move(params_); }
+  /// Returns an option that makes the request invalid, or null.
+  const protocol::Option* refused() const { return refused_; }
+  /// Returns the features without which a node would ignore some of the options.
+  Features needs() const { return needs_; }
+
+ private:
+  static bool is_set(const api::Level& level) { return level.kind != api::Level::Kind::standard; }
+  static bool is_set(std::chrono::milliseconds time) { return time.count() != 0; }
+  static bool is_set(std::integral auto number) { return number != 0; }
+  static bool is_set(const std::ranges::range auto& items) { return !items.empty(); }
+
+  /// Returns whether the method has the option. If not, it is refused where a node would refuse it, and else left out.
+  bool check(const protocol::Option& option);
+  void add_entry(const protocol::Option& option, const auto& value) {
+    if (!check(option)) return;
+    if (!option.feature.empty() && is_set(value)) needs_ |= feature_named(option.feature);
+    pack(option, value);
+  }
+  /// Of a choice, true stands for the first.
+  void pack(const protocol::Option& option, bool flag);
+  void pack(const protocol::Option& option, std::uint64_t number);
+  void pack(const protocol::Option& option, std::uint32_t number) { pack(option, std::uint64_t{number}); }
+  void pack(const protocol::Option& option, std::chrono::milliseconds time);
+  void pack(const protocol::Option& option, std::string_view bytes);
+  void pack(const protocol::Option& option, const api::Level& level);
+  void pack(const protocol::Option& option, const std::set<std::string>& list);
+
+  struct Entry;
+
+  const protocol::Method* method_{};
+  Bytes params_;
+  std::size_t map_at_{};  ///< the offset of the byte that counts the options
+  const protocol::Option* refused_{};
+  Features needs_{};
 };
 
-/// The whole message: `params` is one packed array.
-void append_request(Bytes& out, std::uint32_t msgid, std::string_view method, BytesView params);
+Request hello_request(std::string_view client_name, std::string_view token = {});
+
+/// Appends the whole message.
+void append_request(Bytes& out, std::uint32_t msgid, const Request& request);
 /// Appends the notification that dates the requests after it.
 void append_clock(Bytes& out, std::uint64_t connected_ms);
-
-Bytes pack_hello(std::string_view client_name, std::string_view token = {});
-/// The result is made in `memory`, which is empty and may have room.
-Bytes pack_read(std::string_view key, const api::ReadOptions& options, const RequestTerms& terms,
-                Large large = Large::refused, Bytes memory = {});
-Bytes pack_put(std::string_view key, std::string_view value, const api::WriteOptions& options,
-               const RequestTerms& terms, Bytes memory = {});
-Bytes pack_remove(std::string_view key, const api::WriteOptions& options, const RequestTerms& terms);
-Bytes pack_touch(std::string_view key, std::chrono::milliseconds ttl, const api::WriteOptions& options,
-                 const RequestTerms& terms);
-/// A part of a large value.
-Bytes pack_read_part(std::string_view handle, std::uint64_t offset, std::uint64_t length, const RequestTerms& terms);
-Bytes pack_upload_begin(std::string_view key, std::string_view bucket, const RequestTerms& terms);
-Bytes pack_upload_write(std::string_view token, std::string_view bytes, const api::Level& w, const RequestTerms& terms,
-                        std::uint64_t stored = 0, std::optional<std::uint32_t> checksum = {});
-/// For finding out how far an upload has come, and for ending it without a value.
-Bytes pack_upload(std::string_view token, const RequestTerms& terms);
-Bytes pack_upload_commit(std::string_view token, api::WriteOptions options, const RequestTerms& terms);
-Bytes pack_scan(const api::ScanOptions& options, const RequestTerms& terms);
-Bytes pack_upload_list(bool recent);
-Bytes pack_read_stored(std::uint32_t partition, std::string_view cursor, const api::ReadOptions& options,
-                       const RequestTerms& terms);
-Bytes pack_write_stored(std::string_view key, std::string_view state, const api::Backup::Rewind* which,
-                        const api::Level& w, const RequestTerms& terms);
-Bytes pack_init(std::span<const std::string> peer_addresses, std::optional<std::uint32_t> expected_nodes = {});
-Bytes pack_repair_now(std::optional<std::uint32_t> partition);
-/// The method for a kind of change, and its parameters.
-std::string_view change_method(api::Change::Kind kind);
-Bytes pack_change(const api::Change& change, const RequestTerms& terms);
-Bytes pack_user_add(const api::User& user, const RequestTerms& terms);
-Bytes pack_user_grants(std::string_view name, const api::Grants& grants, const RequestTerms& terms);
-Bytes pack_user_rotate(std::string_view name, std::string_view token_hash, bool keep_old, const RequestTerms& terms);
-/// For the methods that take only a timeout.
-Bytes pack_terms(const RequestTerms& terms);
-/// For the methods that take nothing.
-Bytes pack_nothing();
 
 }  // namespace starling::client

@@ -5,19 +5,14 @@
 #include "client/error.hpp"
 
 namespace starling::client {
-namespace {
 
-/// Later, at another node, or as the repetition of a write that may have happened.
-bool may_pass(api::ErrorCode code) {
-  const ErrorMeaning meaning = meaning_of(code);
+bool is_outage(const api::Error& error) {
+  const ErrorMeaning meaning = meaning_of(error.code);
   return meaning.retryable || meaning.elsewhere || meaning.may_have_happened;
 }
 
-}  // namespace
-
-bool worth_repeating(Repeat repeat, const api::Error& error, bool sent) {
-  if (!may_pass(error.code)) return false;
-  return repeat != Repeat::never || !sent;
+bool worth_repeating(protocol::Effect effect, const api::Error& error, bool sent) {
+  return is_outage(error) && (effect != protocol::Effect::once || !sent);
 }
 
 Duration pause_before_retry(api::ErrorCode code, std::uint32_t attempts, Random& random) {

@@ -4,20 +4,17 @@
 
 #include "base/random.hpp"
 #include "base/time.hpp"
+#include "protocol/method.hpp"
 #include "starling/result.hpp"
 
 namespace starling::client {
 
-/// What repeating a request could do.
-enum class Repeat : std::uint8_t {
-  always,         ///< a read
-  by_request_id,  ///< a write: the nodes know a repetition by its id
-  never,          ///< once it may have been received it is not sent again
-};
+/// Returns whether the error may pass: later, at another node, or by repeating a write that may have happened.
+bool is_outage(const api::Error& error);
 
 /// Whether another attempt may bring what this one did not. `sent`: the failed attempt reached a
 /// socket (else nobody can have seen it).
-bool worth_repeating(Repeat repeat, const api::Error& error, bool sent);
+bool worth_repeating(protocol::Effect effect, const api::Error& error, bool sent);
 
 /// How long to wait before attempt number `attempts` + 1: nothing after the first failure by a lost
 /// connection (another node is asked), else growing, with jitter, so that a crowd of clients does

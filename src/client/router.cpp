@@ -10,6 +10,8 @@ constexpr Duration dial_stagger = 200ms;
 constexpr std::ptrdiff_t connections_min = 2;  ///< the second one finds the first node again if that moves
 constexpr Duration zone_wait = 200ms;          ///< for the first ring, and for a new connection within the zone
 
+bool prefers_configured(const Call& call) { return call.target == Target::cluster || call.target == Target::node; }
+
 }  // namespace
 
 Router::Router(Loop& loop, Endpoint::Listener& listener, const api::ClientOptions& options, Credentials credentials,
@@ -57,7 +59,8 @@ bool Router::learn(api::RingInfo ring) {
 }
 
 bool Router::prefers_zone(const Call& call) const {
-  return view_.has_zone() && call.routing == Routing::zone_first && !call.atomic && call.audience == Audience::anyone;
+  return view_.has_zone() && call.routing == Routing::zone_first && call.target != Target::proposer &&
+         !prefers_configured(call);
 }
 
 std::span<const std::uint32_t> Router::replicas_for(const Call& call) const {
@@ -134,19 +137,19 @@ Endpoint* Router::best_connected(const Call& call) {
   for (std::uint32_t member : replicas_for(call)) add(endpoint_of_member_[member]);
   if (candidates_.size() <= call.attempts) {
     // No replica is left to ask: any node will do, each in its turn so that none gets all of it.
-    bool anyone = call.audience == Audience::anyone;
+    bool anyone = !prefers_configured(call);
     std::size_t first = anyone ? next_endpoint_++ : 0;
     for (std::size_t i = 0; i < endpoints_.size(); ++i) {
       Endpoint* endpoint = endpoints_[(first + i) % endpoints_.size()].get();
       if (anyone || endpoint->configured()) add(endpoint);
     }
-    if (candidates_.empty() && call.audience == Audience::configured_first)
+    if (candidates_.empty() && call.target == Target::cluster)
       for (const auto& endpoint : endpoints_) add(endpoint.get());
   }
   if (candidates_.size() <= call.attempts) out_of_nodes_ = true;
   const auto is_doubted = [](const Endpoint* endpoint) { return endpoint->is_doubted(); };
   if (!std::ranges::all_of(candidates_, is_doubted)) std::erase_if(candidates_, is_doubted);
-  const std::uint32_t turn = call.attempts - (call.atomic ? call.lost : 0);
+  const std::uint32_t turn = call.attempts - (call.target == Target::proposer ? call.lost : 0);
   return candidates_.empty() ? nullptr : candidates_[turn % candidates_.size()];
 }
 
@@ -203,7 +206,7 @@ bool Router::nobody_can_be_reached() const {
 bool Router::is_locked_out(const Call& call) const {
   bool refused = false;
   for (const auto& endpoint : endpoints_) {
-    if (call.audience == Audience::configured && !endpoint->configured()) continue;
+    if (call.target == Target::node && !endpoint->configured()) continue;
     if (!endpoint->failed() || (endpoint->refused() && endpoint->failed_at() < call.began)) return false;
     refused = refused || endpoint->refused();
   }

@@ -11,14 +11,23 @@
 namespace starling::client {
 
 constexpr std::size_t mebibyte = 1024 * 1024;
-constexpr std::size_t small_value_max = 8 * mebibyte;               ///< a larger value needs an upload
+constexpr std::size_t small_value_max = protocol::value_bytes_max;  ///< a larger value needs an upload
 constexpr std::chrono::milliseconds default_stall_timeout{30'000};  ///< for a transfer without progress
 
 inline std::chrono::milliseconds stall_timeout(std::chrono::milliseconds asked) {
   return asked.count() > 0 ? asked : default_stall_timeout;
 }
 
-/// One request of a transfer, in flight. Its attempts get a long timeout, so that a slow link causes no failover.
+/// Creates one call of a transfer. Its attempts get a long timeout, so that a slow link causes no failover.
+std::unique_ptr<Call> new_transfer(const auto& impl, const protocol::Method& method, Parameters parameters,
+                                   const api::WriteOptions& options) {
+  auto call = impl.begin(method, parameters, stall_timeout(options.timeout));
+  call->attempt_timeout /= 3;
+  call->request.add_all(options, impl.terms_of(*call, options.request_id));
+  return call;
+}
+
+/// Such a call in flight.
 template <class T>
 class TransferCall {
  public:
@@ -28,18 +37,13 @@ class TransferCall {
     Duration took{};
   };
 
-  TransferCall(auto& impl, std::string_view method, std::chrono::milliseconds timeout, auto pack,
-               api::Result<T> (*decode)(wire::Reader)) {
-    std::unique_ptr<Call> call = impl.new_call(method, Repeat::always, timeout);
-    call->attempt_timeout /= 3;
-    call->has_begun = method == "kv.upload_write" || method == "kv.read";
-    call->params = pack(impl.terms_of(*call));
+  TransferCall(auto& impl, std::unique_ptr<Call> call) {
     std::promise<Answer> promise;
     answer_ = promise.get_future();
     auto then = [promise = std::move(promise), began = Loop::now()](api::Result<T> result) mutable {
       promise.set_value({std::move(result), Loop::now() - began});
     };
-    impl.submit(std::move(call), decode, api::Callback<T>(std::move(then)));
+    impl.submit(std::move(call), api::Callback<T>(std::move(then)));
   }
 
   Answer wait() { return answer_.get(); }

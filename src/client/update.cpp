@@ -165,10 +165,12 @@ struct AsyncUpdate {
   }
 };
 
-/// Writes through the key's first replica in whichever zone, so that concurrent updates report each other as siblings.
-void write_update(auto& impl, Update& update, Callback<Written> then) {
-  const WriteOptions& options = update.write_options();
-  impl.put(update.key(), update.value(), options, request_id_of(options), std::move(then), Routing::ring_order);
+/// Creates a write through the key's first replica in whichever zone, so that concurrent updates report each other as
+/// siblings.
+std::unique_ptr<Call> new_update_write(const auto& impl, Update& update) {
+  auto call = impl.new_write(protocol::method("kv.put"), {update.key(), update.value()}, update.write_options());
+  call->routing = Routing::ring_order;
+  return call;
 }
 
 template <class Impl>
@@ -176,19 +178,19 @@ void advance_update(Impl& impl, std::unique_ptr<AsyncUpdate> pending, Update::Ne
   if (next == Update::Next::end) return pending->end();
   Update& update = pending->update;
   if (next == Update::Next::read) {
-    const milliseconds pause = update.pause();
+    auto call = impl.new_read(protocol::method("kv.get"), update.key(), update.read_options());
+    call->retry_at = call->began + update.pause();
     auto on_read = [&impl, pending = std::move(pending)](Result<Reading> current) mutable {
       const Update::Next then = pending->on_read(std::move(current));
       advance_update(impl, std::move(pending), then);
     };
-    return impl.read("kv.get", update.key(), update.read_options(), decode_reading,
-                     Callback<Reading>(std::move(on_read)), Large::refused, pause);
+    return impl.submit(std::move(call), Callback<Reading>(std::move(on_read)));
   }
   auto on_written = [&impl, pending = std::move(pending)](Result<Written> written) mutable {
     const Update::Next then = pending->update.on_written(written, impl.background.was_disturbed());
     advance_update(impl, std::move(pending), then);
   };
-  write_update(impl, update, std::move(on_written));
+  impl.submit(new_update_write(impl, update), Callback<Written>(std::move(on_written)));
 }
 
 }  // namespace
@@ -198,8 +200,7 @@ Result<std::string> Client::update(std::string_view key, const Merge& merge, con
   Update update(key, merge, change, options, impl_->timeout_of(options.timeout));
   for (Update::Next next = Update::Next::read; next != Update::Next::end;) {
     if (next == Update::Next::write) {
-      const Result<Written> written = wait_for<Written>(
-          impl_->background, [&](Callback<Written> then) { write_update(*impl_, update, std::move(then)); });
+      const Result<Written> written = impl_->run<Written>(new_update_write(*impl_, update));
       next = update.on_written(written, impl_->background.was_disturbed());
     } else {
       std::this_thread::sleep_for(update.pause());

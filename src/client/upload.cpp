@@ -16,13 +16,14 @@ constexpr std::size_t pieces_per_request_max = 2;
 }  // namespace
 
 struct Upload::State {
-  State(Client::Impl& impl_given, WriteOptions options_given)
-      : impl(impl_given), options(std::move(options_given)), timeout(stall_timeout(options.timeout)) {}
+  State(Client::Impl& impl_given, WriteOptions options_given) : impl(impl_given), options(std::move(options_given)) {
+    options.timeout = stall_timeout(options.timeout);
+    options.request_id = request_id_of(options);  // shared by all attempts of the commit
+  }
 
   Client::Impl& impl;
   std::string key;
   WriteOptions options;
-  milliseconds timeout;
   UploadReached reached;  ///< no token: nothing has been sent
   std::string buffer;     ///< bytes that are not sent yet
   AdaptiveWindow window{pieces_in_flight_max};
@@ -31,7 +32,6 @@ struct Upload::State {
   std::map<std::uint64_t, std::string> tokens;  ///< by offset, for pieces not sent yet
   std::optional<std::uint32_t> checksum = 0;    ///< of those bytes; unknown after a resume without the source
   std::optional<Error> failed;
-  std::uint64_t request_id{request_id_of(options)};  ///< shared by all attempts of the commit
 
   std::size_t piece() const { return reached.piece > 0 ? reached.piece : mebibyte; }
   bool can_pipeline() const { return !reached.ahead.empty(); }
@@ -54,17 +54,14 @@ struct Upload::State {
     return *failed;
   }
 
-  /// Calls a method that takes only the upload's token, and waits for the result.
+  /// Calls a method that takes only the upload's key or token, and waits for the result.
   template <class T>
-  Result<T> ask(std::string_view method, Bytes (*pack)(std::string_view, const RequestTerms&),
-                Result<T> (*decode)(wire::Reader)) {
-    auto pack_it = [&](const RequestTerms& terms) { return pack(reached.token, terms); };
-    return TransferCall<T>(impl, method, timeout, pack_it, decode).wait().result;
+  Result<T> ask(const protocol::Method& method, std::string_view subject) {
+    return impl.run<T>(new_transfer(impl, method, {subject}, {.bucket = options.bucket, .timeout = options.timeout}));
   }
 
   Result<void> begin() {
-    auto pack = [&](const RequestTerms& terms) { return pack_upload_begin(key, options.bucket, terms); };
-    auto begun = TransferCall<UploadReached>(impl, "kv.upload_begin", timeout, pack, decode_upload).wait().result;
+    auto begun = ask<UploadReached>(protocol::method("kv.upload_begin"), key);
     if (!begun) return fail(std::move(begun).error());
     if (begun->piece > small_value_max)
       return fail(Error{ErrorCode::malformed, {}, "the node wants pieces of more than a request can have", {}});
@@ -116,10 +113,10 @@ struct Upload::State {
       const std::size_t whole = left.size() < piece() ? left.size() : left.size() - left.size() % piece();
       const std::string_view next = left.substr(0, std::min(whole, request_bytes()));
       if (checksum) checksum = crc32(next, *checksum);
-      auto pack = [&](const RequestTerms& terms) {
-        return pack_upload_write(*token, next, options.w, terms, reached.offset, checksum);
-      };
-      in_flight.emplace_back(impl, "kv.upload_write", timeout, pack, decode_upload);
+      auto call = new_transfer(impl, protocol::method("kv.upload_write"), {*token, next}, options);
+      call->request.add(protocol::stored, reached.offset);
+      call->request.add(protocol::checksum, checksum);
+      in_flight.emplace_back(impl, std::move(call));
       sent += next.size();
       left.remove_prefix(next.size());
     }
@@ -141,7 +138,7 @@ Result<Upload> Upload::go_on(Client& client, std::string_view token, WriteOption
   auto state = std::make_unique<State>(*client.impl_, std::move(options));
   if (Result<void> usable = state->check(); !usable) return std::move(usable).error();
   state->reached.token = token;
-  auto found = state->ask("kv.upload_find", pack_upload, decode_upload);
+  auto found = state->ask<UploadReached>(protocol::method("kv.upload_find"), token);
   if (!found) return std::move(found).error();
   state->sent = found->offset;
   state->checksum.reset();
@@ -195,22 +192,12 @@ Result<void> Upload::write(std::string_view bytes) {
 Result<Written> Upload::commit() {
   State& state = *state_;
   if (Result<void> usable = state.check(); !usable) return std::move(usable).error();
-  const bool small = state.reached.token.empty();
-  if (!small) {
-    if (Result<void> sent = state.send(true); !sent) return std::move(sent).error();
-    if (Result<void> stored = state.await_all(); !stored) return std::move(stored).error();
-  }
-  WriteOptions options = state.options;
-  options.timeout = state.timeout;
-  return wait_for<Written>(state.impl.background, [&](Callback<Written> then) {
-    if (small) return state.impl.put(state.key, state.buffer, options, state.request_id, std::move(then));
-    std::unique_ptr<Call> call = state.impl.new_call("kv.upload_commit", Repeat::by_request_id, options.timeout);
-    call->attempt_timeout /= 3;
-    call->has_begun = true;
-    call->needs_expiry = needs_expiry(options);
-    call->params = pack_upload_commit(state.reached.token, options, state.impl.terms_of(*call, state.request_id));
-    state.impl.submit(std::move(call), decode_written, std::move(then));
-  });
+  Client::Impl& impl = state.impl;
+  if (token().empty())
+    return impl.run<Written>(impl.new_write(protocol::method("kv.put"), {state.key, state.buffer}, state.options));
+  if (Result<void> sent = state.send(true); !sent) return std::move(sent).error();
+  if (Result<void> stored = state.await_all(); !stored) return std::move(stored).error();
+  return impl.run<Written>(new_transfer(impl, protocol::method("kv.upload_commit"), {token()}, state.options));
 }
 
 Result<void> Upload::abort() {
@@ -218,9 +205,7 @@ Result<void> Upload::abort() {
   if (state.impl.background.on_own_thread()) return would_wait_for_itself();
   while (!state.in_flight.empty()) state.await_oldest();  // a failed upload needs the abort most
   if (state.reached.token.empty()) return {};
-  Result<bool> ended = state.ask("kv.upload_abort", pack_upload, decode_nothing);
-  if (!ended) return std::move(ended).error();
-  return {};
+  return state.ask<AnyResult>(protocol::method("kv.upload_abort"), token()).transform([](AnyResult) {});
 }
 
 std::uint64_t Upload::stored() const { return state_->reached.offset; }

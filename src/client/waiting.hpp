@@ -13,9 +13,6 @@ namespace starling::client {
 /// The pause after a call that an outage has ended. The call has retried by itself, unless the client fails fast.
 constexpr std::chrono::milliseconds outage_pause{200};
 
-/// Returns whether the error may pass without the caller's doing.
-inline bool is_outage(const api::Error& error) { return worth_repeating(Repeat::always, error, true); }
-
 /// Sleeps until `time`. Returns false if `stop` came first.
 inline bool sleep_until(std::chrono::steady_clock::time_point time, const std::stop_token& stop) {
   std::mutex mutex;

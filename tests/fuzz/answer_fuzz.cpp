@@ -1,5 +1,6 @@
 #include "client/answer.hpp"
 
+#include "client/cluster_answer.hpp"
 #include "client/error.hpp"
 #include "fuzz.hpp"
 #include "wire/msgpack_scan.hpp"
@@ -27,20 +28,20 @@ void read_as_anything(BytesView bytes) {
   const wire::Reader reader(bytes);
   std::size_t held = decode_error(reader).message.size();
   ensure(held <= bytes.size(), "an error of bytes that never came");
-  if (auto reading = decode_reading(reader))
+  if (auto reading = decode<api::Reading>(reader))
     for (const auto& value : reading->values) held += value.size();
-  if (auto page = decode_scan_page(reader)) held += page->items.size();
-  if (auto members = decode_members(reader)) held += members->size();
-  if (auto ring = decode_ring_info(reader)) held += ring->assignment.size();
-  if (auto stats = decode_stats(reader)) held += stats->counters.size();
-  if (auto report = decode_change_report(reader)) held += report->moves.size() + report->loads.size();
+  if (auto page = decode<api::ScanPage>(reader)) held += page->items.size();
+  if (auto members = decode<std::vector<api::Member>>(reader)) held += members->size();
+  if (auto ring = decode<api::RingInfo>(reader)) held += ring->assignment.size();
+  if (auto stats = decode<api::NodeStats>(reader)) held += stats->counters.size();
+  if (auto report = decode<api::ChangeReport>(reader)) held += report->moves.size() + report->loads.size();
   ensure(held <= 7 * bytes.size(), "more was read than bytes came");
-  (void)decode_repair_status(reader);
-  (void)decode_written(reader);
-  (void)decode_bool(reader);
-  (void)decode_status(reader);
-  (void)decode_info(reader);
-  (void)decode_founded(reader);
+  (void)decode<api::RepairStatus>(reader);
+  (void)decode<api::Written>(reader);
+  (void)decode<bool>(reader);
+  (void)decode<api::Status>(reader);
+  (void)decode<api::NodeInfo>(reader);
+  (void)decode<api::Founded>(reader);
 }
 
 }  // namespace

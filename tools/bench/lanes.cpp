@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "client/answer.hpp"
+#include "client/cluster_answer.hpp"
 #include "client/request.hpp"
 
 namespace starling::bench {
@@ -30,12 +30,12 @@ bool Lanes::any_usable() const {
 }
 
 void Lanes::ask_for_ring() {
-  if (Lane* lane = all_.next()) lane->endpoint.send(ring_msgid, "cluster.ring", client::pack_nothing());
+  if (Lane* lane = all_.next()) lane->endpoint.send(ring_msgid, {protocol::method("cluster.ring"), {}});
 }
 
 void Lanes::on_ring(const client::Connection::Answer& answer) {
   if (answer.failed) return;
-  api::Result<api::RingInfo> ring = client::decode_ring_info(answer.content);
+  api::Result<api::RingInfo> ring = client::decode<api::RingInfo>(answer.content);
   if (!ring || ring->epoch <= view_.epoch()) return;
   view_.learn(*std::move(ring));
   map_members();
@@ -60,9 +60,7 @@ Lane* Lanes::choose(Token token) {
 std::string Lanes::why_not() const {
   for (const Lane& lane : lanes_) {
     if (lane.endpoint.usable()) continue;
-    const client::HostPort& at = lane.endpoint.address();
-    return at.host + ":" + std::to_string(at.port) + ": " +
-           (lane.endpoint.failed() ? lane.endpoint.why() : "no answer");
+    return lane.endpoint.name() + ": " + (lane.endpoint.failed() ? lane.endpoint.why() : "no answer");
   }
   return {};
 }

@@ -4,7 +4,6 @@
 
 #include "bench/process_cpu.hpp"
 #include "client/answer.hpp"
-#include "client/atomic_codec.hpp"
 #include "client/error.hpp"
 #include "client/request.hpp"
 
@@ -134,7 +133,7 @@ void Run::send_read(std::size_t slot, const std::string& key) {
   Operation& operation = operations_[slot];
   operation.stage = Stage::reading;
   operation.must_show = plan_.reads_see_writes() ? ledger_.must_show(operation.what.key) : 0;
-  send(slot, key, "kv.get", client::pack_read(key, {plan_.bucket, plan_.r, {}}, {plan_.timeout, 0}));
+  send(slot, key, {protocol::method("kv.get"), {key}, api::ReadOptions{plan_.bucket, plan_.r}, {plan_.timeout}});
 }
 
 void Run::send_write(std::size_t slot, const std::string& key) {
@@ -146,8 +145,8 @@ void Run::send_write(std::size_t slot, const std::string& key) {
   if (plan_.replace) options.replace = true;
   client::RequestTerms terms{plan_.timeout, (request_ids_.next() >> 11) | 1};
   if (operation.what.kind == Kind::removal)
-    return send(slot, key, "kv.delete", client::pack_remove(key, options, terms));
-  send(slot, key, "kv.put", client::pack_put(key, ledger_.value_of(operation.version), options, terms));
+    return send(slot, key, {protocol::method("kv.delete"), {key}, options, terms});
+  send(slot, key, {protocol::method("kv.put"), {key, ledger_.value_of(operation.version)}, options, terms});
 }
 
 void Run::send_atomic(std::size_t slot, std::string key) {
@@ -155,24 +154,25 @@ void Run::send_atomic(std::size_t slot, std::string key) {
   operation.stage = operation.what.kind == Kind::read ? Stage::reading : Stage::writing;
   api::AtomicOptions options{.bucket = plan_.bucket, .ttl = plan_.ttl};
   if (operation.stage == Stage::reading)
-    return send(slot, key, "atomic.get", client::pack_atomic(key, options, {plan_.timeout, 0}));
+    return send(slot, key, {protocol::method("atomic.get"), {key}, options, {plan_.timeout, 0}});
   const client::RequestTerms terms{plan_.timeout};  // never retried, so the node may use a session of its own
   if (plan_.workload == Workload::atomic_add) {
     key.replace(0, 3, "sum");  // the other workloads' values are not numbers
-    return send(slot, key, "atomic.add", client::pack_atomic(key, 1, options, terms));
+    return send(slot, key, {protocol::method("atomic.add"), {key, std::int64_t{1}}, options, terms});
   }
   if (plan_.workload == Workload::atomic_cas) options.if_version = ledger_.atomic_version(operation.what.key);
-  send(slot, key, "atomic.put", client::pack_atomic(key, ledger_.value_of(ledger_.next_version()), options, terms));
+  send(slot, key, {protocol::method("atomic.put"), {key, ledger_.value_of(ledger_.next_version())}, options, terms});
 }
 
-void Run::send(std::size_t slot, std::string_view key, std::string_view method, const Bytes& params) {
+void Run::send(std::size_t slot, std::string_view key, const client::Request& request) {
   Operation& operation = operations_[slot];
-  Lane* lane = lanes_.choose((plan_.atomic() ? client::atomic_token_of : client::token_of)(plan_.bucket, key));
+  const bool atomic = request.method().target == protocol::Target::proposer;
+  Lane* lane = lanes_.choose((atomic ? client::atomic_token_of : client::token_of)(plan_.bucket, key));
   if (!lane) return fail_with(slot, "CONNECTION_LOST");
   operation.lane = lane;
   ++lane->in_flight;
   lane->endpoint.send(static_cast<std::uint32_t>(operation.generation) << 16 | static_cast<std::uint32_t>(slot + 1),
-                      method, params);
+                      request);
 }
 
 void Run::on_answer(client::Endpoint&, const client::Connection::Answer& answer) {
@@ -196,7 +196,7 @@ void Run::on_answer(client::Endpoint&, const client::Connection::Answer& answer)
 
 void Run::on_read(std::size_t slot, wire::Reader result) {
   Operation& operation = operations_[slot];
-  api::Result<api::Reading> reading = client::decode_reading(result);
+  api::Result<api::Reading> reading = client::decode<api::Reading>(result);
   if (!reading) return fail_with(slot, api::name_of(reading.error().code));
   if (!Ledger::shows(*reading, operation.must_show)) ++tally_.stale;
   note_siblings(reading->values.size());
@@ -209,7 +209,7 @@ void Run::on_read(std::size_t slot, wire::Reader result) {
 
 void Run::on_written(std::size_t slot, wire::Reader result) {
   Operation& operation = operations_[slot];
-  api::Result<api::Written> written = client::decode_written(result);
+  api::Result<api::Written> written = client::decode<api::Written>(result);
   if (!written) return fail_with(slot, api::name_of(written.error().code));
   ledger_.acknowledged(operation.what.key, operation.version);
   ledger_.keep_context(operation.what.key, written->context);
@@ -220,7 +220,7 @@ void Run::on_written(std::size_t slot, wire::Reader result) {
 void Run::on_atomic(std::size_t slot, wire::Reader result) {
   if (plan_.workload == Workload::atomic_add) return finish(slot);
   const Operation& operation = operations_[slot];
-  const api::Result<api::AtomicWritten> state = client::decode_atomic_written(result);  // a get has a subset
+  const auto state = client::decode<api::AtomicWritten>(result);  // a get has a subset
   if (!state) return fail_with(slot, api::name_of(state.error().code));
   ledger_.atomic_version(operation.what.key) = state->version;
   if (operation.stage == Stage::writing && !state->applied) return fail_with(slot, "NOT_APPLIED");

@@ -52,7 +52,7 @@ class Run final : private client::Endpoint::Listener {
   void send_read(std::size_t slot, const std::string& key);
   void send_write(std::size_t slot, const std::string& key);
   void send_atomic(std::size_t slot, std::string key);
-  void send(std::size_t slot, std::string_view key, std::string_view method, const Bytes& params);
+  void send(std::size_t slot, std::string_view key, const client::Request& request);
   void on_read(std::size_t slot, wire::Reader result);
   void on_written(std::size_t slot, wire::Reader result);
   void on_atomic(std::size_t slot, wire::Reader result);

@@ -31,6 +31,19 @@ TEST_CASE("the client places atomic keys as the nodes do") {
     CHECK(atomic_token_of(bucket, "k") == ring::Key::make_atomic(bucket, "k")->token);
 }
 
+TEST_CASE("an option that a method lacks is refused by name, and nothing is sent") {
+  ScriptedNode script({applied_as_7});
+  api::Client client = client_of({script.node.address()});
+  api::AtomicKeys atomic(client);
+  CHECK(atomic.add("k", 1, {.keep_ttl = true}).error().message == "atomic.add takes no option keep_ttl");
+  CHECK(atomic.get("k", {.if_version = 0}).error().message == "atomic.get takes no option if_version");
+  CHECK(atomic.put("k", "v", {.if_value = ""}).error().message == "atomic.put takes no option if_value");
+  CHECK(atomic.remove("k", {.ttl = 0s}).error().message == "atomic.delete takes no option ttl_ms");
+  CHECK(atomic.watch("k", 0, {.request_id = 1}).error().message == "atomic.watch takes no option request_id");
+  CHECK(client.touch("k", 1s, {.sloppy = true}).error().message == "kv.touch takes no option sloppy");
+  CHECK(script.recorded() == 0);
+}
+
 TEST_CASE("all attempts of an atomic write have one request id") {
   ScriptedNode script({"hang up", "IN_DOUBT", R"({"value": -9223372036854775808, "version": 3, "ttl_ms": 9})"});
   api::Client client = client_of({script.node.address()});
@@ -82,7 +95,7 @@ TEST_CASE("a watch stays with a node that answers greetings, until it is stopped
     api::Watch watch(client, "k", {.version = 7, .stop = stop});
     CHECK((watch.begin() == api::Watch::end()));
   });
-  while (script.node.greetings() < 5) std::this_thread::sleep_for(10ms);  // longer than an attempt's timeout
+  wait_until([&] { return script.node.greetings() >= 5; });  // longer than an attempt's timeout
   CHECK(script.node.requests() == 1);
 }
 
@@ -230,6 +243,7 @@ TEST_CASE("a lock keeps its token through renewals, and is lost when they fail")
     const std::stop_callback on_loss(lock.lost(), [&] { lost.count_down(); });
     lost.wait();
     CHECK_FALSE(lock.held());
+    CHECK(api::name_of(lock.renewal_error().value().code) == (failure == held_by_other ? "NOT_FOUND" : "DENIED"));
     CHECK(lock.token() == 7);
     CHECK(script.options(3) == R"({"if_version":9,"ttl_ms":3000})");
   }

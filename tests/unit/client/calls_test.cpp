@@ -278,7 +278,7 @@ TEST_CASE("a call ends when its caller asks it to stop") {
   std::stop_source stop;
   api::Client::Later<api::Reading> reading = client.get("k", {.stop = stop.get_token()}, api::Client::later);
   api::Client::Later<api::Written> written = client.put("k", "v", {.stop = stop.get_token()}, api::Client::later);
-  while (node.requests() < 2) std::this_thread::sleep_for(1ms);
+  wait_until([&] { return node.requests() >= 2; });
   stop.request_stop();
   CHECK(reading.get().error().outcome == api::Outcome::refused);
   CHECK(written.get().error().outcome == api::Outcome::in_doubt);

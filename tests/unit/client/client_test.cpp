@@ -37,12 +37,10 @@ TEST_CASE("requests go to the first replica, though another node was named") {
   other.set_ring(ring_of({{"replica", replica.address()}}));
   api::Client client = client_of({other.address()});
   // Until the ring is known and the replica has greeted, any node will do.
-  const auto give_up = Clock::now() + 60s;
-  while (replica.requests() == 0) {
-    REQUIRE(Clock::now() < give_up);
+  wait_until([&] {
     REQUIRE(client.put("k", "v"));
-    std::this_thread::sleep_for(1ms);
-  }
+    return replica.requests() > 0;
+  });
   int others_before = other.requests();
   for (int i = 0; i < 10; ++i) REQUIRE(client.put("k", "v"));
   CHECK(other.requests() == others_before);
@@ -219,7 +217,7 @@ TEST_CASE("closing the client ends what is under way") {
   {
     api::Client client = client_of({node.address()});
     client.put("k", "v", {}, [&](api::Result<api::Written> result) { ended = std::move(result); });
-    while (node.requests() == 0) std::this_thread::sleep_for(1ms);
+    wait_until([&] { return node.requests() > 0; });
   }
   REQUIRE(ended);
   REQUIRE_FALSE(*ended);

@@ -9,7 +9,7 @@
 #include <set>
 
 #include "client/answer.hpp"
-#include "client/atomic_codec.hpp"
+#include "client/cluster_answer.hpp"
 #include "client/cluster_view.hpp"
 #include "client/error.hpp"
 #include "client/request.hpp"
@@ -63,17 +63,8 @@ api::Level level_of(const Json& object, const char* field) {
   return object[field] == "all" ? api::Level::all() : api::Level::quorum();
 }
 
-/// Of large values.
-Bytes pack_for_upload(const std::string& call, const Json& row, const api::WriteOptions& writing,
-                      const RequestTerms& terms) {
-  if (call == "upload_begin") return pack_upload_begin(bytes_of(row["key"]), writing.bucket, terms);
-  const Bytes upload = bytes_of(row["upload"]);
-  if (call == "upload_write") return pack_upload_write(upload, bytes_of(row["value"]), writing.w, terms);
-  return call == "upload_commit" ? pack_upload_commit(upload, writing, terms) : pack_upload(upload, terms);
-}
-
-/// The method, and its packed parameters.
-std::pair<std::string, Bytes> request_of(const Json& row) {
+Request request_of(const Json& row) {
+  using protocol::method;
   const std::string call = row["call"];
   const Bytes key = bytes_of(row, "key"), bucket = bytes_of(row, "bucket");
   const RequestTerms terms{std::chrono::milliseconds(row.value("timeout_ms", 0)), row.value("request_id", 0ULL)};
@@ -83,25 +74,34 @@ std::pair<std::string, Bytes> request_of(const Json& row) {
                             .sloppy = row.value("sloppy", false)};
   if (row.contains("ttl_ms")) writing.ttl = std::chrono::milliseconds(row.value("ttl_ms", 0));
   if (row.contains("replace")) writing.replace = row.value("replace", false);
-  if (call == "touch") return {"kv.touch", pack_touch(key, *writing.ttl, {}, terms)};
-  if (call == "atomic_add") return {"atomic.add", pack_atomic(key, row.value("integer", 0), {}, terms)};
+  const api::ReadOptions reading{.bucket = bucket, .r = level_of(row, "r")};
+  const Bytes value = bytes_of(row, "value"), upload = bytes_of(row, "upload");
+  if (call == "touch") return {method("kv.touch"), {key, writing.ttl->count()}, writing, terms};
+  if (call == "atomic_add") return {method("atomic.add"), {key, row.value("integer", 0L)}, api::AtomicOptions(), terms};
   if (call == "atomic_put")
-    return {"atomic.put", pack_atomic(key, bytes_of(row["value"]), {.if_version = row.value("if_version", 0U)}, terms)};
-  if (call == "hello") return {call, pack_hello(row["client"].get<std::string>())};
-  if (call == "ring") return {"cluster.ring", pack_nothing()};
-  if (call == "put") return {"kv.put", pack_put(key, bytes_of(row["value"]), writing, terms)};
-  if (call == "delete") return {"kv.delete", pack_remove(key, writing, terms)};
-  if (call.starts_with("upload")) return {"kv." + call, pack_for_upload(call, row, writing, terms)};
-  if (call == "read") return {"kv.read", pack_read_part(bytes_of(row["handle"]), row["offset"], row["length"], terms)};
-  if (call == "look") return {"kv.get", pack_read(key, {.bucket = bucket}, terms, Large::told)};
-  if (call != "scan") return {"kv." + call, pack_read(key, {.bucket = bucket, .r = level_of(row, "r")}, terms)};
+    return {method("atomic.put"), {key, value}, api::AtomicOptions{.if_version = row.value("if_version", 0U)}, terms};
+  if (call == "hello") return hello_request(row["client"].get<std::string>());
+  if (call == "ring") return {method("cluster.ring"), {}};
+  if (call == "look") {
+    Request look(method("kv.get"), {key}, reading, terms);
+    look.add(protocol::large, true);
+    return look;
+  }
+  const protocol::Method& plain = *protocol::find_method("kv." + call);
+  if (call == "put") return {plain, {key, value}, writing, terms};
+  if (call == "delete" || call == "upload_begin") return {plain, {key}, writing, terms};
+  if (call == "upload_write") return {plain, {upload, value}, writing, terms};
+  if (call.starts_with("upload")) return {plain, {upload}, writing, terms};
+  if (call == "read")
+    return {plain, {bytes_of(row["handle"]), row.value("offset", 0UL), row.value("length", 0UL)}, reading, terms};
+  if (call != "scan") return {plain, {key}, reading, terms};
   const api::ScanOptions scan{.bucket = bucket,
                               .prefix = bytes_of(row, "prefix"),
                               .cursor = bytes_of(row, "cursor"),
                               .limit = row["limit"],
                               .keys_only = row.value("keys_only", false),
                               .r = level_of(row, "r")};
-  return {"kv.scan", pack_scan(scan, terms)};
+  return {plain, {}, scan, terms};
 }
 
 void check(const api::Error& error, const Json& wanted) {
@@ -134,7 +134,7 @@ TEST_CASE("conformance: where keys are placed") {
     CHECK(partition_of(Token{token_in(row)}, row["partitions"]) == row["partition"].get<std::size_t>());
   const Bytes packed = from_hex(data["ring"]);
   ClusterView view;
-  view.learn(decode_ring_info(wire::Reader(packed)).value());
+  view.learn(decode<api::RingInfo>(wire::Reader(packed)).value());
   for (const Json& row : data["members"]) {
     std::vector<std::string> replicas;
     for (std::uint32_t member : view.replicas_of(token_of(bytes_of(row["bucket"]), bytes_of(row["key"]))))
@@ -147,9 +147,8 @@ TEST_CASE("conformance: the bytes of requests") {
   const Json data = read("requests.json");
   for (const Json& row : data["requests"]) {
     CAPTURE(row["about"].get<std::string>());
-    const auto [method, params] = request_of(row);
     Bytes message;
-    append_request(message, 1, method, params);
+    append_request(message, 1, request_of(row));
     CHECK(message == from_hex(row["bytes"]));
   }
 }
@@ -164,14 +163,14 @@ TEST_CASE("conformance: what answers mean") {
     if (!wire::Reader(error).nil()) {
       check(decode_error(error), row["error"]);
     } else if (row.contains("written")) {
-      check(decode_written(result).value(), row["written"]);
+      check(decode<api::Written>(result).value(), row["written"]);
     } else if (row.contains("atomic")) {
-      const auto got = decode_atomic_written(result).value();
+      const auto got = decode<api::AtomicWritten>(result).value();
       CHECK(Json{{"applied", got.applied}, {"value", got.value}, {"version", got.version}} == row["atomic"]);
     } else if (row.contains("reading")) {
-      check(decode_reading(result).value(), row["reading"]);
+      check(decode<api::Reading>(result).value(), row["reading"]);
     } else {
-      check(decode_reading(result).error(), row["error"]);
+      check(decode<api::Reading>(result).error(), row["error"]);
     }
   }
 }

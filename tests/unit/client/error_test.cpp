@@ -42,11 +42,11 @@ TEST_CASE("an error is understood as a map, with who has the write") {
 TEST_CASE("only what may pass is repeated, and nothing without an id once it was sent") {
   api::Error lost{api::ErrorCode::connection_lost, {}, {}, {}};
   api::Error invalid{api::ErrorCode::invalid, {}, {}, {}};
-  CHECK(worth_repeating(Repeat::always, lost, true));
-  CHECK(worth_repeating(Repeat::by_request_id, lost, true));
-  CHECK_FALSE(worth_repeating(Repeat::never, lost, true));
-  CHECK(worth_repeating(Repeat::never, lost, false));
-  CHECK_FALSE(worth_repeating(Repeat::always, invalid, true));
+  CHECK(worth_repeating(protocol::Effect::reads, lost, true));
+  CHECK(worth_repeating(protocol::Effect::by_request_id, lost, true));
+  CHECK_FALSE(worth_repeating(protocol::Effect::once, lost, true));
+  CHECK(worth_repeating(protocol::Effect::once, lost, false));
+  CHECK_FALSE(worth_repeating(protocol::Effect::reads, invalid, true));
 }
 
 TEST_CASE("pauses grow, stay bounded, and differ") {

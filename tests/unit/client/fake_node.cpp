@@ -93,7 +93,11 @@ void FakeNode::serve(int socket) {
 bool FakeNode::answer(BytesView request, std::string& token, Bytes& out) {
   wire::Reader reader(request);
   reader.array();
-  reader.natural();
+  if (reader.natural() == 2) {
+    ensure(reader.bytes() == "clock" && reader.array() == 1, "an unknown notification");
+    clock_ms_ = static_cast<std::int64_t>(reader.natural());
+    return true;
+  }
   std::uint64_t msgid = reader.natural();
   BytesView method = reader.bytes();
   std::optional<Reply> reply;
@@ -101,9 +105,7 @@ bool FakeNode::answer(BytesView request, std::string& token, Bytes& out) {
   if (method == "hello") {
     ++greetings_;
     reader.array();
-    read_fields(reader, [&](BytesView name, wire::Reader& value) {
-      if (name == "token") token = value.bytes();
-    });
+    Field{{}, reader}.for_each([&](Field& field) { field("token", token); });
   }
   std::unique_lock lock(mutex_);
   const bool admitted = token == token_;
@@ -114,7 +116,8 @@ bool FakeNode::answer(BytesView request, std::string& token, Bytes& out) {
     reply = result([&](wire::Packer& packer) {
       packer.pack_map(3);
       wire::pack_str(packer, "features");
-      packer.pack_array(2);
+      packer.pack_array(3);
+      wire::pack_str(packer, takes_clock_ ? "clock" : "kv.scan");
       wire::pack_str(packer, takes_retry_age_ ? "kv.retry_age" : "request_id");
       wire::pack_str(packer, has_expiry_ ? "kv.touch" : "kv.upload");
       wire::pack_str(packer, "node");

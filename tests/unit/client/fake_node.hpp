@@ -37,6 +37,9 @@ class FakeNode {
   /// Greets like a release before 0.4.0.
   void lack_expiry() { has_expiry_ = false; }
   void take_retry_age() { takes_retry_age_ = true; }
+  void take_clock() { takes_clock_ = true; }
+  /// Returns the client's last reading of its clock, or -1.
+  std::int64_t clock_ms() const { return clock_ms_; }
   /// Accepts connections and answers nothing, not even greetings.
   void fall_silent() { silent_ = true; }
   /// Takes 64 KiB at a time, and rests so long before the next.
@@ -61,7 +64,8 @@ class FakeNode {
   Script script_;
   Bytes ring_;
   std::atomic<std::chrono::milliseconds> rest_{};
-  std::atomic<bool> silent_{}, has_expiry_{true}, takes_retry_age_{};
+  std::atomic<bool> silent_{}, has_expiry_{true}, takes_retry_age_{}, takes_clock_{};
+  std::atomic<std::int64_t> clock_ms_{-1};
   std::atomic<int> requests_{}, greetings_{};
   int listener_{-1};
   std::uint16_t port_{};

@@ -11,12 +11,20 @@ using namespace std::chrono_literals;
 using Code = api::ErrorCode;
 using Clock = std::chrono::steady_clock;
 
-void wait_until(auto condition) {
-  const auto give_up = Clock::now() + 60s;
-  while (!condition()) {
-    REQUIRE(Clock::now() < give_up);
-    std::this_thread::sleep_for(1ms);
-  }
+TEST_CASE("requests are dated by the clock notification, if the node has that feature") {
+  FakeNode old("a", one_sibling), node("a", one_sibling);
+  node.take_clock();
+  REQUIRE(client_of({old.address()}).put("k", "v"));
+  CHECK(old.clock_ms() == -1);
+
+  const auto began = Clock::now();
+  api::Client client = client_of({node.address()});
+  REQUIRE(client.put("k", "v"));
+  const std::int64_t first = node.clock_ms();
+  REQUIRE(first >= 0);
+  wait_until([&] { return client.put("k", "v") && node.clock_ms() != first; });
+  CHECK(node.clock_ms() >= first + 100);  // not with every request
+  CHECK(node.clock_ms() <= (Clock::now() - began) / 1ms);
 }
 
 TEST_CASE("a client stays with the cluster of the first node that it was given") {

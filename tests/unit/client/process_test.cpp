@@ -84,7 +84,7 @@ TEST_CASE("a call that is made while the client closes ends too") {
     client.get("k", {}, [&](const api::Result<api::Reading>&) {
       client.get("k", {}, [&](const api::Result<api::Reading>& result) { last = result.error().code; });
     });
-    while (node.requests() == 0) std::this_thread::sleep_for(1ms);
+    wait_until([&] { return node.requests() > 0; });
   }
   CHECK(last == Code::connection_lost);
 }

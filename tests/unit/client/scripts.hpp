@@ -39,6 +39,14 @@ inline api::Client client_of(std::vector<std::string> nodes, api::ClientOptions 
   return *std::move(client);
 }
 
+void wait_until(auto condition) {
+  const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+  while (!condition()) {
+    REQUIRE(std::chrono::steady_clock::now() < give_up);
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+}
+
 /// Has `use` read the value of an option, if it is there.
 void with_option(wire::Reader params, std::string_view name, auto use) {
   for (std::size_t items = params.array(); items > 1; --items) params.skip();
