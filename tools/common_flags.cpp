@@ -47,30 +47,59 @@ CLI::Validator check(std::function<bool(const std::string&)> good, const std::st
 
 }  // namespace
 
-CLI::Option* add_level(CLI::App& app, const std::string& names, api::Level& into, const std::string& help) {
-  const auto set = [&into](const std::string& word) { into = level_of(word).value(); };
-  return app.add_option_function<std::string>(names, set, help)
-      ->check(check([](const std::string& word) { return level_of(word).has_value(); },
-                    "not one, quorum, all or a number of replicas"))
-      ->option_text("one|quorum|all|N");
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, bool& into) {
+  return app.add_flag(std::string(option.flag), into, std::string(option.help));
 }
 
-CLI::Option* add_level(CLI::App& app, const std::string& names, std::optional<api::Level>& into,
-                       const std::string& help) {
-  const auto set = [&into](const std::string& word) { into = level_of(word).value_or(api::Level()); };
-  return app.add_option_function<std::string>(names, set, help)
-      ->check(check([](const std::string& word) { return word == "default" || level_of(word); },
-                    "not one, quorum, all, default or a number of replicas"))
-      ->option_text("one|quorum|all|default|N");
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, std::optional<bool>& into) {
+  if (option.type == protocol::Type::flag)
+    return app.add_flag_callback(std::string(option.flag), [&into] { into = true; }, std::string(option.help));
+  const std::vector<std::string> choices(option.choices.begin(), option.choices.end());
+  return add_flag(app, option, [&into, &option](const std::string& word) { into = word == option.choices[0]; })
+      ->check(one_of(choices))
+      ->option_text(CLI::detail::join(choices, "|"));
 }
 
-CLI::Option* add_ttl(CLI::App& app, std::optional<std::chrono::milliseconds>& into, const std::string& help) {
-  using namespace std::chrono_literals;
-  const auto set = [&into](const std::string& word) { into = duration_of(word).value_or(0ms); };
-  return app.add_option_function<std::string>("--ttl", set, help)
-      ->check(check([](const std::string& word) { return word == "never" || duration_of(word) > 0ms; },
-                    "neither 'never' nor a positive time with its unit, like 30s, 10m, 12h or 7d"))
-      ->option_text("TIME|never");
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, std::set<std::string>& into) {
+  return app.add_option(std::string(option.flag), CLI::callback_t(), std::string(option.help) + "; repeatable")
+      ->expected(1)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+      ->each([&into](const std::string& value) { into.insert(value); });
+}
+
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, std::function<void(std::string)> set) {
+  return app.add_option_function<std::string>(std::string(option.flag), std::move(set), std::string(option.help))
+      ->type_name(option.type == protocol::Type::opaque ? "BASE64" : "TEXT");
+}
+
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, std::function<void(std::uint64_t)> set) {
+  return add_flag(app, option, [set = std::move(set)](const std::string& word) { set(number_in(word).value().first); })
+      ->check(whole_number(option.min, option.max))
+      ->type_name("N");
+}
+
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option,
+                      std::function<void(std::chrono::milliseconds)> set) {
+  using std::chrono::milliseconds;
+  const bool ttl = option.type == protocol::Type::ttl;  // whose zero is written "never"
+  const milliseconds least(ttl ? 1 : option.min), most(option.max);
+  const auto is_time = [=](const std::string& word) { return (ttl && word == "never") || duration_of(word) >= least; };
+  const auto time_of = [](const std::string& word) { return duration_of(word).value_or(milliseconds()); };
+  return add_flag(app, option, [set = std::move(set), time_of](const std::string& word) { set(time_of(word)); })
+      ->check(check(is_time, std::string(ttl ? "neither 'never' nor" : "not") +
+                                 " a positive time with its unit, like 30s, 10m, 12h or 7d"))
+      ->check(check([=](const std::string& word) { return time_of(word) <= most; },
+                    "more than " + std::to_string(option.max) + "ms"))
+      ->option_text(ttl ? "TIME|never" : "TIME");
+}
+
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, std::function<void(api::Level)> set) {
+  const bool clears = option.type == protocol::Type::level_or_default;
+  return add_flag(app, option,
+                  [set = std::move(set)](const std::string& word) { set(level_of(word).value_or(api::Level())); })
+      ->check(check([=](const std::string& word) { return (clears && word == "default") || level_of(word); },
+                    std::string("not one, quorum, all") + (clears ? ", default" : "") + " or a number of replicas"))
+      ->option_text(clears ? "one|quorum|all|default|N" : "one|quorum|all|N");
 }
 
 CLI::Option* add_duration(CLI::App& app, const std::string& names, std::chrono::milliseconds& into,
@@ -100,12 +129,13 @@ CLI::Validator one_of(const std::vector<std::string>& words) {
                "none of " + CLI::detail::join(words, ", "));
 }
 
-CLI::Validator whole_number(std::uint64_t least) {
-  const auto good = [least](const std::string& word) {
+CLI::Validator whole_number(std::uint64_t least, std::uint64_t most) {
+  const auto good = [least, most](const std::string& word) {
     const auto number = number_in(word);
-    return number && number->second.empty() && number->first >= least;
+    return number && number->second.empty() && number->first >= least && number->first <= most;
   };
-  return check(good, "not a whole number from " + std::to_string(least) + " up");
+  return check(good, "not a whole number from " + std::to_string(least) +
+                         (most == UINT64_MAX ? " up" : " to " + std::to_string(most)));
 }
 
 }  // namespace starling::tools

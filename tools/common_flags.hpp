@@ -2,26 +2,39 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 
+#include "protocol/option.hpp"
 #include "starling/types.hpp"
 
 /// What the flags of several programs have in common.
 namespace starling::tools {
 
-/// A flag that takes how many replicas must answer.
-CLI::Option* add_level(CLI::App& app, const std::string& names, api::Level& into, const std::string& help);
-
-/// The same for a setting that the word "default" clears.
-CLI::Option* add_level(CLI::App& app, const std::string& names, std::optional<api::Level>& into,
-                       const std::string& help);
-
-/// Adds --ttl, which takes a positive time, or "never" for zero.
-CLI::Option* add_ttl(CLI::App& app, std::optional<std::chrono::milliseconds>& into, const std::string& help);
+/// Each adds the flag of an option of the method table, with the table's name, limits and help.
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, bool& into);
+/// Of a choice, true stands for the first.
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, std::optional<bool>& into);
+/// The flag is repeatable, and its values are taken literally.
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, std::set<std::string>& into);
+/// These hand the value to `set`.
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, std::function<void(std::string)> set);
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, std::function<void(std::uint64_t)> set);
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option,
+                      std::function<void(std::chrono::milliseconds)> set);
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, std::function<void(api::Level)> set);
+/// Stores a text, a number, a time or a level, also in an optional.
+template <class T>
+CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, T& into) {
+  using Plain = typename decltype(std::optional(into))::value_type;
+  using Parsed = std::conditional_t<std::integral<Plain>, std::uint64_t, Plain>;
+  return add_flag(app, option, std::function([&into](Parsed value) { into = static_cast<Plain>(value); }));
+}
 
 /// A flag that takes a time with its unit, like 500ms, 5s or 2m.
 CLI::Option* add_duration(CLI::App& app, const std::string& names, std::chrono::milliseconds& into,
@@ -36,6 +49,6 @@ void add_zone(CLI::App& app, std::string& zone);
 
 /// Checks whose messages say what would be right.
 CLI::Validator one_of(const std::vector<std::string>& words);
-CLI::Validator whole_number(std::uint64_t least);
+CLI::Validator whole_number(std::uint64_t least, std::uint64_t most = UINT64_MAX);
 
 }  // namespace starling::tools

@@ -24,7 +24,7 @@ completion_scripts = configure_file(input: 'cli/completion/completion_scripts.cp
     'fish': fs.read('cli/completion/kvcli.fish'),
   })
 kvcli = executable('kvcli', completion_scripts,
-  'cli/atomic/atomic_commands.cpp', 'cli/atomic/atomic_grammar.cpp', 'cli/atomic/guarded_process.cpp',
+  'cli/atomic/atomic_commands.cpp', 'cli/atomic/guarded_process.cpp',
   'cli/atomic/descendants.cpp', 'cli/atomic/guard.cpp', 'cli/atomic/signal_stop.cpp',
   'cli/atomic/lock_command.cpp', 'cli/data/bucket_commands.cpp', 'cli/data/expiry.cpp', 'cli/data/other_kind.cpp', 'cli/data/prefix_commands.cpp',
   'cli/agreement.cpp', 'cli/data/download_file.cpp', 'cli/parsing/as_typed.cpp',
@@ -45,6 +45,8 @@ kvcli = executable('kvcli', completion_scripts,
   'plain_help.cpp',
   implicit_include_directories: false,
   link_with: version,
+  # It mostly parses flags and prints answers. That compiles a quarter faster at -O1; its libraries keep their level.
+  override_options: get_option('optimization') == '2' ? ['optimization=1'] : [],
   dependencies: [tools_include, backup, cli11, fmt, libedit, nlohmann_json],
   install: true)
 

@@ -2,6 +2,7 @@
 
 #include "common_flags.hpp"
 #include "plain_help.hpp"
+#include "protocol/plain.hpp"
 #include "version.hpp"
 
 namespace starling::bench {
@@ -61,12 +62,12 @@ void add_what(CLI::App& app, Plan& plan) {
   tools::add_duration(app, "--time", plan.time, "Stop after this time, like 30s")->option_text("TIME");
   app.add_option("--keys", plan.keys, "How many keys there are")->check(CLI::PositiveNumber)->capture_default_str();
   app.add_option("--value-size", plan.value_bytes, "Value size in bytes; detecting stale reads needs at least 8")
-      ->check(CLI::Range(0, 8 << 20))
+      ->check(CLI::Range(0, int{protocol::value_bytes_max}))
       ->capture_default_str();
   app.add_flag("--uniform", plan.uniform, "Draw all keys equally often, also in the workloads of YCSB");
-  app.add_option("--bucket", plan.bucket, "The bucket of the keys; the default one if left out");
-  tools::add_ttl(app, plan.ttl, "Written values expire after this time");
-  app.add_flag("--replace", plan.replace, "Overwrite without a context: the last write wins");
+  tools::add_flag(app, protocol::bucket, plan.bucket);
+  tools::add_flag(app, protocol::ttl_ms, plan.ttl);
+  tools::add_flag(app, protocol::replace, plan.replace);
   app.add_option("--seed", plan.seed, "The same seed draws the same keys")->capture_default_str();
 }
 
@@ -81,8 +82,8 @@ void add_how(CLI::App& app, Plan& plan) {
                           ->check(CLI::PositiveNumber);
   app.add_flag("--closed", plan.closed, "Begin the next when one ends (closed loop)")->excludes(rate);
   tools::add_duration(app, "--timeout", plan.timeout, "Of one request")->option_text("TIME [5s]");
-  tools::add_level(app, "-r", plan.r, "How many replicas must answer a read");
-  tools::add_level(app, "-w", plan.w, "How many replicas must have a write");
+  tools::add_flag(app, protocol::r, plan.r);
+  tools::add_flag(app, protocol::w, plan.w);
   app.add_option("--cpu-of", plan.cpu_of, "Process ids of the nodes, to report their CPU time per operation")
       ->delimiter(',')
       ->option_text("PID,...");

@@ -18,10 +18,7 @@ std::string prompt_for(const std::string& question) {
 }
 
 ExitCode ask_to_go_on() {
-  if (isatty(STDIN_FILENO) == 0) {
-    say("kvcli: cannot ask for confirmation without a terminal: pass --yes");
-    return ExitCode::usage;
-  }
+  if (isatty(STDIN_FILENO) == 0) return report_usage("cannot ask for confirmation without a terminal: pass --yes");
   if (prompt_for("Go on? Only 'yes' does it: ") == "yes") return ExitCode::ok;
   say("Nothing was changed.");
   return ExitCode::error;

@@ -64,4 +64,9 @@ ExitCode report(std::string_view item, const api::Error& error) {
   return exit_code_of(error);
 }
 
+ExitCode report_usage(std::string_view why) {
+  say(fmt::format("kvcli: {}", why));
+  return ExitCode::usage;
+}
+
 }  // namespace starling::cli

@@ -27,5 +27,7 @@ ExitCode exit_code_of(const api::Error& error);
 ExitCode report(const api::Error& error);
 /// The same for one item of many.
 ExitCode report(std::string_view item, const api::Error& error);
+/// Says why the command line cannot be run, and returns `usage`.
+ExitCode report_usage(std::string_view why);
 
 }  // namespace starling::cli

@@ -42,16 +42,18 @@ class Session {
   /// Reads the credentials that --cluster-key, --login or STARLING_LOGIN names. Fails if none does.
   backup::Outcome<security::Login> login() const;
 
-  api::ReadOptions read_options() const { return {settings.bucket, settings.r, settings.timeout}; }
+  api::ReadOptions read_options(api::ReadOptions options = {}) const {
+    options.bucket = settings.bucket;
+    options.r = settings.r;
+    options.timeout = settings.timeout;
+    return options;
+  }
   /// Returns the options of a read that precedes a write. Unless -r is given, it needs no more replicas than -w.
   api::ReadOptions read_before_write() const {
     api::ReadOptions options = read_options();
     if (settings.r.kind == api::Level::Kind::standard) options.fallback_r = settings.w;
     options.for_write = true;
     return options;
-  }
-  api::WriteOptions write_options(std::string context, bool sloppy = false) const {
-    return {settings.bucket, std::move(context), settings.w, settings.timeout, sloppy};
   }
 
  private:

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <charconv>
 #include <cstdio>
 
 #include "cli/atomic/commands.hpp"
@@ -7,10 +8,22 @@
 #include "cli/data/large_values.hpp"
 #include "cli/data/other_kind.hpp"
 #include "starling/watch.hpp"
-#include "wire/atomic_operation.hpp"
 
 namespace starling::cli {
 namespace {
+
+constexpr const char* watch_footer = R"(
+Each line has the version, a tab and the value; with -f raw, only the value. An absent key has version 0. States that
+follow each other quickly may be skipped. The watch continues through outages.)";
+
+struct AtomicArguments {
+  std::string key;
+  std::string value;  ///< "-": standard input
+  std::int64_t amount{1};
+  std::optional<std::uint64_t> after_version;  ///< watch
+  std::optional<std::uint64_t> count;          ///< watch
+  api::AtomicOptions options;                  ///< without the bucket, which is the session's
+};
 
 api::AtomicOptions atomic_options(const Session& session, const AtomicArguments& arguments) {
   api::AtomicOptions options = arguments.options;
@@ -38,23 +51,12 @@ ExitCode report_absent() {
 
 api::Result<std::string> atomic_value_of(const std::string& argument) {
   if (argument != "-") return argument;
-  std::string value(wire::atomic_value_bytes_max + 1, '\0');
+  std::string value(protocol::atomic_value.max + 1, '\0');
   value.resize(std::fread(value.data(), 1, value.size(), stdin));
   if (std::ferror(stdin) != 0) return api::Error{api::ErrorCode::invalid, {}, "standard input cannot be read"};
-  if (value.size() > wire::atomic_value_bytes_max)
+  if (value.size() > protocol::atomic_value.max)
     return api::Error{api::ErrorCode::invalid, {}, "an atomic value has at most 1 MiB: store more with 'kvcli put'"};
   return value;
-}
-
-}  // namespace
-
-ExitCode report_atomic_error(const api::Error& error) {
-  const bool in_doubt = error.outcome == api::Outcome::in_doubt;
-  if (!in_doubt && error.code != api::ErrorCode::unavailable) return report(error);
-  say(fmt::format("kvcli: {} ({})", error.message, api::name_of(error.code)));
-  say(in_doubt ? "The write may or may not have been applied: check with 'kvcli atomic get KEY'."
-               : "Atomic keys need a majority of their replicas. 'kvcli status' tells which nodes are missing.");
-  return in_doubt ? ExitCode::in_doubt : ExitCode::unavailable;
 }
 
 ExitCode atomic_get(Session& session, api::Client& client, const AtomicArguments& arguments) {
@@ -159,6 +161,65 @@ ExitCode atomic_list(Session& session, api::Client& client, const ListArguments&
   } while (!options.cursor.empty());
   mention_unlisted_plain_keys(session, client, arguments.prefix);
   return ExitCode::ok;
+}
+
+/// Adds a decimal integer. CLI11 would read 010 as octal, and clamp an overflow.
+template <class Integer>
+CLI::Option* add_decimal(CLI::App* command, const std::string& name, auto& into, const std::string& help) {
+  const auto set = [&into, name](const std::string& word) {
+    Integer number{};
+    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
+    if (error != std::errc() || end != word.data() + word.size())
+      throw CLI::ValidationError(name, "'" + word + "' is not a whole number, or is out of range");
+    into = number;
+  };
+  return command->add_option_function<std::string>(name, set, help)->type_name("N");
+}
+
+}  // namespace
+
+ExitCode report_atomic_error(const api::Error& error) {
+  const bool in_doubt = error.outcome == api::Outcome::in_doubt;
+  if (!in_doubt && error.code != api::ErrorCode::unavailable) return report(error);
+  say(fmt::format("kvcli: {} ({})", error.message, api::name_of(error.code)));
+  say(in_doubt ? "The write may or may not have been applied: check with 'kvcli atomic get KEY'."
+               : "Atomic keys need a majority of their replicas. 'kvcli status' tells which nodes are missing.");
+  return in_doubt ? ExitCode::in_doubt : ExitCode::unavailable;
+}
+
+void add_atomic_commands(const Builder& build) {
+  CLI::App* atomic = add_group(build.app, "atomic", "Compare-and-set and exact counters");
+  auto arguments = std::make_shared<AtomicArguments>();
+  const auto on_key = [&](const std::string& name, const std::string& help, const protocol::Method& method, auto run) {
+    CLI::App* command = atomic_command(build, *atomic, name, help, arguments, run);
+    command->add_option("key", arguments->key, "The atomic key")->required();
+    add_method_flags(command, method, arguments->options);
+    return command;
+  };
+  on_key("get", "Print an atomic key's value", protocol::method("atomic.get"), atomic_get);
+
+  CLI::App* watch = on_key("watch", "Print an atomic key's state, and then each change",
+                           protocol::method("atomic.watch"), atomic_watch);
+  add_decimal<std::uint64_t>(watch, "--after-version", arguments->after_version,
+                             "Print nothing while the key has this version");
+  add_decimal<std::uint64_t>(watch, "--count", arguments->count, "Exit after this many states");
+  watch->footer(watch_footer);
+
+  CLI::App* write =
+      on_key("put", "Write an atomic key, and print its new version", protocol::method("atomic.put"), atomic_put);
+  write->add_option("value", arguments->value, "The value; '-' reads it from standard input")->required();
+
+  on_key("delete", "Delete an atomic key", protocol::method("atomic.delete"), atomic_delete);
+
+  CLI::App* add =
+      on_key("add", "Add to a counter, and print its new value", protocol::method("atomic.add"), atomic_add);
+  add_decimal<std::int64_t>(add, "amount", arguments->amount, "A positive or negative integer; 1 by default");
+  flag_of(add, protocol::ttl_ms)->description("If this creates the counter, expire it after this time");
+
+  auto listed = std::make_shared<ListArguments>();
+  add_list_flags(atomic_command(build, *atomic, "list", "List the atomic keys of a bucket", listed, atomic_list),
+                 *listed);
+  add_lock_command(build);
 }
 
 }  // namespace starling::cli

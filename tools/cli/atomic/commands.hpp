@@ -1,38 +1,26 @@
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
+#include "cli/output.hpp"
+#include "cli/parsing/grammar_builder.hpp"
 
-#include "cli/commands.hpp"
-#include "starling/atomic.hpp"
-#include "starling/lock.hpp"
-
-/// The commands under `atomic`, and `lock`.
+/// What `lock` shares with the commands under `atomic`.
 namespace starling::cli {
 
-struct AtomicArguments {
-  std::string key;
-  std::string value;  ///< "-": standard input
-  std::int64_t amount{1};
-  std::optional<std::uint64_t> after_version;  ///< watch
-  std::optional<std::uint64_t> count;          ///< watch
-  api::AtomicOptions options;                  ///< without the bucket, which is the session's
-};
-struct LockArguments {
-  std::string name;
-  std::vector<std::string> command;
-  api::LockOptions options;  ///< likewise
-};
+/// Adds a command that runs with the session's client, and refuses levels other than a majority.
+template <class Arguments>
+CLI::App* atomic_command(const Builder& build, CLI::App& parent, const std::string& name, const std::string& help,
+                         std::shared_ptr<Arguments> arguments,
+                         ExitCode (*run)(Session&, api::Client&, const Arguments&)) {
+  return build.command(parent, name, help, [arguments, run](Session& session, api::Client& client) {
+    for (const api::Level& level : {session.settings.r, session.settings.w}) {
+      if (level.kind == api::Level::Kind::standard || level.kind == api::Level::Kind::quorum) continue;
+      return report_usage("atomic keys always use a majority of their replicas: leave out -r and -w");
+    }
+    return run(session, client, *arguments);
+  });
+}
 
-ExitCode atomic_get(Session& session, api::Client& client, const AtomicArguments& arguments);
-ExitCode atomic_watch(Session& session, api::Client& client, const AtomicArguments& arguments);
-ExitCode atomic_put(Session& session, api::Client& client, const AtomicArguments& arguments);
-ExitCode atomic_delete(Session& session, api::Client& client, const AtomicArguments& arguments);
-ExitCode atomic_add(Session& session, api::Client& client, const AtomicArguments& arguments);
-ExitCode atomic_list(Session& session, api::Client& client, const ListArguments& arguments);
-/// Runs a command under a lock. Returns the command's exit status if the lock was held throughout.
-ExitCode run_locked(Session& session, api::Client& client, const LockArguments& arguments);
+void add_lock_command(const Builder& build);
 
 /// Reports an error with the advice that fits atomic keys.
 ExitCode report_atomic_error(const api::Error& error);

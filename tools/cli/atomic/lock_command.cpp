@@ -3,10 +3,24 @@
 #include "cli/atomic/commands.hpp"
 #include "cli/atomic/guarded_process.hpp"
 #include "cli/atomic/signal_stop.hpp"
-#include "cli/output.hpp"
+#include "starling/lock.hpp"
 
 namespace starling::cli {
 namespace {
+
+constexpr const char* lock_footer = R"(
+COMMAND runs in its own process group, with the fencing token in STARLING_FENCING_TOKEN. kvcli renews the lease,
+forwards signals, releases the lock and exits with COMMAND's status; or with 8 if the wait ends, or 10 if the lock is
+lost. COMMAND and all processes that it has started then get SIGTERM, and SIGKILL before the lease runs out. They are
+also killed when kvcli or COMMAND ends. Waiters are served in order of arrival.
+
+To run a cron job on only one of several hosts: kvcli lock report --wait 0s --min-hold 5m -- ./report)";
+
+struct LockArguments {
+  std::string name;
+  std::vector<std::string> command;
+  api::LockOptions options;  ///< without the bucket, which is the session's
+};
 
 /// The most time that the command gets to exit when the key was changed, since the next holder may be running.
 constexpr std::chrono::milliseconds grace_after_takeover{1000};
@@ -57,8 +71,14 @@ api::Result<int> supervise(const api::Lock& lock, const LockArguments& arguments
     if (const auto status = process.poll()) return *status;
 }
 
-}  // namespace
+std::string why_lost(const api::Lock& lock) {
+  const std::optional<api::Error> error = lock.renewal_error();
+  if (!error) return "its lease was not renewed in time, or its key was changed";
+  if (error->code == api::ErrorCode::not_found) return error->message;
+  return fmt::format("its lease could not be renewed: {} ({})", error->message, api::name_of(error->code));
+}
 
+/// Runs a command under a lock. Returns the command's exit status if the lock was held throughout.
 ExitCode run_locked(Session& session, api::Client& client, const LockArguments& arguments) {
   std::stop_source stop;
   SignalStop signals(stop);
@@ -75,14 +95,36 @@ ExitCode run_locked(Session& session, api::Client& client, const LockArguments& 
   const bool held = lock->held();
   const api::Result<void> released = lock->release();
   if (!held || (!released && released.error().code == api::ErrorCode::not_found)) {
-    say(
-        fmt::format("kvcli: the lock '{}' was lost: its lease was not renewed in time, or its key was changed. "
-                    "The command ended with status {}",
-                    arguments.name, *status));
+    say(fmt::format("kvcli: the lock '{}' was lost: {}. The command ended with status {}", arguments.name,
+                    why_lost(*lock), *status));
     return ExitCode::lock_lost;
   }
   if (!released) say("kvcli: the lock may stay taken until its lease runs out: " + released.error().message);
   return static_cast<ExitCode>(*status);
+}
+
+}  // namespace
+
+void add_lock_command(const Builder& build) {
+  auto arguments = std::make_shared<LockArguments>();
+  CLI::App* lock = atomic_command(build, build.app, "lock", "Run a command while holding a cluster-wide lock",
+                                  arguments, run_locked);
+  lock->add_option("name", arguments->name, "The lock, which is an atomic key")->required();
+  lock->add_option("command", arguments->command, "After '--': the program and its arguments")
+      ->required()
+      ->check([lock](const std::string&) {
+        return std::ranges::count(lock->remaining(), "--") > 0 ? ""
+                                                               : "write '--' before it, so that it keeps its flags";
+      });
+  tools::add_duration(*lock, "--ttl", arguments->options.ttl, "The lease: how long a crashed holder blocks others")
+      ->option_text("TIME [10s]");
+  tools::add_duration(*lock, "--wait", arguments->options.wait.emplace(std::chrono::milliseconds::max()),
+                      "How long to wait for holders and through outages, like 0s or 5m; unlimited by default")
+      ->option_text("TIME");
+  tools::add_duration(*lock, "--min-hold", arguments->options.min_hold,
+                      "Leave the lock taken this long after the start, even if the command ends sooner")
+      ->option_text("TIME");
+  lock->footer(lock_footer);
 }
 
 }  // namespace starling::cli

@@ -166,7 +166,7 @@ void add_backup_commands(const Builder& build) {
     return run_restore(build.session, *in);
   });
   restore->add_option("directory", in->options.directory, "The backup")->required()->type_name("DIRECTORY");
-  restore->add_option("--prefix", in->options.prefix, "Only keys with this prefix");
+  tools::add_flag(*restore, protocol::prefix, in->options.prefix);
   restore->add_flag("--replace", in->options.replace, "Undo later writes and deletes of the saved keys");
   CLI::Option* users = restore->add_flag_callback(
       "--users", [in] { in->options.users = true; },

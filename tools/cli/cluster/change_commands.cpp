@@ -37,7 +37,7 @@ ExitCode report_change(const api::Error& error) {
 }
 
 void tell_report(const Session& session, const api::ChangeReport& report) {
-  session.settings.format == Format::json ? print_json(json_report(report)) : print_report(report);
+  session.settings.format == Format::json ? print_json(json_of(report)) : print_report(report);
 }
 
 std::string joined(const std::vector<std::string>& words, std::string_view between) {
@@ -140,7 +140,7 @@ api::Result<api::ChangeReport> begin(api::Client& client, const ChangeArguments&
 }
 
 void tell_begun(const Session& session, const Change& change, const api::ChangeReport& begun) {
-  if (session.settings.format == Format::json) return print_json(json_report(begun));
+  if (session.settings.format == Format::json) return print_json(json_of(begun));
   if (change.kind == Kind::abort) return print_line(fmt::format("Aborted: ring {}.", begun.epoch));
   print_line(begun.moving == 0
                  ? fmt::format("Done: ring {}, nothing moves.", begun.epoch)
@@ -163,17 +163,15 @@ ExitCode wait_for_end(const Session& session, api::Client& client, const Change&
 
 }  // namespace
 
-ExitCode change_ring(Session& session, const ChangeArguments& named) {
+ExitCode change_ring(Session& session, api::Client& client, const ChangeArguments& named) {
   auto numeric = numeric_peers(session, named.change.nodes);
   if (!numeric) return report(numeric.error());
   ChangeArguments arguments = named;
   arguments.change.nodes = *std::move(numeric);
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
   const bool dry = arguments.change.dry_run;
   if ((arguments.change.force || arguments.change.kind == Kind::recover) && !dry)
-    if (const ExitCode agreed = confirm_force(**client, session, arguments); agreed != ExitCode::ok) return agreed;
-  const api::Result<api::ChangeReport> report = begin(**client, arguments);
+    if (const ExitCode agreed = confirm_force(client, session, arguments); agreed != ExitCode::ok) return agreed;
+  const api::Result<api::ChangeReport> report = begin(client, arguments);
   if (!report) return report_change(report.error());
   if (dry) {
     tell_report(session, *report);
@@ -181,7 +179,7 @@ ExitCode change_ring(Session& session, const ChangeArguments& named) {
     return ExitCode::ok;
   }
   tell_begun(session, arguments.change, *report);
-  if (arguments.wait) return wait_for_end(session, **client, arguments.change);
+  if (arguments.wait) return wait_for_end(session, client, arguments.change);
   if (report->moving > 0) say("It continues in the background: watch it with 'kvcli cluster status --wait'.");
   return ExitCode::ok;
 }

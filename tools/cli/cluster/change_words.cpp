@@ -18,9 +18,7 @@ using api::ChangeStatus;
 constexpr std::size_t moves_shown = 40;
 
 std::string title_of(const ChangeReport& report, const std::string& id) {
-  if (id.empty()) return "-";
-  const auto load = std::ranges::find(report.loads, id, &ChangeReport::Load::id);
-  return load == report.loads.end() || load->name.empty() ? id : load->name;
+  return id.empty() ? "-" : name_of(report.loads, id);
 }
 
 /// Where no node comes nothing has to be sent.
@@ -136,30 +134,6 @@ void tell_further_changes(const ChangeReport& report) {
                     report.further_changes + 1));
 }
 
-Json json_report(const ChangeReport& report) {
-  Json moves = Json::array();
-  for (const auto& move : report.moves)
-    moves.push_back({{"from", move.from},
-                     {"to", move.to},
-                     {"partitions", move.partitions},
-                     {"bytes", move.bytes ? Json(*move.bytes) : Json()}});
-  Json loads = Json::array();
-  for (const auto& load : report.loads)
-    loads.push_back(
-        {{"node", load.id}, {"name", load.name}, {"zone", load.zone}, {"before", load.before}, {"after", load.after}});
-  return {{"epoch", report.epoch},
-          {"moving", report.moving},
-          {"moves_least", report.moves_least},
-          {"further_changes", report.further_changes},
-          {"zones_before", report.zones_before},
-          {"zones_after", report.zones_after},
-          {"moves", moves},
-          {"loads", loads},
-          {"may_be_lost", report.may_be_lost},
-          {"alive_lately", report.alive_lately},
-          {"warnings", report.warnings}};
-}
-
 std::string stage_in_words(const std::string& stage) {
   if (stage == "read_old") return "1 of 2: writes go to both, reads to the old owners";
   if (stage == "read_new") return "2 of 2: writes go to both, reads to the new owners";
@@ -181,27 +155,6 @@ void print_change(const api::Status& status) {
   Table table({"WAITS TO JOIN", "PEERS AT", "ID"});
   for (const auto& joiner : status.waiting) table.add({joiner.name, joiner.peer_address, joiner.id});
   table.print();
-}
-
-Json json_change(const ChangeStatus& change) {
-  Json newcomers = Json::array();
-  for (const auto& newcomer : change.newcomers)
-    newcomers.push_back({{"node", newcomer.id},
-                         {"arriving", newcomer.arriving},
-                         {"arrived", newcomer.arrived},
-                         {"rows", newcomer.rows},
-                         {"bytes", newcomer.bytes},
-                         {"waits_for", newcomer.waits_for},
-                         {"silent", newcomer.silent}});
-  return {{"stage", change.stage},     {"moving", change.moving},   {"since_ms", change.since.count()},
-          {"joining", change.joining}, {"leaving", change.leaving}, {"newcomers", newcomers}};
-}
-
-Json json_waiting(const std::vector<api::WaitingJoiner>& waiting) {
-  Json joiners = Json::array();
-  for (const auto& joiner : waiting)
-    joiners.push_back({{"node", joiner.id}, {"name", joiner.name}, {"peer", joiner.peer_address}});
-  return joiners;
 }
 
 }  // namespace starling::cli

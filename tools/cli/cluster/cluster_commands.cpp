@@ -21,7 +21,7 @@ std::string member_name(const api::RingInfo& ring, std::uint32_t member) {
   return found.name.empty() ? found.id : found.name;
 }
 
-std::string names_of(const api::RingInfo& ring, const std::vector<std::uint32_t>& list) {
+std::string replica_names(const api::RingInfo& ring, const std::vector<std::uint32_t>& list) {
   std::string names;
   for (std::uint32_t member : list) names += (names.empty() ? "" : " ") + member_name(ring, member);
   return names;
@@ -37,7 +37,7 @@ ExitCode show_place_of_key(const Session& session, const api::RingInfo& ring, co
     print_json(
         {{"key", json_bytes(key)}, {"token", to_string(token)}, {"partition", partition}, {"replicas", replicas}});
   } else {
-    print_line(fmt::format("token {}  partition {}  replicas {}", to_string(token), partition, names_of(ring, list)));
+    print_line(fmt::format("token {}  partition {}  replicas {}", to_string(token), partition, replica_names(ring, list)));
   }
   return ExitCode::ok;
 }
@@ -61,31 +61,22 @@ void print_shares(const api::RingInfo& ring) {
   table.print();
 }
 
-Json json_moving(const api::RingInfo& ring) {
-  Json array = Json::array();
-  for (const auto& moving : ring.moving)
-    array.push_back({{"partition", moving.partition}, {"present", moving.present}, {"next", moving.next}});
-  return array;
-}
-
 void print_partitions(const api::RingInfo& ring) {
   Table table({"PARTITION", "REPLICAS, THE FIRST COORDINATES", ""});
   std::vector<std::string> moves(ring.assignment.size());
   for (const auto& moving : ring.moving)
     if (moving.partition < moves.size())
       moves[moving.partition] =
-          fmt::format("moves: {} → {}", names_of(ring, moving.present), names_of(ring, moving.next));
+          fmt::format("moves: {} → {}", replica_names(ring, moving.present), replica_names(ring, moving.next));
   for (std::size_t p = 0; p < ring.assignment.size(); ++p)
-    table.add({fmt::to_string(p), names_of(ring, ring.assignment[p]), moves[p]});
+    table.add({fmt::to_string(p), replica_names(ring, ring.assignment[p]), moves[p]});
   table.print();
 }
 
 }  // namespace
 
-ExitCode ring(Session& session, const RingArguments& arguments) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
-  api::Result<api::RingInfo> ring = (*client)->ring();
+ExitCode ring(Session& session, api::Client& client, const RingArguments& arguments) {
+  api::Result<api::RingInfo> ring = client.ring();
   if (!ring) return report(ring.error());
   if (ring->epoch == 0 || ring->assignment.empty())
     return report({api::ErrorCode::not_ready, {}, "this node is in no cluster yet", {}});
@@ -97,7 +88,7 @@ ExitCode ring(Session& session, const RingArguments& arguments) {
                 {"stage", ring->stage},
                 {"members", json_members(ring->members)},
                 {"assignment", ring->assignment},
-                {"moving", json_moving(*ring)}});
+                {"moving", json_of(ring->moving)}});
     return ExitCode::ok;
   }
   print_line(fmt::format("Cluster {}, ring {}, {} partitions, {} replicas of each key.", ring->cluster_id, ring->epoch,
@@ -113,30 +104,22 @@ ExitCode ring(Session& session, const RingArguments& arguments) {
   return ExitCode::ok;
 }
 
-ExitCode cluster_init(Session& session, const std::vector<std::string>& peers,
+ExitCode cluster_init(Session& session, api::Client& client, const std::vector<std::string>& peers,
                       std::optional<std::uint32_t> expected_nodes) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
   const auto numeric = numeric_peers(session, peers);
   if (!numeric) return report(numeric.error());
-  const api::Result<api::NodeInfo> asked = (*client)->info();
+  const api::Result<api::NodeInfo> asked = client.info();
   if (asked && std::ranges::count(*numeric, asked->client_address) != 0) {
-    if (const auto words = client_address_advice(session, *numeric)) {
-      say("kvcli: " + *words);
-      return ExitCode::usage;
-    }
+    if (const auto words = client_address_advice(session, *numeric)) return report_usage(*words);
   }
-  api::Result<api::Founded> founded = (*client)->init(*numeric, expected_nodes);
+  api::Result<api::Founded> founded = client.init(*numeric, expected_nodes);
   if (!founded) {
     const ExitCode code = report(founded.error());
     if (const auto words = client_address_advice(session, *numeric)) say(*words);
     return code;
   }
   if (session.settings.format == Format::json) {
-    print_json({{"cluster_id", founded->cluster_id},
-                {"members", founded->members},
-                {"partitions", founded->partitions},
-                {"warnings", founded->warnings}});
+    print_json(json_of(*founded));
     return ExitCode::ok;
   }
   print_line(fmt::format("Founded cluster {} of {} members.", founded->cluster_id, founded->members));

@@ -28,12 +28,8 @@ CLI::App* add_change(const Builder& build, CLI::App& cluster, const std::string&
   CLI::App* command = build.command<ChangeArguments>(cluster, name, help, arguments, change_ring);
   CLI::Option* wait =
       command->add_flag("--wait", arguments->wait, "Wait until the ring is settled again, showing progress");
-  if (arguments->change.kind != Kind::abort)
-    command->add_flag("--dry-run", arguments->change.dry_run, "Only show what would move, from where to where")
-        ->excludes(wait);
-  if (arguments->change.kind == Kind::join || arguments->change.kind == Kind::replace)
-    command->add_flag("--allow-skew", arguments->change.allow_skew,
-                      "Admit a node that its zone or machine would overload");
+  add_method_flags(command, client::method_of(arguments->change.kind), arguments->change);
+  if (CLI::Option* dry_run = flag_of(command, protocol::dry_run)) dry_run->excludes(wait);
   return command;
 }
 
@@ -48,15 +44,15 @@ void add_replaced(CLI::App* command, const std::shared_ptr<ChangeArguments>& arg
       ->required();
 }
 
-CLI::Option* add_planned(CLI::App* plan, const std::string& flag, const std::string& help, Kind kind,
+CLI::Option* add_planned(CLI::App* plan, const protocol::Option& planned, Kind kind,
                          const std::shared_ptr<ChangeArguments>& arguments) {
   CLI::Option* option = plan->add_option_function<std::vector<std::string>>(
-      flag,
+      std::string(planned.flag),
       [arguments, kind](const std::vector<std::string>& nodes) {
         arguments->change.kind = kind;
         arguments->change.nodes = nodes;
       },
-      help);
+      std::string(planned.help));
   return option->option_text(kind == Kind::replace ? "OLD NEW" : "NODE...")->delimiter(',');
 }
 
@@ -66,10 +62,10 @@ void add_plan(const Builder& build, CLI::App& cluster) {
   CLI::App* plan = build.command<ChangeArguments>(cluster, "plan", "Preview a change; without options, a rebalance",
                                                   planned, change_ring);
   const std::array options{
-      add_planned(plan, "--join", "If these nodes joined", Kind::join, planned)->expected(1, -1),
-      add_planned(plan, "--leave", "If these members left", Kind::leave, planned)->expected(1, -1),
-      add_planned(plan, "--remove", "If these dead members were removed", Kind::remove, planned)->expected(1, -1),
-      add_planned(plan, "--replace", "If the second took the place of the first", Kind::replace, planned)->expected(2)};
+      add_planned(plan, protocol::plan_join, Kind::join, planned)->expected(1, -1),
+      add_planned(plan, protocol::plan_leave, Kind::leave, planned)->expected(1, -1),
+      add_planned(plan, protocol::plan_remove, Kind::remove, planned)->expected(1, -1),
+      add_planned(plan, protocol::plan_replace, Kind::replace, planned)->expected(2)};
   for (CLI::Option* one : options)
     for (CLI::Option* other : options)
       if (one != other) one->excludes(other);
@@ -79,7 +75,7 @@ void add_recover(const Builder& build, CLI::App& cluster) {
   auto arguments = change_of(Kind::recover);
   CLI::App* recover = build.command<ChangeArguments>(
       cluster, "recover", "Resume after most members were restored or damaged", arguments, change_ring);
-  recover->add_flag("--dry-run", arguments->change.dry_run, "Only show what may be lost");
+  add_method_flags(recover, protocol::method("cluster.recover"), arguments->change);
   recover->add_flag("--yes", arguments->yes, "Do not ask for confirmation");
 }
 
@@ -95,8 +91,6 @@ void add_changes(const Builder& build, CLI::App& cluster) {
   CLI::App* remove =
       add_change(build, cluster, "remove", "Remove dead members and re-replicate their partitions", removed);
   add_nodes(remove, *removed);
-  remove->add_flag("--force", removed->change.force,
-                   "After the loss of a majority: continue with the surviving members");
   remove->add_flag("--yes", removed->yes, "Skip the confirmation of --force");
   remove
       ->add_option("--lost", removed->lost,
@@ -113,20 +107,20 @@ void add_changes(const Builder& build, CLI::App& cluster) {
 void add_init(const Builder& build, CLI::App& cluster) {
   auto peers = std::make_shared<std::vector<std::string>>();
   auto expected = std::make_shared<std::optional<std::uint32_t>>();
-  CLI::App* init = build.command(cluster, "init", "Create a cluster of these nodes, atomically",
-                                 [build, peers, expected] { return cluster_init(build.session, *peers, *expected); });
+  const auto run = [=](Session& session, api::Client& client) {
+    return cluster_init(session, client, *peers, *expected);
+  };
+  CLI::App* init = build.command(cluster, "init", "Create a cluster of these nodes, atomically", run);
   init->add_option("node", *peers, "Peer addresses, HOST:PORT, of all first members")->required();
-  init->add_option("--expected-nodes", *expected, "The size it may grow to; decides the number of partitions")
-      ->type_name("NUMBER");
+  tools::add_flag(*init, protocol::expected_nodes, *expected);
 }
 
 void add_upgrade(const Builder& build, CLI::App& cluster) {
-  CLI::App* upgrade = cluster.add_subcommand("upgrade", "Finish a rolling upgrade")->fallthrough();
-  require_command(*upgrade);
+  CLI::App* upgrade = add_group(cluster, "upgrade", "Finish a rolling upgrade");
   auto yes = std::make_shared<bool>();
   build
       .command(*upgrade, "finish", "Enable the features that older releases cannot read. One-way",
-               [build, yes] { return finish_upgrade(build.session, *yes); })
+               [yes](Session& session, api::Client& client) { return finish_upgrade(session, client, *yes); })
       ->add_flag("--yes", *yes, "Do not ask for confirmation");
 }
 
@@ -139,9 +133,7 @@ void add_cluster_commands(const Builder& build) {
   add_ring->add_option("--key", shown->key, "Only where this key lives")->type_name("KEY");
   add_ring->add_flag("--partitions", shown->partitions, "Every partition with its replicas");
 
-  CLI::App* cluster =
-      build.app.add_subcommand("cluster", "Create a cluster, inspect it, change its members")->fallthrough();
-  require_command(*cluster);
+  CLI::App* cluster = add_group(build.app, "cluster", "Create a cluster, inspect it, change its members");
   add_init(build, *cluster);
   add_status(build, *cluster, "The same as 'status'");
   add_changes(build, *cluster);

@@ -38,7 +38,7 @@ Json json_member(const api::Member& member) {
   if (!member.machine.empty()) json["machine"] = member.machine;
   if (!member.standing.empty()) json["standing"] = member.standing;
   if (member.usage) json["usage"] = json_usage(*member.usage);
-  if (member.security) json["security"] = json_security(member.security);
+  if (member.security) json["security"] = json_of(member.security);
   return json;
 }
 
@@ -56,28 +56,9 @@ bool is_named(const api::Member& member, const std::string& words, const std::ve
   return is_exact(member) || (is_default_name_on(member.name, words) && std::ranges::none_of(members, is_exact));
 }
 
-std::string name_of(const std::vector<api::Member>& members, const std::string& id) {
-  const auto member = std::ranges::find(members, id, &api::Member::id);
-  return member == members.end() || member->name.empty() ? id : member->name;
-}
-
-std::string names_of(const std::vector<api::Member>& members, const std::vector<std::string>& ids) {
-  std::string names;
-  for (const std::string& id : ids) names += (names.empty() ? "" : ", ") + name_of(members, id);
-  return names;
-}
-
 bool comes_before(const api::Member& one, const api::Member& other) {
   const int order = strverscmp(one.name.c_str(), other.name.c_str());
   return order == 0 ? one.id < other.id : order < 0;
-}
-
-Json json_security(const std::optional<api::Security>& security) {
-  if (!security) return nullptr;
-  return {{"mode", security->mode},
-          {"key_fingerprints", security->key_fingerprints},
-          {"plain_clients", security->plain_clients},
-          {"plain_peers", security->plain_peers}};
 }
 
 Json json_members(const std::vector<api::Member>& members) {

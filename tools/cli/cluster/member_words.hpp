@@ -1,10 +1,11 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "cli/output.hpp"
+#include "cli/cluster/json_of.hpp"
 #include "starling/types.hpp"
 
 /// The members of a cluster, in words and as JSON.
@@ -13,14 +14,22 @@ namespace starling::cli {
 /// By its name, its id, or its peer address; or by its host name, if none of `members` matches exactly.
 bool is_named(const api::Member& member, const std::string& words, const std::vector<api::Member>& members);
 /// The name of a member, if it has one; else its id.
-std::string name_of(const std::vector<api::Member>& members, const std::string& id);
-std::string names_of(const std::vector<api::Member>& members, const std::vector<std::string>& ids);
+template <class Node>
+std::string name_of(const std::vector<Node>& members, const std::string& id) {
+  const auto member = std::ranges::find(members, id, &Node::id);
+  return member == members.end() || member->name.empty() ? id : member->name;
+}
+
+template <class Node>
+std::string names_of(const std::vector<Node>& members, const std::vector<std::string>& ids) {
+  std::string names;
+  for (const std::string& id : ids) names += (names.empty() ? "" : ", ") + name_of(members, id);
+  return names;
+}
 
 /// By name, node2 before node10.
 bool comes_before(const api::Member& one, const api::Member& other);
 
-/// Returns null for a node that has not reported its settings.
-Json json_security(const std::optional<api::Security>& security);
 Json json_members(const std::vector<api::Member>& members);
 
 /// In how many partitions' lists each member of a ring is, by its place among the ring's members: in

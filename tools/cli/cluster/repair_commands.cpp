@@ -5,8 +5,8 @@
 #include <thread>
 
 #include "base/words.hpp"
-#include "cli/commands.hpp"
-#include "cli/output.hpp"
+#include "cli/cluster/member_words.hpp"
+#include "cli/parsing/grammar_builder.hpp"
 #include "cli/progress.hpp"
 
 /// repair status, repair now: how far the replicas are known to hold the same.
@@ -18,13 +18,9 @@ using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 constexpr milliseconds ask_again{200};
+constexpr milliseconds repair_patience{60'000};  ///< without any progress
 
 std::string ago(const RepairStatus::Age& age) { return age ? in_words(*age) + " ago" : "not yet"; }
-
-std::string node_name(const RepairStatus& status, const std::string& id) {
-  const auto peer = std::ranges::find(status.peers, id, &RepairStatus::Peer::id);
-  return peer == status.peers.end() || peer->name.empty() ? id : peer->name;
-}
 
 /// All that is said of the copies at one peer.
 struct Share {
@@ -69,16 +65,10 @@ void print_peers(const RepairStatus& status) {
   table.print();
 }
 
-std::string names_of(const RepairStatus& status, const std::vector<std::string>& nodes) {
-  std::string names;
-  for (const std::string& node : nodes) names += (names.empty() ? "" : ", ") + node_name(status, node);
-  return names;
-}
-
 void print_tombstones(const RepairStatus& status) {
   std::map<std::string, std::uint64_t> waiting;
   for (const auto& partition : status.partitions)
-    if (partition.tombstones > 0) waiting[names_of(status, partition.waits_for)] += partition.tombstones;
+    if (partition.tombstones > 0) waiting[names_of(status.peers, partition.waits_for)] += partition.tombstones;
   for (const auto& [names, tombstones] : waiting)
     print_line(
         names.empty()
@@ -90,53 +80,18 @@ void print_partitions(const RepairStatus& status) {
   Table table({"PARTITION", "REPLICA", "VERIFIED", "DIFFERS", "FETCHED", "SENT", "TOMBSTONES", "UNTIL SEEN BY"});
   for (const auto& partition : status.partitions) {
     for (const auto& copy : partition.copies)
-      table.add({fmt::to_string(partition.partition), node_name(status, copy.node), ago(copy.verified),
+      table.add({fmt::to_string(partition.partition), name_of(status.peers, copy.node), ago(copy.verified),
                  copy.differs ? "yes" : "no", bytes_in_words(copy.bytes_fetched), bytes_in_words(copy.bytes_sent),
-                 fmt::to_string(partition.tombstones), names_of(status, partition.waits_for)});
+                 fmt::to_string(partition.tombstones), names_of(status.peers, partition.waits_for)});
   }
   table.print();
-}
-
-Json json_age(const RepairStatus::Age& age) { return age ? Json(age->count()) : Json(nullptr); }
-
-void print_json_status(const RepairStatus& status) {
-  Json peers = Json::array();
-  for (const auto& peer : status.peers)
-    peers.push_back({{"node", peer.id},
-                     {"name", peer.name},
-                     {"reachable", peer.reachable},
-                     {"hints_owed", peer.hints_owed},
-                     {"owed_for_ms", json_age(peer.owed_for)}});
-  Json partitions = Json::array();
-  for (const auto& partition : status.partitions) {
-    Json copies = Json::array();
-    for (const auto& copy : partition.copies)
-      copies.push_back({{"node", copy.node},
-                        {"verified_ms_ago", json_age(copy.verified)},
-                        {"differs", copy.differs},
-                        {"bytes_fetched", copy.bytes_fetched},
-                        {"bytes_sent", copy.bytes_sent}});
-    partitions.push_back({{"partition", partition.partition},
-                          {"copies", copies},
-                          {"tombstones", partition.tombstones},
-                          {"waits_for", partition.waits_for}});
-  }
-  print_json({{"interval_ms", status.interval.count()},
-              {"kept_for_ms", status.kept_for.count()},
-              {"rows_pulled", status.rows_pulled},
-              {"bytes_pulled", status.bytes_pulled},
-              {"bytes_sent", status.bytes_sent},
-              {"peers", peers},
-              {"partitions", partitions}});
 }
 
 /// The cluster's nodes, each asked on its own: what one has verified, another may not have.
 class Everybody {
  public:
-  api::Result<std::size_t> open(Session& session) {
-    api::Result<api::Client*> client = session.client();
-    if (!client) return std::unexpected(client.error());
-    api::Result<std::vector<api::Member>> members = (*client)->members();
+  api::Result<std::size_t> open(Session& session, api::Client& client) {
+    api::Result<std::vector<api::Member>> members = client.members();
     if (!members) return std::unexpected(members.error());
     for (const api::Member& member : *members) {
       if (!member.in_ring) continue;
@@ -238,15 +193,11 @@ ExitCode tell(const Everybody& everybody, const Everybody::Count& count, bool on
   return ExitCode::timed_out;
 }
 
-}  // namespace
-
-ExitCode repair_status(Session& session, const RepairStatusArguments& arguments) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
-  api::Result<RepairStatus> status = (*client)->repair_status();
+ExitCode repair_status(Session& session, api::Client& client, const bool& each_partition) {
+  api::Result<RepairStatus> status = client.repair_status();
   if (!status) return report(status.error());
   if (session.settings.format == Format::json) {
-    print_json_status(*status);
+    print_json(json_of(*status));
     return ExitCode::ok;
   }
   if (status->peers.empty()) {
@@ -262,22 +213,23 @@ ExitCode repair_status(Session& session, const RepairStatusArguments& arguments)
                          in_words(status->kept_for), status->rows_pulled, bytes_in_words(status->bytes_pulled),
                          bytes_in_words(status->bytes_sent)));
   print_tombstones(*status);
-  if (!arguments.partitions) return ExitCode::ok;
+  if (!each_partition) return ExitCode::ok;
   print_line("");
   print_partitions(*status);
   return ExitCode::ok;
 }
 
-ExitCode repair_now(Session& session, const RepairNowArguments& arguments) {
+/// On all nodes, until all copies that can be reached are verified.
+ExitCode repair_now(Session& session, api::Client& client, const std::optional<std::uint32_t>& partition) {
   Everybody everybody;
-  if (auto opened = everybody.open(session); !opened) return report(opened.error());
+  if (auto opened = everybody.open(session, client); !opened) return report(opened.error());
   const Clock::time_point begun = Clock::now();
-  if (auto begin = everybody.begin(arguments.partition); !begin) return report(begin.error());
+  if (auto begin = everybody.begin(partition); !begin) return report(begin.error());
   Progress progress("copies verified");
   Everybody::Count last;
   Clock::time_point moved = Clock::now();
   for (;;) {
-    auto count = everybody.count(arguments.partition, begun);
+    auto count = everybody.count(partition, begun);
     if (!count) {
       progress.clear();
       return report(count.error());
@@ -285,11 +237,25 @@ ExitCode repair_now(Session& session, const RepairNowArguments& arguments) {
     if (count->verified > last.verified) moved = Clock::now();
     last = *count;
     progress.show(last.verified, last.all);
-    if (last.verified == last.all || Clock::now() - moved > arguments.patience) break;
+    if (last.verified == last.all || Clock::now() - moved > repair_patience) break;
     std::this_thread::sleep_for(ask_again);
   }
   progress.clear();
-  return tell(everybody, last, arguments.partition.has_value());
+  return tell(everybody, last, partition.has_value());
+}
+
+}  // namespace
+
+void add_repair_commands(const Builder& build) {
+  CLI::App* repair = add_group(build.app, "repair", "Inspect or trigger replica repair");
+  auto each = std::make_shared<bool>();
+  build.command(*repair, "status", "Show when each replica was last verified, and pending hints", each, repair_status)
+      ->add_flag("--partitions", *each, "Every partition");
+  auto only = std::make_shared<std::optional<std::uint32_t>>();
+  CLI::App* now =
+      build.command(*repair, "now", "Have all nodes compare their replicas now, and wait for it", only, repair_now);
+  CLI::Option* one = tools::add_flag(*now, protocol::partition, *only)->description("Only this one");
+  now->add_flag("--all")->description("All partitions, as without --partition")->excludes(one);
 }
 
 }  // namespace starling::cli

@@ -81,9 +81,6 @@ api::Result<api::Status> status_with_usage(api::Client& client) {
 }
 
 void print_json_status(const api::Status& status, const std::vector<api::UploadInfo>& uploads) {
-  Json problems = Json::array();
-  for (const api::Problem& problem : status.problems)
-    problems.push_back({{"what", problem.what}, {"advice", problem.advice}});
   Json warnings = status.warnings;
   if (const std::string warning = plain_warning(status); !warning.empty()) warnings.push_back(warning);
   print_json({{"ready", status.ready},
@@ -94,14 +91,14 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
               {"partitions_below_quorum", status.partitions_below_quorum},
               {"partitions_degraded", status.partitions_degraded},
               {"members", json_members(status.members)},
-              {"change", status.change ? json_change(*status.change) : Json(nullptr)},
-              {"waiting", json_waiting(status.waiting)},
+              {"change", json_of(status.change)},
+              {"waiting", json_of(status.waiting)},
               {"uploads", json_uploads(uploads)},
               {"upgrade_finished", status.upgrade_finished},
               {"upgrade_pending", status.upgrade_pending},
-              {"security", json_security(status.security)},
+              {"security", json_of(status.security)},
               {"warnings", warnings},
-              {"problems", problems}});
+              {"problems", json_of(status.problems)}});
 }
 
 /// Some nodes run another release than others. Nothing is wrong with that, so it is no problem.
@@ -169,19 +166,17 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
 
 }  // namespace
 
-ExitCode status(Session& session, const StatusArguments& arguments) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
+ExitCode status(Session& session, api::Client& client, const StatusArguments& arguments) {
   if (arguments.wait)
-    if (const ExitCode waited = wait_until_settled(session, **client); waited != ExitCode::ok) return waited;
-  api::Result<api::Status> status = status_with_usage(**client);
+    if (const ExitCode waited = wait_until_settled(session, client); waited != ExitCode::ok) return waited;
+  api::Result<api::Status> status = status_with_usage(client);
   if (!status) return report(status.error());
   std::ranges::sort(status->members, comes_before);
-  const auto uploads = uploads_for_status(**client, *status);
+  const auto uploads = uploads_for_status(client, *status);
   if (session.settings.format == Format::json) {
     print_json_status(*status, uploads);
   } else {
-    const api::Result<api::RingInfo> ring = (*client)->ring();
+    const api::Result<api::RingInfo> ring = client.ring();
     if (!ring) return report(ring.error());
     print_status(*status, *ring);
     print_upload_summary(uploads);

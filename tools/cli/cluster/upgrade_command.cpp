@@ -18,10 +18,8 @@ bool answered_by_older_member(const api::Status& status) {
 
 }  // namespace
 
-ExitCode finish_upgrade(Session& session, bool yes) {
-  const auto client = session.client();
-  if (!client) return report(client.error());
-  const auto status = (*client)->status();
+ExitCode finish_upgrade(Session& session, api::Client& client, bool yes) {
+  const auto status = client.status();
   if (!status) return report(status.error());
   if (answered_by_older_member(*status)) {
     say("kvcli: the node runs an older release than other members: upgrade every member first");
@@ -36,7 +34,7 @@ ExitCode finish_upgrade(Session& session, bool yes) {
     say("It is one-way: afterwards older programs refuse the data directories and cannot join the cluster.");
     if (const ExitCode agreed = yes ? ExitCode::ok : ask_to_go_on(); agreed != ExitCode::ok) return agreed;
   }
-  const auto finished = (*client)->finish_upgrade();
+  const auto finished = client.finish_upgrade();
   if (!finished && finished.error().code == api::ErrorCode::unsupported && !status->security) {
     say("kvcli: the node runs an older release: upgrade every member first");
     return ExitCode::error;

@@ -2,23 +2,31 @@
 
 #include <algorithm>
 #include <expected>
-#include <future>
 #include <iostream>
 #include <iterator>
 #include <ranges>
 #include <unordered_set>
 
-#include "cli/commands.hpp"
 #include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
-#include "cli/data/line_commands.hpp"
 #include "cli/data/other_kind.hpp"
 #include "cli/output.hpp"
+#include "cli/parsing/grammar_builder.hpp"
 #include "cli/text/pair_reader.hpp"
 
 /// mget and mput: many keys, each with an outcome of its own.
 namespace starling::cli {
 namespace {
+
+struct LineFormat {
+  bool quoted{};         ///< fields may be in double quotes, as spreadsheets save them
+  std::string encoding;  ///< an iconv name, or "bytes". Empty: by byte-order mark, else UTF-8
+  bool is_set() const { return quoted || !encoding.empty(); }
+};
+struct BatchArguments : WriteMode {
+  std::vector<std::string> words;  ///< only "-": lines of standard input
+  LineFormat saved;
+};
 
 constexpr std::string_view no_lines =
     "--quoted and --encoding are about the lines of standard input, which are read where '-' is the only word";
@@ -42,11 +50,6 @@ Read<std::vector<Row>> rows_of_stdin(std::size_t columns, const LineFormat& save
   if (first != rows->end())
     say(fmt::format("line {}: quotes are taken as they are; --quoted reads them as a spreadsheet's", first->line));
   return rows;
-}
-
-ExitCode refuse(std::string_view why) {
-  say(fmt::format("kvcli: {}", why));
-  return ExitCode::usage;
 }
 
 /// The first that is not ok speaks for all.
@@ -83,8 +86,9 @@ Read<std::vector<api::PutItem>> items_of_stdin(const LineFormat& saved) {
   return items;
 }
 
-Read<std::vector<api::PutItem>> items_of(std::vector<std::string> words) {
-  if (from_stdin(words)) return items_of_stdin({});
+Read<std::vector<api::PutItem>> items_of(std::vector<std::string> words, const LineFormat& saved) {
+  if (from_stdin(words)) return items_of_stdin(saved);
+  if (saved.is_set()) return std::unexpected(std::string(no_lines));
   if (words.size() % 2 != 0)
     return std::unexpected("mput takes pairs, KEY VALUE KEY VALUE ..., or '-' for lines of KEY, tab, VALUE");
   std::vector<api::PutItem> items;
@@ -107,39 +111,35 @@ void keep_last_of_each_key(std::vector<api::PutItem>& items) {
 
 std::vector<api::Result<api::Holding>> look_at_all(const api::ReadOptions& options, api::Client& client,
                                                    const std::vector<std::string>& keys) {
-  std::vector<std::future<api::Result<api::Holding>>> asked;
-  for (const std::string& key : keys) {
-    std::promise<api::Result<api::Holding>> promise;
-    asked.push_back(promise.get_future());
-    client.look(key, options,
-                [promise = std::move(promise)](auto there) mutable { promise.set_value(std::move(there)); });
-  }
+  std::vector<api::Client::Later<api::Holding>> asked;
+  for (const std::string& key : keys)
+    asked.emplace_back(api::Client::later, [&](auto then) { client.look(key, options, std::move(then)); });
   std::vector<api::Result<api::Holding>> found;
   for (auto& each : asked) found.push_back(each.get());
   return found;
 }
 
-ExitCode read_keys(Session& session, const std::vector<std::string>& keys) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
-  std::vector<api::Result<api::Holding>> readings = look_at_all(session.read_options(), **client, keys);
+ExitCode read_keys(Session& session, api::Client& client, const std::vector<std::string>& keys) {
+  std::vector<api::Result<api::Holding>> readings = look_at_all(session.read_options(), client, keys);
   ExitCode all = ExitCode::ok;
   std::vector<std::string> absent;
   for (std::size_t i = 0; i < keys.size(); ++i)
     if (readings[i] && !readings[i]->found()) absent.push_back(keys[i]);
-  const auto atomic = mention_atomic_keys(session, **client, absent, "get");
+  const auto atomic = mention_atomic_keys(session, client, absent, "get");
   for (std::size_t i = 0; i < keys.size(); ++i)
     note(all, readings[i] ? show_one(session.settings.format, keys[i], *readings[i], atomic.contains(keys[i]))
                           : report(keys[i], readings[i].error()));
   return all;
 }
 
-ExitCode read_rows(Session& session, const LineFormat& saved) {
-  auto rows = rows_of_stdin(1, saved);
-  if (!rows) return refuse(rows.error());
+ExitCode mget(Session& session, api::Client& client, const BatchArguments& arguments) {
+  if (!from_stdin(arguments.words))
+    return arguments.saved.is_set() ? report_usage(no_lines) : read_keys(session, client, arguments.words);
+  auto rows = rows_of_stdin(1, arguments.saved);
+  if (!rows) return report_usage(rows.error());
   std::vector<std::string> keys;
   for (Row& row : *rows) keys.push_back(std::move(row.fields.front()));
-  return read_keys(session, keys);
+  return read_keys(session, client, keys);
 }
 
 /// Has each item replace what a read finds there now.
@@ -154,16 +154,15 @@ ExitCode add_contexts(Session& session, api::Client& client, std::vector<api::Pu
   return ExitCode::ok;
 }
 
-ExitCode write_items(Session& session, Read<std::vector<api::PutItem>> items, const WriteMode& mode) {
-  if (!items) return refuse(items.error());
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
-  if (!mode.blind) keep_last_of_each_key(*items);
-  if (mode.reads_first()) {
-    if (ExitCode read = add_contexts(session, **client, *items); read != ExitCode::ok) return read;
+ExitCode mput(Session& session, api::Client& client, const BatchArguments& arguments) {
+  Read<std::vector<api::PutItem>> items = items_of(arguments.words, arguments.saved);
+  if (!items) return report_usage(items.error());
+  if (!arguments.blind) keep_last_of_each_key(*items);
+  if (arguments.reads_first()) {
+    if (ExitCode read = add_contexts(session, client, *items); read != ExitCode::ok) return read;
   }
   ExitCode all = ExitCode::ok;
-  std::vector<api::Result<api::Written>> written = (*client)->mput(*items, mode.applied_to(session.write_options({})));
+  std::vector<api::Result<api::Written>> written = client.mput(*items, arguments.options_in(session));
   std::vector<std::string> stored;
   for (std::size_t i = 0; i < written.size(); ++i) {
     if (written[i]) stored.push_back((*items)[i].key);
@@ -172,27 +171,32 @@ ExitCode write_items(Session& session, Read<std::vector<api::PutItem>> items, co
     else if (session.settings.format == Format::json)
       print_json({{"key", json_bytes((*items)[i].key)}, {"siblings", written[i]->siblings}});
   }
-  mention_atomic_keys(session, **client, stored, "put");
+  mention_atomic_keys(session, client, stored, "put");
   return all;
 }
 
 }  // namespace
 
-ExitCode mget(Session& session, std::vector<std::string> keys) {
-  return from_stdin(keys) ? read_rows(session, {}) : read_keys(session, keys);
-}
-
-ExitCode mget_lines(Session& session, const std::vector<std::string>& words, const LineFormat& saved) {
-  return from_stdin(words) ? read_rows(session, saved) : refuse(no_lines);
-}
-
-ExitCode mput(Session& session, std::vector<std::string> keys_and_values, const WriteMode& mode) {
-  return write_items(session, items_of(std::move(keys_and_values)), mode);
-}
-
-ExitCode mput_lines(Session& session, const std::vector<std::string>& words, const LineFormat& saved,
-                    const WriteMode& mode) {
-  return from_stdin(words) ? write_items(session, items_of_stdin(saved), mode) : refuse(no_lines);
+void add_batch_commands(const Builder& build) {
+  auto arguments = std::make_shared<BatchArguments>();
+  CLI::App* add_mget = build.command(build.app, "mget", "Print many keys' values", arguments, mget);
+  add_mget->add_option("key", arguments->words, "Keys; '-' reads one from each line of standard input")->required();
+  CLI::App* add_mput = build.command(build.app, "mput", "Write many keys", arguments, mput);
+  add_mput
+      ->add_option("key_value", arguments->words,
+                   "KEY VALUE ...; '-' reads lines of KEY, tab, VALUE from standard input")
+      ->required();
+  tools::add_flag(*add_mput, protocol::ttl_ms, arguments->options.ttl);
+  tools::add_flag(*add_mput, protocol::replace, arguments->options.replace);
+  add_blind_flag(add_mput, *arguments);
+  LineFormat& saved = arguments->saved;
+  for (CLI::App* command : {add_mget, add_mput}) {
+    command->add_flag("--quoted", saved.quoted, "Parse double quotes in standard input as a spreadsheet writes them");
+    command
+        ->add_option("--encoding", saved.encoding,
+                     "The encoding of standard input, like windows-1252, or 'bytes' for binary data")
+        ->option_text("NAME [utf-8]");
+  }
 }
 
 }  // namespace starling::cli

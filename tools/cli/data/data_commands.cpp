@@ -5,10 +5,10 @@
 
 #include "base/base64.hpp"
 #include "base/words.hpp"
-#include "cli/commands.hpp"
 #include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
 #include "cli/data/other_kind.hpp"
+#include "cli/data/prefix_commands.hpp"
 #include "cli/data/trace_format.hpp"
 #include "cli/output.hpp"
 
@@ -16,12 +16,24 @@
 namespace starling::cli {
 namespace {
 
+struct GetArguments {
+  std::string key;
+  std::string file;      ///< where the value goes; empty, or "-": standard output
+  std::uint32_t pick{};  ///< only this one of the siblings, from 1; 0: all
+  api::ReadOptions options;
+};
+struct WriteArguments : WriteMode {
+  std::string key;
+  std::string value;  ///< "-": standard input, to its end
+  std::string file;   ///< whose bytes are the value
+};
+
 Json json_reading(const GetArguments& arguments, const api::Holding& there) {
   Json reading = {{"key", json_bytes(arguments.key)},
                   {"found", there.found()},
                   {"values", json_values(there.values)},
                   {"context", to_base64(there.context)}};
-  if (arguments.trace) {
+  if (arguments.options.trace) {
     reading["origins"] = json_origins(there.origins);
     reading["trace"] = json_trace(there.trace);
   }
@@ -31,12 +43,12 @@ Json json_reading(const GetArguments& arguments, const api::Holding& there) {
 /// What a write is to replace: the context given, none, or what a read finds there now.
 api::Result<std::string> context_for(Session& session, api::Client& client, const WriteArguments& arguments) {
   if (!arguments.reads_first()) return std::string();
-  if (!arguments.context.empty()) {
-    if (std::optional<std::string> context = from_base64(arguments.context)) return *std::move(context);
+  if (!arguments.options.context.empty()) {
+    if (std::optional<std::string> context = from_base64(arguments.options.context)) return *std::move(context);
     return std::unexpected(api::Error{api::ErrorCode::bad_context, {}, "--context is not base64", {}});
   }
   api::ReadOptions options = session.read_before_write();
-  if (arguments.sloppy) options.fallback_r = api::Level::one();  // fallback nodes serve no reads
+  if (arguments.options.sloppy) options.fallback_r = api::Level::one();  // fallback nodes serve no reads
   api::Result<api::Holding> reading = client.look(arguments.key, options);
   if (!reading) return std::unexpected(std::move(reading).error());
   if (reading->values.size() > 1) say(fmt::format("this replaces {} siblings", reading->values.size()));
@@ -90,39 +102,32 @@ ExitCode print_values(Session& session, api::Client& client, const api::Holding&
   return ExitCode::ok;
 }
 
-}  // namespace
-
-ExitCode get(Session& session, const GetArguments& arguments) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
-  api::ReadOptions options = session.read_options();
-  options.trace = arguments.trace;
-  api::Result<api::Holding> there = (*client)->look(arguments.key, options);
+ExitCode get(Session& session, api::Client& client, const GetArguments& arguments) {
+  api::Result<api::Holding> there = client.look(arguments.key, session.read_options(arguments.options));
   if (!there) return report(there.error());
-  if (arguments.pick > there->values.size() && there->found()) {
-    say(fmt::format("kvcli: the key has {} values; --pick takes a number from 1 to that", there->values.size()));
-    return ExitCode::usage;
-  }
+  if (arguments.pick > there->values.size() && there->found())
+    return report_usage(
+        fmt::format("the key has {} values; --pick takes a number from 1 to that", there->values.size()));
   if (arguments.pick > 0 && there->found()) {
     there->values = {there->values[arguments.pick - 1]};
     there->ttl = there->values.front().ttl;
     if (arguments.pick <= there->origins.size()) there->origins = {there->origins[arguments.pick - 1]};
   }
   if (!there->found()) say("there is no such key");
-  const bool other_kind = !there->found() && mention_atomic_key(session, **client, arguments.key, "get");
+  const bool other_kind = !there->found() && mention_atomic_key(session, client, arguments.key, "get");
   ExitCode code = ExitCode::ok;
   const bool to_file = !arguments.file.empty() && arguments.file != "-";
   if (to_file && there->found())
     code = there->values.size() > 1 ? refuse_raw(there->values.size())
-                                    : save_value(session, **client, there->values.front(), arguments.file);
+                                    : save_value(session, client, there->values.front(), arguments.file);
   else if (session.settings.format == Format::json && !to_file)
     print_json(with_other_kind(json_reading(arguments, *there), other_kind));
   else
-    code = print_values(session, **client, *there);
-  if (arguments.trace && (to_file || session.settings.format != Format::json)) {
+    code = print_values(session, client, *there);
+  if (arguments.options.trace && (to_file || session.settings.format != Format::json)) {
     std::fflush(stdout);
     say_origins(there->origins);
-    say_trace(**client, there->trace);
+    say_trace(client, there->trace);
   }
   if (code != ExitCode::ok) return code;
   if (!there->found()) return ExitCode::not_found;
@@ -134,57 +139,46 @@ ExitCode get(Session& session, const GetArguments& arguments) {
   return ExitCode::siblings;
 }
 
-ExitCode put(Session& session, const WriteArguments& arguments) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
-  api::Result<std::string> context = context_for(session, **client, arguments);
+ExitCode put(Session& session, api::Client& client, const WriteArguments& arguments) {
+  api::Result<std::string> context = context_for(session, client, arguments);
   if (!context) return report(context.error());
-  api::WriteOptions options = arguments.applied_to(session.write_options(*std::move(context), arguments.sloppy));
-  options.trace = arguments.trace;
+  api::WriteOptions options = arguments.options_in(session, *std::move(context));
   const auto finish = [&](const api::Result<api::Written>& written) {
-    if (written) mention_atomic_key(session, **client, arguments.key, "put");
+    if (written) mention_atomic_key(session, client, arguments.key, "put");
     return show_written(session, written);
   };
   if (arguments.file.empty() && arguments.value != "-")
-    return finish((*client)->put(arguments.key, arguments.value, options));
+    return finish(client.put(arguments.key, arguments.value, options));
   const std::string file = arguments.file.empty() ? "-" : arguments.file;
-  TransferResult<api::Written> written = write_file(session, **client, arguments.key, file, std::move(options));
+  TransferResult<api::Written> written = write_file(session, client, arguments.key, file, std::move(options));
   return written ? finish(*std::move(written)) : written.error();
 }
 
-ExitCode remove(Session& session, const WriteArguments& arguments) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
-  api::Result<std::string> context = context_for(session, **client, arguments);
+ExitCode remove(Session& session, api::Client& client, const WriteArguments& arguments) {
+  api::Result<std::string> context = context_for(session, client, arguments);
   if (!context) return report(context.error());
-  const auto written = (*client)->remove(arguments.key, session.write_options(*std::move(context), arguments.sloppy));
-  return show_written(session, written, written && mention_atomic_key(session, **client, arguments.key, "delete"));
+  const auto written = client.remove(arguments.key, arguments.options_in(session, *std::move(context)));
+  return show_written(session, written, written && mention_atomic_key(session, client, arguments.key, "delete"));
 }
 
-ExitCode touch(Session& session, const WriteArguments& arguments) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
-  api::Result<bool> found = (*client)->touch(arguments.key, *arguments.ttl, session.write_options({}));
+ExitCode touch(Session& session, api::Client& client, const WriteArguments& arguments) {
+  api::Result<bool> found = client.touch(arguments.key, *arguments.options.ttl, arguments.options_in(session));
   if (!found) return report(found.error());
   if (!*found) say("there is no such key");
-  const bool other_kind = mention_atomic_key(session, **client, arguments.key, "put --ttl");
+  const bool other_kind = mention_atomic_key(session, client, arguments.key, "put --ttl");
   if (session.settings.format == Format::json) print_json(with_other_kind({{"found", *found}}, other_kind));
   return *found ? ExitCode::ok : ExitCode::not_found;
 }
 
-ExitCode exists(Session& session, const std::string& key) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
-  api::Result<bool> there = (*client)->exists(key, session.read_options());
+ExitCode exists(Session& session, api::Client& client, const GetArguments& arguments) {
+  api::Result<bool> there = client.exists(arguments.key, session.read_options(arguments.options));
   if (!there) return report(there.error());
   print_line(*there ? "true" : "false");
-  if (!*there) mention_atomic_key(session, **client, key, "get");
+  if (!*there) mention_atomic_key(session, client, arguments.key, "get");
   return *there ? ExitCode::ok : ExitCode::not_found;
 }
 
-ExitCode list(Session& session, const ListArguments& arguments) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
+ExitCode list(Session& session, api::Client& client, const ListArguments& arguments) {
   api::ScanOptions options;
   options.bucket = session.settings.bucket;
   options.prefix = arguments.prefix;
@@ -193,7 +187,7 @@ ExitCode list(Session& session, const ListArguments& arguments) {
   options.timeout = session.settings.timeout;
   if (arguments.limit > 0)
     options.limit = static_cast<std::uint32_t>(std::min<std::uint64_t>(options.limit, arguments.limit));
-  api::Pager pager(**client, options);
+  api::Pager pager(client, options);
   const std::uint64_t most = arguments.limit > 0 ? arguments.limit : UINT64_MAX;
   std::uint64_t shown = 0;
   bool broken = false;
@@ -222,8 +216,89 @@ ExitCode list(Session& session, const ListArguments& arguments) {
   }
   if (broken && session.settings.format != Format::json)
     say("some keys or values contain tabs or line ends, so this output is ambiguous: use 'kvcli export' to save them");
-  if (shown < most) mention_unlisted_atomic_keys(session, **client, arguments.prefix);
+  if (shown < most) mention_unlisted_atomic_keys(session, client, arguments.prefix);
   return ExitCode::ok;
+}
+
+template <class Arguments>
+CLI::App* add_on_key(const Builder& build, const std::string& name, const std::string& help,
+                     const protocol::Method& method, const std::shared_ptr<Arguments>& arguments,
+                     ExitCode (*run)(Session&, api::Client&, const Arguments&)) {
+  CLI::App* command = build.command(build.app, name, help, arguments, run);
+  command->add_option("key", arguments->key, "The key")->required();
+  add_method_flags(command, method, arguments->options);
+  return command;
+}
+
+void add_put_command(const Builder& build) {
+  auto written = std::make_shared<WriteArguments>();
+  CLI::App* command =
+      add_on_key(build, "put", "Write a key, replacing its current values", protocol::method("kv.put"), written, put);
+  CLI::Option* text = command->add_option("value", written->value, "The value; '-' reads it from standard input");
+  CLI::Option* file = command->add_option("--file", written->file,
+                                          "Read the value from a file of any size. Repeat the command to resume");
+  file->type_name("FILE")->excludes(text);
+  command->parse_complete_callback([text, file] {
+    if (text->count() + file->count() == 0) throw CLI::RequiredError("value");
+  });
+  add_blind_flag(command, *written)->excludes(flag_of(command, protocol::context));
+}
+
+void add_delete_command(const Builder& build) {
+  auto one = std::make_shared<WriteArguments>();
+  auto many = std::make_shared<PrefixArguments>();
+  const auto run = [one, many](Session& session, api::Client& client) {
+    many->sloppy = one->options.sloppy;
+    return many->prefix.empty() ? remove(session, client, *one) : delete_matching(session, client, *many);
+  };
+  CLI::App* command = build.command(build.app, "delete", "Delete a key, or all with a prefix", run);
+  CLI::Option* key = command->add_option("key", one->key, "The key");
+  add_method_flags(command, protocol::method("kv.delete"), one->options);
+  flag_of(command, protocol::context)->description("Delete only the values that this context covers");
+  const std::vector<CLI::Option*> of_one_key = command->get_options();
+  CLI::Option* prefix = tools::add_flag(*command, protocol::prefix, many->prefix);
+  prefix->description("Delete all keys with this prefix");
+  for (CLI::Option* flag : of_one_key)
+    if (flag != flag_of(command, protocol::sloppy) && flag != command->get_help_ptr()) prefix->excludes(flag);
+  command->add_flag("--atomic", many->atomic, "Delete atomic keys too");
+  add_confirmation_flags(command, *many);
+  for (const char* flag : {"--atomic", "--dry-run", "--yes"}) command->get_option(flag)->needs(prefix);
+  command->parse_complete_callback([key, prefix, many] {
+    if (key->count() + prefix->count() == 0) throw CLI::RequiredError("key");
+    if (prefix->count() > 0 && many->prefix.empty())
+      throw CLI::ValidationError("--prefix is empty: 'kvcli bucket clear BUCKET' deletes all keys");
+  });
+}
+
+}  // namespace
+
+CLI::Option* add_blind_flag(CLI::App* command, WriteMode& mode) {
+  return command->add_flag("--blind", mode.blind, "Do not read first: existing values stay as siblings")
+      ->excludes(flag_of(command, protocol::replace));
+}
+
+void add_list_flags(CLI::App* command, ListArguments& arguments) {
+  tools::add_flag(*command, protocol::prefix, arguments.prefix);
+  command->add_option("--limit", arguments.limit, "At most so many")->check(tools::whole_number(0));
+  command->add_flag("--values", arguments.values, "Print the values too");
+}
+
+void add_key_commands(const Builder& build) {
+  auto got = std::make_shared<GetArguments>();
+  CLI::App* add_get = add_on_key(build, "get", "Print a key's value, or save it", protocol::method("kv.get"), got, get);
+  add_get->add_option("-o,--output", got->file, "Save the value to a file. Repeat the command to resume")
+      ->type_name("FILE");
+  add_get->add_option("--pick", got->pick, "Only the N-th of 'siblings'")
+      ->check(tools::whole_number(1))
+      ->type_name("N");
+  add_on_key(build, "exists", "Check whether a key exists", protocol::method("kv.exists"), got, exists);
+  add_put_command(build);
+  add_delete_command(build);
+  CLI::App* add_touch = add_on_key(build, "touch", "Change when a key expires", protocol::method("kv.touch"),
+                                   std::make_shared<WriteArguments>(), touch);
+  flag_of(add_touch, protocol::ttl_ms)->required()->description("Expire after this time, like 10m");
+  auto listed = std::make_shared<ListArguments>();
+  add_list_flags(build.command(build.app, "list", "List the keys of a bucket", listed, list), *listed);
 }
 
 }  // namespace starling::cli

@@ -18,6 +18,7 @@
 #include "cli/data/upload_checkpoint.hpp"
 #include "cli/output.hpp"
 #include "interrupt.hpp"
+#include "protocol/plain.hpp"
 
 namespace starling::cli {
 namespace {
@@ -102,7 +103,7 @@ class FileUpload {
   }
 
  private:
-  static constexpr off_t small_value_max = 8 * 1024 * 1024;
+  static constexpr off_t small_value_max = protocol::value_bytes_max;
   /// A checkpoint costs a disk write. The nodes find the end of the upload from an older token.
   static constexpr std::uint64_t checkpoint_interval = 64 * 1024 * 1024;
 

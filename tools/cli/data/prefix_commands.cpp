@@ -187,13 +187,9 @@ std::string describe_selection(const Session& session, const PrefixArguments& ar
          (bucket.empty() ? "the default bucket" : "bucket " + quote_key(bucket));
 }
 
-}  // namespace
-
-ExitCode count_matching(Session& session, const PrefixArguments& arguments) {
-  const auto client = session.client();
-  if (!client) return report(client.error());
+ExitCode count_matching(Session& session, api::Client& client, const PrefixArguments& arguments) {
   KeyCounts found;
-  if (const auto code = KeyWalk(session, **client, arguments).count(found); code != ExitCode::ok) return code;
+  if (const auto code = KeyWalk(session, client, arguments).count(found); code != ExitCode::ok) return code;
   const std::uint64_t keys = selected_of(found, arguments);
   if (session.settings.format == Format::json)
     print_json({{"keys", keys}, {"atomic_keys", found.atomic}});
@@ -202,13 +198,22 @@ ExitCode count_matching(Session& session, const PrefixArguments& arguments) {
   return ExitCode::ok;
 }
 
-ExitCode delete_matching(Session& session, const PrefixArguments& arguments) {
+}  // namespace
+
+void add_count_command(const Builder& build) {
+  auto counted = std::make_shared<PrefixArguments>();
+  CLI::App* count = build.command(build.app, "count", "Count the keys of a bucket", counted, count_matching);
+  count->add_option_function<std::string>(
+      "bucket", [counted](const std::string& name) { counted->bucket = name; }, "The bucket, instead of --bucket");
+  tools::add_flag(*count, protocol::prefix, counted->prefix);
+  count->add_flag("--atomic", counted->atomic, "Count atomic keys too");
+}
+
+ExitCode delete_matching(Session& session, api::Client& client, const PrefixArguments& arguments) {
   const bool asks = !arguments.yes && !arguments.dry_run;
   if (asks && isatty(STDIN_FILENO) == 0) return ask_to_go_on();  // refuses, before a long count
-  const auto client = session.client();
-  if (!client) return report(client.error());
   KeyCounts found;
-  KeyWalk walk(session, **client, arguments);
+  KeyWalk walk(session, client, arguments);
   walk.prefer_all_replicas();
   ExitCode code = walk.count(found);
   if (code != ExitCode::ok) return code;

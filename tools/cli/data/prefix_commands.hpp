@@ -17,9 +17,9 @@ struct PrefixArguments {
   bool yes{};
 };
 
-ExitCode count_matching(Session& session, const PrefixArguments& arguments);
+void add_count_command(const Builder& build);
 /// Deletes each key as it was listed, so that a value written since then stays.
-ExitCode delete_matching(Session& session, const PrefixArguments& arguments);
+ExitCode delete_matching(Session& session, api::Client& client, const PrefixArguments& arguments);
 
 /// Adds --dry-run and --yes.
 void add_confirmation_flags(CLI::App* command, PrefixArguments& arguments);

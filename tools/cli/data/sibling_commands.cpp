@@ -5,22 +5,27 @@
 #include <iterator>
 
 #include "base/base64.hpp"
-#include "cli/commands.hpp"
 #include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
 #include "cli/data/other_kind.hpp"
 #include "cli/output.hpp"
+#include "cli/parsing/grammar_builder.hpp"
 
 /// siblings and resolve: what concurrent writers left behind, and settling it.
 namespace starling::cli {
+namespace {
 
-ExitCode siblings(Session& session, const std::string& key) {
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
-  api::Result<api::Holding> reading = (*client)->look(key, session.read_options());
+struct ResolveArguments : WriteMode {
+  std::string key;
+  std::optional<std::string> value;  ///< the new one, "-" for standard input; or else ...
+  std::uint32_t pick{};              ///< ... the number of a sibling, from 1
+};
+
+ExitCode siblings(Session& session, api::Client& client, const std::string& key) {
+  api::Result<api::Holding> reading = client.look(key, session.read_options());
   if (!reading) return report(reading.error());
   if (!reading->found()) say("there is no such key");
-  const bool other_kind = !reading->found() && mention_atomic_key(session, **client, key, "get");
+  const bool other_kind = !reading->found() && mention_atomic_key(session, client, key, "get");
   if (session.settings.format == Format::json) {
     Json line = {
         {"key", json_bytes(key)}, {"values", json_values(reading->values)}, {"context", to_base64(reading->context)}};
@@ -45,16 +50,12 @@ ExitCode siblings(Session& session, const std::string& key) {
   return ExitCode::siblings;
 }
 
-ExitCode resolve(Session& session, const ResolveArguments& arguments) {
-  if (!arguments.value && arguments.pick == 0) {
-    say("kvcli: resolve needs a value: 'resolve KEY VALUE', or 'resolve KEY --pick N'");
-    return ExitCode::usage;
-  }
-  api::Result<api::Client*> client = session.client();
-  if (!client) return report(client.error());
-  api::Result<api::Holding> reading = (*client)->look(arguments.key, session.read_before_write());
+ExitCode resolve(Session& session, api::Client& client, const ResolveArguments& arguments) {
+  if (!arguments.value && arguments.pick == 0)
+    return report_usage("resolve needs a value: 'resolve KEY VALUE', or 'resolve KEY --pick N'");
+  api::Result<api::Holding> reading = client.look(arguments.key, session.read_before_write());
   if (!reading) return report(reading.error());
-  if (!reading->found()) mention_atomic_key(session, **client, arguments.key, "put");
+  if (!reading->found()) mention_atomic_key(session, client, arguments.key, "put");
   api::AnyValue value{.bytes = arguments.value.value_or(""), .ttl = reading->ttl};
   if (arguments.pick > 0) {
     if (arguments.pick > reading->values.size()) {
@@ -67,10 +68,9 @@ ExitCode resolve(Session& session, const ResolveArguments& arguments) {
     if (std::ferror(stdin) != 0) return report({api::ErrorCode::invalid, {}, "standard input cannot be read"});
   }
   value.size = std::max<std::uint64_t>(value.size, value.bytes.size());
-  api::WriteOptions options = session.write_options(arguments.replace ? "" : reading->context);
-  if (reading->found()) options.ttl = value.ttl;
-  api::Result<api::Written> written =
-      rewrite_value(session, **client, arguments.key, value, arguments.applied_to(std::move(options)));
+  api::WriteOptions options = arguments.options_in(session, arguments.options.replace ? "" : reading->context);
+  if (reading->found() && !options.ttl) options.ttl = value.ttl;
+  api::Result<api::Written> written = rewrite_value(session, client, arguments.key, value, std::move(options));
   if (!written) return report(written.error());
   if (session.settings.format == Format::json)
     print_json({{"siblings", written->siblings}, {"value", json_values(std::vector{value}).front()}});
@@ -79,6 +79,28 @@ ExitCode resolve(Session& session, const ResolveArguments& arguments) {
   if (written->siblings <= 1) return ExitCode::ok;
   say("another client wrote meanwhile: check with 'kvcli siblings KEY'");
   return ExitCode::siblings;
+}
+
+}  // namespace
+
+void add_sibling_commands(const Builder& build) {
+  auto key = std::make_shared<std::string>();
+  build.command(build.app, "siblings", "Show the concurrent values of a key", key, siblings)
+      ->add_option("key", *key, "The key")
+      ->required();
+  auto resolved = std::make_shared<ResolveArguments>();
+  CLI::App* command =
+      build.command(build.app, "resolve", "Replace all concurrent values of a key by one", resolved, resolve);
+  command->add_option("key", resolved->key, "The key")->required();
+  CLI::Option* value = command->add_option("value", resolved->value, "The value; '-' reads it from standard input");
+  command->add_option("--pick", resolved->pick, "Keep the N-th of 'siblings'")
+      ->check(tools::whole_number(1))
+      ->excludes(value)
+      ->type_name("N");
+  tools::add_flag(*command, protocol::ttl_ms, resolved->options.ttl)
+      ->description("Expire after this time; without it, the deadline is kept");
+  tools::add_flag(*command, protocol::replace, resolved->options.replace)
+      ->description("Also overwrite values that are written meanwhile");
 }
 
 }  // namespace starling::cli

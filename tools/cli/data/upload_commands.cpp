@@ -15,10 +15,8 @@ std::chrono::milliseconds uploads_timeout(const Session& session) {
   return std::max<std::chrono::milliseconds>(session.settings.timeout, 60s);
 }
 
-ExitCode list_uploads(Session& session) {
-  const auto client = session.client();
-  if (!client) return report(client.error());
-  const auto uploads = (*client)->uploads({.timeout = uploads_timeout(session)});
+ExitCode list_uploads(Session& session, api::Client& client) {
+  const auto uploads = client.uploads({.timeout = uploads_timeout(session)});
   if (!uploads) return report(uploads.error());
   if (session.settings.format == Format::json) {
     print_json(json_uploads(*uploads));
@@ -31,12 +29,10 @@ ExitCode list_uploads(Session& session) {
   return ExitCode::ok;
 }
 
-ExitCode abort_uploads(Session& session, const std::vector<std::string>& ids) {
-  const auto client = session.client();
-  if (!client) return report(client.error());
+ExitCode abort_uploads(Session& session, api::Client& client, const std::vector<std::string>& ids) {
   ExitCode code = ExitCode::ok;
   for (const std::string& id : ids) {
-    if (const auto aborted = (*client)->abort_upload(id, uploads_timeout(session)))
+    if (const auto aborted = client.abort_upload(id, uploads_timeout(session)))
       say(fmt::format("aborted upload {} and deleted its chunks", id));
     else
       code = report(id, aborted.error());
@@ -47,9 +43,8 @@ ExitCode abort_uploads(Session& session, const std::vector<std::string>& ids) {
 }  // namespace
 
 void add_upload_commands(const Builder& build) {
-  CLI::App* uploads = build.app.add_subcommand("uploads", "Manage unfinished uploads of large values")->fallthrough();
-  require_command(*uploads);
-  build.command(*uploads, "list", "List unfinished uploads", [build] { return list_uploads(build.session); });
+  CLI::App* uploads = add_group(build.app, "uploads", "Manage unfinished uploads of large values");
+  build.command(*uploads, "list", "List unfinished uploads", list_uploads);
   auto ids = std::make_shared<std::vector<std::string>>();
   CLI::App* command = build.command(*uploads, "abort", "Abort uploads and free their space", ids, abort_uploads);
   command->add_option("id", *ids, "As shown by 'uploads list'")->required()->type_name("ID");

@@ -21,11 +21,11 @@ struct UserArguments {
   bool keep_old{};
 };
 
-ExitCode list_users(Session& session);
-ExitCode grant_to_user(Session& session, const UserArguments& arguments);
-ExitCode revoke_from_user(Session& session, const UserArguments& arguments);
-ExitCode drop_old_token(Session& session, const UserArguments& arguments);
-ExitCode remove_user(Session& session, const UserArguments& arguments);
+ExitCode list_users(Session& session, api::Client& client);
+ExitCode grant_to_user(Session& session, api::Client& client, const UserArguments& arguments);
+ExitCode revoke_from_user(Session& session, api::Client& client, const UserArguments& arguments);
+ExitCode drop_old_token(Session& session, api::Client& client, const UserArguments& arguments);
+ExitCode remove_user(Session& session, api::Client& client, const UserArguments& arguments);
 ExitCode add_user(Session& session, const UserArguments& arguments);
 ExitCode rotate_token(Session& session, const UserArguments& arguments);
 

@@ -39,7 +39,7 @@ std::string shell_quoted(const std::string& word) {
   return quoted + "'";
 }
 
-std::string flag_of(const Grant& grant) {
+std::string grant_flag(const Grant& grant) {
   switch (grant.kind) {
     case Grant::Kind::read: return "--read " + shell_quoted(grant.name);
     case Grant::Kind::write: return "--write " + shell_quoted(grant.name);
@@ -63,7 +63,7 @@ bool grant_covers(const Grant& wide, const Grant& narrow) {
 
 std::string grant_flags(const api::Grants& grants) {
   std::vector<std::string> flags;
-  for (const Grant& grant : single_grants(grants)) flags.push_back(flag_of(grant));
+  for (const Grant& grant : single_grants(grants)) flags.push_back(grant_flag(grant));
   return fmt::format("{}", fmt::join(flags, " "));
 }
 
@@ -71,9 +71,10 @@ std::vector<std::string> bucket_warnings(const api::Grants& grants) {
   std::vector<std::string> warnings;
   for (const Grant& grant : single_grants(grants)) {
     if (grant.name.contains(','))
-      warnings.push_back(flag_of(grant) + " names one bucket, with a comma in its name: repeat the flag for several");
+      warnings.push_back(grant_flag(grant) +
+                         " names one bucket, with a comma in its name: repeat the flag for several");
     else if (grant.name.contains('*'))
-      warnings.push_back(flag_of(grant) + " names one bucket, not a pattern: --read-all and --write-all cover all");
+      warnings.push_back(grant_flag(grant) + " names one bucket, not a pattern: --read-all and --write-all cover all");
   }
   return warnings;
 }
@@ -84,13 +85,13 @@ std::vector<std::string> revoke_warnings(const api::User& user, const api::Grant
   std::vector<std::string> warnings;
   for (const Grant& grant : taken) {
     if (std::ranges::count(before, grant) == 0)
-      warnings.push_back(fmt::format("{} did not have {}", user.name, flag_of(grant)));
+      warnings.push_back(fmt::format("{} did not have {}", user.name, grant_flag(grant)));
     std::vector<std::string> wider;
     for (const Grant& other : before)
-      if (std::ranges::count(taken, other) == 0 && grant_covers(other, grant)) wider.push_back(flag_of(other));
+      if (std::ranges::count(taken, other) == 0 && grant_covers(other, grant)) wider.push_back(grant_flag(other));
     if (!wider.empty())
       warnings.push_back(fmt::format("{} is still covered by {}: revoke that too to end the access of {}",
-                                     flag_of(grant), fmt::join(wider, " and "), user.name));
+                                     grant_flag(grant), fmt::join(wider, " and "), user.name));
   }
   return warnings;
 }

@@ -61,10 +61,8 @@ ExitCode security_ca(Session& session) {
 }
 
 ExitCode update_logins(Session& session, const std::vector<std::string>& paths) {
-  if (session.settings.cluster_key.empty()) {
-    say("kvcli: update-login takes the certificates from the cluster key: pass --cluster-key FILE");
-    return ExitCode::usage;
-  }
+  if (session.settings.cluster_key.empty())
+    return report_usage("update-login takes the certificates from the cluster key: pass --cluster-key FILE");
   const auto keys = security::read_cluster_keys(session.settings.cluster_key);
   if (!keys) return report_file_error(backup::local_error(keys.error().message).error());
   ExitCode code = ExitCode::ok;

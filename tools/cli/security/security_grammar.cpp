@@ -6,21 +6,11 @@
 namespace starling::cli {
 namespace {
 
-/// Adds a repeatable flag whose values are taken literally.
-CLI::Option* add_set(CLI::App* command, const std::string& flag, std::set<std::string>& into, const std::string& help) {
-  return command->add_option(flag, CLI::callback_t(), help)
-      ->expected(1)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-      ->each([&into](const std::string& value) { into.insert(value); });
-}
-
-void add_grant_flags(CLI::App* command, api::Grants& grants) {
-  add_set(command, "--read", grants.read, "Read this bucket; repeatable, '' is the default bucket")
-      ->type_name("BUCKET");
-  add_set(command, "--write", grants.write, "Read and write this bucket; repeatable")->type_name("BUCKET");
-  command->add_flag("--read-all", grants.read_all, "Read every bucket, also future ones");
-  command->add_flag("--write-all", grants.write_all, "Read and write every bucket, also future ones");
-  add_set(command, "--role", grants.roles, "See status and metrics, back up and restore, or do everything; repeatable")
+void add_grant_flags(CLI::App* command, const protocol::Method& method, api::Grants& grants) {
+  add_method_flags(command, method, grants);
+  for (CLI::Option* flag : {flag_of(command, protocol::read_buckets), flag_of(command, protocol::write_buckets)})
+    flag->type_name("BUCKET")->description(flag->get_description() + ", '' is the default bucket");
+  flag_of(command, protocol::roles)
       ->delimiter(',')
       ->check(tools::one_of({"monitor", "backup", "admin"}))
       ->option_text("monitor|backup|admin");
@@ -32,8 +22,7 @@ void add_login_output(CLI::App* command, std::string& file, const std::string& h
 }
 
 void add_user_commands(const Builder& build) {
-  CLI::App* user = build.app.add_subcommand("user", "Manage users and their permissions")->fallthrough();
-  require_command(*user);
+  CLI::App* user = add_group(build.app, "user", "Manage users and their permissions");
   auto arguments = std::make_shared<UserArguments>();
   const auto on_user = [&](const std::string& name, const std::string& help, auto run) {
     CLI::App* command = build.command<UserArguments>(*user, name, help, arguments, run);
@@ -42,15 +31,17 @@ void add_user_commands(const Builder& build) {
     return command;
   };
   CLI::App* add = on_user("add", "Add a user and write its login file", add_user);
-  add_grant_flags(add, arguments->grants);
+  add_grant_flags(add, protocol::method("user.add"), arguments->grants);
   add_login_output(add, arguments->file, "A new file for the login");
-  build.command(*user, "list", "List the users and their permissions", [build] { return list_users(build.session); });
-  for (CLI::App* command : {on_user("grant", "Give a user more permissions", grant_to_user),
-                            on_user("revoke", "Take permissions from a user", revoke_from_user)})
-    add_grant_flags(command, arguments->grants);
+  build.command(*user, "list", "List the users and their permissions", list_users);
+  add_grant_flags(on_user("grant", "Give a user more permissions", grant_to_user), protocol::method("user.grant"),
+                  arguments->grants);
+  add_grant_flags(on_user("revoke", "Take permissions from a user", revoke_from_user), protocol::method("user.revoke"),
+                  arguments->grants);
   CLI::App* rotate = on_user("rotate", "Replace a user's token", rotate_token);
   add_login_output(rotate, arguments->file, "A new file for the login, or the user's present one");
-  rotate->add_flag("--keep-old", arguments->keep_old, "Keep the present token valid until 'user drop-old-token'");
+  tools::add_flag(*rotate, protocol::keep_old, arguments->keep_old)
+      ->description("Keep the present token valid until 'user drop-old-token'");
   on_user("drop-old-token", "Invalidate the token that 'rotate --keep-old' kept", drop_old_token);
   on_user("remove", "Remove a user and close its connections", remove_user);
 }
@@ -58,9 +49,7 @@ void add_user_commands(const Builder& build) {
 }  // namespace
 
 void add_security_commands(const Builder& build) {
-  CLI::App* security =
-      build.app.add_subcommand("security", "Create a cluster key, and keep login files current")->fallthrough();
-  require_command(*security);
+  CLI::App* security = add_group(build.app, "security", "Create a cluster key, and keep login files current");
   auto key = std::make_shared<std::string>();
   build.command<std::string>(*security, "init", "Write a new cluster key", key, security_init)
       ->add_option("file", *key, "A new file; '-' prints the key")

@@ -22,8 +22,8 @@ Json json_user(const api::User& user) {
 }
 
 ExitCode refuse_no_grants() {
-  say("kvcli: no permission is named: pass --read BUCKET, --write BUCKET, --read-all, --write-all or --role ROLE");
-  return ExitCode::usage;
+  return report_usage(
+      "no permission is named: pass --read BUCKET, --write BUCKET, --read-all, --write-all or --role ROLE");
 }
 
 /// Prints the outcome of a grant or revoke, with the user's resulting grants.
@@ -50,8 +50,8 @@ api::Result<api::User> find_user(api::Client& client, const std::string& name) {
                     .message = fmt::format("there is no user '{}': see 'kvcli user list'", name)};
 }
 
-ExitCode list_users(Session& session) {
-  const auto users = session.client().and_then([](api::Client* client) { return api::Users(*client).list(); });
+ExitCode list_users(Session& session, api::Client& client) {
+  const auto users = api::Users(client).list();
   if (!users) return report(users.error());
   Table table({"NAME", "PERMISSIONS", ""});
   for (const api::User& user : *users) {
@@ -66,34 +66,28 @@ ExitCode list_users(Session& session) {
   return ExitCode::ok;
 }
 
-ExitCode grant_to_user(Session& session, const UserArguments& arguments) {
+ExitCode grant_to_user(Session& session, api::Client& client, const UserArguments& arguments) {
   if (arguments.grants == api::Grants()) return refuse_no_grants();
-  const auto client = session.client();
-  if (!client) return report(client.error());
-  const auto granted = api::Users(**client).grant(arguments.name, arguments.grants);
+  const auto granted = api::Users(client).grant(arguments.name, arguments.grants);
   if (!granted) return report_policy_error(granted.error());
-  return print_grants_change(session, **client, arguments.name, *granted, bucket_warnings(arguments.grants));
+  return print_grants_change(session, client, arguments.name, *granted, bucket_warnings(arguments.grants));
 }
 
-ExitCode revoke_from_user(Session& session, const UserArguments& arguments) {
+ExitCode revoke_from_user(Session& session, api::Client& client, const UserArguments& arguments) {
   if (arguments.grants == api::Grants()) return refuse_no_grants();
-  const auto client = session.client();
-  if (!client) return report(client.error());
-  const auto before = find_user(**client, arguments.name);  // only for the warnings: the node may be behind
-  const auto revoked = api::Users(**client).revoke(arguments.name, arguments.grants);
+  const auto before = find_user(client, arguments.name);  // only for the warnings: the node may be behind
+  const auto revoked = api::Users(client).revoke(arguments.name, arguments.grants);
   if (!revoked) return report_policy_error(revoked.error());
-  return print_grants_change(session, **client, arguments.name, *revoked,
+  return print_grants_change(session, client, arguments.name, *revoked,
                              before ? revoke_warnings(*before, arguments.grants) : std::vector<std::string>());
 }
 
-ExitCode drop_old_token(Session& session, const UserArguments& arguments) {
-  const auto client = session.client();
-  if (!client) return report(client.error());
-  const auto user = find_user(**client, arguments.name);
+ExitCode drop_old_token(Session& session, api::Client& client, const UserArguments& arguments) {
+  const auto user = find_user(client, arguments.name);
   if (!user) return report(user.error());
   api::Result<api::PolicyReport> dropped = api::PolicyReport();
   // A node that has not heard of the rotation would name the old token as the present one.
-  if (!user->previous_token_hash.empty()) dropped = api::Users(**client).rotate(user->name, user->token_hash);
+  if (!user->previous_token_hash.empty()) dropped = api::Users(client).rotate(user->name, user->token_hash);
   if (!dropped) return report_policy_error(dropped.error());
   print_policy_report(session, *dropped,
                       dropped->changed ? fmt::format("Only the newest token of {} is valid now.", user->name)
@@ -102,9 +96,8 @@ ExitCode drop_old_token(Session& session, const UserArguments& arguments) {
   return ExitCode::ok;
 }
 
-ExitCode remove_user(Session& session, const UserArguments& arguments) {
-  const auto removed =
-      session.client().and_then([&](api::Client* client) { return api::Users(*client).remove(arguments.name); });
+ExitCode remove_user(Session& session, api::Client& client, const UserArguments& arguments) {
+  const auto removed = api::Users(client).remove(arguments.name);
   if (!removed) return report_policy_error(removed.error());
   print_policy_report(session, *removed,
                       removed->changed ? fmt::format("Removed user {}.", arguments.name)

@@ -102,11 +102,11 @@ Prompt::Prompt(Complete complete_words) : history_(history_file()) {
   read_history(history_.c_str());
 }
 
-std::optional<std::string> Prompt::next() const {
+std::optional<std::string> Prompt::next(const std::string& prompt) const {
   for (;;) {
     dropped = false;
     const InterruptKey key;
-    const std::unique_ptr<char, void (*)(void*)> line(readline("starling> "), std::free);
+    const std::unique_ptr<char, void (*)(void*)> line(readline(prompt.c_str()), std::free);
     if (!line) {
       say(dropped ? "^C" : "");
       if (!dropped) return std::nullopt;

@@ -17,7 +17,7 @@ class Prompt {
   /// Only one Prompt may exist, because libedit's state is global.
   explicit Prompt(Complete complete);
 
-  std::optional<std::string> next() const;
+  std::optional<std::string> next(const std::string& prompt) const;
 
  private:
   std::filesystem::path history_;

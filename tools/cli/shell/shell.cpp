@@ -10,6 +10,7 @@
 #include <iostream>
 #include <optional>
 
+#include "base/printable.hpp"
 #include "base/utf8.hpp"
 #include "cli/completion/completion.hpp"
 #include "cli/output.hpp"
@@ -72,9 +73,9 @@ class Lines {
 
   bool prompted() const { return prompt_.has_value(); }
   std::size_t number() const { return number_; }  ///< of the last one, from 1
-  std::optional<std::string> next() {
+  std::optional<std::string> next(const std::string& bucket) {
     ++number_;
-    if (prompt_) return prompt_->next();
+    if (prompt_) return prompt_->next(bucket.empty() ? "starling> " : "starling:" + printable(bucket) + "> ");
     std::string line;
     return std::getline(std::cin, line) ? std::optional(line) : std::nullopt;
   }
@@ -95,15 +96,21 @@ std::expected<void, std::string> take_mark_off(std::string& line) {
 
 }  // namespace
 
+void add_use_command(const Builder& build) {
+  auto bucket = std::make_shared<std::string>();
+  CLI::App* use = build.command(build.app, "use", "Change the bucket of the following commands", [build, bucket] {
+    build.session.settings.bucket = *bucket;
+    return ExitCode::ok;
+  });
+  use->add_option("bucket", *bucket, "The bucket; '' is the default bucket")->required();
+}
+
 ExitCode run_shell(Session& session) {
   Lines lines(session.settings);
   ExitCode last_failed = ExitCode::ok;
-  while (std::optional<std::string> line = lines.next()) {
+  while (std::optional<std::string> line = lines.next(session.settings.bucket)) {
     if (lines.number() == 1) {
-      if (const auto read = take_mark_off(*line); !read) {
-        say(fmt::format("kvcli: {}", read.error()));
-        return ExitCode::usage;
-      }
+      if (const auto read = take_mark_off(*line); !read) return report_usage(read.error());
     }
     if (!lines.prompted() && !is_utf8(*line))
       say(fmt::format("line {} is not UTF-8: its bytes are taken as they are. Save text as UTF-8", lines.number()));
@@ -117,7 +124,8 @@ ExitCode run_shell(Session& session) {
     }
     if (words->empty()) continue;
     if (*words == Words{"exit"} || *words == Words{"quit"}) break;
-    const auto run = lines.prompted() ? run_words_apart : run_words;
+    // A child process could not change this one's bucket.
+    const auto run = lines.prompted() && words->front() != "use" ? run_words_apart : run_words;
     if (ExitCode code = run(session, *std::move(words)); code != ExitCode::ok) last_failed = code;
   }
   if (!lines.prompted() && std::ferror(stdin) != 0)
