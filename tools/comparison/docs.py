@@ -17,7 +17,7 @@ BLOCK = re.compile(r"<!-- generated: (\S+) -->.*?<!-- end -->", re.DOTALL)
 # Plain writes run again beside the atomic ones, because only turns that are close in time can be compared.
 PLAIN_PUT, LONE_PLAIN_PUT = (load._replace(name=f"plain {load.name}") for load in (PUT, LONE_PUT))
 ATOMIC = [PLAIN_PUT, ATOMIC_PUT, LONE_PLAIN_PUT, LONE_ATOMIC_PUT, *OPERATIONS]
-(REDIS_SET, _), (_, ATOMIC_GET), _ = REDIS_PAIRS
+REDIS_SET, ATOMIC_GET = REDIS_PAIRS[0][0], REDIS_PAIRS[1][1]
 LARGER = [load for load in VALUES if load.value_bytes > PUT.value_bytes]
 SERIES = [LOADS, ATOMIC, LARGER]
 LOADS_OF = {
