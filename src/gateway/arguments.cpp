@@ -168,11 +168,14 @@ std::uint64_t Arguments::read_number(const Option& option, BytesView encoded, st
   const wire::Kind kind = reader.peek();
   const std::uint64_t value = reader.natural(max);
   if (reader.ok() && value >= min) return value;
-  if (kind == wire::Kind::natural || (kind == wire::Kind::negative && !method_.parameters.contains(&option)))
-    fail(ErrorCode::invalid, fmt::format("{} must be from {} to {}", noun_of(option), min, max));
-  else
-    fail(ErrorCode::malformed, fmt::format("{} must be {}", noun_of(option),
-                                           kind == wire::Kind::negative ? "a natural number" : "an integer"));
+  const bool is_parameter = method_.parameters.contains(&option);
+  if (kind != wire::Kind::natural && (is_parameter || kind != wire::Kind::negative)) {
+    const bool natural = is_parameter && option.type != Type::integer;
+    fail(ErrorCode::malformed,
+         fmt::format("{} must be {}", noun_of(option), natural ? "a natural number" : "an integer"));
+  }
+  const std::string from = is_parameter ? "at most" : fmt::format("from {} to", min);
+  fail(ErrorCode::invalid, fmt::format("{} must be {} {}", noun_of(option), from, max));
   return min;
 }
 

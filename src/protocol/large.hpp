@@ -9,9 +9,9 @@ namespace starling::protocol {
 inline constexpr Option handle{.name = "handle", .type = Type::opaque, .since = "0.2.0",
     .help = "The handle of a large value, from a read"};
 inline constexpr Option offset{.name = "offset", .type = Type::number, .since = "0.2.0",
-    .help = "The first byte to read"};
+    .help = "The first byte to read", .noun = "an offset"};
 inline constexpr Option length{.name = "length", .type = Type::number, .since = "0.2.0",
-    .help = "How many bytes to read", .max = value_bytes_max};
+    .help = "How many bytes to read", .max = value_bytes_max, .noun = "a length"};
 inline constexpr Option upload{.name = "upload", .type = Type::opaque, .since = "0.2.0",
     .help = "The token of the upload's last response"};
 inline constexpr Option stored{.name = "stored", .type = Type::number, .since = "0.5.0",

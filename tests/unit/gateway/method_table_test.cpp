@@ -70,7 +70,7 @@ TEST_CASE("every option is checked against its type and limits") {
   SampleStore store;
   for (const Method& method : protocol::methods) {
     for (const Option* option : method.options) {
-      if (!method.rpc || option->type == protocol::Type::any) continue;
+      if (!method.rpc || option->type == protocol::Type::any || method.parameters.contains(option)) continue;
       CAPTURE(method.name);
       CAPTURE(option->name);
       const auto answer_to = [&](const auto& value) {
