@@ -22,7 +22,7 @@ bool checks_other_kind(const Gateway& gateway, const Op& action, const Options& 
     return !action.atomic && !action.all_pages && action.cursor.empty() && is_redis_bucket(action.bucket);
   if constexpr (std::same_as<Op, op::Atomic>)
     return options.other_kind || action.operation.kind == wire::AtomicOperation::Kind::remove;
-  return std::same_as<Op, op::Touch>;
+  return true;
 }
 
 /// Sends a client's request. If `checks` is set and it finds nothing, looks up the other kind before it continues.

@@ -35,6 +35,7 @@ enum class Format : std::uint8_t {
   batch_delete,  ///< JSON items with keys and contexts
   pairs,         ///< arrays of {"encoding", "data"}
   json,          ///< the method's parameters and result as JSON objects
+  result,        ///< parameters in the address, and the result as JSON; 404 if its `found` is false
   probe,
   metrics,
   page,

@@ -92,7 +92,7 @@ inline constexpr Method plain_methods[]{
   {.name = "kv.touch", .since = "0.4.0", .permission = Permission::write, .effect = Effect::by_request_id,
    .target = Target::replica, .help = "Change when a key expires", .parameters = {&key, &ttl_ms},
    .options = {&bucket, &ttl_ms, &w, &timeout_ms, &request_id, &retry_age_ms}, .result = "{found}",
-   .routes = {{{"PATCH"}, "/v1/kv/{key}", Format::value}}, .strict = true},
+   .routes = {{{"PATCH"}, "/v1/kv/{key}", Format::result}}, .strict = true},
   {.name = "kv.exists", .since = "0.1.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::replica, .help = "Check whether a key exists", .parameters = {&key},
    .options = {&bucket, &r, &timeout_ms}, .result = "true or false"},

@@ -9,6 +9,18 @@
 
 namespace starling::runtime {
 
+enum class RequestMetrics::Kind : std::uint8_t {
+  get,
+  put,
+  remove,
+  scan,
+  touch,
+  atomic_get,
+  atomic_write,
+  atomic_watch,
+  other
+};
+
 namespace {
 
 constexpr std::array<std::string_view, 9> kind_names{"get",        "put",          "delete",       "scan", "touch",
@@ -21,7 +33,9 @@ std::string name_of_outcome(std::size_t outcome) {
 
 }  // namespace
 
-RequestMetrics::RequestMetrics() : siblings_(sibling_bounds) {}
+RequestMetrics::RequestMetrics() : kinds_(kind_names.size()), siblings_(sibling_bounds) {}
+
+bool RequestMetrics::is_watch(Kind kind) { return kind == Kind::atomic_watch; }
 
 RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request) {
   if (std::holds_alternative<port::GetRequest>(request)) return Kind::get;

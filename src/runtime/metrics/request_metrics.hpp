@@ -13,8 +13,9 @@ namespace starling::runtime {
 /// Counts client requests by kind and outcome, and measures their latency. A watch has none: it waits by design.
 class RequestMetrics {
  public:
-  enum class Kind : std::uint8_t { get, put, remove, scan, touch, atomic_get, atomic_write, atomic_watch, other };
+  enum class Kind : std::uint8_t;
   static Kind kind_of(const port::ClientRequest& request);
+  static bool is_watch(Kind kind);
 
   RequestMetrics();
   void on_answered(Kind kind, Duration took, const port::ClientReply& reply);
@@ -27,7 +28,7 @@ class RequestMetrics {
     Histogram seconds{bounds_of_times()};
   };
 
-  std::array<OfKind, 9> kinds_;
+  std::vector<OfKind> kinds_;
   Histogram siblings_;
 };
 

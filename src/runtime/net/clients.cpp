@@ -40,7 +40,7 @@ void Clients::answer(port::ClientToken token, port::ClientReply&& reply) {
   const Asked* asked = asked_.find(token.value);
   if (asked == nullptr) return;
   requests_.on_answered(asked->kind, loop_.lately() - asked->since, reply);
-  const bool watch = asked->kind == RequestMetrics::Kind::atomic_watch;
+  const bool watch = RequestMetrics::is_watch(asked->kind);
   if (auto* connection = connections_.find(asked->connection)) (*connection)->reply(asked->id, std::move(reply));
   asked_.erase(token.value);
   watches_ -= watch;
@@ -98,7 +98,7 @@ void Clients::cut_off(ClientConnection& connection, std::string_view why) {
 
 void Clients::on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest&& request) {
   const RequestMetrics::Kind kind = RequestMetrics::kind_of(request);
-  const bool watch = kind == RequestMetrics::Kind::atomic_watch;
+  const bool watch = RequestMetrics::is_watch(kind);
   if ((watch ? watches() : in_flight()) >= limits_.in_flight_max) {
     const Error error{ErrorCode::overloaded, fmt::format("{} {} are under way on this node; try again later",
                                                          limits_.in_flight_max, watch ? "watches" : "requests")};

@@ -24,6 +24,7 @@ std::unique_ptr<Codec> make_codec(const Request& request, const Endpoint& endpoi
     case Format::batch:
     case Format::batch_delete: return batch_codec(request, endpoint);
     case Format::pairs: return pairs_codec(request, endpoint);
+    case Format::result:
     case Format::json: return json_codec(request, endpoint);
     case Format::metrics: return metrics_codec(request, endpoint);
     case Format::probe:

@@ -42,7 +42,9 @@ class JsonCodec final : public Codec {
  public:
   using Codec::Codec;
 
-  Result<Body> decode_head(Operation&) override { return Body::document; }
+  Result<Body> decode_head(Operation&) override {
+    return endpoint_.route->format == Format::json ? Body::document : Body::none;
+  }
 
   Result<> decode_body(Operation& operation, Bytes body) override {
     auto object = body.empty() ? Json::object() : JsonReader().read(body, "the body");
@@ -56,7 +58,10 @@ class JsonCodec final : public Codec {
   }
 
   Response encode(const Call& call, Outcome&& outcome) override {
-    return json_response(200, json_of_result(call, outcome));
+    const Json result = json_of_result(call, outcome);
+    if (result.contains("found") && result["found"] == false)
+      return error_response({ErrorCode::not_found, "there is no such key"});
+    return json_response(200, result);
   }
 };
 

@@ -71,17 +71,6 @@ class WriteCodec final : public Codec {
   }
 };
 
-class TouchCodec final : public Codec {
- public:
-  using Codec::Codec;
-
-  Response encode(const Call&, Outcome&& outcome) override {
-    if (std::get<port::PutReply>(outcome).siblings == 0)
-      return error_response({ErrorCode::not_found, "there is no such key"});
-    return json_response(200, {{"found", true}});
-  }
-};
-
 void add_scanned(Json& object, const port::ScanReply::Item& item, const large::Signer& signer) {
   if (item.version == 0) return add_read(object, item.values, item.context, item.ttls_ms, signer);
   object["value"] = json_of_bytes(item.values.front());
@@ -115,7 +104,6 @@ class ListingCodec final : public Codec {
 
 std::unique_ptr<Codec> value_codec(const Request& request, const Endpoint& endpoint) {
   if (endpoint.method->permission == Permission::read) return std::make_unique<ReadCodec>(request, endpoint);
-  if (request.verb == "PATCH") return std::make_unique<TouchCodec>(request, endpoint);
   return std::make_unique<WriteCodec>(request, endpoint);
 }
 

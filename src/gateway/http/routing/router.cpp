@@ -73,7 +73,8 @@ std::optional<Response> check_headers(const Request& request, const Endpoint& en
   // Only a single value has an entity tag.
   const bool tagged = format == Format::value || format == Format::atomic;
   const bool unconditional = method.writes() && !method.has(protocol::context) && !method.has(protocol::if_version);
-  if (tagged && unconditional && (request.has("if-match") || request.has("if-none-match")))
+  if ((tagged || format == Format::result) && unconditional &&
+      (request.has("if-match") || request.has("if-none-match")))
     return refuse(412, "this request cannot be conditional: use If-Match and If-None-Match with PUT or DELETE");
   if (!tagged && ((request.has("if-match") && (!safe || request.field("if-match") != "*")) ||
                   (!safe && request.has("if-none-match"))))
