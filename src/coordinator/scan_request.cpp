@@ -30,8 +30,8 @@ ScanRequest::ScanRequest(port::ClientToken client, port::ScanRequest request, Sc
       first_(request.cursor.empty() ? request.first : Token{}),
       start_(std::move(start)),
       at_(start_) {
-  if (!all_buckets_) prefix_ = std::move(request.bucket) + '\0' + request.prefix;
-  if (atomic_) prefix_.insert(0, Bytes(ring::reserved_bucket) + '\0' + Bytes(ring::atomic_prefix));
+  if (!all_buckets_) prefix_ = ring::join_names(request.bucket, request.prefix);
+  if (atomic_) prefix_.insert(0, ring::join_names(ring::reserved_bucket, ring::atomic_prefix));
   if (request.limit != 0) rows_left_ = std::min(rows_left_, request.limit);
 }
 

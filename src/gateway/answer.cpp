@@ -246,9 +246,9 @@ class ResultPacker {
   Fields pack_scanned_key(BytesView key, std::uint32_t further) {
     const bool all_buckets = !call_.method->has(protocol::bucket);
     Fields fields(packer_, all_buckets + 1 + further);
-    const std::size_t bucket_end = all_buckets ? key.find('\0') : 0;  // see port::every_bucket
-    if (all_buckets) fields.bytes("bucket", key.substr(0, bucket_end));
-    fields.bytes("key", all_buckets ? key.substr(bucket_end + 1) : key);
+    const auto names = all_buckets ? ring::split_names(key) : ring::KeyNames{{}, key};  // see port::every_bucket
+    if (all_buckets) fields.bytes("bucket", names.bucket);
+    fields.bytes("key", names.key);
     return fields;
   }
 

@@ -237,7 +237,7 @@ struct Start {
 
   void operator()(op::Scan& scan) const {
     if (auto revealed = reveal_cursor(task.gateway(), scan.cursor); !revealed) return task.fail(revealed.error());
-    sign(scan.bucket == port::every_bucket ? Bytes() : scan.bucket + '\0');
+    sign(scan.bucket == port::every_bucket ? Bytes() : ring::join_names(scan.bucket, {}));
     if (scan.all_pages) return scan_pages(task, std::move(scan));
     options.legacy_backup ? scan_for_older_export(task, scan) : send(checks(scan), scan_request(scan, options));
   }

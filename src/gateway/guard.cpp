@@ -32,7 +32,7 @@ template <class Op>
 std::optional<BytesView> proven_bucket(const Op& action, const std::optional<Secret>& secret) {
   if constexpr (requires { action.signature; }) {
     if (!large::is_genuine(secret, action.value, action.signature)) return std::nullopt;
-    return BytesView(action.signature.key).substr(0, action.signature.key.find('\0'));
+    return ring::split_names(action.signature.key).bucket;
   }
   if constexpr (requires { action.token; })
     if (!large::is_genuine(secret, action.token)) return std::nullopt;

@@ -2,7 +2,6 @@
 
 #include <sys/random.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 
@@ -26,11 +25,7 @@ std::string generate_token() {
 }
 
 std::string token_from(std::span<const std::uint8_t, 32> bytes) {
-  std::string text = to_base64({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
-  std::erase(text, '=');
-  return "stl_" + text;
+  return "stl_" + to_base64url({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 }  // namespace starling::security

@@ -1,18 +1,15 @@
 #include "gateway/large/upload_id.hpp"
 
+#include "base/byte_order.hpp"
 #include "base/ensure.hpp"
 
 namespace starling::gateway::large {
 
-void append_number(Bytes& out, std::uint64_t number) {
-  for (int shift = 56; shift >= 0; shift -= 8) out.push_back(static_cast<char>(number >> shift & 0xff));
-}
+void append_number(Bytes& out, std::uint64_t number) { append_big_endian(out, number, sizeof number); }
 
 std::uint64_t number_in(BytesView eight_bytes) {
   ensure(eight_bytes.size() == 8, "a number here has eight bytes");
-  std::uint64_t number = 0;
-  for (const char byte : eight_bytes) number = number << 8 | static_cast<unsigned char>(byte);
-  return number;
+  return from_big_endian(eight_bytes);
 }
 
 Bytes encode(const UploadId& id) {

@@ -6,19 +6,6 @@
 
 namespace starling::gateway::http {
 
-namespace {
-
-/// Encodes base64url without padding (RFC 4648 §5).
-std::string to_base64url(BytesView bytes) {
-  std::string text = to_base64(bytes);
-  std::erase(text, '=');
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
-  return text;
-}
-
-}  // namespace
-
 std::string path_of(const large::Manifest& value, const large::Signer& signer) {
   return "/v1/large/" + to_base64url(signer.handle(value));
 }
