@@ -26,7 +26,7 @@ T = TypeVar("T")
 
 
 class AsyncBucket:
-    """The keys of a bucket. docs/python.md explains each call and option."""
+    """The keys of a bucket. docs/python.md is the guide."""
 
     def __init__(self, sessions: Sessions[LoopSession], operations: Operations) -> None:
         self._sessions = sessions

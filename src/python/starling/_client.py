@@ -25,7 +25,7 @@ T = TypeVar("T")
 
 
 class Bucket:
-    """The keys of a bucket, like a dict of bytes. docs/python.md explains each call and option."""
+    """The keys of a bucket, like a dict of bytes. docs/python.md is the guide."""
 
     def __init__(self, sessions: Sessions[ThreadSession], operations: Operations) -> None:
         self._sessions = sessions
