@@ -8,6 +8,7 @@
 #include "base/random.hpp"
 #include "free_address.hpp"
 #include "runtime/net/sockaddr.hpp"
+#include "wire/frame.hpp"
 
 using namespace starling;
 using namespace starling::runtime;
@@ -172,19 +173,20 @@ TEST_CASE("two strangers that dial each other's address keep one link and lose n
 TEST_CASE("a dial that was given up is not gone by, though the other end still answers it") {
   Loop ours, theirs;
   End a(ours, 1), b(theirs, 2);
-  const auto run = [](Loop& loop, End& end) {
-    for (int i = 0; i < 50; ++i, usleep(200)) {
-      uv_run(loop.get(), UV_RUN_NOWAIT);
+  const auto run = [](Loop& loop, End& end, auto done) {
+    REQUIRE(turn(loop, {}, [&] {  // without ticks
       end.writes.flush();
-    }
+      return done();
+    }));
   };
+  const wire::Hello hello{.node = a.node, .generation = {1}, .peer = a.address};
   // One that listens at this address, and one of this name: that they are the same shows when both have answered.
   a.links.send(b.address, wire::StreamPing{1});
   a.links.introduce(b.node, b.address);
   a.say(b, 2);
-  run(ours, a);
-  run(theirs, b);
-  run(ours, a);
+  run(ours, a, [&] { return a.links.overhead().hello > 2 * wire::encode(hello).size(); });
+  run(theirs, b, [&] { return b.links.overhead().hello > 2 * wire::encode(hello).size(); });
+  run(ours, a, [&] { return !a.connected.empty(); });
   a.links.tick();  // what was given up is gone now
   const Instant give_up = ours.now() + 60s;
   while (std::ranges::count(b.heard, 3U) == 0 && ours.now() < give_up) {
