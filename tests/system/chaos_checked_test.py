@@ -82,8 +82,7 @@ class Checked(unittest.TestCase):
             self.skipTest("Chromium is not installed")
         browser = self.enterContext(contextlib.closing(Browser()))
         browser.open(self.report.as_uri())
-        self.assertTrue(any(browser.run("document.readyState == 'complete' && document.title")
-                            for _ in harness.looks(every=0.1)))
+        harness.wait_until(lambda: browser.run("document.readyState == 'complete' && document.title"))
         self.assertEqual((browser.asked, browser.console), ([self.report.as_uri()], []))
         return browser
 
@@ -173,7 +172,7 @@ class Checked(unittest.TestCase):
         self.assertNotIn(BRIDGE, execute("ip", "-brief", "link").split())
         self.assertNotIn(str(self.data), pathlib.Path("/proc/mounts").read_text())
         process.kill()
-        self.assertTrue(any(not processes_in(self.data) for _ in harness.looks(every=0.2, patience=30)))
+        harness.wait_until(lambda: not processes_in(self.data), patience=30)
         self.assertEqual(list(self.data.iterdir()), [])
 
     def test_sigkill_leaves_nothing(self):
