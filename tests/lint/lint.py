@@ -8,6 +8,7 @@ Rules: an include follows the arrows between rooms; a third-party header stays i
 clock, thread, random device or unordered iteration; files and functions stay small; no tabs, no TODO left.
 What a page of the docs links to is there: the file, the heading, and the function that the link names.
 Files that may be compiled together agree on their names (together.py).
+System tests have no bare sleep (sleeps.py).
 """
 
 import posixpath
@@ -16,6 +17,7 @@ import sys
 from pathlib import Path
 
 from anchors import check_anchors
+from sleeps import SLEEP_EXAMPLES, check_sleeps
 from together import check_together
 
 # Which rooms each room may include. Arrows run downward only (docs/architecture.md).
@@ -222,6 +224,8 @@ def check_tree(root: Path):
             if path.suffix in (".hpp", ".cpp", ".h"):
                 files += 1
                 found += check_file(str(path.relative_to(root)), path.read_text())
+            if path.suffix == ".py":
+                found += check_sleeps(str(path.relative_to(root)), path.read_text())
             if path.suffix in (".cpp", ".hpp") and top in ("src", "tools", "tests"):
                 compiled[str(path.relative_to(root))] = path.read_text()
     return found + check_together(compiled), files
@@ -291,7 +295,9 @@ def self_test():
     missed += check_links("docs/x.md", INNOCENT_LINKS, FILES.get)
     if [line.split(" ")[1] for line in check_together(TOGETHER)] != ["'seed'", "'once'", "'hidden'"]:
         missed.append(f"compiled together: {check_together(TOGETHER)}")
-    return missed, len(PLANTED) + len(INNOCENT) + len(PLANTED_LINKS) + 1 + len(TOGETHER)
+    missed += [f"{path}: '{text}' should have {count} findings" for path, text, count in SLEEP_EXAMPLES
+               if len(check_sleeps(path, text)) != count]
+    return missed, len(PLANTED) + len(INNOCENT) + len(PLANTED_LINKS) + 1 + len(TOGETHER) + len(SLEEP_EXAMPLES)
 
 
 if __name__ == "__main__":
