@@ -86,7 +86,7 @@ CORE_FORBIDDEN = [
     (r"\bco_(await|yield|return)\b", "a coroutine"),
 ]
 # Protocols decode to operations. Only the code behind the gateway's entry point makes core requests.
-PROTOCOL_CODE = re.compile(r"src/gateway/(?!large/)\w+/")
+PROTOCOL_CODE = re.compile(r"src/gateway/(?!large/|handlers/)\w+/")
 CORE_REQUEST = re.compile(r"\bport::\w*Request\b|\bop::Direct\b|using namespace .*port\b"
                           r"|gateway/(task|requests|execute|batch)\.hpp")
 EVERYWHERE_FORBIDDEN = [

@@ -147,19 +147,19 @@ TEST_CASE("agreement: the status names the way out of a join that waits for a re
   scene.world.retire(2);
   scene.world.add_host().start();
   scene.world.run_for(15s);
-  scene.order(0, Kind::replace, {1, 3});
+  scene.order(0, AgreementScene::Kind::replace, {1, 3});
   scene.world.run_for(15s);
   CHECK(scene.problems(1).contains("run 'kvcli cluster abort', and then remove it"));
-  scene.order(0, Kind::abort, {});
+  scene.order(0, AgreementScene::Kind::abort, {});
   scene.world.run_for(15s);
-  scene.order(0, Kind::remove, {2});
+  scene.order(0, AgreementScene::Kind::remove, {2});
   scene.world.run_for(1min);
   CHECK(scene.count(0) == "2");
 }
 
 TEST_CASE("the status counts no partition as writable whose next replicas lack a quorum") {
   AgreementScene scene;
-  scene.order(0, Kind::leave, {2});
+  scene.order(0, AgreementScene::Kind::leave, {2});
   scene.world.host(1).kill();
   scene.world.run_for(15s);
   REQUIRE(ring_at(scene.world, 0)->stage() == ring::Stage::read_old);
