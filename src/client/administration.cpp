@@ -42,7 +42,8 @@ Result<Founded> Client::init(std::span<const std::string> peer_addresses, std::o
 
 Result<ChangeReport> Client::change(const Change& change) {
   const protocol::Method& method = method_of(change.kind);
-  std::vector<Parameter> parameters(change.nodes.begin(), change.nodes.end());
+  std::vector<Parameter> parameters;
+  for (const std::string& node : change.nodes) parameters.emplace_back(Text{node});
   if (method.has(protocol::nodes)) parameters = {std::span(change.nodes)};
   auto call = impl_->begin(method, parameters, {});
   call->request.add_all(change, Impl::terms_of(*call));

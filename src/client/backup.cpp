@@ -25,7 +25,7 @@ void Backup::get(std::string_view key, const ReadOptions& options, Callback<Stor
 }
 
 void Backup::put(std::string_view key, std::string_view value, const WriteOptions& options, Callback<Written> then) {
-  WriteOptions stored = options;
+  WriteOptions stored = options;  // without the two options that do not apply here, and would be refused
   stored.ttl.reset();
   stored.replace.reset();
   client_.impl_->submit(client_.impl_->new_write(protocol::method("backup.put"), {key, value}, stored),

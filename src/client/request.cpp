@@ -8,6 +8,7 @@ namespace {
 static_assert(protocol::options_max <= 15, "the number of options fits in the first byte of their map");
 
 void pack_item(wire::Packer& packer, std::string_view bytes) { wire::pack_bin(packer, bytes); }
+void pack_item(wire::Packer& packer, Text name) { wire::pack_str(packer, name.text); }
 void pack_item(wire::Packer& packer, std::integral auto number) { packer.pack(number); }
 void pack_item(wire::Packer& packer, std::span<const std::string> names) {
   packer.pack_array(static_cast<std::uint32_t>(names.size()));

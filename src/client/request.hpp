@@ -30,7 +30,11 @@ struct RequestTerms {
   std::uint64_t request_id{};  ///< of a write
 };
 
-using Parameter = std::variant<std::string_view, std::int64_t, std::uint64_t, std::span<const std::string>>;
+/// A parameter that is sent as str, not as bin.
+struct Text {
+  std::string_view text;
+};
+using Parameter = std::variant<std::string_view, Text, std::int64_t, std::uint64_t, std::span<const std::string>>;
 using Parameters = std::initializer_list<Parameter>;
 
 /// A method and its parameters, packed once and sent as often as it takes. They are one array; its last item is the
