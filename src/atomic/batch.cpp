@@ -94,8 +94,11 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, const Promises& pr
 
 bool may_change(const Register& state, const Batch& batch, const Promises& promises, const ClusterTime& time) {
   if (state.value && time.has_passed(state.expires) && !planted(Bug::expiry_not_written)) return true;
-  // The clock was ahead at the removal, so the row would stay.
-  if (!state.value && time.latest && state.expires > time.latest->unix_ms + 2 * retry_window_ms) return true;
+  if (!state.value && time.latest) {  // if a clock was ahead at the removal, the row would stay
+    const std::uint64_t limit_ms = time.latest->unix_ms + retry_window_ms;
+    if (state.expires > limit_ms + retry_window_ms) return true;
+    if (!state.retiring && state.receipts.last_write_ms() > limit_ms) return true;
+  }
   return std::ranges::any_of(batch, [&](const Job& job) {
     return changes(state, job.operation) && find_receipt(state, job, promises) == nullptr;
   });

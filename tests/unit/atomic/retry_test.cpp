@@ -122,6 +122,15 @@ TEST_CASE_FIXTURE(RetryWorld, "a key deleted while the clock was ahead is swept 
   CHECK(row(b).siblings.at(0).expires <= right + retry_window_ms);
 }
 
+TEST_CASE_FIXTURE(RetryWorld, "a receipt that one of two clocks has dated ahead is corrected at the key's next use") {
+  ask(a, put("x"));
+  time.latest = WallTime{now_ms() + 24h / 1ms};
+  ask(a, removal());
+  set_time(now_ms());
+  ask(a);
+  CHECK(top_of(row(b)).value().receipts.last_write_ms() <= now_ms());
+}
+
 TEST_CASE_FIXTURE(RetryWorld, "until the upgrade is finished, rows stay small and in the format of 0.4.0") {
   set_upgraded(false);
   count_to(100);
