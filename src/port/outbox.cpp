@@ -1,14 +1,12 @@
 #include "port/outbox.hpp"
 
-#include "base/reconstruct.hpp"
-
 namespace starling::port {
 
 Effect::Effect() = default;
 Effect::Effect(const Effect&) = default;
 Effect::Effect(Effect&&) noexcept = default;
-Effect& Effect::operator=(const Effect& other) { return *this = Effect(other); }
-Effect& Effect::operator=(Effect&& other) noexcept { return reconstruct(*this, std::move(other)); }
+Effect& Effect::operator=(const Effect&) = default;
+Effect& Effect::operator=(Effect&&) noexcept = default;
 Effect::~Effect() = default;
 
 void Outbox::add(Effect effect) { effects_.push_back(std::move(effect)); }
