@@ -61,6 +61,8 @@ class Write final : public Task::State {
   }
 
   void refuse(std::string_view why) {
+    if (task_.options().retry_age_ms)
+      return task_.fail({ErrorCode::in_doubt, fmt::format("{}, perhaps by an earlier attempt: read it", why)});
     task_.finish(Conflict{{ErrorCode::invalid, fmt::format("{}: nothing was written", why)}});
   }
 
@@ -167,6 +169,14 @@ Result<> check_queueing(const wire::AtomicOperation& operation) {
                                               operation.value.size(), wire::atomic_queued_bytes_max));
 }
 
+/// Counts the time in transit as age. A first attempt that is late may have been overtaken by its retry, so like a
+/// retry it runs only if the key's receipts reach back far enough.
+void add_delay(wire::AtomicOperation& operation, std::uint64_t delay_ms) {
+  constexpr std::uint64_t late_ms = 1000;
+  if (operation.request_id != 0 && (operation.retry_age_ms || delay_ms >= late_ms))
+    operation.retry_age_ms = operation.retry_age_ms.value_or(0) + delay_ms;
+}
+
 /// Withholds the reply from a caller who has lost access while waiting. One write can end thousands of watches, which
 /// nothing paces, so their values leave half of the budget to other requests.
 void watch_key(Task& task, port::AtomicRequest&& request) {
@@ -224,6 +234,7 @@ struct Start {
 
   void operator()(op::Atomic& atomic) const {
     if (auto possible = check_queueing(atomic.operation); !possible) return task.fail(possible.error());
+    add_delay(atomic.operation, options.delay_ms);
     const bool checked = checks(atomic);
     port::AtomicRequest request{std::move(atomic.key), std::move(atomic.operation), options.timeout,
                                 atomic.watched_version};

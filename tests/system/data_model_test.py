@@ -98,7 +98,7 @@ class Applications(harness.SystemTest):
         client.put("k", "new", replace=True)
         node.kill()
         node.start("ready:")
-        with self.assertRaisesRegex(starling.InDoubt, "do not remember|earlier attempt"):
+        with self.assertRaisesRegex(starling.InDoubt, "do not remember|another attempt"):
             client.put("k", "retried", replace=True, request_id=caught.exception.request_id, timeout=3)
         self.assertEqual(client.get("k"), b"new")
 

@@ -30,6 +30,16 @@ TEST_CASE_FIXTURE(TimedClient, "clock: a write carries its time in transit") {
   CHECK(delay_ms() == 0);
 }
 
+TEST_CASE_FIXTURE(TimedClient, "clock: a late atomic write is judged like a retry of that age") {
+  const auto age_at = [&](Duration arrives) {
+    put(0s, arrives);
+    answer_to(2, "atomic.put", array("key", "value", map("request_id", 7)));
+    return std::get<port::AtomicRequest>(asked.back().request).operation.retry_age_ms;
+  };
+  CHECK(age_at(10ms) == std::nullopt);
+  CHECK(age_at(80s) == 80'000);
+}
+
 TEST_CASE_FIXTURE(TimedClient, "clock: a slow clock is no delay") {
   put(240h - 2min, 240h);
   CHECK(delay_ms() == 0);

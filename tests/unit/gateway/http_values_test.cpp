@@ -148,6 +148,12 @@ TEST_CASE("a conditional write reads first, and replaces only what it has read")
   CHECK(client.asked.empty());
 }
 
+TEST_CASE("a retry whose precondition fails is in doubt, because its first attempt may be the cause") {
+  HttpClient client;
+  client.send(request("PUT /v1/kv/k?request_id=7&retry_age=1s", "If-None-Match: *\r\n", "first"));
+  CHECK(client.answer_with(port::GetReply{{"first"}, "seen"}).contains("IN_DOUBT"));
+}
+
 TEST_CASE("the keys of a bucket come page by page, with their values or without") {
   const port::ScanReply page{{{"a", {"1"}, "c"}, {"ab", {"2", "3"}, "d"}}, "next"};
   HttpClient client;
