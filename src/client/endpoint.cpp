@@ -14,6 +14,8 @@ constexpr Duration longest_pause = 2s;
 constexpr Duration away_at_least = 250ms;
 constexpr Duration clock_period = 100ms;
 constexpr std::size_t much_to_go = 64 * 1024;
+constexpr const char* no_greeting = "no answer to the greeting";
+constexpr const char* no_answers = "the node has stopped answering";
 
 }  // namespace
 
@@ -32,9 +34,11 @@ std::string Endpoint::name() const {
   return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + std::to_string(address_.port);
 }
 
+bool Endpoint::stalled() const { return why_ == no_greeting || why_ == no_answers; }
+
 void Endpoint::tick(Instant now) {
   if (trying_ && connection_.is_looking_up()) return tell_of_look_up(now);
-  if (trying_ && now >= give_up_at_) return give_up("no answer to the greeting");
+  if (trying_ && now >= give_up_at_) return give_up(no_greeting);
   if (usable_) return watch(now);
   if (dormant_ || trying_ || now < next_try_) return;
   trying_ = true;
@@ -90,7 +94,7 @@ void Endpoint::watch(Instant now) {
     doubted_ = asked_for_life_ = false;
   }
   if ((heard && connection_.is_amid_answer()) || sends_on || was_away) last_progress_ = now;
-  if (now - last_life_ >= patience_) return give_up("the node has stopped answering");
+  if (now - last_life_ >= patience_) return give_up(no_answers);
   if (now - last_life_ >= patience_ / 3 && !std::exchange(asked_for_life_, true)) greet();
 }
 

@@ -44,6 +44,8 @@ class Endpoint final : private Connection::Listener {
   /// Whether that was a refusal of the login or of the node's certificate; and when it was.
   bool refused() const { return failed() && refused_; }
   Instant failed_at() const { return failed_at_; }
+  /// Whether it failed by not answering in time, so that it may only be slow.
+  bool stalled() const;
   /// Shortens the pause before the next attempt to connect.
   void retry_soon();
   /// The node's id as its hello told it; empty before.

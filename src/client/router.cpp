@@ -200,7 +200,7 @@ void Router::forget_old_addresses(const std::function<bool(const Endpoint&)>& ha
 }
 
 bool Router::nobody_can_be_reached() const {
-  return std::ranges::all_of(endpoints_, [](const auto& endpoint) { return endpoint->failed(); });
+  return std::ranges::all_of(endpoints_, [](const auto& one) { return one->failed() && !one->stalled(); });
 }
 
 bool Router::is_locked_out(const Call& call) const {
