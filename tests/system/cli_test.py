@@ -206,8 +206,8 @@ class OneNode(harness.SystemTest):
         self.assertIn("siblings", self.cli.text("shell", stdin=b"help\n"))
 
     def test_the_shell_changes_its_bucket(self):
-        script = b"put k plain\nuse carts\nput k milk\nuse two words\nget k\nuse ''\nget k\n"
-        self.assertEqual(self.cli.text("shell", stdin=script, code=USAGE), "milk\nplain\n")
+        script = b"put k plain\nuse carts\nput k milk\nget k\nuse ''\nget k\n"
+        self.assertEqual(self.cli.text("shell", stdin=script), "milk\nplain\n")
         self.assertIn("Change the bucket", self.cli.text("shell", stdin=b"help use\n"))
         self.cli.text("bucket", "set", "carts", "--ttl", "1h")
         shell = self.terminal()
@@ -217,6 +217,26 @@ class OneNode(harness.SystemTest):
         shell.hear("milk")
         shell.hear("starling:carts> ")
         shell.leave()
+
+    def test_a_script_stops_at_a_use_that_fails(self):
+        for line in b"use two words", b"use", b" use 'open":
+            self.assertEqual(self.cli.text("shell", stdin=line + b"\nexists k\n", code=USAGE), "")
+
+    def test_choosing_the_default_bucket_limits_the_shell_to_it(self):
+        self.cli.text("shell", stdin=b"put k plain\nuse carts\nput k milk\n")
+        for i, (flags, use) in enumerate([([], ""), ([], "use ''"), (["-b", ""], "")]):
+            file = self.root / f"{i}.jsonl"
+            self.cli.text(*flags, "shell", stdin=f"{use}\nexport {file}\n".encode())
+            self.assertEqual(("plain" in file.read_text(), "milk" in file.read_text()), (True, i == 0))
+
+    def test_a_stalled_node_is_awaited(self):
+        self.cli.text("put", "k", "v")
+        self.alone.freeze()
+        with subprocess.Popen([KVCLI, "--verbose", "-t", "60s", "get", "k"], env=self.cli.environment,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE) as get:
+            self.assertIn(b"no answer to the greeting", get.stderr.readline())
+            self.alone.thaw()
+            self.assertEqual(get.communicate()[0], b"v\n")
 
     def test_the_shell_completes_commands_and_keeps_a_history(self):
         shell = self.terminal()

@@ -23,6 +23,7 @@ struct Settings {
   Format format{Format::table};
   std::chrono::milliseconds timeout{5000};
   std::string bucket;
+  bool bucket_chosen{};  ///< by --bucket or `use`, even if it is the default bucket
   api::Level r, w;
   std::string login;  ///< paths; at most one of the two is set
   std::string cluster_key;

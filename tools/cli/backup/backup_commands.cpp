@@ -32,7 +32,7 @@ backup::Outcome<> check_shared_cluster(api::Client& client, const std::string& s
 }
 
 ExitCode run_backup(Session& session, const backup::BackupOptions& options) {
-  if (!session.settings.bucket.empty()) say("A backup holds all buckets, despite --bucket: 'kvcli export' saves one.");
+  if (session.settings.bucket_chosen) say("A backup holds all buckets, despite --bucket: 'kvcli export' saves one.");
   return run_job(session, {}, [&](const backup::Environment& environment) -> backup::Outcome<> {
     if (auto checked = check_shared_cluster(environment.client, options.share); !checked) return checked;
     const auto taken = backup::take_backup(environment, options);

@@ -115,9 +115,7 @@ void add_buckets(CLI::App* command, std::vector<std::string>& names) {
 }
 
 backup::Buckets buckets_of(const Builder& build, std::vector<std::string> names) {
-  const CLI::Option* shared = build.app.get_option_no_throw("--bucket");  // the shell has none
-  const std::string& before = build.session.settings.bucket;
-  if (!before.empty() || (shared != nullptr && shared->count() > 0)) names.push_back(before);
+  if (build.session.settings.bucket_chosen) names.push_back(build.session.settings.bucket);
   return names.empty() ? backup::Buckets() : backup::Buckets(std::move(names));
 }
 

@@ -42,6 +42,7 @@ void add_settings(CLI::App& app, Settings& settings) {
   tools::add_duration(app, "-t,--timeout", settings.timeout, "How long to try, like 500ms or 5s")
       ->option_text("TIME [5s]");
   app.add_option("-b," + std::string(protocol::bucket.flag), settings.bucket, std::string(protocol::bucket.help))
+      ->each([&settings](const std::string&) { settings.bucket_chosen = true; })
       ->type_name("BUCKET");
   tools::add_flag(app, protocol::r, settings.r);
   tools::add_flag(app, protocol::w, settings.w);

@@ -9,6 +9,7 @@
 #include <expected>
 #include <iostream>
 #include <optional>
+#include <sstream>
 
 #include "base/printable.hpp"
 #include "base/utf8.hpp"
@@ -100,6 +101,7 @@ void add_use_command(const Builder& build) {
   auto bucket = std::make_shared<std::string>();
   CLI::App* use = build.command(build.app, "use", "Change the bucket of the following commands", [build, bucket] {
     build.session.settings.bucket = *bucket;
+    build.session.settings.bucket_chosen = true;
     return ExitCode::ok;
   });
   use->add_option("bucket", *bucket, "The bucket; '' is the default bucket")->required();
@@ -117,16 +119,17 @@ ExitCode run_shell(Session& session) {
     if (const std::size_t begin = line->find_first_not_of(" \t"); begin != line->npos && (*line)[begin] == '#')
       continue;
     auto words = words_of(*line);
-    if (!words) {
-      say(fmt::format("kvcli: {}", words.error()));
-      last_failed = ExitCode::usage;
-      continue;
-    }
-    if (words->empty()) continue;
-    if (*words == Words{"exit"} || *words == Words{"quit"}) break;
+    if (words == Words{}) continue;
+    if (words == Words{"exit"} || words == Words{"quit"}) break;
+    std::string command;
+    std::istringstream(words ? words->front() : *line) >> command;
     // A child process could not change this one's bucket.
-    const auto run = lines.prompted() && words->front() != "use" ? run_words_apart : run_words;
-    if (ExitCode code = run(session, *std::move(words)); code != ExitCode::ok) last_failed = code;
+    const auto run = lines.prompted() && command != "use" ? run_words_apart : run_words;
+    const ExitCode code = words ? run(session, *std::move(words)) : report_usage(words.error());
+    if (code == ExitCode::ok) continue;
+    if (command == "use" && !lines.prompted())
+      return report_usage(fmt::format("stopped at line {}: the rest would run in the wrong bucket", lines.number()));
+    last_failed = code;
   }
   if (!lines.prompted() && std::ferror(stdin) != 0)
     return report({api::ErrorCode::invalid, {}, "standard input cannot be read"});
