@@ -98,14 +98,15 @@ class AsyncBucket:
         ops = self._ops.with_options(r=r, timeout=timeout)
         return AsyncFile(self._run, await self._run(open_value(ops, key)))
 
-    async def delete(self, key: Text, *, seen: MaybeSeen = Replace.CURRENT, w: Optional[Level] = None,
+    async def delete(self, key: Text, *, seen: MaybeSeen = Replace.CURRENT, request_id: int = 0, w: Optional[Level] = None,
                      timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Written:
         """Deletes the current values, or only those that `seen` covers. A concurrent write survives."""
-        return await self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).delete(key, seen))
+        return await self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).delete(key, seen, request_id))
 
-    async def touch(self, key: Text, ttl: Ttl, *, w: Optional[Level] = None, timeout: Optional[float] = None) -> bool:
+    async def touch(self, key: Text, ttl: Ttl, *, request_id: int = 0, w: Optional[Level] = None,
+                    timeout: Optional[float] = None) -> bool:
         """Sets the time to live of a key; math.inf makes it permanent. Returns False if the key is missing."""
-        return await self._run(self._ops.with_options(w=w, timeout=timeout).touch(key, ttl))
+        return await self._run(self._ops.with_options(w=w, timeout=timeout).touch(key, ttl, request_id))
 
     async def update(self, key: Text, change: Change, merge: Optional[Merge] = None, *, r: Optional[Level] = None,
                      w: Optional[Level] = None, timeout: Optional[float] = None, ttl: Optional[Ttl] = None) -> Value:
@@ -114,6 +115,7 @@ class AsyncBucket:
 
     async def mget(self, keys: Iterable[K], *, r: Optional[Level] = None,
                    timeout: Optional[float] = None) -> Dict[K, Optional[Found]]:
+        """Returns what get() would for each key. Raises BatchFailed if some fail."""
         return await self._run(self._ops.with_options(r=r, timeout=timeout).mget(keys))
 
     async def mput(self, values: Mapping[K, Text], *, seen: SeenAll[K] = Replace.CURRENT, w: Optional[Level] = None,
@@ -125,15 +127,18 @@ class AsyncBucket:
 
     async def mdelete(self, keys: Iterable[K], *, w: Optional[Level] = None, timeout: Optional[float] = None,
                       sloppy: Optional[bool] = None) -> Dict[K, Written]:
+        """Deletes many keys independently. Raises BatchFailed if some fail."""
         return await self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).mdelete(keys))
 
     def keys(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
              timeout: Optional[float] = None) -> AsyncScanIterator[bytes]:
+        """Iterates over the plain keys with a prefix, in hash order. `cursor` resumes an earlier scan."""
         ops = self._ops.with_options(r=r, timeout=timeout)
         return AsyncScanIterator(self, Scan(ops, prefix, cursor, key_of, keys_only=True))
 
     def items(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
               timeout: Optional[float] = None) -> AsyncScanIterator[Tuple[bytes, Found]]:
+        """Like keys(), but yields each key with its value or Siblings."""
         return AsyncScanIterator(self, Scan(self._ops.with_options(r=r, timeout=timeout), prefix, cursor, pair_of))
 
     async def atomic_get(self, key: Text, *, timeout: Optional[float] = None) -> Atomic:
@@ -160,6 +165,7 @@ class AsyncBucket:
 
     def atomic_scan(self, prefix: Text = b"", *, cursor: bytes = b"",
                     timeout: Optional[float] = None) -> AsyncScanIterator[Tuple[bytes, Atomic]]:
+        """Like items(), but for atomic keys."""
         ops = self._ops.with_options(timeout=timeout)
         return AsyncScanIterator(self, Scan(ops, prefix, cursor, pair_of, "atomic.scan", r=None))
 
@@ -220,6 +226,7 @@ class AsyncClient(AsyncBucket):
         return await self._run(self._ops.with_options(timeout=timeout).call(method, params))
 
     async def close(self) -> None:
+        """Closes the connections of the client and its buckets."""
         self._sessions.close()
 
     async def __aenter__(self) -> AsyncClient:

@@ -116,14 +116,15 @@ class Bucket:
         ops = self._ops.with_options(r=r, timeout=timeout)
         return File(self._run, self._run(open_value(ops, key)))
 
-    def delete(self, key: Text, *, seen: MaybeSeen = Replace.CURRENT, w: Optional[Level] = None,
+    def delete(self, key: Text, *, seen: MaybeSeen = Replace.CURRENT, request_id: int = 0, w: Optional[Level] = None,
                timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Written:
         """Deletes the current values, or only those that `seen` covers. A concurrent write survives."""
-        return self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).delete(key, seen))
+        return self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).delete(key, seen, request_id))
 
-    def touch(self, key: Text, ttl: Ttl, *, w: Optional[Level] = None, timeout: Optional[float] = None) -> bool:
+    def touch(self, key: Text, ttl: Ttl, *, request_id: int = 0, w: Optional[Level] = None,
+              timeout: Optional[float] = None) -> bool:
         """Sets the time to live of a key; math.inf makes it permanent. Returns False if the key is missing."""
-        return self._run(self._ops.with_options(w=w, timeout=timeout).touch(key, ttl))
+        return self._run(self._ops.with_options(w=w, timeout=timeout).touch(key, ttl, request_id))
 
     def update(self, key: Text, change: Change, merge: Optional[Merge] = None, *, r: Optional[Level] = None,
                w: Optional[Level] = None, timeout: Optional[float] = None, ttl: Optional[Ttl] = None) -> Value:
@@ -132,6 +133,7 @@ class Bucket:
 
     def mget(self, keys: Iterable[K], *, r: Optional[Level] = None,
              timeout: Optional[float] = None) -> Dict[K, Optional[Found]]:
+        """Returns what get() would for each key. Raises BatchFailed if some fail."""
         return self._run(self._ops.with_options(r=r, timeout=timeout).mget(keys))
 
     def mput(self, values: Mapping[K, Text], *, seen: SeenAll[K] = Replace.CURRENT, w: Optional[Level] = None,
@@ -143,15 +145,18 @@ class Bucket:
 
     def mdelete(self, keys: Iterable[K], *, w: Optional[Level] = None, timeout: Optional[float] = None,
                 sloppy: Optional[bool] = None) -> Dict[K, Written]:
+        """Deletes many keys independently. Raises BatchFailed if some fail."""
         return self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).mdelete(keys))
 
     def keys(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
              timeout: Optional[float] = None) -> ScanIterator[bytes]:
+        """Iterates over the plain keys with a prefix, in hash order. `cursor` resumes an earlier scan."""
         ops = self._ops.with_options(r=r, timeout=timeout)
         return ScanIterator(self, Scan(ops, prefix, cursor, key_of, keys_only=True))
 
     def items(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
               timeout: Optional[float] = None) -> ScanIterator[Tuple[bytes, Found]]:
+        """Like keys(), but yields each key with its value or Siblings."""
         return ScanIterator(self, Scan(self._ops.with_options(r=r, timeout=timeout), prefix, cursor, pair_of))
 
     def atomic_get(self, key: Text, *, timeout: Optional[float] = None) -> Atomic:
@@ -178,6 +183,7 @@ class Bucket:
 
     def atomic_scan(self, prefix: Text = b"", *, cursor: bytes = b"",
                     timeout: Optional[float] = None) -> ScanIterator[Tuple[bytes, Atomic]]:
+        """Like items(), but for atomic keys."""
         ops = self._ops.with_options(timeout=timeout)
         return ScanIterator(self, Scan(ops, prefix, cursor, pair_of, "atomic.scan", r=None))
 
@@ -238,6 +244,7 @@ class Client(Bucket):
         return self._run(self._ops.with_options(timeout=timeout).call(method, params))
 
     def close(self) -> None:
+        """Closes the connections of the client and its buckets."""
         self._sessions.close()
 
     def __enter__(self) -> Client:

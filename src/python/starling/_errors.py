@@ -73,7 +73,7 @@ class Unauthenticated(Refused):
 
 
 class InDoubt(Error):
-    """The write may have been applied, or be applied later. Retry a put with `request_id` and `context`."""
+    """The write may have been applied, or be applied later. `request_id` and `context` serve to repeat it."""
 
     request_id: int = 0
     context: bytes = b""

@@ -35,6 +35,7 @@ TIMEOUT, ATTEMPT_TIMEOUT = 5.0, 1.5
 _BATCH_WINDOW = 256  # items in flight, so that none spends its timeout in a queue
 _IDLE_READS = 3  # of unchanged siblings, after which update() no longer expects another writer to merge them
 _PAGE_ITEMS = 1000
+_LEVELS = (None, "one", "quorum", "all", *range(1, 17), b"one", b"quorum", b"all")
 
 
 def _key_error(key: Text, reading: Reading) -> KeyError:
@@ -81,7 +82,8 @@ class Operations:
 
     def for_write(self, seen: object, **changed: Any) -> Operations:
         """Like with_options(), but raises ValueError if one call gives both `seen` and replace=True."""
-        if changed.get("replace") and seen is not None and seen is not Replace.CURRENT:
+        is_empty = seen is None or type(seen) is bytes and not seen  # as the context of an overwrite in doubt is
+        if changed.get("replace") and not is_empty and seen is not Replace.CURRENT:
             raise ValueError("replace=True overwrites every value, and seen= only some: give one of them")
         return self.with_options(**changed)
 
@@ -114,6 +116,8 @@ class Operations:
         """Builds a read. Before a write it falls back from a quorum to as few replicas as the write needs."""
         options = self.options
         level = "one" if options.sloppy else options.w
+        if level not in _LEVELS:
+            level = None  # the write refuses it, under the name that the caller used
         falls_back = for_write and options.r is None and level not in (None, "quorum", "all")
         node_ms = protocol.node_timeout_ms(min(budget.attempt, budget.left / 3)) if falls_back else budget.node_ms
         request = protocol.request("kv.get", options, node_ms, key, large=True, other_kind=other_kind or None,
@@ -153,8 +157,10 @@ class Operations:
     def exists(self, key: Text) -> Steps[bool]:
         return protocol.bool_of((yield from self.request("kv.exists", to_bytes(key))))
 
-    def touch(self, key: Text, ttl: Ttl) -> Steps[bool]:
-        steps = self.request("kv.touch", to_bytes(key), check_ttl(ttl), request_id=protocol.new_request_id())
+    def touch(self, key: Text, ttl: Ttl, request_id: int = 0) -> Steps[bool]:
+        check_request_id(request_id)
+        request_id = request_id or protocol.new_request_id()
+        steps = self.request("kv.touch", to_bytes(key), check_ttl(ttl), request_id=request_id)
         return _touched_of((yield from steps))
 
     def put(self, key: Text, value: Text, seen: MaybeSeen, request_id: int = 0) -> Steps[Written]:
@@ -167,17 +173,19 @@ class Operations:
             request_id = protocol.reusable_request_id(request_id)
         return (yield from self._write(name, content, context_of(seen), budget, request_id))
 
-    def delete(self, key: Text, seen: MaybeSeen, must_exist: bool = False) -> Steps[Written]:
+    def delete(self, key: Text, seen: MaybeSeen, request_id: int = 0, must_exist: bool = False) -> Steps[Written]:
         """Deletes with a context, always: a delayed attempt without one would remove later writes."""
         name, budget = to_bytes(key), self._budget()
+        check_request_id(request_id)
         if seen is Replace.CURRENT:
             seen = yield from self._read(name, budget, other_kind=True)
+            request_id = protocol.reusable_request_id(request_id)
             if not seen.values and must_exist:
                 raise _key_error(key, seen)
         context = context_of(seen)
         if not context or isinstance(seen, Reading) and not seen.values:
             return Written(0, context, other_kind=isinstance(seen, Reading) and seen.other_kind)
-        return (yield from self._write(name, None, context, budget))
+        return (yield from self._write(name, None, context, budget, request_id))
 
     def update(self, key: Text, change: Change, merge: Optional[Merge]) -> Steps[Value]:
         check_function("change", change)

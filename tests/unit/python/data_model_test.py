@@ -35,6 +35,27 @@ class PlainKeys(unittest.TestCase):
         self.assertEqual((len(cluster.requests), last_options(cluster)["replace"]), (1, True))
         self.assertRaises(ValueError, cluster.ops.for_write, b"context", replace=True)
 
+    def test_a_write_in_doubt_is_repeated_with_its_id_and_context(self):
+        for name, params, options in ("put", ["v"], {"replace": True}), ("delete", [], {}), ("touch", [5], {}):
+            answer = error("IN_DOUBT")
+            cluster = FakeCluster(lambda _, method, __: {"values": [b"v"], "context": b"c"} if method == "kv.get"
+                                  else answer)
+            client = starling.Client("a:1")
+            client._run = cluster.run
+            with self.assertRaises(starling.InDoubt) as caught:
+                getattr(client, name)("k", *params, **options)
+            first, answer = last_options(cluster), {"siblings": 1, "found": True}
+            if name != "touch":
+                options["seen"] = caught.exception.context
+            getattr(client, name)("k", *params, request_id=caught.exception.request_id, **options)
+            for option in "request_id", "context", "replace":
+                self.assertEqual(last_options(cluster).get(option), first.get(option))
+
+    def test_a_wrong_level_is_sent_only_under_its_own_name(self):
+        cluster = plain_node()
+        cluster.run(cluster.ops.with_options(w="2").put("k", "v", Replace.CURRENT))
+        self.assertEqual((cluster.requests[0][2][-1]["for_write"], last_options(cluster)["w"]), (True, "2"))
+
     def test_a_delete_takes_no_default_for_values(self):
         cluster = plain_node()
         cluster.run(cluster.ops.with_options(replace=True, ttl=1).delete("k", Replace.CURRENT))
