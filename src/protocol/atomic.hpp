@@ -31,13 +31,13 @@ inline constexpr Option with_receipts{.name = "receipts", .type = Type::flag, .s
     .help = "Add each key's receipts, for a backup", .excludes = &keys_only};
 
 inline constexpr Options atomic_write_options{&bucket, &timeout_ms, &request_id, &retry_age_ms};
-inline constexpr std::string_view atomic_state = "{found, value, version, ttl_ms?}";
 inline constexpr std::string_view atomic_written = "{applied, version, found?, value?, ttl_ms?}";
 
 inline constexpr Method atomic_methods[]{
   {.name = "atomic.get", .since = "0.4.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::proposer, .help = "Read an atomic key", .parameters = {&key},
-   .options = {&bucket, &timeout_ms, &request_id, &other_kind}, .result = atomic_state,
+   .options = {&bucket, &timeout_ms, &request_id, &other_kind},
+   .result = "{found, value, version, ttl_ms?, other_kind?}",
    .routes = {{{"GET", "HEAD"}, "/v1/atomic/{key}", Format::atomic}}, .strict = true},
   {.name = "atomic.put", .since = "0.4.0", .permission = Permission::write, .effect = Effect::by_request_id,
    .target = Target::proposer, .help = "Write an atomic key", .parameters = {&key, &atomic_value},
@@ -54,7 +54,7 @@ inline constexpr Method atomic_methods[]{
    .routes = {{{"DELETE"}, "/v1/atomic/{key}", Format::atomic}}, .strict = true},
   {.name = "atomic.watch", .since = "0.5.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::proposer, .help = "Wait until an atomic key has another version", .parameters = {&key, &version},
-   .options = {&bucket, &timeout_ms}, .result = atomic_state,
+   .options = {&bucket, &timeout_ms}, .result = "{found, value, version, ttl_ms?}",
    .routes = {{{"GET", "HEAD"}, "/v1/watch/{key}", Format::atomic}}, .strict = true},
   {.name = "atomic.scan", .since = "0.4.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::member, .help = "List the atomic keys of a bucket",
@@ -62,7 +62,8 @@ inline constexpr Method atomic_methods[]{
    .result = "{items: [{key, value, version, ttl_ms?, expires_ms?} ...], cursor}",
    .routes = {{{"GET", "HEAD"}, "/v1/atomic", Format::listing}}, .strict = true},
   {.name = "atomic.scan_all", .since = "0.4.0", .permission = Permission::read, .effect = Effect::reads,
-   .target = Target::member, .help = "List the atomic keys of all buckets", .options = {{&with_receipts}, page_options},
+   .target = Target::member, .help = "List the atomic keys of all buckets, which needs read_all",
+   .options = {{&with_receipts}, page_options},
    .result = "{items: [{bucket, key, value, version, ttl_ms?, expires_ms?, receipts?} ...], cursor}", .strict = true},
 };
 // clang-format on

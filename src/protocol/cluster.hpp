@@ -42,7 +42,7 @@ inline constexpr Option plan_remove{.name = "remove", .type = Type::one_or_list,
 inline constexpr Option plan_replace{.name = "replace", .type = Type::one_or_list, .since = "0.1.0",
     .help = "Plan to replace the first node by the second", .max = members_max, .flag = "--replace"};
 
-inline constexpr std::string_view change_result = "{epoch, moving, moves, loads, warnings, ...}";
+inline constexpr std::string_view change_result = "{epoch, moving, moves, loads, warnings?, ...}";
 
 inline constexpr Method cluster_methods[]{
   {.name = "ping", .since = "0.1.0", .permission = Permission::login, .effect = Effect::reads, .target = Target::node,

@@ -34,7 +34,7 @@ enum class Format : std::uint8_t {
   batch,         ///< JSON items with keys, and with values if the method writes
   batch_delete,  ///< JSON items with keys and contexts
   pairs,         ///< arrays of {"encoding", "data"}
-  json,          ///< the method's parameters and result as JSON objects
+  json,          ///< the method's parameters and result as JSON objects; a GET also takes a query
   result,        ///< parameters in the address, and the result as JSON; 404 if its `found` is false
   probe,
   metrics,
@@ -85,7 +85,14 @@ struct QueryParameter {
 
 /// Calls `visit` with each parameter that the query of a route may have.
 void for_each_in_query(const Method& method, const Route& route, const auto& visit) {
-  if (route.format == Format::pairs || route.format == Format::json) return;
+  if (route.format == Format::pairs) return;
+  if (route.format == Format::json) {
+    if (route.verbs[0] != "GET") return;
+    const auto named = [](const Option* one) { return QueryParameter{one->http.empty() ? one->name : one->http, one}; };
+    for (const Option* parameter : method.parameters) visit(named(parameter));
+    for (const Option* option : method.options) visit(named(option));
+    return;
+  }
   for (const Option* parameter : method.parameters) {
     const bool in_path_or_body = route.path.ends_with('}') && parameter->type == Type::bytes;
     if (!parameter->http.empty() && !in_path_or_body) visit(QueryParameter{parameter->http, parameter});

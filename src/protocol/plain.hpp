@@ -44,7 +44,7 @@ inline constexpr Option replace{.name = "replace", .type = Type::flag, .since = 
     .help = "Overwrite every value in one request: the last write wins", .http = "replace", .flag = "--replace",
     .excludes = &context, .never_ignored = true, .feature = "kv.touch"};
 inline constexpr Option content_type{.name = "content_type", .type = Type::bytes, .since = "0.3.0",
-    .help = "Stored with the value, and returned with it"};
+    .help = "Stored with the value, and returned with it; at most 32 KiB"};
 inline constexpr Option sloppy{.name = "sloppy", .type = Type::flag, .since = "0.1.0",
     .help = "Use fallback nodes if too few replicas are reachable", .http = "sloppy", .flag = "--sloppy"};
 inline constexpr Option trace{.name = "trace", .type = Type::flag, .since = "0.2.0",
@@ -77,7 +77,7 @@ inline constexpr std::string_view write_result = "{siblings, context?, stand_ins
 inline constexpr Method plain_methods[]{
   {.name = "kv.get", .since = "0.1.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::replica, .help = "Read a key's values and context", .parameters = {&key}, .options = read_options,
-   .result = "{found, values, context, content_types?, ttl_ms?, ttls_ms?, origins?, trace?}",
+   .result = "{found, values, context, content_types?, ttl_ms?, ttls_ms?, origins?, other_kind?, trace?}",
    .routes = {{{"GET", "HEAD"}, "/v1/kv/{key}", Format::value, &raw},
               {{"GET", "HEAD"}, "/get", Format::value, &raw, true}}, .text_verb = "get"},
   {.name = "kv.put", .since = "0.1.0", .permission = Permission::write, .effect = Effect::by_request_id,
@@ -113,7 +113,7 @@ inline constexpr Method plain_methods[]{
    .result = "{items: [{key, values, context} ...], cursor}",
    .routes = {{{"GET", "HEAD"}, "/v1/kv", Format::listing}, {{"GET"}, "/fetch", Format::pairs, {}, true}}},
   {.name = "kv.scan_all", .since = "0.2.0", .permission = Permission::read, .effect = Effect::reads,
-   .target = Target::member, .help = "List the keys of all buckets", .options = page_options,
+   .target = Target::member, .help = "List the keys of all buckets, which needs read_all", .options = page_options,
    .result = "{items: [{bucket, key, values, context} ...], cursor}"},
 };
 // clang-format on

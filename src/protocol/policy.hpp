@@ -28,15 +28,16 @@ inline constexpr Option previous_token_hash{.name = "previous_token_hash", .type
 inline constexpr Option keep_old{.name = "keep_old", .type = Type::flag, .since = "0.4.0",
     .help = "The replaced token stays valid", .flag = "--keep-old"};
 inline constexpr Option read_buckets{.name = "read", .type = Type::list, .since = "0.4.0",
-    .help = "Buckets that the user may read", .max = granted_max, .flag = "--read"};
+    .help = "Permission to read these buckets", .max = granted_max, .flag = "--read"};
 inline constexpr Option write_buckets{.name = "write", .type = Type::list, .since = "0.4.0",
-    .help = "Buckets that the user may read and write", .max = granted_max, .flag = "--write"};
+    .help = "Permission to read and write these buckets", .max = granted_max, .flag = "--write"};
 inline constexpr Option read_all{.name = "read_all", .type = Type::flag, .since = "0.4.0",
-    .help = "The user may read every bucket", .flag = "--read-all"};
+    .help = "Permission to read every bucket", .flag = "--read-all"};
 inline constexpr Option write_all{.name = "write_all", .type = Type::flag, .since = "0.4.0",
-    .help = "The user may read and write every bucket", .flag = "--write-all"};
+    .help = "Permission to read and write every bucket", .flag = "--write-all"};
 inline constexpr Option roles{.name = "roles", .type = Type::list, .since = "0.4.0",
-    .help = "Any of monitor, backup and admin", .max = granted_max, .flag = "--role"};
+    .help = "Any of monitor (see status and metrics), backup (back up and restore) and admin (everything)",
+    .max = granted_max, .flag = "--role"};
 
 inline constexpr Options grant_options{&read_buckets, &write_buckets, &read_all, &write_all, &roles, &timeout_ms};
 inline constexpr std::string_view policy_result = "{epoch, changed, unaware}";
@@ -48,7 +49,7 @@ inline constexpr Method policy_methods[]{
   {.name = "bucket.list", .since = "0.4.0", .permission = Permission::login, .effect = Effect::reads,
    .target = Target::cluster, .help = "List the buckets with their sizes and defaults",
    .options = {&defaults_only, &timeout_ms},
-   .result = "{buckets: [{name, keys, bytes, conflicts, ttl_ms?, r?, w?} ...], warning?}",
+   .result = "{buckets: [{name, keys?, bytes?, conflicts, ttl_ms?, r?, w?} ...], warning?}",
    .routes = {json_get("/v1/bucket/list")}, .strict = true},
   {.name = "bucket.set", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Change a bucket's defaults", .parameters = {&bucket_name},

@@ -129,10 +129,11 @@ class OpenApi(secured.SecuredTest):
         self.tries(node, 206, "GET", "/v1/kv/bytes", Range="bytes=0-", **key)
         etag = self.tries(node, 200, "GET", "/v1/kv/a/PUT", **key)[0].headers["ETag"]
         self.tries(node, 200, "GET", "/v1/kv/a/PUT", Accept="application/json", **key)
-        self.tries(node, 206, "GET", "/v1/kv/a/PUT", Range="bytes=1-2", **key)
-        self.tries(node, 304, "GET", "/v1/kv/a/PUT", If_None_Match=etag, **key)
-        self.tries(node, 412, "GET", "/v1/kv/a/PUT", If_Match='"other"', **key)
-        self.tries(node, 416, "GET", "/v1/kv/a/PUT", Range="bytes=9-", **key)
+        for verb in ("GET", "HEAD"):
+            self.tries(node, 206, verb, "/v1/kv/a/PUT", Range="bytes=1-2", **key)
+            self.tries(node, 304, verb, "/v1/kv/a/PUT", If_None_Match=etag, **key)
+            self.tries(node, 412, verb, "/v1/kv/a/PUT", If_Match='"other"', **key)
+            self.tries(node, 416, verb, "/v1/kv/a/PUT", Range="bytes=9-", **key)
         self.tries(node, 200, "PUT", "/v1/kv/typed", b"a,b", Content_Type="text/csv", **key)
         self.tries(node, 200, "GET", "/v1/kv/typed", **key)
         self.tries(node, 206, "GET", "/v1/kv/typed", Range="bytes=0-0", **key)
@@ -161,7 +162,12 @@ class OpenApi(secured.SecuredTest):
         for verb in ("GET", "HEAD"):
             self.tries(node, 200, verb, "/v1/atomic/bytes", **key)
             self.tries(node, 304, verb, "/v1/atomic/bytes", If_None_Match=etag, **key)
-            self.tries(node, 404, verb, "/v1/atomic/absent", **key)
+            self.tries(node, 404, verb, "/v1/atomic/typed?other_kind", **key)
+            self.tries(node, 404, verb, "/v1/kv/count?other_kind", route="/v1/kv/{key}")
+            self.tries(node, 404, verb, "/get?key=count&other_kind")
+            for name in ("bytes", "count"):
+                self.tries(node, 206, verb, f"/v1/atomic/{name}", Range="bytes=0-0", **key)
+                self.tries(node, 206, verb, f"/v1/watch/{name}?version=0", Range="bytes=0-0", **watch)
             self.tries(node, 200, verb, "/v1/atomic")
             self.tries(node, 200, verb, "/v1/watch/bytes?version=0", **watch)
             self.tries(node, 200, verb, "/v1/watch/bytes?version=0", Accept="application/json", **watch)
@@ -181,6 +187,7 @@ class OpenApi(secured.SecuredTest):
         self.assertEqual(self.tries(node, 200, "GET", path, **route)[1], large)
         self.tries(node, 206, "GET", "/fetch")
         self.tries(node, 206, "GET", path, Range="bytes=0-9", **route)
+        self.tries(node, 206, "HEAD", path, Range="bytes=0-9", **route)
         self.tries(node, 200, "HEAD", path, **route)
         upload = json.loads(self.tries(node, 201, "POST", "/v1/uploads?key=sent")[1])["upload"]
         path, route = upload[upload.index("/v1/"):], {"route": "/v1/uploads/{upload}"}
@@ -222,6 +229,10 @@ class OpenApi(secured.SecuredTest):
             self.tries(node, 206, "POST", path, [pair("a"), pair("absent")])
 
     def what_only_tells(self, node):
+        self.tries(node, 200, "HEAD", "/v1/bucket/list")
+        self.assertIn(b'"keys"', self.tries(node, 200, "GET", "/v1/bucket/list")[1])
+        for query, body in ("?defaults_only&timeout=9s", None), ("", {"defaults_only": True}):
+            self.assertNotIn(b'"keys"', self.tries(node, 200, "GET", f"/v1/bucket/list{query}", body)[1])
         for path, operations in DESCRIPTION["paths"].items():
             if "get" in operations and "parameters" not in operations["get"] \
                     and path not in ("/v1/user/list", "/fetch"):

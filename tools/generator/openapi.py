@@ -89,6 +89,7 @@ def query_parameter(parameters: Json, name: str, option: Row, required: bool) ->
     limit = f" At most {option.max:,} ms." if option.type == "duration" and option.max else ""
     return declare(parameters, SOURCE["required_parameters"].get(name, name) if required else name, {
         "name": name, "in": "query", **present(required=required), "description": f"{option.help}.{limit}",
+        **({"explode": False} if option.type in ("list", "one_or_list") else {}),
         "schema": {"type": "string", "pattern": pattern} if pattern else option_schema(option)})
 
 
@@ -103,9 +104,10 @@ def operation(parameters: Json, method: Row, route: Row, verb: str) -> Json:
     name = first.get("id", method.name.replace(".", "_")) + ("" if verb == route.verbs[0] else f"_{verb.lower()}")
     entry = first | {"id": name} | SOURCE["operations"].get(f"{verb} {route.path}", {})
     query = [query_parameter(parameters, one.name, one.option, one.option in method.parameters) for one in route.query]
-    body = json_body(method, SOURCE["members"] | entry.get("members", {})) if route.format == "json" else {}
+    has_json = route.format == "json" and route.verbs[0] != "GET"  # fetch() refuses a GET with a body
+    body = json_body(method, SOURCE["members"] | entry.get("members", {})) if has_json else {}
     responses = {status: message("responses", short, f"{HTTPStatus(int(status)).phrase}.")
-                 for status, short in entry.items() if status.isdigit() and short is not False}
+                 for status, short in entry.items() if status.isdigit()}
     return present(operationId=entry["id"], summary=entry.get("summary", method.help),
                    description=entry.get("description", route.smaller_store and "See docs/smaller-stores.md."),
                    parameters=query + [reference("parameters", header) for header in entry.get("headers", "").split()],

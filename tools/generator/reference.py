@@ -15,6 +15,7 @@ The [client protocol](protocol.md) and [HTTP](http.md) explain framing, errors a
 
 Parameters are positional, and a map of options may follow them. In a result, `?` marks a member that may be absent.
 A *strict* method refuses unknown options. The others ignore them, except for those marked *never ignored*.
+Over HTTP, every method refuses them.
 The permission `login` needs no grant, and `none` no login.
 
 {methods}

@@ -64,6 +64,11 @@ TEST_CASE("options that contradict each other, and times without a unit, are ref
     CHECK(http::status_of(http::HttpClient().send(http::request("POST /v1/batch/put?replace", "", item))) == 400);
 }
 
+TEST_CASE("a batch item with a bare deadline is told to use an array") {
+  const auto request = http::request("POST /v1/batch/put", "", R"({"key":"k","value":"v","expires_ms":77})");
+  CHECK(http::HttpClient().send(request).contains("must be an array"));
+}
+
 TEST_CASE("the items of an HTTP batch keep their own times, and their siblings") {
   const auto puts = puts_for({}, Caller::Via::http, http::request("POST /v1/batch/put?ttl=9ms", "", R"([
       {"key":"a","value":"v"}, {"key":"b","value":"v","ttl_ms":5}, {"key":"c","values":["v","w"],"ttls_ms":[null,6]},

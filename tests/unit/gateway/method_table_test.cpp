@@ -110,6 +110,14 @@ TEST_CASE("no route that changes something ignores a parameter, a header or a bo
   CHECK(store.writes == writes);
 }
 
+TEST_CASE("the query of a JSON route has parameters, lists and options") {
+  const Route route = protocol::json_get("/v1/example");
+  http::Endpoint endpoint{&protocol::method("cluster.leave"), &route, {}};
+  endpoint.target.query = {{"nodes", "a,b"}, {"timeout", "2s"}};
+  CHECK(http::to_text(http::json_of_msgpack(http::pack_query(endpoint).value())) ==
+        R"({"nodes":["a","b"],"timeout_ms":2000})");
+}
+
 TEST_CASE("openapi.json has the routes, query parameters and JSON options of the table") {
   auto description = http::Json::parse(http::openapi);
   for (const Sample& sample : SampleStore().samples()) {
@@ -126,7 +134,7 @@ TEST_CASE("openapi.json has the routes, query parameters and JSON options of the
     }
     NameSet served;
     for (const auto name : http::query_parameters(*sample.method, *sample.route)) served.emplace(name);
-    if (sample.route->format == Format::json) {
+    if (sample.route->format == Format::json && verb == "post") {
       for (const Option* one : sample.method->parameters) served.emplace(one->name);
       for (const Option* one : sample.method->options) served.emplace(one->name);
       auto& members = path[verb]["requestBody"]["content"]["application/json"]["schema"]["properties"];

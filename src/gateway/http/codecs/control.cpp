@@ -11,22 +11,23 @@
 #include "gateway/http/codecs/page.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/json/read_json.hpp"
+#include "gateway/http/routing/parameters.hpp"
 
 namespace starling::gateway::http {
 
 namespace {
 
-/// Packs the members of an object as the parameters of a method.
-Result<Bytes> pack_params(const Method& method, Json object) {
+/// Packs the members of an object as the parameters of a method. They override those of the query.
+Result<Bytes> pack_params(const Method& method, Json object, const Json& query) {
   if (!object.is_object()) return fail(ErrorCode::malformed, "the body must be one JSON object, or empty");
+  for (const auto& [name, value] : query.items()) object.emplace(name, Json(value));
   Bytes params;
   wire::BytesSink sink(params);
   wire::Packer packer(sink);
   packer.pack_array(static_cast<std::uint32_t>(method.parameters.size() + 1));
   for (const Option* parameter : method.parameters) {
     const std::string name(parameter->name);
-    if (!object.contains(name))
-      return fail(ErrorCode::malformed, fmt::format("the JSON object must have \"{}\"", name));
+    if (!object.contains(name)) return fail(ErrorCode::malformed, fmt::format("the request must have \"{}\"", name));
     pack_json(packer, object[name]);
     object.erase(name);
   }
@@ -43,13 +44,17 @@ class JsonCodec final : public Codec {
   using Codec::Codec;
 
   Result<Body> decode_head(Operation&) override {
-    return endpoint_.route->format == Format::json ? Body::document : Body::none;
+    if (endpoint_.route->format != Format::json) return Body::none;
+    const auto query = pack_query(endpoint_);
+    if (!query) return std::unexpected(query.error());
+    query_ = json_of_msgpack(*query);
+    return Body::document;
   }
 
   Result<> decode_body(Operation& operation, Bytes body) override {
     auto object = body.empty() ? Json::object() : JsonReader().read(body, "the body");
     if (!object) return std::unexpected(object.error());
-    const auto params = pack_params(*endpoint_.method, *std::move(object));
+    const auto params = pack_params(*endpoint_.method, *std::move(object), query_);
     if (!params) return std::unexpected(params.error());
     auto decoded = decode(*endpoint_.method, *params);
     if (!decoded) return std::unexpected(decoded.error());
@@ -63,6 +68,9 @@ class JsonCodec final : public Codec {
       return error_response({ErrorCode::not_found, "there is no such key"});
     return json_response(200, result);
   }
+
+ private:
+  Json query_;
 };
 
 /// The probes, the page and the OpenAPI description.

@@ -84,7 +84,9 @@ class ItemReader {
     for (const Json& time : times)
       if (time.is_null() || (time.is_number_unsigned() && time <= max))
         into.push_back(time.is_null() ? 0 : time.get<std::uint64_t>());
-    if (!times.is_array() || into.size() != times.size())
+    if (!times.is_array())
+      why_ = fmt::format("has an invalid \"{}\": it must be an array, with a time for each value", name);
+    else if (into.size() != times.size())
       why_ = fmt::format("has an invalid \"{}\": each time is null, or 0 to {} milliseconds", name, max);
     return why_.empty();
   }

@@ -2,6 +2,7 @@
 
 #include <charconv>
 #include <cstdint>
+#include <ranges>
 #include <string>
 
 #include <fmt/format.h>
@@ -64,6 +65,13 @@ Result<> pack_text(wire::Packer& packer, const protocol::QueryParameter& paramet
     case checksum: return pack(read_integer<std::uint32_t>(text, 16), "a CRC-32 in 8 hex digits");
     case integer: return pack(read_integer<std::int64_t>(text, 10), "an integer of at most 64 bits");
     case opaque: return pack(from_base64(text), "as an earlier response had it");
+    case list:
+    case one_or_list: {
+      auto items = std::views::split(text, ',');
+      packer.pack_array(static_cast<std::uint32_t>(std::ranges::distance(items)));
+      for (const auto item : items) wire::pack_str(packer, BytesView(item.begin(), item.end()));
+      return {};
+    }
     default: break;
   }
   if (option.type == level && read_natural(text)) return pack(read_natural(text), {});
@@ -114,7 +122,7 @@ Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView te
   const bool is_id = parameter->option->type == protocol::Type::request_id;
   if (const auto id = is_id ? read_single_use_id(*endpoint.method, text) : std::nullopt)
     packer.pack_uint64(*id);
-  else if (endpoint.method->parameters.contains(parameter->option))
+  else if (endpoint.route->format != Format::json && endpoint.method->parameters.contains(parameter->option))
     packer.pack_nil();  // it is among the positional parameters
   else
     return pack_text(packer, *parameter, text);
@@ -135,8 +143,19 @@ std::vector<std::string_view> query_parameters(const Method& method, const Route
   return names;
 }
 
+Result<Bytes> pack_query(const Endpoint& endpoint) {
+  Bytes map;
+  wire::BytesSink sink(map);
+  wire::Packer packer(sink);
+  packer.pack_map(static_cast<std::uint32_t>(endpoint.target.query.size()));
+  for (const auto& [name, text] : endpoint.target.query)
+    if (auto packed = pack_option(packer, name, text, endpoint); !packed) return std::unexpected(packed.error());
+  return map;
+}
+
 Result<Operation> decode_target(const Request& request, const Endpoint& endpoint) {
   const Method& method = *endpoint.method;
+  if (endpoint.route->format == Format::json) return Operation{&method};  // its codec merges query and body
   Bytes params;
   wire::BytesSink sink(params);
   wire::Packer packer(sink);
@@ -153,7 +172,6 @@ Result<Operation> decode_target(const Request& request, const Endpoint& endpoint
     return fail(ErrorCode::bad_context, "the header Starling-Context is not base64");
   for (const auto& [name, text] : endpoint.target.query)
     if (auto packed = pack_option(packer, name, text, endpoint); !packed) return std::unexpected(packed.error());
-  if (endpoint.route->format == Format::json) return Operation{&method};
   return decode(method, params);
 }
 

@@ -15,6 +15,9 @@ std::vector<std::string_view> query_parameters(const Method& method, const Route
 /// empty. An unknown parameter is refused, so that a typo never reads or writes another bucket.
 Result<Operation> decode_target(const Request& request, const Endpoint& endpoint);
 
+/// Packs the query of a Format::json route as a map, with the names that its body would have.
+Result<Bytes> pack_query(const Endpoint& endpoint);
+
 /// Parses a boolean parameter. One without a value is true.
 std::optional<bool> read_flag(std::string_view text);
 
