@@ -228,6 +228,9 @@ class OneNode(harness.SystemTest):
             file = self.root / f"{i}.jsonl"
             self.cli.text(*flags, "shell", stdin=f"{use}\nexport {file}\n".encode())
             self.assertEqual(("plain" in file.read_text(), "milk" in file.read_text()), (True, i == 0))
+        file = self.root / "carts.jsonl"
+        self.cli.text("shell", stdin=f"use ''\nexport {file} -b carts\n".encode())
+        self.assertEqual(("plain" in file.read_text(), "milk" in file.read_text()), (False, True))
 
     def test_a_stalled_node_is_awaited(self):
         self.cli.text("put", "k", "v")

@@ -115,7 +115,8 @@ void add_buckets(CLI::App* command, std::vector<std::string>& names) {
 }
 
 backup::Buckets buckets_of(const Builder& build, std::vector<std::string> names) {
-  if (build.session.settings.bucket_chosen) names.push_back(build.session.settings.bucket);
+  const bool overrides_use = !names.empty() && build.app.get_option_no_throw("--bucket") == nullptr;  // in the shell
+  if (build.session.settings.bucket_chosen && !overrides_use) names.push_back(build.session.settings.bucket);
   return names.empty() ? backup::Buckets() : backup::Buckets(std::move(names));
 }
 
