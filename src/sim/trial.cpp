@@ -254,6 +254,8 @@ class Trial {
       result_.coverage.excuse("one ring", Exemption::unnoticed_rollback);
       all.clear();  // of the recovery
       std::erase_if(of_disks, [](const Violation& one) { return one.rule == "one ring"; });
+      if (admins_.first_miss() >= split_->at)  // users are part of the ring
+        std::erase_if(of_clients, [](const Violation& one) { return one.rule == "users kept"; });
       drop_after_split(plain, [this](OpId id) { return history_.ops[id].ended; });
       drop_after_split(of_clients, [this](OpId id) { return history_.ops[id].ended; });
       drop_after_split(atomic, [this](OpId id) { return atomics_.history()[id].ended(); });

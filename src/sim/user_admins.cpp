@@ -100,8 +100,9 @@ void UserAdmins::record(std::size_t account, const ring::PolicyChange& change, c
   }
   if (change.kind != PolicyKind::grant) return;
   if (done || refused) (done ? known.granted : known.refused).insert(*change.user.grants.read.begin());
-  if (refused && failure->error.code == ErrorCode::not_found)
-    verdict_.report("users kept", 0, fmt::format("{} was added, and later not found", known.name));
+  if (!refused || failure->error.code != ErrorCode::not_found) return;
+  if (!first_miss_) first_miss_ = world_.now();
+  verdict_.report("users kept", 0, fmt::format("{} was added, and later not found", known.name));
 }
 
 /// A decided ring that only a lost node has learnt comes out with the next proposal. Returns false without a majority.

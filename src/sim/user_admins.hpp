@@ -23,6 +23,8 @@ class UserAdmins {
   void start(Instant until);
   /// Call it once the cluster has recovered. Reports the violations of "users kept", "users gone" and "one policy".
   void verify(Duration within);
+  /// Returns when a node first denied that an added user exists.
+  std::optional<Instant> first_miss() const { return first_miss_; }
 
  private:
   /// What the answers so far say about one user.
@@ -50,6 +52,7 @@ class UserAdmins {
   Instant until_;
   Duration pause_max_{};
   bool finished_{};
+  std::optional<Instant> first_miss_;
   std::vector<Account> accounts_;
   Verdict& verdict_;
 };
