@@ -16,6 +16,20 @@ groups:
           summary: "{{ $labels.instance }} runs and does not serve"
           description: "Its /readyz says why."
 
+      - alert: StarlingQuorumLost
+        expr: starling_partitions_short{left="minority"} > 0
+        for: 1m
+        annotations:
+          summary: "{{ $value }} partitions have no quorum at {{ $labels.instance }}"
+          description: "'kvcli status' there names the replicas that are unreachable or recovering."
+
+      - alert: StarlingNoFailureTolerated
+        expr: starling_failures_tolerated == 0 and on (instance) starling_partitions_short{left="majority"} > 0
+        for: 15m
+        annotations:
+          summary: "one more failure costs keys their quorum, as {{ $labels.instance }} sees it"
+          description: "Stop no node until 'kvcli cluster can-stop' allows it."
+
       - alert: StarlingProblems
         expr: starling_problems > 0
         for: 5m

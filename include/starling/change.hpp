@@ -23,6 +23,7 @@ struct Change {
     /// After so many members have lost state that no majority can vote: all members go on from the asked node's ring.
     /// Takes no nodes. ChangeReport::may_be_lost of a dry run states the risk.
     recover,
+    replicas,  ///< the replica count becomes `Change::replicas`; takes no nodes
   };
   Kind kind{};
   std::vector<std::string> nodes{};  ///< each by its name, its id, or the host:port of its peer address
@@ -32,6 +33,15 @@ struct Change {
   bool force{};
   /// Lets a node join or replace another although its zone or machine gives it over twice the load of the members.
   bool allow_skew{};
+  bool skip_checks{};  ///< begins even if nodes lack space or memory, or other checks fail
+  std::uint32_t replicas{};
+};
+
+/// The result of Client::can_stop().
+struct StopVerdict {
+  bool safe{};
+  std::string reason{};  ///< why it is not
+  std::vector<std::string> warnings{};
 };
 
 /// What a change moves.

@@ -225,6 +225,9 @@ class Client {
   /// Begins a change of who owns what, and returns once it has begun; status() tells how far it has
   /// come. It is asked for once: where that ends in doubt, status() tells if it has begun.
   Result<ChangeReport> change(const Change& change);
+  /// Tells whether every key keeps its quorum without these nodes, or with `allow_outage` whether all other members are
+  /// healthy. It reserves nothing: two callers can both hear that their stop is safe.
+  Result<StopVerdict> can_stop(std::span<const std::string> nodes, bool allow_outage = false);
   /// Enables the features that older releases cannot read, such as users. This is one-way: afterwards older programs
   /// refuse the data directories. Every member must run the new release. Safe to repeat.
   Result<PolicyReport> finish_upgrade();

@@ -270,6 +270,8 @@ struct Status {
   std::vector<std::string> warnings{};  ///< worth knowing, though all may be well
   /// Client::finish_upgrade() has more to enable. `upgrade_finished` covers only the features of release 0.4.0.
   bool upgrade_pending{};
+  /// So many more replicas of any key can fail before it loses its majority. Absent before release 0.5.0.
+  std::optional<std::uint32_t> failures_tolerated{};
 };
 
 struct NodeInfo {

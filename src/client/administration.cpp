@@ -45,6 +45,7 @@ Result<ChangeReport> Client::change(const Change& change) {
   std::vector<Parameter> parameters;
   for (const std::string& node : change.nodes) parameters.emplace_back(Text{node});
   if (method.has(protocol::nodes)) parameters = {std::span(change.nodes)};
+  if (method.has(protocol::replica_count)) parameters.emplace_back(std::uint64_t{change.replicas});
   auto call = impl_->begin(method, parameters, {});
   call->request.add_all(change, Impl::terms_of(*call));
   if (change.dry_run) {
@@ -52,6 +53,12 @@ Result<ChangeReport> Client::change(const Change& change) {
     call->target = Target::cluster;
   }
   return impl_->run<ChangeReport>(std::move(call));
+}
+
+Result<StopVerdict> Client::can_stop(std::span<const std::string> nodes, bool allow_outage) {
+  auto call = impl_->new_call(protocol::method("cluster.can_stop"), {nodes});
+  call->request.add(protocol::allow_outage, allow_outage);
+  return impl_->run<StopVerdict>(std::move(call));
 }
 
 Result<PolicyReport> Client::finish_upgrade() {

@@ -99,6 +99,7 @@ void name_fields(auto& field, api::Status& status) {
   field("partitions", status.partitions);
   field("partitions_below_quorum", status.partitions_below_quorum);
   field("partitions_degraded", status.partitions_degraded);
+  field("failures_tolerated", status.failures_tolerated);
   field("members", status.members);
   field("warnings", status.warnings);
   field("upgrade_finished", status.upgrade_finished);
@@ -158,6 +159,12 @@ void name_fields(auto& field, api::ChangeReport& report) {
   field("may_be_lost", report.may_be_lost);
   field("alive_lately", report.alive_lately);
   field("warnings", report.warnings);
+}
+
+void name_fields(auto& field, api::StopVerdict& verdict) {
+  field("safe", verdict.safe);
+  field("reason", verdict.reason);
+  field("warnings", verdict.warnings);
 }
 
 void name_fields(auto& field, api::RepairStatus::Peer& peer) {

@@ -79,6 +79,7 @@ void for_each_option(MaybeConst<api::Change> auto& change, const auto& visit) {
   visit(protocol::dry_run, change.dry_run);
   visit(protocol::force, change.force);
   visit(protocol::allow_skew, change.allow_skew);
+  visit(protocol::skip_checks, change.skip_checks);
 }
 
 void for_each_option(MaybeConst<api::BucketDefaults> auto& defaults, const auto& visit) {
@@ -117,6 +118,7 @@ constexpr const protocol::Method& method_of(api::Change::Kind kind) {
     case api::Change::Kind::abort: return protocol::method("cluster.abort");
     case api::Change::Kind::relabel: return protocol::method("cluster.relabel");
     case api::Change::Kind::recover: return protocol::method("cluster.recover");
+    case api::Change::Kind::replicas: return protocol::method("cluster.replicas");
     case api::Change::Kind::rebalance: break;
   }
   return protocol::method("cluster.plan");

@@ -180,6 +180,13 @@ class ResultPacker {
     fields.natural("partitions", reply.partitions);
   }
 
+  void operator()(const port::CanStopReply& reply) {
+    Fields fields(packer_, 2 + !reply.warnings.empty());
+    fields.boolean("safe", reply.reason.empty());
+    fields.text("reason", reply.reason);
+    pack_texts(fields, packer_, "warnings", reply.warnings);
+  }
+
   void operator()(const port::ChangeReply& reply) { pack_change(packer_, reply); }
   void operator()(const port::PolicyReply& reply) { pack_policy_reply(packer_, reply); }
   void operator()(const port::UsersReply& reply) { pack_users(packer_, reply); }

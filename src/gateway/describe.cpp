@@ -124,7 +124,7 @@ void pack_members(Packer& packer, const std::vector<port::MemberInfo>& members) 
 }
 
 void pack_status(Packer& packer, const port::StatusReply& status) {
-  Fields fields(packer, 15 + !status.warnings.empty());
+  Fields fields(packer, 15 + !status.warnings.empty() + status.failures_tolerated.has_value());
   fields.boolean("ready", status.ready);
   fields.id("cluster_id", status.cluster.value);
   fields.natural("epoch", status.epoch.value);
@@ -132,6 +132,7 @@ void pack_status(Packer& packer, const port::StatusReply& status) {
   fields.natural("partitions", status.partitions);
   fields.natural("partitions_below_quorum", status.partitions_below_quorum);
   fields.natural("partitions_degraded", status.partitions_degraded);
+  if (status.failures_tolerated) fields.natural("failures_tolerated", *status.failures_tolerated);
   wire::pack_str(packer, "members");
   pack_members(packer, status.members);
   wire::pack_str(packer, "change");

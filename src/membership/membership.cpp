@@ -195,7 +195,7 @@ void Membership::on_message(NodeId from, const wire::PushPull& state, Instant no
 bool Membership::hear(const wire::MemberUpdate& said, Instant now, port::Outbox& out) {
   const auto change = view_.hear(said, now, out);
   if (change.before == wire::MemberState::dead && change.is_live()) push_pulls_.hurry(now);
-  const bool appeared = change.is_live() && !change.was_live();
+  const bool appeared = change.changed && change.is_live() && !change.was_live();
   if (change.rebooted) {
     // What we knew of its connection is of another time.
     broken_.erase(said.node);

@@ -40,10 +40,15 @@ Result<std::optional<topology::Intent>> intent_of(const Cluster& cluster, const 
                                                   Instant now) {
   const auto joiners = cluster.joiners.waiting(cluster.ring(), now);
   const auto known = everybody(cluster.membership.members(), joiners);
-  topology::Intent intent{.come = {}, .go = {}, .swap = request.kind == Kind::replace};
+  topology::Intent intent{.come = {}, .go = {}, .swap = request.kind == Kind::replace, .replicas = request.replicas};
   for (std::size_t place = 0; place < request.nodes.size(); ++place) {
     const auto& name = request.nodes[place];
-    const auto node = find_node(name, known);
+    // A successor has its predecessor's name, and a repeated `remove` must not hit it.
+    const auto node = find_node(name, known, [&](NodeId one) {
+      if (comes(request.kind, place)) return std::ranges::count(joiners, one, &wire::JoinAsk::node) > 0;
+      return cluster.ring().find(one) != nullptr &&
+             (request.kind != Kind::remove || !cluster.membership.reachable(one));
+    });
     if (!comes(request.kind, place)) {
       if (!node) return std::unexpected(node.error());
       intent.go.push_back(*node);
@@ -118,6 +123,8 @@ void ChangeRequests::dry_run(const Cluster& cluster, const Asked& asked, const t
   reply.epoch = ring.epoch();
   prepend_warnings(reply, warnings_on(cluster, asked.request.kind, intent));
   if (const auto hold = hold_on(cluster, asked.request, intent, now)) prepend_warnings(reply, {*hold});
+  if (const auto safe = intent.empty() ? Result<>() : check_of(cluster, intent)(*begun, now); !safe)
+    prepend_warnings(reply, {"this change would be refused: " + safe.error().message});
   out.answer(asked.client, std::move(reply));
 }
 
@@ -125,6 +132,13 @@ void ChangeRequests::on_client(Cluster& cluster, port::ClientToken client, port:
                                port::Outbox& out) {
   if (auto possible = check_agreement(cluster, now); !possible && !request.force && request.kind != Kind::rebalance)
     return refuse(client, std::move(possible.error()), out);
+  // Between the steps of a new replica count, only the opposite change undoes it.
+  if (const ring::Ring& ring = cluster.ring();
+      request.kind == Kind::abort && ring.replicas_before() != 0 && ring.stage() != ring::Stage::read_old) {
+    request.kind = Kind::replicas;
+    request.replicas = ring.replicas_before();
+    request.skip_checks = true;
+  }
   if (request.kind == Kind::abort && !request.dry_run) {
     const Instant deadline = now + request.timeout.value_or(patience);
     const port::View view = cluster.view(now);
@@ -144,10 +158,16 @@ void ChangeRequests::on_stored(Cluster& cluster, port::Ticket ticket, const Resu
   const auto* found = answer ? std::get_if<storage::MeasureAnswer>(&*answer) : nullptr;
   // Of those that we own, some may have nothing in them yet; of others there may be something left.
   const auto owned = cluster.ring().partitions_of(cluster.boot.node).size();
-  partition_bytes_ = found && found->partitions > 0
-                         ? std::optional(found->bytes / std::max<std::uint64_t>(owned, found->partitions))
-                         : std::nullopt;
-  begin(cluster, std::move(measured.mapped()), now, out);
+  const auto held = found && found->partitions > 0 ? std::max<std::uint64_t>(owned, found->partitions) : 0;
+  const auto& usage = cluster.reaches.report_of(cluster.boot.node, now)->usage;
+  partition_bytes_ = held > 0 ? std::optional(found->bytes / held) : std::nullopt;
+  partition_keys_ = held > 0 && usage ? usage->keys / held : 0;
+  const Asked& asked = measured.mapped();
+  if (asked.request.force || asked.request.kind == Kind::rebalance) return begin(cluster, asked, now, out);
+  cluster.reaches.survey(cluster.view(now), cluster.tickets, out,
+                         [this, &cluster, asked](Instant later, port::Outbox& effects) {
+                           begin(cluster, asked, later, effects);
+                         });
 }
 
 void ChangeRequests::begin(Cluster& cluster, Asked asked, Instant now, port::Outbox& out) {
@@ -184,6 +204,8 @@ bool ChangeRequests::attend(Cluster& cluster, const Asked& asked, Instant now, p
   auto intent = intent_of(cluster, asked.request, now);
   if (intent && !*intent) return false;
   auto possible = intent ? check_presence(cluster, asked.request, **intent) : std::unexpected(intent.error());
+  const bool is_checked = !asked.request.skip_checks && !asked.request.dry_run;
+  if (possible && is_checked) possible = check_of(cluster, **intent).check_intent(now);
   if (!possible) {
     refuse(asked.client, std::move(possible.error()), out);
   } else if (asked.request.dry_run || (asked.request.kind == Kind::relabel && (*intent)->empty())) {
@@ -196,7 +218,8 @@ bool ChangeRequests::attend(Cluster& cluster, const Asked& asked, Instant now, p
     if (auto warnings = warnings_on(cluster, asked.request.kind, **intent); !warnings.empty())
       warnings_[asked.client] = std::move(warnings);
     const port::View view = cluster.view(now);
-    cluster.conductor.change(asked.client, **std::move(intent), asked.deadline, situation_of(cluster, view), out);
+    cluster.conductor.change(asked.client, **intent, asked.deadline, situation_of(cluster, view), out,
+                             is_checked ? check_of(cluster, **intent) : topology::OrderCheck());
   }
   return true;
 }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "node/safety/change_checks.hpp"
 #include "node/ring_changes.hpp"
 #include "port/client.hpp"
 #include "topology/change_tickets.hpp"
@@ -39,10 +40,14 @@ class ChangeRequests {
   bool attend(Cluster& cluster, const Asked& asked, Instant now, port::Outbox& out);
   void dry_run(const Cluster& cluster, const Asked& asked, const topology::Intent& intent, Instant now,
                port::Outbox& out) const;
+  ChangeCheck check_of(const Cluster& cluster, const topology::Intent& intent) const {
+    return {cluster, intent, {partition_bytes_.value_or(0), partition_keys_}};
+  }
   void invite(Cluster& cluster, Instant now, port::Outbox& out);
 
   std::map<port::Ticket, Asked> measured_;        ///< requests that wait for storage to say how much there is
   std::optional<std::uint64_t> partition_bytes_;  ///< when it was asked last
+  std::uint64_t partition_keys_{};
   std::map<port::ClientToken, std::vector<std::string>> warnings_;  ///< that come with the answer
   std::vector<Asked> invited_;  ///< requests that wait for a node to answer its invitation
   port::Ticket timer_;

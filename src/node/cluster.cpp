@@ -3,6 +3,7 @@
 #include "node/peer_book.hpp"
 #include "node/report/node_names.hpp"
 #include "node/rooms.hpp"
+#include "node/safety/settings.hpp"
 #include "storage/fork_records.hpp"
 
 namespace starling::node {
@@ -43,10 +44,14 @@ Cluster::Cluster(Rooms& rooms, ring::Ring ring)
       actor_witness(tickets),
       fenced(rooms.memory.fenced) {
   book.open(std::move(ring));
+  reaches.set_usage(rooms.disk.usage());
+  reaches.set_settings(reported_settings(config));
 }
 
 void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port::Outbox& out) {
   out.add(port::JoinedCluster{record.cluster});
+  for (auto& message : overridden_settings(reported_settings(config), ring(), "this node"))
+    out.notice(port::NoticeKind::setting_overridden, port::Severity::warning, {}, std::move(message));
   votes.on_ring(ring());
   // The first start of a fork is a new node. Otherwise the incarnation is saved before the signs of the loss are
   // erased.
@@ -72,12 +77,14 @@ void Cluster::on_config_changed(Instant now, port::Outbox& out) {
   transfer.take_over(config.transfer.rate, config.transfer.leftover_grace);
   repair.take_over(config.repair.interval, config.repair.rate, config.repair.scrub_period);
   coordinator.take_over(config.read, config.write, config.timeout);
+  reaches.set_settings(reported_settings(config));
   repair.keep_to_periods(view(now), out);
 }
 
 void Cluster::on_connected(NodeId node, Instant now, port::Outbox& out) {
   clock.on_connected(node);
   voters.on_connected(node, out);
+  reaches.on_connected(node, view(now), out);
   actor_check.on_connected(node, out);
   handoff.on_connected(node, view(now), out);
   transfer.on_connected(node, view(now), out);
@@ -91,6 +98,7 @@ void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
   repair.on_peer_lost(node);
   conductor.on_peer_lost(node);
   epochs.on_peer_lost(node);
+  reaches.on_peer_lost(node);
   coordinator.on_peer_lost(node, view(now), out);
   atomic.on_peer_lost(node, view(now), out);
 }
@@ -115,9 +123,10 @@ void Cluster::on_node_stored(port::Ticket ticket, const Result<storage::Answer>&
 void Cluster::poll_members(Instant now, port::Outbox& out) {
   sightings.poll(ring(), membership, now);
   quorum_watch.poll(
-      ring(), membership, [this](NodeId node) { return full_name_of(membership, node); }, out);
+      ring(), impairments(now), [this](NodeId node) { return full_name_of(membership, node); }, out);
   if (!stranger()) votes.recover_votes(now, out);
   voters.poll(view(now), out);
+  if (conductor.has_orders()) reaches.ask(view(now), out);
   secret_rollover.poll(view(now), epochs, votes, out);
   clock.tick(view(now), out);
   atomic.poll(view(now), out);

@@ -60,6 +60,7 @@ struct Cluster {
     served_at = now;
     return view(now);
   }
+  Impairments impairments(Instant now) const { return reaches.impairments(view(now)); }
   /// Returns whether this node has left the ring or was removed.
   bool stranger() const { return ring().find(boot.node) == nullptr; }
 
@@ -104,7 +105,7 @@ struct Cluster {
   PolicyRequests policy_requests;
   LastSeen sightings;
   QuorumWatch quorum_watch;
-  Reaches reaches{recovering.partitions()};
+  Reaches reaches{boot.node, recovering.partitions()};
   SlowDisks slow_disks{boot.node};
   ClusterClock clock{boot.node, boot.nonce};
   ExpirySweep expiry;

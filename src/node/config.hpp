@@ -16,7 +16,7 @@
 namespace starling::node {
 
 /// auto: found a cluster of one if the directory is empty and there are no seeds, else wait.
-/// always: found one if in none. never: wait to be founded or invited.
+/// always: found one, unless a seed knows of one. never: wait to be founded or invited.
 enum class InitMode : std::uint8_t { automatic, always, never };
 
 /// What the operator decided. Addresses are resolved; everything has been checked by who parsed it.
@@ -33,7 +33,10 @@ struct Config {
   bool join_at_once = true;  ///< a node in no cluster asks its seeds to take it in, without an operator's word
   std::vector<Address> seeds;
   bool seeds_named{};              ///< there are others, of which only the names are known yet: SeedsResolved follows
-  std::uint32_t replicas = 3;      ///< N, for a cluster founded here
+  std::size_t seeds_configured{};  ///< entries, each an address or a name
+  bool announces_name{};           ///< `peer` was resolved from a host name
+  bool durable = true;             ///< writes survive a power loss
+  std::optional<std::uint32_t> replicas{};    ///< N, for a cluster founded here; none: 3
   std::optional<std::uint32_t> partitions{};  ///< Q, likewise; none: chosen for the expected nodes
   std::optional<std::uint32_t> expected_nodes{};
   port::QuorumLevel read;          ///< what `standard` means

@@ -33,7 +33,7 @@ Result<std::vector<NodeId>> gone_for_good(const Cluster& cluster, std::span<cons
       known.push_back({.node = member.id, .name = {}, .peer = {}});
   std::vector<NodeId> gone;
   for (const auto& name : names) {
-    const auto node = find_node(name, known);
+    const auto node = find_node(name, known, [&](NodeId one) { return cluster.ring().find(one) != nullptr; });
     if (!node) return std::unexpected(node.error());
     gone.push_back(*node);
   }

@@ -12,6 +12,9 @@
 #include "node/report/repair_report.hpp"
 #include "node/report/repair_words.hpp"
 #include "node/report/status.hpp"
+#include "node/safety/can_stop.hpp"
+#include "node/safety/settings.hpp"
+#include "node/safety/takeover.hpp"
 
 namespace starling::node {
 
@@ -20,6 +23,8 @@ namespace {
 Bytes encode_for_clients(const ring::Ring& ring) {
   ring::RingParts parts = ring.parts();
   parts.policy = {.upgrade_finished = ring::names_machines(parts.members)};  // a ring with machines needs the flag
+  for (const auto list : ring.write_lists({0}))  // only a ring with a policy may have lists longer than N
+    parts.replicas = std::max(parts.replicas, static_cast<std::uint32_t>(list.size()));
   const auto stripped = ring::Ring::make(std::move(parts));
   return stripped ? encode(*stripped) : Bytes{};
 }
@@ -71,12 +76,16 @@ void InquiryDispatch::operator()(port::StatusRequest&& request) {
   for (port::MemberInfo& member : known) {
     if (member.self)
       member.usage = rooms.disk.usage();
-    else if (rooms.cluster)
-      member.usage = rooms.cluster->reaches.usage_of(member.update.node, now);
+    else if (const auto* report = rooms.cluster ? rooms.cluster->reaches.report_of(member.update.node, now) : nullptr)
+      member.usage = report->usage;
   }
   StatusSource source{rooms.ring(),    std::move(known),  rooms.membership,
                       rooms.waiting(), rooms.disk.full(), rooms.membership.breaks().repeated(now)};
-  if (rooms.cluster) source.recovering = rooms.cluster->reaches.recovering(rooms.boot.node, now);
+  if (rooms.cluster) {
+    source.impairments = rooms.cluster->impairments(now);
+    for (const Takeover& takeover : takeovers(*rooms.cluster, now))
+      if (source.impairments.down.contains(takeover.predecessor)) source.succeeded.insert(takeover.predecessor);
+  }
   auto status = make_status(std::move(source));
   if (const auto usage = rooms.disk.usage(); usage && usage->security) status.security = *usage->security;
   if (rooms.cluster) {
@@ -84,10 +93,12 @@ void InquiryDispatch::operator()(port::StatusRequest&& request) {
       status.problems.insert(status.problems.begin(), *std::move(problem));
     add_change(*rooms.cluster, now, status);
     add_placement(*rooms.cluster, now, status);
+    std::ranges::move(settings_warnings(*rooms.cluster, now), std::back_inserter(status.warnings));
+    status.unready = why_unready(*rooms.cluster, rooms.cluster->impairments(now));
     if (auto problem = rooms.stranger.handover_problem(*rooms.cluster)) status.problems.push_back(*std::move(problem));
     if (request.ask_members) {
       rooms.cluster->changes.ask_around(*rooms.cluster, now, out);
-      rooms.cluster->reaches.ask(rooms.cluster->view(now), rooms.boot.node, out);
+      rooms.cluster->reaches.ask(rooms.cluster->view(now), out);
       rooms.cluster->clock.probe_all(rooms.cluster->view(now), out);
     }
     status.others = rooms.cluster->reaches.told(rooms.cluster->view(now));
@@ -136,6 +147,16 @@ void InquiryDispatch::operator()(port::RepairNowRequest&& request) {
 void InquiryDispatch::operator()(port::ChangeRequest&& request) {
   rooms.troubles.exclude(client);
   if (!refused()) rooms.cluster->change_requests.on_client(*rooms.cluster, client, std::move(request), now, out);
+}
+
+void InquiryDispatch::operator()(port::CanStopRequest&& request) {
+  rooms.troubles.exclude(client);
+  if (refused()) return;
+  Cluster& cluster = *rooms.cluster;
+  cluster.reaches.survey(cluster.view(now), rooms.tickets, out,
+                         [&cluster, asker = client, request](Instant later, port::Outbox& effects) {
+                           effects.answer(asker, judge_stop(cluster, request, later));
+                         });
 }
 
 void InquiryDispatch::operator()(port::PolicyRequest&& request) {

@@ -35,6 +35,7 @@ struct InquiryDispatch {
   void operator()(port::RepairStatusRequest&& request);
   void operator()(port::RepairNowRequest&& request);
   void operator()(port::ChangeRequest&& request);
+  void operator()(port::CanStopRequest&& request);
   void operator()(port::PolicyRequest&& request);
   void operator()(port::UsersRequest&& request);
   void operator()(port::BucketsRequest&& request);

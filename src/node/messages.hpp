@@ -141,7 +141,8 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::LeftoverReply&& message) { transfer(std::as_const(message)); }
 
   void operator()(wire::Reach&& message) {
-    cluster.reaches.on_message(from, message, cluster.view(now), cluster.boot.node, out);
+    cluster.book.on_epoch_seen(from, message.epoch, now, out);
+    cluster.reaches.on_message(from, message, cluster.view(now), out);
   }
 
   void operator()(wire::ClockReply&& message) { cluster.clock.on_message(from, message, cluster.view(now)); }

@@ -22,6 +22,7 @@ void Node::set_wall_time(WallTime wall) { rooms_->wall = wall; }
 
 void Node::set_usage(const wire::Usage& usage) {
   rooms_->disk.set_usage(usage);
+  rooms_->founding.set_usage(rooms_->disk.usage());
   if (rooms_->cluster) rooms_->cluster->reaches.set_usage(rooms_->disk.usage());
 }
 

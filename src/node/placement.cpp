@@ -5,6 +5,7 @@
 
 #include "node/cluster.hpp"
 #include "node/report/node_names.hpp"
+#include "node/safety/takeover.hpp"
 
 namespace starling::node {
 
@@ -14,8 +15,11 @@ enum class Joins : std::uint8_t { automatic, all };
 
 topology::Intent join_of_waiting(const Cluster& cluster, Joins joins, Instant now) {
   topology::Intent intent;
+  std::set<NodeId> successors;
+  for (const Takeover& takeover : takeovers(cluster, now)) successors.insert(takeover.successor.node);
   for (const auto& ask : cluster.joiners.waiting(cluster.ring(), now))
-    if ((ask.at_once || joins == Joins::all) && topology::may_join(ask, cluster.ring()))
+    if ((ask.at_once || joins == Joins::all) && topology::may_join(ask, cluster.ring()) &&
+        !successors.contains(ask.node))
       intent.come.push_back(member_of(ask));
   if (!intent.come.empty()) intent.relabelled = new_machines(cluster);
   return intent;
@@ -73,10 +77,15 @@ std::vector<topology::HeldJoin> held_joins(const Cluster& cluster, Instant now) 
   auto held = held_joins(cluster, automatic, now);
   for (auto& join : held_joins(cluster, join_of_waiting(cluster, Joins::all, now), now))
     if (std::ranges::count(automatic.come, join.node, &ring::Member::id) == 0) held.push_back(std::move(join));
+  for (const Takeover& takeover : takeovers(cluster, now))
+    if (takeover.obstacle) held.push_back({takeover.successor.node, *takeover.obstacle});
   return held;
 }
 
 topology::Intent automatic_join(const Cluster& cluster, Instant now) {
+  for (const Takeover& takeover : takeovers(cluster, now))
+    if (!takeover.obstacle)
+      return {.come = {member_of(takeover.successor)}, .go = {takeover.predecessor}, .swap = true};
   auto intent = join_of_waiting(cluster, Joins::automatic, now);
   for (const auto& held : held_joins(cluster, intent, now))
     std::erase_if(intent.come, [&](const ring::Member& joiner) { return joiner.id == held.node; });

@@ -26,7 +26,7 @@ topology::NameOf node_namer(const Cluster& cluster, Instant now);
 std::vector<topology::HeldJoin> held_joins(const Cluster& cluster, const topology::Intent& intent, Instant now);
 /// Returns the waiting nodes whose join is held. Automatic joins cannot count on nodes that wait for an operator.
 std::vector<topology::HeldJoin> held_joins(const Cluster& cluster, Instant now);
-/// Returns the join that begins without a command; it is empty if there is none.
+/// Returns the takeover or join that begins without a command; it is empty if there is none.
 topology::Intent automatic_join(const Cluster& cluster, Instant now);
 
 }  // namespace starling::node

@@ -5,17 +5,11 @@
 #include <string>
 #include <vector>
 
+#include "node/safety/quorums.hpp"
 #include "port/outbox.hpp"
 #include "port/peers.hpp"
 
 namespace starling::node {
-
-/// The partitions without a reachable majority.
-struct LostQuorums {
-  std::uint32_t partitions{};
-  std::vector<NodeId> missing;  ///< their unreachable replicas, sorted
-};
-LostQuorums lost_quorums(const ring::Ring& ring, const port::Peers& peers);
 
 /// Logs the loss and the return of quorums.
 class QuorumWatch {
@@ -23,7 +17,7 @@ class QuorumWatch {
   using NameOf = std::function<std::string(NodeId)>;
 
   /// Checks the quorums. Ignores a loss seen in only one poll, which is usually a reconnect.
-  void poll(const ring::Ring& ring, const port::Peers& peers, const NameOf& name_of, port::Outbox& out);
+  void poll(const ring::Ring& ring, const Impairments& impairments, const NameOf& name_of, port::Outbox& out);
 
  private:
   std::uint32_t told_{};  ///< partitions last reported

@@ -6,6 +6,7 @@
 #include "node/cluster.hpp"
 #include "node/memory_of_cluster.hpp"
 #include "node/placement.hpp"
+#include "node/safety/takeover.hpp"
 #include "ring/change.hpp"
 
 namespace starling::node {
@@ -51,7 +52,7 @@ void announce(const Cluster& cluster, const ring::Ring& before, port::Outbox& ou
 
 /// Returns an empty string for the first request, also after a restart with other settings.
 std::string why_held(const Cluster& cluster, const wire::JoinAsk& ask, Instant now) {
-  if (std::ranges::count(cluster.joiners.waiting(cluster.ring(), now), ask) == 0) return {};
+  if (std::ranges::count(cluster.joiners.waiting(cluster.ring(), now), member_of(ask), member_of) == 0) return {};
   const auto held = held_joins(cluster, now);
   const auto found = std::ranges::find(held, ask.node, &topology::HeldJoin::node);
   return found == held.end() ? std::string() : topology::as_message(found->problem);
@@ -81,7 +82,15 @@ wire::ChangeReport report_change(const Cluster& cluster, const port::View& view)
 
 topology::Situation situation_of(const Cluster& cluster, const port::View& view) {
   auto join = automatic_join(cluster, view.now);
-  return {view, report_change(cluster, view), std::move(join.come), std::move(join.relabelled)};
+  const Impairments impairments = cluster.impairments(view.now);
+  return {.view = view,
+          .own = report_change(cluster, view),
+          .joiners = std::move(join.come),
+          .relabelled = std::move(join.relabelled),
+          .replaced = std::move(join.go),
+          .impaired = impairments.members(),
+          .unknown = impairments.unknown,
+          .joiner_lost = is_joiner_lost(cluster, view.now)};
 }
 
 std::set<NodeId> member_ids(const ring::Ring& ring) {
@@ -194,7 +203,6 @@ void RingChanges::after_step(Cluster& cluster, Instant now, port::Outbox& out) {
   const bool further =
       std::exchange(arriving_, arriving) != arriving || (std::exchange(leftovers_, kept) != kept && kept == 0);
   if (further) conduct(cluster, now, [&](const auto& situation) { cluster.conductor.look(situation, out); });
-  cluster.change_requests.after_step(cluster, now, out);
   cluster.policy_requests.after_step(cluster, now, out);
 
   if (cluster.conductor.awaited().contains(cluster.boot.node) && cluster.ring().settled())

@@ -19,11 +19,12 @@ topology::FoundingConfig founding_config(const Config& config, const storage::Bo
           .machine = config.machine,
           .weight = config.weight,
           .peer = config.peer,
-          .replicas = config.replicas,
+          .replicas = config.replicas.value_or(3),
           .partitions = config.partitions,
           .expected_nodes = config.expected_nodes,
           .speaks = config.speaks,
-          .secrets = std::ref(secrets)};
+          .secrets = std::ref(secrets),
+          .announces_name = config.announces_name};
 }
 
 wire::MemberUpdate self_update(const Config& config, const storage::BootRecord& boot) {
@@ -71,6 +72,9 @@ void Rooms::after_step(std::size_t effects_before, Instant now, port::Outbox& ou
     stranger.after_step(*this, *cluster, now, out);
     start.take_place(*this, *cluster, now, out);
     cluster->handle_lost_peers(now, out);
+    cluster->reaches.set_limitation(limitation());
+    cluster->reaches.after_step(cluster->view(now), out);
+    cluster->change_requests.after_step(*cluster, now, out);
   }
   see_to_requests(effects_before, now, out);
   if (life == Life::stopping) finish_stop(now, out);
@@ -146,6 +150,12 @@ void Rooms::on_node_stored(port::Ticket ticket, const Result<storage::Answer>& a
     cluster->on_node_stored(ticket, answer, now, out);
   else
     start.on_stored(*this, ticket, answer, now, out);
+}
+
+std::string_view Rooms::limitation() const {
+  if (life != Life::ready) return life == Life::stopping ? "is stopping" : "is starting";
+  if (!votes.admitted()) return "has lost state and may not vote yet";
+  return disk.full() ? "has a full disk" : "";
 }
 
 std::string Rooms::waiting() const {

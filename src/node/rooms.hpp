@@ -70,6 +70,8 @@ struct Rooms {
   std::optional<Cluster> cluster;  ///< once there is a ring
 
  private:
+  /// Returns why this node cannot take part in every quorum, or an empty string.
+  std::string_view limitation() const;
   bool heed_effects(std::size_t effects_before, Instant now, port::Outbox& out);
   void finish_stop(Instant now, port::Outbox& out);
 

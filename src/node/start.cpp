@@ -20,8 +20,7 @@ using Verdict = recovery::BootIdCheck::Verdict;
 constexpr Duration majority_timeout = 1s;
 
 bool founds_alone(const Config& config) {
-  const bool no_seeds = config.seeds.empty() && !config.seeds_named;
-  return config.init == InitMode::always || (config.init == InitMode::automatic && no_seeds);
+  return config.init != InitMode::never && config.seeds.empty() && !config.seeds_named;
 }
 
 /// Starts creating or joining a cluster. Ignores an unreadable invitation, which an operator can repeat.
@@ -29,8 +28,8 @@ void find_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
   const Config& config = rooms.config;
   const Bytes& invitation = rooms.memory.invitation;
   if (!invitation.empty()) (void)rooms.founding.resume_joining(invitation, now, out);
-  if (config.init == InitMode::automatic)
-    return rooms.founding.ask_to_join(config.seeds, config.join_at_once, now, out);
+  if (config.init == InitMode::always) rooms.founding.found_beside(config.seeds, config.seeds_configured, now, out);
+  if (config.init != InitMode::never) return rooms.founding.ask_to_join(config.seeds, config.join_at_once, now, out);
   if (invitation.empty())
     out.notice(port::NoticeKind::not_founded, port::Severity::info, {}, rooms.founding.waiting_for());
 }
@@ -80,6 +79,7 @@ void return_to_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
   const bool in_doubt = boot.elsewhere && (!boot.whole || verdict == Verdict::unheard);
   cluster.enter(in_doubt, rooms.boot_id_check.latest(), now, out);
   cluster.voters.ask_all(out);
+  for (const ring::Member& member : cluster.ring().members()) cluster.reaches.on_peer_lost(member.id);
   boot.generation = rooms.membership.self().generation;
   if (verdict != Verdict::unheard) rooms.membership.trust_ourselves();
   // The actors of an incomplete directory were already put in doubt when it was opened.
@@ -143,7 +143,7 @@ void Start::take_place(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox
   if (rooms.life == Life::confirming && cluster.stranger()) rooms.life = Life::waiting;
   if (rooms.life != Life::confirming || !cluster.actor_check.done()) return;
   if (!confirmed_) confirmed_ = now;
-  const bool in_reach = lost_quorums(cluster.ring(), cluster.membership).partitions == 0;
+  const bool in_reach = count_quorums(cluster.ring(), {.down = cluster.impairments(now).down}).lost.partitions == 0;
   if (in_reach || now - *confirmed_ >= majority_timeout) become_ready(rooms, cluster, now, out);
 }
 

@@ -94,7 +94,8 @@ struct InitRequest {
 using ClientRequest = std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest,
                                    InfoRequest, StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest,
                                    ChangeRequest, BackupScanRequest, BackupGetRequest, RestoreRequest, RewindRequest,
-                                   PolicyRequest, UsersRequest, TouchRequest, AtomicRequest, BucketsRequest>;
+                                   PolicyRequest, UsersRequest, TouchRequest, AtomicRequest, BucketsRequest,
+                                   CanStopRequest>;
 
 /// One thing that was done for a request, for those who wonder why it is slow.
 struct TraceStep {
@@ -165,7 +166,7 @@ struct StatusReply {
   Epoch epoch;
   std::uint32_t replicas{};
   std::uint32_t partitions{};
-  std::uint32_t partitions_below_quorum{};  ///< fewer than a majority of their replicas reachable
+  std::uint32_t partitions_below_quorum{};  ///< fewer than a majority of their replicas reachable and complete
   std::uint32_t partitions_degraded{};      ///< some replica unreachable, a majority there
   std::vector<MemberInfo> members;
   std::optional<ChangeStatus> change;  ///< none: the ring is settled
@@ -177,6 +178,11 @@ struct StatusReply {
   wire::Security security{};
   std::vector<std::string> warnings{};  ///< worth knowing, though all may be well
   bool upgrade_pending{};               ///< `cluster upgrade finish` would enable more
+  /// So many more replicas of any key can fail before it loses its majority. Absent without a ring.
+  std::optional<std::uint32_t> failures_tolerated{};
+  std::string unready{};  ///< why the readiness probe fails, although the node accepts requests
+
+  bool passes_probe() const { return ready && unready.empty(); }
 };
 struct InfoReply {
   NodeId node;
@@ -209,6 +215,6 @@ struct Failure {
 
 using ClientReply = std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply,
                                  StatsReply, InitReply, RepairStatusReply, RepairNowReply, ChangeReply, BackupReply,
-                                 PolicyReply, UsersReply, AtomicReply, BucketsReply, Failure>;
+                                 PolicyReply, UsersReply, AtomicReply, BucketsReply, CanStopReply, Failure>;
 
 }  // namespace starling::port

@@ -28,6 +28,7 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::incarnation_renewed: return "incarnation_renewed";
     case NoticeKind::not_founded: return "not_founded";
     case NoticeKind::join_refused: return "join_refused";
+    case NoticeKind::setting_overridden: return "setting_overridden";
     case NoticeKind::read_hedged: return "read_hedged";
     case NoticeKind::read_mismatched: return "read_mismatched";
     case NoticeKind::read_repaired: return "read_repaired";

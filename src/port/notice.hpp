@@ -36,6 +36,7 @@ enum class NoticeKind : std::uint8_t {
   incarnation_renewed,
   not_founded,
   join_refused,
+  setting_overridden,
   // requests
   read_hedged,
   read_mismatched,

@@ -26,8 +26,9 @@ struct NodeName {
 /// own and stop. remove: the same for members that are dead for good. replace: the second takes the place of the first.
 /// abort: what has begun and is not read yet goes back to where it was. rebalance: nobody comes or goes.
 /// relabel: the ring records the zones, machines and weights that its members are configured with now.
+/// replicas: the replica count changes.
 struct ChangeRequest {
-  enum class Kind : std::uint8_t { join, leave, remove, replace, abort, rebalance, relabel };
+  enum class Kind : std::uint8_t { join, leave, remove, replace, abort, rebalance, relabel, replicas };
   Kind kind{};
   std::vector<NodeName> nodes;
   bool dry_run{};
@@ -35,6 +36,19 @@ struct ChangeRequest {
   bool force{};
   std::optional<Duration> timeout;
   bool allow_skew{};  ///< admits a node whose join would be held
+  bool skip_checks{};
+  std::uint32_t replicas{};
+};
+
+/// Asks whether every key keeps its quorum without these members.
+struct CanStopRequest {
+  std::vector<NodeName> nodes;
+  bool allow_outage{};  ///< asks only whether all other members are healthy
+};
+
+struct CanStopReply {
+  std::string reason;  ///< empty if it is safe
+  std::vector<std::string> warnings{};
 };
 struct ChangeReply {
   /// Partitions for which `to` takes the place of `from`; zero: nobody comes, or nobody goes.

@@ -1,6 +1,7 @@
 #include "ring/change.hpp"
 
 #include <algorithm>
+#include <utility>
 #include <tuple>
 #include <utility>
 
@@ -43,6 +44,8 @@ void settle(RingParts& parts) {
   std::erase_if(parts.members, [&](const Member& member) {
     return member.standing == Standing::leaving && !in_some_list(parts.present, member.id);
   });
+  if (parts.present.front().size() == std::min<std::size_t>(parts.replicas, parts.members.size()))
+    parts.replicas_before = 0;
 }
 
 /// No member comes or goes without a word: those that are new are joining, and no others are.
@@ -83,10 +86,16 @@ bool may_replace(const Policy& policy, const Policy& next) {
 
 }  // namespace
 
-Result<Ring> begin_change(const Ring& settled, std::vector<Member> members, const Assignment& next) {
+Result<Ring> begin_change(const Ring& settled, std::vector<Member> members, const Assignment& next,
+                          std::uint32_t replicas) {
   ensure(settled.settled(), "one change at a time");
   if (auto fine = check_named(settled, members); !fine) return std::unexpected(fine.error());
   RingParts parts = successor(settled);
+  if (replicas != 0 && replicas != parts.replicas) {
+    if (!parts.policy.incarnations)
+      return fail(ErrorCode::invalid, "the replica count can change only after 'kvcli cluster upgrade finish'");
+    parts.replicas_before = std::exchange(parts.replicas, replicas);
+  }
   parts.stage = Stage::read_old;
   parts.members = std::move(members);
   for (Member& member : parts.members)
@@ -126,6 +135,7 @@ Ring abort_change(const Ring& changing) {
   RingParts parts = successor(changing);
   std::erase_if(parts.members, [](const Member& member) { return member.standing == Standing::joining; });
   for (Member& member : parts.members) member.standing = Standing::active;
+  if (parts.replicas_before != 0) parts.replicas = std::exchange(parts.replicas_before, 0);
   settle(parts);
   return made(std::move(parts));
 }
@@ -162,8 +172,8 @@ bool may_follow(const Ring& ring, const Ring& next) {
   switch (ring.stage()) {
     case Stage::settled: {
       RingParts parts = next.parts();
-      const auto begun = next.settled() ? begin_change(ring, named_before(ring, next), parts.present)
-                                        : begin_change(ring, std::move(parts.members), parts.next);
+      const auto begun = next.settled() ? begin_change(ring, named_before(ring, next), parts.present, parts.replicas)
+                                        : begin_change(ring, std::move(parts.members), parts.next, parts.replicas);
       return begun && *begun == next;
     }
     case Stage::read_old: return next == read_from_new(ring) || next == abort_change(ring);

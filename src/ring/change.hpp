@@ -16,14 +16,16 @@ namespace starling::ring {
 /// From a settled ring. `members`: all of the present ones, those that are to lose all as `leaving`;
 /// and those that are new as `joining`. Where nothing moves the new ring is settled at once, without
 /// the leaving ones that own nothing. `invalid` for other members, a number of partitions that
-/// changes, and what Ring::make() refuses.
-Result<Ring> begin_change(const Ring& settled, std::vector<Member> members, const Assignment& next);
+/// changes, and what Ring::make() refuses. `replicas`, unless 0, is the new N.
+Result<Ring> begin_change(const Ring& settled, std::vector<Member> members, const Assignment& next,
+                          std::uint32_t replicas = 0);
 /// From read_old, once every newcomer holds what it is going to own.
 Ring read_from_new(const Ring& changing);
 /// From read_new, once no read of the old lists can succeed any more. A leaving node that owns nothing is no
 /// member then.
 Ring settle(const Ring& changing);
 /// From read_old: back to where it began. Those who were joining are no members then, and nobody is leaving.
+/// A changing N is the former one again; lists that have followed it part of the way return by further changes.
 Ring abort_change(const Ring& changing);
 
 /// Returns the next ring, with this policy and nothing else changed. It may follow in any stage.

@@ -11,7 +11,7 @@ namespace {
 
 /// Format 3 appends the policy. It is used only for a policy that is not empty, because older releases refuse it.
 /// The machine of each member follows, if any member names one. Format 4 always has the machines, and then the
-/// incarnations, the ancestors and has_moved.
+/// incarnations, the ancestors, has_moved and replicas_before.
 constexpr std::uint8_t format_without_policy = 2;
 constexpr std::uint8_t format_with_policy = 3;
 constexpr std::uint8_t format_with_incarnations = 4;
@@ -88,6 +88,7 @@ void write_history(ByteWriter& out, const RingParts& parts) {
   out.varint(parts.ancestors.size());
   for (const std::uint64_t hash : parts.ancestors) out.fixed64(hash);
   out.byte(parts.has_moved ? 1 : 0);
+  out.byte(static_cast<std::uint8_t>(parts.replicas_before));
 }
 
 void read_history(ByteReader& in, RingParts& parts) {
@@ -95,7 +96,8 @@ void read_history(ByteReader& in, RingParts& parts) {
   parts.ancestors.resize(in.count(sizeof(std::uint64_t)));
   for (std::uint64_t& hash : parts.ancestors) hash = in.fixed64();
   const std::uint8_t has_moved = in.byte();
-  in.require(parts.ancestors.size() <= ancestors_max && has_moved <= 1);
+  parts.replicas_before = in.byte();
+  in.require(parts.ancestors.size() <= ancestors_max && has_moved <= 1 && parts.replicas_before <= replicas_max);
   parts.has_moved = has_moved == 1;
 }
 

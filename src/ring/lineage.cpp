@@ -78,7 +78,10 @@ Result<Ring> begin_lineage(const Ring& ring, std::span<const NodeId> gone, Linea
   parts.ancestors.clear();
   parts.has_moved |= !gone.empty();
   if (parts.members.empty()) return fail(ErrorCode::invalid, "that would leave no member");
-  const std::size_t length = std::min<std::size_t>(ring.replicas(), parts.members.size());
+  parts.replicas_before = 0;
+  // Lists that are still longer than N stay so: a write may be at any majority of them.
+  const std::size_t length =
+      std::min(std::max<std::size_t>(ring.replicas(), ring.preference_list({0}).size()), parts.members.size());
   for (std::uint32_t p = 0; p < ring.partitions(); ++p) {
     parts.present[p] = ring.owners({static_cast<std::uint16_t>(p)});
     std::erase_if(parts.present[p], [&](NodeId owner) { return holds(gone, owner); });

@@ -30,7 +30,7 @@ List missing_in(const List& list, const List& from) {
 /// that leave.
 class Goal {
  public:
-  static Result<Goal> make(const Ring& ring, std::vector<Member> members) {
+  static Result<Goal> make(const Ring& ring, std::vector<Member> members, std::uint32_t replicas) {
     auto checked = checked_members(std::move(members));
     if (!checked) return std::unexpected(checked.error());
     Goal goal(*std::move(checked));
@@ -40,7 +40,7 @@ class Goal {
         return fail(ErrorCode::invalid,
                     fmt::format("node {} owns partitions: name it as leaving", to_string(member.id)));
     const auto staying = std::span(goal.members_).first(goal.staying_);
-    goal.length_ = static_cast<std::uint32_t>(std::min<std::size_t>(ring.replicas(), goal.staying_));
+    goal.length_ = std::min(replicas != 0 ? replicas : ring.replicas(), static_cast<std::uint32_t>(goal.staying_));
     goal.domains_ = Domains(staying, goal.length_);
     goal.fair_ = fair_bounds(staying, goal.domains_, ring.partitions(), goal.length_);
     return goal;
@@ -195,9 +195,9 @@ class Step {
 }  // namespace
 
 Result<Assignment> next_assignment(const Ring& settled, const std::vector<Member>& members,
-                                   const std::set<NodeId>& away) {
+                                   const std::set<NodeId>& away, std::uint32_t replicas) {
   ensure(settled.settled(), "one change at a time");
-  const auto goal = Goal::make(settled, members);
+  const auto goal = Goal::make(settled, members, replicas);
   if (!goal) return std::unexpected(goal.error());
   const Lists present = goal->numbered(settled);
   Lists next = Step(*goal, present, goal->closest(present), goal->there(away)).run();
@@ -216,9 +216,9 @@ Result<Assignment> replace_member(const Ring& settled, NodeId gone, NodeId come)
   return assignment;
 }
 
-std::size_t moves_least(const Ring& settled, const std::vector<Member>& members) {
+std::size_t moves_least(const Ring& settled, const std::vector<Member>& members, std::uint32_t replicas) {
   ensure(settled.settled(), "one change at a time");
-  const auto goal = Goal::make(settled, members);
+  const auto goal = Goal::make(settled, members, replicas);
   ensure(goal.has_value(), "members that a series of changes can lead to");
   std::vector<std::uint32_t> loads(goal->members());
   for (const List& list : goal->numbered(settled))

@@ -26,9 +26,10 @@ namespace starling::ring {
 ///   must be filled, and stays where it is otherwise; they get it only where no other member could. Asked again when
 ///   they are back, the series goes on to where all belong.
 ///
+/// `replicas`, unless 0, replaces the ring's N.
 /// `invalid` if no member stays, if an owner is not named, or for members that a ring refuses.
 Result<Assignment> next_assignment(const Ring& settled, const std::vector<Member>& members,
-                                   const std::set<NodeId>& away = {});
+                                   const std::set<NodeId>& away = {}, std::uint32_t replicas = 0);
 
 /// The same for a member that takes over: `come` gets exactly the places of `gone`. `invalid` if it
 /// has places already, or `gone` has none.
@@ -36,6 +37,6 @@ Result<Assignment> replace_member(const Ring& settled, NodeId gone, NodeId come)
 
 /// No series can move fewer places: what fair loads ask for, and what leaving members have. Members
 /// as next_assignment() takes them.
-std::size_t moves_least(const Ring& settled, const std::vector<Member>& members);
+std::size_t moves_least(const Ring& settled, const std::vector<Member>& members, std::uint32_t replicas = 0);
 
 }  // namespace starling::ring

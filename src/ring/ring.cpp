@@ -89,6 +89,7 @@ Result<Ring> Ring::make(RingParts parts) {
   if (ring.policy_.incarnations) {
     ring.ancestors_ = std::move(parts.ancestors);
     ring.has_moved_ = parts.has_moved;
+    ring.replicas_before_ = parts.replicas_before;
   } else {
     for (Member& member : ring.members_) member.incarnation = 0;
     ring.has_moved_ = ring.versions_.front() != Epoch{1};
@@ -122,7 +123,7 @@ Result<Ring> Ring::make(ClusterId cluster, Epoch epoch, std::uint32_t replicas, 
 
 Result<Ring::Lists> Ring::checked_lists(const Assignment& assignment) const {
   Lists lists{.length = assignment.front().size(), .nodes = {}};
-  const std::size_t longest = std::min<std::size_t>(replicas_, members_.size());
+  const std::size_t longest = std::min<std::size_t>(policy_.incarnations ? replicas_max : replicas_, members_.size());
   if (lists.length == 0 || lists.length > longest)
     return fail(ErrorCode::invalid,
                 fmt::format("partitions have {} replicas instead of 1 to {}", lists.length, longest));
@@ -170,7 +171,8 @@ RingParts Ring::parts() const {
                   .lineages = lineages_,
                   .policy = policy_,
                   .ancestors = ancestors_,
-                  .has_moved = has_moved_};
+                  .has_moved = has_moved_,
+                  .replicas_before = replicas_before_};
   for (std::uint32_t p = 0; p < partitions_; ++p) {
     const auto [present, next] = write_lists({static_cast<std::uint16_t>(p)});
     parts.present.emplace_back(present.begin(), present.end());

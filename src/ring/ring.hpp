@@ -39,9 +39,10 @@ struct RingParts {
   std::vector<Epoch> versions;  ///< for each partition; none: all are of this epoch
   std::vector<LineageId> lineages;
   Policy policy{};
-  /// Without Policy::incarnations, Ring::make() drops these two and the members' incarnations.
+  /// Without Policy::incarnations, Ring::make() drops the following and the members' incarnations.
   std::vector<std::uint64_t> ancestors{};
   bool has_moved{};
+  std::uint32_t replicas_before{};
 };
 
 /// Who owns what: Q equal partitions of the hash space, a preference list for each. Immutable;
@@ -53,7 +54,7 @@ struct RingParts {
 class Ring {
  public:
   /// Checks every invariant: distinct members (sorted here), 1 to partitions_max lists of distinct
-  /// members, equally long and no longer than N, an id and an epoch. `invalid` with the one that is broken.
+  /// members, equally long, an id and an epoch. `invalid` with the one that is broken.
   static Result<Ring> make(RingParts parts);
   /// A settled one.
   static Result<Ring> make(ClusterId cluster, Epoch epoch, std::uint32_t replicas, std::vector<Member> members,
@@ -62,8 +63,11 @@ class Ring {
 
   ClusterId cluster() const { return cluster_; }
   Epoch epoch() const { return epoch_; }
-  /// N as configured; a list may be shorter, see above.
+  /// N as configured. Lists are shorter in a small cluster, and follow a new N one place at a time, so quorums must go
+  /// by a list's length.
   std::uint32_t replicas() const { return replicas_; }
+  /// Returns the N that an abort returns to, or 0 unless N is changing.
+  std::uint32_t replicas_before() const { return replicas_before_; }
   std::uint32_t partitions() const { return partitions_; }
   Stage stage() const { return stage_; }
   bool settled() const { return stage_ == Stage::settled; }
@@ -147,6 +151,7 @@ class Ring {
   Policy policy_;
   std::vector<std::uint64_t> ancestors_;
   bool has_moved_{};
+  std::uint32_t replicas_before_{};
 };
 
 /// Canonical bytes, for the disk and for peers. decode_ring() checks what Ring::make() checks, and

@@ -55,6 +55,10 @@ node::Config node_config(const Settings& settings, const Endpoints& endpoints, s
           .join_at_once = settings.cluster.join_at_once,
           .seeds = std::move(seeds),
           .seeds_named = seeds_named,
+          .seeds_configured = settings.cluster.seeds.size(),
+          .announces_name = !parse_address(endpoints.peer.configured),
+          .durable = settings.storage.durability == storage::Durability::full &&
+                     settings.storage.engine != EngineKind::memory,
           .replicas = settings.cluster.replicas,
           .partitions = settings.cluster.partitions,
           .expected_nodes = settings.cluster.expected_nodes,

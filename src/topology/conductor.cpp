@@ -35,6 +35,20 @@ bool has_majority(std::span<const NodeId> list, const std::set<NodeId>& away) {
   return static_cast<std::size_t>(there) >= list.size() / 2 + 1;
 }
 
+/// Returns the absent members whose absence costs a partition its majority only once the change has begun.
+std::set<NodeId> needed_for_majorities(const ring::Ring& begun, const std::set<NodeId>& absent,
+                                       const std::set<NodeId>& unknown = {}) {
+  std::set<NodeId> certain = absent;
+  for (const NodeId node : unknown) certain.erase(node);
+  std::set<NodeId> needed;
+  for (const PartitionId partition : begun.moving_partitions()) {
+    const auto [present, next] = begun.write_lists(partition);
+    if (!has_majority(present, certain) || has_majority(next, absent)) continue;
+    std::ranges::copy_if(next, std::inserter(needed, needed.end()), [&](NodeId node) { return absent.contains(node); });
+  }
+  return needed;
+}
+
 std::set<NodeId> newcomers_of(const ring::Ring& ring) {
   std::set<NodeId> newcomers;
   for (const PartitionId partition : ring.moving_partitions())
@@ -99,8 +113,8 @@ void Conductor::look(const Situation& now, port::Outbox& out) {
 }
 
 void Conductor::change(port::ClientToken client, Intent intent, Instant deadline, const Situation& now,
-                       port::Outbox& out) {
-  orders_.push_back({.client = client, .intent = std::move(intent), .deadline = deadline});
+                       port::Outbox& out, OrderCheck check) {
+  orders_.push_back({.client = client, .intent = std::move(intent), .deadline = deadline, .check = std::move(check)});
   judge(now, out);
 }
 
@@ -134,7 +148,8 @@ void Conductor::judge(const Situation& now, port::Outbox& out) {
 void Conductor::give_up_late_orders(Instant now) {
   std::erase_if(orders_, [&](const Order& order) {
     if (now < order.deadline) return false;
-    outcomes_.push_back({order.client, too_late(order.proposed)});
+    outcomes_.push_back({order.client, order.delay ? fail(ErrorCode::unavailable, order.delay->message)
+                                                   : too_late(bool(order.proposed))});
     if (!order.proposed) {
       held_up_by_ = awaited_;
       held_up_until_ = now + config_.order_again;
@@ -147,7 +162,8 @@ std::optional<ring::Ring> Conductor::next_ring(const Situation& now) {
   const ring::Ring& ring = now.view.ring;
   if (ring.settled()) return beginning(now);
   const auto aborted = std::ranges::find_if(orders_, &Order::abort);
-  if (ring.stage() == ring::Stage::read_old && aborted != orders_.end()) return ring::abort_change(ring);
+  if (ring.stage() == ring::Stage::read_old && (aborted != orders_.end() || now.joiner_lost))
+    return ring::abort_change(ring);
   const bool ready = ring.stage() == ring::Stage::read_old ? newcomers_hold(now) : sealed(now);
   if (!ready) {
     ready_since_.reset();
@@ -160,7 +176,7 @@ std::optional<ring::Ring> Conductor::next_ring(const Situation& now) {
 std::optional<ring::Ring> Conductor::beginning(const Situation& now) {
   joiner_since_ = now.joiners.empty() ? std::nullopt : std::optional(joiner_since_.value_or(now.view.now));
   if (!orders_.empty()) return begin_ordered(now);
-  Intent intent{.come = now.joiners, .go = {}, .relabelled = now.relabelled};
+  Intent intent{.come = now.joiners, .go = now.replaced, .swap = !now.replaced.empty(), .relabelled = now.relabelled};
   std::erase_if(intent.come, [&](const ring::Member& joiner) { return now.view.ring.find(joiner.id) != nullptr; });
   if (!intent.come.empty()) {
     if (now.view.now < *joiner_since_ + config_.gather) return std::nullopt;
@@ -193,9 +209,20 @@ std::optional<ring::Ring> Conductor::begin_ordered(const Situation& now) {
     auto begun = order.abort ? fail(ErrorCode::invalid, "the change is over: there is nothing to abort any more")
                              : begin(now.view.ring, order.intent, away(now.view));
     if (begun) {
+      order.delay.reset();
       if (!may_begin(*begun, now)) return std::nullopt;
-      order.proposed = true;
-      return *std::move(begun);
+      // A ring that was proposed may be decided, so it is too late to refuse it.
+      const auto safe =
+          order.check && order.proposed != begun->epoch() ? order.check(*begun, now.view.now) : Result<>();
+      if (safe) {
+        order.proposed = begun->epoch();
+        return *std::move(begun);
+      }
+      if (safe.error().code == ErrorCode::not_ready) {
+        order.delay = safe.error();
+        return std::nullopt;
+      }
+      begun = std::unexpected(safe.error());
     }
     outcomes_.push_back({order.client, std::unexpected(std::move(begun.error()))});
     orders_.erase(orders_.begin());
@@ -214,12 +241,12 @@ bool Conductor::may_begin(const ring::Ring& begun, const Situation& now) {
     if (told == nullptr || told->leftovers > 0 || !(node == self_ || now.view.peers.reachable(node)))
       awaited_.insert(node);
   }
-  const auto without = away(now.view);
-  for (const PartitionId partition : begun.moving_partitions()) {
-    const auto [present, next] = begun.write_lists(partition);
-    if (!has_majority(present, without) || has_majority(next, without)) continue;
-    std::ranges::copy_if(next, std::inserter(awaited_, awaited_.end()),
-                         [&](NodeId node) { return without.contains(node); });
+  auto without = away(now.view);
+  awaited_.merge(needed_for_majorities(begun, without));
+  // A recovery waits for all other replicas, so the removal of a dead one must not wait for it.
+  if (std::ranges::none_of(without, [&](NodeId node) { return fulfils(begun, {.come = {}, .go = {node}}); })) {
+    without.insert(now.impaired.begin(), now.impaired.end());
+    awaited_.merge(needed_for_majorities(begun, without, now.unknown));
   }
   return awaited_.empty();
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -30,7 +31,14 @@ struct Situation {
   wire::ChangeReport own;             ///< of this node's part of the change
   std::vector<ring::Member> joiners;  ///< they ask to join, and need no operator's word
   std::vector<ring::Member> relabelled{};  ///< recorded with their join
+  std::vector<NodeId> replaced{};          ///< the member that the only joiner takes over from
+  std::set<NodeId> impaired{};             ///< reachable, but recovering or otherwise unfit for a quorum
+  std::set<NodeId> unknown{};              ///< the impaired ones that have only not reported
+  bool joiner_lost{};                      ///< the change's only new member has lost its data directory
 };
+
+/// Judges the ring that would begin an ordered change. `not_ready` makes the order wait; other errors refuse it.
+using OrderCheck = std::function<Result<>(const ring::Ring& begun, Instant now)>;
 
 /// Carries changes of the ring through their stages. Any member may: each proposes the next ring to the
 /// register as soon as it knows that what the stage is for has been reached, the one with the smallest
@@ -60,7 +68,8 @@ class Conductor {
 
   /// An operator's word. Its outcome comes by take_outcomes(), once the ring that begins it is decided, or it cannot
   /// be.
-  void change(port::ClientToken client, Intent intent, Instant deadline, const Situation& now, port::Outbox& out);
+  void change(port::ClientToken client, Intent intent, Instant deadline, const Situation& now, port::Outbox& out,
+              OrderCheck check = {});
   void abort(port::ClientToken client, Instant deadline, const Situation& now, port::Outbox& out);
   std::vector<ChangeOutcome> take_outcomes() { return std::exchange(outcomes_, {}); }
 
@@ -69,6 +78,9 @@ class Conductor {
   /// Whom the change, or one that is to begin, waits for. What an operator has ordered and was not begun in time counts
   /// a little longer: it is ordered again.
   const std::set<NodeId>& awaited() const { return awaited_; }
+  bool has_orders() const { return !orders_.empty(); }
+  /// Returns whether a change is under way, or follows by itself.
+  bool moves_partitions() const { return unbalanced_ || (ring_ && !ring_->settled()); }
   Instant since() const { return since_; }
   /// An operator would like to know more: others are asked to report to us.
   void listen(const Situation& now, port::Outbox& out);
@@ -79,7 +91,9 @@ class Conductor {
     bool abort{};
     Intent intent;
     Instant deadline;
-    bool proposed{};
+    Epoch proposed{};  ///< of the ring that was last proposed for it
+    OrderCheck check{};
+    std::optional<Error> delay{};  ///< from the last check
   };
 
   /// The next step towards balance without those that are away; where there is none, whom it waits for.

@@ -28,6 +28,23 @@ void Founding::found_alone(Instant now, port::Outbox& out) {
   founder_->begin({}, now, out);
 }
 
+void Founding::found_beside(std::vector<Address> seeds, std::size_t configured, Instant now, port::Outbox& out) {
+  seed_poll_.emplace(config_.peer, std::move(seeds), configured, tickets_).ask(now, out);
+  found_if_seeds_are_empty(now, out);
+  if (seed_poll_) out.notice(port::NoticeKind::not_founded, port::Severity::info, {}, waiting_for());
+}
+
+void Founding::found_if_seeds_are_empty(Instant now, port::Outbox& out) {
+  if (!seed_poll_ || !seed_poll_->all_empty() || expects_cluster()) return;
+  seed_poll_.reset();
+  found_alone(now, out);
+}
+
+void Founding::on_seeds(std::vector<Address> seeds) {
+  if (seed_poll_) seed_poll_->on_seeds(seeds);
+  joiner_.on_seeds(std::move(seeds));
+}
+
 void Founding::on_init(port::ClientToken client, const port::InitRequest& request, Instant now, port::Outbox& out) {
   if (auto refusal = refusal_of_init()) return out.answer(client, port::Failure{std::move(*refusal), {}});
   founder_.emplace(config_, client, random_, tickets_);
@@ -56,6 +73,7 @@ std::string Founding::waiting_for() const {
         to_string(pending->founder), to_string(participant_.cluster()));
   if (founder_ && founder_->undecided()) return "this node is founding a cluster";
   if (joiner_.welcomed()) return "this node is about to join cluster " + to_string(joiner_.welcomed()->cluster());
+  if (seed_poll_ && !joiner_.knows_cluster()) return seed_poll_->waiting_for();
   if (joiner_.asking()) return joiner_.waiting_for();
   return "this node is in no cluster yet: create one with 'kvcli cluster init NODE...'";
 }
@@ -73,7 +91,9 @@ wire::FoundingProbeReply Founding::introduction(wire::RequestId request) const {
 }
 
 void Founding::on_message(NodeId from, const wire::FoundingProbe& probe, Instant, port::Outbox& out) {
-  out.send(from, introduction(probe.request));
+  wire::FoundingProbeReply reply = introduction(probe.request);
+  reply.expects_cluster = expects_cluster() || (seed_poll_ && config_.node < from);
+  out.send(from, std::move(reply));
 }
 
 void Founding::on_message(NodeId from, const wire::JoinAsk& ask, Instant now, port::Outbox& out) {
@@ -85,6 +105,8 @@ void Founding::on_message(NodeId from, const wire::JoinAsk& ask, Instant now, po
 void Founding::on_message(NodeId from, const wire::FoundingProbeReply& reply, Instant now, port::Outbox& out) {
   if (!reply.cluster) joiner_.on_unfounded(reply.peer, now);
   if (founder_) founder_->on_probe_reply(from, reply, now, out);
+  if (seed_poll_) seed_poll_->on_reply(reply);
+  found_if_seeds_are_empty(now, out);
 }
 
 void Founding::on_message(NodeId from, const wire::FoundingPropose& proposal, Instant, port::Outbox& out) {
@@ -145,6 +167,8 @@ void Founding::on_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
   if (founder_) founder_->on_timer(ticket, now, out);
   participant_.on_timer(ticket, now, out);
   joiner_.on_timer(ticket, now, out);
+  if (seed_poll_) seed_poll_->on_timer(ticket, now, out);
+  found_if_seeds_are_empty(now, out);
 }
 
 void Founding::on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, Instant now, port::Outbox& out) {
@@ -157,6 +181,7 @@ void Founding::joined(std::optional<Founded> founded) {
   if (!founded) return;
   cluster_ = founded->cluster;
   joiner_.stop();
+  seed_poll_.reset();
   founded_ = std::move(founded);
 }
 

@@ -13,6 +13,7 @@
 #include "topology/founding_types.hpp"
 #include "topology/joiner.hpp"
 #include "topology/participant.hpp"
+#include "topology/seed_poll.hpp"
 
 namespace starling::topology {
 
@@ -35,6 +36,8 @@ class Founding {
   }
   /// A cluster of this node only, without a client.
   void found_alone(Instant now, port::Outbox& out);
+  /// The same, once the seeds have confirmed that they are in no cluster. Of two such nodes, the lower id goes first.
+  void found_beside(std::vector<Address> seeds, std::size_t configured, Instant now, port::Outbox& out);
   void on_init(port::ClientToken client, const port::InitRequest& request, Instant now, port::Outbox& out);
   /// Asks there to be taken in, until it is. `at_once`: without an operator's word, which is not for a node that has
   /// left and was started again. Of such a node the caller learns from the ring that it is in again, and says
@@ -42,7 +45,8 @@ class Founding {
   void ask_to_join(std::vector<Address> seeds, bool at_once, Instant now, port::Outbox& out);
   void stop_asking() { joiner_.stop(); }
   /// The names of the seeds lead there now.
-  void on_seeds(std::vector<Address> seeds) { joiner_.on_seeds(std::move(seeds)); }
+  void on_seeds(std::vector<Address> seeds);
+  void set_usage(const std::optional<wire::Usage>& usage) { config_.usage = usage; }
 
   void on_message(NodeId from, const wire::FoundingProbe& probe, Instant now, port::Outbox& out);
   void on_message(NodeId from, const wire::FoundingProbeReply& reply, Instant now, port::Outbox& out);
@@ -67,6 +71,8 @@ class Founding {
   wire::FoundingProbeReply introduction(wire::RequestId request) const;
   std::optional<Error> refusal_of_init() const;
   std::string refusal_of(const wire::FoundingPropose& proposal) const;
+  bool expects_cluster() const { return joiner_.knows_cluster() || refusal_of_init().has_value(); }
+  void found_if_seeds_are_empty(Instant now, port::Outbox& out);
   void joined(std::optional<Founded> founded);
 
   FoundingConfig config_;
@@ -76,6 +82,7 @@ class Founding {
   std::optional<Founder> founder_;
   Participant participant_;
   Joiner joiner_;
+  std::optional<SeedPoll> seed_poll_;
   std::optional<Founded> founded_;
 };
 

@@ -81,11 +81,12 @@ Result<ring::Ring> begin(const ring::Ring& settled, const Intent& intent, const 
     return fail(ErrorCode::invalid, too_old_to_join(intent.older));
   auto members = members_after(settled, intent);
   if (!members) return std::unexpected(std::move(members.error()));
-  auto next = intent.swap && can_swap(*members, intent.go.front(), intent.come.front().id)
+  auto next = intent.swap && !settled.partitions_of(intent.go.front()).empty() &&
+                      can_swap(*members, intent.go.front(), intent.come.front().id)
                   ? ring::replace_member(settled, intent.go.front(), intent.come.front().id)
-                  : ring::next_assignment(settled, *members, away);
+                  : ring::next_assignment(settled, *members, away, intent.replicas);
   if (!next) return std::unexpected(std::move(next.error()));
-  return ring::begin_change(settled, *std::move(members), *next);
+  return ring::begin_change(settled, *std::move(members), *next, intent.replicas);
 }
 
 std::optional<ring::Ring> rebalance(const ring::Ring& settled, const std::set<NodeId>& away) {
@@ -106,8 +107,19 @@ bool fulfils(const ring::Ring& ring, const Intent& intent) {
     const ring::Member* member = ring.find(labels.id);
     return member == nullptr || *member == with_labels(*member, labels);
   };
+  if (intent.replicas != 0) return ring.replicas() == intent.replicas;
   if (intent.come.empty() && intent.go.empty()) return std::ranges::all_of(intent.relabelled, is_recorded);
   return std::ranges::all_of(intent.come, has_come) && std::ranges::all_of(intent.go, has_gone);
+}
+
+std::vector<ring::Ring> series_from(const ring::Ring& ring, const std::set<NodeId>& away) {
+  std::vector series{finished(ring)};
+  while (series.size() <= changes_max) {
+    const auto next = rebalance(series.back(), away);
+    if (!next) break;
+    series.push_back(finished(*next));
+  }
+  return series;
 }
 
 Forecast forecast(const ring::Ring& settled, ring::Ring begun, const std::set<NodeId>& away) {
@@ -118,17 +130,11 @@ Forecast forecast(const ring::Ring& settled, ring::Ring begun, const std::set<No
       members.push_back(member);
       members.back().standing = ring::Standing::leaving;
     }
-  Forecast forecast{.begun = begun,
-                    .last = finished(begun),
-                    .further_changes = 0,
-                    .moves_least = ring::moves_least(settled, members)};
-  while (forecast.further_changes < changes_max) {
-    const auto next = rebalance(forecast.last, away);
-    if (!next) break;
-    forecast.last = finished(*next);
-    ++forecast.further_changes;
-  }
-  return forecast;
+  const auto series = series_from(begun, away);
+  return {.begun = begun,
+          .last = series.back(),
+          .further_changes = static_cast<std::uint32_t>(series.size() - 1),
+          .moves_least = ring::moves_least(settled, members, begun.replicas())};
 }
 
 }  // namespace starling::topology

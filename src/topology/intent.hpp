@@ -18,8 +18,9 @@ struct Intent {
   bool swap{};          ///< the one that comes takes exactly the places of the one that goes
   std::string older{};  ///< the name of one that comes and cannot decode the ring; empty if there is none
   std::vector<ring::Member> relabelled{};  ///< members with their new zone, machine and weight
+  std::uint32_t replicas{};                ///< the new replica count, or 0
 
-  bool empty() const { return come.empty() && go.empty() && relabelled.empty(); }
+  bool empty() const { return come.empty() && go.empty() && relabelled.empty() && replicas == 0; }
 };
 
 /// Returns why a node of an older release cannot join, and the remedy.
@@ -39,6 +40,10 @@ std::optional<ring::Ring> rebalance(const ring::Ring& settled, const std::set<No
 /// A ring in which each node that came is a member and each that went is none any more, or is leaving.
 /// New labels count only if no node comes or goes.
 bool fulfils(const ring::Ring& ring, const Intent& intent);
+
+/// Returns the settled rings that the change under way, and each one that follows by itself, will lead to. The first is
+/// `ring` itself if that is settled.
+std::vector<ring::Ring> series_from(const ring::Ring& ring, const std::set<NodeId>& away);
 
 /// What a change would lead to, or has begun to.
 struct Forecast {

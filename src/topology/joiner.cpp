@@ -74,7 +74,9 @@ void Joiner::ask_everybody(Instant now, port::Outbox& out) {
                           .peer = config_.peer,
                           .at_once = at_once_,
                           .speaks = config_.speaks,
-                          .machine = config_.machine};
+                          .machine = config_.machine,
+                          .announces_name = config_.announces_name,
+                          .usage = config_.usage};
   for (const Address& seed : seeds_)
     if (seed != config_.peer) out.send(seed, ask);
   for (const Address& member : next_members())

@@ -30,6 +30,8 @@ class Joiner {
   void on_seeds(std::vector<Address> seeds) { seeds_ = std::move(seeds); }
   /// It has asked and is not in yet.
   bool asking() const { return stage_ == Stage::asking; }
+  /// A member has answered.
+  bool knows_cluster() const { return !members_.empty(); }
   /// The cluster whose welcome it is about to keep: it is too late for any other.
   const ring::Ring* welcomed() const { return ring_ ? &*ring_ : nullptr; }
 

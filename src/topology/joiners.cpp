@@ -18,6 +18,10 @@ void Joiners::on_message(NodeId from, const wire::JoinAsk& ask, const ring::Ring
                          const std::string& held) {
   std::erase_if(asked_, [&](const auto& entry) { return now >= entry.second.at + forgotten_after; });
   if (ask.node != from) return;
+  // An earlier node at this address has ended, and a change must not wait for it.
+  std::erase_if(asked_, [&](const auto& entry) {
+    return entry.first != from && ask.peer && entry.second.ask.peer == ask.peer && entry.second.ask.name == ask.name;
+  });
   if (ring.find(from)) {
     asked_.erase(from);
     return out.send(from, welcome(ring, cluster, contacts));

@@ -39,7 +39,9 @@ Result<> check_loss(std::span<const NodeId> gone, const port::View& view, const 
                             ids_of(suspected)));
   const auto there = std::ranges::count_if(
       voters, [&](NodeId node) { return view.peers.reachable(node) && !obstacles.unadmitted.contains(node); });
-  if (static_cast<std::size_t>(there) >= voters.size() / 2 + 1 && obstacles.conflicts.empty())
+  const ring::Losses lost = ring::losses(view.ring, gone);
+  if (static_cast<std::size_t>(there) >= voters.size() / 2 + 1 && obstacles.conflicts.empty() &&
+      lost.gone + lost.incomplete == 0)
     return fail(ErrorCode::invalid,
                 fmt::format("{} of {} members can be reached, which is a majority: {}", there, voters.size(),
                             gone.empty() ? "they can vote, so there is nothing to recover"

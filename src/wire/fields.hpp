@@ -115,7 +115,8 @@ constexpr MessageKind kind(Type<FoundingProbe>) { return {12, "founding_probe"};
 auto fields(Of<FoundingProbe> auto& m) { return std::tie(m.request); }
 constexpr MessageKind kind(Type<FoundingProbeReply>) { return {13, "founding_reply"}; }
 auto fields(Of<FoundingProbeReply> auto& m) {
-  return list(m.request, m.node, m.name, m.zone, m.weight, m.cluster, m.peer, since(4, m.speaks), since(4, m.machine));
+  return list(m.request, m.node, m.name, m.zone, m.weight, m.cluster, m.peer, since(4, m.speaks), since(4, m.machine),
+              since(5, m.expects_cluster));
 }
 auto fields(Of<FoundingPropose::Contact> auto& m) { return std::tie(m.node, m.peer); }
 constexpr MessageKind kind(Type<FoundingPropose>) { return {14, "founding_propose"}; }
@@ -141,7 +142,8 @@ constexpr MessageKind kind(Type<VoterReport>) { return {59, "voter_report", 5}; 
 auto fields(Of<VoterReport> auto& m) { return std::tie(m.epoch, m.ring_hash, m.admitted, m.last_vote, m.reply_wanted); }
 constexpr MessageKind kind(Type<JoinAsk>) { return {36, "join_ask"}; }
 auto fields(Of<JoinAsk> auto& m) {
-  return list(m.node, m.name, m.zone, m.weight, m.peer, m.at_once, since(4, m.speaks), since(4, m.machine));
+  return list(m.node, m.name, m.zone, m.weight, m.peer, m.at_once, since(4, m.speaks), since(4, m.machine),
+              since(5, m.announces_name), since(5, m.usage));
 }
 constexpr MessageKind kind(Type<JoinInvite>) { return {37, "join_invite"}; }
 auto fields(Of<JoinInvite> auto& m) { return std::tie(m.contacts); }
@@ -187,9 +189,13 @@ auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
               m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security));
 }
+auto fields(Of<Settings> auto& m) {
+  return std::tie(m.replicas, m.partitions, m.expected_nodes, m.read, m.write, m.probe_period, m.durable);
+}
 constexpr MessageKind kind(Type<Reach>) { return {44, "reach", 2}; }
 auto fields(Of<Reach> auto& m) {
-  return list(m.missed, m.reply_wanted, since(3, m.usage), since(3, m.lost_rows), since(5, m.recovering));
+  return list(m.missed, m.reply_wanted, since(3, m.usage), since(3, m.lost_rows), since(5, m.recovering),
+              since(5, m.limitation), since(5, m.epoch), since(5, m.settings), since(5, m.survey));
 }
 
 constexpr MessageKind kind(Type<CommitLatency>) { return {45, "commit_latency", 3}; }

@@ -17,6 +17,7 @@
 #include "wire/bucket_messages.hpp"
 #include "wire/repair_messages.hpp"
 #include "wire/request.hpp"
+#include "wire/settings.hpp"
 #include "wire/topology_messages.hpp"
 #include "wire/usage.hpp"
 #include "wire/version.hpp"
@@ -274,6 +275,10 @@ struct Reach {
   std::optional<Usage> usage{};  ///< of the sender
   std::uint64_t lost_rows{};     ///< recently found by the sender
   std::vector<PartitionId> recovering{};
+  std::string limitation{};  ///< why the sender cannot take part in every quorum, such as "is stopping"
+  Epoch epoch{};
+  std::optional<Settings> settings{};
+  std::uint64_t survey{};  ///< numbers a question; the reply repeats it
   friend bool operator==(const Reach&, const Reach&) = default;
 };
 /// The sender's recent commit latency (node/slow_disks.hpp).

@@ -11,6 +11,7 @@
 #include "base/hash.hpp"
 #include "base/ids.hpp"
 #include "wire/request.hpp"
+#include "wire/usage.hpp"
 #include "wire/version.hpp"
 
 /// The messages about rings, how they are founded, decided and changed: part of wire::Message.
@@ -48,6 +49,7 @@ struct FoundingProbeReply {
   Address peer;
   Version speaks{oldest_version};
   std::string machine{};
+  bool expects_cluster{};  ///< it has heard of a cluster, or will found one before the node that asks
   friend bool operator==(const FoundingProbeReply&, const FoundingProbeReply&) = default;
 };
 struct FoundingPropose {
@@ -148,6 +150,8 @@ struct JoinAsk {
   bool at_once{};  ///< without waiting for an operator's word
   Version speaks{oldest_version};
   std::string machine{};
+  bool announces_name{};  ///< `peer` is the present address of a host name
+  std::optional<Usage> usage{};
   friend bool operator==(const JoinAsk&, const JoinAsk&) = default;
 };
 /// "Ask to join": to an address that an operator has named. With members who may be asked.

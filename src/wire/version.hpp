@@ -23,6 +23,8 @@ inline constexpr Version newest_version = 5;
 inline constexpr Version policy_version = 4;
 /// Nodes that speak this version keep retry records.
 inline constexpr Version retry_record_version = 5;
+/// Nodes that speak this version report whether they are recovering.
+inline constexpr Version health_version = 5;
 /// Nodes that speak this version can decode a ring with incarnations.
 inline constexpr Version incarnation_version = 5;
 

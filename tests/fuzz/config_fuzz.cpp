@@ -18,7 +18,7 @@ void check_bounds(const Settings& settings) {
   ensure(settings.node.name.size() <= 64 && settings.node.zone.size() <= 64, "a name over its bound");
   ensure(!settings.node.data_dir.empty(), "no data directory");
   ensure(settings.node.weight >= 1 && settings.node.weight <= 1000, "a weight out of bounds");
-  ensure(settings.cluster.replicas >= 1 && settings.cluster.replicas <= 16, "replicas out of bounds");
+  ensure(settings.cluster.replicas != 0U && settings.cluster.replicas <= 16U, "replicas out of bounds");
   ensure(settings.cluster.partitions != 0U && settings.cluster.partitions.value_or(1) <= 4096,
          "partitions out of bounds");
   ensure(settings.quorum.timeout >= 10ms && settings.quorum.timeout <= 10min, "a time-out out of bounds");

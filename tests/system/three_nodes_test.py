@@ -108,7 +108,10 @@ class ThreeNodes(harness.SystemTest):
 
     def test_a_node_of_another_cluster_is_refused_with_words(self):
         first = self.lone_node("first")
-        second = self.node("second", cluster__seeds=first.peer, cluster__init="true").start("ready:")
+        second = self.node("second", cluster__init="true").start("ready:")
+        second.stop()
+        second.settings["cluster.seeds"] = first.peer
+        second.start("ready:")
         self.wait_until(lambda: "two clusters never talk" in first.log_text() + second.log_text())
 
     def test_a_node_whose_seed_is_a_name_joins_there_and_founds_nothing(self):

@@ -39,7 +39,9 @@ port::ChangeRequest read_change(Arguments& arguments, const Options& options, Ki
           .dry_run = arguments.flag(protocol::dry_run),
           .force = kind == Kind::remove && arguments.flag(protocol::force),
           .timeout = options.timeout,
-          .allow_skew = arguments.flag(protocol::allow_skew)};
+          .allow_skew = arguments.flag(protocol::allow_skew),
+          .skip_checks = arguments.flag(protocol::skip_checks),
+          .replicas = static_cast<std::uint32_t>(arguments.number(protocol::replica_count))};
 }
 
 template <Kind kind>
@@ -52,6 +54,11 @@ Action decode_replace(Arguments& arguments, Options& options) {
   for (const Option* node : {&protocol::old_node, &protocol::new_node})
     request.nodes.push_back(read_node(arguments, arguments.bytes(*node)));
   return op::Direct{std::move(request)};
+}
+
+Action decode_can_stop(Arguments& arguments, Options&) {
+  return op::Direct{
+      port::CanStopRequest{read_nodes(arguments, protocol::nodes), arguments.flag(protocol::allow_outage)}};
 }
 
 /// A forced removal of nobody.
@@ -87,6 +94,8 @@ std::span<const Handler> change_handlers() {
       {protocol::method("cluster.leave"), decode_change<Kind::leave>},
       {protocol::method("cluster.remove"), decode_change<Kind::remove>},
       {protocol::method("cluster.relabel"), decode_change<Kind::relabel>},
+      {protocol::method("cluster.replicas"), decode_change<Kind::replicas>},
+      {protocol::method("cluster.can_stop"), decode_can_stop},
       {protocol::method("cluster.abort"), decode_change<Kind::abort>},
       {protocol::method("cluster.replace"), decode_replace},
       {protocol::method("cluster.recover"), decode_recover},

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "node/report/node_names.hpp"
+#include "node/safety/can_stop.hpp"
 
 namespace starling::node {
 
@@ -33,7 +34,7 @@ port::ChangeStatus change_of(const Cluster& cluster, const ring::Ring& ring, Ins
   const auto& moving = ring.moving_partitions();
   change.moving = static_cast<std::uint32_t>(moving.size());
   for (const PartitionId partition : moving)
-    if (const auto node = ring.newcomer(partition)) ++newcomers[*node];
+    for (const NodeId node : ring.fetchers(partition)) ++newcomers[node];
   const auto own = report_change(cluster, cluster.view(now));
   for (const auto& [node, partitions] : newcomers) {
     auto& newcomer = change.newcomers.emplace_back(newcomer_of(cluster, node, ring, own));
@@ -72,7 +73,8 @@ std::set<NodeId> awaited_and_gone(const Cluster& cluster) {
 std::optional<port::Problem> blocked_by_recovery(const Cluster& cluster, Instant now) {
   const ring::Ring& ring = cluster.ring();
   std::set<NodeId> down;
-  for (const auto& [recovering, partitions] : cluster.reaches.recovering(cluster.boot.node, now))
+  const Impairments impairments = cluster.impairments(now);
+  for (const auto& [recovering, partitions] : impairments.recovering)
     for (const PartitionId partition : ring.moving_partitions())
       for (const NodeId node : ring.preference_list(partition))
         if (partitions.contains(partition) && !cluster.membership.reachable(node) &&
@@ -84,9 +86,23 @@ std::optional<port::Problem> blocked_by_recovery(const Cluster& cluster, Instant
       "start kvnode there again. If it is lost for good, run 'kvcli cluster abort', and then remove it"};
 }
 
+/// Names the reachable members without which the next change would cost a partition its quorum.
+std::optional<port::Problem> blocked_by_impaired(const Cluster& cluster, Instant now) {
+  const Impairments impairments = cluster.impairments(now);
+  std::set<NodeId> nodes = impairments.members();
+  std::erase_if(nodes, [&](NodeId node) {
+    return impairments.down.contains(node) || !cluster.conductor.awaited().contains(node);
+  });
+  if (nodes.empty() || !cluster.ring().settled()) return std::nullopt;
+  return port::Problem{
+      "the next change of the ring cannot begin while " + describe_impaired(cluster, impairments, nodes),
+      "keys would lose their quorum, so it has to wait"};
+}
+
 void add_stall(const Cluster& cluster, Instant now, port::StatusReply& status) {
   const auto gone = awaited_and_gone(cluster);
   if (!status.change) {
+    if (auto blocked = blocked_by_impaired(cluster, now)) status.problems.push_back(*std::move(blocked));
     if (!gone.empty())
       status.problems.push_back(
           {fmt::format("the next change of the ring cannot begin: it waits for {}", names_of(cluster.membership, gone)),
@@ -117,7 +133,8 @@ void add_estranged(const Cluster& cluster, port::StatusReply& status) {
 }  // namespace
 
 std::string why_not_begun(const Cluster& cluster, Instant now) {
-  if (const auto blocked = blocked_by_recovery(cluster, now)) return blocked->what + ": " + blocked->advice;
+  for (const auto& blocked : {blocked_by_recovery(cluster, now), blocked_by_impaired(cluster, now)})
+    if (blocked) return blocked->what + ": " + blocked->advice;
   const auto gone = awaited_and_gone(cluster);
   if (const auto& awaited = cluster.conductor.awaited(); gone.empty() && !awaited.empty() && cluster.ring().settled())
     return "the change begins once the members have deleted the partitions that they handed over earlier";

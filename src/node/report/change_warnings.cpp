@@ -6,6 +6,7 @@
 
 #include "node/report/node_names.hpp"
 #include "node/report/placement_status.hpp"
+#include "node/safety/change_checks.hpp"
 
 namespace starling::node {
 
@@ -34,10 +35,12 @@ std::vector<std::string> warnings_on(const Cluster& cluster, Kind kind, const to
                         "To keep it, run 'kvcli cluster abort' while the change is in its first stage",
                         name_of(cluster.membership, node)));
   const ring::Ring& ring = cluster.ring();
-  const std::size_t left =
-      ring.members().size() + intent.come.size() - std::min(intent.go.size(), ring.members().size());
+  const std::size_t left = members_staying(ring, intent);
   if (left > 0 && left < ring.members().size() && left < ring.replicas())
     warnings.push_back(on_few_members(left, ring.replicas()));
+  if (intent.replicas == 1) warnings.emplace_back("with 1 replica, the loss of any node loses its keys");
+  if (intent.replicas == 2)
+    warnings.emplace_back("with 2 replicas, reads and writes at a majority fail for some keys while any node is down");
   if (auto warning = deferred_machine_warning(cluster, intent.come)) warnings.push_back(*std::move(warning));
   return warnings;
 }

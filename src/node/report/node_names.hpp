@@ -38,5 +38,14 @@ std::string names_of(const membership::Membership& membership, const auto& nodes
 /// Finds a node by name, id or peer address, or else by host name. Fails with `not_found` and the nearest known name,
 /// or with `invalid` if two nodes match.
 Result<NodeId> find_node(const port::NodeName& name, const std::vector<Named>& known);
+/// The same, but among several matches takes the one that is `preferred`.
+Result<NodeId> find_node(const port::NodeName& name, const std::vector<Named>& known, const auto& preferred) {
+  const auto found = find_node(name, known);
+  if (found || found.error().code != ErrorCode::invalid) return found;
+  std::vector<Named> fewer = known;
+  std::erase_if(fewer, [&](const Named& one) { return !preferred(one.node); });
+  const auto better = find_node(name, fewer);
+  return better ? better : found;
+}
 
 }  // namespace starling::node

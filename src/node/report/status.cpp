@@ -17,27 +17,6 @@ std::string title(const wire::MemberUpdate& member) {
   return fmt::format("node '{}' ({})", member.name, to_string(member.peer));
 }
 
-void count_partitions(const StatusSource& source, port::StatusReply& status) {
-  for (std::uint32_t p = 0; p < source.ring->partitions(); ++p) {
-    const PartitionId partition{static_cast<std::uint16_t>(p)};
-    const auto serves = [&](NodeId node) {
-      const auto lacking = source.recovering.find(node);
-      return source.peers.reachable(node) &&
-             (lacking == source.recovering.end() || !lacking->second.contains(partition));
-    };
-    const auto list = source.ring->preference_list(partition);
-    const auto serving = static_cast<std::size_t>(std::ranges::count_if(list, serves));
-    const auto refuses_writes = [&](std::span<const NodeId> written) {
-      const auto is_up = [&](NodeId node) { return source.peers.reachable(node); };
-      return 2 * std::ranges::count_if(written, is_up) <= std::ssize(written);
-    };
-    if (serving < list.size() / 2 + 1 || std::ranges::any_of(source.ring->write_lists(partition), refuses_writes))
-      ++status.partitions_below_quorum;
-    else if (serving < list.size())
-      ++status.partitions_degraded;
-  }
-}
-
 /// Returns the member's name if that is unique, and else its id.
 std::string name_in_commands(const wire::MemberUpdate& member, const std::vector<port::MemberInfo>& all) {
   const auto has_name = [&](const port::MemberInfo& other) { return other.update.name == member.name; };
@@ -47,6 +26,12 @@ std::string name_in_commands(const wire::MemberUpdate& member, const std::vector
 std::optional<port::Problem> problem_of(const port::MemberInfo& member, const StatusSource& source) {
   const auto& update = member.update;
   if (!member.in_ring || member.self) return std::nullopt;
+  if (source.succeeded.contains(update.node))
+    return port::Problem{title(update) + " is down, and a node with an empty data directory waits to take over",
+                         "that begins automatically, unless this status names an obstacle"};
+  if (source.ring->find(update.node)->standing == ring::Standing::leaving && update.state >= wire::MemberState::dead)
+    return port::Problem{title(update) + " is down, and its partitions are being copied from their other replicas",
+                         "follow that with 'kvcli cluster status --wait'"};
   const auto has_its_address = [&](const port::MemberInfo& other) {
     return update.peer && other.update.peer == update.peer && other.update.state == wire::MemberState::alive;
   };
@@ -74,8 +59,8 @@ std::optional<port::Problem> problem_of(const port::MemberInfo& member, const St
   if (!source.peers.reachable(update.node))
     return port::Problem{title(update) + " is alive but this node has no connection to it",
                          "check the network and firewalls between the two nodes' peer addresses, TCP as well as UDP"};
-  const auto lacking = source.recovering.find(update.node);
-  if (lacking == source.recovering.end()) return std::nullopt;
+  const auto lacking = source.impairments.recovering.find(update.node);
+  if (lacking == source.impairments.recovering.end()) return std::nullopt;
   return recovering_problem(lacking->second.size(), title(update));
 }
 
@@ -121,7 +106,7 @@ std::optional<port::Problem> minority_problem(const ring::Ring& ring, const std:
 /// A cluster that was founded with few members is meant so.
 std::optional<port::Problem> few_replicas_problem(const ring::Ring& ring) {
   const std::size_t replicas = ring.preference_list({0}).size();
-  if (!ring.has_moved() || replicas >= ring.replicas()) return std::nullopt;
+  if (!ring.has_moved() || ring.voters().size() >= ring.replicas()) return std::nullopt;
   return port::Problem{
       fmt::format(
           "each key is on {} instead of {} nodes, because there are no more members: {}", replicas, ring.replicas(),
@@ -143,7 +128,8 @@ std::optional<port::Problem> downgrade_problem(const port::MemberInfo& member, c
 
 void add_partition_problems(bool recovering, port::StatusReply& status) {
   const std::string advice =
-      recovering ? "start any node that is down, and let the recovery end" : "start the nodes named above again";
+      recovering ? "start any node that is down, and let the recovery end"
+                 : "follow the advice on the nodes named above, and stop no other node meanwhile";
   if (status.partitions_below_quorum > 0)
     status.problems.push_back(
         {fmt::format("{} of {} partitions have fewer than a majority of their replicas {} at quorum fail there",
@@ -201,7 +187,11 @@ port::StatusReply make_status(StatusSource source) {
     status.upgrade_pending = !source.ring->policy().incarnations;
     status.replicas = source.ring->replicas();
     status.partitions = source.ring->partitions();
-    count_partitions(source, status);
+    source.impairments.down = unreachable_members(*source.ring, source.peers);
+    const Quorums quorums = count_quorums(*source.ring, source.impairments);
+    status.partitions_below_quorum = quorums.lost.partitions;
+    status.partitions_degraded = quorums.degraded;
+    status.failures_tolerated = quorums.failures_tolerated;
     if (auto cut = minority_problem(*source.ring, source.members, source.peers))
       status.problems.push_back(std::move(*cut));
     for (const auto& member : source.members)
@@ -210,7 +200,7 @@ port::StatusReply make_status(StatusSource source) {
       if (auto problem = unsteady_problem(member, source)) status.problems.push_back(std::move(*problem));
     for (const auto& member : source.members)
       if (auto problem = downgrade_problem(member, *source.ring)) status.problems.push_back(std::move(*problem));
-    add_partition_problems(!source.recovering.empty(), status);
+    add_partition_problems(!source.impairments.recovering.empty(), status);
     if (auto few = few_replicas_problem(*source.ring)) status.problems.push_back(std::move(*few));
   }
   status.members = std::move(source.members);

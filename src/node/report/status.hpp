@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "node/safety/quorums.hpp"
 #include "port/client.hpp"
 #include "port/peers.hpp"
 #include "ring/ring.hpp"
@@ -20,7 +21,8 @@ struct StatusSource {
   std::string waiting;
   bool disk_full{};
   std::map<NodeId, std::size_t> breaks{};  ///< members whose connection breaks again and again, and how often lately
-  std::map<NodeId, std::set<PartitionId>> recovering{};
+  Impairments impairments{};               ///< `down` follows from `peers`
+  std::set<NodeId> succeeded{};            ///< members from which an empty node waits to take over
 };
 
 /// Everybody in gossip or in the ring, sorted by id. A member of the ring that nobody has heard of

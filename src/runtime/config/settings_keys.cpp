@@ -166,8 +166,8 @@ std::vector<Key> cluster_keys() {
           "cluster.init",
           ChoiceForm<InitMode>{{"auto", InitMode::automatic}, {"true", InitMode::always}, {"false", InitMode::never}},
           [](auto& s) -> auto& { return s.cluster.init; },
-          "Whether a new node creates a cluster of one. \"auto\": only if it has no seeds. true: always. false: never; "
-          "it waits for `kvcli cluster join` or `kvcli cluster init`."),
+          "Whether a new node creates a cluster of one. \"auto\": only if it has no seeds. true: also if all seeds "
+          "answer that they are in none. false: never; it waits for `kvcli cluster join` or `kvcli cluster init`."),
       key(
           "cluster.join", ChoiceForm<bool>{{"auto", true}, {"manual", false}},
           [](auto& s) -> auto& { return s.cluster.join_at_once; },
@@ -178,7 +178,8 @@ std::vector<Key> cluster_keys() {
           "Peer addresses through which this node finds the cluster. Host names are resolved periodically.")),
       key(
           "cluster.replicas", NumberForm{1, 16}, [](auto& s) -> auto& { return s.cluster.replicas; },
-          "The replication factor of a cluster created on this node. It cannot be changed later."),
+          "The replica count of a cluster created on this node; 3 if unset. `kvcli cluster replicas` changes it later.",
+          "3"),
       key(
           "cluster.partitions", NumberForm{1, ring::partitions_max},
           [](auto& s) -> auto& { return s.cluster.partitions; },

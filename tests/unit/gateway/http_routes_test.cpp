@@ -73,6 +73,9 @@ TEST_CASE("a node that runs and does not serve is alive and not ready") {
   client.send(request("GET /readyz"));
   status.ready = true;
   CHECK(status_of(client.answer_with(status)) == 200);
+  client.send(request("GET /readyz"));
+  status.unready = "it is recovering";
+  CHECK(status_of(client.answer_with(status)) == 503);
 }
 
 TEST_CASE("an address that is none says where things are") {

@@ -27,7 +27,8 @@ std::map<std::string, Names> expected_callers() {
       {"kv.upload_begin kv.upload_write kv.upload_find kv.upload_commit kv.upload_abort", "writer write_all"},
       {"backup.read backup.write backup.get backup.put backup.atomic_put user.list", "backup"},
       {"cluster.members cluster.status node.stats repair.status uploads.list node.metrics node.documents", "monitor"},
-      {"cluster.relabel cluster.recover", ""},
+      {"cluster.can_stop", "monitor"},
+      {"cluster.relabel cluster.recover cluster.replicas", ""},
       {"cluster.init cluster.join cluster.leave cluster.remove cluster.replace cluster.abort cluster.plan", ""},
       {"cluster.finish_upgrade repair.now uploads.abort uploads.sweep bucket.set", ""},
       {"user.add user.grant user.revoke user.rotate user.remove", ""}};

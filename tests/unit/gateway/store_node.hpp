@@ -60,6 +60,7 @@ struct StoreNode {
   static port::InitReply canned(const port::InitRequest&) { return {}; }
   static port::RepairStatusReply canned(const port::RepairStatusRequest&) { return {}; }
   static port::RepairNowReply canned(const port::RepairNowRequest&) { return {}; }
+  static port::CanStopReply canned(const port::CanStopRequest&) { return {}; }
   static port::ChangeReply canned(const port::ChangeRequest&) { return {}; }
   static port::BackupReply canned(const port::BackupScanRequest&) { return {}; }
   static port::BackupReply canned(const port::BackupGetRequest&) { return {}; }

@@ -28,7 +28,8 @@ struct WatchedCluster {
     port::Outbox out;
     for (int i = 0; i < times; ++i)
       watch.poll(
-          *ring, peers, [](NodeId node) { return "n" + std::to_string(node.value); }, out);
+          *ring, {unreachable_members(*ring, peers)}, [](NodeId node) { return "n" + std::to_string(node.value); },
+          out);
     std::vector<port::Notice> notices;
     for (const auto& effect : out.effects()) notices.push_back(std::get<port::Notice>(effect));
     return notices;
@@ -78,10 +79,10 @@ TEST_CASE("a connection that is made anew is no lost quorum") {
 TEST_CASE("it is told again when more partitions are lost, and not when fewer are") {
   WatchedCluster cluster(5);
   cluster.peers.gone = {{2}, {3}};
-  const auto some = lost_quorums(*cluster.ring, cluster.peers);
+  const auto some = count_quorums(*cluster.ring, {cluster.peers.gone}).lost;
   REQUIRE(some.partitions > 0);
   REQUIRE(some.partitions < 16);
-  CHECK(some.missing == std::vector<NodeId>{{2}, {3}});
+  CHECK(some.missing == std::set<NodeId>{{2}, {3}});
   CHECK(cluster.poll(3).size() == 1);
   cluster.peers.gone.insert({4});
   const auto more = cluster.poll(3);

@@ -114,9 +114,9 @@ TEST_CASE_FIXTURE(Cluster, "a recovering replica is named, and counts toward no 
   lose(3, wire::MemberState::dead);
   StatusSource source{&*ring, list_members(gossip, &*ring, {1}), peers, {}};
   for (PartitionId partition : ring->partitions_of({3}))
-    if (ring->owns({4}, partition)) source.recovering[{4}].insert(partition);
+    if (ring->owns({4}, partition)) source.impairments.recovering[{4}].insert(partition);
   const auto reply = make_status(source);
-  CHECK(reply.partitions_below_quorum == source.recovering.at({4}).size());
+  CHECK(reply.partitions_below_quorum == source.impairments.recovering.at({4}).size());
   CHECK(says(reply, "partitions of node 'n4'"));
 }
 

@@ -65,6 +65,11 @@ TEST_CASE("nor in a series of changes") {
     CHECK(loss_in(lists) == "");
 }
 
+TEST_CASE("nor while the replica count changes by two, or returns after an abort") {
+  for (const char* lists : {"abc abcd abcde", "abcde bcde cde", "a ab abc! b", "abc bc c! abc"})
+    CHECK(loss_in(lists) == "");
+}
+
 TEST_CASE("nor if a change is given up and made again") {
   for (const char* lists : {"abc abd! abd", "abc abd! abe", "ab abc! abc", "abc bc! bc"}) CHECK(loss_in(lists) == "");
 }

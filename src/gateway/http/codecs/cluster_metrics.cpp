@@ -38,7 +38,11 @@ std::string name_of_peer(const RepairStatusReply::Peer& peer) {
 }  // namespace
 
 void append_metrics(std::vector<Metric>& metrics, const port::StatusReply& status) {
-  metrics.push_back(port::gauge("starling_ready", "1 while this node serves.", status.ready ? 1 : 0));
+  metrics.push_back(port::gauge("starling_ready", "1 while /readyz succeeds.", status.passes_probe() ? 1 : 0));
+  if (status.failures_tolerated)
+    metrics.push_back(port::gauge("starling_failures_tolerated",
+                                  "Further replicas that any key can lose and keep its quorum.",
+                                  number(*status.failures_tolerated)));
   metrics.push_back(port::gauge("starling_problems", "So many things keep the cluster from being all well.",
                                 number(status.problems.size())));
   metrics.push_back(
@@ -46,7 +50,7 @@ void append_metrics(std::vector<Metric>& metrics, const port::StatusReply& statu
   metrics.push_back(port::gauge("starling_ring_changing", "1 while the ring changes.", status.change ? 1 : 0));
   metrics.push_back(members_by_state(status));
   metrics.push_back({"starling_partitions_short",
-                     "Partitions with replicas that cannot be reached.",
+                     "Partitions with replicas that are unreachable or recovering.",
                      Metric::Type::gauge,
                      {{{{"left", "majority"}}, number(status.partitions_degraded)},
                       {{{"left", "minority"}}, number(status.partitions_below_quorum)}}});

@@ -83,8 +83,8 @@ class DocumentCodec final : public Codec {
     if (endpoint_.route->format == Format::openapi) return {200, "application/json", Bytes(openapi)};
     const auto* status = std::get_if<port::StatusReply>(&outcome);
     if (status == nullptr) return text(200, "ok");
-    if (status->ready) return text(200, "ready");
-    std::string why = "not ready";
+    if (status->passes_probe()) return text(200, "ready");
+    std::string why = status->unready.empty() ? "not ready" : "not ready: " + status->unready;
     for (const port::Problem& problem : status->problems) why += fmt::format("\n{}: {}", problem.what, problem.advice);
     return text(503, why);
   }

@@ -5,10 +5,12 @@ const names = nodes => listed(nodes.map(node => node.name));
 const are = (nodes, one, many) => (nodes.length === 1 ? one : many);
 
 /// What clients notice while replicas are away.
-function served({ partitions, partitions_below_quorum: below, partitions_degraded: degraded }) {
+function served({ partitions, partitions_below_quorum: below, partitions_degraded: degraded, failures_tolerated }) {
   if (below === partitions) return "Until then reads and writes at a majority fail.";
   if (below > 0) return `Until then reads and writes at a majority fail for ${Math.ceil(100 * below / partitions)} % of the keys.`;
-  return degraded > 0 ? "Every key can still be read and written: a majority of its replicas is there." : "";
+  if (degraded === 0) return "";
+  return "Every key can still be read and written: a majority of its replicas is there." +
+    (failures_tolerated === 0 ? " Stop no other node." : "");
 }
 
 function verdictOf(status, nodes) {
@@ -36,7 +38,7 @@ function verdictOf(status, nodes) {
   if (first) return { tone, headline: sentence(first.what), lead: sentence(first.advice) };
   if (status.change) return { tone: "busy", ...changeInWords(status.change, nodes) };
   if (status.warnings)
-    return { tone: "warn", headline: "All nodes serve. Check the placement.", lead: status.warnings.map(sentence).join(" ") };
+    return { tone: "warn", headline: "All nodes serve. Check the placement and settings.", lead: status.warnings.map(sentence).join(" ") };
   const copies = Math.min(status.replicas, nodes.length);
   return { tone: "good", headline: "All is well. There is nothing to do.",
     lead: nodes.length === 1 ? "This node is a cluster of its own: others can join it." :

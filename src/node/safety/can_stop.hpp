@@ -1,0 +1,24 @@
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "node/safety/quorums.hpp"
+#include "port/client.hpp"
+
+/// The two answers that a rolling restart goes by: whether a node may stop, and whether it is back.
+namespace starling::node {
+
+struct Cluster;
+
+/// Judges a stop by the reports of a survey that has just ended. Returns a CanStopReply, or a Failure for a wrong name.
+port::ClientReply judge_stop(const Cluster& cluster, const port::CanStopRequest& request, Instant now);
+
+/// Returns why this node fails its readiness probe, or an empty string. One other member that is down is no reason,
+/// or all nodes would fail together.
+std::string why_unready(const Cluster& cluster, const Impairments& impairments);
+
+/// Returns "node 'n2' is recovering and node 'n3' is unreachable". A node that is not impaired is a pending replica.
+std::string describe_impaired(const Cluster& cluster, const Impairments& impairments, const std::set<NodeId>& nodes);
+
+}  // namespace starling::node

@@ -1,0 +1,131 @@
+#include "node/safety/change_checks.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/words.hpp"
+#include "node/cluster.hpp"
+#include "node/placement.hpp"
+#include "node/report/node_names.hpp"
+#include "node/report/usage_problems.hpp"
+#include "node/safety/can_stop.hpp"
+#include "node/safety/settings.hpp"
+#include "ring/lineage.hpp"
+
+namespace starling::node {
+
+namespace {
+
+std::unexpected<Error> unsafe_change(std::string_view why) {
+  return fail(ErrorCode::invalid, fmt::format("{}. --skip-checks begins the change anyway", why));
+}
+
+}  // namespace
+
+std::size_t members_staying(const ring::Ring& ring, const topology::Intent& intent) {
+  const auto stays = [&](const ring::Member& member) {
+    return member.standing != ring::Standing::leaving && std::ranges::count(intent.go, member.id) == 0;
+  };
+  return intent.come.size() + static_cast<std::size_t>(std::ranges::count_if(ring.members(), stays));
+}
+
+ChangeCheck::ChangeCheck(const Cluster& cluster, topology::Intent intent, PartitionSize size)
+    : cluster_(&cluster), intent_(std::move(intent)), size_(size), members_expected_(intent_.come.size()) {
+  for (const ring::Member& member : cluster.ring().members())
+    if (std::ranges::count(intent_.go, member.id) == 0) ++members_expected_;
+}
+
+Result<> ChangeCheck::check_intent(Instant now) const {
+  if (intent_.replicas != 0) return check_replicas(now);
+  if (auto possible = check_sources(); !possible) return possible;
+  return check_other_changes();
+}
+
+Result<> ChangeCheck::operator()(const ring::Ring& begun, Instant now) const {
+  if (auto safe = check_intent(now); !safe) return safe;
+  // A receiver keeps the partitions that it hands over until later, so only its gains count.
+  const ring::Ring last = topology::series_from(begun, topology::away(cluster_->view(now))).back();
+  for (const ring::Member& member : last.members()) {
+    auto gained = last.partitions_of(member.id);
+    std::erase_if(gained, [&](PartitionId partition) { return cluster_->ring().owns(member.id, partition); });
+    if (auto fits = gained.empty() ? Result<>() : check_receiver(member.id, gained.size(), now); !fits) return fits;
+  }
+  return {};
+}
+
+Result<> ChangeCheck::check_sources() const {
+  std::vector<NodeId> down = intent_.go;
+  std::erase_if(down, [&](NodeId node) { return cluster_->membership.reachable(node); });
+  const auto [gone, incomplete] = ring::losses(cluster_->ring(), down);
+  if (gone + incomplete == 0) return {};
+  return fail(ErrorCode::unavailable,
+              fmt::format("{} partitions have a majority of their replicas on {}, so nobody can copy all their writes: "
+                          "start kvnode there again. If the disks are lost for good, see 'kvcli cluster remove NODE... "
+                          "--force --dry-run'",
+                          gone + incomplete, names_of(cluster_->membership, down)));
+}
+
+Result<> ChangeCheck::check_other_changes() const {
+  const ring::Ring& ring = cluster_->ring();
+  const auto is_alive = [&](NodeId node) { return cluster_->membership.reachable(node); };
+  const std::size_t staying = members_staying(ring, intent_);
+  if (intent_.swap || std::ranges::none_of(intent_.go, is_alive) || staying >= ring.replicas() ||
+      staying >= members_expected_)
+    return {};
+  return unsafe_change(
+      fmt::format("another member is leaving too, so each key would keep {} of its {} replicas: add a node first",
+                  staying, ring.replicas()));
+}
+
+Result<> ChangeCheck::check_replicas(Instant now) const {
+  const std::uint32_t wanted = intent_.replicas;
+  if (const std::size_t members = members_staying(cluster_->ring(), {}); wanted > members)
+    return unsafe_change(
+        fmt::format("{} replicas need as many members, and the cluster has {}: add nodes first", wanted, members));
+  if (const Impairments impairments = cluster_->impairments(now); !impairments.members().empty())
+    return fail(ErrorCode::unavailable, "the replica count can change only while all members are healthy, and " +
+                                            describe_impaired(*cluster_, impairments, impairments.members()));
+
+  for (const DefaultLevels& levels : default_levels(*cluster_, now)) {
+    if (levels.r.kind != QuorumLevel::Kind::number && levels.w.kind != QuorumLevel::Kind::number) continue;
+    const auto overlap = [&](std::size_t n) { return replicas_for(levels.r, n) + replicas_for(levels.w, n) > n; };
+    if (std::max(levels.r.number, levels.w.number) > wanted)
+      return unsafe_change(
+          fmt::format("{} ask for more replicas than {}: set them to \"quorum\" first", levels.source, wanted));
+    if (overlap(cluster_->ring().preference_list({0}).size()) && !overlap(wanted))
+      return unsafe_change(fmt::format("with {} replicas, {} would let reads miss writes: set them to \"quorum\" first",
+                                       wanted, levels.source));
+  }
+  return {};
+}
+
+Result<> ChangeCheck::check_receiver(NodeId node, std::uint64_t partitions, Instant now) const {
+  const std::string name = node_namer(*cluster_, now)(node);
+  const auto joiners = cluster_->joiners.waiting(cluster_->ring(), now);
+  std::optional<wire::Usage> usage;
+  if (const auto joiner = std::ranges::find(joiners, node, &wire::JoinAsk::node); joiner != joiners.end())
+    usage = joiner->usage;
+  else if (const wire::Reach* report = cluster_->reaches.report_of(node, now))
+    usage = report->usage;
+  else if (cluster_->membership.reachable(node) && cluster_->membership.speaks(node) > wire::oldest_version)
+    return fail(ErrorCode::not_ready, fmt::format("node '{}' has not reported its free space: try again", name));
+  if (!usage) return {};
+
+  // The margins are those below which the status reports a problem.
+  const std::uint64_t bytes = partitions * size_.bytes;
+  const std::uint64_t needed = bytes + (usage->data_bytes + bytes) / 10;
+  if (usage->disk_full || usage->disk_free_bytes.value_or(needed) < needed)
+    return unsafe_change(
+        fmt::format("node '{}' needs about {} of free disk space for its new partitions, and has {}: enlarge its disk, "
+                    "or add a node first",
+                    name, bytes_in_words(needed), usage->disk_full ? "none" : bytes_in_words(*usage->disk_free_bytes)));
+  usage->index_entries += partitions * size_.keys;
+  if (is_index_nearly_full(*usage))
+    return unsafe_change(fmt::format(
+        "node '{}' would hold about {} keys, and has memory for at most {}: give it more memory, or add a node first",
+        name, usage->index_entries, usage->index_capacity));
+  return {};
+}
+
+}  // namespace starling::node

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+
+#include "topology/intent.hpp"
+
+namespace starling::node {
+
+struct Cluster;
+
+/// An estimate from this node's own partitions.
+struct PartitionSize {
+  std::uint64_t bytes{};
+  std::uint64_t keys{};
+};
+
+/// Decides whether an ordered change is safe. It is made when the order arrives, and asked when the change is about to
+/// begin, because other changes can come between.
+class ChangeCheck {
+ public:
+  ChangeCheck(const Cluster& cluster, topology::Intent intent, PartitionSize size);
+
+  /// Fails if the change is unsafe, and with `not_ready` if that cannot be told yet.
+  Result<> operator()(const ring::Ring& begun, Instant now) const;
+  /// Does the checks that need no plan.
+  Result<> check_intent(Instant now) const;
+
+ private:
+  Result<> check_sources() const;
+  Result<> check_other_changes() const;
+  Result<> check_replicas(Instant now) const;
+  Result<> check_receiver(NodeId node, std::uint64_t partitions, Instant now) const;
+
+  const Cluster* cluster_;
+  topology::Intent intent_;
+  PartitionSize size_;
+  std::size_t members_expected_;  ///< afterwards, if no other member goes
+};
+
+/// Counts the members that stay after the intent, and after the leaves that are under way.
+std::size_t members_staying(const ring::Ring& ring, const topology::Intent& intent);
+
+}  // namespace starling::node

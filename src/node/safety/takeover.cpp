@@ -1,0 +1,97 @@
+#include "node/safety/takeover.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "node/cluster.hpp"
+#include "node/safety/can_stop.hpp"
+
+namespace starling::node {
+
+namespace {
+
+/// A host name, like that of a pod, may have had another IP address when the member ran.
+bool succeeds(const Cluster& cluster, const wire::JoinAsk& ask, NodeId member) {
+  const wire::MemberUpdate* known = cluster.membership.find(member);
+  if (known == nullptr || known->name != ask.name) return false;
+  return known->peer == ask.peer || (ask.announces_name && known->peer.port == ask.peer.port);
+}
+
+/// Counts the predecessor's partitions whose other complete replicas may lack a majority write.
+Shortfall lacking_sources(const ring::Ring& ring, NodeId predecessor, const Impairments& impairments) {
+  Shortfall lacking;
+  for (const PartitionId partition : ring.partitions_of(predecessor)) {
+    ring::PreferenceList absent = ring.owners(partition);
+    const std::size_t majority = replicas_for({}, absent.size());
+    std::erase_if(absent, [&](NodeId node) { return impairments.is_complete(node, partition); });
+    if (absent.size() < majority) continue;
+    ++lacking.partitions;
+    lacking.missing.insert(absent.begin(), absent.end());
+  }
+  lacking.missing.erase(predecessor);
+  return lacking;
+}
+
+std::optional<port::Problem> obstacle_to(const Cluster& cluster, const wire::JoinAsk& ask, NodeId predecessor,
+                                         Instant now) {
+  const ring::Ring& ring = cluster.ring();
+  const auto held = [&](std::string_view why, std::string advice) {
+    return port::Problem{
+        fmt::format("node '{}' has started with an empty data directory, and cannot take over its former "
+                    "place in the ring, because {}",
+                    ask.name, why),
+        std::move(advice)};
+  };
+  if (cluster.membership.reachable(predecessor))
+    return held("a member of that name still seems to run",
+                "wait a few seconds; if both run, give them different names");
+  if (!ask.at_once)
+    return held("it has cluster.join = \"manual\"",
+                fmt::format("run 'kvcli cluster replace {} {}'", to_string(predecessor), to_string(ask.node)));
+  if (!ring.settled() || ring.find(predecessor)->standing != ring::Standing::active)
+    return held("another change is under way", "wait; if that change waits for this node, run 'kvcli cluster abort'");
+
+  const Impairments impairments = cluster.impairments(now);
+  const auto voters = ring.voters();
+  const std::string remount = "start it with its former directory, which may only be unmounted";
+  if (2 * impairments.down.size() >= voters.size())
+    return held(
+        "no majority of the members is reachable",
+        remount + ", or start the others. If the directories are lost, see 'kvcli cluster remove --force --dry-run'");
+  const Shortfall lacking = lacking_sources(ring, predecessor, impairments);
+  if (lacking.partitions == 0) return std::nullopt;
+  return held(fmt::format("{} partitions could lose writes: {}", lacking.partitions,
+                          lacking.missing.empty() ? "they have no other replica"
+                                                  : describe_impaired(cluster, impairments, lacking.missing)),
+              remount +
+                  ", or start the other replicas. If the directories are lost, name all their members, by id, in one "
+                  "'kvcli cluster remove'");
+}
+
+}  // namespace
+
+std::vector<Takeover> takeovers(const Cluster& cluster, Instant now) {
+  std::vector<Takeover> found;
+  const auto members = cluster.ring().members();
+  for (const wire::JoinAsk& ask : cluster.joiners.waiting(cluster.ring(), now)) {
+    const auto member = std::ranges::find_if(members, [&](const auto& one) { return succeeds(cluster, ask, one.id); });
+    // Gossip knows only nodes that have been members.
+    if (member != members.end() && cluster.membership.find(ask.node) == nullptr &&
+        topology::may_join(ask, cluster.ring()))
+      found.push_back({ask, member->id, obstacle_to(cluster, ask, member->id, now)});
+  }
+  return found;
+}
+
+bool is_joiner_lost(const Cluster& cluster, Instant now) {
+  const auto members = cluster.ring().members();
+  if (std::ranges::count(members, ring::Standing::joining, &ring::Member::standing) != 1) return false;
+  const NodeId joiner = std::ranges::find(members, ring::Standing::joining, &ring::Member::standing)->id;
+  return !cluster.membership.reachable(joiner) &&
+         std::ranges::any_of(takeovers(cluster, now), [&](const Takeover& one) {
+           return one.successor.at_once && succeeds(cluster, one.successor, joiner);
+         });
+}
+
+}  // namespace starling::node
