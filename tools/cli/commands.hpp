@@ -42,6 +42,11 @@ struct RingArguments {
 struct StatusArguments {
   bool wait{};  ///< until no change of the ring is under way
 };
+struct CanStopArguments {
+  std::vector<std::string> nodes;
+  bool wait{};  ///< until it is safe
+  bool allow_outage{};
+};
 struct ChangeArguments {
   api::Change change;
   bool wait{};                    ///< until the ring is settled again
@@ -53,7 +58,8 @@ ExitCode status(Session& session, api::Client& client, const StatusArguments& ar
 ExitCode ring(Session& session, api::Client& client, const RingArguments& arguments);
 ExitCode cluster_init(Session& session, api::Client& client, const std::vector<std::string>& peers,
                       std::optional<std::uint32_t> expected_nodes);
-/// cluster plan, join, leave, remove, replace, abort.
+ExitCode can_stop(Session& session, api::Client& client, const CanStopArguments& arguments);
+/// cluster plan, join, leave, remove, replace, replicas, abort.
 ExitCode change_ring(Session& session, api::Client& client, const ChangeArguments& arguments);
 /// Shows how far the change has come that is under way, if there is one, until the ring is settled.
 ExitCode wait_until_settled(Session& session, api::Client& client);

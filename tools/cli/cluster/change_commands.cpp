@@ -89,7 +89,8 @@ ExitCode confirm_force(api::Client& client, const Session& session, const Change
 /// False for a node that is a member though it should be gone, or the other way round: the change was aborted.
 bool came_to_be(const api::Status& status, const std::string& node, bool member_expected) {
   const auto known = [&](const api::Member& member) { return is_named(member, node, status.members); };
-  const auto member = std::ranges::find_if(status.members, known);
+  auto member = std::ranges::find_if(status.members, [&](const api::Member& one) { return one.in_ring && known(one); });
+  if (member == status.members.end()) member = std::ranges::find_if(status.members, known);
   if (member == status.members.end() || member->in_ring == member_expected) return true;
   say(fmt::format(
       "kvcli: the ring is settled, and {} is {} member: the change was aborted, or another one came before it", node,
@@ -102,10 +103,25 @@ bool comes(const Change& change, std::size_t place) {
   return change.kind == Kind::join || (change.kind == Kind::replace && place == 1);
 }
 
-bool came_to_be(const api::Status& status, const Change& change) {
+bool came_to_be(const api::Status& status, const Change& change, const api::ChangeReport& begun) {
+  api::Status earlier = status;  // a successor may have the name of the member that it replaces
+  for (const auto& load : begun.loads)
+    if (load.after > 0) std::erase_if(earlier.members, [&](const api::Member& member) { return member.id == load.id; });
   bool all = true;
-  for (std::size_t i = 0; i < change.nodes.size(); ++i) all &= came_to_be(status, change.nodes[i], comes(change, i));
+  for (std::size_t i = 0; i < change.nodes.size(); ++i)
+    all &= came_to_be(comes(change, i) ? status : earlier, change.nodes[i], comes(change, i));
   return all;
+}
+
+ExitCode check_replica_count(api::Client& client, std::uint32_t wanted) {
+  const api::Result<api::RingInfo> ring = client.ring();
+  if (!ring) return report(ring.error());
+  const std::size_t reached = ring->assignment.empty() ? 0 : ring->assignment.front().size();
+  if (reached == wanted) return ExitCode::ok;
+  say(fmt::format("kvcli: each key has {} replicas instead of {}: the change was aborted, or waits for a node. See "
+                  "'kvcli status'",
+                  reached, wanted));
+  return ExitCode::error;
 }
 
 /// After Ctrl-C: the command ends, the change does not.
@@ -149,7 +165,8 @@ void tell_begun(const Session& session, const Change& change, const api::ChangeR
   tell_warnings(begun);
 }
 
-ExitCode wait_for_end(const Session& session, api::Client& client, const Change& change) {
+ExitCode wait_for_end(const Session& session, api::Client& client, const Change& change,
+                      const api::ChangeReport& begun) {
   std::fflush(stdout);
   std::vector<std::string> leaving;
   for (std::size_t i = 0; i < change.nodes.size(); ++i)
@@ -158,7 +175,8 @@ ExitCode wait_for_end(const Session& session, api::Client& client, const Change&
   if (!end) return report(end.error());
   if (!*end) return tell_interrupted();
   say(fmt::format("The ring is settled: ring {}.", (*end)->epoch));
-  return came_to_be(**end, change) ? ExitCode::ok : ExitCode::error;
+  if (change.kind == Kind::replicas) return check_replica_count(client, change.replicas);
+  return came_to_be(**end, change, begun) ? ExitCode::ok : ExitCode::error;
 }
 
 }  // namespace
@@ -179,7 +197,7 @@ ExitCode change_ring(Session& session, api::Client& client, const ChangeArgument
     return ExitCode::ok;
   }
   tell_begun(session, arguments.change, *report);
-  if (arguments.wait) return wait_for_end(session, client, arguments.change);
+  if (arguments.wait) return wait_for_end(session, client, arguments.change, *report);
   if (report->moving > 0) say("It continues in the background: watch it with 'kvcli cluster status --wait'.");
   return ExitCode::ok;
 }

@@ -101,7 +101,21 @@ void add_changes(const Builder& build, CLI::App& cluster) {
   auto replaced = change_of(Kind::replace);
   add_replaced(add_change(build, cluster, "replace", "Replace a member with a new node", replaced), replaced);
   add_change(build, cluster, "relabel", "Apply changed zones, machines and weights", change_of(Kind::relabel));
+  auto counted = change_of(Kind::replicas);
+  add_change(build, cluster, "replicas", "Change the number of replicas of each key", counted)
+      ->add_option("count", counted->change.replicas, std::string(protocol::replica_count.help))
+      ->check(CLI::Range(protocol::replica_count.min, protocol::replica_count.max))
+      ->required();
   add_change(build, cluster, "abort", "Undo the current change while it is in stage 1", change_of(Kind::abort));
+}
+
+void add_can_stop(const Builder& build, CLI::App& cluster) {
+  auto arguments = std::make_shared<CanStopArguments>();
+  CLI::App* command = build.command<CanStopArguments>(
+      cluster, "can-stop", "Tell whether every key keeps its quorum without these nodes", arguments, can_stop);
+  command->add_option("node", arguments->nodes, node_help)->required();
+  command->add_flag("--wait", arguments->wait, "Wait until it is safe");
+  tools::add_flag(*command, protocol::allow_outage, arguments->allow_outage);
 }
 
 void add_init(const Builder& build, CLI::App& cluster) {
@@ -136,6 +150,7 @@ void add_cluster_commands(const Builder& build) {
   CLI::App* cluster = add_group(build.app, "cluster", "Create a cluster, inspect it, change its members");
   add_init(build, *cluster);
   add_status(build, *cluster, "The same as 'status'");
+  add_can_stop(build, *cluster);
   add_changes(build, *cluster);
   add_recover(build, *cluster);
   add_upgrade(build, *cluster);

@@ -90,6 +90,7 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
               {"partitions", status.partitions},
               {"partitions_below_quorum", status.partitions_below_quorum},
               {"partitions_degraded", status.partitions_degraded},
+              {"failures_tolerated", json_of(status.failures_tolerated)},
               {"members", json_members(status.members)},
               {"change", json_of(status.change)},
               {"waiting", json_of(status.waiting)},
@@ -131,7 +132,9 @@ std::string service_in_words(const api::Status& status) {
 
 std::string replicas_in_words(const api::Status& status, const api::RingInfo& ring) {
   const std::size_t replicas = ring.assignment.empty() ? status.replicas : ring.assignment.front().size();
-  if (replicas >= status.replicas) return fmt::format("{} replicas of each key", status.replicas);
+  if (replicas == status.replicas) return fmt::format("{} replicas of each key", status.replicas);
+  if (ring.members.size() >= status.replicas)
+    return fmt::format("{} replicas of each key, on the way to {}", replicas, status.replicas);
   return fmt::format("{} of {} replicas of each key, until there are more members", replicas, status.replicas);
 }
 
