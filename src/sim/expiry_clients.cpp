@@ -16,11 +16,11 @@ constexpr std::int64_t turns_per_set = 12;
 
 }  // namespace
 
-void ExpiryClients::start(Instant until) {
+void ExpiryClients::start(Instant until, bool only_majorities) {
   began_ = world_.now();
   until_ = until;
   const Habits habits{.attempts = static_cast<std::uint32_t>(1 + random_.below(3))};
-  weak_percent_ = random_.chance(1, 3) ? 20 : 0;
+  weak_percent_ = random_.chance(1, 3) && !only_majorities ? 20 : 0;
   if (random_.chance(1, 3)) {
     const ring::PolicyChange change{.kind = ring::PolicyChange::Kind::set_bucket,
                                     .bucket = {.bucket = Bytes(latest_bucket), .replace = true}};

@@ -15,7 +15,7 @@ class ExpiryClients {
   ExpiryClients(World& world, Clients& clients, std::uint64_t seed)
       : world_(world), clients_(clients), random_(~seed * 29) {}
 
-  void start(Instant until);
+  void start(Instant until, bool only_majorities = false);
   /// Call it once the cluster has recovered. Checks that expired rows leave the disks, and reads every key.
   void verify(Duration within, Verdict& verdict);
 

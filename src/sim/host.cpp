@@ -10,7 +10,10 @@ namespace starling::sim {
 struct CarryOut {
   Host& host;
 
-  void operator()(port::SendMessage&& effect) { host.network_.send(host.index_, effect.to, effect.message); }
+  void operator()(port::SendMessage&& effect) {
+    ensure(effect.to != host.id(), "a message to itself would make a node give up its own requests");
+    host.network_.send(host.index_, effect.to, effect.message);
+  }
   void operator()(port::SendToAddress&& effect) { host.network_.send(host.index_, effect.to, effect.message); }
   void operator()(port::SendDatagram&& effect) {
     host.network_.send_datagram(host.index_, effect.to, std::move(effect.bytes));

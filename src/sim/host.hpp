@@ -37,6 +37,10 @@ class Host final : public Endpoint {
   void thaw();
   /// Listens elsewhere from the next start on.
   void move_to(Address peer) { config_.peer = peer; }
+  /// Returns the configuration for the next start.
+  node::Config& config() { return config_; }
+  /// Reports this usage from now until the process ends.
+  void set_usage(const wire::Usage& usage) { node_->set_usage(usage); }
   /// Names this zone and machine from the next start on.
   void label(std::string zone, std::string machine) {
     config_.zone = std::move(zone);

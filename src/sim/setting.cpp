@@ -66,6 +66,7 @@ void Setting::draw_changes(Random& random) {
 
 Workload Setting::draw_workload(Random& random) const {
   Workload load = Workload::draw(random);
+  if (only_majorities_) load.weak_percent = load.sloppy_percent = 0;
   load.think_max *= slowness;
   load.loyal_percent = loyal_percent;
   load.settled_percent = std::max(load.settled_percent, loyal_percent);

@@ -20,6 +20,11 @@ struct Setting {
   Setting(std::uint64_t seed, std::optional<std::size_t> founders, RingChanges wanted, bool always_backups = false,
           bool data_model = false);
 
+  /// Makes all reads and writes ask at least a majority.
+  void keep_to_majorities() {
+    node.read = {};
+    only_majorities_ = true;
+  }
   Workload draw_workload(Random& random) const;
 
   std::size_t hosts;  ///< that found the cluster
@@ -38,6 +43,8 @@ struct Setting {
 
  private:
   void draw_changes(Random& random);
+
+  bool only_majorities_{};
 };
 
 }  // namespace starling::sim

@@ -18,6 +18,7 @@
 #include "sim/file_clients.hpp"
 #include "sim/keys.hpp"
 #include "sim/ledger.hpp"
+#include "sim/maintenance.hpp"
 #include "sim/moves.hpp"
 #include "sim/recovery.hpp"
 #include "sim/rings.hpp"
@@ -31,7 +32,9 @@ constexpr Duration supervision_period = 1s;
 constexpr Duration watch_every = 50ms;
 
 Setting setting_of(const TrialConfig& config) {
-  Setting setting(config.seed, config.hosts, config.ring_changes, config.backups, config.data_model);
+  Setting setting(config.seed, config.hosts, config.maintenance ? RingChanges::always : config.ring_changes,
+                  config.backups, config.data_model || config.maintenance);
+  if (config.maintenance) setting.keep_to_majorities();
   setting.node.replicas = config.replicas;
   return setting;
 }
@@ -50,7 +53,7 @@ class Trial {
         spare_(world_.add_host().index()),
         forgetful_(world_.random().below(setting_.hosts)),
         reserves_(add_reserves()),
-        leaves_one_dead_(setting_.hosts >= can_miss_one && world_.random().chance(1, 4)),
+        leaves_one_dead_(!config.maintenance && setting_.hosts >= can_miss_one && world_.random().chance(1, 4)),
         workload_(setting_.draw_workload(world_.random())),
         clients_(world_, workload_, history_) {}
 
@@ -136,13 +139,16 @@ class Trial {
   Duration lasting() const { return config_.stop_after.value_or(length_of(config_)); }
 
   void break_things() {
-    result_.faults = draw();
+    if (config_.maintenance)
+      maintenance_.emplace(world_, conditions_, reserves_, plain_).start(world_.now() + lasting());
+    else
+      result_.faults = draw();
     for (const auto& [number, fault] : result_.faults) schedule(fault);
     clients_.start(world_.now() + lasting() + setting_.goes_on);
     if (setting_.backups) archivist_.start(world_.now() + lasting() + setting_.goes_on);
     if (setting_.files) files_.start(world_.now() + lasting());
     if (setting_.atomic) atomics_.start(world_.now() + lasting() + setting_.goes_on);
-    if (setting_.expiry) expiring_.start(world_.now() + lasting());
+    if (setting_.expiry) expiring_.start(world_.now() + lasting(), config_.maintenance);
     admins_.start(world_.now() + lasting());
     watch();
     if (setting_.supervised) supervise();
@@ -160,6 +166,7 @@ class Trial {
   void poll() {
     conditions_.poll();
     availability_.poll(world_);
+    if (maintenance_) maintenance_->poll();
   }
 
   void supervise() {
@@ -218,6 +225,7 @@ class Trial {
     result_.violations = recovery.violations();
     std::ranges::copy(end_.violations, std::back_inserter(result_.violations));
     if (!result_.violations.empty()) return;
+    if (maintenance_) maintenance_->verify();
     files_.verify();
     expiring_.verify(config_.recovery, plain_);
     admins_.verify(config_.recovery);
@@ -268,6 +276,7 @@ class Trial {
     std::ranges::move(atomic, std::back_inserter(all));
     if (!all.empty() && result_.story.empty())
       result_.story = story_of(atomics_.history(), all.front().ops, faults_in_order());
+    if (!all.empty() && maintenance_) result_.story += maintenance_->log();
     for (const Coverage& part : {ledger_.coverage(), of_history.coverage, plain_.coverage, atomic_.coverage})
       result_.coverage.add(part);
     result_.hosts = setting_.hosts;
@@ -368,6 +377,7 @@ class Trial {
   UserAdmins admins_{world_, config_.seed, plain_};
   AtomicWorkload atomics_{world_, config_.seed, atomic_};
   Availability atomic_availability_{conditions_, atomic_};
+  std::optional<Maintenance> maintenance_;
   std::map<std::size_t, Instant> rollbacks_;
   bool votes_lost_{};  ///< perhaps, to a rollback or copy that no node could detect
   struct Split {

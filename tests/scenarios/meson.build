@@ -23,6 +23,9 @@ foreach replicas : ['3', '5']
     '--data-model', '--ring-changes', 'always', '--replicas', replicas, '--nodes', replicas])
 endforeach
 
+test('maintenance', kvsim, args: ['--seeds', '30', '--maintenance'], suite: 'scenarios', timeout: 600)
+test('safety', executable('safety_scenarios', 'safety_scenario_test.cpp', dependencies: [sim, fmt, test_main]),
+  suite: 'scenarios', timeout: 600)
 test('atomic storms', executable('atomic_storms', 'atomic_storm_test.cpp', '../support/plant_from_environment.cpp',
   dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
 

@@ -26,6 +26,7 @@ struct Plan {
   bool backups{};
   bool data_model{};
   bool lost_state{};
+  bool maintenance{};
   std::uint32_t replicas = 3;
   bool minimize{};
   bool list_mutants{};
@@ -39,6 +40,7 @@ struct Plan {
             .backups = backups,
             .data_model = data_model,
             .lost_state = lost_state,
+            .maintenance = maintenance,
             .replicas = replicas,
             .only = only,
             .stop_after = stop_after};

@@ -3,9 +3,18 @@
 #include <algorithm>
 #include <array>
 
+#include "sim/trial.hpp"
+
 namespace starling::sim {
 
 namespace {
+
+std::vector<Violation> maintenance_seeds() {
+  std::vector<Violation> found;
+  for (std::uint64_t seed = 1; seed <= 20 && found.empty(); ++seed)
+    found = run_trial({.seed = seed, .engine = EngineKind::memory, .maintenance = true}).violations;
+  return found;
+}
 
 constexpr std::array all = std::to_array<PlantedHistory>({
     {Bug::seal_skipped, "reads", "two that missed the change read by lists that nobody writes to",
@@ -47,6 +56,8 @@ constexpr std::array all = std::to_array<PlantedHistory>({
     {Bug::forgotten_write_repeated, "retries", "all replicas restart before a retry", retry_after_all_restarted},
     {Bug::late_deadline_counts, "retries", "a frozen replica wakes with an attempt", expiring_put_at_frozen_replica},
     {Bug::late_overwrite_takes_unread, "retries", "a forwarded attempt is delayed", overwrite_in_delayed_connection},
+    {Bug::recovering_peer_counted, "quorum", "a node stops beside a restored one", maintenance_seeds},
+    {Bug::stop_judged_by_one_list, "quorum", "a node stops while the lists shrink", maintenance_seeds},
     {Bug::acted_on_first_look, "cost", "nothing goes wrong, but a way is slow", slow_way},
 });
 
