@@ -257,6 +257,53 @@ def replace(column):
     return change_ring(cluster, "replace", lost.name, node.peer, joins=node, leaves=lost)
 
 
+def start_empty(cluster, node, init):
+    """Moves a member to an empty volume as an orchestrator would, and waits for the takeover."""
+    cluster.kvcli("cluster", "can-stop", node.name, "--wait")
+    node.kill()
+    shutil.rmtree(node.data)
+    node.settings |= {"cluster.seeds": ",".join(other.peer for other in cluster.members), "cluster.join": "auto",
+                      "cluster.init": init}
+    node.throttle(False)
+    node.start("ready:")
+
+
+@event
+def empty_volumes(column):
+    """Each node in turn starts on an empty volume, the first with one of only two copies of a round."""
+    cluster = populated(column)
+    cluster.leave_one_behind()
+    for node in cluster.members:
+        start_empty(cluster, node, "auto")
+    cluster.await_settled()
+    cluster.await_contact()
+    return cluster
+
+
+@event
+def init_again(column):
+    """The founder loses its volume, and still has cluster.init = true."""
+    cluster = populated(column)
+    cluster.leave_one_behind()
+    start_empty(cluster, cluster.members[0], "true")
+    cluster.await_settled()
+    cluster.await_contact()
+    return cluster
+
+
+@event
+def replica_count(column):
+    """The count falls to one while a replica is behind. A setting of three is reported, and the advice is followed."""
+    cluster = populated(column, prepare=lambda node: node.settings.update({"cluster.replicas": 3}))
+    cluster.leave_one_behind()
+    change_ring(cluster, "replicas", 1)
+    with column.cell("reports"):
+        expect("kvcli cluster replicas 3" in cluster.kvcli("status", code=None).stdout, True, "the status advises")
+    cluster.compare_keys(cluster.members[2], "quorum")
+    cluster.kvcli("cluster", "replicas", 3, "--wait")
+    return cluster
+
+
 def flip_bytes(node, contents):
     """Damages each stored copy of these values."""
     missing = set(contents)
@@ -311,6 +358,27 @@ def rollback(column):
     snapshot.rename(node.data)
     node.flags = ["--restored"]
     cluster.start(node)
+    return cluster
+
+
+@event
+def stop_during_recovery(column):
+    """A restored node catches up slowly. The next node may stop only afterwards, and then nothing is missing."""
+    cluster = populated(column)
+    first, second, restored = cluster.members[:3]
+    restored.flags = ["--restored"]
+    cluster.stop(restored)
+    cluster.write_without_hints()
+    restored.throttle(True)
+    cluster.start(restored)
+    with column.cell("reports"):
+        for words, code in ((["cluster", "can-stop", second.name], 5), (["status"], 1)):
+            expect("recover" in cluster.kvcli(*words, node=first, code=code).stdout, True, f"{words} names it")
+    restored.throttle(False)
+    cluster.kvcli("cluster", "can-stop", second.name, "--wait")
+    cluster.stop(second)
+    cluster.verify()
+    cluster.start(second)
     return cluster
 
 
