@@ -114,6 +114,20 @@ groups:
           summary: "some copies at {{ $labels.instance }} have not been compared for hours"
           description: "'kvcli repair status' there names the replicas that could not be reached."
 
+      - alert: StarlingBackupLate
+        expr: starling_backup_age_seconds > 26 * 3600
+        for: 10m
+        annotations:
+          summary: "the last complete backup that {{ $labels.instance }} knows of is over a day old"
+          description: "Check the job that runs 'kvcli backup'."
+
+      - alert: StarlingNoBackup
+        expr: (starling_ready and starling_ready offset 26h) unless starling_backup_age_seconds
+        for: 10m
+        annotations:
+          summary: "{{ $labels.instance }} has run for a day and knows of no complete backup"
+          description: "Schedule 'kvcli backup', or remove this rule for a cache or a standby cluster."
+
       - alert: StarlingFewDescriptors
         expr: process_open_fds{job="starling"} > 0.8 * process_max_fds{job="starling"}
         for: 5m

@@ -47,7 +47,8 @@ struct AtomicValue {
 /// The result of a write. An applied put has the new version; one whose condition failed has the key's present state.
 struct AtomicWritten : AtomicValue {
   bool applied{};
-  bool other_kind{};  ///< a remove found no atomic key, but a plain key of that name, which remains
+  bool other_kind{};           ///< a remove found no atomic key, but a plain key of that name, which remains
+  std::uint64_t expires_ms{};  ///< the deadline behind `ttl`; only from the class Backup, since release 0.5.0
 };
 
 struct AtomicCount {

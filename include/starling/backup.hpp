@@ -19,7 +19,8 @@ struct StoredKey {
 };
 struct StoredPage {
   std::vector<StoredKey> items;
-  std::string cursor;  ///< of the next page; empty after the partition's last page
+  std::string cursor;                 ///< of the next page; empty after the partition's last page
+  std::vector<std::uint64_t> sums{};  ///< for each item, a hash of the ids of its values; none before release 0.5.0
 };
 struct StoredState {
   std::vector<std::string> states;
@@ -50,6 +51,22 @@ class Backup {
   /// to the key's; nodes before release 0.5.0 refuse them. Of the options, `if_version`, `keep_ttl` and `timeout`
   /// apply.
   void put_atomic(const AtomicItem& item, const AtomicOptions& options, Callback<AtomicWritten> then);
+
+  // Nodes before release 0.5.0 answer the next six with `unsupported`.
+
+  /// Returns an opaque summary of the partition from each replica read, by which an incremental backup finds changes.
+  void summarize(std::uint32_t partition, const ReadOptions& options, Callback<std::vector<std::string>> then);
+  /// Like read(), for the keys in some encoded token ranges. Atomic keys have their states.
+  void read_ranges(std::uint32_t partition, std::string_view ranges, std::string_view cursor,
+                   const ReadOptions& options, Callback<StoredPage> then);
+  /// Records a complete backup that began so long ago, for Status::backup_age.
+  Result<void> finished(std::chrono::milliseconds age, std::chrono::milliseconds timeout = {});
+  /// Deletes the values that WriteOptions::context covers.
+  void remove(std::string_view key, const WriteOptions& options, Callback<Written> then);
+  /// Returns the state of the item's key, as a put does whose condition failed.
+  void get_atomic(const AtomicItem& item, std::chrono::milliseconds timeout, Callback<AtomicWritten> then);
+  /// Deletes the item's key.
+  void remove_atomic(const AtomicItem& item, std::chrono::milliseconds timeout, Callback<AtomicWritten> then);
 
   struct Rewind {
     std::uint32_t value{1};  ///< from 1 to StoredKey::values

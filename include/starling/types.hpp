@@ -272,6 +272,7 @@ struct Status {
   bool upgrade_pending{};
   /// So many more replicas of any key can fail before it loses its majority. Absent before release 0.5.0.
   std::optional<std::uint32_t> failures_tolerated{};
+  std::optional<std::chrono::milliseconds> backup_age{};  ///< the time since the last complete backup began
 };
 
 struct NodeInfo {

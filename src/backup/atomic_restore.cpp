@@ -10,27 +10,52 @@ namespace starling::backup {
 namespace {
 
 struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
-  AtomicRestore(const Environment& job, Overwrite rule, api::AtomicItem item,
+  AtomicRestore(const Environment& job, RestoreRule how, api::AtomicItem item,
                 std::function<void(api::Result<Fate>)> then, std::function<void()> refused)
       : environment(job),
-        overwrite(rule),
+        rule(how),
         saved(std::move(item)),
         done(std::move(then)),
         receipts_refused(std::move(refused)) {}
 
+  void start() {
+    if (rule.mode == RestoreMode::exact && !saved.found()) return remove();
+    // Assumes that the key is absent: if it is not, the failed put returns its state.
+    if (!rule.dry_run) return apply({});
+    api::Backup(environment.client, 0)
+        .get_atomic(saved, environment.write_options().timeout,
+                    [self = shared_from_this()](const api::Result<api::AtomicWritten>& current) {
+                      current ? self->apply(*current) : self->done(current.error());
+                    });
+  }
+
+  void remove() {
+    if (rule.dry_run) return finish(Fate::removed);
+    api::Backup(environment.client, 0)
+        .remove_atomic(saved, environment.write_options().timeout,
+                       [self = shared_from_this()](const api::Result<api::AtomicWritten>& removed) {
+                         if (!removed) return self->done(removed.error());
+                         self->finish(removed->applied ? Fate::removed : Fate::none);
+                       });
+  }
+
   /// Decides by the key's state, and again if that has changed before the write.
-  void apply(const api::AtomicValue& current) {
+  void apply(const api::AtomicWritten& current) {
     // An expired value is written too, and never shown: it carries the version of a lease into the cluster.
-    if (!current.found()) return put(saved, {.if_version = 0}, Fate::written);
+    if (!current.found()) return put(saved, {.if_version = 0}, Fate::created);
+    if (expired && rule.mode == RestoreMode::exact) return put(saved, {}, Fate::removed);
     const bool older = current.version < saved.version;
     const bool same = current.value == saved.value;
-    if (!expired && (overwrite == Overwrite::always || (overwrite == Overwrite::if_older && older))) {
-      if (same && !older && environment.same_deadline(current.ttl, saved.expires_ms)) return finish(Fate::unchanged);
+    // Older nodes tell only the time left.
+    const bool equal = same && (current.expires_ms != 0 ? current.expires_ms == saved.expires_ms
+                                                        : environment.same_deadline(current.ttl, saved.expires_ms));
+    if (!expired && (rule.overwrites() || (rule.mode == RestoreMode::join && older))) {
+      if (equal && !older) return finish(Fate::unchanged);
       // A compare-and-set could lose against a busy counter for ever.
-      if (overwrite == Overwrite::always) return put(saved, {}, Fate::written);
-      return put(saved, {.if_version = current.version}, Fate::written);
+      if (rule.overwrites()) return put(saved, {}, Fate::changed);
+      return put(saved, {.if_version = current.version}, Fate::changed);
     }
-    const Fate fate = same ? Fate::unchanged : Fate::kept;
+    const Fate fate = equal ? Fate::unchanged : Fate::kept;
     if (!older) return finish(fate);
     api::AtomicItem raised{{current.value, saved.version + 1}, saved.key, saved.bucket};
     if (same) raised.receipts = saved.receipts;
@@ -38,6 +63,7 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
   }
 
   void put(const api::AtomicItem& item, api::AtomicOptions options, Fate fate) {
+    if (rule.dry_run) return finish(fate);
     if (++attempts > attempts_max)
       return done(api::Error{
           api::ErrorCode::overloaded, {}, "atomic key " + quote_key(saved.key) + " keeps changing: pause its writers"});
@@ -56,12 +82,12 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
     apply({});
   }
 
-  void finish(Fate fate) const { done(expired ? Fate::expired : fate); }
+  void finish(Fate fate) const { done(expired && fate != Fate::removed ? Fate::expired : fate); }
 
   static constexpr int attempts_max = 100;
 
   const Environment& environment;
-  Overwrite overwrite;
+  RestoreRule rule;
   api::AtomicItem saved;
   std::function<void(api::Result<Fate>)> done;
   std::function<void()> receipts_refused;
@@ -71,12 +97,11 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
 
 }  // namespace
 
-void restore_atomic(const Environment& environment, Overwrite overwrite, api::AtomicItem saved,
+void restore_atomic(const Environment& environment, RestoreRule rule, api::AtomicItem saved,
                     std::function<void(api::Result<Fate>)> done, std::function<void()> receipts_refused) {
-  // Assumes that the key is absent: if it is not, the failed put returns its state.
-  std::make_shared<AtomicRestore>(environment, overwrite, std::move(saved), std::move(done),
-                                  std::move(receipts_refused))
-      ->apply({});
+  saved.expires_ms = rule.deadline(saved.expires_ms);
+  std::make_shared<AtomicRestore>(environment, rule, std::move(saved), std::move(done), std::move(receipts_refused))
+      ->start();
 }
 
 }  // namespace starling::backup

@@ -8,17 +8,13 @@
 
 namespace starling::backup {
 
-/// When a saved value replaces another value of an atomic key.
-enum class Overwrite : std::uint8_t {
-  never,
-  if_older,  ///< only versions of one cluster are comparable
-  always,
-};
-
 /// Restores an atomic key by compare-and-set. Whatever its fate, the key's later versions exceed the saved one. Calls
 /// `done` on the client's thread. If the cluster refuses the receipts, calls `receipts_refused` there and writes the
 /// key without them.
-void restore_atomic(const Environment& environment, Overwrite overwrite, api::AtomicItem saved,
+///
+/// A join replaces a lower version, so it is only for a backup of the same cluster. In an exact restore, an item
+/// without a version stands for a key that the backup lacks.
+void restore_atomic(const Environment& environment, RestoreRule rule, api::AtomicItem saved,
                     std::function<void(api::Result<Fate>)> done, std::function<void()> receipts_refused = {});
 
 }  // namespace starling::backup

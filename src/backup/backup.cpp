@@ -35,7 +35,31 @@ Outcome<File> lock_directory(const std::string& directory) {
   return file;
 }
 
-Outcome<Metadata> start_backup(const std::string& directory, const api::RingInfo& ring) {
+/// Returns the chain that an incremental backup of this cluster continues.
+Outcome<Chain> load_base(const std::filesystem::path& directory, const api::RingInfo& ring) {
+  auto chain = load_chain(directory);
+  if (!chain) return chain;
+  const auto refuse = [&](const std::string& fault) {
+    return usage_error(fmt::format("{} {}, so nothing was saved: name another backup, or omit --incremental",
+                                   directory.string(), fault));
+  };
+  const Metadata& base = chain->front().metadata;
+  const auto& [root, full] = chain->back();
+  if (!base.finished()) return refuse("is unfinished");
+  if (base.cluster != ring.cluster_id || base.partitions != ring.assignment.size())
+    return refuse(
+        fmt::format("is a backup of cluster {}, but the node belongs to cluster {}", base.cluster, ring.cluster_id));
+  if (base.checksums.empty()) return refuse("was taken before release 0.5.0 and has no index");
+  // Its atomic keys may be older than its index says.
+  if (full.may_lack_writes() && full.r <= full.replicas / 2) return refuse("was read from a minority of the replicas");
+  const auto atomic = partition_path(root, atomic_file);
+  if (const auto sum = full.checksums.find(atomic.filename());
+      sum != full.checksums.end() && sum->second != last_checksum(atomic))
+    return refuse(fmt::format("needs {}, which is missing or damaged", atomic.string()));
+  return chain;
+}
+
+Outcome<Metadata> start_backup(const std::string& directory, const api::RingInfo& ring, const Chain& base) {
   std::error_code ignored;
   std::filesystem::remove(directory + "/backup.json.part", ignored);
   if (!std::filesystem::is_empty(directory, ignored))
@@ -47,10 +71,16 @@ Outcome<Metadata> start_backup(const std::string& directory, const api::RingInfo
                     .partitions = static_cast<std::uint32_t>(ring.assignment.size()),
                     .begun = format_utc(std::time(nullptr))};
   for (const api::Member& member : ring.members) metadata.members.push_back(member.name);
+  if (base.empty()) return metadata;
+  const auto& [path, older] = base.front();
+  metadata.format = incremental_format;
+  metadata.base = Metadata::Base{std::filesystem::relative(path, directory, ignored), older.begun, older.id()};
   return metadata;
 }
 
-Outcome<Metadata> resume_backup(const BackupOptions& options, const api::RingInfo& ring, Observer& observer) {
+/// Sets `base` to the chain with which the backup was begun.
+Outcome<Metadata> resume_backup(const BackupOptions& options, const api::RingInfo& ring, Chain& base,
+                                Observer& observer) {
   auto found = load_metadata(options.directory);
   if (!found) return found;
   const auto refuse = [&](const std::string& content, std::string_view alternative = "") {
@@ -62,8 +92,13 @@ Outcome<Metadata> resume_backup(const BackupOptions& options, const api::RingInf
     return refuse("an unfinished backup of another cluster, " + found->cluster);
   if (!options.resume && found->begun < format_utc(std::time(nullptr) - resume_within / 1s))
     return refuse("an unfinished backup of " + found->begun, ", or complete that backup with --resume");
+  if (!base.empty() && (!found->base || found->base->id != base.front().metadata.id()))
+    return refuse("an unfinished backup that does not continue " + *options.base);
+  const auto chain = load_chain(options.directory);
+  if (!chain) return std::unexpected(chain.error());
+  base.assign(chain->begin() + 1, chain->end());
   observer.note("resuming the backup of " + found->begun);
-  found->format = backup_format;  // files of an older format are taken again
+  if (!found->base) found->format = backup_format;  // files of an older format are taken again
   return found;
 }
 
@@ -151,33 +186,35 @@ Outcome<> save_file(Source& source, const Observer& observer, const BackupOption
 }
 
 /// Saves the files that are missing, and checks each through `reader`.
-Outcome<> back_up_keys(const Environment& environment, const BackupOptions& options, Metadata& metadata,
-                       BackupReader& reader) {
+Outcome<> back_up_keys(const Environment& environment, const BackupOptions& options, const Chain& base,
+                       Metadata& metadata, BackupReader& reader) {
   ClientCluster cluster(environment, metadata.partitions);
   bool may_have_atomic_keys = false;
   for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) {
-    if (read_partition(options.directory, backup_format, partition, [](const Record&, Location) { return true; })) {
+    if (read_index(partition_path(options.directory, partition)) &&
+        read_partition(options.directory, backup_format, partition, [](const Record&, Location) { return true; })) {
       may_have_atomic_keys = true;
     } else {
-      PartitionBackup source(cluster, partition);
+      auto index = load_index(base, partition);
+      if (!index) return local_error(index.error().error.message + ". Put that file back, or take a full backup");
+      PartitionBackup source(cluster, partition, base.empty() ? std::nullopt : std::optional(*std::move(index)));
       if (auto saved = save_file(source, environment.observer, options, partition); !saved) return saved;
       may_have_atomic_keys |= source.met_atomic_keys();
     }
     reader.read(partition);
   }
   // Their listing would scan the cluster again, and need majorities whatever r is.
-  if (!may_have_atomic_keys) return {};
+  if (!may_have_atomic_keys || metadata.base) return {};
   AtomicBackup source{environment};
   if (auto saved = save_file(source, environment.observer, options, atomic_file); !saved) return saved;
   std::error_code ignored;
   if (source.keys == 0) std::filesystem::remove(partition_path(options.directory, atomic_file), ignored);
-  metadata.counts.atomic = source.keys;
   if (source.has_receipts) metadata.format = receipts_format;
   if (source.receipts_refused && source.keys > 0)
     environment.observer.note(
         "receipts of atomic keys are NOT in this backup, so a write that is retried after a restore "
         "can apply again: upgrade all nodes, then run 'kvcli cluster upgrade finish'");
-  reader.read_atomic();
+  if (source.keys > 0) reader.read_atomic();
   return {};
 }
 
@@ -188,7 +225,7 @@ void record_checksums(const std::string& directory, Metadata& metadata) {
     metadata.checksums[path.filename()] = last_checksum(path);
   };
   for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) record(partition);
-  if (metadata.counts.atomic > 0) record(atomic_file);
+  if (metadata.counts.atomic > 0 && !metadata.base) record(atomic_file);
 }
 
 Outcome<> back_up_buckets(const Environment& environment, Metadata& metadata) {
@@ -209,6 +246,14 @@ Outcome<> back_up_users(const Environment& environment, const std::string& direc
   return save_users(directory, users.value_or(std::vector<api::User>()), metadata);
 }
 
+/// Tells the cluster of a complete backup. A failure leaves the backup as good as it is.
+void report_finished(const Environment& environment, const Metadata& metadata) {
+  const std::chrono::seconds age(std::max<std::time_t>(0, std::time(nullptr) - parse_utc(metadata.begun)));
+  const auto recorded = api::Backup(environment.client, metadata.partitions).finished(age, outage_timeout);
+  if (!recorded && recorded.error().code != api::ErrorCode::unsupported)
+    environment.observer.note("'kvcli status' may not show this backup: " + recorded.error().message);
+}
+
 }  // namespace
 
 Outcome<Metadata> take_backup(const Environment& environment, const BackupOptions& options) {
@@ -219,19 +264,25 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   const auto ring = environment.client.ring();
   if (!ring) return cluster_error(ring.error());
   if (ring->epoch == 0) return usage_error("the node belongs to no cluster yet: there is nothing to back up");
+  if (options.base && options.base->empty()) return usage_error("--incremental needs the directory of a backup");
+  auto base = options.base ? load_base(*options.base, *ring) : Chain();
+  if (!base) return std::unexpected(base.error());
   const auto lock = lock_directory(directory);
   if (!lock) return std::unexpected(lock.error());
-  auto metadata = holds_backup(directory) ? resume_backup(options, *ring, observer) : start_backup(directory, *ring);
+  auto metadata =
+      holds_backup(directory) ? resume_backup(options, *ring, *base, observer) : start_backup(directory, *ring, *base);
   if (!metadata) return metadata;
   if (auto recorded = record_level(environment, directory, *metadata); !recorded)
     return std::unexpected(recorded.error());
 
-  BackupReader reader(directory, *metadata, observer);
-  auto taken = back_up_keys(environment, options, *metadata, reader);
+  BackupReader reader({{directory, *metadata}}, observer);
+  auto taken = back_up_keys(environment, options, *base, *metadata, reader);
   if (taken) taken = back_up_buckets(environment, *metadata);
   if (taken) taken = back_up_users(environment, directory, *metadata);
   if (!taken) {
     observer.note(resume_advice(directory));
+    if (metadata->base && lacks_method(taken.error().error))
+      return local_error("a node runs an earlier release than this kvcli: upgrade all nodes, or take a full backup");
     return std::unexpected(taken.error());
   }
   metadata->ended = format_utc(std::time(nullptr));
@@ -243,27 +294,25 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   if (reader.damaged())
     return local_error(
         "the backup has all keys but those above, which the cluster cannot read: restore, rewrite or delete them");
+  if (!metadata->may_lack_writes()) report_finished(environment, *metadata);
   return metadata;
 }
 
-Outcome<Metadata> verify_backup(const std::string& directory, Observer& observer) {
-  auto metadata = load_metadata(directory);
-  if (!metadata) return metadata;
-  if (!metadata->finished()) return local_error(resume_advice(directory));
-  BackupReader reader(directory, *metadata, observer);
-  for (std::uint32_t partition = 0; partition < metadata->partitions; ++partition) {
-    if (observer.cancelled()) return local_error("interrupted");
-    reader.read(partition);
-  }
-  reader.read_atomic();
-  const auto users = load_users(directory, *metadata);
+Outcome<Counts> verify_backup(const Chain& chain, Observer& observer) {
+  const std::string directory = chain.front().directory;
+  const Metadata& metadata = chain.front().metadata;
+  if (!metadata.finished()) return local_error(resume_advice(directory));
+  BackupReader reader(chain, observer);
+  reader.read_all([&] { return !observer.cancelled(); });
+  if (observer.cancelled()) return local_error("interrupted");
+  const auto users = load_users(directory, metadata);
   if (!users) observer.skipped(users.error());
   if (reader.damaged() || !users)
     return local_error(fmt::format("the backup in {} is damaged: a restore skips what is named above", directory));
-  if (reader.counts() != metadata->counts)
+  if (!reader.matches_metadata())
     return local_error(
         fmt::format("the files in {} do not match its backup.json: some belong to another backup", directory));
-  return metadata;
+  return reader.counts();
 }
 
 }  // namespace starling::backup

@@ -1,41 +1,48 @@
 #pragma once
 
-#include "backup/metadata.hpp"
+#include "backup/chain.hpp"
+#include "backup/core/fate.hpp"
 
 namespace starling::backup {
 
 struct BackupOptions {
   std::string directory;
-  std::uint64_t rate{};  ///< bytes per second; 0: unlimited
-  std::string share;     ///< an older backup, to whose unchanged files this one links
-  bool resume{};         ///< continues an unfinished backup of any age
+  std::uint64_t rate{};             ///< bytes per second; 0: unlimited
+  std::string share;                ///< an older backup, to whose unchanged files this one links
+  bool resume{};                    ///< continues an unfinished backup of any age
+  std::optional<std::string> base;  ///< an older backup, since which only the changes are saved
 };
 /// Takes a backup, or continues an unfinished one. Succeeds only if every value in it is readable.
 Outcome<Metadata> take_backup(const Environment& environment, const BackupOptions& options);
 
-/// Reads a whole backup. Succeeds only if it is finished and every value in it is readable.
-Outcome<Metadata> verify_backup(const std::string& directory, Observer& observer);
+/// Reads a whole chain, and returns its totals. Succeeds only if it is finished and every value in it is readable.
+Outcome<Counts> verify_backup(const Chain& chain, Observer& observer);
 
 struct RestoreOptions {
   std::string directory;
   Buckets buckets;
   std::string prefix;
-  bool replace{};  ///< undoes later writes and deletes
+  RestoreMode mode{};
+  bool dry_run{};
+  /// Values with a deadline live at least this long, even if it has passed. Zero: for ever.
+  std::optional<std::chrono::milliseconds> min_ttl;
+  bool keep_defaults{};
   /// Whether to add the saved users that the cluster lacks. Unset: only in a full restore into another cluster that has
   /// no users, so that a removed user never returns by accident.
   std::optional<bool> users;
 };
 /// Counts the keys of a restore by their Fate. A key that failed is in no count.
 struct RestoreCounts {
-  std::uint64_t restored{}, unchanged{}, kept{}, atomic_kept{}, deleted{}, expired{}, removed{};
+  std::uint64_t created{}, changed{}, unchanged{}, kept{}, atomic_kept{}, deleted{}, expired{}, removed{};
+  std::uint64_t restored() const { return created + changed; }
   friend bool operator==(const RestoreCounts&, const RestoreCounts&) = default;
 };
 /// Restores the selected keys into the cluster with this id, and fills `counts` even if it fails. Of a damaged backup
-/// it restores what is readable, then fails.
-Outcome<> restore_backup(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,
+/// it restores what is readable, then fails; an exact restore changes nothing then.
+Outcome<> restore_backup(const Environment& environment, const Chain& chain, const RestoreOptions& options,
                          const std::string& cluster_id, RestoreCounts& counts);
-/// Sets the saved defaults of the selected buckets, and reports each difference. Without `replace` it only fills in
-/// what another cluster lacks.
+/// Sets the saved defaults of the selected buckets, and reports each difference. Unless the mode overwrites keys, it
+/// only fills in what another cluster lacks. An exact restore also removes later defaults.
 Outcome<> restore_buckets(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,
                           const std::string& cluster);
 /// Adds saved users to the cluster with this id, and reports what became of each. Never changes an existing user.

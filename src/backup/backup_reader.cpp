@@ -4,64 +4,103 @@
 
 #include "backup/partition_file.hpp"
 #include "backup/saved_atomic.hpp"
+#include "base/hash.hpp"
 #include "ring/key.hpp"
 
 namespace starling::backup {
 
-BackupReader::BackupReader(std::filesystem::path directory, const Metadata& metadata, Observer& observer,
-                           Buckets buckets, std::string prefix)
-    : directory_(std::move(directory)),
-      metadata_(metadata),
+BackupReader::BackupReader(Chain chain, Observer& observer, Buckets buckets, std::string prefix, Visitor visitor)
+    : chain_(std::move(chain)),
       observer_(observer),
       buckets_(std::move(buckets)),
-      prefix_(std::move(prefix)) {
-  if (metadata_.format > 1) return;
+      prefix_(std::move(prefix)),
+      visitor_(std::move(visitor)) {
+  const auto& [directory, metadata] = chain_.front();
+  if (metadata.format > 1) return;
   // Format 1 spreads the chunks of a value over all files. Damage is reported by read().
-  for (std::uint32_t partition = 0; partition < metadata_.partitions; ++partition) {
-    (void)read_partition(directory_, metadata_.format, partition, [this](const Record& record, Location location) {
+  for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) {
+    (void)read_partition(directory, metadata.format, partition, [this](const Record& record, Location location) {
       catalog_.add(record, location);
       return !observer_.cancelled();
     });
   }
 }
 
-void BackupReader::read(std::uint32_t partition, const std::function<bool(SavedKey)>& visit) {
-  if (reject_foreign(partition)) return;
-  const bool self_contained = metadata_.format > 1;
-  if (self_contained) catalog_ = {};
-  const auto bytes =
-      read_partition(directory_, metadata_.format, partition, [&](const Record& record, Location location) {
-        if (self_contained) catalog_.add(record, location);
-        auto saved = check(record);
-        return !saved || !visit || visit(*std::move(saved));
-      });
-  if (!bytes) report(bytes.error());
-  counts_.bytes += bytes.value_or(0);
-  observer_.progress((partition + 1.0) / metadata_.partitions, counts_.keys, counts_.bytes);
+void BackupReader::read_all(const std::function<bool()>& continues) {
+  for (std::uint32_t partition = 0; partition < chain_.front().metadata.partitions && continues(); ++partition)
+    read(partition);
+  if (chain_.back().metadata.counts.atomic > 0 && continues()) read_atomic();
 }
 
-void BackupReader::read_atomic(const std::function<bool(api::AtomicItem)>& visit) {
-  if (metadata_.counts.atomic == 0 || reject_foreign(atomic_file)) return;
-  const auto bytes = read_partition(directory_, metadata_.format, atomic_file, [&](const Record& record, Location) {
-    auto item = atomic_in(record);
-    if (!item) report(local_error(fmt::format("atomic key {} is unreadable", quote_key(record.key))).error());
-    if (!item || !selects(buckets_, item->bucket) || !item->key.starts_with(prefix_)) return true;
-    ++counts_.atomic;
-    return !visit || visit(*std::move(item));
-  });
+void BackupReader::read(std::uint32_t partition) {
+  const bool self_contained = chain_.front().metadata.format > 1;
+  for (std::size_t depth = 0; depth < chain_.size(); ++depth) {
+    if (self_contained) catalog_ = {};
+    read_file(depth, partition, [&](const Record& record, Location location) {
+      location.depth = depth;
+      if (self_contained) catalog_.add(record, location);
+      if (is_client_key(record)) return visit_plain(record, depth);
+      const bool atomic = chain_[depth].metadata.base && ring::classify(record.key) == ring::KeyKind::atomic;
+      return !atomic || visit_atomic(record, depth);
+    });
+  }
+  observer_.progress((partition + 1.0) / chain_.front().metadata.partitions, counts_.keys, counts_.bytes);
+}
+
+void BackupReader::read_atomic() {
+  const std::size_t depth = chain_.size() - 1;
+  read_file(depth, atomic_file, [&](const Record& record, Location) { return visit_atomic(record, depth); });
+}
+
+void BackupReader::read_file(std::size_t depth, std::uint32_t partition,
+                             const std::function<bool(const Record&, Location)>& visit) {
+  const ChainLink& link = chain_[depth];
+  if (reject_foreign(link, partition)) return;
+  const auto bytes = read_partition(link.directory, link.metadata.format, partition, visit);
   if (!bytes) report(bytes.error());
   counts_.bytes += bytes.value_or(0);
 }
 
-bool BackupReader::reject_foreign(std::uint32_t partition) {
-  const auto path = partition_path(directory_, partition);
-  const auto expected = metadata_.checksums.find(path.filename());
-  if (!metadata_.finished() || expected == metadata_.checksums.end() || expected->second == last_checksum(path))
-    return false;
-  if (!read_partition(directory_, metadata_.format, partition, [](const Record&, Location) { return true; }))
+bool BackupReader::is_current(BytesView key, std::size_t depth) {
+  if (depth == 0) return true;
+  const auto partition = static_cast<std::uint32_t>(
+      (static_cast<unsigned __int128>(hash64(key)) * chain_.front().metadata.partitions) >> 64);
+  if (std::exchange(indexed_, partition) != partition) {
+    auto index = load_index(chain_, partition);
+    // Without it no older record counts, because its key may have been deleted.
+    if (!index) report(index.error());
+    index_ = std::move(index).value_or(RowIndex());
+  }
+  return index_.is_current(key, depth);
+}
+
+bool BackupReader::visit_atomic(const Record& record, std::size_t depth) {
+  auto item = atomic_in(record);
+  if (!item) report(local_error(fmt::format("atomic key {} is unreadable", quote_key(record.key))).error());
+  if (!item || !selects(buckets_, item->bucket) || !item->key.starts_with(prefix_) ||
+      !is_current(ring::join_atomic_names(item->bucket, item->key), depth))
+    return true;
+  ++counts_.atomic;
+  return !visitor_.atomic || visitor_.atomic(*std::move(item));
+}
+
+bool BackupReader::reject_foreign(const ChainLink& link, std::uint32_t partition) {
+  const auto& [directory, metadata] = link;
+  if (!metadata.finished()) return false;
+  const auto path = partition_path(directory, partition);
+  const auto expected = metadata.checksums.find(path.filename());
+  if (expected == metadata.checksums.end() || expected->second == last_checksum(path)) return false;
+  if (!read_partition(directory, metadata.format, partition, [](const Record&, Location) { return true; }))
     return false;
   report(local_error(path.string() + " belongs to another backup or partition").error());
   return true;
+}
+
+bool BackupReader::matches_metadata() const {
+  if (chain_.size() == 1 && !buckets_ && prefix_.empty()) return counts_ == chain_.front().metadata.counts;
+  std::uint64_t bytes = 0;
+  for (const ChainLink& link : chain_) bytes += link.metadata.counts.bytes;
+  return counts_.bytes == bytes;
 }
 
 void BackupReader::report(const Failure& damage) {
@@ -69,20 +108,19 @@ void BackupReader::report(const Failure& damage) {
   observer_.skipped(damage);
 }
 
-std::optional<SavedKey> BackupReader::check(const Record& record) {
+bool BackupReader::visit_plain(const Record& record, std::size_t depth) {
   const auto [bucket, key] = ring::split_names(record.key);
-  if (!is_client_key(record) || !selects(buckets_, bucket) || !key.starts_with(prefix_)) return std::nullopt;
+  if (!selects(buckets_, bucket) || !key.starts_with(prefix_) || !is_current(record.key, depth)) return true;
   ++(record.values > 0 ? counts_.keys : counts_.deleted);
   auto saved = catalog_.resolve(record);
   if (saved) {
     for (const causal::Sibling& sibling : saved->state.siblings) has_deadlines_ |= sibling.expires != 0;
-    const auto defaults = metadata_.buckets.find(std::string(bucket));
-    saved->latest = defaults != metadata_.buckets.end() && defaults->second.replace == true;
-    return saved;
+    saved->latest = last_write_wins(chain_.front().metadata.buckets, bucket);
+    return !visitor_.plain || visitor_.plain(*std::move(saved));
   }
   const std::string name = quote_key(key) + (bucket.empty() ? "" : " in bucket " + quote_key(bucket));
   report(local_error(fmt::format("key {} is unreadable: the backup lacks part of its value", name)).error());
-  return std::nullopt;
+  return true;
 }
 
 }  // namespace starling::backup

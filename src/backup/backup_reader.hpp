@@ -2,39 +2,54 @@
 
 #include <functional>
 
+#include "backup/chain.hpp"
 #include "backup/core/catalog.hpp"
-#include "backup/metadata.hpp"
 
 namespace starling::backup {
 
 /// Reads the keys of a backup with their chunks, and reports damaged files and unreadable values to the observer.
-/// Backup, verify and restore all judge a backup through it.
+/// Backup, verify and restore all judge a backup through it. Of a chain it yields the current record of each key.
 class BackupReader {
  public:
-  BackupReader(std::filesystem::path directory, const Metadata& metadata, Observer& observer, Buckets buckets = {},
-               std::string prefix = {});
+  /// Takes the selected keys. Returning false skips the rest of a file.
+  struct Visitor {
+    std::function<bool(SavedKey)> plain;
+    std::function<bool(api::AtomicItem)> atomic;
+  };
 
-  /// Checks the selected keys of a partition and passes them to `visit`, until that returns false.
-  void read(std::uint32_t partition, const std::function<bool(SavedKey)>& visit = {});
-  /// Does the same for the atomic keys.
-  void read_atomic(const std::function<bool(api::AtomicItem)>& visit = {});
+  BackupReader(Chain chain, Observer& observer, Buckets buckets = {}, std::string prefix = {}, Visitor visitor = {});
+
+  /// Reads all files, for as long as `continues` returns true.
+  void read_all(const std::function<bool()>& continues);
+  /// Checks and visits the keys in the files of a partition.
+  void read(std::uint32_t partition);
+  /// Does the same for the full backup's file of atomic keys, which must exist.
+  void read_atomic();
   /// Returns the totals so far. Keys count if they are selected.
   const Counts& counts() const { return counts_; }
+  /// Returns whether the totals of all files are those in backup.json, as far as a selection or a chain can tell.
+  bool matches_metadata() const;
   bool damaged() const { return damaged_; }
   /// Returns whether some plain value so far has a deadline.
   bool has_deadlines() const { return has_deadlines_; }
 
  private:
-  std::optional<SavedKey> check(const Record& record);
+  /// Returns whether a key's record at this depth of the chain counts.
+  bool is_current(BytesView key, std::size_t depth);
+  void read_file(std::size_t depth, std::uint32_t partition, const std::function<bool(const Record&, Location)>& visit);
+  bool visit_plain(const Record& record, std::size_t depth);
+  bool visit_atomic(const Record& record, std::size_t depth);
   /// Reports an undamaged file that is not the one which backup.json names, and returns whether it did.
-  bool reject_foreign(std::uint32_t partition);
+  bool reject_foreign(const ChainLink& link, std::uint32_t partition);
   void report(const Failure& damage);
 
-  std::filesystem::path directory_;
-  const Metadata& metadata_;
+  Chain chain_;
   Observer& observer_;
   Buckets buckets_;
   std::string prefix_;
+  Visitor visitor_;
+  RowIndex index_;
+  std::optional<std::uint32_t> indexed_;  ///< the partition of `index_`
   Catalog catalog_;
   Counts counts_;
   bool damaged_{};

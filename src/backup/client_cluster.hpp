@@ -13,8 +13,13 @@ class ClientCluster final : public Cluster {
   ClientCluster(const Environment& environment, std::uint32_t partitions)
       : environment_(environment), backup_(environment.client, partitions) {}
 
-  void scan(std::uint32_t partition, BytesView cursor, api::Callback<api::StoredPage> then) override {
-    backup_.read(partition, cursor, {.r = environment_.save_level(), .timeout = environment_.timeout}, std::move(then));
+  void summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) override {
+    backup_.summarize(partition, scan_options(), std::move(then));
+  }
+  void scan(std::uint32_t partition, const ring::ScanRanges& ranges, BytesView cursor,
+            api::Callback<api::StoredPage> then) override {
+    if (ranges.empty()) return backup_.read(partition, cursor, scan_options(), std::move(then));
+    backup_.read_ranges(partition, ring::encode_ranges(ranges), cursor, scan_options(), std::move(then));
   }
   void read(const large::Manifest& value, api::Range range, api::Callback<Bytes> then) override {
     backup_.read_range(encode(value), range, environment_.timeout, std::move(then));
@@ -29,9 +34,14 @@ class ClientCluster final : public Cluster {
            api::Callback<api::Written> then) override {
     backup_.put(key, value, environment_.write_options({}, Bytes(context), deadline), std::move(then));
   }
+  void remove(BytesView key, BytesView context, api::Callback<api::Written> then) override {
+    backup_.remove(key, environment_.write_options({}, Bytes(context)), std::move(then));
+  }
   WallTime now() const override { return {environment_.now_ms()}; }
 
  private:
+  api::ReadOptions scan_options() const { return {.r = environment_.save_level(), .timeout = environment_.timeout}; }
+
   const Environment& environment_;
   api::Backup backup_;
 };

@@ -81,6 +81,10 @@ bool selects(const Buckets& buckets, std::string_view bucket) {
 
 bool is_transient(const api::Error& error) { return client::is_outage(error); }
 
+bool lacks_method(const api::Error& error) {
+  return error.code == api::ErrorCode::unsupported && error.message.contains("no method");
+}
+
 std::string quote_key(std::string_view key) {
   constexpr std::size_t shown_max = 200;
   return fmt::format("{:?}{}", key.substr(0, shown_max), key.size() > shown_max ? "..." : "");

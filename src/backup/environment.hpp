@@ -83,6 +83,8 @@ bool selects(const Buckets& buckets, std::string_view bucket);
 
 /// Returns whether the same request may succeed later.
 bool is_transient(const api::Error& error);
+/// Returns whether the node runs a release without the requested method.
+bool lacks_method(const api::Error& error);
 /// Returns a key for a message: quoted, escaped and shortened.
 std::string quote_key(std::string_view key);
 /// Returns "1 key" or "2 keys".

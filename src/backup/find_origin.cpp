@@ -7,18 +7,19 @@ namespace starling::backup {
 namespace {
 
 /// Damage is left to the restore, which reports it.
-SavedDots saved_dots(const std::string& directory, const Metadata& metadata, std::uint32_t partition) {
+SavedDots saved_dots(const Chain& chain, std::uint32_t partition) {
   SavedDots dots;
-  (void)read_partition(directory, metadata.format, partition, [&](const Record& record, Location) {
-    if (is_client_key(record)) dots.add(record.key, decode_state(record.states).value_or(causal::Object()));
-    return true;
-  });
+  for (const auto& [directory, metadata] : chain) {
+    (void)read_partition(directory, metadata.format, partition, [&](const Record& record, Location) {
+      if (is_client_key(record)) dots.add(record.key, decode_state(record.states).value_or(causal::Object()));
+      return true;
+    });
+  }
   return dots;
 }
 
-Outcome<bool> partition_collides(const Environment& environment, const std::string& directory, const Metadata& metadata,
-                                 std::uint32_t partition) {
-  api::Backup backup(environment.client, metadata.partitions);
+Outcome<bool> partition_collides(const Environment& environment, const Chain& chain, std::uint32_t partition) {
+  api::Backup backup(environment.client, chain.front().metadata.partitions);
   Bytes cursor;
   // One replica suffices for a sample of the writes, and answers whenever the restore can write.
   Prefetcher<api::StoredPage> pages(environment.observer, [&](api::Callback<api::StoredPage> then) {
@@ -33,7 +34,7 @@ Outcome<bool> partition_collides(const Environment& environment, const std::stri
     for (const Record& record : page->items) {
       const auto state = decode_state(record.states);
       if (!state || state->siblings.empty()) continue;
-      if (!saved) saved = saved_dots(directory, metadata, partition);
+      if (!saved) saved = saved_dots(chain, partition);
       if (saved->collides(record.key, *state)) return true;
       related = related || saved->shares_actor(*state);
     }
@@ -44,15 +45,15 @@ Outcome<bool> partition_collides(const Environment& environment, const std::stri
 
 }  // namespace
 
-Outcome<Origin> find_origin(const Environment& environment, const std::string& directory, const Metadata& metadata,
-                            const std::string& cluster_id) {
+Outcome<Origin> find_origin(const Environment& environment, const Chain& chain, const std::string& cluster_id) {
+  const Metadata& metadata = chain.front().metadata;
   if (metadata.cluster == cluster_id) return Origin{};
   Origin origin{.foreign_id = hash64(metadata.cluster) | 1};
   const auto ring = environment.client.ring();
   if (!ring) return cluster_error(ring.error());
   if (ring->assignment.size() != metadata.partitions) return origin;  // a fork keeps the partitions
   for (std::uint32_t partition = 0; partition < metadata.partitions && !origin.collides; ++partition) {
-    const auto collides = partition_collides(environment, directory, metadata, partition);
+    const auto collides = partition_collides(environment, chain, partition);
     if (!collides) return std::unexpected(collides.error());
     origin.collides = *collides;
   }

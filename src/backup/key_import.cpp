@@ -44,11 +44,12 @@ api::WriteOptions options_for(const Environment& environment, const ExportedKey&
 void import_atomic(const Environment& environment, Existing existing, ExportedKey item,
                    const std::function<void(api::Result<Imported>)>& done) {
   api::AtomicItem saved{{std::move(item.values.front()), item.atomic_version}, item.key, item.bucket, item.deadline(0)};
-  const Overwrite overwrite = existing == Existing::replace ? Overwrite::always : Overwrite::never;
-  restore_atomic(environment, overwrite, std::move(saved), [done](const api::Result<Fate>& fate) {
+  const RestoreMode mode = existing == Existing::replace ? RestoreMode::replace : RestoreMode::missing;
+  restore_atomic(environment, {mode}, std::move(saved), [done](const api::Result<Fate>& fate) {
     if (!fate) return done(fate.error());
     switch (*fate) {
-      case Fate::written: return done(Imported::written);
+      case Fate::created:
+      case Fate::changed: return done(Imported::written);
       case Fate::unchanged: return done(Imported::unchanged);
       case Fate::expired: return done(Imported::expired);
       default: return done(Imported::skipped);

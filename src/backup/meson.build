@@ -1,5 +1,5 @@
 backup_lib = static_library('backup',
-  'backup.cpp', 'backup_reader.cpp', 'environment.cpp', 'export.cpp', 'export_lines.cpp', 'file.cpp', 'import.cpp',
+  'backup.cpp', 'chain.cpp', 'extra_keys.cpp', 'backup_reader.cpp', 'environment.cpp', 'export.cpp', 'export_lines.cpp', 'file.cpp', 'import.cpp',
   'key_import.cpp', 'metadata.cpp', 'partition_file.cpp', 'private_file.cpp', 'restore.cpp', 'restore_users.cpp',
   'atomic_restore.cpp', 'find_origin.cpp', 'quorums.cpp', 'restore_buckets.cpp', 'saved_atomic.cpp', 'saved_users.cpp',
   implicit_include_directories: false, dependencies: [client, text, fmt, nlohmann_json])

@@ -11,6 +11,7 @@
 
 #include "backup/json_bytes.hpp"
 #include "backup/partition_file.hpp"
+#include "base/hash.hpp"
 
 namespace starling::backup {
 namespace {
@@ -46,6 +47,17 @@ api::BucketDefaults decode_defaults(const nlohmann::ordered_json& json) {
 
 }  // namespace
 
+std::string Metadata::id() const {
+  std::string content = cluster + begun + (base ? base->id : "");
+  for (const auto& [file, checksum] : checksums) content += checksum;
+  return fmt::format("{:016x}", hash64(content));
+}
+
+bool last_write_wins(const DefaultsByBucket& defaults, std::string_view bucket) {
+  const auto found = defaults.find(std::string(bucket));
+  return found != defaults.end() && found->second.replace == true;
+}
+
 bool same_defaults(const api::BucketDefaults& one, const api::BucketDefaults& other) {
   return encode_defaults({}, one) == encode_defaults({}, other);
 }
@@ -64,9 +76,9 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
   try {
     const auto json = nlohmann::ordered_json::parse(file);
     const int format = json.at("starling_backup");
-    if (format < 1 || format > receipts_format)
+    if (format < 1 || format > incremental_format)
       return usage_error(fmt::format("{} has format {}, and this release reads up to {}: use a newer kvcli", path,
-                                     format, receipts_format));
+                                     format, incremental_format));
     Metadata metadata{.format = format,
                       .cluster = json.at("cluster"),
                       .epoch = json.at("epoch"),
@@ -81,6 +93,10 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
                       .r = json.value("r", 0U),
                       .r_needed = json.value("r_needed", 0U)};
     if (metadata.finished()) metadata.counts = {json.at("keys"), json.at("deleted"), json.at("bytes")};
+    if (format == incremental_format) {
+      const auto& base = json.at("base");
+      metadata.base = Metadata::Base{decode_bytes(base.at("path")), base.at("begun"), base.at("id")};
+    }
     if (format < extended_format) return metadata;
     metadata.counts.atomic = json.at("atomic_keys");
     for (const auto& bucket : json.at("buckets"))
@@ -113,6 +129,8 @@ Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& 
     json["buckets"] = nlohmann::ordered_json::array();
     for (const auto& [name, defaults] : metadata.buckets) json["buckets"].push_back(encode_defaults(name, defaults));
   }
+  if (const auto& base = metadata.base)
+    json["base"] = {{"path", encode_bytes(base->path)}, {"begun", base->begun}, {"id", base->id}};
   if (metadata.users > 0) {
     json["users"] = metadata.users;
     json["users_checksum"] = metadata.users_checksum;
@@ -126,5 +144,10 @@ Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& 
 }
 
 std::string format_utc(std::time_t time) { return fmt::format("{:%Y-%m-%d %H:%M:%S} UTC", fmt::gmtime(time)); }
+
+std::time_t parse_utc(const std::string& text) {
+  std::tm time{};
+  return strptime(text.c_str(), "%Y-%m-%d %H:%M:%S UTC", &time) != nullptr ? timegm(&time) : 0;
+}
 
 }  // namespace starling::backup

@@ -142,6 +142,27 @@ std::string last_checksum(const std::filesystem::path& path) {
   return word ? fmt::format("{:016x}", ByteReader(*word).fixed64()) : "";
 }
 
+Outcome<RowIndex> read_index(const std::filesystem::path& path, std::string_view checksum) {
+  constexpr std::size_t tail_bytes = index_trailer_bytes + block_header_bytes;
+  auto file = File::open(path, "re");
+  if (!file) return std::unexpected(file.error());
+  std::error_code error;
+  const std::uint64_t size = std::filesystem::file_size(path, error);
+  if (error || size < tail_bytes) return local_error(path.string() + " is truncated");
+  const auto tail = file->read(size - tail_bytes, tail_bytes);
+  if (!tail) return std::unexpected(tail.error());
+  ByteReader in(*tail);
+  const std::uint64_t length = std::min<std::uint64_t>(in.fixed64(), size - tail_bytes);
+  in.bytes(tail_bytes - 2 * sizeof(std::uint64_t));
+  if (!checksum.empty() && checksum != fmt::format("{:016x}", in.fixed64()))
+    return local_error(path.string() + " is damaged, or belongs to another backup");
+  const auto state = file->read(size - tail_bytes - length, length + index_trailer_bytes);
+  if (!state) return std::unexpected(state.error());
+  auto index = decode_index(*state);
+  if (!index) return local_error(path.string() + " is damaged: invalid index");
+  return *std::move(index);
+}
+
 Outcome<Record> read_record(const std::filesystem::path& directory, const Location& location) {
   auto file = File::open(partition_path(directory, location.partition), "re");
   if (!file) return std::unexpected(file.error());

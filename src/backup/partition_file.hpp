@@ -5,9 +5,10 @@
 #include <vector>
 
 #include "backup/core/catalog.hpp"
+#include "backup/core/row_index.hpp"
 #include "backup/file.hpp"
 
-/// The file of one partition in a backup. docs/backup.md describes the format.
+/// The file of one partition in a backup. docs/backup-reference.md describes the format.
 namespace starling::backup {
 
 /// In format 1 a chunk is in the file of its own partition. Since format 2 it precedes its key in the same file.
@@ -17,6 +18,8 @@ inline constexpr int backup_format = 2;
 inline constexpr int extended_format = 3;
 /// Likewise marks a backup in which atomic keys have receipts.
 inline constexpr int receipts_format = 4;
+/// Likewise marks an incremental backup.
+inline constexpr int incremental_format = 5;
 
 /// As a partition's number, names the file of all atomic keys.
 inline constexpr std::uint32_t atomic_file = UINT32_MAX;
@@ -44,6 +47,8 @@ Outcome<std::uint64_t> read_partition(const std::filesystem::path& directory, in
                                       const std::function<bool(const Record&, Location)>& visit);
 /// Returns the checksum with which a file ends, which covers all of it; empty if the file cannot be read.
 std::string last_checksum(const std::filesystem::path& path);
+/// Reads only the index at the end of a file. Fails unless the file ends with `checksum`, if that is given.
+Outcome<RowIndex> read_index(const std::filesystem::path& path, std::string_view checksum = {});
 /// Reads one record again that read_partition() has visited.
 Outcome<Record> read_record(const std::filesystem::path& directory, const Location& location);
 

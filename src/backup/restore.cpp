@@ -8,6 +8,7 @@
 #include "backup/backup_reader.hpp"
 #include "backup/client_cluster.hpp"
 #include "backup/core/key_restore.hpp"
+#include "backup/extra_keys.hpp"
 #include "backup/find_origin.hpp"
 #include "backup/partition_file.hpp"
 
@@ -24,7 +25,8 @@ std::size_t weight_of(const SavedKey& saved) {
 
 void count_fate(RestoreCounts& counts, Fate fate, bool atomic) {
   switch (fate) {
-    case Fate::written: ++counts.restored; break;
+    case Fate::created: ++counts.created; break;
+    case Fate::changed: ++counts.changed; break;
     case Fate::unchanged: ++counts.unchanged; break;
     case Fate::kept: ++(atomic ? counts.atomic_kept : counts.kept); break;
     case Fate::deleted: ++counts.deleted; break;
@@ -34,73 +36,123 @@ void count_fate(RestoreCounts& counts, Fate fate, bool atomic) {
   }
 }
 
-}  // namespace
+RestoreRule rule_of(const RestoreOptions& options, std::uint64_t now_ms) {
+  RestoreRule rule{options.mode, options.dry_run};
+  if (options.min_ttl)
+    rule.deadline_min = options.min_ttl == 0ms ? 0 : now_ms + static_cast<std::uint64_t>(options.min_ttl->count());
+  return rule;
+}
 
-Outcome<> restore_backup(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,
-                         const std::string& cluster_id, RestoreCounts& counts) {
-  Observer& observer = environment.observer;
-  const auto origin = find_origin(environment, options.directory, metadata, cluster_id);
-  if (!origin) return std::unexpected(origin.error());
-  ClientCluster cluster(environment, metadata.partitions);
-  const RecordSource source = [&](const Location& location) -> api::Result<Record> {
-    auto record = observer.cancelled() ? local_error("interrupted") : read_record(options.directory, location);
-    if (!record) return record.error().error;
-    return *std::move(record);
-  };
-  const RestoreMode mode = options.replace ? RestoreMode::replace : RestoreMode::join;
-  BackupReader reader(options.directory, metadata, observer, options.buckets, options.prefix);
-  api::Client::BulkWriter writer(environment.client);
-  const auto continues = [&] {
-    const auto progress = writer.progress();
-    return progress.failed + progress.in_doubt == 0 && !observer.cancelled();
-  };
-  std::mutex counting;  // a key that needs no request ends on this thread
-  const auto counted = [&](const Completion& done, bool atomic) {
-    return on_success(done, [&counts, &counting, done, atomic](Fate fate) {
+/// Restores many keys at a time, and counts their fates.
+class KeyWriter {
+ public:
+  KeyWriter(const Environment& environment, const Chain& chain, RestoreRule rule, Origin origin,
+            DefaultsByBucket defaults, RestoreCounts& counts)
+      : environment_(environment),
+        chain_(chain),
+        rule_(rule),
+        origin_(origin),
+        defaults_(std::move(defaults)),
+        counts_(counts) {}
+
+  BackupReader::Visitor visitor() {
+    return {std::bind_front(&KeyWriter::add_plain, this), std::bind_front(&KeyWriter::add_atomic, this)};
+  }
+
+  bool continues() const {
+    const auto progress = writer_.progress();
+    return progress.failed + progress.in_doubt == 0 && !environment_.observer.cancelled();
+  }
+
+  /// Waits for all keys, and returns the first failure.
+  Outcome<> finish() {
+    Observer& observer = environment_.observer;
+    const auto report = writer_.finish();
+    if (receipts_refused_)
+      observer.note(
+          "receipts of atomic keys were NOT restored, so a retried write can apply again: a cluster takes them "
+          "only after its upgrade is finished");
+    const auto& failed = report.failed.empty() ? report.in_doubt : report.failed;
+    if (failed.empty() && !observer.cancelled()) return {};
+    observer.note("the restore is incomplete: it is safe to run the same command again");
+    if (observer.cancelled()) return local_error("interrupted");
+    if (lacks_method(failed.front().error))
+      return local_error("a node runs an earlier release than this kvcli: upgrade all nodes before the restore");
+    return cluster_error(failed.front().error);
+  }
+
+ private:
+  std::function<void(api::Result<Fate>)> counted(const Completion& done, bool atomic) {
+    return on_success(done, [this, done, atomic](Fate fate) {
       {
-        const std::lock_guard lock(counting);
-        count_fate(counts, fate, atomic);
+        const std::lock_guard lock(counting_);
+        count_fate(counts_, fate, atomic);
       }
       done({});
     });
-  };
-  environment.now_ms();  // asks a node, which callbacks cannot
-  for (std::uint32_t partition = 0; partition < metadata.partitions && continues(); ++partition) {
-    reader.read(partition, [&](SavedKey saved) {
-      writer.run(saved.key, weight_of(saved), [&](const Completion& done) {
-        restore_key(cluster, source, std::move(saved), mode, counted(done, false), *origin);
-      });
-      return continues();
-    });
   }
-  const Overwrite overwrite = options.replace                  ? Overwrite::always
-                              : metadata.cluster == cluster_id ? Overwrite::if_older
-                                                               : Overwrite::never;
-  std::atomic<bool> receipts_refused = false;
-  reader.read_atomic([&](api::AtomicItem saved) {
+
+  bool add_plain(SavedKey saved) {
     if (!continues()) return false;
-    writer.run(saved.key, saved.key.size() + saved.value.size() + saved.receipts.size(), [&](const Completion& done) {
-      restore_atomic(environment, overwrite, std::move(saved), counted(done, true),
-                     [&receipts_refused] { receipts_refused = true; });
+    saved.latest_now = last_write_wins(defaults_, ring::split_names(saved.key).bucket);
+    writer_.run(saved.key, weight_of(saved), [&](const Completion& done) {
+      restore_key(cluster_, source_, std::move(saved), rule_, counted(done, false), origin_);
     });
     return true;
-  });
-  const auto report = writer.finish();
-  if (receipts_refused)
-    observer.note(
-        "receipts of atomic keys were NOT restored, so a retried write can apply again: a cluster takes them "
-        "only after its upgrade is finished");
-  const auto& failed = report.failed.empty() ? report.in_doubt : report.failed;
-  if (failed.empty() && !observer.cancelled()) {
-    if (!reader.damaged()) return {};
-    return local_error(fmt::format("{} keys restored, but not all: the backup is {}", counts.restored,
-                                   metadata.finished() ? "damaged" : "unfinished"));
   }
-  observer.note("the restore is incomplete: it is safe to run the same command again");
-  if (observer.cancelled()) return local_error("interrupted");
-  if (failed.front().error.code == api::ErrorCode::unsupported && failed.front().error.message.contains("no method"))
-    return local_error("a node runs an earlier release than this kvcli: upgrade all nodes before the restore");
-  return cluster_error(failed.front().error);
+
+  bool add_atomic(api::AtomicItem saved) {
+    if (!continues()) return false;
+    writer_.run(saved.key, saved.key.size() + saved.value.size() + saved.receipts.size(), [&](const Completion& done) {
+      RestoreRule rule = rule_;
+      if (rule.mode == RestoreMode::join && origin_.foreign_id != 0) rule.mode = RestoreMode::missing;
+      restore_atomic(environment_, rule, std::move(saved), counted(done, true), [this] { receipts_refused_ = true; });
+    });
+    return true;
+  }
+
+  api::Result<Record> load(const Location& location) const {
+    auto record = environment_.observer.cancelled() ? local_error("interrupted")
+                                                    : read_record(chain_[location.depth].directory, location);
+    if (!record) return record.error().error;
+    return *std::move(record);
+  }
+
+  const Environment& environment_;
+  const Chain& chain_;
+  RestoreRule rule_;
+  Origin origin_;
+  DefaultsByBucket defaults_;  ///< of the cluster
+  RestoreCounts& counts_;
+  std::mutex counting_;  ///< a key that needs no request ends on the job's thread
+  std::atomic<bool> receipts_refused_ = false;
+  ClientCluster cluster_{environment_, chain_.front().metadata.partitions};
+  RecordSource source_ = std::bind_front(&KeyWriter::load, this);
+  api::Client::BulkWriter writer_{environment_.client};  ///< last, because its destructor waits for the keys
+};
+
+}  // namespace
+
+Outcome<> restore_backup(const Environment& environment, const Chain& chain, const RestoreOptions& options,
+                         const std::string& cluster_id, RestoreCounts& counts) {
+  const bool exact = options.mode == RestoreMode::exact;
+  const auto origin = find_origin(environment, chain, cluster_id);
+  if (!origin) return std::unexpected(origin.error());
+  auto defaults = exact ? api::Buckets(environment.client).list(outage_timeout) : DefaultsByBucket();
+  if (!defaults) return cluster_error(defaults.error());
+  const RestoreRule rule = rule_of(options, environment.now_ms());  // asks a node, which callbacks cannot
+  KeyWriter writer(environment, chain, rule, *origin, *std::move(defaults), counts);
+  // Deletes come first, because a wrong import may have filled the disks.
+  if (exact) {
+    if (auto listed = visit_extra_keys(environment, chain, options, writer.visitor()); !listed) return listed;
+    if (auto removed = writer.finish(); !removed) return removed;
+  }
+  BackupReader reader(chain, environment.observer, options.buckets, options.prefix, writer.visitor());
+  reader.read_all([&] { return writer.continues(); });
+  if (auto written = writer.finish(); !written || !reader.damaged()) return written;
+  return local_error(fmt::format("{} keys {}restored, but not all: the backup is {}", counts.restored(),
+                                 options.dry_run ? "would be " : "",
+                                 chain.front().metadata.finished() ? "damaged" : "unfinished"));
 }
 
 }  // namespace starling::backup

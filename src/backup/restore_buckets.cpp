@@ -6,26 +6,38 @@ namespace starling::backup {
 
 Outcome<> restore_buckets(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,
                           const std::string& cluster) {
-  if (metadata.buckets.empty()) return {};
+  const bool exact = options.mode == RestoreMode::exact;
+  if (metadata.buckets.empty() && !exact) return {};
   api::Buckets buckets(environment.client);
   const auto present = buckets.list(outage_timeout);
   if (!present) return cluster_error(present.error());
-  for (const auto& [name, saved] : metadata.buckets) {
+  DefaultsByBucket wanted = metadata.buckets;
+  const api::BucketDefaults unset{false, std::chrono::milliseconds::zero(), api::Level(), api::Level()};
+  if (exact)
+    for (const auto& entry : *present) wanted.try_emplace(entry.first, unset);
+  Outcome<> outcome;
+  for (const auto& [name, saved] : wanted) {
     const auto found = present->find(name);
-    if (!selects(options.buckets, name) || (found != present->end() && same_defaults(found->second, saved))) continue;
+    if (!selects(options.buckets, name) || same_defaults(found != present->end() ? found->second : unset, saved))
+      continue;
     if (environment.observer.cancelled()) return local_error("interrupted");
-    std::string_view fate = "restored";
-    if (!options.prefix.empty()) {
+    std::string fate = metadata.buckets.contains(name) ? "restored" : "removed: the backup has none";
+    if (options.keep_defaults) {
+      fate = "not restored, because of --keep-defaults";
+    } else if (!options.prefix.empty()) {
       fate = "not restored, because of --prefix";
-    } else if (!options.replace && (found != present->end() || metadata.cluster == cluster)) {
+    } else if (!RestoreRule{options.mode}.overwrites() && (found != present->end() || metadata.cluster == cluster)) {
       fate = "differ from the saved ones, and stay: --replace restores them";
+    } else if (options.dry_run) {
+      fate.insert(0, "would be ");
     } else if (const auto report = buckets.set(name, saved); !report) {
       if (report.error().code != api::ErrorCode::denied) return cluster_error(report.error());
       fate = "NOT restored: repeat the restore with the role admin";
+      if (exact) outcome = cluster_error(report.error());
     }
     environment.observer.note(fmt::format("defaults of bucket {} {}", quote_key(name), fate));
   }
-  return {};
+  return outcome;
 }
 
 }  // namespace starling::backup

@@ -83,14 +83,16 @@ Outcome<> restore_users(const Environment& environment, const Metadata& metadata
       (*found == user ? same : different).push_back(user.name);
   }
   std::string_view reason = reason_to_skip_users(options, metadata.cluster == cluster, !present->empty());
-  Outcome<> outcome = reason.empty() ? add_users(environment, missing, added) : Outcome<>();
+  if (reason.empty() && options.dry_run)
+    for (const api::User& user : missing) added.push_back(user.name);
+  Outcome<> outcome = reason.empty() && !options.dry_run ? add_users(environment, missing, added) : Outcome<>();
   if (!outcome && outcome.error().error.code == api::ErrorCode::denied) {
     reason = "the caller lacks the role admin";
     if (!options.users) outcome = {};
   }
   for (const api::User& user : missing)
     if (std::ranges::find(added, user.name) == added.end()) left_out.push_back(user.name);
-  note_users(observer, added, "restored");
+  note_users(observer, added, options.dry_run ? "would be restored" : "restored");
   note_users(observer, same, "there already");
   note_users(observer, different, "there already with another token or other grants, and not changed");
   note_users(observer, left_out, reason.empty() ? "not restored" : fmt::format("not restored, because {}", reason));

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/byte_stream.hpp"
+#include "ring/backup_formats.hpp"
 #include "ring/key.hpp"
 
 namespace starling::backup {
@@ -20,25 +20,21 @@ bool refuses_receipts(const api::Error& error) {
 }
 
 Record atomic_record(const api::AtomicItem& item) {
-  ByteWriter state(4 * varint_bytes_max + item.value.size() + item.receipts.size());
-  state.varint(item.version);
-  state.varint(item.expires_ms);
-  state.sized_bytes(item.value);
-  if (!item.receipts.empty()) state.sized_bytes(item.receipts);
-  return {ring::join_names(item.bucket, item.key), {std::move(state).take()}, 1};
+  return {ring::join_names(item.bucket, item.key),
+          {ring::encode_saved_register({item.version, item.expires_ms, item.value, item.receipts})},
+          1};
 }
 
 std::optional<api::AtomicItem> atomic_in(const Record& record) {
-  const auto [bucket, key] = ring::split_names(record.key);
-  if (key.empty() || record.states.size() != 1) return std::nullopt;
-  api::AtomicItem item{{}, Bytes(key), Bytes(bucket)};
-  ByteReader state(record.states.front());
-  item.version = state.varint();
-  item.expires_ms = state.varint();
-  item.value = state.sized_bytes();
-  if (!state.finished()) item.receipts = state.sized_bytes();
-  if (state.failed() || !state.finished()) return std::nullopt;
-  return item;
+  const auto key = ring::Key::from_bytes(record.key);
+  if (!key || record.states.size() != 1) return std::nullopt;
+  const auto saved = ring::decode_saved_register(record.states.front());
+  if (!saved) return std::nullopt;
+  return api::AtomicItem{{Bytes(saved->value), saved->version},
+                         Bytes(key->key()),
+                         Bytes(key->bucket()),
+                         saved->expires,
+                         Bytes(saved->receipts)};
 }
 
 }  // namespace starling::backup

@@ -16,7 +16,7 @@ void scan_atomic(api::Client& client, const api::ScanOptions& options, api::Call
 bool refuses_receipts(const api::Error& error);
 
 Record atomic_record(const api::AtomicItem& item);
-/// Returns nothing for a record that atomic_record() did not make.
+/// Returns nothing for a record that is neither from atomic_record() nor an atomic key of an incremental backup.
 std::optional<api::AtomicItem> atomic_in(const Record& record);
 
 }  // namespace starling::backup

@@ -94,6 +94,7 @@ template <class Page, class = decltype(Page::cursor)>
 void name_fields(auto& field, Page& page) {
   field("items", page.items);
   field("cursor", page.cursor);
+  if constexpr (requires { page.sums; }) field("sums", page.sums);
 }
 
 void name_fields(auto& field, api::AtomicValue& state) {
@@ -104,6 +105,7 @@ void name_fields(auto& field, api::AtomicValue& state) {
 
 void name_fields(auto& field, api::AtomicWritten& written) {
   field("applied", written.applied);
+  field("expires_ms", written.expires_ms);
   if (field.name == "other_kind") written.other_kind = true;
   name_fields(field, static_cast<api::AtomicValue&>(written));
 }

@@ -15,6 +15,31 @@ void Backup::read(std::uint32_t partition, std::string_view cursor, const ReadOp
   client_.impl_->submit(std::move(call), std::move(then));
 }
 
+void Backup::summarize(std::uint32_t partition, const ReadOptions& options, Callback<std::vector<std::string>> then) {
+  auto call =
+      client_.impl_->new_call(protocol::method("backup.summary"), {std::uint64_t{partition}}, options, options.timeout);
+  call->token = token_within(partition, partitions_);
+  client_.impl_->submit(std::move(call), std::move(then), "summaries");
+}
+
+void Backup::read_ranges(std::uint32_t partition, std::string_view ranges, std::string_view cursor,
+                         const ReadOptions& options, Callback<StoredPage> then) {
+  auto call = client_.impl_->new_call(protocol::method("backup.read_ranges"), {std::uint64_t{partition}}, options,
+                                      options.timeout);
+  call->token = token_within(partition, partitions_);
+  call->request.add(protocol::token_ranges, ranges);
+  call->request.add(protocol::cursor, cursor);
+  call->request.add(protocol::limit, protocol::limit.max);
+  client_.impl_->submit(std::move(call), std::move(then));
+}
+
+Result<void> Backup::finished(milliseconds age, milliseconds timeout) {
+  auto call = client_.impl_->new_call(protocol::method("backup.finished"), {}, {}, timeout);
+  call->request.add(protocol::backup_age_ms, age);
+  if (const auto recorded = client_.impl_->run<AnyResult>(std::move(call)); !recorded) return recorded.error();
+  return {};
+}
+
 void Backup::read_range(std::string_view handle, Range range, milliseconds timeout, Callback<std::string> then) {
   auto call = client_.impl_->new_call(protocol::method("kv.read"), {handle, range.from, range.length}, {}, timeout);
   client_.impl_->submit(std::move(call), std::move(then));
@@ -44,6 +69,24 @@ void Backup::put_atomic(const AtomicItem& item, const AtomicOptions& options, Ca
   call->request.add(protocol::expires_ms, item.expires_ms);
   call->request.add(protocol::receipts, item.receipts);
   client_.impl_->submit(std::move(call), std::move(then));
+}
+
+void Backup::get_atomic(const AtomicItem& item, milliseconds timeout, Callback<AtomicWritten> then) {
+  const AtomicOptions sent{.bucket = item.bucket, .timeout = timeout};
+  auto call = client_.impl_->begin_on_key(protocol::method("backup.atomic_get"), {item.key}, sent);
+  call->request.add_all(sent, Client::Impl::terms_of(*call));
+  client_.impl_->submit(std::move(call), std::move(then));
+}
+
+void Backup::remove_atomic(const AtomicItem& item, milliseconds timeout, Callback<AtomicWritten> then) {
+  const AtomicOptions sent{.bucket = item.bucket, .timeout = timeout};
+  auto call = client_.impl_->begin_on_key(protocol::method("backup.atomic_delete"), {item.key}, sent);
+  call->request.add_all(sent, Client::Impl::terms_of(*call, request_id_of({})));
+  client_.impl_->submit(std::move(call), std::move(then));
+}
+
+void Backup::remove(std::string_view key, const WriteOptions& options, Callback<Written> then) {
+  client_.impl_->submit(client_.impl_->new_write(protocol::method("backup.delete"), {key}, options), std::move(then));
 }
 
 void Backup::write(std::string_view key, std::string_view state, const WriteOptions& options, Callback<Written> then) {

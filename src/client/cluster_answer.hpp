@@ -102,6 +102,7 @@ void name_fields(auto& field, api::Status& status) {
   field("failures_tolerated", status.failures_tolerated);
   field("members", status.members);
   field("warnings", status.warnings);
+  field("backup_age_ms", status.backup_age);
   field("upgrade_finished", status.upgrade_finished);
   field("upgrade_pending", status.upgrade_pending);
   field("security", status.security);

@@ -32,6 +32,7 @@ void Coordinator::on_client(port::ClientToken client, port::BackupScanRequest re
   if (start->partition != request.partition)
     return refuse(client, {ErrorCode::invalid, "the cursor belongs to another partition"}, out);
   request.r = level_or(request.r, level_of_backup(request.partition, state_->config, view));
+  if (request.summary) request.limit = 1;  // an older replica sends rows instead
   ScanRequest scan(client, request, std::move(*start), state_->requests.step_at(*deadline, view, out));
   state_->requests.start(std::move(scan), 0, *deadline, view, out);
 }

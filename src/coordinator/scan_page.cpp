@@ -28,7 +28,7 @@ void drop_reaped(storage::ScanAnswer& page, const storage::ScanAnswer& other) {
 }  // namespace
 
 Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply) {
-  storage::ScanAnswer page{.verified = reply.verified};
+  storage::ScanAnswer page{.verified = reply.verified, .summary = reply.summary};
   page.rows.reserve(reply.rows.size());
   for (const auto& row : reply.rows) {
     auto key = ring::Key::from_bytes(row.key);
@@ -92,7 +92,8 @@ std::set<ring::Key> disputed_keys(const std::vector<storage::ScanAnswer>& pages)
   std::set<ring::Key> disputed;
   for (std::size_t i = 0; i < pages.size(); ++i)
     for (const auto& [key, object] : pages[i].rows)
-      if (causal::digest(object) != digest_in(pages[(i + 1) % pages.size()], key)) disputed.insert(key);
+      if (key.kind == ring::KeyKind::atomic && causal::digest(object) != digest_in(pages[(i + 1) % pages.size()], key))
+        disputed.insert(key);
   return disputed;
 }
 

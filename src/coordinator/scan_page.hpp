@@ -22,7 +22,7 @@ Result<void> check_page(const storage::ScanAnswer& page, const ScanCursor& from,
 /// has not looked there may know more of them. A replica without a row for a key adds what it has seen.
 storage::ScanAnswer join_pages(std::vector<storage::ScanAnswer> pages);
 
-/// Returns the keys whose values are not the same in all pages.
+/// Returns the atomic keys whose values are not the same in all pages.
 std::set<ring::Key> disputed_keys(const std::vector<storage::ScanAnswer>& pages);
 
 }  // namespace starling::coordinator

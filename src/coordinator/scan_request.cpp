@@ -14,6 +14,7 @@
 #include "coordinator/reachability.hpp"
 #include "coordinator/scan_page.hpp"
 #include "port/every_bucket.hpp"
+#include "storage/merkle_tree.hpp"
 
 namespace starling::coordinator {
 
@@ -40,6 +41,9 @@ ScanRequest::ScanRequest(port::ClientToken client, const port::BackupScanRequest
     : ScanRequest(client, port::ScanRequest{Bytes(port::every_bucket), {}, {}, request.limit, request.r, {}},
                   std::move(start), step) {
   copies_ = true;
+  summary_ = request.summary;
+  ranges_ = request.ranges;
+  receipts_ = step.view.ring.policy().incarnations;
 }
 
 Progress ScanRequest::begin(Step& step) {
@@ -83,7 +87,9 @@ void ScanRequest::ask(std::uint32_t place, Step& step) {
                                                 .prefix = prefix_,
                                                 .rows_max = rows_left_,
                                                 .bytes_max = bytes_left_,
-                                                .names_only = names_only_});
+                                                .names_only = names_only_,
+                                                .ranges = ranges_,
+                                                .summary = summary_});
     return;
   }
   if (OwnZone(ring, step.self).is_remote(node)) step.out.notice(port::NoticeKind::read_left_zone);
@@ -96,7 +102,9 @@ void ScanRequest::ask(std::uint32_t place, Step& step) {
                                         .bytes_max = bytes_left_,
                                         .ttl = step.ttl(),
                                         .first = first_,
-                                        .names_only = names_only_});
+                                        .names_only = names_only_,
+                                        .ranges = ring::encode_ranges(ranges_),
+                                        .summary = summary_});
 }
 
 Progress ScanRequest::on_storage(Result<storage::Answer> answer, Step& step) {
@@ -125,10 +133,13 @@ Progress ScanRequest::take(std::uint32_t place, Result<storage::ScanAnswer> page
     return failed(place, ErrorCode::malformed, step);
   }
   asking_->answered(place);
+  if (!ranges_.empty())
+    std::erase_if(page->rows, [this](const auto& row) { return !ring::contains(ranges_, row.key.token); });
   pages_.push_back(std::move(*page));
   if (asking_->replicas()[place] != step.self) reader_ = asking_->replicas()[place];
   if (!asking_->won()) return Progress::waiting;
-  if (atomic_) disputed_ = disputed_keys(pages_);
+  if (summary_) return answer_with_summaries(step);
+  if (atomic_ || copies_) disputed_ = disputed_keys(pages_);
   joined_ = join_pages(std::move(pages_));
   next_row_ = 0;
   return advance(step);
@@ -143,7 +154,12 @@ Progress ScanRequest::on_message(NodeId from, wire::AtomicOutcome read, Step& st
     return Progress::waiting;
   }
   at_.after = joined_.rows[next_row_++].key;
-  if (read.result.found()) show_atomic(at_.after, std::move(read.result));
+  if (const wire::AtomicResult& state = read.result; state.found() && copies_) {
+    const Bytes saved = ring::encode_saved_register({state.version, state.expires, state.value, state.receipts});
+    add_copy({at_.after.bytes, {saved}, 1}, ring::unknown_sum);
+  } else if (state.found()) {
+    show_atomic(at_.after, std::move(read.result));
+  }
   return step.view.now >= half_time_ ? finish(step) : advance(step);
 }
 
@@ -176,7 +192,7 @@ Progress ScanRequest::advance(Step& step) {
   for (; next_row_ < joined_.rows.size(); ++next_row_) {
     if (full()) return finish(step);
     auto& row = joined_.rows[next_row_];
-    if (disputed_.contains(row.key)) {
+    if ((atomic_ || !ranges_.empty()) && disputed_.contains(row.key)) {
       const wire::AtomicOperation get{.wants_receipts = receipts_};
       step.out.send(reader_, wire::AtomicForward{step.request(), version_, row.key.bytes, get, step.ttl()});
       return Progress::waiting;
@@ -187,7 +203,7 @@ Progress ScanRequest::advance(Step& step) {
     if (row.key.kind == ring::KeyKind::atomic && !copies_)
       shown = atomic_ ? show_register(row, step) : Result<>{};
     else if (copies_)
-      copy(std::move(row));
+      shown = copy(std::move(row));
     else if (row.object.live() && !hidden)
       shown = show(std::move(row), step);
     if (!shown) return give_up(shown.error(), step);
@@ -244,12 +260,34 @@ void ScanRequest::show_atomic(const ring::Key& key, wire::AtomicResult state) {
   count(item.key.size() + item.receipts.size(), item.values);
 }
 
-void ScanRequest::copy(storage::ScannedRow row) {
-  // An atomic key is only named, which tells a backup that it has to list them.
-  states_.push_back(row.key.kind == ring::KeyKind::atomic
-                        ? port::BackupReply::Item{std::move(row.key.bytes), {}}
-                        : backup_item(std::move(row.key.bytes), std::move(row.object)));
-  count(states_.back().key.size(), states_.back().states);
+Result<> ScanRequest::copy(storage::ScannedRow row) {
+  // Of differing proposals any may be chosen later, without a new dot.
+  const auto sum = disputed_.contains(row.key) ? ring::unknown_sum : storage::share_of(row.key.token, row.object).sum;
+  if (row.key.kind != ring::KeyKind::atomic) {
+    add_copy(backup_item(std::move(row.key.bytes), std::move(row.object)), sum);
+    return {};
+  }
+  // Without ranges an atomic key is only named, which tells a backup that it has to list them.
+  const auto state = ranges_.empty() ? Result<atomic::Register>() : atomic::top_of(row.object);
+  if (!state) return std::unexpected(state.error());
+  port::BackupReply::Item item{std::move(row.key.bytes), {}, state->value ? 1U : 0U};
+  if (state->value)
+    item.states.push_back(ring::encode_saved_register(
+        {state->version, state->expires, *state->value, receipts_ ? encode(state->receipts) : Bytes()}));
+  add_copy(std::move(item), sum);
+  return {};
+}
+
+void ScanRequest::add_copy(port::BackupReply::Item item, std::uint64_t sum) {
+  count(item.key.size(), item.states);
+  copied_.items.push_back(std::move(item));
+  copied_.sums.push_back(sum);
+}
+
+Progress ScanRequest::answer_with_summaries(Step& step) {
+  for (storage::ScanAnswer& page : pages_) copied_.summaries.push_back(std::move(page.summary));
+  at_end_ = true;
+  return finish(step);
 }
 
 void ScanRequest::count(std::size_t bytes, const std::vector<Bytes>& values) {
@@ -262,10 +300,12 @@ bool ScanRequest::full() const { return rows_left_ == 0 || bytes_left_ == 0; }
 
 Progress ScanRequest::finish(Step& step) {
   Bytes cursor = at_end_ ? Bytes{} : encode(at_);
-  if (copies_)
-    step.out.answer(client_, port::BackupReply{std::move(states_), std::move(cursor)});
-  else
+  if (copies_) {
+    copied_.cursor = std::move(cursor);
+    step.out.answer(client_, std::move(copied_));
+  } else {
     step.out.answer(client_, port::ScanReply{std::move(items_), std::move(cursor)});
+  }
   return Progress::finished;
 }
 

@@ -43,7 +43,9 @@ class ScanRequest {
   Result<> show_register(const storage::ScannedRow& row, Step& step);
   void show_atomic(const ring::Key& key, wire::AtomicResult state);
   Result<> show(storage::ScannedRow row, Step& step);
-  void copy(storage::ScannedRow row);
+  Result<> copy(storage::ScannedRow row);
+  void add_copy(port::BackupReply::Item item, std::uint64_t sum);
+  Progress answer_with_summaries(Step& step);
   void count(std::size_t bytes, const std::vector<Bytes>& values);
   bool full() const;
   Progress finish(Step& step);
@@ -55,6 +57,8 @@ class ScanRequest {
   bool atomic_{};
   bool names_only_{};
   bool receipts_{};
+  bool summary_{};
+  ring::ScanRanges ranges_;  ///< see port::BackupScanRequest
   Bytes prefix_;  ///< of ring::Key::bytes
   port::QuorumLevel level_;
   std::uint32_t rows_left_{};
@@ -73,7 +77,7 @@ class ScanRequest {
   std::set<ring::Key> disputed_;  ///< atomic keys on which the pages differ
   NodeId reader_;                 ///< the peer that reads them
   std::vector<port::ScanReply::Item> items_;
-  std::vector<port::BackupReply::Item> states_;  ///< in place of `items_`, if it copies
+  port::BackupReply copied_;  ///< in place of `items_`, if it copies
 };
 
 }  // namespace starling::coordinator

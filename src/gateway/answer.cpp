@@ -234,7 +234,7 @@ class ResultPacker {
   void operator()(const port::Failure&) { ensure(false, "a failure has no result"); }
 
   void operator()(const port::BackupReply& reply) {
-    Fields fields(packer_, 2);
+    Fields fields(packer_, 2 + !reply.sums.empty());
     fields.array("items", reply.items.size());
     for (const auto& item : reply.items) {
       packer_.pack_array(3);
@@ -244,6 +244,9 @@ class ResultPacker {
       packer_.pack(item.live);
     }
     fields.bytes("cursor", reply.cursor);
+    if (reply.sums.empty()) return;
+    fields.array("sums", reply.sums.size());
+    for (const std::uint64_t sum : reply.sums) packer_.pack(sum);
   }
 
  private:

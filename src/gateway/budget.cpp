@@ -38,8 +38,10 @@ std::size_t payload_of(const port::ClientReply& reply) {
   std::size_t size = 0;
   if (const auto* scan = std::get_if<port::ScanReply>(&reply))
     for (const auto& item : scan->items) size += item.key.size() + total_size(item.values) + item.receipts.size();
-  if (const auto* backup = std::get_if<port::BackupReply>(&reply))
+  if (const auto* backup = std::get_if<port::BackupReply>(&reply)) {
     for (const auto& item : backup->items) size += total_size(item.states);
+    size += total_size(backup->summaries);
+  }
   return size;
 }
 

@@ -124,7 +124,8 @@ void pack_members(Packer& packer, const std::vector<port::MemberInfo>& members) 
 }
 
 void pack_status(Packer& packer, const port::StatusReply& status) {
-  Fields fields(packer, 15 + !status.warnings.empty() + status.failures_tolerated.has_value());
+  Fields fields(packer, 15 + !status.warnings.empty() + status.failures_tolerated.has_value() +
+                            status.backup_age_ms.has_value());
   fields.boolean("ready", status.ready);
   fields.id("cluster_id", status.cluster.value);
   fields.natural("epoch", status.epoch.value);
@@ -160,6 +161,7 @@ void pack_status(Packer& packer, const port::StatusReply& status) {
     entry.array("missed", other.missed.size());
     for (const NodeId node : other.missed) wire::pack_str(packer, to_string(node));
   }
+  if (status.backup_age_ms) fields.natural("backup_age_ms", *status.backup_age_ms);
   fields.boolean("upgrade_finished", status.upgrade_finished);
   fields.boolean("upgrade_pending", status.upgrade_pending);
   pack_security(packer, status.security);

@@ -129,6 +129,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   if (conductor.has_orders()) reaches.ask(view(now), out);
   secret_rollover.poll(view(now), epochs, votes, out);
   clock.tick(view(now), out);
+  last_backup.poll(view(now), out);
   atomic.poll(view(now), out);
   slow_disks.tick(view(now), membership, tickets, out);
   save_addresses(out);

@@ -12,6 +12,7 @@
 #include "node/cluster_clock.hpp"
 #include "node/config.hpp"
 #include "node/expiry_sweep.hpp"
+#include "node/last_backup.hpp"
 #include "node/last_seen.hpp"
 #include "node/policy_requests.hpp"
 #include "node/quorum_watch.hpp"
@@ -103,6 +104,7 @@ struct Cluster {
   topology::EpochWatch epochs{boot.node};
   topology::SecretRollover secret_rollover{boot.node, config.secret_grace};
   PolicyRequests policy_requests;
+  LastBackup last_backup{boot, tickets};
   LastSeen sightings;
   QuorumWatch quorum_watch;
   Reaches reaches{boot.node, recovering.partitions()};

@@ -64,6 +64,12 @@ void InquiryDispatch::operator()(port::AtomicRequest&& request) {
   if (serves()) rooms.cluster->atomic.on_client(client, std::move(request), rooms.cluster->serving(now), out);
 }
 
+void InquiryDispatch::operator()(port::BackupFinishedRequest&& request) {
+  if (!serves()) return;
+  rooms.cluster->last_backup.on_finished(request.age_ms, wall, rooms.cluster->view(now), out);
+  out.answer(client, port::BackupReply{});
+}
+
 void InquiryDispatch::operator()(port::MembersRequest&&) { out.answer(client, port::MembersReply{members()}); }
 
 void InquiryDispatch::operator()(port::RingRequest&&) {
@@ -95,6 +101,7 @@ void InquiryDispatch::operator()(port::StatusRequest&& request) {
     add_placement(*rooms.cluster, now, status);
     std::ranges::move(settings_warnings(*rooms.cluster, now), std::back_inserter(status.warnings));
     status.unready = why_unready(*rooms.cluster, rooms.cluster->impairments(now));
+    status.backup_age_ms = rooms.cluster->last_backup.age_ms(wall, rooms.cluster->view(now));
     if (auto problem = rooms.stranger.handover_problem(*rooms.cluster)) status.problems.push_back(*std::move(problem));
     if (request.ask_members) {
       rooms.cluster->changes.ask_around(*rooms.cluster, now, out);

@@ -26,6 +26,7 @@ struct InquiryDispatch {
       coordinator.on_client(client, std::forward<Request>(request), view, out);
   }
   void operator()(port::AtomicRequest&& request);
+  void operator()(port::BackupFinishedRequest&& request);
   void operator()(port::MembersRequest&& request);
   void operator()(port::RingRequest&& request);
   void operator()(port::StatusRequest&& request);

@@ -146,6 +146,7 @@ struct ClusterMessages : CommonMessages {
   }
 
   void operator()(wire::ClockReply&& message) { cluster.clock.on_message(from, message, cluster.view(now)); }
+  void operator()(wire::BackupReport&& message) { cluster.last_backup.adopt(message, out); }
   void operator()(wire::CommitLatency&& message) { cluster.slow_disks.on_message(from, message, now, out); }
 
   void operator()(wire::LineageAsk&& message) {

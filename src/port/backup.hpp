@@ -7,6 +7,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "ring/backup_formats.hpp"
 #include "ring/key.hpp"
 #include "wire/messages.hpp"
 
@@ -20,6 +21,14 @@ struct BackupScanRequest {
   std::uint32_t limit{};
   wire::QuorumLevel r{};
   std::optional<Duration> timeout{};
+  /// If there are any, only these rows are read, and an atomic key has a ring::SavedRegister as its state.
+  ring::ScanRanges ranges{};
+  bool summary{};  ///< returns BackupReply::summaries instead of rows
+};
+
+/// Records that a complete backup has ended. Answered by an empty BackupReply.
+struct BackupFinishedRequest {
+  std::uint64_t age_ms{};  ///< the time since it began
 };
 
 /// Reads the state of one key, even an absent one. Answered by a BackupReply with one item and a context.
@@ -55,8 +64,10 @@ struct BackupReply {
     std::uint32_t live{};       ///< number of values; 0: deleted
   };
   std::vector<Item> items;
-  Bytes cursor{};   ///< of a scan; empty after the last page
-  Bytes context{};  ///< of a get: the token that replaces all its values
+  Bytes cursor{};                     ///< of a scan; empty after the last page
+  Bytes context{};                    ///< of a get: the token that replaces all its values
+  std::vector<std::uint64_t> sums{};  ///< of a scan: one for each item (ring/backup_formats.hpp)
+  std::vector<Bytes> summaries{};     ///< storage::ScanAnswer::summary of each replica read
 };
 
 }  // namespace starling::port

@@ -95,7 +95,7 @@ using ClientRequest = std::variant<GetRequest, PutRequest, ScanRequest, MembersR
                                    InfoRequest, StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest,
                                    ChangeRequest, BackupScanRequest, BackupGetRequest, RestoreRequest, RewindRequest,
                                    PolicyRequest, UsersRequest, TouchRequest, AtomicRequest, BucketsRequest,
-                                   CanStopRequest>;
+                                   CanStopRequest, BackupFinishedRequest>;
 
 /// One thing that was done for a request, for those who wonder why it is slow.
 struct TraceStep {
@@ -181,6 +181,7 @@ struct StatusReply {
   /// So many more replicas of any key can fail before it loses its majority. Absent without a ring.
   std::optional<std::uint32_t> failures_tolerated{};
   std::string unready{};  ///< why the readiness probe fails, although the node accepts requests
+  std::optional<std::uint64_t> backup_age_ms{};  ///< the time since the last complete backup began
 
   bool passes_probe() const { return ready && unready.empty(); }
 };

@@ -24,12 +24,26 @@ inline constexpr Option version_min{.name = "version_min", .type = Type::number,
     .help = "The new version is at least this"};
 inline constexpr Option receipts{.name = "receipts", .type = Type::opaque, .since = "0.5.0",
     .help = "Receipts as atomic.scan_all returned them, to be added to the key's", .max = atomic_value_bytes_max};
+inline constexpr Option token_ranges{.name = "ranges", .type = Type::opaque, .since = "0.5.0",
+    .help = "Ascending pairs of a first and a last token, each of 8 bytes, little-endian; without it, all tokens"};
+inline constexpr Option backup_age_ms{.name = "age_ms", .type = Type::number, .since = "0.5.0",
+    .help = "The time since the backup began"};
 
 inline constexpr Method backup_methods[]{
   {.name = "backup.read", .since = "0.2.0", .permission = Permission::backup, .effect = Effect::reads,
    .target = Target::replica, .help = "Read the stored states of a partition", .parameters = {&partition},
    .options = {&cursor, &limit, &backup_format, &r, &timeout_ms},
-   .result = "{items: [[key, [state ...], values] ...], cursor}"},
+   .result = "{items: [[key, [state ...], values] ...], cursor, sums?}"},
+  {.name = "backup.summary", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::reads,
+   .target = Target::replica, .help = "Read each replica's hashes of a partition", .parameters = {&partition},
+   .options = {&r, &timeout_ms}, .result = "{summaries}", .strict = true},
+  {.name = "backup.read_ranges", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::reads,
+   .target = Target::replica, .help = "Read parts of a partition, with the states of atomic keys",
+   .parameters = {&partition}, .options = {&token_ranges, &cursor, &limit, &r, &timeout_ms},
+   .result = "{items: [[key, [state ...], values] ...], cursor, sums?}", .strict = true},
+  {.name = "backup.finished", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::idempotent,
+   .target = Target::member, .help = "Record a complete backup, for the status",
+   .options = {&backup_age_ms, &timeout_ms}, .result = "nil", .strict = true},
   {.name = "backup.write", .since = "0.2.0", .permission = Permission::backup, .effect = Effect::by_request_id,
    .target = Target::replica, .help = "Restore a stored state", .parameters = {&stored_key, &state},
    .options = {&rewind, &beside, &w, &timeout_ms, &request_id}, .result = "{siblings, context?}"},
@@ -42,7 +56,16 @@ inline constexpr Method backup_methods[]{
   {.name = "backup.atomic_put", .since = "0.4.0", .permission = Permission::backup, .effect = Effect::by_request_id,
    .target = Target::proposer, .help = "Restore an atomic key", .parameters = {&key, &atomic_value},
    .options = {{&if_version, &version_min, &ttl_ms, &keep_ttl, &expires_ms, &receipts}, atomic_write_options},
-   .result = atomic_written, .strict = true},
+   .result = "{applied, version, found?, value?, ttl_ms?, expires_ms?}", .strict = true},
+  {.name = "backup.atomic_get", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::reads,
+   .target = Target::proposer, .help = "Read an atomic key with its deadline", .parameters = {&key},
+   .options = {&bucket, &timeout_ms}, .result = "{found, value, version, ttl_ms?, expires_ms?}", .strict = true},
+  {.name = "backup.delete", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::by_request_id,
+   .target = Target::replica, .help = "Delete a key that a backup lacks", .parameters = {&stored_key},
+   .options = {&context, &w, &timeout_ms, &request_id}, .result = "{siblings, context?}"},
+  {.name = "backup.atomic_delete", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::by_request_id,
+   .target = Target::proposer, .help = "Delete an atomic key that a backup lacks", .parameters = {&key},
+   .options = atomic_write_options, .result = "{applied}", .strict = true},
 };
 // clang-format on
 

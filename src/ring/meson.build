@@ -1,4 +1,4 @@
-ring_lib = static_library('ring',
+ring_lib = static_library('ring', 'backup_formats.cpp',
   'balance.cpp', 'change.cpp', 'closest.cpp', 'codec.cpp', 'domains.cpp', 'envelope.cpp', 'key.cpp', 'layout.cpp', 'lineage.cpp', 'loads.cpp', 'member.cpp',
   'next_assignment.cpp', 'places.cpp', 'plan.cpp', 'policy.cpp', 'policy_codec.cpp', 'ring.cpp', 'skew.cpp', 'stand_ins.cpp',
   include_directories: src_include,

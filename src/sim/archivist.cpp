@@ -68,8 +68,10 @@ void Archivist::start_backup() {
                        .strength = Op::Strength::majority,
                        .began = world_.now(),
                        .reader = Op::Reader::backup});
-  continue_backup(std::make_shared<backup::PartitionBackup>(cluster_, partition.value),
-                  std::make_shared<MemoryBackup>(), reads);
+  const Saved base = random_.chance(3, 4) ? newest_[partition] : nullptr;
+  const auto index = base ? std::optional(base->index) : std::nullopt;
+  continue_backup(partition, std::make_shared<backup::PartitionBackup>(cluster_, partition.value, index),
+                  std::make_shared<MemoryBackup>(base), reads);
 }
 
 void Archivist::record(const MemoryBackup& saved, std::vector<Op> reads) {
@@ -85,10 +87,11 @@ void Archivist::record(const MemoryBackup& saved, std::vector<Op> reads) {
   }
 }
 
-void Archivist::continue_backup(const std::shared_ptr<backup::PartitionBackup>& source, const Saved& saved,
-                                const std::vector<Op>& reads) {
+void Archivist::continue_backup(PartitionId partition, const std::shared_ptr<backup::PartitionBackup>& source,
+                                const Saved& saved, const std::vector<Op>& reads) {
   if (source->done()) {
     record(*saved, reads);
+    newest_[partition] = saved;
     if (saved->keys.empty()) return;
     (backups_.size() < backups_max ? backups_.emplace_back() : backups_[random_.below(backups_max)]) = saved;
     return;
@@ -98,7 +101,7 @@ void Archivist::continue_backup(const std::shared_ptr<backup::PartitionBackup>& 
     // Some pauses are long enough for a value to be replaced and swept.
     const Duration pause = 1ms * random_.below(!block || random_.chance(1, 4) ? 5000 : 10);
     if (world_.now() + pause < until_)
-      world_.agenda().after(pause, [=, this] { continue_backup(source, saved, reads); });
+      world_.agenda().after(pause, [=, this] { continue_backup(partition, source, saved, reads); });
   });
 }
 
@@ -110,10 +113,12 @@ void Archivist::restore(const Saved& saved, const backup::SavedKey& key) {
                   [this](const auto& joined) { restored_ += joined.has_value(); });
     return;
   }
-  const auto mode = file && random_.chance(1, 2) ? backup::RestoreMode::replace : backup::RestoreMode::join;
+  using enum backup::RestoreMode;
+  constexpr backup::RestoreMode modes[]{join, join, missing, replace, exact};
+  const backup::RestoreRule rule{file ? modes[random_.below(std::size(modes))] : join};
   const std::size_t large_values = key.large_values.size();
   if (file) files_.hold_clock();
-  backup::restore_key(cluster_, saved->source, key, mode, [this, saved, file, large_values](const auto& result) {
+  backup::restore_key(cluster_, saved->source, key, rule, [this, saved, file, large_values](const auto& result) {
     if (file) files_.release_clock();
     restored_ += result ? 1 : 0;
     restored_large_ += result ? large_values : 0;

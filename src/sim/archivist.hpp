@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -10,9 +11,10 @@
 
 namespace starling::sim {
 
-/// Runs the backup and restore logic of `kvcli` beside the clients. It saves partitions, and restores backups of any
-/// age, concurrently and with interruptions. Joins must be invisible to clients. The keys of FileClients are also
-/// replaced, and must stay readable. Each finished backup is recorded as a read of its partition's keys.
+/// Runs the backup and restore logic of `kvcli` beside the clients. It saves partitions, mostly incrementally, and
+/// restores backups of any age, concurrently and with interruptions. Joins must be invisible to clients. The keys of
+/// FileClients are also replaced, and must stay readable. Each finished backup is recorded as a read of its partition's
+/// keys.
 class Archivist {
  public:
   Archivist(World& world, FileClients& files, History& history, std::uint64_t seed);
@@ -27,8 +29,8 @@ class Archivist {
 
   void act();
   void start_backup();
-  void continue_backup(const std::shared_ptr<backup::PartitionBackup>& source, const Saved& saved,
-                       const std::vector<Op>& reads);
+  void continue_backup(PartitionId partition, const std::shared_ptr<backup::PartitionBackup>& source,
+                       const Saved& saved, const std::vector<Op>& reads);
   void record(const MemoryBackup& saved, std::vector<Op> reads);
   void restore(const Saved& saved, const backup::SavedKey& key);
   void submit(const gateway::Operation& operation, const std::function<void(gateway::Outcome)>& then, int attempts);
@@ -40,6 +42,7 @@ class Archivist {
   Instant until_;
   BackupClient cluster_;
   std::vector<Saved> backups_;
+  std::map<PartitionId, Saved> newest_;
   std::size_t restored_{};
   std::size_t restored_large_{};
 };

@@ -23,11 +23,13 @@ api::Error client_error(const Error& error) {
 
 void convert(port::BackupReply& reply, api::StoredPage& page) {
   page.cursor = reply.cursor;
+  page.sums = std::move(reply.sums);
   for (auto& item : reply.items) page.items.push_back({item.key, std::move(item.states), item.live});
 }
 void convert(port::BackupReply& reply, api::StoredState& state) {
   state = {std::move(reply.items.at(0).states), reply.context};
 }
+void convert(port::BackupReply& reply, std::vector<Bytes>& summaries) { summaries = std::move(reply.summaries); }
 void convert(gateway::Data& data, Bytes& bytes) { bytes = std::move(data.bytes); }
 void convert(port::PutReply& reply, api::Written& written) { written.siblings = reply.siblings; }
 
@@ -44,8 +46,15 @@ void BackupClient::request(std::string_view method, gateway::Action action, api:
   });
 }
 
-void BackupClient::scan(std::uint32_t partition, BytesView cursor, api::Callback<api::StoredPage> then) {
-  const port::BackupScanRequest page{{static_cast<std::uint16_t>(partition)}, Bytes(cursor), backup_page_items};
+void BackupClient::summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) {
+  const port::BackupScanRequest summary{.partition = {static_cast<std::uint16_t>(partition)}, .summary = true};
+  request<port::BackupReply>("backup.summary", gateway::op::Direct{summary}, std::move(then));
+}
+
+void BackupClient::scan(std::uint32_t partition, const ring::ScanRanges& ranges, BytesView cursor,
+                        api::Callback<api::StoredPage> then) {
+  const port::BackupScanRequest page{
+      {static_cast<std::uint16_t>(partition)}, Bytes(cursor), backup_page_items, {}, {}, ranges};
   request<port::BackupReply>("backup.read", gateway::op::Direct{page}, std::move(then));
 }
 
@@ -74,9 +83,29 @@ void BackupClient::put(BytesView key, BytesView value, BytesView context, std::u
   request<port::PutReply>("backup.put", gateway::op::Direct{std::move(write)}, std::move(then));
 }
 
+void BackupClient::remove(BytesView key, BytesView context, api::Callback<api::Written> then) {
+  port::PutRequest write{.key = stored_key(key), .tombstone = true, .context = Bytes(context)};
+  request<port::PutReply>("backup.delete", gateway::op::Direct{std::move(write)}, std::move(then));
+}
+
+MemoryBackup::MemoryBackup(std::shared_ptr<const MemoryBackup> older) : base(std::move(older)) {
+  if (base) chunks = base->chunks;
+}
+
+void MemoryBackup::inherit() {
+  index.inherit(base->index, 1);
+  for (const backup::SavedKey& key : base->keys)
+    if (index.is_current(key.key, 1)) keys.push_back(key);
+  for (backup::RowIndex::Row& row : index.rows) row.depth = 0;
+  base.reset();
+}
+
 void MemoryBackup::add(const std::vector<backup::Record>& block) {
   for (const backup::Record& record : block) {
-    if (!backup::is_client_key(record)) {
+    if (backup::is_index(record)) {
+      index = backup::decode_index(record.states.at(0)).value();
+      if (base) inherit();
+    } else if (!backup::is_client_key(record)) {
       catalog.add(record, {.offset = chunks.size()});
       chunks.push_back(record);
     } else if (auto saved = catalog.resolve(record)) {

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <vector>
 
 #include "backup/core/key_restore.hpp"
+#include "backup/core/row_index.hpp"
 #include "gateway/operation.hpp"
 
 namespace starling::sim {
@@ -14,12 +16,15 @@ class BackupClient final : public backup::Cluster {
   using Submit = std::function<void(gateway::Operation, std::function<void(gateway::Outcome)>)>;
   BackupClient(Submit submit, std::function<WallTime()> clock) : submit_(std::move(submit)), clock_(std::move(clock)) {}
 
-  void scan(std::uint32_t partition, BytesView cursor, api::Callback<api::StoredPage> then) override;
+  void summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) override;
+  void scan(std::uint32_t partition, const ring::ScanRanges& ranges, BytesView cursor,
+            api::Callback<api::StoredPage> then) override;
   void read(const gateway::large::Manifest& value, api::Range range, api::Callback<Bytes> then) override;
   void get(BytesView key, api::Callback<api::StoredState> then) override;
   void join(BytesView key, BytesView state, api::Callback<api::Written> then) override;
   void put(BytesView key, BytesView value, BytesView context, std::uint64_t deadline,
            api::Callback<api::Written> then) override;
+  void remove(BytesView key, BytesView context, api::Callback<api::Written> then) override;
   WallTime now() const override { return clock_(); }
 
  private:
@@ -32,6 +37,11 @@ class BackupClient final : public backup::Cluster {
 
 /// Keeps the records of backups in place of files.
 struct MemoryBackup {
+  /// With a base it takes an incremental backup, and in the end holds the keys of the whole chain.
+  explicit MemoryBackup(std::shared_ptr<const MemoryBackup> older = {});
+
+  std::shared_ptr<const MemoryBackup> base;  ///< until the index has arrived
+  backup::RowIndex index;
   std::vector<backup::Record> chunks;
   backup::Catalog catalog;
   std::vector<backup::SavedKey> keys;
@@ -39,6 +49,9 @@ struct MemoryBackup {
   const backup::RecordSource source = [this](const backup::Location& at) { return chunks.at(at.offset); };
 
   void add(const std::vector<backup::Record>& block);
+
+ private:
+  void inherit();
 };
 
 }  // namespace starling::sim

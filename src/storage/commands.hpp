@@ -10,6 +10,7 @@
 #include "base/error.hpp"
 #include "base/ids.hpp"
 #include "causal/object.hpp"
+#include "ring/backup_formats.hpp"
 #include "ring/key.hpp"
 #include "storage/actor_claim.hpp"
 #include "storage/bucket_size.hpp"
@@ -111,6 +112,8 @@ struct Scan {
   /// Returns every value empty, also the one inside an atomic register. Touch records and all metadata are kept, so the
   /// rows can be joined and their visibility decided. They must never be stored.
   bool names_only{};
+  ring::ScanRanges ranges{};  ///< if there are any, other rows are not read
+  bool summary{};             ///< returns ScanAnswer::summary instead of rows
 };
 struct ScannedRow {
   ring::Key key;
@@ -123,6 +126,7 @@ struct ScanAnswer {
   ring::Key complete_to;
   causal::Object absent{};  ///< the state of each key that has no row, as in GetAnswer
   bool verified{};          ///< as in GetAnswer
+  Bytes summary{};          ///< an encoded ring::PartitionSummary; empty while the Merkle tree is incomplete
 };
 
 /// Returns the sizes of the clients' buckets from counters, without reading rows. Counts as a read.

@@ -29,6 +29,8 @@ class PartitionIndex {
   void change(const ring::Key& key, const RowShare& before, const RowShare& after);
   void set_deadline(Token token, std::uint64_t earliest) { tree_.set_deadline(token, earliest); }
 
+  /// The tree speaks for the whole partition.
+  bool complete() const { return complete_; }
   bool outgrown() const { return complete_ && tree_.outgrown(); }
   /// The tree speaks for the whole partition, and in enough detail.
   bool built() const { return complete_ && !tree_.outgrown(); }

@@ -253,7 +253,12 @@ Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
   if (!stripped.context.empty()) slot(partition).unreceived.on_stored(stripped.context, replaced_.now_ms());
   const bool says_nothing = stripped.siblings.empty() && stripped.context.empty();
   const bool stays = !says_nothing && !(planted(Bug::tombstone_dropped) && !stripped.live());
-  if (share) slot(partition).index->change(key, *share, stays ? share_of(key.token, stripped) : RowShare{});
+  if (share) {
+    Slot& slot = this->slot(partition);
+    const RowShare after = stays ? share_of(key.token, stripped) : RowShare{};
+    slot.index->change(key, *share, after);
+    if (after.sum != share->sum) slot.recent.add(key.token, after.sum, slot.index->tree().live());
+  }
   if (!stays) return exists ? engine_->erase(key) : Result<>{};
   if (can_wait) {
     new_rows_[partition].push_back({&key, encode_row(key.token, stripped)});

@@ -18,6 +18,7 @@
 #include "storage/kept_trees.hpp"
 #include "storage/partition_index.hpp"
 #include "storage/pending_changes.hpp"
+#include "storage/recent_changes.hpp"
 #include "storage/replaced_writes.hpp"
 #include "storage/unreceived_writes.hpp"
 #include "storage/verification.hpp"
@@ -90,6 +91,7 @@ class Shard {
     std::uint64_t gained_ms{};            ///< when it was last dropped, recovered or transferred here
     std::optional<PartitionIndex> index;  ///< none until a command needs it
     UnreceivedWrites unreceived{};
+    RecentChanges recent{};
 
     bool is_kept() const { return going || state != causal::PartitionState{}; }
   };
@@ -128,6 +130,8 @@ class Shard {
   Outcome<Answer> execute(Merge& merge);
   Result<> drop_replaced(PartitionId partition, const Inventory& inventory);
   Outcome<Answer> execute(const Scan& scan);
+  /// Returns ScanAnswer::summary.
+  Bytes summarize(PartitionId partition);
   Outcome<Answer> execute(const KeepHint& hint);
   Outcome<Answer> execute(const KeepPayload& keep);
   Outcome<Answer> execute(const CountHints& count);

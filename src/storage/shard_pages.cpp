@@ -29,21 +29,47 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
   if (scan.rows_max == 0) return Result<Answer>(fail(ErrorCode::invalid, "a scan returns at least one row"));
   const causal::Seen& seen = slot(scan.partition).state.seen();
   ScanAnswer answer{.absent = causal::fill({}, seen), .verified = verification_.stamp(scan.partition) == 0};
+  if (scan.summary) {
+    answer.summary = summarize(scan.partition);
+    return answer;
+  }
   std::size_t bytes = 0;
-  const RowPage page{.first = scan.first,
-                     .last = scan.last,
-                     .after = scan.after,
-                     .prefix = scan.prefix,
-                     .rows_max = scan.rows_max,
-                     .names_only = scan.names_only,
-                     .bytes_max = scan.bytes_max};
-  auto complete_to = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
+  bool full = false;
+  const RowPage::Visitor take = [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
     bytes += row_bytes;
-    if (bytes > scan.bytes_max && !answer.rows.empty()) return Verdict::no_room;
+    full = !answer.rows.empty() && (bytes > scan.bytes_max || answer.rows.size() == scan.rows_max);
+    if (full) return Verdict::no_room;
     answer.rows.push_back({.key = key, .object = causal::fill(std::move(object), seen)});
     return Verdict::taken;
-  });
+  };
+  RowPage page{.first = scan.first,
+               .last = scan.last,
+               .after = scan.after,
+               .prefix = scan.prefix,
+               .rows_max = scan.rows_max,
+               .names_only = scan.names_only,
+               .bytes_max = scan.bytes_max};
+  Result<Result<ring::Key>> complete_to;
+  if (scan.ranges.empty()) complete_to = page.read(*engine_, take);
+  for (const ring::ScanRange& range : scan.ranges) {
+    page.first = std::max(range.first, scan.first);
+    page.last = std::min(range.last, scan.last);
+    if (page.last < std::max(page.first, page.after.token)) continue;
+    if (page.after.token < page.first) page.after = {};
+    complete_to = page.read(*engine_, take);
+    if (!complete_to || !*complete_to) break;
+    if (full) *complete_to = answer.rows.back().key;  // which may be of an earlier range
+    if (!(*complete_to)->bytes.empty()) break;
+  }
   return ending(std::move(complete_to), std::move(answer));
+}
+
+Bytes Shard::summarize(PartitionId partition) {
+  const Slot& slot = this->slot(partition);
+  if (!slot.index || !slot.index->complete() || slot.damaged) return {};
+  const MerkleTree& tree = slot.index->tree();
+  return ring::encode_summary(
+      {{tree.partition().first, tree.partition().last}, tree.fold(tree.bits()), slot.recent.list()});
 }
 
 Shard::Outcome<Answer> Shard::execute(const ScanUnseen& scan) {

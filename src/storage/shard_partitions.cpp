@@ -69,6 +69,7 @@ Shard::Outcome<Answer> Shard::execute(const DropPartition& drop) {
   slot.gained_ms = replaced_.now_ms();
   slot.state = {};
   slot.index.reset();
+  slot.recent = {};
   slot.damaged = false;
   verification_.confirm(drop.partition, verification_.stamp(drop.partition));
   slot.going = more;

@@ -88,15 +88,19 @@ auto fields(Of<ForwardWrite> auto& m) {
 auto fields(Of<WriteResult> auto& m) { return std::tie(m.error, m.siblings, m.context, m.acked, m.stand_ins); }
 constexpr MessageKind kind(Type<ForwardReply>) { return {5, "forward_reply"}; }
 auto fields(Of<ForwardReply> auto& m) { return std::tie(m.request, m.result); }
+constexpr MessageKind kind(Type<BackupReport>) { return {61, "backup_report", 5}; }
+auto fields(Of<BackupReport> auto& m) { return std::tie(m.serial, m.begun_ms); }
+
 constexpr MessageKind kind(Type<ScanRequest>) { return {6, "scan_request"}; }
 auto fields(Of<ScanRequest> auto& m) {
   return list(m.request, m.epoch, m.partition, m.after, m.prefix, m.rows_max, m.bytes_max, m.ttl, since(4, m.first),
-              since(4, m.names_only));
+              since(4, m.names_only), since(5, m.ranges), since(5, m.summary));
 }
 auto fields(Of<Row> auto& m) { return std::tie(m.key, m.object); }
 constexpr MessageKind kind(Type<ScanReply>) { return {7, "scan_reply"}; }
 auto fields(Of<ScanReply> auto& m) {
-  return list(m.request, m.error, m.rows, m.complete_to, since(5, m.absent), since(5, m.verified));
+  return list(m.request, m.error, m.rows, m.complete_to, since(5, m.absent), since(5, m.verified),
+              since(5, m.summary));
 }
 
 auto fields(Of<ActorCheck::Claim> auto& m) { return std::tie(m.partition, m.actor, m.counter); }

@@ -136,6 +136,8 @@ struct ScanRequest {
   Duration ttl{};
   Token first{};  ///< without `after`, smaller tokens are skipped
   bool names_only{};  ///< an older replica sends the values all the same
+  Bytes ranges{};     ///< encoded ring::ScanRanges; an older replica sends the other rows too
+  bool summary{};     ///< as in storage::Scan; an older replica sends none
   friend bool operator==(const ScanRequest&, const ScanRequest&) = default;
 };
 struct ScanReply {
@@ -145,6 +147,7 @@ struct ScanReply {
   Bytes complete_to;
   Bytes absent{};  ///< storage::ScanAnswer::absent, encoded
   bool verified{};  ///< as in GetReply
+  Bytes summary{};
   friend bool operator==(const ScanReply&, const ScanReply&) = default;
 };
 
@@ -289,6 +292,13 @@ struct CommitLatency {
   friend bool operator==(const CommitLatency&, const CommitLatency&) = default;
 };
 
+/// The last complete backup that the sender knows of (node/last_backup.hpp). The greater report is the newer one.
+struct BackupReport {
+  std::uint64_t serial{};  ///< grows with each backup; 0: there was none
+  std::uint64_t begun_ms{};
+  friend auto operator<=>(const BackupReport&, const BackupReport&) = default;
+};
+
 /// Asks for the receiver's wall clock (node/cluster_clock.hpp). The fields mean something only to the sender.
 struct ClockProbe {
   std::uint64_t boot_nonce{};
@@ -312,7 +322,7 @@ struct Message
                    JoinAsk, JoinInvite, JoinWelcome, ChangeReport, LeftoverOffer, LeftoverReply, LineageAsk,
                    LineageReply, Reach, CommitLatency, EpochReport, ClockProbe, ClockReply, AtomicForward,
                    AtomicOutcome, AtomicPrepare, AtomicPromise, AtomicAccept, AtomicAccepted, AtomicSync,
-                   AtomicSyncReply, BucketSizesRequest, BucketSizesReply, VoterReport, AtomicChanged> {
+                   AtomicSyncReply, BucketSizesRequest, BucketSizesReply, VoterReport, AtomicChanged, BackupReport> {
   using variant::variant;
   Message();
   Message(const Message&);

@@ -13,6 +13,7 @@ struct Location {
   std::uint32_t partition{};
   std::uint64_t offset{};
   std::uint64_t bytes{};
+  std::size_t depth{};  ///< so many backups back in the chain
 };
 
 /// The unit of a restore: a key with every chunk of its large values.
@@ -24,7 +25,8 @@ struct SavedKey {
   Bytes key;
   causal::Object state;
   std::vector<LargeValue> large_values;
-  bool latest{};  ///< in its bucket the last write won
+  bool latest{};      ///< in its bucket the last write won
+  bool latest_now{};  ///< and whether it does in the cluster; only an exact restore needs to know
 };
 
 /// Finds the chunks of large values in a backup.

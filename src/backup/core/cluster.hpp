@@ -5,6 +5,7 @@
 #include "base/bytes.hpp"
 #include "base/time.hpp"
 #include "gateway/large/envelope.hpp"
+#include "ring/backup_formats.hpp"
 #include "starling/backup.hpp"
 
 namespace starling::backup {
@@ -17,12 +18,16 @@ class Cluster {
  public:
   virtual ~Cluster() = default;
 
-  virtual void scan(std::uint32_t partition, BytesView cursor, api::Callback<api::StoredPage> then) = 0;
+  virtual void summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) = 0;
+  /// Is Backup::read_ranges(), or without ranges Backup::read().
+  virtual void scan(std::uint32_t partition, const ring::ScanRanges& ranges, BytesView cursor,
+                    api::Callback<api::StoredPage> then) = 0;
   virtual void read(const large::Manifest& value, api::Range range, api::Callback<Bytes> then) = 0;
   virtual void get(BytesView key, api::Callback<api::StoredState> then) = 0;
   virtual void join(BytesView key, BytesView state, api::Callback<api::Written> then) = 0;
   virtual void put(BytesView key, BytesView value, BytesView context, std::uint64_t deadline,
                    api::Callback<api::Written> then) = 0;
+  virtual void remove(BytesView key, BytesView context, api::Callback<api::Written> then) = 0;
   virtual WallTime now() const = 0;
 };
 

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "causal/parts.hpp"
 #include "causal/visibility.hpp"
 
@@ -12,39 +13,80 @@ namespace {
 
 class KeyRestore {
  public:
-  KeyRestore(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode, Origin origin)
-      : cluster_(cluster),
-        source_(source),
-        saved_(std::move(saved)),
-        replaces_(mode == RestoreMode::replace),
-        origin_(origin) {}
+  KeyRestore(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreRule rule, Origin origin)
+      : cluster_(cluster), source_(source), saved_(std::move(saved)), rule_(rule), origin_(origin) {
+    ensure(replaces_ || !rule_.deadline_min, "a join cannot change deadlines");
+  }
 
-  void run(Completion done) {
-    using Self = KeyRestore;
-    if (replaces_ && values_.empty()) return done({});
-    std::vector steps{&Self::read};
-    if (!saved_.large_values.empty()) steps.insert(steps.end(), {&Self::prepare, &Self::commit, &Self::read});
-    // A replace joins too: once the cluster has seen the saved dots, no later restore adds them as siblings.
-    steps.push_back(&Self::join);
-    if (replaces_) steps.insert(steps.end(), {&Self::read, &Self::replace});
-    run_in_order(this, std::move(steps), std::move(done));
+  void run(const Completion& done) {
+    if (replaces_ && values_.empty() && rule_.mode != RestoreMode::exact) return done({});
+    read([this, done](const api::Result<void>& result) { result ? run_in_order(this, plan(), done) : done(result); });
   }
 
   /// Compares what a read showed before the restore with what it shows after it.
   Fate fate() const {
-    const std::vector<ShownValue>& after = replaces_ && !values_.empty() ? values_ : after_join_;
+    const bool repaired = std::ranges::any_of(large_, &LargeRestore::repaired);
+    const Fate written = before_.empty() ? Fate::created : Fate::changed;
+    if (replaces_) {
+      if (values_.empty()) return differed_ ? Fate::removed : had_values_ ? Fate::expired : Fate::none;
+      if (!differed_) return repaired ? Fate::changed : Fate::unchanged;
+      return yields_ ? Fate::kept : written;
+    }
+    const std::vector<ShownValue>& after = after_join_;
     if (values_.empty()) return had_values_ ? Fate::expired : after == before_ ? Fate::none : Fate::removed;
     const auto is_new = [&](const ShownValue& value) {
       return std::ranges::count(after, value) > std::ranges::count(before_, value);
     };
-    if (std::ranges::any_of(values_, is_new) || std::ranges::any_of(large_, &LargeRestore::repaired))
-      return Fate::written;
-    if (std::ranges::includes(after, values_)) return after == before_ ? Fate::unchanged : Fate::written;
+    if (std::ranges::any_of(values_, is_new) || repaired) return written;
+    if (std::ranges::includes(after, values_)) return after == before_ ? Fate::unchanged : written;
     return after.empty() ? Fate::deleted : Fate::kept;
   }
 
  private:
+  using Step = void (KeyRestore::*)(const Completion&);
+
+  /// Returns the steps after the first read.
+  std::vector<Step> plan() const {
+    using Self = KeyRestore;
+    std::vector<Step> steps;
+    if (yields_) return steps;
+    if (replaces_ && values_.empty()) {
+      if (differed_ && !rule_.dry_run) steps.push_back(&Self::remove);
+      return steps;
+    }
+    if (!saved_.large_values.empty()) steps.push_back(&Self::prepare);
+    if (rule_.dry_run) return steps;
+    if (!saved_.large_values.empty()) steps.insert(steps.end(), {&Self::commit, &Self::read});
+    // Most keys of a standby cluster take one request.
+    if (rule_.mode == RestoreMode::exact && !differed_ && has_seen_saved_) return steps;
+    // A replace joins too: once the cluster has seen the saved dots, no later restore adds them as siblings.
+    steps.push_back(&Self::join);
+    if (replaces_) steps.insert(steps.end(), {&Self::read, &Self::replace});
+    return steps;
+  }
+
   std::vector<ShownValue> shown(const causal::Object& state) const { return shown_values(state, now_, saved_.latest); }
+
+  std::vector<ShownValue> values_to_restore() const {
+    auto values = shown_values(saved_.state, rule_.deadline_min ? WallTime{} : now_, saved_.latest);
+    for (ShownValue& value : values) value.deadline = rule_.deadline(value.deadline);
+    std::ranges::sort(values);
+    return values;
+  }
+
+  /// Decides whether the saved values have to be written over the key's present state.
+  void compare(const causal::Object& current) {
+    const std::vector<ShownValue> values = shown(current);
+    differs_ = values != values_;
+    // The bucket's conflict rule may be restored afterwards, or stay. Written values are visible under both.
+    if (rule_.mode == RestoreMode::exact && saved_.latest_now != saved_.latest)
+      differs_ |= shown_values(current, now_, saved_.latest_now) != values_;
+    if (rule_.mode != RestoreMode::missing) return;
+    // After the first read, saved values are those of this restore's own join.
+    yields_ |= std::ranges::any_of(values, [this](const ShownValue& one) {
+      return reads_ == 0 || std::ranges::count(values_, one.value, &ShownValue::value) == 0;
+    });
+  }
 
   void read(const Completion& done) {
     cluster_.get(saved_.key, on_success(done, [this, done](api::StoredState stored) {
@@ -52,12 +94,16 @@ class KeyRestore {
                    if (!current) return done(current.error());
                    context_ = std::move(stored.context);
                    referenced_ = manifests_of(*current);
-                   differs_ = replaces_ && shown(*current) != values_;
+                   if (replaces_) compare(*current);
                    if (reads_++ == 0) {
                      before_ = shown(*current);
                      joined_ = joinable(std::move(saved_.state), *current, origin_);
+                     differed_ = differs_;
+                     has_seen_saved_ = std::ranges::all_of(
+                         causal::live_dots(joined_), [&](causal::Dot dot) { return current->context.covers(dot); });
                    }
                    joined_ = causal::join(std::move(joined_), *std::move(current));
+                   if (!replaces_) after_join_ = shown(joined_);
                    done({});
                  }));
   }
@@ -72,7 +118,9 @@ class KeyRestore {
       if (replaces_ || std::ranges::count(surviving, value.manifest) > 0)
         large_.emplace_back(cluster_, source_, *key, std::move(value), referenced);
     }
-    const auto step = [this](std::size_t i, const Completion& next) { large_[i].prepare(next); };
+    const auto step = [this](std::size_t i, const Completion& next) {
+      rule_.dry_run ? large_[i].check(next) : large_[i].prepare(next);
+    };
     run_steps(large_.size(), 1, step, done);
   }
 
@@ -83,8 +131,7 @@ class KeyRestore {
 
   /// Sends the joined state. The saved one would revive a deleted value on a replica that is still empty.
   void join(const Completion& done) {
-    if (!replaces_) after_join_ = shown(joined_);
-    if (joined_.siblings.empty()) return done({});
+    if (joined_.siblings.empty() || yields_) return done({});
     parts_ = causal::encode_in_parts(std::exchange(joined_, {}));
     const auto step = [this](std::size_t i, const Completion& next) {
       cluster_.join(saved_.key, parts_[i], completes(next));
@@ -94,38 +141,47 @@ class KeyRestore {
 
   /// Writes each value with the same context, so that they become siblings.
   void replace(const Completion& done) {
-    if (!differs_) return done({});
+    if (!differs_ || yields_) return done({});
     const auto step = [this](std::size_t i, const Completion& next) {
       cluster_.put(saved_.key, values_[i].value, context_, values_[i].deadline, completes(next));
     };
     run_steps(values_.size(), 1, step, done);
   }
 
+  /// Deletes what was read, so that a concurrent write survives.
+  void remove(const Completion& done) { cluster_.remove(saved_.key, context_, completes(done)); }
+
   Cluster& cluster_;
   const RecordSource& source_;
   SavedKey saved_;
-  bool replaces_;
+  RestoreRule rule_;
+  bool replaces_ = rule_.mode != RestoreMode::join;
   Origin origin_;
   int reads_{};
   WallTime now_ = cluster_.now();
   bool had_values_ = std::ranges::any_of(saved_.state.siblings, causal::is_value);
-  std::vector<ShownValue> values_ = shown(saved_.state);  ///< the saved ones
+  std::vector<ShownValue> values_ = values_to_restore();
   std::vector<ShownValue> before_, after_join_;
   causal::Object joined_;  ///< the saved state and all that were read
   std::vector<Bytes> parts_;
   std::vector<LargeRestore> large_;
 
+  // From the first read.
+  bool differed_{};
+  bool has_seen_saved_{};
+
   // From the latest read.
   Bytes context_;
   std::vector<large::Manifest> referenced_;
   bool differs_{};
+  bool yields_{};  ///< only missing keys are restored, and this one exists
 };
 
 }  // namespace
 
-void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode,
+void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreRule rule,
                  std::function<void(api::Result<Fate>)> done, Origin origin) {
-  const auto restore = std::make_shared<KeyRestore>(cluster, source, std::move(saved), mode, origin);
+  const auto restore = std::make_shared<KeyRestore>(cluster, source, std::move(saved), rule, origin);
   restore->run([restore, done = std::move(done)](const api::Result<void>& result) {
     if (!result) return done(result.error());
     done(restore->fate());

@@ -6,14 +6,9 @@
 
 namespace starling::backup {
 
-enum class RestoreMode : std::uint8_t {
-  join,     ///< later writes and deletes stay
-  replace,  ///< the saved values replace later writes and deletes, unless all have expired
-};
-
 /// Restores one key: first the chunks of its large values, then its state. Stopping at any point leaves every value
 /// readable, and repeating it changes nothing. `cluster` and `source` must live until `done` is called.
-void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreMode mode,
+void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreRule rule,
                  std::function<void(api::Result<Fate>)> done, Origin origin = {});
 
 }  // namespace starling::backup

@@ -32,6 +32,12 @@ void LargeRestore::prepare(const Completion& done) {
   run_in_order(this, {&Self::read_entry, &Self::take_lease, &Self::add_to_index, &Self::write_chunks}, done);
 }
 
+void LargeRestore::check(const Completion& done) {
+  using Self = LargeRestore;
+  dry_run_ = true;
+  run_in_order(this, {&Self::read_entry, &Self::take_lease, &Self::write_chunks}, done);
+}
+
 void LargeRestore::commit(const Completion& done) {
   using Self = LargeRestore;
   // The second check sees an abort that ran concurrently with end_lease().
@@ -56,7 +62,7 @@ void LargeRestore::write_entry(WallTime unused, const Completion& done) {
 
 void LargeRestore::take_lease(const Completion& done) {
   in_use_ = in_use_ && entry_ && entry_->in_use();
-  if (in_use_) return done({});
+  if (in_use_ || dry_run_) return done({});
   write_entry({cluster_.now().unix_ms + lease_ms}, done);
 }
 
@@ -71,6 +77,7 @@ void LargeRestore::add_to_index(const Completion& done) {
 }
 
 void LargeRestore::write_chunks(const Completion& done) {
+  if (dry_run_ && !in_use_) return done({});
   run_steps(value_.chunks.size(), chunks_in_flight, std::bind_front(&LargeRestore::write_chunk, this), done);
 }
 
@@ -84,6 +91,7 @@ void LargeRestore::write_chunk(std::size_t number, const Completion& done) {
       return done(api::Error{api::ErrorCode::malformed, {}, "the backup's files changed during the restore"});
     if (in_use_ && values.size() == 1 && values.front() == *chunk) return done({});
     repaired_ |= in_use_;
+    if (dry_run_) return done({});
     cluster_.put(key, *chunk, context, 0, completes(done));
   });
 }

@@ -24,6 +24,8 @@ class LargeRestore {
 
   /// Registers the upload and writes its chunks.
   void prepare(const Completion& done);
+  /// Finds out what repaired() would return after prepare(), and writes nothing.
+  void check(const Completion& done);
   /// Marks the entry as in use. Fails if the lease has expired or the upload was aborted.
   void commit(const Completion& done);
   /// Returns whether a chunk of a value that the key has was missing or wrong.
@@ -45,6 +47,7 @@ class LargeRestore {
   SavedKey::LargeValue value_;
   bool in_use_;  ///< the sweep leaves the chunks alone even without a lease
   bool repaired_{};
+  bool dry_run_{};
   Result<large::Entry> entry_;
   Bytes entry_context_;
 };

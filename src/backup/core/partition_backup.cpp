@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "base/hash.hpp"
+
 namespace starling::backup {
 namespace {
 
@@ -13,11 +15,21 @@ constexpr int read_failures_max = 2;
 }  // namespace
 
 void PartitionBackup::next(api::Callback<Block> then) {
-  if (pending_.empty()) {
-    cluster_.scan(partition_, cursor_, [this, then = std::move(then)](api::Result<api::StoredPage> page) mutable {
-      if (!page) return then(std::move(page).error());
-      then(on_page(*std::move(page)));
+  if (base_) {
+    cluster_.summarize(partition_, [this, then = std::move(then)](api::Result<std::vector<Bytes>> summaries) mutable {
+      if (!summaries) return then(std::move(summaries).error());
+      search_.emplace(*std::exchange(base_, std::nullopt), *summaries);
+      then(finish_partition({}));
     });
+    return;
+  }
+  if (pending_.empty()) {
+    const ring::ScanRanges ranges = search_ ? search_->batch() : ring::ScanRanges();
+    cluster_.scan(partition_, ranges, cursor_,
+                  [this, then = std::move(then)](api::Result<api::StoredPage> page) mutable {
+                    if (!page) return then(std::move(page).error());
+                    then(on_page(*std::move(page)));
+                  });
     return;
   }
   const large::Manifest value = pending_.back();
@@ -27,13 +39,25 @@ void PartitionBackup::next(api::Callback<Block> then) {
 }
 
 PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
-  page_ = std::move(page);
-  for (const Record& record : page_.items) met_atomic_keys_ |= ring::classify(record.key) == ring::KeyKind::atomic;
-  std::erase_if(page_.items, [](const Record& record) { return !is_client_key(record); });
-  for (const Record& record : page_.items) {
-    for (const large::Manifest& value : manifests_of(decode_state(record.states).value_or(causal::Object()))) {
-      const Progress& progress = progress_[value.upload];
-      if (progress.bytes < value.bytes && progress.failures < read_failures_max) pending_.push_back(value);
+  page_ = {{}, std::move(page.cursor)};
+  rows_.clear();
+  page.sums.resize(page.items.size(), ring::unknown_sum);  // an older node sends none
+  for (std::size_t i = 0; i < page.items.size(); ++i) {
+    Record& record = page.items[i];
+    rows_.push_back({hash64(record.key), page.sums[i]});
+    if (search_ && !search_->is_changed(rows_.back())) continue;
+    if (ring::classify(record.key) == ring::KeyKind::atomic) {
+      met_atomic_keys_ = true;
+      if (search_ && !record.states.empty()) page_.items.push_back(std::move(record));
+    } else if (is_client_key(record)) {
+      for (const large::Manifest& value : manifests_of(decode_state(record.states).value_or(causal::Object()))) {
+        const Progress& progress = progress_[value.upload];
+        if (progress.failures >= read_failures_max)
+          rows_.back().sum = ring::unknown_sum;  // the next backup tries again
+        else if (progress.bytes < value.bytes)
+          pending_.push_back(value);
+      }
+      page_.items.push_back(std::move(record));
     }
   }
   return finish_page({});
@@ -62,7 +86,20 @@ PartitionBackup::Block PartitionBackup::finish_page(Block block) {
   if (!pending_.empty()) return block;
   std::ranges::move(page_.items, std::back_inserter(block));
   cursor_ = page_.cursor;
-  done_ = cursor_.empty();
+  for (const RowIndex::Row& row : rows_) {
+    if (search_)
+      search_->add(row);
+    else if (row.sum != 0)
+      index_.rows.push_back(row);
+  }
+  if (!cursor_.empty()) return block;
+  if (search_) search_->finish_batch();
+  return finish_partition(std::move(block));
+}
+
+PartitionBackup::Block PartitionBackup::finish_partition(Block block) {
+  done_ = !search_ || search_->batch().empty();
+  if (done_) block.push_back(index_record(search_ ? search_->take_index() : std::move(index_)));
   return block;
 }
 

@@ -2,13 +2,15 @@
 
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
-#include "backup/core/records.hpp"
+#include "backup/core/change_search.hpp"
 
 namespace starling::backup {
 
-/// Produces the records of one partition: its client keys, each after the chunks of its large values.
+/// Produces the records of one partition: its client keys, each after the chunks of its large values, and
+/// then its index. An incremental backup has only the changed keys, atomic ones among them.
 ///
 /// Chunks are read through the manifest, whichever partitions hold them. If they are gone, the value was replaced, and
 /// the page is read again. A value that is still there then is damaged in the cluster: its key is saved without the
@@ -17,10 +19,12 @@ class PartitionBackup {
  public:
   using Block = std::vector<Record>;
 
-  PartitionBackup(Cluster& cluster, std::uint32_t partition) : cluster_(cluster), partition_(partition) {}
+  /// `base`: of an incremental backup, the index of the chain that it continues.
+  PartitionBackup(Cluster& cluster, std::uint32_t partition, std::optional<RowIndex> base = {})
+      : cluster_(cluster), partition_(partition), base_(std::move(base)) {}
 
   bool done() const { return done_; }
-  /// Returns whether the partition has atomic keys, which are saved separately.
+  /// Returns whether the partition has atomic keys, which a full backup saves separately.
   bool met_atomic_keys() const { return met_atomic_keys_; }
   /// Sends one request and yields the next records, possibly none. After an error the call can be repeated.
   void next(api::Callback<Block> then);
@@ -30,6 +34,8 @@ class PartitionBackup {
   api::Result<Block> on_chunks(const api::Result<Bytes>& bytes);
   /// Appends the page's keys to `block` if all their chunks are saved.
   Block finish_page(Block block);
+  /// Appends the index to `block` if nothing is left to read.
+  Block finish_partition(Block block);
 
   struct Progress {
     std::uint64_t bytes{};
@@ -38,7 +44,11 @@ class PartitionBackup {
 
   Cluster& cluster_;
   std::uint32_t partition_;
-  Bytes cursor_;  ///< of `page_`
+  std::optional<RowIndex> base_;        ///< until the summaries have arrived
+  std::optional<ChangeSearch> search_;  ///< from then on
+  RowIndex index_;                      ///< of a full backup
+  std::vector<RowIndex::Row> rows_;     ///< of `page_`, also those that are not saved
+  Bytes cursor_;                        ///< of `page_`
   api::StoredPage page_;
   std::vector<large::Manifest> pending_;  ///< of `page_`; the last is being read
   std::map<large::UploadId, Progress> progress_;

@@ -70,6 +70,8 @@ std::span<const Handler> atomic_handlers() {
       {protocol::method("atomic.watch"), decode_atomic<AtomicKind::get>},
       {protocol::method("atomic.scan"), decode_scan<true, false>},
       {protocol::method("atomic.scan_all"), decode_scan<true, true>},
+      {protocol::method("backup.atomic_get"), decode_atomic<AtomicKind::get>},
+      {protocol::method("backup.atomic_delete"), decode_atomic<AtomicKind::remove>, pack_deleted},
       {protocol::method("backup.atomic_put"), decode_atomic<AtomicKind::put>},
   };
   return handlers;
@@ -86,7 +88,9 @@ Result<std::int64_t> counter_of(const port::AtomicReply& reply) {
 void pack_atomic(wire::Packer& packer, const Call& call, const port::AtomicReply& reply) {
   const bool conditional = call.method->has(protocol::if_version);
   const bool shows_ttl = reply.ttl_ms != 0 && !(conditional && reply.applied);
-  Fields fields = fields_with_other_kind(packer, (reply.applied ? 2 : 3 + conditional) + shows_ttl, call.other_kind);
+  const bool shows_deadline = shows_ttl && call.method->permission == Permission::backup;
+  Fields fields = fields_with_other_kind(packer, (reply.applied ? 2 : 3 + conditional) + shows_ttl + shows_deadline,
+                                         call.other_kind);
   if (conditional) fields.boolean("applied", reply.applied);
   if (!reply.applied) {
     fields.boolean("found", reply.found());
@@ -96,6 +100,7 @@ void pack_atomic(wire::Packer& packer, const Call& call, const port::AtomicReply
   }
   fields.natural("version", reply.version);
   if (shows_ttl) fields.natural("ttl_ms", reply.ttl_ms);
+  if (shows_deadline) fields.natural("expires_ms", reply.expires);
 }
 
 }  // namespace starling::gateway

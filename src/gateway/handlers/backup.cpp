@@ -14,13 +14,42 @@ ring::Key stored_key_of(Arguments& arguments) {
   return arguments.value_or_fail(ring::Key::from_bytes(Bytes(bytes)));
 }
 
-Action decode_backup_read(Arguments& arguments, Options& options) {
-  options.legacy_backup = arguments.number(protocol::backup_format) < atomic_backup_format;
+port::BackupScanRequest backup_scan_of(const Arguments& arguments, const Options& options) {
   const PartitionId partition{static_cast<std::uint16_t>(arguments.number(protocol::partition))};
   const auto limit = static_cast<std::uint32_t>(arguments.number(protocol::limit));
-  return op::Direct{
-      port::BackupScanRequest{partition, Bytes(arguments.bytes(protocol::cursor)), limit, options.r, options.timeout}};
+  return {partition, Bytes(arguments.bytes(protocol::cursor)), limit, options.r, options.timeout};
 }
+
+Action decode_backup_read(Arguments& arguments, Options& options) {
+  options.legacy_backup = arguments.number(protocol::backup_format) < atomic_backup_format;
+  return op::Direct{backup_scan_of(arguments, options)};
+}
+
+Action decode_backup_ranges(Arguments& arguments, Options& options) {
+  port::BackupScanRequest scan = backup_scan_of(arguments, options);
+  scan.ranges = arguments.value_or_fail(ring::decode_ranges(arguments.bytes(protocol::token_ranges)));
+  if (scan.ranges.empty()) scan.ranges.push_back({{0}, {UINT64_MAX}});
+  return op::Direct{std::move(scan)};
+}
+
+Action decode_backup_summary(Arguments& arguments, Options& options) {
+  port::BackupScanRequest scan = backup_scan_of(arguments, options);
+  scan.summary = true;
+  return op::Direct{std::move(scan)};
+}
+
+void pack_summaries(wire::Packer& packer, const Call&, const Outcome& outcome) {
+  const auto& summaries = std::get<port::BackupReply>(outcome).summaries;
+  Fields fields(packer, 1);
+  fields.array("summaries", summaries.size());
+  for (const Bytes& summary : summaries) wire::pack_bin(packer, summary);
+}
+
+Action decode_backup_finished(Arguments& arguments, Options&) {
+  return op::Direct{port::BackupFinishedRequest{arguments.number(protocol::backup_age_ms)}};
+}
+
+void pack_recorded(wire::Packer& packer, const Call&, const Outcome&) { packer.pack_nil(); }
 
 Action decode_backup_write(Arguments& arguments, Options& options) {
   ring::Key key = stored_key_of(arguments);
@@ -57,6 +86,15 @@ Action decode_backup_put(Arguments& arguments, Options& options) {
                                      .expires = arguments.number(protocol::expires_ms)}};
 }
 
+Action decode_backup_delete(Arguments& arguments, Options& options) {
+  return op::Direct{port::PutRequest{.key = stored_key_of(arguments),
+                                     .tombstone = true,
+                                     .context = arguments.optional<Bytes>(protocol::context),
+                                     .w = options.w,
+                                     .timeout = options.timeout,
+                                     .request_id = options.request_id}};
+}
+
 }  // namespace
 
 std::span<const Handler> backup_handlers() {
@@ -65,6 +103,10 @@ std::span<const Handler> backup_handlers() {
       {protocol::method("backup.write"), decode_backup_write},
       {protocol::method("backup.get"), decode_backup_get, pack_states},
       {protocol::method("backup.put"), decode_backup_put},
+      {protocol::method("backup.delete"), decode_backup_delete},
+      {protocol::method("backup.read_ranges"), decode_backup_ranges},
+      {protocol::method("backup.summary"), decode_backup_summary, pack_summaries},
+      {protocol::method("backup.finished"), decode_backup_finished, pack_recorded},
   };
   return handlers;
 }

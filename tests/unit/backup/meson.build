@@ -1,2 +1,3 @@
 test('unit backup',
-  executable('unit_backup', 'foreign_dots_test.cpp', 'restore_test.cpp', dependencies: [sim, test_main]), suite: 'unit')
+  executable('unit_backup', 'change_search_test.cpp', 'foreign_dots_test.cpp', 'restore_test.cpp',
+    dependencies: [sim, test_main]), suite: 'unit')

@@ -65,8 +65,9 @@ void save(
 }
 
 struct Restore {
-  Restore(Store& store, const sim::MemoryBackup& saved, RestoreMode mode) : actor(store) {
-    restore_key(actor.cluster, saved.source, saved.keys.at(0), mode, [this](const auto& result) {
+  Restore(Store& store, const sim::MemoryBackup& saved, RestoreMode mode) : Restore(store, saved, RestoreRule{mode}) {}
+  Restore(Store& store, const sim::MemoryBackup& saved, RestoreRule rule) : actor(store) {
+    restore_key(actor.cluster, saved.source, saved.keys.at(0), rule, [this](const auto& result) {
       succeeded = result.has_value();
       fate = result.value_or(Fate::none);
     });
@@ -78,9 +79,16 @@ struct Restore {
   Fate fate{};
 };
 
-Fate fate_of(Store& store, const sim::MemoryBackup& saved, RestoreMode mode = RestoreMode::join) {
-  Restore restore(store, saved, mode);
+/// Restores, after a dry run that must write nothing and find the same fate.
+Fate fate_of(Store& store, const sim::MemoryBackup& saved, RestoreMode mode = RestoreMode::join,
+             std::optional<std::uint64_t> deadline_min = {}) {
+  const auto before = store.rows;
+  Restore dry(store, saved, {mode, true, deadline_min});
+  REQUIRE(dry.finish());
+  CHECK(store.rows == before);
+  Restore restore(store, saved, {mode, false, deadline_min});
   REQUIRE(restore.finish());
+  CHECK(dry.fate == restore.fate);
   return restore.fate;
 }
 
@@ -120,7 +128,7 @@ TEST_CASE("a value that has lost a chunk is named by a backup and repaired by a 
   store.rows.erase(good.chunks.at(1).key);
   save(store, bad);
   CHECK(bad.unreadable == Values{film.bytes});
-  CHECK(fate_of(store, good) == Fate::written);
+  CHECK(fate_of(store, good) == Fate::changed);
   CHECK(values(store) == Values{first_cut});
 }
 
@@ -130,7 +138,7 @@ TEST_CASE("a key counts as restored only if the restore changed it") {
     set(store, value);
     sim::MemoryBackup saved, deleted;
     save(store, saved);
-    CHECK(fate_of(other, saved) == Fate::written);
+    CHECK(fate_of(other, saved) == Fate::created);
     CHECK(fate_of(other, saved) == Fate::unchanged);
     CHECK(fate_of(other, saved, RestoreMode::replace) == Fate::unchanged);
     set(store, "newer");
@@ -140,7 +148,7 @@ TEST_CASE("a key counts as restored only if the restore changed it") {
     save(store, deleted);
     CHECK(fate_of(other, deleted) == Fate::removed);
     CHECK(fate_of(other, deleted) == Fate::none);
-    CHECK(fate_of(store, saved, RestoreMode::replace) == Fate::written);
+    CHECK(fate_of(store, saved, RestoreMode::replace) == Fate::created);
   }
 }
 
@@ -160,6 +168,46 @@ TEST_CASE("a replace restores the deadline, and changes nothing once that has pa
     store.now.unix_ms = deadline;
     REQUIRE(Restore(store, saved, RestoreMode::replace).finish());
     CHECK(values(store) == Values{"newer"});
+  }
+}
+
+TEST_CASE("an exact restore deletes a key that has expired in the backup, unless it gets a new life") {
+  using enum RestoreMode;
+  for (const Bytes& value : {Bytes("small"), first_cut}) {
+    Store store;
+    call(store, "kv.put", op::Put{.key = film, .value = value, .read_first = true, .expires = store.now.unix_ms + 1});
+    sim::MemoryBackup saved;
+    save(store, saved);
+    set(store, "newer");
+    sweep(store, 2);
+    CHECK(fate_of(store, saved, missing, 0) == Fate::kept);
+    CHECK(fate_of(store, saved, exact) == Fate::removed);
+    CHECK(values(store).empty());
+    CHECK(fate_of(store, saved, exact) == Fate::expired);
+    Store other(2);
+    other.now = store.now;
+    for (Store* target : {&store, &other}) {
+      CHECK(fate_of(*target, saved, missing, store.now.unix_ms + 5) == Fate::created);
+      CHECK(target->state(film.bytes).siblings.at(0).expires == store.now.unix_ms + 5);
+      CHECK(fate_of(*target, saved, exact, 0) == Fate::changed);
+      CHECK(fate_of(*target, saved, exact, 0) == Fate::unchanged);
+      CHECK(values(*target) == Values{value});
+    }
+  }
+}
+
+TEST_CASE("a write survives a restore that has found its key missing, or about to be removed") {
+  for (const RestoreMode mode : {RestoreMode::missing, RestoreMode::exact}) {
+    for (std::size_t steps = 1; steps < 20; ++steps) {
+      Replaced scene;
+      if (mode == RestoreMode::missing) call(scene.store, "kv.delete", op::Put{.key = film, .tombstone = true});
+      if (mode == RestoreMode::exact) scene.saved.keys.at(0) = {film.bytes, {}, {}};
+      Restore restore(scene.store, scene.saved, mode);
+      restore.actor.run(steps);
+      set(scene.store, "mine");
+      REQUIRE(restore.finish());
+      CHECK(std::ranges::count(values(scene.store), "mine") == 1);
+    }
   }
 }
 

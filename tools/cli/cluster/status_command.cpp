@@ -95,11 +95,18 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
               {"change", json_of(status.change)},
               {"waiting", json_of(status.waiting)},
               {"uploads", json_uploads(uploads)},
+              {"backup_age_ms", status.backup_age ? Json(status.backup_age->count()) : Json()},
               {"upgrade_finished", status.upgrade_finished},
               {"upgrade_pending", status.upgrade_pending},
               {"security", json_of(status.security)},
               {"warnings", warnings},
               {"problems", json_of(status.problems)}});
+}
+
+void print_backup(const api::Status& status) {
+  print_line("");
+  print_line(status.backup_age ? fmt::format("The last complete backup began {} ago.", in_words(*status.backup_age))
+                               : "No complete backup is recorded.");
 }
 
 /// Some nodes run another release than others. Nothing is wrong with that, so it is no problem.
@@ -152,6 +159,7 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   print_line("");
   print_members(status.members, Places(ring));
   print_usage(status.members);
+  if (status.epoch > 0) print_backup(status);
   print_upgrade(status.members);
   for (const std::string& paragraph : security_summary(status))
     print_bytes("\n" + escape_for(stdout, paragraph, "\n") + "\n");

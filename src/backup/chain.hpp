@@ -1,0 +1,22 @@
+#pragma once
+
+#include <vector>
+
+#include "backup/core/row_index.hpp"
+#include "backup/metadata.hpp"
+
+namespace starling::backup {
+
+struct ChainLink {
+  std::filesystem::path directory;
+  Metadata metadata;
+};
+/// A backup and those that it needs, the newest first. The last is a full backup.
+using Chain = std::vector<ChainLink>;
+
+/// Returns the chain of a backup, or an error that names the backup which is missing from it.
+Outcome<Chain> load_chain(const std::filesystem::path& directory);
+/// Returns the index of a partition over the whole chain.
+Outcome<RowIndex> load_index(const Chain& chain, std::uint32_t partition);
+
+}  // namespace starling::backup

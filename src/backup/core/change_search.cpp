@@ -1,0 +1,144 @@
+#include "backup/core/change_search.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ensure.hpp"
+
+namespace starling::backup {
+namespace {
+
+/// Sorts ranges, and joins those that overlap or touch.
+ring::ScanRanges united(ring::ScanRanges ranges) {
+  std::ranges::sort(ranges, [](const auto& a, const auto& b) { return a.first.value < b.first.value; });
+  ring::ScanRanges result;
+  for (const ring::ScanRange& range : ranges) {
+    if (!result.empty() && (range.first <= result.back().last || range.first.value - 1 == result.back().last.value))
+      result.back().last = std::max(result.back().last, range.last);
+    else
+      result.push_back(range);
+  }
+  return result;
+}
+
+ring::ScanRanges without(const ring::ScanRanges& ranges, const ring::ScanRanges& holes) {
+  ring::ScanRanges result;
+  for (ring::ScanRange rest : ranges) {
+    bool covered = false;
+    auto hole = std::ranges::lower_bound(holes, rest.first, {}, &ring::ScanRange::last);
+    for (; !covered && hole != holes.end() && hole->first <= rest.last; ++hole) {
+      if (rest.first < hole->first) result.push_back({rest.first, {hole->first.value - 1}});
+      covered = rest.last <= hole->last;
+      rest.first.value = hole->last.value + 1;
+    }
+    if (!covered) result.push_back(rest);
+  }
+  return result;
+}
+
+}  // namespace
+
+ChangeSearch::ChangeSearch(RowIndex base, const std::vector<Bytes>& summaries) : base_(std::move(base)) {
+  for (const Bytes& bytes : summaries) {
+    auto summary = ring::decode_summary(bytes);
+    if (!summary) {
+      replicas_.clear();
+      break;
+    }
+    // Replicas are mostly equal, and are then compared once.
+    const auto equal = std::ranges::find(replicas_, summary->leaves, &ring::PartitionSummary::leaves);
+    if (equal == replicas_.end())
+      replicas_.push_back(*std::move(summary));
+    else
+      equal->recent.insert(equal->recent.end(), summary->recent.begin(), summary->recent.end());
+  }
+  subtract(base_.rows);
+  pass_ = replicas_.empty() ? ring::ScanRanges{{{0}, {UINT64_MAX}}} : recent_changes();
+  next_batch();
+}
+
+void ChangeSearch::subtract(std::span<const RowIndex::Row> rows) {
+  for (ring::PartitionSummary& replica : replicas_) {
+    const int bits = replica.leaf_bits();
+    const std::size_t leaves = replica.leaves.size();
+    for (const RowIndex::Row& row : rows)
+      if (const auto leaf = (row.token - replica.tokens.first.value) >> bits; leaf < leaves)
+        replica.leaves[leaf] -= row.sum;
+  }
+}
+
+ring::ScanRanges ChangeSearch::recent_changes() const {
+  ring::ScanRanges ranges;
+  for (const ring::PartitionSummary& replica : replicas_) {
+    const int bits = replica.leaf_bits();
+    for (const ring::RecentChange change : replica.recent) {
+      const auto leaf = (change.bits - replica.tokens.first.value) >> bits;
+      if (leaf >= replica.leaves.size() || replica.leaves[leaf] == 0) continue;
+      const auto saved = base_.within(change.tokens());
+      if (!change.has_sum(saved.empty() ? 0 : saved.front().sum)) ranges.push_back(change.tokens());
+    }
+  }
+  return united(std::move(ranges));
+}
+
+ring::ScanRanges ChangeSearch::differing_leaves() const {
+  ring::ScanRanges ranges;
+  for (const ring::PartitionSummary& replica : replicas_) {
+    const std::uint64_t width = std::uint64_t{1} << replica.leaf_bits();
+    const std::uint64_t first = replica.tokens.first.value;
+    const auto at = [&](std::uint64_t offset) {
+      return Token{first + std::min(offset, replica.tokens.last.value - first)};
+    };
+    for (std::size_t leaf = 0; leaf < replica.leaves.size(); ++leaf)
+      if (replica.leaves[leaf] != 0) ranges.push_back({at(leaf * width), at(leaf * width + (width - 1))});
+  }
+  return united(std::move(ranges));
+}
+
+void ChangeSearch::next_batch() {
+  if (next_ == pass_.size()) {
+    pass_ = without(differing_leaves(), pass_);
+    next_ = 0;
+    replicas_.clear();
+  }
+  batch_.clear();
+  while (next_ < pass_.size() && batch_.size() < ring::scan_ranges_max) batch_.push_back(pass_[next_++]);
+}
+
+bool ChangeSearch::is_changed(const RowIndex::Row& row) const {
+  const auto saved = base_.within({{row.token}, {row.token}});
+  if (saved.empty()) return row.sum != 0;
+  // Keys that share a token can only be dropped together, so all are saved again.
+  return saved.size() > 1 || row.sum != saved.front().sum || row.sum == ring::unknown_sum;
+}
+
+void ChangeSearch::add(const RowIndex::Row& row) {
+  if (row.sum == 0) return;
+  if (!is_changed(row)) return unchanged_.push_back(row.token);
+  index_.rows.push_back(row);
+  subtract({&row, 1});
+}
+
+void ChangeSearch::finish_batch() {
+  ensure(std::ranges::is_sorted(unchanged_), "the rows of a batch come in order");
+  std::vector<RowIndex::Row> negated;
+  for (const ring::ScanRange& range : batch_) {
+    for (const RowIndex::Row& row : base_.within(range)) {
+      if (std::ranges::binary_search(unchanged_, row.token)) continue;
+      index_.dropped.push_back(row.token);
+      negated.push_back({row.token, 0 - row.sum});
+    }
+  }
+  subtract(negated);
+  unchanged_.clear();
+  next_batch();
+}
+
+RowIndex ChangeSearch::take_index() {
+  ensure(batch_.empty(), "the search has ended");
+  std::ranges::sort(index_.rows, {}, &RowIndex::Row::token);
+  std::ranges::sort(index_.dropped);
+  return std::move(index_);
+}
+
+}  // namespace starling::backup

@@ -1,0 +1,135 @@
+#include "backup/core/change_search.hpp"
+
+#include <doctest/doctest.h>
+
+#include <set>
+
+#include "storage/memory/memory_engine.hpp"
+#include "storage/shard.hpp"
+
+namespace starling::backup::test {
+namespace {
+
+constexpr Token highest_token{UINT64_MAX};
+
+/// One replica of one partition, and the indexes of its backups.
+struct SearchScene {
+  storage::MemoryEngine engine;
+  storage::Shard shard = storage::Shard::open(engine, Random(1)).value();
+  std::vector<RowIndex> chain;
+  std::size_t rows_read{};
+
+  template <class Answer>
+  Answer run(storage::Command command) {
+    return std::get<Answer>(shard.run({&command, 1}).at(0).value());
+  }
+  void build_tree() {
+    while (!run<storage::BuildTreeAnswer>(storage::BuildTree{{0}, {0}, highest_token}).built) continue;
+  }
+  void restart() { shard = storage::Shard::open(engine, Random(2)).value(); }
+  void write(std::uint64_t number, bool tombstone = false) {
+    const ring::Key key = ring::Key::make("", std::to_string(number)).value();
+    const auto context = run<storage::GetAnswer>(storage::Get{{0}, key}).object.context;
+    run<storage::PutAnswer>(storage::Put{.key = key, .context = context, .sibling = {.tombstone = tombstone}});
+  }
+  Bytes summary() { return run<storage::ScanAnswer>(storage::Scan{.rows_max = 1, .summary = true}).summary; }
+
+  std::vector<RowIndex::Row> scan(const ring::ScanRanges& ranges) {
+    std::vector<RowIndex::Row> rows;
+    storage::Scan next{
+        .last = highest_token, .rows_max = 5, .bytes_max = chain.size() % 2 == 0 ? 100U : 1000U, .ranges = ranges};
+    do {
+      const auto page = run<storage::ScanAnswer>(next);
+      for (const auto& [key, object] : page.rows)
+        rows.push_back({key.token.value, storage::share_of(key.token, object).sum});
+      next.after = page.complete_to;
+    } while (!next.after.bytes.empty());
+    return rows;
+  }
+
+  RowIndex whole_index() const {
+    RowIndex index;
+    for (std::size_t depth = 0; depth < chain.size(); ++depth) index.inherit(chain[depth], depth);
+    return index;
+  }
+
+  /// Takes a backup, checks that the chain has exactly the live rows, and returns the number of rows saved.
+  std::size_t back_up(std::vector<Bytes> summaries = {}) {
+    summaries.push_back(summary());
+    ChangeSearch search(whole_index(), summaries);
+    for (rows_read = 0; !search.batch().empty(); search.finish_batch()) {
+      for (const RowIndex::Row& row : scan(ring::decode_ranges(ring::encode_ranges(search.batch())).value())) {
+        search.add(row);
+        ++rows_read;
+      }
+    }
+    chain.insert(chain.begin(), decode_index(index_record(search.take_index()).states.at(0)).value());
+    auto live = scan({});
+    std::erase_if(live, [](const RowIndex::Row& row) { return row.sum == 0; });
+    CHECK(std::ranges::equal(whole_index().rows, live, {}, &RowIndex::Row::sum, &RowIndex::Row::sum));
+    return chain.front().rows.size();
+  }
+};
+
+TEST_CASE_FIXTURE(SearchScene, "an incremental backup reads the changed rows, and more only if they are forgotten") {
+  const auto change = [this] {
+    for (std::uint64_t i = 0; i < 400; ++i) write(i % 40);
+  };
+  for (std::uint64_t i = 0; i < 4000; ++i) write(i);
+  build_tree();
+  CHECK(back_up() == 4000);
+  CHECK(back_up() == 0);
+  CHECK(rows_read == 0);
+
+  const Bytes stale = summary();
+  change();
+  CHECK(back_up({stale}) == 40);
+  change();
+  CHECK(back_up() == 40);
+  CHECK(rows_read < 80);
+
+  change();
+  restart();
+  build_tree();
+  CHECK(back_up() == 40);
+  CHECK(rows_read < 1000);
+
+  change();
+  CHECK(back_up({Bytes()}) == 40);
+  CHECK(rows_read == 4000);
+}
+
+TEST_CASE_FIXTURE(SearchScene, "a chain follows writes, reaped deletes and restarts") {
+  Random random(7);
+  for (int round = 0; round < 60; ++round) {
+    for (auto left = random.below(random.chance(1, 4) ? 500 : 20); left > 0; --left)
+      write(random.below(1000), random.chance(1, 3));
+    if (random.chance(1, 6)) restart();
+    if (random.chance(1, 2)) build_tree();
+    if (random.chance(1, 2)) run<storage::ReapAnswer>(storage::Reap{});
+    back_up();
+  }
+}
+
+TEST_CASE("a key that shares its token with a deleted one is saved again") {
+  ChangeSearch search({{{5, 10}, {5, 20}, {6, ring::unknown_sum}, {7, 30}}, {}}, {});
+  for (const RowIndex::Row row : {RowIndex::Row{5, 20}, {6, ring::unknown_sum}, {7, 30}}) search.add(row);
+  search.finish_batch();
+  const RowIndex index = search.take_index();
+  CHECK(index.rows.size() == 2);
+  CHECK(std::set(index.dropped.begin(), index.dropped.end()) == std::set<std::uint64_t>{5, 6});
+}
+
+TEST_CASE("a damaged index and invalid ranges are refused") {
+  const Bytes sound = index_record({{{5, 10}}, {6}}).states.at(0);
+  for (std::size_t at = 0; at < sound.size(); ++at) {
+    Bytes damaged = sound;
+    damaged[at] ^= 1;
+    CHECK_FALSE(decode_index(damaged));
+  }
+  CHECK_FALSE(ring::decode_ranges("short"));
+  CHECK_FALSE(ring::decode_ranges(ring::encode_ranges({{{1}, {5}}, {{5}, {9}}})));
+}
+
+}  // namespace
+}  // namespace starling::backup::test

@@ -1,0 +1,176 @@
+#include "cli/backup/restore_command.hpp"
+
+#include <fmt/format.h>
+
+#include "backup/backup.hpp"
+#include "backup/saved_users.hpp"
+#include "cli/agreement.hpp"
+#include "cli/backup/console.hpp"
+#include "cli/output.hpp"
+
+namespace starling::cli {
+namespace {
+
+using backup::RestoreMode;
+
+constexpr protocol::Option min_ttl_flag{
+    .name = "min_ttl",
+    .type = protocol::Type::ttl,
+    .since = "0.5.0",
+    .help = "Give values with a deadline at least this time to live, even expired ones",
+    .max = protocol::ttl_ms.max,
+    .flag = "--min-ttl"};
+
+struct RestoreArguments {
+  backup::RestoreOptions options;
+  std::vector<std::string> buckets;
+  bool yes{};
+};
+
+std::string selection_text(const backup::RestoreOptions& options) {
+  std::string text = options.buckets ? "" : "ALL buckets";
+  for (const std::string& bucket : options.buckets.value_or(std::vector<std::string>()))
+    text += (text.empty() ? "bucket " : ", ") + backup::quote_key(bucket);
+  return options.prefix.empty() ? text : text + " under the prefix " + backup::quote_key(options.prefix);
+}
+
+/// Says what the restore will do, and asks for confirmation if it discards values.
+ExitCode announce_restore(const backup::Metadata& metadata, const std::string& cluster,
+                          const RestoreArguments& arguments) {
+  const bool same = metadata.cluster == cluster;
+  say(fmt::format("the backup of {} with {} {}keys, of {} cluster, {}", metadata.begun,
+                  metadata.counts.keys + metadata.counts.atomic, metadata.base ? "changed " : "",
+                  same ? "this" : "another", metadata.cluster));
+  if (metadata.may_lack_writes())
+    say(fmt::format("Acknowledged writes may be missing: it read {} of the {} replicas needed to find all.", metadata.r,
+                    metadata.r_needed));
+  if (arguments.options.dry_run) return ExitCode::ok;
+  if (arguments.options.mode == RestoreMode::missing) {
+    say("Absent keys return, even if they were deleted since. Keys that exist stay as they are.");
+    return ExitCode::ok;
+  }
+  if (arguments.options.mode == RestoreMode::join) {
+    say(same
+            ? "Keys that were written or deleted since stay as they are: only --replace restores them."
+            : fmt::format("Keys that also exist in cluster {} get the saved values as siblings. Between a fork and its "
+                          "origin, saved values replace inherited ones, but keys deleted before the backup usually "
+                          "stay: it has only the deletes whose tombstones still existed.",
+                          cluster));
+    if (metadata.counts.atomic > 0)
+      say(same
+              ? "Atomic keys keep their newer values, but deleted ones return."
+              : "Atomic keys that exist in this cluster keep their values, even older ones; absent ones are restored.");
+    return ExitCode::ok;
+  }
+  if (arguments.options.mode == RestoreMode::exact)
+    say(
+        fmt::format("In {} of cluster {}, keys that the backup lacks or that have expired in it are DELETED, keys "
+                    "written since LOSE their new values, and deleted keys return. --dry-run counts them.",
+                    selection_text(arguments.options), cluster));
+  else
+    say("Keys written since LOSE their new values, and deleted keys return. Keys that are not in the backup stay.");
+  return arguments.yes ? ExitCode::ok : ask_to_go_on();
+}
+
+/// Reports the keys that were not restored, by the reason.
+void summarise_others(const backup::RestoreCounts& counts, bool dry_run, backup::Observer& out) {
+  const auto note = [&](std::uint64_t count, std::string_view of_one, std::string_view of_several) {
+    if (count > 0) out.note(fmt::format("{} {}", backup::count_keys(count), count == 1 ? of_one : of_several));
+  };
+  if (!dry_run) note(counts.unchanged, "was there already", "were there already");
+  note(counts.kept, "keeps a later write; --replace overwrites it", "keep later writes; --replace overwrites them");
+  note(counts.deleted, "stays deleted; --replace brings it back", "stay deleted; --replace brings them back");
+  if (!dry_run) note(counts.removed, "was deleted, as in the backup", "were deleted, as in the backup");
+  note(counts.expired, "had expired; --min-ttl brings it back", "had expired; --min-ttl brings them back");
+  if (counts.atomic_kept > 0)
+    out.note(fmt::format("atomic keys that keep another value: {}; --replace overwrites them", counts.atomic_kept));
+}
+
+std::string dry_run_text(const backup::RestoreCounts& counts) {
+  return fmt::format("Dry run: {} would be created, {} changed, {} removed and {} left.",
+                     backup::count_keys(counts.created), counts.changed, counts.removed,
+                     counts.unchanged + counts.kept + counts.atomic_kept);
+}
+
+backup::Outcome<> restore_all(const backup::Environment& environment, const backup::Chain& chain,
+                              const backup::RestoreOptions& options, const std::string& cluster, Format format) {
+  const backup::Metadata& metadata = chain.front().metadata;
+  backup::Observer& observer = environment.observer;
+  backup::RestoreCounts counts;
+  const auto keys = backup::restore_backup(environment, chain, options, cluster, counts);
+  if (format == Format::json)
+    print_json({{"restored", counts.restored()},
+                {"created", counts.created},
+                {"changed", counts.changed},
+                {"unchanged", counts.unchanged},
+                {"kept", counts.kept + counts.atomic_kept},
+                {"still_deleted", counts.deleted},
+                {"removed", counts.removed},
+                {"expired", counts.expired}});
+  if (!keys && (observer.cancelled() || keys.error().kind == backup::Failure::Kind::cluster ||
+                options.mode == RestoreMode::exact)) {
+    if (metadata.users > 0) observer.note(backup::count_users(metadata.users) + " not restored: they come last");
+    return std::unexpected(keys.error());
+  }
+  if (!keys)
+    observer.skipped(keys.error());
+  else
+    observer.note(options.dry_run ? dry_run_text(counts) : backup::count_keys(counts.restored()) + " restored");
+  summarise_others(counts, options.dry_run, observer);
+  if (keys && (options.buckets || !options.prefix.empty()) && counts == backup::RestoreCounts{})
+    observer.note("the backup has no key with that bucket and prefix");
+  if (const auto buckets = backup::restore_buckets(environment, metadata, options, cluster); !buckets)
+    observer.skipped(buckets.error());
+  return backup::restore_users(environment, metadata, options, cluster);
+}
+
+ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
+  const backup::RestoreOptions& options = arguments.options;
+  if (options.min_ttl && options.mode == RestoreMode::join)
+    return report_usage("--min-ttl writes values anew: add --missing, --replace or --exact");
+  const auto chain = backup::load_chain(options.directory);
+  if (!chain) return Console().finish(std::unexpected(chain.error()));
+  const auto ring = session.client().and_then([](api::Client* client) { return client->ring(); });
+  if (!ring) return report(ring.error());
+  if (const ExitCode agreed = announce_restore(chain->front().metadata, ring->cluster_id, arguments);
+      agreed != ExitCode::ok)
+    return agreed;
+  return run_job(session, options.buckets, [&](const backup::Environment& environment) {
+    return restore_all(environment, *chain, options, ring->cluster_id, session.settings.format);
+  });
+}
+
+}  // namespace
+
+void add_restore_command(const Builder& build) {
+  auto in = std::make_shared<RestoreArguments>();
+  CLI::App* restore = build.command(build.app, "restore", "Restore a backup into the cluster", [build, in] {
+    in->options.buckets = buckets_of(build, in->buckets);
+    return run_restore(build.session, *in);
+  });
+  restore->add_option("directory", in->options.directory, "The backup")->required()->type_name("DIRECTORY");
+  tools::add_flag(*restore, protocol::prefix, in->options.prefix);
+  const auto add_mode = [&](const std::string& flag, RestoreMode mode, const std::string& help) {
+    const auto choose = [in, mode] { in->options.mode = mode; };
+    return restore->add_flag_callback(flag, choose, help);
+  };
+  add_mode("--missing", RestoreMode::missing, "Bring back absent keys, even deleted ones, and change no others");
+  add_mode("--replace", RestoreMode::replace, "Undo later writes and deletes of the saved keys")->excludes("--missing");
+  add_mode("--exact", RestoreMode::exact,
+           "Make the data equal to the backup: like --replace, and delete all other keys")
+      ->excludes("--missing", "--replace");
+  tools::add_flag(*restore, min_ttl_flag, in->options.min_ttl);
+  restore->add_flag("--keep-defaults", in->options.keep_defaults, "Leave the bucket defaults as they are");
+  restore->add_flag("--dry-run", in->options.dry_run, "Count what would happen, and change nothing");
+  CLI::Option* users = restore->add_flag_callback(
+      "--users", [in] { in->options.users = true; },
+      "Add the saved users that the cluster lacks, even removed ones [only to another cluster without users]");
+  restore
+      ->add_flag_callback(
+          "--no-users", [in] { in->options.users = false; }, "Add no users")
+      ->excludes(users);
+  restore->add_flag("--yes", in->yes, "Do not ask for confirmation");
+  add_buckets(restore, in->buckets);
+}
+
+}  // namespace starling::cli
