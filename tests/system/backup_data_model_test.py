@@ -94,13 +94,18 @@ class Copies(secured.SecuredTest):
             counted = json.loads(self.cli(self.new, "-f", "json", "restore", "saved", *words).stdout)
             return {name: count for name, count in counted.items() if count}
 
-        self.assertEqual(counts(), {"restored": 4})
+        self.assertEqual(counts(), {"restored": 4, "created": 4})
         self.assertEqual(counts(), {"unchanged": 4})
         call(self.new, "kv.delete", "cart")
         call(self.new, "kv.touch", "session", 0)
         call(self.new, "atomic.put", "name", "ben")
         self.assertEqual(counts(), {"unchanged": 1, "kept": 2, "still_deleted": 1})
-        self.assertEqual(counts("--replace", "--yes"), {"restored": 3, "unchanged": 1})
+        self.assertEqual(counts("--replace", "--yes"), {"restored": 3, "created": 1, "changed": 2, "unchanged": 1})
+        deadline = self.content(self.new)["atomic locks/lock"][0][1]
+        call(self.new, "backup.atomic_put", "lock", "me", bucket="locks", expires_ms=deadline + 1)
+        call(self.new, "atomic.put", "name", "ann", ttl_ms=HOUR)
+        self.assertEqual(counts(), {"unchanged": 2, "kept": 2})
+        self.assertEqual(counts("--replace", "--yes"), {"restored": 2, "changed": 2, "unchanged": 2})
 
     def test_an_import_counts_a_large_value_beside_another_as_skipped(self):
         (self.root / "film").write_bytes(bytes(9 << 20))

@@ -1,0 +1,80 @@
+"""The events of exact restores and incremental backups."""
+
+import pathlib
+
+from crossings.cluster import Cluster, Column, Node
+from crossings.events import back_up, change_ring, event, expect_count, populated, spare
+from crossings.truth import Truth, expect
+
+
+def restore_exactly(cluster: Cluster, directory: pathlib.Path, saved: Truth, node: Node | None = None) -> None:
+    """Makes the cluster equal to a backup, after a dry run that must have the same counts."""
+    truth = cluster.truth
+
+    def differs(name: tuple[str, str, str]) -> bool:
+        ours, theirs = truth.keys[name][0].version, saved.keys[name][0].version
+        return bool(truth.differs(name, saved.keys[name]) or ours and ours.low < theirs.low)
+
+    common = saved.keys.keys() & truth.keys.keys()
+    changed = set(filter(differs, common))
+    fates = {"created": saved.keys.keys() - common, "changed": changed, "unchanged": common - changed,
+             "removed": truth.keys.keys() - common}
+    for flag in ("--dry-run", "--yes"):
+        cluster.compare_keys(cluster.coordinator(), "quorum")
+        counts = cluster.kvcli_json("restore", directory, "--exact", flag, node=node)
+        with cluster.column.cell("reports"):
+            expect({fate: counts[fate] for fate in fates}, {fate: len(names) for fate, names in fates.items()},
+                   f"the counts with {flag}")
+    for name in fates["removed"]:
+        del truth.keys[name]
+    for name in fates["created"] | changed:
+        truth.write_back(name, saved.keys[name])
+    truth.defaults = saved.copy().defaults
+    truth.held = {owner: held for owner, held in truth.held.items() if owner[0] == "large"}
+    cluster.verify()
+
+
+@event
+def undo_clear(column: Column) -> Cluster:
+    """Every bucket is cleared by mistake, and clients write on. Only an exact restore undoes both."""
+    cluster: Cluster = populated(column)
+    directory, saved = back_up(cluster)
+    for bucket in sorted({bucket for bucket, _, _ in saved.keys}):
+        cluster.kvcli("-w", "quorum", "bucket", "clear", bucket, "--yes")
+    cluster.truth.keys.clear()
+    returning = [name for name in saved.keys if name[1] == "atomic"]
+    for name in returning:
+        cluster.truth.write_back(name, saved.keys[name])
+    done = cluster.kvcli("restore", directory)
+    expect_count(column, done, "keys? restored", len(returning))
+    expect_count(column, done, "keys stay deleted", len(saved.keys) - len(returning))
+    cluster.verify()
+    restore_exactly(cluster, directory, saved, cluster.leave_one_behind())
+    return cluster
+
+
+@event
+def standby(column: Column) -> Cluster:
+    """A standby follows incremental backups, taken with a replica behind and after a join, and then takes over."""
+    production = populated(column)
+    newest, saved = back_up(production)
+    second: Cluster = Cluster(column, "standby").found()
+    second.truth = Truth(defaults=saved.defaults, users=saved.users, revoked_tokens=saved.revoked_tokens)
+    for name, values in saved.keys.items():
+        second.truth.write_back(name, values)
+    expect_count(column, second.kvcli("restore", newest, "--exact", "--yes"), "keys? restored", len(saved.keys))
+    second.log_in(production.login).verify()
+
+    def follow(base: pathlib.Path, node: Node) -> pathlib.Path:
+        directory = base.with_name(base.name + "+")
+        production.kvcli("backup", directory, "--incremental", base, node=node)
+        restore_exactly(second, directory, production.truth.copy())
+        return directory
+
+    newest = follow(newest, production.leave_one_behind())
+    joiner = spare(production, "b")
+    change_ring(production, "join", joiner.peer, joins=joiner)
+    follow(newest, joiner)
+    for node in production.members:
+        node.kill()
+    return second
