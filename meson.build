@@ -36,6 +36,10 @@ if cpp.get_id() == 'gcc' and cpp.version().version_compare('<13')
     add_project_arguments('-Wno-error', language: 'cpp')
   endif
 endif
+# Clang 19 reports a deprecated call inside the stable_sort of libstdc++ 12.
+if cpp.get_id() == 'clang' and cpp.version().version_compare('>=19')
+  add_project_arguments('-Wno-error=deprecated-declarations', language: 'cpp')
+endif
 if get_option('fuzzers')
   sanitizers = ['-fsanitize=address,undefined', '-fno-sanitize-recover=undefined']
   add_project_arguments('-fsanitize=fuzzer-no-link', sanitizers, language: 'cpp')

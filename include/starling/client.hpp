@@ -214,6 +214,9 @@ class Client {
   Result<std::vector<UploadInfo>> uploads(const UploadListOptions& options = {});
   /// Aborts the upload with this UploadInfo::id and deletes its chunks. Refuses one that was committed.
   Result<void> abort_upload(std::string_view id, std::chrono::milliseconds timeout = {});
+  /// Deletes replaced large values, even if they are being read, and returns their number. The nodes then reclaim other
+  /// garbage, without waiting for members that are down; status() shows what is left.
+  Result<std::uint64_t> reclaim(std::chrono::milliseconds timeout = {});
   Result<RepairStatus> repair_status();
   /// Has the asked node compare all of its partitions with their other replicas now, or only one of
   /// them. Returns at once with their number; repair_status() tells how far it has come.

@@ -194,6 +194,14 @@ struct UploadInfo {
   std::chrono::milliseconds age{};
 };
 
+/// Data that no read returns any more, and that still takes space.
+struct Garbage {
+  std::string kind{};  ///< "tombstones", "expired", "hints", "replaced_chunk_bytes" or "other_chunk_bytes"
+  std::uint64_t amount{};
+  std::string waits_for{};  ///< one word
+  std::string text{};       ///< all of that as a sentence
+};
+
 struct UploadListOptions {
   bool recent{};                        ///< only uploads of the last two days, which is faster
   std::chrono::milliseconds timeout{};  ///< zero: the client's default
@@ -273,6 +281,7 @@ struct Status {
   /// So many more replicas of any key can fail before it loses its majority. Absent before release 0.5.0.
   std::optional<std::uint32_t> failures_tolerated{};
   std::optional<std::chrono::milliseconds> backup_age{};  ///< the time since the last complete backup began
+  std::vector<Garbage> garbage{};  ///< only the kinds of which there is some
 };
 
 struct NodeInfo {

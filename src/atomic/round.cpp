@@ -32,6 +32,11 @@ Tally::Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum 
   for (std::size_t i = 0; i < lists_.size(); ++i)
     for (const NodeId node : both ? written[i] : read) lists_[i] |= bit(node);
   required_ = quorum == Quorum::all ? lists_[0] | lists_[1] : bit(self);
+  for (const NodeId node : voters_) {
+    if (node == self || !ring.is_fenced(node)) continue;
+    no_ |= bit(node);
+    if (ring.is_excluded(node)) required_ &= ~bit(node);  // its resync drops the proposals that a sweep would cover
+  }
 }
 
 std::uint32_t Tally::bit(NodeId node) const {

@@ -192,6 +192,9 @@ bool Service::hold(NodeId from, wire::PullReply& page, const port::View& view, p
 std::vector<std::pair<NodeId, wire::PullReply>> Service::take_pages() { return roles_->handover.take_pages(); }
 std::size_t Service::sweeps() const { return roles_->proposer.sweeps(); }
 std::uint64_t Service::swept() const { return roles_->proposer.swept(); }
+Result<> Service::may_vote(PartitionId partition, const port::View& view) const {
+  return roles_->sync.may_vote(partition, view);
+}
 std::size_t Service::heard(PartitionId partition, const ring::Ring& ring) const {
   return roles_->sync.heard(partition, ring);
 }

@@ -42,7 +42,7 @@ class Service {
   void poll(const port::View& view, port::Outbox& out);
 
   /// Deletes the key's row if the key is deleted or expired, and its retry window has ended. Does nothing unless every
-  /// replica can take part.
+  /// replica can take part or is excluded.
   void sweep(const ring::Key& key, const port::View& view, port::Outbox& out);
   /// Return the number of sweeps in flight, and of rows deleted so far.
   std::size_t sweeps() const;
@@ -55,6 +55,7 @@ class Service {
   std::vector<std::pair<NodeId, wire::PullReply>> take_pages();
 
   /// See Sync.
+  Result<> may_vote(PartitionId partition, const port::View& view) const;
   std::size_t heard(PartitionId partition, const ring::Ring& ring) const;
   std::size_t heard() const;
   bool take_rollback();

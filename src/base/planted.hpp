@@ -148,6 +148,11 @@ enum class Bug : std::uint8_t {
   late_deadline_counts,
   late_overwrite_takes_unread,
 
+  // exclusion
+  excluded_before_barrier,
+  returned_without_resync,
+  old_proposal_kept,
+
   // links
   silent_link_kept,
 };

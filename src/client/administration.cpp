@@ -29,6 +29,11 @@ Result<std::uint32_t> Client::repair_now(std::optional<std::uint32_t> partition)
   return impl_->run<std::uint32_t>(std::move(call), "partitions");
 }
 
+Result<std::uint64_t> Client::reclaim(milliseconds timeout) {
+  return impl_->run<std::uint64_t>(impl_->new_call(protocol::method("cluster.reclaim"), {}, {}, timeout),
+                                   "large_values");
+}
+
 Result<Founded> Client::init(std::span<const std::string> peer_addresses, std::optional<std::uint32_t> expected_nodes) {
   auto call = impl_->new_call(protocol::method("cluster.init"), {peer_addresses});
   call->request.add(protocol::expected_nodes, expected_nodes);

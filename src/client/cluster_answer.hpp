@@ -61,6 +61,13 @@ void name_fields(auto& field, api::RingInfo& ring) {
   field("moving", ring.moving);
 }
 
+void name_fields(auto& field, api::Garbage& garbage) {
+  field("kind", garbage.kind);
+  field("amount", garbage.amount);
+  field("waits_for", garbage.waits_for);
+  field("text", garbage.text);
+}
+
 void name_fields(auto& field, api::Problem& problem) {
   field("what", problem.what);
   field("advice", problem.advice);
@@ -108,6 +115,7 @@ void name_fields(auto& field, api::Status& status) {
   field("security", status.security);
   field.unless_nil("change", status.change);
   field("waiting", status.waiting);
+  field("garbage", status.garbage);
   field("problems", status.problems);
 }
 

@@ -82,6 +82,7 @@ Progress PutRequest::begin(Step& step) {
   // A touch reports the values that it found, however short their new life is.
   const std::uint64_t now = causal::is_touch(sibling) ? 0 : step.view.time.earliest.unix_ms;
   hinted_ = unreachable(step);
+  std::erase_if(hinted_, [&](NodeId node) { return step.view.ring.is_fenced(node); });
   step.out.store(step.ticket(), storage::Put{.partition = write_.partition,
                                              .key = write_.key,
                                              .context = std::move(*seen),
@@ -272,7 +273,7 @@ void PutRequest::hint_those_without(Step& step) {
   for (std::uint32_t place = 0; place < set_->replicas.size(); ++place) {
     const NodeId target = set_->replicas[place];
     if (target == step.self || has_acked(target) || std::ranges::find(hinted_, target) != hinted_.end()) continue;
-    step.out.store(step.ticket(), storage::KeepHint{target, write_.partition, write_.key});
+    if (!step.view.ring.is_fenced(target)) step.out.store(step.ticket(), storage::KeepHint{target, write_.partition, write_.key});
   }
 }
 

@@ -42,6 +42,8 @@ class Read {
   bool outdated() const { return outdated_; }
   /// Returns whether some replica holds the write with the request id `write_id`, or remembers replacing it.
   bool found_attempt() const { return attempt_ && attempt_->found_write; }
+  /// Returns whether all answers to the finished read had the same values.
+  bool unanimous() const { return attempt_->agree; }
   /// Returns how many replicas the finished read needed.
   std::uint32_t needed() const { return attempt_->heard.needed(); }
   /// Returns what the replicas that have answered a retry's read remember.

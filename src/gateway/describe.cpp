@@ -124,7 +124,7 @@ void pack_members(Packer& packer, const std::vector<port::MemberInfo>& members) 
 }
 
 void pack_status(Packer& packer, const port::StatusReply& status) {
-  Fields fields(packer, 15 + !status.warnings.empty() + status.failures_tolerated.has_value() +
+  Fields fields(packer, 16 + !status.warnings.empty() + status.failures_tolerated.has_value() +
                             status.backup_age_ms.has_value());
   fields.boolean("ready", status.ready);
   fields.id("cluster_id", status.cluster.value);
@@ -153,6 +153,15 @@ void pack_status(Packer& packer, const port::StatusReply& status) {
     Fields entry(packer, 2);
     entry.text("what", problem.what);
     entry.text("advice", problem.advice);
+  }
+  fields.array("garbage", std::ranges::count_if(status.garbage, &port::Garbage::amount));
+  for (const port::Garbage& garbage : status.garbage) {
+    if (garbage.amount == 0) continue;
+    Fields entry(packer, 4);
+    entry.text("kind", garbage.kind);
+    entry.natural("amount", garbage.amount);
+    entry.text("waits_for", garbage.waits_for);
+    entry.text("text", garbage.text);
   }
   fields.array("others", status.others.size());
   for (const port::Reach& other : status.others) {

@@ -90,7 +90,11 @@ class Write final : public Task::State {
     port::PutRequest request = put_request(task_.gateway(), std::move(put_), task_.options(), manifest);
     if (upload_ && request.request_id == 0 && !request.retry_age_ms)
       return large::write_once(task_, *upload_, std::move(request));
-    task_.forward(std::move(request));
+    if (manifest == nullptr) return task_.forward(std::move(request));
+    auto finish = [this, upload = manifest->upload, key = request.key](port::ClientReply&& reply) {
+      large::finish_commit(task_, upload, key, std::move(reply));
+    };
+    task_.send(Purpose::client, std::move(request), std::move(finish));
   }
 
   Task& task_;
@@ -269,7 +273,13 @@ struct Start {
   void operator()(op::UploadAbort& abort) const { large::abort_upload(task, abort.token.upload, false); }
   void operator()(op::UploadsAbort& abort) const { large::abort_upload(task, abort.upload, true); }
   void operator()(op::UploadsList& list) const { large::list_uploads(task, list.recent); }
-  void operator()(op::Sweep& sweep) const { large::sweep(task, sweep.now); }
+  void operator()(op::Sweep& sweep) const { large::sweep(task, sweep); }
+  void operator()(op::Reclaim&) const {
+    task.send(Purpose::client, port::RepairNowRequest{.reclaim = true}, [self = &task](port::ClientReply&& reply) {
+      if (std::holds_alternative<port::Failure>(reply)) return self->finish_with(std::move(reply));
+      large::sweep(*self, {self->gateway().wall_time(), op::Sweep::Mode::urgent});
+    });
+  }
 
   void operator()(op::Read& read) const {
     sign(read.signature.key);

@@ -10,6 +10,7 @@
 #include "gateway/budget.hpp"
 #include "gateway/large/active_uploads.hpp"
 #include "ring/reserved_bucket.hpp"
+#include "wire/usage.hpp"
 #include "wire/version.hpp"
 
 namespace starling::gateway {
@@ -37,6 +38,8 @@ struct Gateway {
   Budget budget{};
   large::ActiveUploads uploads{};
   Access access{};
+  wire::UnreferencedChunks unreferenced{};
+  bool has_large_values{};  ///< an upload or a sweep has met one since the start
 
   /// Returns the unit in which clients send a large value.
   std::size_t piece_bytes() const { return 4 * chunk_bytes; }

@@ -155,8 +155,12 @@ struct UploadsAbort {
 };
 /// Done, with the number of uploads whose chunks were deleted.
 struct Sweep {
+  enum class Mode : std::uint8_t { scheduled, urgent, count };  ///< see large/sweep.hpp
   WallTime now;
+  Mode mode{};
 };
+/// As Sweep. The nodes also begin to reclaim all other garbage.
+struct Reclaim {};
 
 /// StatsReply, StatusReply and RepairStatusReply as parts, then Done.
 struct Metrics {};
@@ -170,7 +174,7 @@ struct Direct {
 
 using Action = std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin, op::UploadWrite,
                             op::UploadFind, op::UploadCommit, op::UploadAbort, op::UploadsList, op::UploadsAbort,
-                            op::Sweep, op::Metrics, op::Direct, op::Hello, op::Touch, op::Atomic>;
+                            op::Sweep, op::Reclaim, op::Metrics, op::Direct, op::Hello, op::Touch, op::Atomic>;
 
 /// Returns the one bucket that an action names, if any.
 inline constexpr auto named_bucket = [](const auto& action) -> std::optional<BytesView> {

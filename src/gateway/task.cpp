@@ -25,8 +25,13 @@ RetryRule rule_for(Purpose purpose) {
     case Purpose::upload_record: return {.attempts = 5};
     case Purpose::chunk: return {.attempts = 5, .timeout = 10s};
     case Purpose::sweep: return {.attempts = 1, .timeout = 10s};
+    case Purpose::optional: return {.attempts = 1, .timeout = 500ms};
   }
   return {};
+}
+
+std::optional<Duration> timeout_for(Purpose purpose, const Options& options) {
+  return options.timeout && purpose != Purpose::optional ? options.timeout : rule_for(purpose).timeout;
 }
 
 }  // namespace
@@ -96,13 +101,13 @@ Then<port::ClientReply&&> Task::or_fail(Then<Reply&&> then) {
 }
 
 void Task::get(Purpose purpose, ring::Key key, port::QuorumLevel r, Then<port::GetReply&&> then) {
-  const auto timeout = options().timeout ? options().timeout : rule_for(purpose).timeout;
+  const auto timeout = timeout_for(purpose, options());
   send(purpose, port::GetRequest{.key = std::move(key), .r = r, .timeout = timeout, .hidden = true},
        or_fail<port::GetReply>(std::move(then)));
 }
 
 void Task::put(Purpose purpose, port::PutRequest request, Then<port::PutReply&&> then) {
-  request.timeout = options().timeout ? options().timeout : rule_for(purpose).timeout;
+  request.timeout = timeout_for(purpose, options());
   send(purpose, std::move(request), or_fail<port::PutReply>(std::move(then)));
 }
 

@@ -18,8 +18,8 @@ template <class... Results>
 using Then = std::function<void(Results...)>;
 
 /// What a core request is for. Selects a row of the retry table in task.cpp. `wait` is a client's request that is
-/// mostly idle, so that thousands can share a connection.
-enum class Purpose : std::uint8_t { client, wait, upload_record, chunk, sweep };
+/// mostly idle, so that thousands can share a connection. `optional` delays a result that does not depend on it.
+enum class Purpose : std::uint8_t { client, wait, upload_record, chunk, sweep, optional };
 
 /// A running operation, of one step or many. Each step names its continuation, and none runs after the task has
 /// finished.

@@ -6,6 +6,7 @@
 
 #include "base/planted.hpp"
 #include "causal/codec.hpp"
+#include "causal/visibility.hpp"
 #include "wire/object_bytes.hpp"
 
 namespace starling::handoff {
@@ -17,6 +18,16 @@ namespace {
 constexpr std::size_t part_bytes = 17 * 1024 * 1024;
 /// The whole row is written anew with each part.
 constexpr Duration part_patience = 2min;
+
+constexpr std::uint32_t discard_batch = 1024;
+/// Payloads that stay are read again by each pass, which therefore gets only this fraction of the time.
+constexpr int discard_rest_factor = 50;
+
+bool is_expired_payload(const storage::HintedObject& hint, const Step& step) {
+  if (!hint.has_payload) return false;
+  const auto object = causal::decode_filled_object(hint.object);
+  return object && object->live() && causal::visible(*object, step.view.time.earliest.unix_ms, false).empty();
+}
 
 bool leaving(const Step& step) { return is_leaving(step.view, step.self); }
 
@@ -35,7 +46,9 @@ std::optional<std::vector<NodeId>> heirs(PartitionId partition, const Step& step
 
 void Delivery::begin(std::uint64_t owed, Step& step) {
   owed_ = owed;
-  if (stage_ == Stage::idle) begin_batch(step);
+  if (stage_ != Stage::idle || (step.view.ring.is_fenced(target_) && !leaving(step) && step.view.now < next_discard_)) return;
+  began_ = step.view.now;
+  begin_batch(step);
 }
 
 void Delivery::begin_batch(Step& step) {
@@ -43,6 +56,8 @@ void Delivery::begin_batch(Step& step) {
   const bool reachable = step.view.peers.reachable(target_);
   if (step.view.ring.find(target_) == nullptr || (leaving(step) && !reachable))
     list(step.config.batch, step);  // There is no node to ask.
+  else if (step.view.ring.is_fenced(target_))
+    list(discard_batch, step);
   else if (reachable)
     offer(step);
 }
@@ -90,11 +105,14 @@ void Delivery::deliver(storage::ListHintsAnswer page, Step& step) {
   deadline_ = step.view.now + step.config.patience;
   complete_to_ = std::move(page.complete_to);
   const bool given_up = leaving(step) && !step.view.peers.reachable(target_);
+  const bool fenced = step.view.ring.is_fenced(target_);
   const auto strays = std::ranges::partition(page.hints, [&](const auto& hint) {
+    if (fenced && is_expired_payload(hint, step)) return false;
     return (step.view.ring.owns(target_, hint.partition) && !given_up) || planted(Bug::hint_to_old_owner);
   });
   move_on({std::move_iterator(strays.begin()), std::move_iterator(strays.end())}, step);
   page.hints.erase(strays.begin(), strays.end());
+  if (fenced) return discard(std::move(page.hints), step);
   for (auto& hint : page.hints) {
     if (hint.object.size() > wire::object_bytes_max)
       deliver_in_parts(std::move(hint), step);  // the only one: it fills its page
@@ -104,6 +122,16 @@ void Delivery::deliver(storage::ListHintsAnswer page, Step& step) {
   if (planted(Bug::hint_dropped))
     for (auto& [request, hint] : std::exchange(sent_, {})) delivered_.push_back(std::move(hint));
   if (sent_.empty()) settle(step);
+}
+
+void Delivery::discard(std::vector<storage::HintedObject> hints, Step& step) {
+  for (auto& hint : hints) {
+    if (hint.has_payload)
+      next_discard_ = step.view.now + discard_rest_factor * (step.view.now - began_);
+    else
+      delivered_.push_back({hint.partition, std::move(hint.key), hint.fingerprint});
+  }
+  settle(step);
 }
 
 void Delivery::send(Bytes object, storage::SettleHints::Delivered hint, Duration patience, Step& step) {

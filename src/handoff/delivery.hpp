@@ -25,6 +25,9 @@ struct Step : port::Step {
 /// What the target is owed of partitions that the present ring does not give it is owed to their
 /// present replicas instead, and so is everything where the target is no member any more. A node that leaves does not
 /// wait for one that is down: what it owes that one goes to the other replicas, as soon as a majority is there.
+///
+/// Hints for a fenced target are discarded, since it pulls what it lacks. A payload is an acknowledged copy of a sloppy
+/// write: it stays until its values have expired, and then goes to the other replicas.
 class Delivery {
  public:
   explicit Delivery(NodeId target) : target_(target) {}
@@ -47,6 +50,7 @@ class Delivery {
   void offer(Step& step);
   void list(std::uint32_t hints_max, Step& step);
   void deliver(storage::ListHintsAnswer page, Step& step);
+  void discard(std::vector<storage::HintedObject> hints, Step& step);
   void deliver_in_parts(storage::HintedObject hint, Step& step);
   void send_part(Step& step);
   void send(Bytes object, storage::SettleHints::Delivered hint, Duration patience, Step& step);
@@ -63,6 +67,8 @@ class Delivery {
   std::uint32_t credits_{};
   port::Ticket waiting_;
   Instant deadline_;
+  Instant began_;
+  Instant next_discard_;
   bool trouble_{};                                                 ///< in this batch: the next one can wait
   std::map<std::uint64_t, storage::SettleHints::Delivered> sent_;  ///< by request
   std::vector<storage::SettleHints::Delivered> delivered_;

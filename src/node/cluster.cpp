@@ -66,6 +66,7 @@ void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port
   handoff.start(view(now), out);
   transfer.on_ring(view(now), out);
   repair.start(view(now), out);
+  exclusions.start(*this, now, out);
   if (const auto& lacking = recovering.partitions(); !lacking.empty())
     repair.repair_now({lacking.begin(), lacking.end()}, view(now), out);
   changes.start(*this, now, out);
@@ -128,6 +129,8 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   voters.poll(view(now), out);
   if (conductor.has_orders()) reaches.ask(view(now), out);
   secret_rollover.poll(view(now), epochs, votes, out);
+  exclusions.poll(*this, now, out);
+  expiry.poll(*this, now, out);
   clock.tick(view(now), out);
   last_backup.poll(view(now), out);
   atomic.poll(view(now), out);
@@ -156,6 +159,7 @@ void Cluster::after_step(Instant now, port::Outbox& out) {
   for (auto& [former_owner, page] : atomic.take_pages()) repair.on_message(former_owner, page, view(now), out);
   handle_rollback(now, out);
   handle_data_loss(now, out);
+  exclusions.after_step(*this, now, out);
   if (recovering.partitions().empty()) votes.on_recovered(out);
   votes.set_frozen(!book.conflicts().empty());
   changes.after_step(*this, now, out);

@@ -11,6 +11,7 @@
 #include "node/change_requests.hpp"
 #include "node/cluster_clock.hpp"
 #include "node/config.hpp"
+#include "node/exclusions.hpp"
 #include "node/expiry_sweep.hpp"
 #include "node/last_backup.hpp"
 #include "node/last_seen.hpp"
@@ -111,6 +112,7 @@ struct Cluster {
   SlowDisks slow_disks{boot.node};
   ClusterClock clock{boot.node, boot.nonce};
   ExpirySweep expiry;
+  Exclusions exclusions;
   replica::Replica replica;
   handoff::Handoff handoff;
   transfer::Transfer transfer;

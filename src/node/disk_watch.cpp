@@ -46,6 +46,15 @@ bool DiskWatch::is_short_of_space() const {
          (usage_->disk_free_bytes && *usage_->disk_free_bytes < usage_->data_bytes / 4);
 }
 
+bool DiskWatch::is_pressed_by_garbage() const {
+  constexpr std::uint64_t rows_min = 1000, rows_max = 1'000'000;
+  if (!usage_) return false;
+  const std::uint64_t rows = usage_->tombstones + usage_->expired + usage_->hints;
+  // A single expired atomic key can hold megabytes.
+  if (is_short_of_space() && (rows >= rows_min || usage_->expired > 0)) return true;
+  return rows >= rows_max || (usage_->index_capacity != 0 && rows > usage_->index_capacity / 10);
+}
+
 void DiskWatch::schedule_check(port::Tickets& tickets, Instant now, port::Outbox& out) {
   timer_ = tickets.next();
   out.arm(timer_, now + disk_check_period);

@@ -24,6 +24,8 @@ class DiskWatch {
   std::optional<wire::Usage> usage() const;
   /// Returns whether disk or memory is too scarce to keep partitions that have been handed over.
   bool is_short_of_space() const;
+  /// Returns whether tombstones, expired keys and hints should no longer wait for a member that is down.
+  bool is_pressed_by_garbage() const;
 
  private:
   void schedule_check(port::Tickets& tickets, Instant now, port::Outbox& out);

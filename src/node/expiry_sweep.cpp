@@ -20,6 +20,15 @@ constexpr std::uint64_t tombstones_worth_repair = 500;
 /// One round learns what the other replicas have seen, the next reaps, and a third follows slower replicas.
 constexpr int hastened_repair_rounds = 3;
 
+bool reaches_majority_of(const ring::Key& key, const port::View& view) {
+  const auto list = view.ring.preference_list(view.ring.partition_of(key.token));
+  return 2 * std::ranges::count_if(list, [&](NodeId node) { return view.peers.reachable(node); }) > std::ssize(list);
+}
+
+std::uint64_t count_removed(const Cluster& cluster) {
+  return cluster.coordinator.removals().done + cluster.atomic.swept();
+}
+
 std::vector<storage::FindExpired::Partition> partitions_to_sweep(const port::View& view, NodeId self, Token from) {
   std::vector<storage::FindExpired::Partition> partitions;
   if (!view.ring.policy().upgrade_finished) return partitions;
@@ -28,7 +37,6 @@ std::vector<storage::FindExpired::Partition> partitions_to_sweep(const port::Vie
     const auto list = view.ring.preference_list(partition);
     const auto place = std::ranges::find(list, self);
     if (place == list.end() || view.ring.last_token(partition) < from) continue;
-    if (std::ranges::count_if(list, reachable) <= std::ssize(list) / 2) continue;
     const auto rank = static_cast<std::uint64_t>(std::count_if(list.begin(), place, reachable));
     partitions.push_back({partition, view.time.ago(coordinator::expiry_grace_ms + rank * replica_delay_ms)});
   }
@@ -38,6 +46,7 @@ std::vector<storage::FindExpired::Partition> partitions_to_sweep(const port::Vie
 }  // namespace
 
 void ExpirySweep::remove(Cluster& cluster, const ring::Key& key, Instant now, port::Outbox& out) {
+  if (!reaches_majority_of(key, cluster.view(now))) return;
   if (key.kind == ring::KeyKind::atomic) return cluster.atomic.sweep(key, cluster.view(now), out);
   cluster.coordinator.remove_expired(key, cluster.view(now), out);
 }
@@ -59,6 +68,12 @@ void ExpirySweep::wait_until(Cluster& cluster, Instant at, port::Outbox& out) {
 void ExpirySweep::on_timer(Cluster& cluster, port::Ticket ticket, Instant now, port::Outbox& out) {
   if (ticket != awaited_ || cluster.membership.self().state == wire::MemberState::left) return;
   if (busy(cluster)) return wait_until(cluster, now + batch_poll, out);
+  if (!std::exchange(in_pass_, false)) {
+    const std::uint64_t removed = count_removed(cluster) - removed_before_pass_;
+    removed_before_pass_ += removed;
+    left_ = found_ - std::min(found_, removed);
+    found_ = 0;
+  }
   auto partitions = partitions_to_sweep(cluster.view(now), cluster.boot.node, position_.token);
   ring::Key after = std::exchange(position_, {});
   if (partitions.empty()) return wait_until(cluster, now + sweep_period, out);
@@ -73,18 +88,19 @@ void ExpirySweep::on_stored(Cluster& cluster, port::Ticket ticket, const Result<
   const auto* found = answer ? std::get_if<storage::FindExpiredAnswer>(&*answer) : nullptr;
   if (found == nullptr) return wait_until(cluster, now + sweep_period, out);
   for (const ring::Key& key : found->keys) remove(cluster, key, now, out);
+  found_ += found->keys.size();
+  in_pass_ = found->resume_after.has_value();
   hasten_repair(cluster, found->trees_missing, now, out);
   if (!found->resume_after) return wait_until(cluster, now + sweep_period, out);
   position_ = *found->resume_after;
   // A full batch means a backlog, which must shrink even under load. Otherwise waiting makes the search cheaper.
-  const bool backlog = found->keys.size() == batch_keys;
+  const bool backlog = found->keys.size() == batch_keys && busy(cluster);
   wait_until(cluster, now + (backlog ? batch_poll : port::rest_after(now - search_began_)), out);
 }
 
 void ExpirySweep::hasten_repair(Cluster& cluster, bool trees_missing, Instant now, port::Outbox& out) {
   if (now < next_repair_ || !cluster.ring().settled()) return;
-  if (const auto removed = cluster.coordinator.removals().done + cluster.atomic.swept();
-      removed >= removed_at_repair_ + tombstones_worth_repair) {
+  if (const auto removed = count_removed(cluster); removed >= removed_at_repair_ + tombstones_worth_repair) {
     removed_at_repair_ = removed;
     repair_rounds_left_ = hastened_repair_rounds;
   }
@@ -94,6 +110,12 @@ void ExpirySweep::hasten_repair(Cluster& cluster, bool trees_missing, Instant no
   if (repair_rounds_left_ == 0) return;
   --repair_rounds_left_;
   cluster.repair.repair_now({}, cluster.view(now), out);
+}
+
+void ExpirySweep::poll(Cluster& cluster, Instant now, port::Outbox& out) {
+  if (now >= hurry_until_) return;
+  compared_ = !compared_;
+  compared_ ? cluster.repair.repair_now({}, cluster.view(now), out) : cluster.repair.survey_now(cluster.view(now), out);
 }
 
 }  // namespace starling::node

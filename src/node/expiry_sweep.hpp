@@ -18,6 +18,13 @@ class ExpirySweep {
   void on_stored(Cluster& cluster, port::Ticket ticket, const Result<storage::Answer>& answer, Instant now,
                  port::Outbox& out);
 
+  /// Has anti-entropy and the reaper run every few seconds for a while.
+  void hurry(Instant now) { hurry_until_ = now + 20s; }
+  /// To be called about once a second.
+  void poll(Cluster& cluster, Instant now, port::Outbox& out);
+  /// Returns how many expired keys the last pass could not remove.
+  std::uint64_t left() const { return left_; }
+
  private:
   static void remove(Cluster& cluster, const ring::Key& key, Instant now, port::Outbox& out);
   /// Returns whether removals are still in flight.
@@ -32,6 +39,12 @@ class ExpirySweep {
   Instant next_repair_;
   std::uint64_t removed_at_repair_{};
   int repair_rounds_left_{};
+  Instant hurry_until_;
+  bool compared_{};  ///< at the last poll
+  bool in_pass_{};
+  std::uint64_t found_{};  ///< in this pass
+  std::uint64_t removed_before_pass_{};
+  std::uint64_t left_{};
 };
 
 }  // namespace starling::node

@@ -5,6 +5,7 @@
 #include "node/lone_cluster.hpp"
 #include "node/report/agreement.hpp"
 #include "node/report/change_status.hpp"
+#include "node/report/garbage.hpp"
 #include "node/report/levels_problem.hpp"
 #include "node/report/loss_problems.hpp"
 #include "node/report/node_names.hpp"
@@ -102,6 +103,7 @@ void InquiryDispatch::operator()(port::StatusRequest&& request) {
     std::ranges::move(settings_warnings(*rooms.cluster, now), std::back_inserter(status.warnings));
     status.unready = why_unready(*rooms.cluster, rooms.cluster->impairments(now));
     status.backup_age_ms = rooms.cluster->last_backup.age_ms(wall, rooms.cluster->view(now));
+    add_garbage(rooms.cluster->view(now), status);
     if (auto problem = rooms.stranger.handover_problem(*rooms.cluster)) status.problems.push_back(*std::move(problem));
     if (request.ask_members) {
       rooms.cluster->changes.ask_around(*rooms.cluster, now, out);
@@ -147,6 +149,7 @@ void InquiryDispatch::operator()(port::RepairNowRequest&& request) {
     }
     std::erase_if(partitions, [&](PartitionId one) { return one != *request.partition; });
   }
+  if (request.reclaim) cluster.exclusions.reclaim(cluster, now, out);
   if (!partitions.empty()) cluster.repair.on_order(partitions, cluster.view(now), out);
   out.answer(client, port::RepairNowReply{static_cast<std::uint32_t>(partitions.size())});
 }

@@ -120,10 +120,13 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::RepairMarks&& message) { repair_with_ring_of(std::move(message)); }
   void operator()(wire::RepairViews&& message) { repair(std::move(message)); }
   void operator()(wire::PullRequest&& message) {
+    if (!Exclusions::admit(cluster, from, message, now, out)) return;
     cluster.atomic.on_pull(from, message, out);
     transfer_with_ring_of(std::move(message));
   }
   void operator()(wire::PullReply&& message);
+  void operator()(wire::BarrierPassed&& message) { cluster.exclusions.on_message(cluster, from, message, now, out); }
+  void operator()(wire::Reclaim&&) { cluster.expiry.hurry(now); }
   void operator()(wire::SumsRequest&& message) { repair_with_ring_of(std::move(message)); }
   void operator()(wire::SumsReply&& message) { repair(std::move(message)); }
   void operator()(wire::DigestsRequest&& message) { repair_with_ring_of(std::move(message)); }

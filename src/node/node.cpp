@@ -20,9 +20,15 @@ void Node::start(Instant now, port::Outbox& out) {
 
 void Node::set_wall_time(WallTime wall) { rooms_->wall = wall; }
 
-void Node::set_usage(const wire::Usage& usage) {
+void Node::set_usage(const wire::Usage& measured) {
+  wire::Usage usage = measured;
+  if (auto& cluster = rooms_->cluster) {
+    usage.expired = cluster->expiry.left();
+    for (const auto& [target, hints] : cluster->handoff.owed()) usage.hints += hints;
+  }
   rooms_->disk.set_usage(usage);
   rooms_->founding.set_usage(rooms_->disk.usage());
+  if (rooms_->cluster) rooms_->cluster->exclusions.set_pressure(rooms_->disk.is_pressed_by_garbage());
   if (rooms_->cluster) rooms_->cluster->reaches.set_usage(rooms_->disk.usage());
 }
 

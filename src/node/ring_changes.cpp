@@ -29,6 +29,7 @@ void adopt_placement(Cluster& cluster, const ring::Ring& before, Instant now, po
   const ring::Ring& ring = cluster.ring();
   cluster.actor_check.on_ring(out);
   cluster.recovering.on_ring(ring, cluster.boot.node, cluster.tickets, out);
+  cluster.exclusions.on_ring(cluster, now, out);
   cluster.transfer.on_ring(cluster.view(now), out);
   cluster.repair.on_ring(cluster.view(now), out);
   cluster.handoff.on_ring(cluster.view(now), out);

@@ -114,6 +114,7 @@ struct GetReply {
   std::vector<Origin> origins{};  ///< of these values, if a trace was asked for
   std::vector<TraceStep> trace{};
   std::vector<std::uint64_t> ttls_ms{};  ///< the time left of each value, 0 for never; empty if none expires
+  bool unanimous{};  ///< each replica that was read holds exactly these values
 };
 struct PutReply {
   std::uint32_t siblings{};
@@ -182,6 +183,7 @@ struct StatusReply {
   std::optional<std::uint32_t> failures_tolerated{};
   std::string unready{};  ///< why the readiness probe fails, although the node accepts requests
   std::optional<std::uint64_t> backup_age_ms{};  ///< the time since the last complete backup began
+  std::vector<Garbage> garbage{};
 
   bool passes_probe() const { return ready && unready.empty(); }
 };

@@ -58,6 +58,8 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::node_ready: return "node_ready";
     case NoticeKind::recovering: return "recovering";
     case NoticeKind::recovered: return "recovered";
+    case NoticeKind::member_excluded: return "member_excluded";
+    case NoticeKind::resynced: return "resynced";
     case NoticeKind::storage_poisoned: return "storage_poisoned";
     case NoticeKind::disk_full: return "disk_full";
     case NoticeKind::disk_has_room: return "disk_has_room";

@@ -70,6 +70,8 @@ enum class NoticeKind : std::uint8_t {
   node_ready,
   recovering,
   recovered,
+  member_excluded,
+  resynced,
   storage_poisoned,
   disk_full,
   disk_has_room,

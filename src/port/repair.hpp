@@ -16,6 +16,7 @@ struct RepairStatusRequest {};
 /// all that this node has.
 struct RepairNowRequest {
   std::optional<PartitionId> partition;
+  bool reclaim{};  ///< all members also reap their tombstones now, and those that are down are excluded
 };
 
 /// How far this node's partitions are known to be what the other replicas hold.
@@ -53,6 +54,15 @@ struct RepairStatusReply {
 };
 struct RepairNowReply {
   std::uint32_t partitions{};  ///< so many will be compared
+};
+
+/// One kind of garbage, as the status shows it.
+struct Garbage {
+  std::string kind;
+  std::uint64_t amount{};  ///< over all members that have reported
+  std::uint64_t own{};     ///< as this node counts it
+  std::string waits_for;   ///< one word, for programs
+  std::string text;        ///< all of that as a sentence
 };
 
 }  // namespace starling::port

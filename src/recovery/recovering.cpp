@@ -32,24 +32,25 @@ bool overlaps(const storage::TokenRange& range, const ring::Ring& ring, Partitio
 }  // namespace
 
 Recovering::Recovering(const storage::BootRecord& boot) : lost_(boot.lost) {
-  decode(boot.record(record_name), partitions_);
+  decode(boot.record(record_name), lacking_);
+  partitions_ = lacking_;
 }
 
 void Recovering::start(bool in_doubt, const ring::Ring& ring, NodeId self, port::Tickets& tickets, port::Outbox& out) {
-  std::erase_if(partitions_, [&](PartitionId partition) { return partition.value >= ring.partitions(); });
+  std::erase_if(lacking_, [&](PartitionId partition) { return partition.value >= ring.partitions(); });
   for (std::uint32_t number = 0; number < ring.partitions(); ++number) {
     const PartitionId partition{static_cast<std::uint16_t>(number)};  // former owners still hand their rows over
     if (std::ranges::none_of(lost_, [&](const auto& range) { return overlaps(range, ring, partition); })) continue;
     const port::Ticket ticket = *telling_.insert(tickets.next()).first;
     out.store(ticket, storage::Recover{partition, ring.first_token(partition), ring.last_token(partition)});
-    if (ring.owns(self, partition)) partitions_.insert(partition);
+    if (ring.owns(self, partition)) lacking_.insert(partition);
   }
   if (in_doubt) {
     const auto ours = ring.partitions_of(self);
-    partitions_.insert(ours.begin(), ours.end());
+    lacking_.insert(ours.begin(), ours.end());
   }
   if (!telling_.empty() || in_doubt) save(tickets, out);
-  if (partitions_.empty()) return;
+  if (lacking_.empty() && partitions_.empty()) return;
   refuse_reads(tickets, out);
   if (ring.preference_list({0}).size() == 1)
     return out.notice(port::NoticeKind::recovering, port::Severity::warning, {},
@@ -58,28 +59,28 @@ void Recovering::start(bool in_doubt, const ring::Ring& ring, NodeId self, port:
   out.notice(port::NoticeKind::recovering, port::Severity::warning, {},
              fmt::format("{} partitions{} may lack writes that this node once had; they are fetched from the "
                          "other replicas, and until then this node answers no read of them",
-                         partitions_.size(), in_doubt ? " of a directory that was copied or restored" : ""));
+                         lacking_.size(), in_doubt ? " of a directory that was copied or restored" : ""));
 }
 
 void Recovering::on_ring(const ring::Ring& ring, NodeId self, port::Tickets& tickets, port::Outbox& out) {
   const auto is_gone = [&](PartitionId partition) { return !ring.owns(self, partition); };
-  if (std::erase_if(partitions_, is_gone) == 0) return;
+  if (std::erase_if(lacking_, is_gone) == 0) return;
   refuse_reads(tickets, out);
   save(tickets, out);
 }
 
 void Recovering::add(std::span<const PartitionId> partitions, std::string_view why, port::Tickets& tickets,
                      port::Outbox& out) {
-  const std::size_t before = partitions_.size();
-  partitions_.insert(partitions.begin(), partitions.end());
-  if (partitions_.size() == before) return;
+  const std::size_t before = lacking_.size();
+  lacking_.insert(partitions.begin(), partitions.end());
+  if (lacking_.size() == before) return;
   refuse_reads(tickets, out);
   save(tickets, out);
   out.notice(
       port::NoticeKind::recovering, port::Severity::warning, {},
       fmt::format("this node {}: {} partitions may lack writes that it once had; they are fetched from the other "
                   "replicas, and until then this node answers no read of them",
-                  why, partitions_.size() - before));
+                  why, lacking_.size() - before));
 }
 
 void Recovering::add_all_of(const ring::Ring& ring, NodeId self, port::Tickets& tickets, port::Outbox& out) {
@@ -105,23 +106,31 @@ void Recovering::on_stored(port::Ticket ticket, const Result<storage::Answer>& a
 void Recovering::review(const std::function<std::size_t(PartitionId)>& caught_up, const ring::Ring& ring,
                         port::Tickets& tickets, port::Outbox& out) {
   if (!telling_.empty()) return;
-  const std::size_t recovered = std::erase_if(partitions_, [&](PartitionId partition) {
+  const std::size_t recovered = std::erase_if(lacking_, [&](PartitionId partition) {
     const std::size_t others = ring.preference_list(partition).size() - 1;
     return caught_up(partition) >= (planted(Bug::recovered_from_majority) ? std::min(others, others / 2 + 1) : others);
   });
   if (recovered == 0) return;
   refuse_reads(tickets, out);
   save(tickets, out);
-  if (partitions_.empty() && ring.preference_list({0}).size() > 1)
+  if (lacking_.empty() && ring.preference_list({0}).size() > 1)
     out.notice(port::NoticeKind::recovered, port::Severity::info, {}, "has caught up with the other replicas");
 }
 
-void Recovering::refuse_reads(port::Tickets& tickets, port::Outbox& out) const {
+void Recovering::set_stale(std::set<PartitionId> stale, port::Tickets& tickets, port::Outbox& out) {
+  if (stale == stale_) return;
+  stale_ = std::move(stale);
+  refuse_reads(tickets, out);
+}
+
+void Recovering::refuse_reads(port::Tickets& tickets, port::Outbox& out) {
+  partitions_ = lacking_;
+  partitions_.insert(stale_.begin(), stale_.end());
   out.store(tickets.next(), storage::RefuseReads{{partitions_.begin(), partitions_.end()}});
 }
 
 void Recovering::save(port::Tickets& tickets, port::Outbox& out) const {
-  out.store(tickets.next(), storage::SaveRecord{record_name, partitions_.empty() ? Bytes{} : encode(partitions_)});
+  out.store(tickets.next(), storage::SaveRecord{record_name, lacking_.empty() ? Bytes{} : encode(lacking_)});
 }
 
 }  // namespace starling::recovery

@@ -47,13 +47,19 @@ class Recovering {
   void review(const std::function<std::size_t(PartitionId)>& caught_up, const ring::Ring& ring, port::Tickets& tickets,
               port::Outbox& out);
 
+  /// Sets the partitions that are fenced or await a resync (node/exclusions.hpp). They count as recovering too.
+  void set_stale(std::set<PartitionId> stale, port::Tickets& tickets, port::Outbox& out);
+  const std::set<PartitionId>& stale() const { return stale_; }
+
   const std::set<PartitionId>& partitions() const { return partitions_; }
 
  private:
-  void refuse_reads(port::Tickets& tickets, port::Outbox& out) const;
+  void refuse_reads(port::Tickets& tickets, port::Outbox& out);
   void save(port::Tickets& tickets, port::Outbox& out) const;
 
-  std::set<PartitionId> partitions_;
+  std::set<PartitionId> lacking_;
+  std::set<PartitionId> stale_;
+  std::set<PartitionId> partitions_;  ///< both
   std::vector<storage::TokenRange> lost_;
   std::set<port::Ticket> telling_;  ///< partitions that have lost rows
 };

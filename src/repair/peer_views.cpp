@@ -54,7 +54,7 @@ void PeerViews::forget(NodeId peer) {
 std::vector<NodeId> PeerViews::silent(const ring::Ring& ring, NodeId self, PartitionId partition) const {
   std::vector<NodeId> silent;
   for (const NodeId replica : ring.owners(partition)) {
-    if (replica == self) continue;
+    if (replica == self || ring.is_excluded(replica)) continue;
     const PeerView* view = find(replica, partition);
     if (view == nullptr || !view->watermark) silent.push_back(replica);
   }
@@ -66,7 +66,7 @@ std::optional<std::vector<causal::Seen>> PeerViews::witnesses(const ring::Ring& 
   if (ring.moving(partition) || !silent(ring, self, partition).empty()) return std::nullopt;
   std::vector<causal::Seen> witnesses;
   for (const NodeId replica : ring.preference_list(partition))
-    if (replica != self) witnesses.push_back(*find(replica, partition)->watermark);
+    if (replica != self && !ring.is_excluded(replica)) witnesses.push_back(*find(replica, partition)->watermark);
   return witnesses;
 }
 

@@ -49,9 +49,9 @@ class PeerViews {
   /// The watermarks, and what only a second look could have confirmed.
   void forget(NodeId peer);
 
-  /// Replicas of the partition, other than `self`, whose watermark is not known.
+  /// Replicas of the partition, other than `self` and excluded ones, whose watermark is not known.
   std::vector<NodeId> silent(const ring::Ring& ring, NodeId self, PartitionId partition) const;
-  /// The watermarks of all other replicas; nothing while one of them is silent, or the partition moves.
+  /// The watermarks of the same replicas; nothing while one of them is silent, or the partition moves.
   std::optional<std::vector<causal::Seen>> witnesses(const ring::Ring& ring, NodeId self, PartitionId partition) const;
 
  private:

@@ -71,7 +71,8 @@ void Reaper::go_on(const PeerViews& views, Step& step) {
     }
     if (reaping_ != partition) found_some_ = false;
     reaping_ = partition;
-    under_way_ = step.store(storage::Reap{partition, *std::move(witnesses), ageing_[partition].aged});
+    const bool excludes = witnesses->size() + 1 < step.view.ring.preference_list(partition).size();
+    under_way_ = step.store(storage::Reap{partition, *std::move(witnesses), ageing_[partition].aged, excludes});
   }
 }
 

@@ -83,6 +83,7 @@ void Repair::on_peer_lost(NodeId peer) {
   gaps_.forget(peer);
   backoff_.forget(peer);
   hints_.forget(peer);
+  resync_.on_peer_lost(peer);
   std::erase_if(to_pull_, [&](const auto& entry) { return entry.first.first == peer; });
   if (pull_.peer() == peer) pull_.give_up();
   std::erase_if(to_descend_, [&](const Share& share) { return share.first == peer; });
@@ -103,6 +104,14 @@ void Repair::repair_now(const std::vector<PartitionId>& partitions, const View& 
   asked_while_building_ |= trees_.building();
   do_what_is_due(now);
   go_on(now);
+}
+
+void Repair::begin_resync(Resync::Purpose purpose, std::set<PartitionId> partitions, const View& view, port::Outbox& out) {
+  for (const ring::Member& member : view.ring.members())
+    if (member.fenced_at) on_peer_lost(member.id);
+  resync_.begin(purpose, std::move(partitions), config_);
+  Step now = step(view, out);
+  if (!resync_.idle()) go_on(now);
 }
 
 void Repair::survey_now(const View& view, port::Outbox& out) {
@@ -155,7 +164,7 @@ void Repair::on_storage(port::Ticket ticket, Result<storage::Answer> answer, con
     surveying_.reset();
     if (answer) keep_up(expect<storage::SurveyAnswer>(*answer), now);
   } else if (looks_.on_storage(ticket, answer, now) || trees_.on_storage(ticket, answer, now) ||
-             reaper_.on_storage(ticket, answer, views_, now)) {
+             reaper_.on_storage(ticket, answer, views_, now) || resync_.on_storage(ticket, answer, pace_, now)) {
   } else if (const auto traffic = exchange_.on_storage(ticket, answer, pace_, now)) {
     account(exchange_.share(), *traffic);
   } else if (descent_.on_storage(ticket, answer, now)) {
@@ -187,6 +196,7 @@ void Repair::on_message(NodeId from, const wire::RepairViews& views, const View&
 
 void Repair::on_message(NodeId from, wire::PullReply& reply, const View& view, port::Outbox& out) {
   Step now = step(view, out);
+  if (resync_.on_reply(from, reply, pace_, now)) return go_on(now);
   const std::uint64_t bytes = transfer::bytes_of(reply);
   const Pull::Progress progress = pull_.on_reply(from, reply, pace_, now);
   if (progress != Pull::Progress::not_mine) account(pull_.share(), {.fetched = bytes});
@@ -242,6 +252,7 @@ void Repair::account(Share share, Exchange::Traffic traffic) {
 void Repair::begin_next(Step& step) {
   while (pull_.idle() && !to_pull_.empty() && !hints_.until(step.view.now)) {
     auto next = to_pull_.extract(to_pull_.begin());
+    if (resync_.covers(next.key().second)) continue;
     if (step.view.peers.reachable(next.key().first)) pull_.begin(next.key(), std::move(next.mapped()), step);
   }
   if (descent_.idle() && exchange_.idle() && !to_descend_.empty())
@@ -260,10 +271,11 @@ void Repair::go_on(Step& step) {
   begin_next(step);
   trees_.go_on(step);
   reaper_.go_on(views_, step);
+  resync_.advance(pace_, step);
   Instant wake = next_survey_;
   const auto hints_over = to_pull_.empty() ? std::nullopt : hints_.until(step.view.now);
   for (const auto due : {hints_over, looks_.due(), gaps_.due(), pull_.due(pace_), descent_.due(), exchange_.due(pace_),
-                         trees_.due(), scrub_.due()})
+                         trees_.due(), scrub_.due(), resync_.due(pace_)})
     if (due) wake = std::min(wake, *due);
   if (armed_for_ && *armed_for_ <= wake) return;
   armed_for_ = wake;
@@ -304,6 +316,7 @@ Status Repair::status(const View& view) const {
     if (!view.ring.owns(self_, partition)) continue;  // the count is from before its handover
     Status::Waiting& waiting = status.waiting.emplace_back(partition, rows);
     for (const NodeId replica : view.ring.owners(partition)) {
+      if (view.ring.is_excluded(replica)) continue;
       const PeerView* known = views_.find(replica, partition);
       if (replica != self_ && (!known || !known->watermark || known->differs)) waiting.for_whom.push_back(replica);
     }

@@ -16,6 +16,7 @@
 #include "repair/peer_views.hpp"
 #include "repair/reaper.hpp"
 #include "repair/responder.hpp"
+#include "repair/resync.hpp"
 #include "repair/scrub.hpp"
 #include "repair/status.hpp"
 #include "repair/trees.hpp"
@@ -81,6 +82,10 @@ class Repair {
   void on_order(const std::vector<PartitionId>& partitions, const View& view, port::Outbox& out);
   /// Checks now, and not within the interval, for damaged rows and for tombstones to reap.
   void survey_now(const View& view, port::Outbox& out);
+  /// See Resync. Gives up all exchanges with fenced members, whose late rows could otherwise pass a barrier.
+  void begin_resync(Resync::Purpose purpose, std::set<PartitionId> partitions, const View& view, port::Outbox& out);
+  Resync& resync() { return resync_; }
+
   /// Partitions in which damaged rows were met. Told once.
   std::vector<PartitionId> take_damaged();
   /// These have lost something: with whom we had caught up does not count any more, and what is under way is given up.
@@ -135,6 +140,7 @@ class Repair {
   bool asked_while_building_{};  ///< to compare everything
   std::vector<PartitionId> damaged_;
   Reaper reaper_;
+  Resync resync_;
   Responder responder_;
   Instant next_survey_;
   std::optional<port::Ticket> surveying_;

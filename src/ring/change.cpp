@@ -99,7 +99,11 @@ Result<Ring> begin_change(const Ring& settled, std::vector<Member> members, cons
   parts.stage = Stage::read_old;
   parts.members = std::move(members);
   for (Member& member : parts.members)
-    if (const Member* known = settled.find(member.id)) member.incarnation = known->incarnation;
+    if (const Member* known = settled.find(member.id)) {
+      member.incarnation = known->incarnation;
+      member.fenced_at = known->fenced_at;
+      member.stale_before = known->stale_before;
+    }
   parts.next = next;
   auto changing = Ring::make(parts);
   if (!changing) return changing;
@@ -154,6 +158,33 @@ Ring with_incarnation(const Ring& ring, NodeId member, std::uint64_t incarnation
   return made(std::move(parts));
 }
 
+Ring with_fence(const Ring& ring, NodeId member, bool fenced) {
+  ensure(ring.policy().incarnations && ring.find(member) != nullptr, "only a member is fenced");
+  RingParts parts = child_of(ring);
+  std::ranges::find(parts.members, member, &Member::id)->fenced_at = fenced ? parts.epoch : Epoch{};
+  for (const PartitionId partition : ring.partitions_of(member)) parts.versions[partition.value] = parts.epoch;
+  return made(std::move(parts));
+}
+
+bool can_exclude(const Ring& ring, NodeId member) {
+  if (!ring.policy().incarnations || !ring.settled()) return false;
+  const auto stays = [&](NodeId node) { return node != member && !ring.is_fenced(node); };
+  return std::ranges::all_of(ring.partitions_of(member), [&](PartitionId partition) {
+    const auto list = ring.preference_list(partition);
+    return 2 * std::ranges::count_if(list, stays) > std::ssize(list);
+  });
+}
+
+std::optional<Ring> with_exclusions(const Ring& ring) {
+  RingParts parts = child_of(ring);
+  for (Member& member : parts.members) {
+    if (!member.fenced_at || member.excluded()) continue;
+    if (!can_exclude(ring, member.id)) return std::nullopt;
+    member.stale_before = member.fenced_at;
+  }
+  return made(std::move(parts));
+}
+
 bool same_placement(const Ring& a, const Ring& b) {
   if (a.stage() != b.stage()) return false;  // spares most changes two copies of all lists
   const auto placement = [](const RingParts& p) {
@@ -169,6 +200,13 @@ bool may_follow(const Ring& ring, const Ring& next) {
   for (const Member& member : next.members())
     if (const Member* before = ring.find(member.id); before != nullptr && before->incarnation != member.incarnation)
       return ring.policy().incarnations && next == with_incarnation(ring, member.id, member.incarnation);
+  for (const Member& member : next.members()) {
+    const Member* before = ring.find(member.id);
+    if (before == nullptr) continue;
+    if (before->stale_before != member.stale_before) return next == with_exclusions(ring);
+    if (before->fenced_at != member.fenced_at)
+      return ring.policy().incarnations && next == with_fence(ring, member.id, !before->fenced_at);
+  }
   switch (ring.stage()) {
     case Stage::settled: {
       RingParts parts = next.parts();

@@ -33,6 +33,14 @@ Ring with_policy(const Ring& ring, Policy policy);
 /// Returns the next ring, which admits a member's new incarnation. Its partitions get a new version, which ends every
 /// round that the former one took part in. It may follow in any stage.
 Ring with_incarnation(const Ring& ring, NodeId member, std::uint64_t incarnation);
+
+/// Returns the next ring, which fences a member or lets it return. Its partitions get a new version, so no request
+/// spans either step. It may follow in any stage.
+Ring with_fence(const Ring& ring, NodeId member, bool fenced);
+/// Returns whether the ring is settled and upgraded, and the member's partitions keep an unfenced majority without it.
+bool can_exclude(const Ring& ring, NodeId member);
+/// Returns the next ring, which excludes all fenced members; nothing if one of them cannot be excluded.
+std::optional<Ring> with_exclusions(const Ring& ring);
 /// Returns whether two rings differ at most in their epochs and policies.
 bool same_placement(const Ring& a, const Ring& b);
 

@@ -11,7 +11,7 @@ namespace {
 
 /// Format 3 appends the policy. It is used only for a policy that is not empty, because older releases refuse it.
 /// The machine of each member follows, if any member names one. Format 4 always has the machines, and then the
-/// incarnations, the ancestors, has_moved and replicas_before.
+/// incarnations, the fences, the ancestors, has_moved and replicas_before.
 constexpr std::uint8_t format_without_policy = 2;
 constexpr std::uint8_t format_with_policy = 3;
 constexpr std::uint8_t format_with_incarnations = 4;
@@ -85,6 +85,10 @@ std::uint8_t format_for(const Policy& policy) {
 
 void write_history(ByteWriter& out, const RingParts& parts) {
   for (const Member& member : parts.members) out.varint(member.incarnation);
+  for (const Member& member : parts.members) {
+    out.varint(member.fenced_at.value);
+    out.varint(member.stale_before.value);
+  }
   out.varint(parts.ancestors.size());
   for (const std::uint64_t hash : parts.ancestors) out.fixed64(hash);
   out.byte(parts.has_moved ? 1 : 0);
@@ -93,6 +97,11 @@ void write_history(ByteWriter& out, const RingParts& parts) {
 
 void read_history(ByteReader& in, RingParts& parts) {
   for (Member& member : parts.members) member.incarnation = in.varint();
+  for (Member& member : parts.members) {
+    member.fenced_at = {in.varint()};
+    member.stale_before = {in.varint()};
+    in.require(member.fenced_at <= parts.epoch && member.stale_before <= parts.epoch);
+  }
   parts.ancestors.resize(in.count(sizeof(std::uint64_t)));
   for (std::uint64_t& hash : parts.ancestors) hash = in.fixed64();
   const std::uint8_t has_moved = in.byte();

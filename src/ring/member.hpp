@@ -29,6 +29,13 @@ struct Member {
   std::string machine{};  ///< empty: it has a machine to itself
   /// Random, and new after each loss of the member's state. Only this one votes. Unrelated to gossip's counter.
   std::uint64_t incarnation{};
+  /// The epoch from which the member is fenced: it serves nothing, and gets no hints. 0 once it has returned.
+  Epoch fenced_at{};
+  /// The last fence that led to an exclusion. Rows from before it may have been reclaimed without this member.
+  Epoch stale_before{};
+
+  /// Returns whether tombstones and sweeps do not wait for this member.
+  bool excluded() const { return fenced_at && fenced_at == stale_before; }
   friend bool operator==(const Member&, const Member&) = default;
 };
 

@@ -91,7 +91,10 @@ Result<Ring> Ring::make(RingParts parts) {
     ring.has_moved_ = parts.has_moved;
     ring.replicas_before_ = parts.replicas_before;
   } else {
-    for (Member& member : ring.members_) member.incarnation = 0;
+    for (Member& member : ring.members_) {
+      member.incarnation = 0;
+      member.fenced_at = member.stale_before = {};
+    }
     ring.has_moved_ = ring.versions_.front() != Epoch{1};
   }
   auto present = ring.checked_lists(parts.present);
@@ -185,6 +188,13 @@ const Member* Ring::find(NodeId id) const {
   const auto it = std::ranges::lower_bound(members_, id, {}, &Member::id);
   return it != members_.end() && it->id == id ? &*it : nullptr;
 }
+
+bool Ring::is_fenced(NodeId id) const {
+  const Member* member = find(id);
+  return member != nullptr && member->fenced_at;
+}
+
+bool Ring::is_excluded(NodeId id) const { return is_fenced(id) && find(id)->excluded(); }
 
 std::vector<NodeId> Ring::voters() const {
   std::vector<NodeId> voters;

@@ -81,6 +81,9 @@ class Ring {
   const Policy& policy() const { return policy_; }
   std::span<const Member> members() const { return members_; }
   const Member* find(NodeId id) const;
+  /// See Member. Both return false for a non-member.
+  bool is_fenced(NodeId id) const;
+  bool is_excluded(NodeId id) const;
   /// Who decides on the next ring: everybody but those who are still joining.
   std::vector<NodeId> voters() const;
 

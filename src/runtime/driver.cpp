@@ -177,8 +177,8 @@ void Driver::tick() {
   datagrams_.tick();
   links_.tick();
   clients_.tick();
-  housekeeping_.tick(now);
   update_usage(now);
+  housekeeping_.tick(now);
 }
 
 void Driver::update_policy() {
@@ -191,6 +191,8 @@ void Driver::update_usage(Instant now) {
   usage.security = security_.status();
   usage.security->plain_clients = clients_.plain_connections() + clients_.plain_closed_lately();
   usage.security->plain_peers = links_.plain_connections();
+  usage.chunks = gateway_.unreferenced;
+  housekeeping_.set_usage(usage);
   node_.set_usage(usage);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -12,14 +13,45 @@
 namespace starling::runtime {
 
 Housekeeping::Housekeeping(gateway::Gateway& gateway, EventSink& sink, Log& log, Random random, Instant now)
-    : channel_(gateway, {gateway::Caller::Via::internal}, *this),
+    : gateway_(gateway),
+      channel_(gateway, {gateway::Caller::Via::internal}, *this),
       sink_(sink),
       log_(log),
       random_(random),
-      next_(now + Duration(random_.below(period.count()))) {}
+      next_(now + Duration(random_.below(period.count()))),
+      began_(now),
+      ended_(now) {}
+
+void Housekeeping::set_usage(const wire::Usage& usage) {
+  // A fifth of a small disk would be gone before a sweep has run.
+  const std::uint64_t wanted = std::max(usage.data_bytes / 4, std::min<std::uint64_t>(2 * usage.data_bytes, 1U << 30));
+  is_short_ = usage.disk_free_bytes && *usage.disk_free_bytes < wanted;
+  changed_ |= std::exchange(data_bytes_, usage.data_bytes) != usage.data_bytes;
+  changed_ |= std::exchange(keys_, usage.keys) != usage.keys;
+}
+
+/// Each sweep reads two keys per large value, so one that frees nothing is followed by a much longer pause.
+bool Housekeeping::is_extra_sweep_due(Instant now) const {
+  const Duration took = ended_ - began_, idle = now - ended_;
+  if (is_short_)
+    return deleted_ || (idle >= 10 * took && idle >= (!changed_ ? 10s : gateway_.has_large_values ? 0s : 2s));
+  if (!gateway_.has_large_values) return changed_ && idle >= 1min && gateway_.unreferenced.counted_ms == 0;
+  return idle >= 200 * took && idle >= (changed_ ? 10s : 60s);
+}
+
+void Housekeeping::sweep(gateway::op::Sweep::Mode mode) {
+  began_ = gateway_.now();
+  changed_ = false;
+  channel_.submit({&gateway::method_named("uploads.sweep"), {}, gateway::op::Sweep{wall_time(), mode}});
+}
 
 void Housekeeping::tick(Instant now) {
-  if (now < next_ || channel_.in_flight() > 0) return;
+  if (channel_.in_flight() > 0) return;
+  if (now < next_) {
+    if (!is_extra_sweep_due(now)) return;
+    sweep(is_short_ ? gateway::op::Sweep::Mode::urgent : gateway::op::Sweep::Mode::count);
+    return poll();
+  }
   next_ = now + period / 2 + Duration(random_.below(period.count()));
   channel_.submit({&gateway::method_named("cluster.members"), {}, gateway::op::Direct{port::MembersRequest{}}});
   poll();
@@ -31,13 +63,15 @@ void Housekeeping::answer(port::ClientToken token, port::ClientReply reply) {
 }
 
 void Housekeeping::on_result(const gateway::Call&, gateway::Outcome&& outcome) {
-  if (const auto* swept = std::get_if<gateway::Done>(&outcome); swept != nullptr && swept->count > 0)
+  const auto* swept = std::get_if<gateway::Done>(&outcome);
+  if (swept != nullptr) ended_ = gateway_.now();
+  deleted_ = swept != nullptr && swept->count > 0;
+  if (deleted_)
     log_.info(fmt::format("deleted the chunks of {} unreferenced large values or abandoned uploads", swept->count));
   const auto* members = std::get_if<port::MembersReply>(&outcome);
   if (members == nullptr) return;
   const auto nodes = std::ranges::count_if(members->members, &port::MemberInfo::in_ring);
-  if (nodes > 0 && random_.below(static_cast<std::uint64_t>(nodes)) == 0)
-    channel_.submit({&gateway::method_named("uploads.sweep"), {}, gateway::op::Sweep{wall_time()}});
+  if (nodes > 0 && random_.below(static_cast<std::uint64_t>(nodes)) == 0) sweep(gateway::op::Sweep::Mode::scheduled);
 }
 
 void Housekeeping::poll() {

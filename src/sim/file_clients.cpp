@@ -42,6 +42,7 @@ void FileClients::next_round() {
     const Instant since = world_.now() - doubt_lasts;
     if (last_doubt_ < since && was_prompt(since)) last_doubt_.reset();
     if (!last_doubt_ && clock_holds_ == 0) sweep_clock_.unix_ms += sweep_jump_ms;
+    is_urgent_round_ = sweeps_urgently && clock_holds_ == 0 && random_.chance(1, 3);
     for (std::uint64_t actions = 1 + random_.below(3); actions > 0; --actions) act();
   });
 }
@@ -52,7 +53,7 @@ void FileClients::act() {
   if (drawn < 2) return submit("kv.put", ops::Put{.key = key, .read_first = true}, {}, new_value(key, file_bytes_max));
   if (drawn < 4) return upload(key);
   if (drawn < 5) return write_batch();
-  if (drawn < 6) return sweep();
+  if (drawn < 6 || is_urgent_round_) return sweep();
   read_all();
 }
 
@@ -162,7 +163,8 @@ void FileClients::report_unreadable(const ring::Key& key, std::optional<std::siz
 }
 
 void FileClients::sweep() {
-  submit("uploads.sweep", ops::Sweep{sweep_clock_},
+  submit("uploads.sweep",
+         ops::Sweep{sweep_clock_, is_urgent_round_ ? ops::Sweep::Mode::urgent : ops::Sweep::Mode::scheduled},
          [this](Results& results) { counts_.swept += std::get<gateway::Done>(results.outcome).count; });
 }
 

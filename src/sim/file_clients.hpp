@@ -34,6 +34,8 @@ class FileClients {
 
   /// Returns whether nothing can have held a request back since then.
   std::function<bool(Instant)> was_prompt = [](Instant) { return false; };
+  /// Some rounds have an urgent sweep instead of downloads, which it may break. The next round reads what it has left.
+  bool sweeps_urgently = false;
 
   /// Reduces the chunk size of all hosts, and works until then.
   void start(Instant until);
@@ -74,6 +76,7 @@ class FileClients {
   WallTime sweep_clock_;
   std::map<std::pair<ring::Key, Bytes>, Instant> written_;  ///< when each write began
   std::size_t running_ = 0;
+  bool is_urgent_round_ = false;
   std::size_t clock_holds_ = 0;
   std::optional<Instant> last_doubt_;
   std::string last_failure_;

@@ -180,6 +180,10 @@ constexpr std::array all = std::to_array<Mutant>({
     {Bug::late_deadline_counts, "late_deadline_counts", "a late attempt extends its write's life", needs_history},
     {Bug::late_overwrite_takes_unread, "late_overwrite_takes_unread",
      "a delayed overwrite replaces what its replica has received much later", needs_history},
+    {Bug::excluded_before_barrier, "excluded_before_barrier",
+     "a member is excluded before the others hold each other's writes", needs_history},
+    {Bug::returned_without_resync, "returned_without_resync", "an excluded member serves its old rows", needs_history},
+    {Bug::old_proposal_kept, "old_proposal_kept", "a resync keeps a failed proposal of a swept key", needs_history},
     {Bug::silent_link_kept, "silent_link_kept", "a connection that says nothing any more is not given up"},
 });
 

@@ -36,6 +36,7 @@ struct Setting {
   bool atomic{};  ///< clients use atomic keys too
   bool expiry{};  ///< clients use TTLs and overwrite too
   bool announces_restores{};  ///< a node starts from an old copy with `--restored`
+  bool reclaims{};  ///< an operator reclaims garbage every few seconds, whoever is down
   storage::Sending sending{};
   Duration goes_on{};  ///< for so long after the last fault clients do
   node::Config node;

@@ -12,6 +12,7 @@
 #include "sim/check/story.hpp"
 #include "sim/clients.hpp"
 #include "sim/conditions.hpp"
+#include "sim/connection.hpp"
 #include "sim/deliveries.hpp"
 #include "sim/expiry_clients.hpp"
 #include "sim/faults.hpp"
@@ -152,6 +153,8 @@ class Trial {
     admins_.start(world_.now() + lasting());
     watch();
     if (setting_.supervised) supervise();
+    if (setting_.reclaims) reclaim(Random(~config_.seed * 59));
+    files_.sweeps_urgently = setting_.reclaims && setting_.node.read.kind != QuorumLevel::Kind::one;
     world_.run_for(lasting());
     recovering_ = true;
   }
@@ -167,6 +170,16 @@ class Trial {
     conditions_.poll();
     availability_.poll(world_);
     if (maintenance_) maintenance_->poll();
+  }
+
+  void reclaim(Random random) {
+    const HostIndex host = random.below(setting_.hosts);
+    const Duration pause = 1ms * static_cast<int>(random.below(3000));
+    world_.agenda().after(pause, [this, host, random] {
+      if (recovering_) return;
+      administer(world_.host(host), "repair.now", port::RepairNowRequest{.reclaim = true});
+      reclaim(random);
+    });
   }
 
   void supervise() {
@@ -287,6 +300,8 @@ class Trial {
     result_.actors = ledger_.actors();
     result_.restored = archivist_.restored();
     result_.restored_large = archivist_.restored_large();
+    for (HostIndex host = 0; host < world_.hosts(); ++host)
+      result_.resyncs += world_.host(host).noticed(port::NoticeKind::resynced);
     for (const Op& op : history_.ops) {
       result_.done += op.outcome == Outcome::done ? 1 : 0;
       result_.refused += op.outcome == Outcome::refused ? 1 : 0;

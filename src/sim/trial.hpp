@@ -47,6 +47,7 @@ struct TrialResult {
   std::size_t stood_in{};  ///< of those done: writes that stand-ins were needed for
   std::size_t restored{};  ///< states that a backup had kept
   std::size_t restored_large{};  ///< large values among them
+  std::size_t resyncs{};  ///< of members that were excluded
   std::size_t actors{};    ///< under how many names dots were issued
   Epoch epoch;             ///< of the last ring
   Duration simulated{};

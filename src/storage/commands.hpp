@@ -143,6 +143,9 @@ struct MeasureBucketsAnswer {
 struct Inventory {
   ring::Key after, last;  ///< with empty bytes: before, and behind, all keys of that token
   causal::Seen seen, held;
+  /// Proposals from before this epoch go too, except those of `old_keys`: the other keys were swept or rewritten.
+  Epoch stale_before{};
+  std::vector<Token> old_keys{};
 };
 
 /// Joins many rows of one partition with what is stored, as Merge does with one. Damaged rows are passed over; then
@@ -198,6 +201,7 @@ struct HintedObject {
   ring::Key key;
   Bytes object;  ///< filled and encoded, as Merge takes it
   std::uint64_t fingerprint{};
+  bool has_payload{};
 };
 struct ListHintsAnswer {
   std::vector<HintedObject> hints;

@@ -64,6 +64,7 @@ struct ScanUnseen {
   std::uint32_t bytes_max{};  ///< of returned objects; the first row always fits
   bool whole{};               ///< `not_ready` while reads of the partition are refused (RefuseReads): it may lack some
   bool lists_held{};
+  Epoch stale_before{};
 };
 struct UnseenRow {
   ring::Key key;
@@ -74,6 +75,7 @@ struct ScanUnseenAnswer {
   std::vector<UnseenRow> rows;
   ring::Key complete_to;  ///< all up to this key was looked at; empty bytes: to the end
   causal::Seen held{};    ///< with `lists_held`: the dots of all siblings in this page's range
+  std::vector<Token> old_keys{};  ///< and, in order, its atomic keys with a proposal from before `stale_before`
 };
 
 /// Removes the tombstones that every one of `witnesses` (all other replicas) has seen, and rows that
@@ -83,6 +85,8 @@ struct Reap {
   PartitionId partition;
   std::vector<causal::Seen> witnesses;
   causal::Seen aged{};  ///< a retry record must also be among these dots
+  /// An excluded replica is no witness. It will learn of a delete from `seen`, so that must cover the row's context.
+  bool excludes{};
 };
 struct ReapAnswer {
   std::uint64_t reaped{};         ///< tombstones

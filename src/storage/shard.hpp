@@ -76,6 +76,8 @@ class Shard {
   KeptTrees trees() const;
   /// Estimates the live keys, chunks included, without reading the disk. Lags while Merkle trees are being built.
   std::uint64_t count_keys() const;
+  /// Counts the rows that wait to be reaped, in the same way.
+  std::uint64_t count_tombstones() const;
 
  private:
   /// The outer failure is the engine's and ends the batch, the inner one is the command's own.

@@ -142,7 +142,7 @@ Shard::Outcome<HintedObject> Shard::hinted(const Engine::Hint& hint, BytesView p
   const std::uint64_t fingerprint = fingerprint_of((*stored)->object, payload);
   auto object = causal::fill(std::move((*stored)->object), slot(hint.partition).state.seen());
   if (auto kept = decode_payload(hint.key, payload)) object = causal::join(std::move(object), *std::move(kept));
-  return HintedObject{hint.partition, hint.key, causal::encode(object), fingerprint};
+  return HintedObject{hint.partition, hint.key, causal::encode(object), fingerprint, !payload.empty()};
 }
 
 Shard::Outcome<Answer> Shard::execute(const SettleHints& settle) {

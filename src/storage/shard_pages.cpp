@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "causal/codec.hpp"
+#include "storage/old_proposal.hpp"
 #include "storage/row.hpp"
 #include "storage/row_page.hpp"
 #include "storage/shard.hpp"
@@ -86,6 +87,8 @@ Shard::Outcome<Answer> Shard::execute(const ScanUnseen& scan) {
       const auto decoded = causal::decode_stored_object(*object);
       if (!decoded) return std::unexpected(decoded.error());
       for (const causal::Sibling& sibling : decoded->siblings) answer.held.add(sibling.dot);
+      const auto is_old = [&](const causal::Sibling& one) { return is_proposal_before(scan.stale_before, key, one); };
+      if (std::ranges::any_of(decoded->siblings, is_old)) answer.old_keys.push_back(key.token);
     }
     const auto lacks = causal::holds_unseen(*object, scan.seen);
     if (!lacks) return std::unexpected(lacks.error());

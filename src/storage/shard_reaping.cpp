@@ -71,6 +71,7 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
   if (!rows) return std::unexpected(std::move(rows.error()));
   const std::uint64_t reaped_before = reaped_ms_;
   for (auto& [key, object] : *rows) {
+    if (reap.excludes && !slot.state.seen().base().covers(object.context)) continue;
     const Place place = place_of(reap.partition, key, object, true);
     const auto goes = [&](const causal::Sibling& sibling) {
       return sibling.tombstone && slot.state.seen().contains(sibling.dot) && seen_by_all(sibling.dot, reap.witnesses) &&

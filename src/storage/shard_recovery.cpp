@@ -3,6 +3,7 @@
 
 #include "causal/codec.hpp"
 #include "causal/lost_row.hpp"
+#include "storage/old_proposal.hpp"
 #include "storage/row.hpp"
 #include "storage/shard.hpp"
 
@@ -88,7 +89,11 @@ Result<> Shard::drop_replaced(PartitionId partition, const Inventory& inventory)
   const ring::Key& last = inventory.last;
   return for_each_row(*engine_, inventory.after, last.token, [&](const ring::Key& key, auto object) -> Result<> {
     const bool is_in_range = last.bytes.empty() || key.token < last.token || key.bytes <= last.bytes;
-    if (!is_in_range || !object || std::erase_if(object->siblings, is_replaced) == 0) return {};
+    const auto goes = [&](const causal::Sibling& sibling) {
+      return is_replaced(sibling) || (is_proposal_before(inventory.stale_before, key, sibling) &&
+                                      !std::ranges::binary_search(inventory.old_keys, key.token));
+    };
+    if (!is_in_range || !object || std::erase_if(object->siblings, goes) == 0) return {};
     verification_.invalidate(partition);  // or the row would be defended
     causal::Object rest = causal::fill(*std::move(object), slot(partition).state.seen());
     const auto merged = merge(partition, key, std::move(rest), Incoming::of_many);

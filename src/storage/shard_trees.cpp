@@ -19,14 +19,15 @@ KeptTrees Shard::trees() const {
 
 std::uint64_t Shard::count_keys() const {
   std::uint64_t values = 0;
-  std::uint64_t tombstones = 0;
-  for (const Slot& slot : slots_) {
-    if (!slot.index) continue;
-    values += slot.index->tree().live();
-    tombstones += slot.index->tree().spent();
-  }
+  for (const Slot& slot : slots_) values += slot.index ? slot.index->tree().live() : 0;
   const std::uint64_t indexed = engine_->index_usage().rows;
-  return indexed == 0 ? values : indexed - std::min(indexed, tombstones);
+  return indexed == 0 ? values : indexed - std::min(indexed, count_tombstones());
+}
+
+std::uint64_t Shard::count_tombstones() const {
+  std::uint64_t tombstones = 0;
+  for (const Slot& slot : slots_) tombstones += slot.index ? slot.index->tree().spent() : 0;
+  return tombstones;
 }
 
 Shard::Outcome<Answer> Shard::execute(const Survey& survey) {

@@ -19,7 +19,7 @@ constexpr Duration between_pages = 5ms;
 std::uint64_t bytes_of(const wire::PullReply& page) {
   std::uint64_t bytes = page.seen.size() + page.held.size();
   for (const auto& row : page.rows) bytes += row.key.size() + row.object.size();
-  return bytes;
+  return bytes + (page.old_keys ? page.old_keys->size() * sizeof(Token) : 0);
 }
 
 void Pull::begin(Share share, std::optional<causal::Seen> theirs, port::Step& step) {
@@ -28,6 +28,7 @@ void Pull::begin(Share share, std::optional<causal::Seen> theirs, port::Step& st
   promised_.reset();
   after_ = {};
   at_end_ = false;
+  old_keys_listed_ = true;
   stage_ = Stage::surveying;
   deadline_ = step.view.now + manner_.patience;
   waiting_ = step.store(storage::Survey{{share_.second}});
@@ -60,7 +61,7 @@ void Pull::ask(Pace& pace, port::Step& step) {
                                                 .bytes_max = next_page_bytes(step),
                                                 .whole = manner_.purpose == Purpose::transfer,
                                                 .ttl = manner_.patience,
-                                                .lists_held = lists_held_});
+                                                .lists_held = lists_held_, .stale_before = stale_before_});
   if (gives_way_) pace.wait_for(between_pages, step.view.now);
 }
 
@@ -72,6 +73,13 @@ std::uint32_t Pull::next_page_bytes(const port::Step& step) {
 Pull::Progress Pull::on_reply(NodeId from, wire::PullReply& reply, Pace& pace, port::Step& step) {
   if (stage_ != Stage::asked || from != share_.first || reply.request != request_) return Progress::not_mine;
   if (reply.error) return fail();
+  if (manner_.purpose == Purpose::barrier && !wanted_) {
+    auto theirs = causal::decode_seen(reply.seen);
+    if (!theirs) return fail();
+    begin(share_, *std::move(theirs), step);
+    return Progress::under_way;
+  }
+  old_keys_listed_ &= reply.old_keys.has_value();
   const std::uint64_t bytes = bytes_of(reply);
   pace.spend(bytes, step.view.now);
   rows_ += reply.rows.size();
@@ -127,6 +135,12 @@ Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
     if (!held) return std::unexpected(std::move(held.error()));
     const ring::Key last = at_end_ ? ring::Key{.bytes = {}, .token = tokens.last} : after_;
     page.inventories.push_back({page_after, last, *std::move(seen), *std::move(held)});
+    if (reply.old_keys && !planted(Bug::old_proposal_kept)) {
+      if (!std::ranges::is_sorted(*reply.old_keys))
+        return starling::fail(ErrorCode::malformed, "a pulled page lists keys out of order");
+      page.inventories.back().stale_before = stale_before_;
+      page.inventories.back().old_keys = *std::move(reply.old_keys);
+    }
   }
   if (page.rows.empty() && !at_end_ && page.inventories.empty()) return {};
   stage_ = Stage::merging;
@@ -140,7 +154,9 @@ Pull::Progress Pull::on_storage(port::Ticket ticket, Result<storage::Answer>& an
   if (stage_ == Stage::merging) return after_page(pace, step);
   const storage::PartitionSurvey& survey = port::expect<storage::SurveyAnswer>(*answer).partitions.at(0);
   const causal::Seen& ours = survey.seen;
-  lists_held_ = survey.recovering && step.view.ring.owns(share_.first, share_.second);
+  lists_held_ = (survey.recovering || manner_.purpose == Purpose::resync) && step.view.ring.owns(share_.first, share_.second);
+  const ring::Member* self = step.view.ring.find(step.self);
+  stale_before_ = lists_held_ && self != nullptr ? self->stale_before : Epoch{};
   if (wanted_ && ours.covers(*wanted_)) {
     stage_ = Stage::idle;
     return Progress::done;

@@ -25,8 +25,12 @@ std::uint64_t bytes_of(const wire::PullReply& page);
 /// way has merged some rows, and claims nothing. (Gonçalves et al. 2015, anti-entropy.)
 class Pull {
  public:
-  /// A transfer takes only from a replica that may be read.
-  enum class Purpose : std::uint8_t { gap, transfer };
+  enum class Purpose : std::uint8_t {
+    gap,
+    transfer,  ///< takes only from a replica that may be read
+    barrier,   ///< first asks what the other side has seen, and fetches only if some of that is missing here
+    resync,    ///< of a member that was excluded: also drops the rows that were reclaimed without it
+  };
   struct Manner {
     Purpose purpose{};
     std::uint32_t page_bytes{};        ///< of rows, at a time
@@ -50,6 +54,8 @@ class Pull {
   Progress on_reply(NodeId from, wire::PullReply& reply, Pace& pace, port::Step& step);
 
   const Share& share() const { return share_; }
+  /// Returns whether the other side has listed its old atomic keys for every page.
+  bool old_keys_listed() const { return old_keys_listed_; }
 
   /// What all pulls have brought so far.
   std::uint64_t rows() const { return rows_; }
@@ -73,6 +79,8 @@ class Pull {
   ring::Key after_;
   bool at_end_{};
   bool lists_held_{};  ///< an old copy also drops the values whose tombstones the others have reaped
+  Epoch stale_before_;
+  bool old_keys_listed_{};
   wire::RequestId request_;
   port::Ticket waiting_;
   bool gives_way_{};  ///< to those who asked something of this node when the page was asked for

@@ -50,7 +50,7 @@ void Source::on_message(NodeId from, wire::PullRequest pull, Step& step) {
       .rows_max = page_rows_max,
       .bytes_max = std::min(pull.bytes_max, step.view.quiet() ? page_bytes_max : busy_page_bytes_max),
       .whole = pull.whole && !replaces_the_dead(pull.partition, step.view),
-      .lists_held = pull.lists_held};
+      .lists_held = pull.lists_held, .stale_before = pull.stale_before};
   const Duration ttl = pull.ttl;
   asked_.look_up(from, ttl, std::move(pull), std::move(scan), step);
 }
@@ -74,6 +74,7 @@ void Source::answer(NodeId from, const wire::PullRequest& pull, storage::ScanUns
                         .rows = {},
                         .complete_to = std::move(page.complete_to.bytes),
                         .held = pull.lists_held ? causal::encode(page.held) : Bytes()};
+  if (pull.lists_held && pull.stale_before) reply.old_keys = std::move(page.old_keys);
   reply.rows.reserve(page.rows.size());
   std::uint64_t bytes = 0;
   for (auto& row : page.rows) {

@@ -51,6 +51,7 @@ struct PullRequest {
   bool whole{};  ///< only if the replica lacks nothing that it may have acknowledged
   Duration ttl{};
   bool lists_held{};
+  Epoch stale_before{};  ///< with `lists_held`: the sender's ring::Member::stale_before
   friend bool operator==(const PullRequest&, const PullRequest&) = default;
 };
 struct PullReply {
@@ -60,6 +61,9 @@ struct PullReply {
   std::vector<Row> rows;  ///< not filled: as they are stored there, which `seen` completes
   Bytes complete_to;
   Bytes held{};  ///< storage::ScanUnseenAnswer::held, encoded; empty unless asked for
+  /// storage::ScanUnseenAnswer::old_keys; absent unless asked for, or if the replier may have lost rows.
+  std::optional<std::vector<Token>> old_keys{};
+  bool stale{};  ///< with an error: the replier has to resync itself
   friend bool operator==(const PullReply&, const PullReply&) = default;
 };
 
@@ -118,6 +122,17 @@ struct LeftoverReply {
   std::optional<Error> error;
   std::vector<PartitionId> covered;  ///< of these the sender of the offer has nothing that the replier lacks
   friend bool operator==(const LeftoverReply&, const LeftoverReply&) = default;
+};
+
+/// Under this ring, the sender holds all that the other unfenced replicas had when the fences went up.
+struct BarrierPassed {
+  Epoch epoch;
+  friend bool operator==(const BarrierPassed&, const BarrierPassed&) = default;
+};
+
+/// An operator wants tombstones reaped now.
+struct Reclaim {
+  friend bool operator==(const Reclaim&, const Reclaim&) = default;
 };
 
 }  // namespace starling::wire

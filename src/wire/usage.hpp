@@ -18,6 +18,14 @@ struct Security {
   friend bool operator==(const Security&, const Security&) = default;
 };
 
+/// The chunks of the whole cluster that no key refers to, in bytes per replica, as one node last counted them.
+struct UnreferencedChunks {
+  std::uint64_t replaced_bytes{};  ///< kept only for readers
+  std::uint64_t other_bytes{};     ///< a commit or restore may still need them
+  std::uint64_t counted_ms{};      ///< since 1970; 0: never
+  friend bool operator==(const UnreferencedChunks&, const UnreferencedChunks&) = default;
+};
+
 /// The resources that one node uses, as it reports them in the status.
 struct Usage {
   std::uint64_t keys{};                            ///< an estimate; each chunk of a large value counts as a key
@@ -31,6 +39,10 @@ struct Usage {
   bool disk_full{};  ///< the node refuses writes
   bool out_of_inodes{};
   std::optional<Security> security{};  ///< absent if the node runs an older release
+  std::uint64_t tombstones{};
+  std::uint64_t expired{};  ///< keys that the last expiry sweep could not remove
+  std::uint64_t hints{};
+  UnreferencedChunks chunks{};
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 

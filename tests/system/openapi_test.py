@@ -265,6 +265,7 @@ class OpenApi(secured.SecuredTest):
             self.tries(node, 200, verb, "/v1/cluster/can_stop?nodes=second")
         self.tries(node, 200, "POST", "/v1/cluster/plan", {"join": [third.name]})
         self.tries(node, 200, "POST", "/v1/repair/now", {})
+        self.tries(node, 200, "POST", "/v1/cluster/reclaim", {})
         # As slowly as this comes to the third node, there is time to change one's mind.
         for number in range(8):
             self.ask(node, "PUT", f"/v1/kv/large{number}", bytes(1_000_000))

@@ -130,6 +130,7 @@ void print_totals(const Plan& plan, const Totals& totals, std::chrono::duration<
   fmt::print("operations  {}: {} done ({} with stand-ins), {} refused, {} in doubt\n", totals.operations(), totals.done,
              totals.stood_in, totals.refused, totals.in_doubt);
   fmt::print("restored    {} keys from backups, with {} large values\n", totals.restored, totals.restored_large);
+  fmt::print("resynced    {} excluded members\n", totals.resyncs);
   fmt::print("faults      {}: {}\n", faults, words_of(totals.faults));
   if (const std::string names = never_drawn(totals); !names.empty()) fmt::print("never drawn {}\n", names);
   fmt::print("\n{}", totals.coverage.text());

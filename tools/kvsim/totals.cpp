@@ -13,6 +13,7 @@ void Totals::add(const sim::TrialResult& result, bool was_repeated) {
   stood_in += result.stood_in;
   restored += result.restored;
   restored_large += result.restored_large;
+  resyncs += result.resyncs;
   coverage.add(result.coverage);
   ++sizes[result.hosts];
   simulated += result.simulated;

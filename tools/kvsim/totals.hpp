@@ -20,6 +20,7 @@ struct Totals {
   std::uint64_t stood_in{};
   std::uint64_t restored{};
   std::uint64_t restored_large{};
+  std::uint64_t resyncs{};
   sim::Coverage coverage;
   std::map<std::size_t, std::uint64_t> sizes;  ///< seeds, by their number of nodes
   Duration simulated{};

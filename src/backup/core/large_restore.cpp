@@ -103,7 +103,8 @@ void LargeRestore::check_lease(const Completion& done) {
 }
 
 void LargeRestore::end_lease(const Completion& done) {
-  if (in_use_ && entry_->in_use()) return done({});
+  // The restore may write the manifest again, so the entry must not claim that one commit was all.
+  if (in_use_ && entry_->in_use() && !entry_->has_one_commit()) return done({});
   write_entry({}, done);
 }
 

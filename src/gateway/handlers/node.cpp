@@ -41,6 +41,10 @@ Action decode_repair_now(Arguments& arguments, Options&) {
   return op::Direct{now};
 }
 
+void pack_reclaimed(wire::Packer& packer, const Call&, const Outcome& reply) {
+  Fields(packer, 1).natural("large_values", std::get<Done>(reply).count);
+}
+
 Action decode_ready(Arguments&, Options&) { return op::Direct{port::StatusRequest{.ask_members = false}}; }
 
 }  // namespace
@@ -57,6 +61,7 @@ std::span<const Handler> node_handlers() {
       {protocol::method("repair.status"), decode_direct<port::RepairStatusRequest>},
       {protocol::method("cluster.init"), decode_init},
       {protocol::method("repair.now"), decode_repair_now},
+      {protocol::method("cluster.reclaim"), decode_as<op::Reclaim>, pack_reclaimed},
       {protocol::method("node.health"), decode_as<op::Ping>},
       {protocol::method("node.ready"), decode_ready},
       {protocol::method("node.metrics"), decode_as<op::Metrics>},

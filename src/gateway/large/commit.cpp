@@ -10,6 +10,7 @@
 #include "base/error_table.hpp"
 #include "base/request_name.hpp"
 #include "gateway/large/chunks.hpp"
+#include "gateway/large/cleanup.hpp"
 #include "gateway/large/find_end.hpp"
 
 namespace starling::gateway::large {
@@ -23,11 +24,26 @@ std::uint64_t shared_write_id(const UploadId& upload, const port::PutRequest& pu
   return single_write | hash64(encode(upload) + terms) >> 12;
 }
 
+/// Records that a majority holds the manifest, and continues. A read that meets a lagging replica repairs it.
+void record_landing(Task& task, const UploadId& upload, const ring::Key& key, int reads_left, const Then<>& then) {
+  task.get(Purpose::optional, key, {QuorumLevel::Kind::quorum}, [=, &task](port::GetReply&& value) {
+    if (!value.unanimous && reads_left > 1) return record_landing(task, upload, key, reads_left - 1, then);
+    if (!value.unanimous || !refers_to(value, upload)) return then();
+    task.get(Purpose::optional, key_of_entry(upload), {}, [=, &task](port::GetReply&& read) {
+      auto entry = join_entries(read.values);
+      if (!entry || !entry->has_one_commit()) return then();
+      entry->landed = true;
+      task.put(Purpose::optional, {.key = key_of_entry(upload), .value = encode(*entry), .context = read.context},
+               [then](auto&&) { then(); });
+    });
+  });
+}
+
 /// Finishes the task with the reply. After a refusal, the next commit is a first attempt again, with any options.
-void finish_first_attempt(Task& task, const UploadId& upload, port::ClientReply&& reply) {
+void finish_first_attempt(Task& task, const UploadId& upload, const ring::Key& key, port::ClientReply&& reply) {
   const auto* failure = std::get_if<port::Failure>(&reply);
   if (failure == nullptr || meaning_of(failure->error.code).may_have_happened)
-    return task.finish_with(std::move(reply));
+    return finish_commit(task, upload, key, std::move(reply));
   task.on_failure = [&task, refusal = *failure] { task.finish_with(refusal); };
   update_entry(
       task, upload, [](Entry& entry) { entry.write = {}; }, task.on_failure);
@@ -97,12 +113,20 @@ void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest
       return task.finish(Conflict{{ErrorCode::invalid, std::move(message)}, manifest.bytes});
     }
     entry.bytes = manifest.bytes;
+    entry.commit = entry.commit == Entry::no_commit ? task.gateway().random() | 1ULL << 63 : 0;
     // An abort also writes the entry and then reads it, so at least one of the two sees the other.
     write_entry(task, manifest.upload, entry, std::move(context), [&task, manifest, then] {
       read_open_entry(task, manifest.upload,
                       [manifest, then](Entry&& sealed, auto&&) { then(manifest, sealed.declared.type); });
     });
   });
+}
+
+void finish_commit(Task& task, const UploadId& upload, const ring::Key& key, port::ClientReply&& reply) {
+  constexpr int reads_max = 3;
+  if (!std::holds_alternative<port::PutReply>(reply)) return task.finish_with(std::move(reply));
+  task.on_failure = [&task, written = std::get<port::PutReply>(std::move(reply))] { task.finish_with(written); };
+  record_landing(task, upload, key, reads_max, task.on_failure);
 }
 
 void write_once(Task& task, const UploadId& upload, port::PutRequest request) {
@@ -121,8 +145,10 @@ void write_once(Task& task, const UploadId& upload, port::PutRequest request) {
                                    "one wrote nothing: repeat that commit, or begin a new upload"}});
     entry.write = {put->request_id, now};
     write_entry(task, upload, entry, std::move(context), [&task, upload, put] {
-      task.send(Purpose::client, std::move(*put),
-                [&task, upload](port::ClientReply&& reply) { finish_first_attempt(task, upload, std::move(reply)); });
+      const ring::Key key = put->key;
+      task.send(Purpose::client, std::move(*put), [&task, upload, key](port::ClientReply&& reply) {
+        finish_first_attempt(task, upload, key, std::move(reply));
+      });
     });
   });
 }

@@ -26,6 +26,9 @@ void check_ended(Task& task, const UploadToken& end, const Entry& entry, const T
 /// chunks unless the key refers to them. Finishes with a Conflict if declared bytes are missing.
 void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest&, const Bytes&>& then);
 
+/// Finishes the task with the reply to the write of an upload's value. After a success it first tries to set
+/// Entry::landed, without which the chunks cannot be reclaimed early.
+void finish_commit(Task& task, const UploadId& upload, const ring::Key& key, port::ClientReply&& reply);
 /// Writes the value of a sealed upload for a commit without a request id, and finishes the task. All such commits are
 /// attempts of one write; one that asks for another write gets a Conflict.
 void write_once(Task& task, const UploadId& upload, port::PutRequest request);

@@ -33,6 +33,8 @@ struct SharedWrite {
 struct Entry {
   /// As `unused`: the client has aborted the upload.
   static constexpr WallTime aborted{1};
+  /// As `commit`: none has begun.
+  static constexpr std::uint64_t no_commit = 1;
 
   ring::Key key;          ///< of the value that it becomes, or became
   std::uint64_t bytes{};  ///< of the whole value, or stored before an abort; 0: the upload is open
@@ -43,7 +45,13 @@ struct Entry {
   bool sparse{};                ///< a piece was written more than `chunks_ahead_max` chunks past a gap
   bool withdrawn{};             ///< aborted after a commit began: closed to clients, but the key may need the chunks
   SharedWrite write{};
+  /// The random id of the only commit. 0 after a second one, a restore, or a write by an older release.
+  std::uint64_t commit{};
+  bool landed{};  ///< a majority has held the manifest
 
+  bool has_one_commit() const { return commit > no_commit; }
+  /// Returns whether no write of the manifest can be in flight.
+  bool is_final() const { return has_one_commit() && landed; }
   bool leased(WallTime now) const { return restoring && unused > now; }
   bool in_use() const { return unused.unix_ms == 0; }
   friend bool operator==(const Entry&, const Entry&) = default;

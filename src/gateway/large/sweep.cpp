@@ -1,6 +1,7 @@
 #include "gateway/large/sweep.hpp"
 
 #include <cstdint>
+#include <utility>
 
 #include "gateway/large/chunks.hpp"
 #include "gateway/large/cleanup.hpp"
@@ -12,19 +13,26 @@ namespace starling::gateway::large {
 namespace {
 
 constexpr port::QuorumLevel from_all{port::QuorumLevel::Kind::all, 0};
+constexpr port::QuorumLevel from_majority{port::QuorumLevel::Kind::quorum, 0};
 
 /// After a failure, the current upload or index is left to the next sweep.
 class Sweep final : public Task::State {
  public:
-  Sweep(Task& task, WallTime now) : task_(task), now_(now) {}
+  using Mode = op::Sweep::Mode;
+
+  Sweep(Task& task, op::Sweep request) : task_(task), now_(request.now), mode_(request.mode) {}
 
   void next_index() {
-    if (indexes_read_ == index_keys) return task_.finish(Done{deleted_});
-    task_.on_failure = [this] { next_index(); };
+    if (indexes_read_ == index_keys) return finish();
+    task_.on_failure = [this] {
+      complete_ = false;
+      next_index();
+    };
     index_key_ = key_of_index(indexes_read_++);
     task_.get(Purpose::sweep, index_key_, {}, [this](port::GetReply&& read) {
       index_ = std::move(read);
       kept_ = unvisited_ = join_index(index_.values);
+      task_.gateway().has_large_values |= !kept_.empty();
       next_upload();
     });
   }
@@ -32,9 +40,27 @@ class Sweep final : public Task::State {
  private:
   void next_upload() {
     if (unvisited_.empty()) return update_index();
-    task_.on_failure = [this] { next_upload(); };
     upload_ = unvisited_.extract(unvisited_.begin()).value();
-    task_.get(Purpose::sweep, key_of_entry(upload_), from_all, [this](port::GetReply&& read) { on_entry(read); });
+    closings_ = 0;
+    visit(mode_ == Mode::count ? from_majority : from_all);
+  }
+
+  void visit(port::QuorumLevel r) {
+    r_ = r;
+    task_.on_failure = [this] {
+      if (mode_ == Mode::urgent && r_ == from_all) return visit(from_majority);
+      complete_ = false;
+      next_upload();
+    };
+    task_.get(Purpose::sweep, key_of_entry(upload_), r_, [this](port::GetReply&& read) { on_entry(read); });
+  }
+
+  void finish() {
+    left_.counted_ms = task_.gateway().wall_time().unix_ms;
+    if (complete_ && mode_ != Mode::scheduled) task_.gateway().unreferenced = left_;
+    task_.on_failure = nullptr;
+    if (complete_ || !task_.call().method->rpc) return task_.finish(Done{deleted_});
+    task_.fail({ErrorCode::unavailable, "some large values could not be checked: see 'kvcli status', and try again"});
   }
 
   void update_index() {
@@ -47,25 +73,71 @@ class Sweep final : public Task::State {
 
   void on_entry(const port::GetReply& read) {
     const bool expired = older_than(upload_.begun, upload_lifetime);
-    if (read.values.empty() && expired) kept_.erase(upload_);
+    if (read.values.empty() && expired && r_ == from_all) kept_.erase(upload_);
     auto entry = join_entries(read.values);
     if (!entry || (entry->in_use() && entry->bytes == 0 && !expired)) return next_upload();
     entry_ = *std::move(entry);
     entry_read_ = read;
-    task_.get(Purpose::sweep, entry_.key, from_all, [this](port::GetReply&& value) { on_value(value); });
+    task_.get(Purpose::sweep, entry_.key, r_, [this](port::GetReply&& value) { on_value(value); });
   }
 
   void on_value(const port::GetReply& read) {
-    if (refers_to(read, upload_)) return entry_.in_use() ? next_upload() : mark({});
-    if (entry_.in_use() || entry_.unused == Entry::aborted) return mark(now_);
-    if (!older_than(entry_.unused, sweep_grace)) return next_upload();
-    delete_chunks(task_, {upload_, entry_, entry_read_.values, from_all}, [this] { delete_entry(); });
+    if (refers_to(read, upload_)) return on_referenced(read.unanimous);
+    if (mode_ == Mode::urgent && entry_.is_final() && read.unanimous && meets_commits()) {
+      if (entry_.unused == Entry::aborted && entry_read_.unanimous) return delete_upload();
+      // A second commit also writes the entry and then reads it, so at least one of the two sees the other.
+      if (closings_++ < 2) return close();
+    }
+    if (r_ != from_all) return count();
+    // Space is no reason to close an upload whose commit may be running or about to be retried.
+    if (entry_.in_use() && mode_ == Mode::urgent && !older_than(upload_.begun, upload_lifetime)) return count();
+    if (entry_.in_use() || entry_.unused == Entry::aborted) return mark(now_, [this] { count(); });
+    older_than(entry_.unused, sweep_grace) ? delete_upload() : count();
   }
 
-  void mark(WallTime unused) {
+  /// Returns whether the replicas that are read overlap those of a commit, which uses the node's default levels.
+  bool meets_commits() const {
+    const auto may_be_minority = [](QuorumLevel level) {
+      return level.kind == QuorumLevel::Kind::one || level.kind == QuorumLevel::Kind::number;
+    };
+    const auto [r, w] = task_.gateway().levels();
+    return r_ == from_all || !(may_be_minority(r) || may_be_minority(w));
+  }
+
+  void close() {
+    entry_.unused = Entry::aborted;
+    task_.put(Purpose::sweep,
+              {.key = key_of_entry(upload_), .value = encode(entry_), .context = entry_read_.context, .w = r_},
+              [this](auto&&) { visit(r_); });
+  }
+
+  void on_referenced(bool unanimous) {
+    const bool lands = unanimous && entry_.has_one_commit() && !std::exchange(entry_.landed, true);
+    if (r_ != from_all || (entry_.in_use() && !lands)) return next_upload();
+    mark({}, [this] { next_upload(); });
+  }
+
+  void count() {
+    if (mode_ == Mode::scheduled || entry_.leased(now_)) return next_upload();
+    if (entry_.is_final()) {
+      left_.replaced_bytes += entry_.bytes;
+      return next_upload();
+    }
+    // An abort leaves the entry, and deletes the first chunk last.
+    task_.get(Purpose::sweep, key_of_chunk(upload_, 0), from_majority, [this](port::GetReply&& chunk) {
+      if (!chunk.values.empty()) left_.other_bytes += entry_.bytes;
+      next_upload();
+    });
+  }
+
+  void mark(WallTime unused, const Then<>& then) {
     entry_.unused = unused;
     entry_.restoring = false;
-    write_entry(task_, upload_, entry_, entry_read_.context, [this] { next_upload(); });
+    write_entry(task_, upload_, entry_, entry_read_.context, then);
+  }
+
+  void delete_upload() {
+    delete_chunks(task_, {upload_, entry_, entry_read_.values, r_}, [this] { delete_entry(); });
   }
 
   void delete_entry() {
@@ -83,6 +155,7 @@ class Sweep final : public Task::State {
 
   Task& task_;
   WallTime now_;
+  Mode mode_;
   std::uint32_t indexes_read_ = 0;
   ring::Key index_key_;
   port::GetReply index_;
@@ -92,10 +165,14 @@ class Sweep final : public Task::State {
   Entry entry_;
   port::GetReply entry_read_;
   std::uint64_t deleted_ = 0;
+  port::QuorumLevel r_;
+  int closings_ = 0;  ///< of the current upload; the read after one may meet a replica that lacks it
+  wire::UnreferencedChunks left_;
+  bool complete_ = true;
 };
 
 }  // namespace
 
-void sweep(Task& task, WallTime now) { task.make<Sweep>(now).next_index(); }
+void sweep(Task& task, op::Sweep request) { task.make<Sweep>(request).next_index(); }
 
 }  // namespace starling::gateway::large

@@ -13,6 +13,9 @@ inline constexpr Duration sweep_grace = 1h;
 ///
 /// One sweep marks an unreferenced upload, and a later one deletes it. Both read all replicas of the value's key, so
 /// nothing is decided while one is down. Concurrent sweeps are safe.
-void sweep(Task& task, WallTime now);
+///
+/// An `urgent` sweep also deletes a replaced value at once, if its entry is final and a majority agrees that the key
+/// has lost it. A `count` changes nothing. Both update Gateway::unreferenced.
+void sweep(Task& task, op::Sweep request);
 
 }  // namespace starling::gateway::large

@@ -49,8 +49,9 @@ class Upload final : public Task::State {
       uploads.insert(token_.upload);
       task_.put(Purpose::upload_record, {.key = index, .value = encode(uploads), .context = read.context},
                 [this](auto&&) {
-                  write_entry(task_, token_.upload, {.key = token_.key, .declared = std::exchange(declared_, {})}, {},
-                              [this] { on_open(); });
+                  write_entry(task_, token_.upload,
+                              {.key = token_.key, .declared = std::exchange(declared_, {}), .commit = Entry::no_commit},
+                              {}, [this] { on_open(); });
                 });
     });
   }
@@ -251,6 +252,7 @@ void begin_upload(Task& task, const ring::Key& key, const Declared& declared, Th
         {ErrorCode::unsupported,
          fmt::format("node {} runs a release that does not support values of more than 8 MiB: upgrade it first",
                      older)});
+  task.gateway().has_large_values = true;
   task.make<Upload>(UploadToken{{gateway.wall_time(), gateway.random()}, key, 0}, declared, std::move(then)).begin();
 }
 

@@ -22,7 +22,7 @@ std::vector<Result<storage::Answer>> ShardLane::run(std::span<storage::Command> 
   running_ = {};
   shard_.sync(answers);
   index_entries_ = engine_.index_usage().entries;
-  if (keys_wanted_.exchange(false)) keys_ = shard_.count_keys();
+  if (keys_wanted_.exchange(false)) count_rows();
   is_at_work_ = false;
   return answers;
 }
@@ -54,10 +54,15 @@ Result<> ShardLane::check_files() {
 
 ShardLane::Counts ShardLane::counts() {
   if (const auto inside = try_enter())
-    keys_ = shard_.count_keys();
+    count_rows();
   else
     keys_wanted_ = true;
-  return {.keys = keys_, .index_entries = index_entries_, .index_capacity = index_capacity_};
+  return {.keys = keys_, .index_entries = index_entries_, .index_capacity = index_capacity_, .tombstones = tombstones_};
+}
+
+void ShardLane::count_rows() {
+  keys_ = shard_.count_keys();
+  tombstones_ = shard_.count_tombstones();
 }
 
 }  // namespace starling::runtime

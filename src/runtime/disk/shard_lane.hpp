@@ -54,12 +54,14 @@ class ShardLane {
     std::uint64_t keys{};
     std::uint64_t index_entries{};
     std::uint64_t index_capacity{};
+    std::uint64_t tombstones{};
   };
   /// Never waits. While the disk thread is inside, `keys` dates from the previous call.
   Counts counts();
 
  private:
   Result<> wait_outside(const std::function<Result<>()>& wait);
+  void count_rows();
 
   std::mutex inside_;
   storage::Engine& engine_;
@@ -68,6 +70,7 @@ class ShardLane {
   std::uint64_t index_capacity_ = engine_.index_usage().capacity;
   std::atomic<std::uint64_t> index_entries_ = engine_.index_usage().entries;
   std::atomic<std::uint64_t> keys_{};
+  std::atomic<std::uint64_t> tombstones_{};
   std::atomic<bool> keys_wanted_{};
   bool is_at_work_{};                          ///< the disk thread is; a start and a stop commit without the lane
   std::span<const storage::Command> running_;  ///< while they are executed and written

@@ -2,6 +2,7 @@
 
 #include <uv.h>
 
+#include <algorithm>
 #include <system_error>
 #include <utility>
 
@@ -15,8 +16,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Duration sample_period = 5s;
 constexpr Duration warning_period = 1h;
+
+/// Returns five seconds, or less if writes of 1 GB/s would fill the disk sooner.
+Duration sample_period(const wire::Usage& usage) {
+  return 1ms * static_cast<int>(std::min<std::uint64_t>(usage.disk_free_bytes.value_or(UINT64_MAX) / 1'000'000, 5000));
+}
 
 std::uint64_t bytes_below(const fs::path& directory) {
   std::uint64_t bytes = 0;
@@ -49,18 +54,19 @@ UsageMonitor::UsageMonitor(fs::path directory, std::function<ShardLane::Counts()
       count_(std::move(count)),
       warn_(std::move(warn)),
       started_(now),
-      next_sample_(now + sample_period),
+      sampled_(now),
       usage_(sample_usage(directory_, nodes_per_machine_)) {}
 
 const wire::Usage& UsageMonitor::update(Instant now) {
   if (sample_.valid() && sample_.wait_for(0s) != std::future_status::timeout) usage_ = sample_.get();
-  if (!sample_.valid() && now >= next_sample_) {
-    next_sample_ = now + sample_period;
+  if (!sample_.valid() && now >= sampled_ + sample_period(usage_)) {
+    sampled_ = now;
     // Runs deferred if there is no memory for a thread.
     sample_ = std::async(std::launch::async | std::launch::deferred, sample_usage, directory_, nodes_per_machine_);
   }
   const ShardLane::Counts counts = count_();
   usage_.keys = counts.keys;
+  usage_.tombstones = counts.tombstones;
   usage_.index_entries = counts.index_entries;
   usage_.index_capacity = counts.index_capacity;
   usage_.uptime_seconds = static_cast<std::uint64_t>((now - started_) / 1s);

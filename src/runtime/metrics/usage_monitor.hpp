@@ -36,7 +36,7 @@ class UsageMonitor {
   std::function<ShardLane::Counts()> count_;
   std::function<void(const std::string&)> warn_;
   Instant started_;
-  Instant next_sample_;
+  Instant sampled_;
   wire::Usage usage_;
   std::future<wire::Usage> sample_;
   std::map<std::string, Instant> muted_until_;  ///< by warning

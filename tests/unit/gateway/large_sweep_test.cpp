@@ -127,3 +127,67 @@ TEST_CASE("aborting what is committed takes nothing from it") {
   REQUIRE(node.abort(token));
   for (const std::uint64_t hours : {1, 3, 30, 50}) CHECK(sweep(node, hours) == 0);
 }
+
+TEST_CASE("an urgent sweep deletes a replaced value at once, unless its manifest may still be read or written") {
+  TinyStore node;
+  const UploadToken first = node.upload(noise(large_size));
+  const auto run = [&](op::Sweep::Mode mode) {
+    return node.run<Done>("uploads.sweep", op::Sweep{TinyStore::start, mode}).value().count;
+  };
+  bool goes = false;
+  SUBCASE("one commit") { goes = node.commit(first).has_value(); }
+  SUBCASE("a replica is down") {
+    goes = node.commit(first).has_value();
+    SUBCASE("with majority quorums") {}
+    SUBCASE("and commits read only one") {
+      node.gateway.levels = [] { return std::pair(QuorumLevel{QuorumLevel::Kind::one}, QuorumLevel{}); };
+      goes = false;
+    }
+    node.trouble = [](const port::ClientRequest& request) -> std::optional<Error> {
+      const auto* get = std::get_if<port::GetRequest>(&request);
+      if (get == nullptr || get->r.kind != port::QuorumLevel::Kind::all) return std::nullopt;
+      return Error{ErrorCode::unavailable, "one is down"};
+    };
+  }
+  SUBCASE("two commits") {
+    for (int twice = 0; twice < 2; ++twice) REQUIRE(node.commit(first));
+  }
+  SUBCASE("a commit in doubt") {
+    node.trouble = [&](const port::ClientRequest& request) -> std::optional<Error> {
+      const auto* put = std::get_if<port::PutRequest>(&request);
+      if (put == nullptr || put->key != node.key) return std::nullopt;
+      return Error{ErrorCode::in_doubt, "no answer"};
+    };
+    REQUIRE_FALSE(node.commit(first));
+    node.trouble = [](const auto&) { return std::optional<Error>(); };
+  }
+  SUBCASE("the replacement has not reached the replicas") {
+    REQUIRE(node.commit(first));
+    node.unanimous = false;
+  }
+  const UploadToken second = node.upload(noise(large_size));
+  REQUIRE(node.commit(second, {.read_first = true}));
+  const wire::UnreferencedChunks& left = node.gateway.unreferenced;
+  CHECK(run(op::Sweep::Mode::count) == 0);
+  CHECK(left.replaced_bytes + left.other_bytes == large_size);
+  CHECK(run(op::Sweep::Mode::urgent) == (goes ? 1 : 0));
+  CHECK(left.replaced_bytes + left.other_bytes == (goes ? 0 : large_size));
+  CHECK(node.download(first).has_value() == !goes);
+  CHECK(node.download(second));
+}
+
+TEST_CASE("a second commit at any step of an urgent sweep fails, or keeps its chunks") {
+  for (int steps = 0; steps < 90; ++steps) {
+    TinyStore node;
+    const UploadToken first = node.upload(noise(large_size));
+    REQUIRE(node.commit(first));
+    node.keys[node.key.bytes].clear();
+    ChannelClient sweeper(node.gateway, node);
+    sweeper.channel.submit({&method_named("uploads.sweep"), {}, op::Sweep{TinyStore::start, op::Sweep::Mode::urgent}});
+    for (int step = 0; step < steps; ++step)
+      for (Asked& one : sweeper.poll()) sweeper.channel.reply(one.id, node.answer(std::move(one.request)));
+    const bool committed = node.commit(first).has_value();
+    sweeper.serve();
+    CHECK(node.download(first).has_value() == committed);
+  }
+}

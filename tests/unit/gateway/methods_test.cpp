@@ -302,7 +302,7 @@ TEST_CASE("status carries what is wrong and what to do") {
         R"([1,1,null,{"ready":true,"cluster_id":"0000000000000001","epoch":2,"replicas":3,"partitions":256,)"
         R"("partitions_below_quorum":4,"partitions_degraded":5,"members":[],)"
         R"("change":null,"waiting":[],"problems":[{"what":"n2 is dead","advice":"start it"}],)"
-        R"("others":[{"node":"0000000000000002","missed":["0000000000000003"]}],"upgrade_finished":false,)"
+        R"("garbage":[],"others":[{"node":"0000000000000002","missed":["0000000000000003"]}],"upgrade_finished":false,)"
         R"("upgrade_pending":false,)"
         R"("security":{"mode":"open","key_fingerprints":[],"plain_clients":0,"plain_peers":0}}])");
 }

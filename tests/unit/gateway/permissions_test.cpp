@@ -32,7 +32,7 @@ std::map<std::string, Names> expected_callers() {
       {"cluster.can_stop", "monitor"},
       {"cluster.relabel cluster.recover cluster.replicas", ""},
       {"cluster.init cluster.join cluster.leave cluster.remove cluster.replace cluster.abort cluster.plan", ""},
-      {"cluster.finish_upgrade repair.now uploads.abort uploads.sweep bucket.set", ""},
+      {"cluster.finish_upgrade cluster.reclaim repair.now uploads.abort uploads.sweep bucket.set", ""},
       {"user.add user.grant user.revoke user.rotate user.remove", ""}};
   std::map<std::string, Names> callers;
   for (const auto& [names, users] : rows)

@@ -44,8 +44,10 @@ struct StoreNode {
     return std::visit([](const auto& other) -> port::ClientReply { return canned(other); }, request);
   }
 
+  bool unanimous = true;
+
   port::GetReply read(const ring::Key& key) {
-    port::GetReply reply{.values = {}, .context = std::to_string(writes)};
+    port::GetReply reply{.values = {}, .context = std::to_string(writes), .unanimous = unanimous};
     for (const Sibling& sibling : keys[key.bytes]) reply.values.push_back(sibling.value);
     return reply;
   }

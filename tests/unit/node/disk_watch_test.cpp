@@ -92,3 +92,16 @@ TEST_CASE_FIXTURE(Watched, "space is short when the disk or the index is nearly 
   answer(put, no_room);
   CHECK(watch.is_short_of_space());
 }
+
+TEST_CASE("garbage presses when it takes a tenth of the index, or adds to a shortage") {
+  const auto presses = [](const starling::wire::Usage& usage) {
+    starling::node::DiskWatch watch;
+    watch.set_usage(usage);
+    return watch.is_pressed_by_garbage();
+  };
+  CHECK_FALSE(presses({.index_capacity = 100'000, .tombstones = 5000, .hints = 5000}));
+  CHECK(presses({.index_capacity = 100'000, .tombstones = 5000, .expired = 1, .hints = 5000}));
+  CHECK_FALSE(presses({.data_bytes = 90, .disk_free_bytes = 10, .hints = 10}));
+  CHECK(presses({.data_bytes = 90, .disk_free_bytes = 10, .expired = 1}));
+  CHECK(presses({.tombstones = 1'000'000}));
+}

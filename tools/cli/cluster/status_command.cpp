@@ -7,6 +7,7 @@
 #include "base/words.hpp"
 #include "cli/cluster/change_words.hpp"
 #include "cli/cluster/member_words.hpp"
+#include "cli/cluster/reclaim_command.hpp"
 #include "cli/commands.hpp"
 #include "cli/data/upload_commands.hpp"
 #include "cli/output.hpp"
@@ -96,6 +97,7 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
               {"waiting", json_of(status.waiting)},
               {"uploads", json_uploads(uploads)},
               {"backup_age_ms", status.backup_age ? Json(status.backup_age->count()) : Json()},
+              {"garbage", json_of(status.garbage)},
               {"upgrade_finished", status.upgrade_finished},
               {"upgrade_pending", status.upgrade_pending},
               {"security", json_of(status.security)},
@@ -160,6 +162,7 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   print_members(status.members, Places(ring));
   print_usage(status.members);
   if (status.epoch > 0) print_backup(status);
+  print_garbage(status);
   print_upgrade(status.members);
   for (const std::string& paragraph : security_summary(status))
     print_bytes("\n" + escape_for(stdout, paragraph, "\n") + "\n");

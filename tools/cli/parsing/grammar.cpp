@@ -1,5 +1,6 @@
 #include "cli/parsing/grammar.hpp"
 
+#include "cli/cluster/reclaim_command.hpp"
 #include "cli/commands.hpp"
 #include "cli/completion/completion.hpp"
 #include "cli/data/prefix_commands.hpp"
@@ -60,6 +61,7 @@ void add_commands(const Builder& build) {
   add_bucket_commands(build);
   add_export_commands(build);
   add_upload_commands(build);
+  add_reclaim_command(build);
   add_backup_commands(build);
   add_cluster_commands(build);
   add_repair_commands(build);

@@ -52,6 +52,13 @@ void append_metrics(std::vector<Metric>& metrics, const port::StatusReply& statu
     metrics.push_back(port::gauge("starling_backup_age_seconds", "Time since the last complete backup began.",
                                   number(*status.backup_age_ms) / 1000));
   metrics.push_back(members_by_state(status));
+  Metric garbage{"starling_garbage",
+                 "Rows on this node, and chunk bytes in the cluster, that wait to be reclaimed.",
+                 Metric::Type::gauge,
+                 {}};
+  for (const port::Garbage& one : status.garbage)
+    garbage.samples.push_back({{{"kind", one.kind}, {"waits_for", one.waits_for}}, number(one.own)});
+  metrics.push_back(std::move(garbage));
   metrics.push_back({"starling_partitions_short",
                      "Partitions with replicas that are unreachable or recovering.",
                      Metric::Type::gauge,

@@ -24,14 +24,13 @@ function showChange(change, nodes) {
     html("ul", { class: "newcomers" }, change.newcomers.map(newcomer => newcomerElement(newcomer, nodes))));
 }
 
-function showRepair(repair, change) {
+function showRepair(repair, { change, garbage }) {
   if (!repair) return show("repair", html("dt", {}, "Known when the node serves"));
   const owed = repair.peers.reduce((sum, peer) => sum + peer.hints_owed, 0);
   const copies = repair.partitions.flatMap(partition => partition.copies);
   const differing = copies.filter(copy => copy.differs).length;
   const verified = copies.filter(copy => copy.verified_ms_ago !== undefined);
   const oldest = Math.max(...verified.map(copy => copy.verified_ms_ago));
-  const tombstones = repair.partitions.reduce((sum, partition) => sum + partition.tombstones, 0);
   const remedy = change ? "new owners are still fetching theirs" : "this is being repaired";
   const fact = (name, words, more) => [html("dt", {}, name), html("dd", {}, words, more ? html("small", {}, more) : "")];
   show("repair",
@@ -43,5 +42,5 @@ function showRepair(repair, change) {
       fact("Differences", differing ? `${counted(differing, "copy", "copies")} differed; ${remedy}` : "None found"),
     ],
     fact("Fetched", repair.rows_pulled ? `${counted(repair.rows_pulled, "key")}, ${sized(repair.bytes_pulled)}` : "Nothing had to be"),
-    tombstones ? fact("Deletes", `${counted(tombstones, "deleted key")} that some replica has not heard of yet`) : []);
+    fact("Garbage", garbage.length ? garbage.map(one => html("div", {}, sentence(one.text))) : "None"));
 }

@@ -67,7 +67,7 @@ function showAll() {
   show("backup", status.backup_age_ms === undefined ? "No complete backup is recorded." :
     `The last complete backup began ${lasting(status.backup_age_ms)} ago.`);
   showRequests(measures.points);
-  showRepair(repair, status.change);
+  showRepair(repair, status);
 }
 
 function showSilence() {
