@@ -6,7 +6,8 @@ test('scenarios', executable('scenarios',
 
 # Prints how each bug was caught: by which seed, or by a history of its own.
 histories = files('histories/agreement_histories.cpp', 'histories/availability_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/ring_histories.cpp',
-  'histories/expiry_histories.cpp', 'histories/retry_histories.cpp', 'histories/unsynced_histories.cpp')
+  'histories/expiry_histories.cpp', 'histories/retry_histories.cpp', 'histories/unsynced_histories.cpp',
+  'histories/exclusion_histories.cpp')
 test('mutants', executable('mutants', 'mutants_test.cpp', histories, link_with: paxos_histories, dependencies: [sim, fmt, optimised_test_main]), suite: ['scenarios', 'deep'], priority: 1, timeout: 1800)
 
 test('expiry', executable('expiry_scenarios', 'expiry_scenario_test.cpp', 'listing_scenario_test.cpp', 'histories/expiry_histories.cpp',
@@ -16,6 +17,9 @@ test('retries', executable('retry_scenarios', 'retry_scenario_test.cpp', 'histor
   '../support/plant_from_environment.cpp', dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
 
 test('agreement', executable('agreement_scenarios', 'agreement_scenario_test.cpp', 'histories/agreement_histories.cpp',
+  dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
+
+test('exclusion', executable('exclusion_scenarios', 'exclusion_scenario_test.cpp', 'histories/exclusion_histories.cpp',
   dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
 
 foreach replicas : ['3', '5']

@@ -27,11 +27,12 @@ constexpr Bound bounds[] = {
 
 TEST_CASE("clusters of every size keep their promises under whatever 200 seeds bring") {
   Coverage coverage;
-  std::size_t restored = 0;
+  std::size_t restored = 0, resyncs = 0;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     const TrialResult result = run_trial({.seed = seed, .data_model = seed % 2 == 0});
     coverage.add(result.coverage);
     restored += result.restored;
+    resyncs += result.resyncs;
     for (const auto& violation : result.violations)
       FAIL_CHECK("seed " << seed << ": " << violation.rule << ": " << violation.what
                          << "; replay it with: kvsim --seed " << seed << (seed % 2 == 0 ? " --data-model" : ""));
@@ -46,6 +47,7 @@ TEST_CASE("clusters of every size keep their promises under whatever 200 seeds b
           bound.excused_percent_max);
   }
   CHECK_MESSAGE(restored > 1000, "hardly any state of a backup was given back");
+  CHECK_MESSAGE(resyncs > 10, "hardly any member returned from an exclusion");
 }
 
 TEST_CASE("a seed is the same run each time, and another seed is another") {

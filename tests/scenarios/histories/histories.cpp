@@ -64,7 +64,7 @@ constexpr std::array all = std::to_array<PlantedHistory>({
 }  // namespace
 
 std::optional<PlantedHistory> history_of(Bug bug) {
-  for (const auto histories : {paxos_histories(), agreement_histories(), std::span<const PlantedHistory>(all)})
+  for (const auto histories : {paxos_histories(), agreement_histories(), exclusion_histories(), std::span<const PlantedHistory>(all)})
     for (const PlantedHistory& history : histories)
       if (history.bug == bug) return history;
   return std::nullopt;

@@ -25,6 +25,7 @@ std::optional<PlantedHistory> history_of(Bug bug);
 
 std::span<const PlantedHistory> paxos_histories();
 std::span<const PlantedHistory> agreement_histories();
+std::span<const PlantedHistory> exclusion_histories();
 
 // Of each kind.
 std::vector<Violation> read_behind_the_seal();

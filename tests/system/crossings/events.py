@@ -9,7 +9,7 @@ import subprocess
 import programs
 from chaos.nodes import KVNODE, RpcError
 from chaos.programs import execute, succeeds
-from crossings.cluster import BALLAST, Cluster, eventually
+from crossings.cluster import BALLAST, Cluster, Column, Node, eventually
 from crossings.features import error_of
 from crossings.truth import Range, Truth, expect
 from harness import wait_until
@@ -400,6 +400,14 @@ def recover(column):
     return cluster
 
 
+def mount_small_disk(column: Column, node: Node, size: str = "128m") -> None:
+    node.data.mkdir()
+    if "CROSSINGS_ISOLATED" not in os.environ or not succeeds("mount", "-t", "tmpfs", "-o", f"size={size}", "disk",
+                                                              node.data):
+        raise Unavailable("a tmpfs cannot be mounted")
+    column.cleanup.callback(execute, "umount", "--lazy", node.data)
+
+
 def fill_disk(cluster, node):
     """Takes the free space, and then the space that the node has preallocated."""
     def is_full():
@@ -423,13 +431,6 @@ def expect_unverified(cluster):
 @event
 def full_disk(column):
     """One disk is full during a round. Then all are: writes are refused, but reads, deletes and a backup work."""
-    def mount(node):
-        node.data.mkdir()
-        if "CROSSINGS_ISOLATED" not in os.environ or not succeeds("mount", "-t", "tmpfs", "-o", "size=128m", "disk",
-                                                                  node.data):
-            raise Unavailable("a tmpfs cannot be mounted")
-        column.cleanup.callback(execute, "umount", "--lazy", node.data)
-
     def refuses_writes(feature):
         for name in {bucket for bucket, _, _ in cluster.truth.keys if feature.owns(bucket)}:
             bucket = cluster.bucket(name)
@@ -439,7 +440,7 @@ def full_disk(column):
             for key in bucket.keys("", "atomic")[:1]:
                 bucket.atomic_delete(key)
 
-    cluster = populated(column, prepare=mount)
+    cluster = populated(column, prepare=lambda node: mount_small_disk(column, node))
     fill_disk(cluster, cluster.members[2])
     cluster.write()
     cluster.verify()
@@ -453,6 +454,57 @@ def full_disk(column):
         (node.data / "ballast").unlink()
     cluster.full = []
     cluster.kvcli("bucket", "clear", BALLAST, "--yes")
+    return cluster
+
+
+def garbage_of(cluster: Cluster) -> dict[str, tuple[int, str]]:
+    """Returns the amount of each kind in the status, and what it waits for."""
+    return {one["kind"]: (one["amount"], one["waits_for"])
+            for one in cluster.kvcli_json("status", code=None)["garbage"]}
+
+
+@event
+def expiry_in_outage(column: Column) -> Cluster:
+    """Keys expire while a node is down. The others reclaim them and a round's deletes without it, and it returns."""
+    cluster, sessions = populated(column), 300
+    node = cluster.members[2]
+    node.kill()
+    cluster.await_contact()
+    for number in range(sessions):
+        cluster.call("kv.put", str(number), "session", {"bucket": BALLAST, "ttl_ms": 1})
+    cluster.call("atomic.put", "lease", "holder", {"bucket": BALLAST, "ttl_ms": 1})
+    cluster.write()
+
+    def is_shown() -> bool:
+        found = garbage_of(cluster)
+        waiting = {kind for kind, (_, waits_for) in found.items() if waits_for == "member"}
+        return (waiting >= {"tombstones", "expired", "hints", "replaced_chunk_bytes"}
+                and found["tombstones"][0] >= 2 * sessions)
+    wait_until(is_shown, "the status shows all kinds of garbage", every=0.5)
+    report = cluster.kvcli_json("reclaim")
+    with column.cell("reports"):
+        expect((report["large_values"], any("is excluded" in text for text in report["warnings"])), (1, True), "reclaim")
+        wait_until(lambda: sum(amount for amount, _ in garbage_of(cluster).values()) < sessions / 3,
+                   "only retry records and sloppy writes are left")
+    cluster.write()
+    cluster.verify()
+    cluster.start(node)
+    node.wait_for("has resynced")
+    return cluster
+
+
+@event
+def rewritten_large_value(column: Column) -> Cluster:
+    """The versions of one large value add up to more than a disk. All replicas take every one."""
+    cluster = populated(column, prepare=lambda node: mount_small_disk(column, node, "192m"))
+    source, copy = column.root / "report", column.root / "copy"
+    for _ in range(22):
+        source.write_bytes(os.urandom(9 << 20))
+        cluster.kvcli("-b", BALLAST, "-w", "all", "put", "report", "--file", source)
+    cluster.kvcli("-b", BALLAST, "get", "report", "-o", copy)
+    with column.cell("large"):
+        expect(copy.read_bytes() == source.read_bytes(), True, "the last version is intact")
+    cluster.write()
     return cluster
 
 
