@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstdlib>
 #include <optional>
 #include <utility>
 
@@ -113,9 +114,14 @@ CLI::Option* add_duration(CLI::App& app, const std::string& names, std::chrono::
 void add_login(CLI::App& app, std::string& login, std::string& cluster_key) {
   CLI::Option* file = app.add_option("--login", login, "Log in to a secured cluster with this file; or STARLING_LOGIN")
                           ->option_text("FILE");
-  app.add_option("--cluster-key", cluster_key, "Log in as an administrator with the cluster's key file")
+  app.add_option("--cluster-key", cluster_key, "Log in as an administrator with this key; or STARLING_CLUSTER_KEY")
       ->option_text("FILE")
       ->excludes(file);
+  // The variable is only a default, so that a login is never replaced by the administrator's.
+  const char* key = std::getenv("STARLING_CLUSTER_KEY");
+  const char* user = std::getenv("STARLING_LOGIN");
+  if (key != nullptr && (user == nullptr || *user == '\0')) cluster_key = key;
+  file->each([&cluster_key](const std::string&) { cluster_key.clear(); });
 }
 
 void add_zone(CLI::App& app, std::string& zone) {

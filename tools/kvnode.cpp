@@ -8,6 +8,7 @@
 
 #include "base/printable.hpp"
 #include "runtime/config/config.hpp"
+#include "runtime/config/environment.hpp"
 #include "runtime/config/settings_help.hpp"
 #include "runtime/disk/convert_storage.hpp"
 #include "runtime/process.hpp"
@@ -58,6 +59,8 @@ int main(int argc, char** argv) {
   app.allow_extras();  // the keys: read_flags() knows them, and what was meant by a wrong one
   CLI11_PARSE(app, argc, argv);
 
+  for (const std::string& warning : starling::runtime::variable_warnings(starling::runtime::setting_variables()))
+    fmt::print(stderr, "kvnode: {}\n", warning);
   const std::vector<std::string> flags = app.remaining();
   auto settings = starling::runtime::load_settings(file, flags);
   if (!settings) {

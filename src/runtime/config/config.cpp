@@ -11,6 +11,7 @@
 #include "base/address.hpp"
 #include "base/host_port.hpp"
 #include "runtime/config/advertised.hpp"
+#include "runtime/config/environment.hpp"
 #include "runtime/config/settings_keys.hpp"
 #include "runtime/config/suggest_key.hpp"
 #include "runtime/config/toml_mistakes.hpp"
@@ -176,6 +177,7 @@ Result<Settings> load_settings(const std::optional<std::string>& file, std::span
       return fail(ErrorCode::invalid, fmt::format("cannot read the configuration file {}: is the name right?", *file));
     if (auto read = read_toml(settings, text.str(), *file); !read) return std::unexpected(read.error());
   }
+  if (auto read = read_variables(settings, setting_variables()); !read) return std::unexpected(read.error());
   if (auto read = read_flags(settings, flags); !read) return std::unexpected(read.error());
   if (auto checked = check(settings); !checked) return std::unexpected(checked.error());
   return settings;

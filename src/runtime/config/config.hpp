@@ -19,7 +19,7 @@ Result<> read_flags(Settings& settings, std::span<const std::string> flags);
 /// its interval.
 Result<> check(const Settings& settings);
 
-/// All of it: the file if there is one, then the flags, then the check.
+/// All of it: the file if there is one, then the environment, then the flags, then the check.
 Result<Settings> load_settings(const std::optional<std::string>& file, std::span<const std::string> flags);
 /// Likewise, once the node runs. What came through a pipe cannot be read again.
 Result<Settings> load_settings_again(const std::optional<std::string>& file, std::span<const std::string> flags);

@@ -56,7 +56,8 @@ std::string help_for_keys() {
   constexpr std::size_t width = 100;
   std::string text =
       "Keys of the configuration. Each is also a flag, which overrides the file. A running node applies\n"
-      "changes to keys marked * on SIGHUP; others need a restart.\n";
+      "changes to keys marked * on SIGHUP; others need a restart. Variables such as KVNODE_LISTEN_CLIENT\n"
+      "override the file, but not flags.\n";
   std::string_view section;
   for (const Key& key : known_keys()) {
     if (key.section() != section) text += fmt::format("\n[{}]\n", section = key.section());
