@@ -60,6 +60,11 @@ void Links::join(ClusterId cluster) {
     if (link->up() && !wire::agree(ours_, link->theirs())) on_lost(*link, "it belongs to another cluster");
 }
 
+void Links::move_to(const Address& ours) {
+  if (std::exchange(ours_.peer, ours) == ours) return;
+  for (auto& link : links_) on_lost(*link, "this node has a new address");
+}
+
 std::size_t Links::send(NodeId to, const wire::Message& message) {
   Peer& peer = peer_of(to);
   if (peer.link != nullptr) {

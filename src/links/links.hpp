@@ -37,6 +37,8 @@ class Links final : private LinkOwner {
   void introduce(NodeId node, const Address& address);
   /// Sets the cluster id for handshakes and closes links to other clusters.
   void join(ClusterId cluster);
+  /// Sets this node's address for handshakes. If it is new, closes all links, whose hellos name the old one.
+  void move_to(const Address& ours);
   /// Returns the bytes sent or queued, or 0 if the message was dropped.
   std::size_t send(NodeId to, const wire::Message& message);
   std::size_t send(const Address& to, const wire::Message& message);

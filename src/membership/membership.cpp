@@ -57,6 +57,16 @@ void Membership::introduce_ourselves(port::Outbox& out, bool founding) const {
   }
 }
 
+void Membership::move_to(Address peer, Address client, Instant now, port::Outbox& out) {
+  if (view_.self().has_left()) return;
+  view_.move_to(peer, client);
+  if (!is_started()) return;
+  view_.announce_ourselves();
+  push_pulls_.hurry(now);
+  begin_to_reach_out(now, out);
+  rearm(now, out);
+}
+
 void Membership::leave(Instant now, port::Outbox& out) {
   if (!is_started() || view_.self().has_left()) return;
   view_.leave();

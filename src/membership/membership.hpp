@@ -41,6 +41,8 @@ class Membership final : public port::Peers {
   /// The founders of a large cluster use datagrams, or every pair would connect at the same moment. `founding` also
   /// promises that all speak wire::policy_version.
   void introduce_ourselves(port::Outbox& out, bool founding = false) const;
+  /// Announces new addresses of this node.
+  void move_to(Address peer, Address client, Instant now, port::Outbox& out);
   /// Tells everybody that we go. We still answer until the node stops.
   void leave(Instant now, port::Outbox& out);
   /// True once the word of our leaving has been passed on often enough, or nobody is there to hear it.

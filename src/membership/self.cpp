@@ -57,6 +57,12 @@ void Self::outlive(const MemberUpdate& earlier) {
   if (earlier.generation >= statement_.generation) begin_generation_after(earlier.generation);
 }
 
+void Self::move_to(Address peer, Address client) {
+  statement_.peer = peer;
+  statement_.client = client;
+  answer(statement_.incarnation);
+}
+
 void Self::leave() { statement_.state = MemberState::left; }
 
 /// At the last incarnation only a new generation is above it.

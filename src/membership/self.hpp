@@ -30,6 +30,8 @@ class Self {
   void trust() { is_trusted_ = true; }
   /// From here on everything we say is that we left.
   void leave();
+  /// Changes the addresses, and raises the incarnation so that they replace the old ones everywhere.
+  void move_to(Address peer, Address client);
 
   const wire::MemberUpdate& statement() const { return statement_; }
   NodeId id() const { return statement_.node; }

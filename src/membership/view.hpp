@@ -39,6 +39,7 @@ class View {
   void trust_ourselves() { self_.trust(); }
   void announce_ourselves() { news_.enqueue(self_.id()); }
   void leave();
+  void move_to(Address peer, Address client) { self_.move_to(peer, client); }
 
   void feel_worse(port::Outbox& out);
   void feel_better(port::Outbox& out);

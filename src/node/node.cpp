@@ -45,6 +45,19 @@ Epoch Node::epoch() const {
 
 const Config& Node::config() const { return rooms_->config; }
 
+bool Node::is_in_touch_with(const Address& peer) const {
+  const ring::Ring* ring = rooms_->ring();
+  if (ring == nullptr) return false;
+  bool found = false;
+  std::size_t reachable = 0;
+  for (const ring::Member& member : ring->members()) {
+    if (!rooms_->membership.reachable(member.id)) continue;
+    ++reachable;
+    found = found || rooms_->membership.find(member.id)->peer == peer;
+  }
+  return found && (reachable > 1 || ring->members().size() == 1);
+}
+
 std::string Node::name_of(NodeId node) const {
   const auto* known = node == rooms_->boot.node ? nullptr : rooms_->membership.find(node);
   return known ? known->name : std::string();
@@ -71,6 +84,16 @@ void Node::step(port::Event&& event, Instant now, port::Outbox& out) {
     rooms_->see_to_requests(effects_before, now, out);
   else
     rooms_->after_step(effects_before, now, out);
+}
+
+void Node::step(const AddressChanged& event, Instant now, port::Outbox& out) {
+  Rooms& rooms = *rooms_;
+  if (rooms.life == Rooms::Life::halted) return;
+  rooms.config.peer = event.peer;
+  rooms.config.client = event.client;
+  rooms.founding.move_to(event.peer);
+  rooms.boot_id_check.move_to(event.peer);
+  rooms.membership.move_to(event.peer, event.client, now, out);
 }
 
 void Node::step(const ConfigChanged& event, Instant now, port::Outbox& out) {

@@ -22,6 +22,12 @@ struct ConfigChanged {
   Config config;
 };
 
+/// The node's announced host names now resolve to these addresses.
+struct AddressChanged {
+  Address peer;
+  Address client;
+};
+
 /// One node of the cluster: a deterministic state machine without clock, socket, thread or file.
 /// It hands each event to the room that knows, and has no protocol logic of its own. The same
 /// class runs under libuv in production and under the simulator.
@@ -34,6 +40,7 @@ class Node {
   void start(Instant now, port::Outbox& out);
   void step(port::Event&& event, Instant now, port::Outbox& out);
   void step(const ConfigChanged& event, Instant now, port::Outbox& out);
+  void step(const AddressChanged& event, Instant now, port::Outbox& out);
   /// Sets the reading of this machine's wall clock for the following steps. Take it together with their `now`.
   void set_wall_time(WallTime wall);
   /// Records the latest measurement of this node's resources.
@@ -47,6 +54,10 @@ class Node {
 
   /// Returns the configuration, with the changes taken over since the start.
   const Config& config() const;
+
+  /// Returns whether this node or a reachable member has the peer address. Always false while the node is in no cluster
+  /// or reaches none of the other members.
+  bool is_in_touch_with(const Address& peer) const;
 
   /// What people call another node; empty where that is not known.
   std::string name_of(NodeId node) const;

@@ -39,6 +39,7 @@ class BootIdCheck {
   void start(const ring::Ring& ring, const std::vector<wire::MemberUpdate>& members, const std::vector<Address>& seeds,
              Instant now, port::Outbox& out);
   void on_seeds(const std::vector<Address>& seeds, port::Outbox& out);
+  void move_to(const Address& peer) { peer_ = peer; }
   void on_answer(const wire::BootIdQuery& answer, Instant now, port::Outbox& out);
   void on_timer(port::Ticket ticket, Instant now, port::Outbox& out);
 

@@ -113,6 +113,13 @@ void Driver::start() {
   node_.start(loop_.now(), outbox_);
 }
 
+void Driver::move_to(const node::AddressChanged& addresses) {
+  log_.announce(fmt::format("this node's host name has a new address: announcing {} to clients and {} to peers",
+                            to_string(addresses.client), to_string(addresses.peer)));
+  links_.move_to(addresses.peer);
+  node_.step(addresses, loop_.now(), outbox_);
+}
+
 void Driver::stop() {
   stopping_ = true;
   clients_.stop_listening();

@@ -46,6 +46,7 @@ class Driver final : public EventSink {
   bool in_cluster() const { return in_cluster_; }
   /// The operator has changed the configuration.
   void take_over(node::Config config) { node_.step(node::ConfigChanged{std::move(config)}, loop_.now(), outbox_); }
+  void move_to(const node::AddressChanged& addresses);
   /// Asks the node to say goodbye; run() of the loop returns when it has.
   void stop();
 

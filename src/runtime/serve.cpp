@@ -13,6 +13,7 @@
 #include "runtime/disk/storage_location.hpp"
 #include "runtime/driver.hpp"
 #include "runtime/hang_up.hpp"
+#include "runtime/net/address_watch.hpp"
 #include "runtime/net/resolver.hpp"
 #include "runtime/net/wait_for_addresses.hpp"
 #include "runtime/process.hpp"
@@ -181,7 +182,16 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   if (auto listening = driver.update_text_port(endpoints.text); !listening)
     return std::unexpected(std::move(listening.error()));
   if (auto listening = driver.listen_redis(endpoints.redis, settings.redis.multi_per_key); !listening) return listening;
-  Resolver resolver(loop, driver, log, seeds);
+  Resolver resolver(loop, driver, log, seeds, [&](const Address& seed) { return node.is_in_touch_with(seed); });
+  Result<> outcome;
+  AddressWatch watch(loop, settings, endpoints, [&](const Result<Endpoints>& moved) {
+    if (!moved) {
+      outcome = std::unexpected(moved.error());
+      return driver.stop();
+    }
+    security.move_to(*moved, this_host());
+    driver.move_to({.peer = moved->peer.announced, .client = moved->client.announced});
+  });
   StopSignals signals(loop, [&] {
     log.announce("stopping");
     notify_service_manager("STOPPING=1");
@@ -216,7 +226,7 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   loop.run();
   signals.outlive_loop();
   if (driver.halted() && driver.halted()->failed) return fail(ErrorCode::storage_failed, driver.halted()->why);
-  return {};
+  return outcome;
 }
 
 }  // namespace

@@ -101,6 +101,13 @@ void Host::end_process() {
     agenda_.after(100us, [answered = std::move(waiting)] { answered(std::nullopt); });
 }
 
+void Host::renumber(Address peer) {
+  config_.peer = hello_.peer = peer;
+  port::Outbox out;
+  node_->step(node::AddressChanged{peer, config_.client}, clock_.now(), out);
+  carry_out(out);
+}
+
 void Host::resolve_seeds(const std::vector<Address>& seeds) {
   config_.seeds = seeds;
   receive(port::SeedsResolved{seeds});

@@ -41,6 +41,8 @@ class Host final : public Endpoint {
   node::Config& config() { return config_; }
   /// Reports this usage from now until the process ends.
   void set_usage(const wire::Usage& usage) { node_->set_usage(usage); }
+  /// Changes the address of the running node.
+  void renumber(Address peer);
   /// Names this zone and machine from the next start on.
   void label(std::string zone, std::string machine) {
     config_.zone = std::move(zone);

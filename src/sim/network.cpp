@@ -96,6 +96,7 @@ links::Links& Network::links_of(HostIndex host) {
     desk.links->join(hello.cluster);
   }
   desk.cluster = hello.cluster;
+  desk.links->move_to(hello.peer);
   return *desk.links;
 }
 

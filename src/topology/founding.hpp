@@ -59,6 +59,7 @@ class Founding {
   void on_message(NodeId from, const wire::JoinInvite& invite, Instant now, port::Outbox& out);
   /// A node that has a ring takes that of the welcome as any other (RingBook).
   void on_message(NodeId from, const wire::JoinWelcome& welcome, Instant now, port::Outbox& out);
+  void move_to(const Address& peer) { config_.peer = peer; }
   void on_timer(port::Ticket ticket, Instant now, port::Outbox& out);
   void on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, Instant now, port::Outbox& out);
 

@@ -151,3 +151,20 @@ TEST_CASE("one that is dead can be removed though another one is in doubt, and e
     for (const HostIndex host : {0, 1}) CHECK(scene.get_of_all(host, 0).values.contains(put));
   }
 }
+
+TEST_CASE("nodes whose addresses change while they run are found there, also after the others restart") {
+  for (const HostIndex moving : {HostIndex{1}, HostIndex{3}}) {
+    CAPTURE(moving);
+    Scene scene(31, 3);
+    const OpId put = scene.put(0, 0, Op::Strength::all);
+    for (HostIndex host = 0; host < moving; ++host) scene.world.host(host).renumber(elsewhere(host));
+    for (HostIndex host = 1; host < moving; ++host) scene.world.host(host).resolve_seeds({elsewhere(0)});
+    scene.world.run_for(15s);
+    CHECK(scene.world.host(2).noticed(port::NoticeKind::member_moved) > 0);
+    stop(scene, 2);
+    scene.world.host(2).start();
+    REQUIRE(scene.all_well(15s));
+    for (HostIndex host = 0; host < 3; ++host) CHECK(scene.get(host, 0, Op::Strength::all).values.contains(put));
+    scene.check_promises();
+  }
+}

@@ -44,6 +44,15 @@ Result<> Credentials::update(const Settings& settings, const std::function<Resul
   return {};
 }
 
+Result<> Credentials::certify(std::vector<std::string> hosts) {
+  hosts_ = std::move(hosts);
+  if (keys_.empty()) return {};
+  auto clients = security::TlsContext::for_client_port(keys_, hosts_, certificate_);
+  if (!clients) return std::unexpected(clients.error());
+  for_clients_ = *std::move(clients);
+  return {};
+}
+
 /// Loads the files whose paths have changed.
 Result<> Credentials::name_files(const Settings& settings) {
   const auto& named = settings.security;

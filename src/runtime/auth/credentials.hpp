@@ -25,6 +25,8 @@ class Credentials {
   Credentials() = default;
   /// Reads the files that `settings` name. `hosts`: the names and addresses at which clients reach the node.
   static Result<Credentials> load(const Settings& settings, NodeId self, std::vector<std::string> hosts);
+  /// Issues the certificate of the client ports again, for these hosts.
+  Result<> certify(std::vector<std::string> hosts);
 
   SecurityMode mode() const { return mode_; }
   /// Returns the cluster keys in force; none if the node is open.

@@ -61,6 +61,12 @@ Result<> NodeSecurity::start(const Settings& settings, const Endpoints& endpoint
   return {};
 }
 
+void NodeSecurity::move_to(const Endpoints& endpoints, std::string host) {
+  endpoints_ = endpoints;
+  if (auto issued = credentials_.certify(certified_hosts(settings_, endpoints, std::move(host))); !issued)
+    log_.error("the node's certificate lacks its new address until a restart: " + issued.error().message);
+}
+
 Result<> NodeSecurity::update(const Settings& settings) {
   const SecurityMode before = credentials_.mode();
   if (was_secured_ && mode_of(settings) == SecurityMode::open) {

@@ -21,6 +21,8 @@ class NodeSecurity {
 
   /// Loads the files and marks a secured directory. `host`: this machine's name.
   Result<> start(const Settings& settings, const Endpoints& endpoints, NodeId self, std::string host);
+  /// Puts new announced addresses into the node's certificate.
+  void move_to(const Endpoints& endpoints, std::string host);
   /// Applies changed settings. Fails, and changes nothing, if they remove the key of a secured node or name an unusable
   /// file.
   Result<> update(const Settings& settings);

@@ -216,6 +216,29 @@ Result<Endpoints> resolve_endpoints(const Settings& settings, const Hosts& hosts
   return endpoints;
 }
 
+Result<Endpoints> follow_endpoints(Endpoints current, const Settings& settings, const Hosts& hosts,
+                                   std::span<const Address> own) {
+  const auto next = resolve_endpoints(settings, hosts, own);
+  if (!next) return current;  // the names and the interfaces do not agree yet
+  for (const auto& [bound, wanted] :
+       {std::pair{current.peer.listens, next->peer.listens}, std::pair{current.client.listens, next->client.listens},
+        std::pair{current.http, next->http}, std::pair{current.text, next->text},
+        std::pair{current.redis, next->redis}})
+    if (bound != wanted && !is_local(own, bound))
+      return fail(
+          ErrorCode::unavailable,
+          fmt::format("this machine's address has changed from {} to {}, and a listener is bound to the old one: "
+                      "start the node again. Listeners on 0.0.0.0 need no restart",
+                      host_of(bound), host_of(wanted)));
+  const auto follow = [&](Endpoint& endpoint, const Endpoint& resolved) {
+    // An address that the machine still has keeps working, so wrong DNS records cannot break a running cluster.
+    if (!is_local(own, endpoint.announced) && !is_loopback(resolved.announced)) endpoint.announced = resolved.announced;
+  };
+  follow(current.peer, next->peer);
+  follow(current.client, next->client);
+  return current;
+}
+
 std::vector<std::string> effective_seeds(const Settings& settings, const Endpoint& peer) {
   std::vector<std::string> seeds = settings.cluster.seeds;
   if (peer.inferred) std::ranges::replace(seeds, peer.configured, to_string(peer.announced));

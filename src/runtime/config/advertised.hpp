@@ -37,6 +37,10 @@ std::vector<std::string> endpoint_host_names(const Settings& settings);
 /// Resolves the configured addresses. `hosts` must hold all of endpoint_host_names(); `own` lists this machine's
 /// addresses.
 Result<Endpoints> resolve_endpoints(const Settings& settings, const Hosts& hosts, std::span<const Address> own);
+/// Returns a running node's endpoints after its names were resolved again. Only announced addresses change. Fails if a
+/// listener's name has moved away from an address that the machine no longer has.
+Result<Endpoints> follow_endpoints(Endpoints current, const Settings& settings, const Hosts& hosts,
+                                   std::span<const Address> own);
 /// Returns the seeds with the node's own name replaced by its announced address, if that name resolves to loopback.
 std::vector<std::string> effective_seeds(const Settings& settings, const Endpoint& peer);
 

@@ -25,6 +25,7 @@ class PeerLinks final : private links::Driver {
   void introduce(NodeId node, const Address& address) { links_.introduce(node, address); }
   /// Hellos name this cluster from now on; links to nodes of others are closed.
   void join(ClusterId cluster) { links_.join(cluster); }
+  void move_to(const Address& ours) { links_.move_to(ours); }
   void send(NodeId to, const wire::Message& message) {
     answer_times_.on_sent(to, message, loop_.lately());
     count(message, links_.send(to, message));

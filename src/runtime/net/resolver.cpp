@@ -7,9 +7,9 @@
 namespace starling::runtime {
 
 namespace {
-/// For a name that is not known. One that is has its turn in every sixth round.
-constexpr std::uint64_t unknown_again_after_ms = 5'000;
-constexpr std::uint64_t rounds_of_known = 6;
+/// For a name that is not known, or whose node is unreachable. The others have their turn every 30 s.
+constexpr std::uint64_t unknown_again_after_ms = 2'000;
+constexpr std::uint64_t rounds_of_known = 15;
 }  // namespace
 
 std::vector<Address> numeric_seeds(const std::vector<std::string>& seeds) {
@@ -19,9 +19,10 @@ std::vector<Address> numeric_seeds(const std::vector<std::string>& seeds) {
   return numeric;
 }
 
-Resolver::Resolver(Loop& loop, EventSink& sink, Log& log, const std::vector<std::string>& seeds)
+Resolver::Resolver(Loop& loop, EventSink& sink, Log& log, const std::vector<std::string>& seeds, Reaches reaches)
     : sink_(sink),
       log_(log),
+      reaches_(std::move(reaches)),
       names_(loop, [this](const names::Answer& answer) { on_answer(answer); }),
       again_([&loop](uv_timer_t* timer) { return uv_timer_init(loop.get(), timer); }) {
   again_->data = this;
@@ -64,7 +65,8 @@ void Resolver::start() {
 void Resolver::look_up() {
   const bool all = rounds_++ % rounds_of_known == 0;
   for (const Named& seed : named_)
-    if (all || seed.addresses.empty() || seed.missed) names_.ask(seed.at.host);
+    if (all || seed.addresses.empty() || seed.missed || (reaches_ && !std::ranges::all_of(seed.addresses, reaches_)))
+      names_.ask(seed.at.host);
 }
 
 void Resolver::on_answer(const names::Answer& answer) {

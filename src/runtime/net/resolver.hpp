@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,10 @@ std::vector<Address> numeric_seeds(const std::vector<std::string>& seeds);
 /// there may be another machine tomorrow.
 class Resolver {
  public:
-  Resolver(Loop& loop, EventSink& sink, Log& log, const std::vector<std::string>& seeds);
+  /// Returns whether a reachable member has this peer address. Other seeds may have moved, and are resolved more often.
+  using Reaches = std::function<bool(const Address&)>;
+
+  Resolver(Loop& loop, EventSink& sink, Log& log, const std::vector<std::string>& seeds, Reaches reaches = {});
 
   /// Others from here on, of which the node is told at once as far as they are known.
   void change_to(const std::vector<std::string>& seeds);
@@ -42,6 +46,7 @@ class Resolver {
 
   EventSink& sink_;
   Log& log_;
+  Reaches reaches_;
   std::vector<std::string> seeds_;
   std::vector<Address> numeric_;
   std::vector<Named> named_;

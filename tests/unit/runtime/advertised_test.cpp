@@ -193,3 +193,36 @@ TEST_CASE("HTTP has an address of its own, or none") {
   machine.settings.listen.http = "172.17.0.2:4703";
   CHECK(machine.error().contains("listen.http: 172.17.0.2:4703 is not a loopback address"));
 }
+
+TEST_CASE("a running node follows its name, but no wrong record moves it off an address that it has") {
+  Machine machine;
+  machine.settings.announce.peer = "db-1.example:4702";
+  Endpoints current = machine.find();
+  const auto after = [&](std::vector<Address> records) {
+    machine.hosts["db-1.example"] = std::move(records);
+    current = follow_endpoints(current, machine.settings, machine.hosts, machine.own).value();
+    CHECK(current.client.announced.ip == current.peer.announced.ip);
+    return to_string(current.peer.announced);
+  };
+  CHECK(after({ip("203.0.113.8")}) == "203.0.113.8:4702");
+  CHECK(after({ip("203.0.113.8"), ip("172.17.0.2")}) == "172.17.0.2:4702");
+  CHECK(after({ip("203.0.113.9")}) == "172.17.0.2:4702");
+  machine.own = {ip("127.0.0.1")};
+  CHECK(after({ip("127.0.1.1")}) == "172.17.0.2:4702");
+  machine.own.push_back(ip("172.17.0.3"));
+  CHECK(after({ip("127.0.1.1")}) == "172.17.0.3:4702");
+}
+
+TEST_CASE("a listener that is bound by name keeps its address for as long as the machine has it") {
+  Machine machine;
+  machine.settings.listen.peer = machine.settings.listen.client = "db-1.example:4702";
+  machine.settings.listen.client.back() = '1';
+  machine.hosts["db-1.example"] = {ip("172.17.0.2")};
+  const Endpoints current = machine.find();
+  const auto follow = [&] { return follow_endpoints(current, machine.settings, machine.hosts, machine.own); };
+  machine.hosts["db-1.example"] = {ip("172.17.0.3")};
+  machine.own.push_back(ip("172.17.0.3"));
+  CHECK(follow().value().peer.announced == current.peer.announced);
+  machine.own = {ip("172.17.0.3")};
+  CHECK(!follow());
+}
