@@ -72,6 +72,17 @@ foreach name, words : {'': ['--without', 'upgrade'], ' with an upgrade': ['upgra
     timeout: patience)
 endforeach
 
+foreach name : ['chart', 'compose', 'migrating', 'renumbering']
+  test('system ' + name, python,
+    args: files(name + '_test.py'),
+    env: {'BUILD': meson.project_build_root(), 'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(),
+          'PYTHONDONTWRITEBYTECODE': '1'},
+    depends: [kvnode, kvcli],
+    suite: name == 'renumbering' ? ['system'] : ['system', 'deep'],
+    priority: name == 'chart' ? 1 : 0,
+    timeout: patience)
+endforeach
+
 test('system change commands', python,
   args: files('change_commands_test.py'),
   env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},

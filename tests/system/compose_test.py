@@ -1,0 +1,78 @@
+"""Runs the Compose file's services and the image's health check against real nodes, without a container engine."""
+
+import json
+import re
+import shutil
+import subprocess
+
+import yaml
+
+import harness
+from chaos.programs import execute, program, version
+from containers import network
+from containers.container import CONFIGS, IMAGE, NEEDS, Container, volume
+
+SERVICES = yaml.safe_load((CONFIGS / "compose.yaml").read_text())["services"]
+HEALTH_CHECK = json.loads(IMAGE["HEALTHCHECK"].partition("CMD")[2])
+
+
+class Compose(harness.SystemTest):
+    def up(self) -> list[Container]:
+        """Starts all services at new addresses, and returns the nodes when they are healthy."""
+        hosts = {name: network.Host(self.root) for name in SERVICES}
+        nodes = []
+        for name, service in SERVICES.items():
+            self.assertIn(f"starling:{version()}", service["image"])
+            hosts[name].resolve([(other, host.address) for other, host in hosts.items()])
+            mounts = {entry.split(":")[1]: volume(self.root / entry.split(":")[0]) for entry in service["volumes"]}
+            started = Container(hosts[name], name, service.get("environment", {}), mounts, service.get("command"))
+            self.addCleanup(started.stop, crash=True)
+            if "restart" in service:
+                nodes.append(started)
+            else:
+                self.assertEqual(started.process.wait(harness.PATIENCE), 0, started.log.read_text())
+        for node in nodes:
+            self.wait_until(lambda: node.run(*HEALTH_CHECK), tolerate=AssertionError)
+        return nodes
+
+    def test_a_secured_cluster_survives_down_and_up_with_a_volume_lost(self) -> None:
+        nodes = self.up()
+        nodes[0].run("kvcli", "-w", "all", "put", "greeting", "hello")
+        with self.assertRaisesRegex(AssertionError, "exits with 7"):
+            nodes[0].run("env", "-u", "STARLING_CLUSTER_KEY", "kvcli", "get", "greeting")
+        nodes[0].run("kvcli", "user", "add", "guest", "--role", "monitor", "-o", "guest.login")
+        for as_guest in (("env", "STARLING_LOGIN=guest.login", "kvcli"), ("kvcli", "--login", "guest.login")):
+            with self.assertRaisesRegex(AssertionError, "exits with 7"):
+                nodes[0].run(*as_guest, "get", "greeting")
+        self.assertEqual([node.stop() for node in nodes], [0, 0, 0])
+        shutil.rmtree(self.root / "db-1")
+        nodes = self.up()
+        self.assertEqual(nodes[0].run("kvcli", "-r", "all", "get", "greeting").strip(), "hello")
+        self.assertNotIn("did not end cleanly", nodes[1].log.read_text())
+
+    def test_the_image_is_open_only_on_request_and_healthy_only_in_a_cluster(self) -> None:
+        host, mounts = network.Host(self.root), {IMAGE["VOLUME"]: volume(self.root / "data")}
+        self.assertEqual(Container(host, "closed", {}, mounts, None).process.wait(harness.PATIENCE), 2)
+        node = Container(host, "open", {"KVNODE_LISTEN_INSECURE": "true", "KVNODE_CLUSTER_INIT": "false",
+                                        "KVNODE_LISTEN_HTTP": "0.0.0.0:8080", "KVNODE_SEEDS": "a:1"}, mounts, None)
+        self.addCleanup(node.stop)
+        self.wait_until(lambda: "listens for clients" in node.log.read_text())
+        self.assertIn("KVNODE_SEEDS is not a setting", node.log.read_text())
+        with self.assertRaisesRegex(AssertionError, "(?s)exits with 1.*503"):
+            node.run(*HEALTH_CHECK)
+        node.run("kvcli", "cluster", "init", f"{host.address}:4702")
+        self.wait_until(lambda: node.run(*HEALTH_CHECK), tolerate=AssertionError)
+
+    def test_the_scripts_pass_shellcheck(self) -> None:
+        subprocess.run(["shellcheck", *(CONFIGS / "bin").iterdir()], check=True)
+
+    def test_the_image_installs_every_library_that_the_programs_need(self) -> None:
+        needed = re.findall(r"NEEDED.*\[(.*)\.so", execute("readelf", "-d", program("kvnode"), program("kvcli")))
+        implied = ("libc", "libm", "libgcc_s", "libstdc++", "libcrypto", "libllhttp")  # Debian 12 compiles llhttp in
+        for library in (name for name in needed if name.startswith("lib") and name not in implied):
+            self.assertIn(library, (CONFIGS / "Containerfile").read_text())
+
+
+if __name__ == "__main__":
+    network.isolate("shellcheck", *NEEDS)
+    harness.main()
