@@ -28,7 +28,8 @@ Progress GetRequest::answer(Read::Outcome&& outcome, Step& step) {
     step.out.answer(client_, port::GetReply{.values = std::move(found->values),
                                             .context = std::move(context),
                                             .origins = std::move(found->origins),
-                                            .ttls_ms = found->ttls_ms(step.view.time), .unanimous = read_.unanimous()});
+                                            .ttls_ms = found->ttls_ms(step.view.time),
+                                            .unanimous = read_.unanimous()});
   else
     step.out.answer(client_, port::Failure{std::move(found.error()), {}});
   return Progress::finished;

@@ -273,7 +273,8 @@ void PutRequest::hint_those_without(Step& step) {
   for (std::uint32_t place = 0; place < set_->replicas.size(); ++place) {
     const NodeId target = set_->replicas[place];
     if (target == step.self || has_acked(target) || std::ranges::find(hinted_, target) != hinted_.end()) continue;
-    if (!step.view.ring.is_fenced(target)) step.out.store(step.ticket(), storage::KeepHint{target, write_.partition, write_.key});
+    if (!step.view.ring.is_fenced(target))
+      step.out.store(step.ticket(), storage::KeepHint{target, write_.partition, write_.key});
   }
 }
 

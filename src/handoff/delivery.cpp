@@ -46,7 +46,8 @@ std::optional<std::vector<NodeId>> heirs(PartitionId partition, const Step& step
 
 void Delivery::begin(std::uint64_t owed, Step& step) {
   owed_ = owed;
-  if (stage_ != Stage::idle || (step.view.ring.is_fenced(target_) && !leaving(step) && step.view.now < next_discard_)) return;
+  if (stage_ != Stage::idle) return;
+  if (step.view.ring.is_fenced(target_) && !leaving(step) && step.view.now < next_discard_) return;
   began_ = step.view.now;
   begin_batch(step);
 }

@@ -28,8 +28,9 @@ void Node::set_usage(const wire::Usage& measured) {
   }
   rooms_->disk.set_usage(usage);
   rooms_->founding.set_usage(rooms_->disk.usage());
-  if (rooms_->cluster) rooms_->cluster->exclusions.set_pressure(rooms_->disk.is_pressed_by_garbage());
-  if (rooms_->cluster) rooms_->cluster->reaches.set_usage(rooms_->disk.usage());
+  if (!rooms_->cluster) return;
+  rooms_->cluster->exclusions.set_pressure(rooms_->disk.is_pressed_by_garbage());
+  rooms_->cluster->reaches.set_usage(rooms_->disk.usage());
 }
 
 const ring::Policy& Node::policy() const {

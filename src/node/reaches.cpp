@@ -121,6 +121,9 @@ Impairments Reaches::impairments(const port::View& view) const {
   for (const NodeId node : unknown_)
     if (can_report(node, view)) found.unknown.insert(node);
   for (const NodeId node : found.unknown) found.limited[node] = "does not answer";
+  // It may not know that yet.
+  for (const ring::Member& member : view.ring.members())
+    if (member.fenced_at) found.limited[member.id] = "has to resync after its absence";
   return found;
 }
 

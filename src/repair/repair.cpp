@@ -106,7 +106,8 @@ void Repair::repair_now(const std::vector<PartitionId>& partitions, const View& 
   go_on(now);
 }
 
-void Repair::begin_resync(Resync::Purpose purpose, std::set<PartitionId> partitions, const View& view, port::Outbox& out) {
+void Repair::begin_resync(Resync::Purpose purpose, std::set<PartitionId> partitions, const View& view,
+                          port::Outbox& out) {
   for (const ring::Member& member : view.ring.members())
     if (member.fenced_at) on_peer_lost(member.id);
   resync_.begin(purpose, std::move(partitions), config_);

@@ -61,7 +61,8 @@ void Pull::ask(Pace& pace, port::Step& step) {
                                                 .bytes_max = next_page_bytes(step),
                                                 .whole = manner_.purpose == Purpose::transfer,
                                                 .ttl = manner_.patience,
-                                                .lists_held = lists_held_, .stale_before = stale_before_});
+                                                .lists_held = lists_held_,
+                                                .stale_before = stale_before_});
   if (gives_way_) pace.wait_for(between_pages, step.view.now);
 }
 
@@ -154,7 +155,8 @@ Pull::Progress Pull::on_storage(port::Ticket ticket, Result<storage::Answer>& an
   if (stage_ == Stage::merging) return after_page(pace, step);
   const storage::PartitionSurvey& survey = port::expect<storage::SurveyAnswer>(*answer).partitions.at(0);
   const causal::Seen& ours = survey.seen;
-  lists_held_ = (survey.recovering || manner_.purpose == Purpose::resync) && step.view.ring.owns(share_.first, share_.second);
+  lists_held_ =
+      (survey.recovering || manner_.purpose == Purpose::resync) && step.view.ring.owns(share_.first, share_.second);
   const ring::Member* self = step.view.ring.find(step.self);
   stale_before_ = lists_held_ && self != nullptr ? self->stale_before : Epoch{};
   if (wanted_ && ours.covers(*wanted_)) {

@@ -50,7 +50,8 @@ void Source::on_message(NodeId from, wire::PullRequest pull, Step& step) {
       .rows_max = page_rows_max,
       .bytes_max = std::min(pull.bytes_max, step.view.quiet() ? page_bytes_max : busy_page_bytes_max),
       .whole = pull.whole && !replaces_the_dead(pull.partition, step.view),
-      .lists_held = pull.lists_held, .stale_before = pull.stale_before};
+      .lists_held = pull.lists_held,
+      .stale_before = pull.stale_before};
   const Duration ttl = pull.ttl;
   asked_.look_up(from, ttl, std::move(pull), std::move(scan), step);
 }

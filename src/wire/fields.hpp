@@ -192,7 +192,8 @@ auto fields(Of<Security> auto& m) { return std::tie(m.mode, m.key_fingerprints, 
 auto fields(Of<UnreferencedChunks> auto& m) { return std::tie(m.replaced_bytes, m.other_bytes, m.counted_ms); }
 auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
-              m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security), since(5, m.tombstones), since(5, m.expired), since(5, m.hints), since(5, m.chunks));
+              m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security),
+              since(5, m.tombstones), since(5, m.expired), since(5, m.hints), since(5, m.chunks));
 }
 auto fields(Of<Settings> auto& m) {
   return std::tie(m.replicas, m.partitions, m.expected_nodes, m.read, m.write, m.probe_period, m.durable);
@@ -224,13 +225,17 @@ auto fields(Of<RepairViews> auto& m) {
 }
 constexpr MessageKind kind(Type<PullRequest>) { return {25, "pull_request"}; }
 auto fields(Of<PullRequest> auto& m) {
-  return list(m.request, m.epoch, m.partition, m.seen, m.after, m.bytes_max, m.whole, m.ttl, since(5, m.lists_held), since(5, m.stale_before));
+  return list(m.request, m.epoch, m.partition, m.seen, m.after, m.bytes_max, m.whole, m.ttl, since(5, m.lists_held),
+              since(5, m.stale_before));
 }
 constexpr MessageKind kind(Type<PullReply>) { return {26, "pull_reply"}; }
-auto fields(Of<PullReply> auto& m) { return list(m.request, m.error, m.seen, m.rows, m.complete_to, since(5, m.held), since(5, m.old_keys), since(5, m.stale)); }
-constexpr MessageKind kind(Type<BarrierPassed>) { return {61, "barrier_passed", 5}; }
+auto fields(Of<PullReply> auto& m) {
+  return list(m.request, m.error, m.seen, m.rows, m.complete_to, since(5, m.held), since(5, m.old_keys),
+              since(5, m.stale));
+}
+constexpr MessageKind kind(Type<BarrierPassed>) { return {62, "barrier_passed", 5}; }
 auto fields(Of<BarrierPassed> auto& m) { return std::tie(m.epoch); }
-constexpr MessageKind kind(Type<Reclaim>) { return {62, "reclaim", 5}; }
+constexpr MessageKind kind(Type<Reclaim>) { return {63, "reclaim", 5}; }
 auto fields(Of<Reclaim> auto&) { return std::tie(); }
 constexpr MessageKind kind(Type<SumsRequest>) { return {27, "sums_request"}; }
 auto fields(Of<SumsRequest> auto& m) { return std::tie(m.request, m.epoch, m.partition, m.bits, m.nodes, m.ttl); }

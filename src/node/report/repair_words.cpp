@@ -63,7 +63,8 @@ std::vector<port::Problem> repair_problems(const RepairStatusReply& status) {
       problems.push_back({fmt::format("{} deleted keys keep their tombstones, because node '{}' is down and has not "
                                       "seen that they were deleted",
                                       tombstones, peer.name),
-                          "start it again; the tombstones are removed once it has seen them. If it stays down, run 'kvcli reclaim'"});
+                          "start it again; the tombstones are removed once it has seen them. "
+                          "If it stays down, run 'kvcli reclaim'"});
   }
   return problems;
 }
