@@ -171,6 +171,15 @@ TEST_CASE("changes: two leaves at once do not take a replica away") {
   site.await_lists(3, 3);
 }
 
+TEST_CASE("changes: a leave does not take the majority away") {
+  Site site(5, with_replicas(5));
+  site.world.host(3).kill();
+  site.world.host(4).kill();
+  site.world.run_for(10s);
+  CHECK(site.asked(0, Kind::leave, {2}).contains("no majority of the remaining members"));
+  CHECK(site.asked(0, Kind::remove, {3}) == "");
+}
+
 TEST_CASE("takeover: all three nodes move to empty volumes, each once the last is ready") {
   Site site(3);
   for (const HostIndex host : {2, 1, 0}) {

@@ -44,8 +44,9 @@ Result<> ChangeCheck::check_intent(Instant now) const {
 
 Result<> ChangeCheck::operator()(const ring::Ring& begun, Instant now) const {
   if (auto safe = check_intent(now); !safe) return safe;
-  // A receiver keeps the partitions that it hands over until later, so only its gains count.
   const ring::Ring last = topology::series_from(begun, topology::away(cluster_->view(now))).back();
+  if (auto safe = check_voters(last, now); !safe) return safe;
+  // A receiver keeps the partitions that it hands over until later, so only its gains count.
   for (const ring::Member& member : last.members()) {
     auto gained = last.partitions_of(member.id);
     std::erase_if(gained, [&](PartitionId partition) { return cluster_->ring().owns(member.id, partition); });
@@ -76,6 +77,18 @@ Result<> ChangeCheck::check_other_changes() const {
   return unsafe_change(
       fmt::format("another member is leaving too, so each key would keep {} of its {} replicas: add a node first",
                   staying, ring.replicas()));
+}
+
+Result<> ChangeCheck::check_voters(const ring::Ring& last, Instant now) const {
+  const Impairments impairments = cluster_->impairments(now);
+  const auto is_down = [&](NodeId node) { return impairments.down.contains(node); };
+  if (intent_.swap || std::ranges::all_of(intent_.go, is_down)) return {};
+  std::set<NodeId> absent = impairments.members();
+  std::erase_if(absent, [&](NodeId node) { return last.find(node) == nullptr; });
+  if (2 * absent.size() < last.members().size()) return {};
+  const std::string why =
+      "no majority of the remaining members is healthy, because " + describe_impaired(*cluster_, impairments, absent);
+  return impairments.unknown.empty() ? unsafe_change(why) : fail(ErrorCode::not_ready, why);
 }
 
 Result<> ChangeCheck::check_replicas(Instant now) const {

@@ -28,6 +28,7 @@ class ChangeCheck {
  private:
   Result<> check_sources() const;
   Result<> check_other_changes() const;
+  Result<> check_voters(const ring::Ring& last, Instant now) const;
   Result<> check_replicas(Instant now) const;
   Result<> check_receiver(NodeId node, std::uint64_t partitions, Instant now) const;
 
