@@ -28,7 +28,7 @@ std::set<PartitionId> barrier_partitions(const ring::Ring& ring) {
 }
 
 bool can_propose(const Cluster& cluster) {
-  if (cluster.stranger() || cluster.votes.proposing() || !cluster.votes.admitted() || !cluster.actor_check.done())
+  if (cluster.stranger() || cluster.votes.proposing() || !cluster.votes.admitted() || cluster.actor_check.running())
     return false;
   const auto voters = cluster.ring().voters();
   const auto reachable = [&](NodeId node) { return cluster.membership.reachable(node); };

@@ -42,6 +42,8 @@ class ActorCheck {
   bool rolled_back() const { return rolled_back_; }
   /// Every actor is either confirmed or durably in doubt.
   bool done() const { return stage_ == Stage::done && lookups_.empty(); }
+  /// Returns whether a check has begun and not ended. A new member has nothing to check.
+  bool running() const { return stage_ != Stage::idle && !done(); }
 
  private:
   enum class Stage : std::uint8_t { idle, listing, asking, doubting, done };

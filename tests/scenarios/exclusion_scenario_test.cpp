@@ -33,6 +33,15 @@ TEST_CASE("each history of an exclusion passes, and fails with its planted bug")
   }
 }
 
+TEST_CASE("a member that was only cut off, and has never restarted, lifts its fence") {
+  ExclusionScene scene;
+  scene.part({scene.absent});
+  scene.world.run_for(15s);
+  scene.reclaim();
+  scene.world.heal();
+  scene.bring_back(scene.absent);
+}
+
 TEST_CASE("after three hours of an outage, expiring keys leave nothing behind without any command") {
   ExclusionScene scene;
   const auto write_sessions = [&](int first) {
