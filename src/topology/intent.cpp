@@ -25,9 +25,11 @@ ring::Ring finished(const ring::Ring& changing) {
   return changing;
 }
 
-ring::Member with_labels(const ring::Member& member, ring::Member labels) {
-  labels.standing = member.standing;
-  return labels;
+ring::Member with_labels(ring::Member member, const ring::Member& labels) {
+  member.zone = labels.zone;
+  member.weight = labels.weight;
+  member.machine = labels.machine;
+  return member;
 }
 
 /// Returns whether a replacement can take over exactly the old node's partitions without any having two replicas on its
