@@ -220,7 +220,7 @@ class Trial {
       world_.note({.host = forgetful_, .until = healed_at, .shows = healed_at, .silent = true});
     }
     for (const HostIndex reserve : reserves_)
-      if (reserve != forgetful_ && world_.host(reserve).has_run()) world_.put_to_use(reserve);
+      if (reserve != forgetful_ && world_.host(reserve).has_run() && !maintenance_) world_.put_to_use(reserve);
     conditions_.poll();
     end_faults(world_);
     conditions_.poll();
