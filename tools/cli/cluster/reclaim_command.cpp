@@ -14,7 +14,7 @@ namespace {
 
 /// Returns the status once no tombstone, expired key or hint is left, or their number has stopped falling.
 api::Result<api::Status> await_reaping(api::Client& client) {
-  constexpr int polls_without_progress_max = 12;      // two expiry sweeps
+  constexpr int polls_without_progress_max = 6;       // longer than the period of the expiry sweep
   api::Result<api::Status> status = client.status();  // has the node ask the others
   std::uint64_t least = UINT64_MAX;
   for (int polls = 0; status && least > 0 && polls < polls_without_progress_max; ++polls) {

@@ -144,7 +144,9 @@ bool Watch::others_agree(const api::Status& status) const {
 }
 
 bool Watch::has_yet_to_end(const api::Member& member, const api::Status& status) const {
-  return !member.in_ring && member.state == "alive" &&
+  // One that a supervisor has restarted asks to join again, once it has handed over its data.
+  const auto is_it = [&](const auto& joiner) { return joiner.id == member.id; };
+  return !member.in_ring && member.state == "alive" && std::ranges::none_of(status.waiting, is_it) &&
          std::ranges::any_of(leaving_, [&](const auto& words) { return is_named(member, words, status.members); });
 }
 
