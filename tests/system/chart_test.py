@@ -138,7 +138,7 @@ class Running(harness.SystemTest):
         for ordinal in (1, 2):
             release.delete(ordinal, crash=True)
         release.wait_until(lambda: not release.pods[0].ready, "the last pod is unready")
-        self.assertTrue(release.pods[0].probe("liveness") and release.pods[0].probe("startup"))
+        self.wait_until(lambda: release.pods[0].probe("liveness") and release.pods[0].probe("startup"))
         release.delete(0, crash=True)
         release.apply()
         self.expect_data()
@@ -177,6 +177,10 @@ class Running(harness.SystemTest):
             "kvcli", "restore", f"/backup/{newest.parent.name}/{newest.name}"]
         self.release.run(job)
         self.expect_data()
+        self.kvcli("put", "mistake", "value")
+        job["spec"]["template"]["spec"]["containers"][0]["args"] += ["--bucket", "", "--exact", "--yes"]
+        self.release.run(job)
+        self.expect_data()
         self.release.delete(0)  # a lone node does not wait for a safe moment
 
     def test_zones_come_from_the_machines(self) -> None:
@@ -197,5 +201,4 @@ class Running(harness.SystemTest):
 
 
 if __name__ == "__main__":
-    network.isolate(HELM, *container.NEEDS)
-    harness.main()
+    network.main(f"'{HELM}' version", *container.NEEDS)

@@ -74,5 +74,4 @@ class Compose(harness.SystemTest):
 
 
 if __name__ == "__main__":
-    network.isolate("shellcheck", *NEEDS)
-    harness.main()
+    network.main("shellcheck --version", *NEEDS)

@@ -93,8 +93,10 @@ class Migrating(harness.SystemTest):
         subprocess.run([*etcdctl, "put", "/a/b"], input=BINARY, check=True, capture_output=True)
         execute(*etcdctl, "put", "leader", "me", "--lease", execute(*etcdctl, "lease", "grant", 3600).split()[1])
         self.assertEqual(self.follow("etcd").stdout.split(), ["2"])
-        for key, value in (("/a/b", BINARY), ("empty", b"")):
-            self.assertEqual(self.new.call("atomic.get", key, {"bucket": "etcd"})[b"value"], value)
+        for key, value, revision in (("/a/b", BINARY, 3), ("empty", b"", 2)):
+            copy = self.new.call("atomic.get", key, {"bucket": "etcd"})
+            self.assertEqual(copy[b"value"], value)
+            self.assertGreaterEqual(copy[b"version"], revision)
 
     def test_riak(self) -> None:
         with http.server.HTTPServer(("127.0.0.1", self.port), Riak) as server:

@@ -108,5 +108,4 @@ class Renumbering(harness.SystemTest):
 
 
 if __name__ == "__main__":
-    network.isolate()
-    harness.main()
+    network.main()

@@ -15,7 +15,8 @@ from containers.network import Host
 CONFIGS = SOURCE / "configs/container"
 IMAGE = dict(re.findall(r"(?m)^([A-Z]+) (.*)", (CONFIGS / "Containerfile").read_text()))
 USER, GROUP = map(int, IMAGE["USER"].split(":"))
-NEEDS = ("bwrap", "curl", "jq", "tini")
+NEEDS = ("curl --version", "jq --version", "tini --version",
+         f"bwrap --unshare-uts --ro-bind / / --dev /dev --proc /proc setpriv --reuid={USER} true")
 
 
 class Container:

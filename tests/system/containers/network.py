@@ -1,22 +1,32 @@
 """Hosts with their own addresses and name resolution, in namespaces that end with the test."""
 
+import concurrent.futures
 import itertools
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
+import unittest
 
 import harness
 from chaos import sandbox
+from chaos.programs import execute
 
 GATEWAY = "10.64.0.1"
 NUMBERS = itertools.count(2)
+BRIDGE = f"""mount -t tmpfs run /run
+ip link set lo up
+ip link add hub up address 02:00:00:00:00:01 type bridge
+ip addr add {GATEWAY}/24 dev hub"""
 
 
-def skip(reason: str) -> None:
-    print(f"skipped: {reason}")
-    sys.exit(77)
+def require(what: str, command: str) -> None:
+    """Skips the test program unless the shell command succeeds in new namespaces."""
+    try:
+        execute(*sandbox.NAMESPACES, "sh", "-e", stdin=command)
+    except (OSError, AssertionError) as error:
+        print(f"skipped without {what}: {error}")
+        sys.exit(77)
 
 
 def ip(*commands: str, namespace: str = "") -> None:
@@ -24,17 +34,29 @@ def ip(*commands: str, namespace: str = "") -> None:
                    text=True, check=True)
 
 
-def isolate(*programs: str) -> None:
-    """Repeats this test program in its own namespaces, on a bridge that leads nowhere else. Skips it if it cannot."""
-    if not sandbox.is_isolated():
-        if missing := [program for program in programs if not shutil.which(program)]:
-            skip(f"{' and '.join(missing)} not installed; see `tools/setup deep`")
-        if os.geteuid() != 0 or sandbox.isolation() != sandbox.NAMESPACES:
-            skip("only root can create the network namespaces")
-        os.execvp("unshare", [*sandbox.NAMESPACES, sys.executable, *sys.argv])
-    subprocess.run(["mount", "-t", "tmpfs", "run", "/run"], check=True)
-    ip("link set lo up", "link add hub address 02:00:00:00:00:01 type bridge", f"addr add {GATEWAY}/24 dev hub",
-       "link set hub up")
+def main(*needs: str) -> None:
+    """Runs each test in its own namespaces, on a bridge that leads nowhere else. They mostly wait, so they overlap.
+
+    Skips all of them unless the namespaces can be created, and the shell commands in `needs` succeed there.
+    """
+    if sandbox.is_isolated():
+        execute("sh", "-ec", BRIDGE)
+        return harness.main()
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    require("network namespaces, which need root", f"{BRIDGE}; ip netns add a; ip link add type veth peer netns a")
+    for command in needs:
+        require("the programs of `tools/setup deep`", command)
+
+    def run(name: str) -> bool:
+        done = subprocess.run([*sandbox.NAMESPACES, sys.executable, sys.argv[0], name], stderr=subprocess.PIPE)
+        sys.stderr.write(done.stderr.decode(errors="replace"))
+        return done.returncode == 0
+
+    suites = unittest.defaultTestLoader.loadTestsFromName("__main__")
+    names = sys.argv[1:] or [test.id().removeprefix("__main__.") for suite in suites for test in suite]
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        failed = [name for name, passed in zip(names, pool.map(run, names)) if not passed]
+    sys.exit(f"failed: {' '.join(failed)}" if failed else 0)
 
 
 class Host:
