@@ -7,7 +7,7 @@ groups:
         for: 1m
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          description: "Start it again. If its disk is lost, 'kvcli cluster replace' puts another node in its place."
+          description: "Start it again. If its disk is lost, start it on an empty one: it takes over its former place."
 
       - alert: StarlingNotReady
         expr: starling_ready == 0

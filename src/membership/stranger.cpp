@@ -23,6 +23,7 @@ void Strangers::on_datagram(Address from, const wire::Datagram& datagram, std::s
   if (!std::holds_alternative<wire::Ping>(datagram.body)) return;
   caller_ = from;
   caller_until_ = now + caller_retention;
+  if (std::get<wire::Ping>(datagram.body).target) expected_until_ = caller_until_;
   courier.send_bare({.to = from, .reader = {}, .body = wire::WrongCluster{}, .bytes_max = bytes}, out);
 }
 

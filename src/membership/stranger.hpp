@@ -16,8 +16,11 @@ class Strangers {
   std::optional<Address> recent_caller(Instant now) const {
     return now < caller_until_ ? std::optional(caller_) : std::nullopt;
   }
+  /// Returns whether another cluster has recently looked for one of its members at this node's address.
+  bool expects_member(Instant now) const { return now < expected_until_; }
 
  private:
+  Instant expected_until_{};
   Address caller_;
   Instant caller_until_{};
   Instant quiet_until_{};

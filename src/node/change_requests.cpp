@@ -192,7 +192,7 @@ void ChangeRequests::force(Cluster& cluster, const Asked& asked, Instant now, po
   const auto alive = alive_lately(cluster, *gone, now);
   reply.may_be_lost = price_of(cluster, obstacles);
   if (!gone->empty())
-    reply.may_be_lost += (reply.may_be_lost.empty() ? "" : " ") + price_of(cluster, *gone, alive, partition_bytes_);
+    reply.may_be_lost += (reply.may_be_lost.empty() ? "" : " ") + price_of(cluster, *gone, partition_bytes_, now);
   for (const ring::Member& member : view.ring.members())
     if (member.standing == ring::Standing::leaving && ring->find(member.id) != nullptr)
       reply.may_be_lost += " The leave of " + short_name_of(cluster.membership, member.id) + " is cancelled: repeat it.";

@@ -24,6 +24,15 @@ std::string short_names_of(const Cluster& cluster, std::span<const NodeId> nodes
   return names;
 }
 
+std::vector<NodeId> incomplete_survivors(const Cluster& cluster, std::span<const NodeId> gone, Instant now) {
+  const Impairments impairments = cluster.impairments(now);
+  std::vector<NodeId> nodes;
+  for (const ring::Member& member : cluster.ring().members())
+    if ((member.fenced_at || impairments.recovering.contains(member.id)) && std::ranges::count(gone, member.id) == 0)
+      nodes.push_back(member.id);
+  return nodes;
+}
+
 }  // namespace
 
 Result<std::vector<NodeId>> gone_for_good(const Cluster& cluster, std::span<const port::NodeName> names) {
@@ -57,14 +66,18 @@ std::vector<NodeId> alive_lately(const Cluster& cluster, std::span<const NodeId>
   return alive;
 }
 
-std::string price_of(const Cluster& cluster, std::span<const NodeId> gone, std::span<const NodeId> alive,
-                     std::optional<std::uint64_t> partition_bytes) {
+std::string price_of(const Cluster& cluster, std::span<const NodeId> gone, std::optional<std::uint64_t> partition_bytes,
+                     Instant now) {
   const ring::Ring& ring = cluster.ring();
   const auto [lost, incomplete] = ring::losses(ring, gone);
+  const auto behind = incomplete_survivors(cluster, gone, now);  // their data gives no estimate of a size
   const auto about = [&](std::uint32_t partitions) {
-    return partition_bytes ? fmt::format(", about {}", bytes_in_words(partitions * *partition_bytes)) : std::string();
+    return partition_bytes && behind.empty() ? fmt::format(", about {}", bytes_in_words(partitions * *partition_bytes)) : std::string();
   };
   std::string price;
+  if (!behind.empty())
+    price = fmt::format("{} had not caught up after an absence or a loss, so much older writes may be missing too. ",
+                        short_names_of(cluster, behind));
   if (lost > 0)
     price += fmt::format("{} of {} partitions have no replica left: their data{} is lost, and they begin empty. ", lost,
                          ring.partitions(), about(lost));
@@ -76,7 +89,7 @@ std::string price_of(const Cluster& cluster, std::span<const NodeId> gone, std::
   price += fmt::format(
       "{} can never be members again with their current directories: if started, they hand over their data and stop.",
       short_names_of(cluster, gone));
-  if (!alive.empty())
+  if (const auto alive = alive_lately(cluster, gone, now); !alive.empty())
     price += fmt::format(
         " {} may be alive: this node has missed them for less than an hour. If the network is only partitioned, they "
         "may still serve clients, and this removal shuts them down: once reconnected, they hand over their data to "

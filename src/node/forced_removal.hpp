@@ -27,9 +27,9 @@ port::ChangeReply forced_reply(const ring::Ring& before, const ring::Ring& ring,
 /// Those of them that may live behind a network that is cut: this node has not been without them for long, and they
 /// have not said goodbye.
 std::vector<NodeId> alive_lately(const Cluster& cluster, std::span<const NodeId> gone, Instant now);
-/// What may be lost if these are gone, in words with figures; and what becomes of those that are `alive`.
-std::string price_of(const Cluster& cluster, std::span<const NodeId> gone, std::span<const NodeId> alive,
-                     std::optional<std::uint64_t> partition_bytes);
+/// What may be lost if these are gone, in words with figures; and what becomes of those that may be alive.
+std::string price_of(const Cluster& cluster, std::span<const NodeId> gone, std::optional<std::uint64_t> partition_bytes,
+                     Instant now);
 /// Returns the same for overriding the obstacles; empty if there are none.
 std::string price_of(const Cluster& cluster, const topology::Obstacles& obstacles);
 

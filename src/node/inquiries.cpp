@@ -101,6 +101,7 @@ void InquiryDispatch::operator()(port::StatusRequest&& request) {
     add_change(*rooms.cluster, now, status);
     add_placement(*rooms.cluster, now, status);
     std::ranges::move(settings_warnings(*rooms.cluster, now), std::back_inserter(status.warnings));
+    if (auto warning = seedless_warning(*rooms.ring(), rooms.config)) status.warnings.push_back(*std::move(warning));
     status.unready = why_unready(*rooms.cluster, rooms.cluster->impairments(now));
     status.backup_age_ms = rooms.cluster->last_backup.age_ms(wall, rooms.cluster->view(now));
     add_garbage(rooms.cluster->view(now), status);
@@ -121,7 +122,10 @@ void InquiryDispatch::operator()(port::StatusRequest&& request) {
     for (auto& problem : loss_problems(*rooms.cluster, now)) status.problems.push_back(std::move(problem));
     if (auto problem = still_alone_problem(rooms.boot.records, *rooms.ring(), rooms.config))
       status.problems.push_back(*std::move(problem));
-    if (auto problem = foreign_node_problem(rooms.membership, now)) status.problems.push_back(*std::move(problem));
+    if (auto emptied = emptied_member_problem(rooms.membership, *rooms.ring(), rooms.config, now))
+      status.unready = status.problems.emplace_back(*std::move(emptied)).what;
+    else if (auto foreign = foreign_node_problem(rooms.membership, now))
+      status.problems.push_back(*std::move(foreign));
     const std::size_t replicas = rooms.ring()->preference_list({0}).size();
     for (auto& problem : levels_problems(rooms.config.read, rooms.config.write, replicas))
       status.problems.push_back(std::move(problem));

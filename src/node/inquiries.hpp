@@ -18,6 +18,9 @@ struct InquiryDispatch {
     if constexpr (requires { request.key; })
       if (refused(request.key)) return;
     if (!serves()) return;
+    // The sweep of chunks tries all replicas first.
+    if constexpr (std::is_same_v<Request, port::GetRequest>)
+      if (request.hidden && request.r.kind == QuorumLevel::Kind::all) rooms.troubles.exclude(client);
     coordinator::Coordinator& coordinator = rooms.cluster->coordinator;
     const port::View view = rooms.cluster->serving(now);
     if constexpr (requires { coordinator.on_client(client, request, wall, view, out); })

@@ -2,11 +2,17 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "topology/cluster_record.hpp"
 
 namespace starling::node {
 
 namespace {
+
+bool has_other_seeds(const Config& config) {
+  return std::ranges::any_of(config.seeds, [&](const Address& seed) { return seed != config.peer; });
+}
 
 bool is_alone(const Records& records, const ring::Ring& ring) {
   return records.contains(lone_record_name) && ring.version({0}) == Epoch{1} && ring.members().size() == 1;
@@ -24,13 +30,30 @@ Result<std::optional<Records>> without_lone_cluster(const Records& records) {
 }
 
 std::optional<port::Problem> still_alone_problem(const Records& records, const ring::Ring& ring, const Config& config) {
-  const bool names_others = std::ranges::any_of(config.seeds, [&](const Address& seed) { return seed != config.peer; });
-  if (!is_alone(records, ring) || (!names_others && !config.seeds_named)) return std::nullopt;
+  if (!is_alone(records, ring) || (!has_other_seeds(config) && !config.seeds_named)) return std::nullopt;
   return port::Problem{
       "this node stays a single-node cluster although cluster.seeds names others: it already stores data, or is one of "
       "the seeds",
       "to join them: 'kvcli export FILE' if you need its data, stop it, empty its data directory, start it, and 'kvcli "
       "import FILE'. To keep it alone, remove cluster.seeds"};
+}
+
+std::optional<std::string> seedless_warning(const ring::Ring& ring, const Config& config) {
+  if (ring.members().size() == 1 || config.init == InitMode::never || has_other_seeds(config) || config.seeds_named)
+    return std::nullopt;
+  return "cluster.seeds names no other node here, so this node would not find its cluster after a lost disk: add some";
+}
+
+std::optional<port::Problem> emptied_member_problem(const membership::Membership& membership, const ring::Ring& ring,
+                                                    const Config& config, Instant now) {
+  if (ring.members().size() > 1 || has_other_seeds(config) || !membership.strangers().expects_member(now))
+    return std::nullopt;
+  return port::Problem{
+      "this node is a cluster of its own, but another cluster expects a member at its address",
+      fmt::format(
+          "if that member has lost its data directory: stop this node, set cluster.seeds to {}, and start it "
+          "empty. 'kvcli export FILE' first saves what was written here. Otherwise give it another peer address",
+          to_string(membership.strangers().recent_caller(now).value()))};
 }
 
 std::optional<port::Problem> foreign_node_problem(const membership::Membership& membership, Instant now) {

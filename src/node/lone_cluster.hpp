@@ -18,6 +18,13 @@ Result<std::optional<Records>> without_lone_cluster(const Records& records);
 /// Returns a problem if the node stays alone despite having seeds. `records` are those read at boot.
 std::optional<port::Problem> still_alone_problem(const Records& records, const ring::Ring& ring, const Config& config);
 
+/// Warns the first node of a cluster that has grown, if it still has no seeds.
+std::optional<std::string> seedless_warning(const ring::Ring& ring, const Config& config);
+
+/// Reports a node that has founded a cluster for lack of seeds, at the address of another cluster's member.
+std::optional<port::Problem> emptied_member_problem(const membership::Membership& membership, const ring::Ring& ring,
+                                                    const Config& config, Instant now);
+
 /// Reports a node of another cluster that keeps contacting this one, usually because it was meant to join.
 std::optional<port::Problem> foreign_node_problem(const membership::Membership& membership, Instant now);
 

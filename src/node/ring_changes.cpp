@@ -24,11 +24,24 @@ void conduct(Cluster& cluster, Instant now, Call call) {
   call(situation_of(cluster, view));
 }
 
+/// Marks the partitions that `next` reads from this node, although this directory has not fetched them: it is a snapshot
+/// from before their transfer.
+void recover_missed_transfers(Cluster& cluster, const ring::Ring& before, const ring::Ring& next, port::Outbox& out) {
+  const NodeId self = cluster.boot.node;
+  std::vector<PartitionId> missed = next.partitions_of(self);
+  std::erase_if(missed, [&](PartitionId one) {
+    const bool fetched = before.owns(self, one) && (cluster.votes.admitted() || !cluster.transfer.arrivals().misses(one));
+    return fetched || std::ranges::count(next.preference_list(one), self) == 0;
+  });
+  if (!is_new_lineage(before, next)) cluster.recovering.add(missed, "has forgotten a ring change", cluster.tickets, out);
+}
+
 /// Tells the modules that move or serve partitions. A new policy alone must not restart their work.
 void adopt_placement(Cluster& cluster, const ring::Ring& before, Instant now, port::Outbox& out) {
   const ring::Ring& ring = cluster.ring();
   cluster.actor_check.on_ring(out);
   cluster.recovering.on_ring(ring, cluster.boot.node, cluster.tickets, out);
+  recover_missed_transfers(cluster, before, ring, out);
   cluster.exclusions.on_ring(cluster, now, out);
   cluster.transfer.on_ring(cluster.view(now), out);
   cluster.repair.on_ring(cluster.view(now), out);
@@ -118,6 +131,7 @@ void RingChanges::take(Cluster& cluster, ring::Ring ring, Instant now, port::Out
     cluster.recovering.add_all_of(ring, cluster.boot.node, cluster.tickets, out);
     if (!cluster.stranger() && !ring.find(cluster.boot.node)) be_fenced(cluster, out);
   }
+  recover_missed_transfers(cluster, cluster.ring(), ring, out);  // saved before the ring is
   if (!ring::same_placement(cluster.ring(), ring)) cluster.transfer.make_room(ring, cluster.view(now), out);
   cluster.save_addresses(out);  // a start with this ring must find its members
   next_ = std::move(ring);

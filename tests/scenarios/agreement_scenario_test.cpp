@@ -160,6 +160,7 @@ TEST_CASE("agreement: the status names the way out of a join that waits for a re
 TEST_CASE("the status counts no partition as writable whose next replicas lack a quorum") {
   AgreementScene scene;
   scene.order(0, AgreementScene::Kind::leave, {2});
+  REQUIRE(scene.world.run_until([&] { return !ring_at(scene.world, 0)->settled(); }, 1s));
   scene.world.host(1).kill();
   scene.world.run_for(15s);
   REQUIRE(ring_at(scene.world, 0)->stage() == ring::Stage::read_old);

@@ -132,6 +132,28 @@ TEST_CASE("can-stop: a recovering peer is unready, and all nodes know it without
   CHECK(site.can_stop(0, {1}) == "");
 }
 
+TEST_CASE("a snapshot from before a ring change also recovers the partitions that came later") {
+  Site site(4);
+  Host& restored = site.world.host(1);
+  const auto snapshot = restored.disk().copy();
+  site.order(0, Kind::leave, {3});
+  site.await_lists(3, 3);
+  site.world.run_for(5s);
+  site.world.host(2).kill();  // so that the recovery cannot end
+  restored.kill();
+  restored.disk().announce_restores();
+  restored.disk().restore(snapshot);
+  restored.start();
+  site.world.run_for(70s);  // a restored node first waits for all members
+  REQUIRE(ring_at(site.world, 1).value().members().size() == 3);
+  CHECK(site.status(1).partitions_below_quorum == 16);
+  const port::ChangeRequest force{.kind = Kind::remove, .nodes = {Site::name(2)}, .dry_run = true, .force = true};
+  CHECK(std::get<port::ChangeReply>(site.world.ask(0, force).value()).may_be_lost.contains("n1 had not caught up"));
+  site.world.host(2).start();
+  REQUIRE(site.becomes_ready(1));
+  site.check_keys();
+}
+
 TEST_CASE("can-stop: with two replicas or w = all no stop is safe, unless an outage is allowed") {
   node::Config all = Scene::small_node();
   all.write = {QuorumLevel::Kind::all};
@@ -172,12 +194,52 @@ TEST_CASE("changes: two leaves at once do not take a replica away") {
 }
 
 TEST_CASE("changes: a leave does not take the majority away") {
-  Site site(5, with_replicas(5));
+  Site site(5, with_replicas(1));
   site.world.host(3).kill();
   site.world.host(4).kill();
   site.world.run_for(10s);
   CHECK(site.asked(0, Kind::leave, {2}).contains("no majority of the remaining members"));
-  CHECK(site.asked(0, Kind::remove, {3}) == "");
+  site.world.host(3).start();
+  site.world.run_for(10s);
+  CHECK(site.asked(0, Kind::leave, {2}) == "");
+}
+
+TEST_CASE("readiness: restored nodes are unready while they may not vote") {
+  Site site(3);
+  for (const HostIndex index : {0, 1, 2}) {
+    Host& host = site.world.host(index);
+    host.kill();
+    host.disk().announce_restores();
+    host.disk().restore(host.disk().copy());
+  }
+  site.world.start_all();
+  site.world.run_for(90s);
+  CHECK(site.status(0).unready.contains("may not vote"));
+}
+
+TEST_CASE("takeover: an emptied member without seeds is unready, and says what it needs") {
+  Site site(3);
+  Host& host = site.world.host(2);
+  host.config().init = node::InitMode::automatic;
+  host.config().seeds = {};
+  site.restart(2);
+  REQUIRE(site.becomes_ready(2));
+  CHECK(site.findings(2).contains("names no other node"));
+  host.kill();
+  host.disk().wipe();
+  host.start();
+  site.world.run_for(10s);
+  CHECK(site.status(2).unready.contains("another cluster"));
+  CHECK(site.findings(2).contains("set cluster.seeds"));
+}
+
+TEST_CASE("changes: the removal of a node that the present change waits for advises the abort") {
+  Site site(3, with_replicas(2, 200));
+  REQUIRE(site.set_replicas(3) == "");
+  site.world.host(2).kill();
+  site.world.run_for(15s);
+  CHECK(site.refusal_of({.kind = Kind::remove, .nodes = {Site::name(2)}, .timeout = 2s}).contains("cluster abort"));
+  CHECK_FALSE(site.findings(0).contains("cluster replicas 2"));
 }
 
 TEST_CASE("takeover: all three nodes move to empty volumes, each once the last is ready") {

@@ -92,6 +92,7 @@ TEST_CASE_FIXTURE(DistantZones, "zones: the loss of a zone fails no request afte
   }
   world.heal();
   REQUIRE(all_well(60s));
+  world.run_for(1s);  // gossip can be faster than the handshakes between zones
   check_replicas(key_count);
 }
 

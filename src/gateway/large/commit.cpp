@@ -51,8 +51,14 @@ void finish_first_attempt(Task& task, const UploadId& upload, const ring::Key& k
 
 }  // namespace
 
+bool commits_use_majority(const Task& task) {
+  const QuorumLevel::Kind w = task.gateway().levels().second.kind;
+  return w != QuorumLevel::Kind::one && w != QuorumLevel::Kind::number;
+}
+
 void read_open_entry(Task& task, const UploadId& upload, const Then<Entry&&, Bytes&&>& then) {
-  task.get(Purpose::upload_record, key_of_entry(upload), {}, [&task, then](port::GetReply&& read) {
+  const QuorumLevel r = commits_use_majority(task) ? QuorumLevel{QuorumLevel::Kind::quorum} : QuorumLevel{};
+  task.get(Purpose::upload_record, key_of_entry(upload), r, [&task, then](port::GetReply&& read) {
     auto entry = join_entries(read.values);
     if (entry && entry->in_use() && !entry->withdrawn) return then(*std::move(entry), std::move(read.context));
     if (!entry && entry.error().code != ErrorCode::not_found) return task.fail(entry.error());

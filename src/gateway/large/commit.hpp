@@ -26,6 +26,9 @@ void check_ended(Task& task, const UploadToken& end, const Entry& entry, const T
 /// chunks unless the key refers to them. Finishes with a Conflict if declared bytes are missing.
 void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest&, const Bytes&>& then);
 
+/// Returns whether this node writes entries to a majority. It then reads them from one too, whatever its default.
+bool commits_use_majority(const Task& task);
+
 /// Finishes the task with the reply to the write of an upload's value. After a success it first tries to set
 /// Entry::landed, without which the chunks cannot be reclaimed early.
 void finish_commit(Task& task, const UploadId& upload, const ring::Key& key, port::ClientReply&& reply);

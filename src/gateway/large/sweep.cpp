@@ -95,14 +95,8 @@ class Sweep final : public Task::State {
     older_than(entry_.unused, sweep_grace) ? delete_upload() : count();
   }
 
-  /// Returns whether the replicas that are read overlap those of a commit, which uses the node's default levels.
-  bool meets_commits() const {
-    const auto may_be_minority = [](QuorumLevel level) {
-      return level.kind == QuorumLevel::Kind::one || level.kind == QuorumLevel::Kind::number;
-    };
-    const auto [r, w] = task_.gateway().levels();
-    return r_ == from_all || !(may_be_minority(r) || may_be_minority(w));
-  }
+  /// Returns whether the replicas that are read overlap those of a commit.
+  bool meets_commits() const { return r_ == from_all || commits_use_majority(task_); }
 
   void close() {
     entry_.unused = Entry::aborted;

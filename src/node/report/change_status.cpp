@@ -56,7 +56,7 @@ std::string advice_on(const Cluster& cluster, const auto& nodes) {
   if (gone.empty()) return "wait; if it takes long, check the logs of these nodes";
   return fmt::format(
       "start kvnode of {} again, or undo the change with 'kvcli cluster abort' as long as reads go to the "
-      "old owners",
+      "old owners. A lost node can be removed only after that",
       names_of(cluster.membership, gone));
 }
 
@@ -138,6 +138,9 @@ std::string why_not_begun(const Cluster& cluster, Instant now) {
   const auto gone = awaited_and_gone(cluster);
   if (const auto& awaited = cluster.conductor.awaited(); gone.empty() && !awaited.empty() && cluster.ring().settled())
     return "the change begins once the members have deleted the partitions that they handed over earlier";
+  if (!gone.empty() && cluster.ring().stage() == ring::Stage::read_old)
+    return fmt::format("another change is under way, and waits for {}: {}", names_of(cluster.membership, gone),
+                       advice_on(cluster, gone));
   if (gone.empty() || !cluster.ring().settled())
     return "the ring cannot be changed just now; 'kvcli cluster status' shows what is under way. Retry when that is "
            "over, or use --wait";

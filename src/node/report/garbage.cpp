@@ -75,7 +75,8 @@ void add_garbage(const port::View& view, port::StatusReply& status) {
   if (!down.empty()) {
     const std::string names = list_names(down, status);
     tombstones.text = fmt::format("the next anti-entropy round; records of retries and deletes wait for {}", names);
-    hints = other = {"member", names + " to return"};
+    hints = {"member", fmt::format("their deletion; sloppy writes wait for {}", names)};
+    other = {"member", names + " to return"};
     replaced = {"member", names + " to return, a disk to run short, or 'kvcli reclaim'"};
   }
   if (!ring.settled()) tombstones = expired = {"ring_change", "the ring change to end"};
@@ -88,7 +89,7 @@ void add_garbage(const port::View& view, port::StatusReply& status) {
         {std::move(kind), amount, here, wait.word, fmt::format("{}: {}, waiting for {}", title, number, wait.text)});
   };
   add("tombstones", "Tombstones", all.tombstones, own.tombstones, tombstones);
-  add("expired", "Expired keys", all.expired, own.expired, expired);
+  add("expired", "Expired keys and deleted atomic keys", all.expired, own.expired, expired);
   add("hints", "Hints", all.hints, own.hints, hints);
   add("replaced_chunk_bytes", "Replaced large values", all.chunks.replaced_bytes, own.chunks.replaced_bytes, replaced);
   add("other_chunk_bytes", "Other unreferenced chunks", all.chunks.other_bytes, own.chunks.other_bytes, other);

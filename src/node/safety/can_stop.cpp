@@ -140,6 +140,7 @@ std::string why_unready(const Cluster& cluster, const Impairments& impairments) 
   const NodeId self = cluster.boot.node;
   if (cluster.stranger()) return "it has left the cluster";
   if (impairments.recovering.contains(self)) return "it is recovering";
+  if (!cluster.votes.admitted()) return "it has lost state and may not vote yet";
 
   const auto owned = ring.partitions_of(self);
   if (!owned.empty() && std::ranges::all_of(owned, [&](PartitionId one) { return ring.newcomer(one) == self; }))

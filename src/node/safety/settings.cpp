@@ -39,11 +39,15 @@ wire::Settings reported_settings(const Config& config) {
 std::vector<std::string> overridden_settings(const wire::Settings& settings, const ring::Ring& ring,
                                              std::string_view holder) {
   std::vector<std::string> messages;
-  if (settings.replicas && settings.replicas != ring.replicas())
-    messages.push_back(
-        fmt::format("cluster.replicas = {0} on {1} differs from the cluster's {2}, and has no effect: "
-                    "run 'kvcli cluster replicas {0}', or remove the setting",
-                    *settings.replicas, holder, ring.replicas()));
+  if (settings.replicas && settings.replicas != ring.replicas()) {
+    // A lower setting is mostly left over from before the count was raised.
+    const std::string raise = settings.replicas > ring.replicas()
+                                  ? fmt::format("run 'kvcli cluster replicas {}', or ", *settings.replicas)
+                                  : "";
+    messages.push_back(fmt::format(
+        "cluster.replicas = {} on {} differs from the cluster's {}, and has no effect: {}remove the setting",
+        *settings.replicas, holder, ring.replicas(), raise));
+  }
   const auto add_fixed = [&](std::string_view key, std::uint32_t value) {
     messages.push_back(
         fmt::format("{} = {} on {} has no effect, because the cluster was created with {} partitions: "

@@ -54,19 +54,16 @@ std::optional<port::Problem> obstacle_to(const Cluster& cluster, const wire::Joi
 
   const Impairments impairments = cluster.impairments(now);
   const auto voters = ring.voters();
-  const std::string remount = "start it with its former directory, which may only be unmounted";
-  if (2 * impairments.down.size() >= voters.size())
-    return held(
-        "no majority of the members is reachable",
-        remount + ", or start the others. If the directories are lost, see 'kvcli cluster remove --force --dry-run'");
+  const std::string remedy =
+      "start it with its former directory, which may only be unmounted, or start the others. If the "
+      "directories are lost, name all their members in 'kvcli cluster remove NODE... --force --dry-run'";
+  if (2 * impairments.down.size() >= voters.size()) return held("no majority of the members is reachable", remedy);
   const Shortfall lacking = lacking_sources(ring, predecessor, impairments);
   if (lacking.partitions == 0) return std::nullopt;
   return held(fmt::format("{} partitions could lose writes: {}", lacking.partitions,
                           lacking.missing.empty() ? "they have no other replica"
                                                   : describe_impaired(cluster, impairments, lacking.missing)),
-              remount +
-                  ", or start the other replicas. If the directories are lost, name all their members, by id, in one "
-                  "'kvcli cluster remove'");
+              remedy);
 }
 
 }  // namespace

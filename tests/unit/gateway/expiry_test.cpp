@@ -41,8 +41,10 @@ TEST_CASE("only the manifest of a large value expires, and its chunks have the b
   auto puts =
       puts_for(store, Caller::Via::http, http::request("PUT /v1/kv/k?bucket=b&ttl=1s&replace", "", noise(70'000)));
   REQUIRE(puts.size() > 700);
-  CHECK((puts.back().ttl_ms == 1000 && puts.back().replace == true));
-  puts.pop_back();
+  const auto manifest = std::ranges::find_if(puts, [](const auto& put) { return put.key.key() == "k"; });
+  REQUIRE(manifest != puts.end());
+  CHECK((manifest->ttl_ms == 1000 && manifest->replace == true));
+  puts.erase(manifest);
   CHECK(std::ranges::all_of(puts, [&](const port::PutRequest& put) {
     return !put.ttl_ms && !put.replace && (put.key.kind != ring::KeyKind::chunk || put.w == all);
   }));

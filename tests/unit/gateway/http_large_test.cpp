@@ -363,7 +363,7 @@ TEST_CASE("a large put writes the same manifest again only for the same request 
   Server server;
   Bytes last;
   server.node.trouble = [&](const port::ClientRequest& asked) -> std::optional<Error> {
-    if (const auto* put = std::get_if<port::PutRequest>(&asked)) last = put->value;
+    if (const auto* put = std::get_if<port::PutRequest>(&asked); put && put->key.key() == "k") last = put->value;
     return std::nullopt;
   };
   const auto manifest_of = [&](const std::string& id, const Bytes& value) {

@@ -139,8 +139,11 @@ TEST_CASE("an urgent sweep deletes a replaced value at once, unless its manifest
   SUBCASE("a replica is down") {
     goes = node.commit(first).has_value();
     SUBCASE("with majority quorums") {}
-    SUBCASE("and commits read only one") {
+    SUBCASE("and reads default to one") {
       node.gateway.levels = [] { return std::pair(QuorumLevel{QuorumLevel::Kind::one}, QuorumLevel{}); };
+    }
+    SUBCASE("and commits write only one") {
+      node.gateway.levels = [] { return std::pair(QuorumLevel{}, QuorumLevel{QuorumLevel::Kind::one}); };
       goes = false;
     }
     node.trouble = [](const port::ClientRequest& request) -> std::optional<Error> {

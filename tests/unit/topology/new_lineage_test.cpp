@@ -133,11 +133,16 @@ TEST_CASE("a single one that is left needs nobody's word") {
   CHECK(one.ring(2).preference_list({0}).size() == 1);
 }
 
-TEST_CASE("while a majority can be reached nothing is forced") {
-  Survivors three(5, {{1}, {2}, {3}});
+TEST_CASE("while a majority of the members and of each partition can be reached nothing is forced") {
+  Survivors four(5, {{1}, {2}, {3}, {4}});
+  four.force({1}, {{5}});
+  CHECK(four.refused(1, "4 of 5 members can be reached"));
+  CHECK(four.sent.empty());
+
+  Survivors three(5, {{1}, {2}, {3}});  // an ordinary removal could never copy some partitions
   three.force({1}, {{4}, {5}});
-  CHECK(three.refused(1, "3 of 5 members can be reached"));
-  CHECK(three.sent.empty());
+  three.deliver();
+  CHECK(three.nodes.at({3})->ring.members().size() == 3);
 }
 
 TEST_CASE("whoever is named must be away, as everybody sees it who is left") {

@@ -10,7 +10,8 @@ namespace {
 
 /// Returns why the stop has to wait, or nothing if it is safe or waiting cannot help.
 std::optional<std::string> reason_to_wait(const api::Result<api::StopVerdict>& verdict) {
-  if (verdict) return verdict->safe ? std::nullopt : std::optional(verdict->reason);
+  if (verdict)
+    return verdict->safe || verdict->reason.ends_with("--allow-outage") ? std::nullopt : std::optional(verdict->reason);
   using enum api::ErrorCode;
   const api::ErrorCode code = verdict.error().code;
   const bool passes = code == not_ready || code == unavailable || code == timed_out || code == connection_lost;
@@ -20,6 +21,8 @@ std::optional<std::string> reason_to_wait(const api::Result<api::StopVerdict>& v
 }  // namespace
 
 ExitCode can_stop(Session& session, api::Client& client, const CanStopArguments& arguments) {
+  if (session.settings.r.kind != api::Level::Kind::standard || session.settings.w.kind != api::Level::Kind::standard)
+    return report_usage("can-stop goes by the default levels of the nodes and buckets: omit -r and -w");
   const auto nodes = numeric_peers(session, arguments.nodes);
   if (!nodes) return report(nodes.error());
   auto verdict = client.can_stop(*nodes, arguments.allow_outage);

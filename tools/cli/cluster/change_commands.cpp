@@ -106,7 +106,8 @@ bool comes(const Change& change, std::size_t place) {
 bool came_to_be(const api::Status& status, const Change& change, const api::ChangeReport& begun) {
   api::Status earlier = status;  // a successor may have the name of the member that it replaces
   for (const auto& load : begun.loads)
-    if (load.after > 0) std::erase_if(earlier.members, [&](const api::Member& member) { return member.id == load.id; });
+    if (load.after == 0)
+      std::erase_if(earlier.members, [&](const api::Member& one) { return one.name == load.name && one.id != load.id; });
   bool all = true;
   for (std::size_t i = 0; i < change.nodes.size(); ++i)
     all &= came_to_be(comes(change, i) ? status : earlier, change.nodes[i], comes(change, i));
@@ -194,7 +195,8 @@ ExitCode change_ring(Session& session, api::Client& client, const ChangeArgument
   if (dry) {
     tell_report(session, *report);
     if (!report->may_be_lost.empty()) say("What may be lost: " + report->may_be_lost);
-    return ExitCode::ok;
+    const bool refused = !report->warnings.empty() && report->warnings.front().starts_with("this change would be refused");
+    return refused && !arguments.change.skip_checks ? ExitCode::error : ExitCode::ok;
   }
   tell_begun(session, arguments.change, *report);
   if (arguments.wait) return wait_for_end(session, client, arguments.change, *report);

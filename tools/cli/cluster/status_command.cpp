@@ -106,6 +106,7 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
 }
 
 void print_backup(const api::Status& status) {
+  if (!status.failures_tolerated) return;  // without a ring, or before release 0.5.0, a node records none
   print_line("");
   print_line(status.backup_age ? fmt::format("The last complete backup began {} ago.", in_words(*status.backup_age))
                                : "No complete backup is recorded.");
@@ -161,7 +162,7 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   print_line("");
   print_members(status.members, Places(ring));
   print_usage(status.members);
-  if (status.epoch > 0) print_backup(status);
+  print_backup(status);
   print_garbage(status);
   print_upgrade(status.members);
   for (const std::string& paragraph : security_summary(status))
