@@ -74,7 +74,7 @@ class KeyWriter {
           "only after its upgrade is finished");
     const auto& failed = report.failed.empty() ? report.in_doubt : report.failed;
     if (failed.empty() && !observer.cancelled()) return {};
-    observer.note("the restore is incomplete: it is safe to run the same command again");
+    if (!rule_.dry_run) observer.note("the restore is incomplete: it is safe to run the same command again");
     if (observer.cancelled()) return local_error("interrupted");
     if (lacks_method(failed.front().error))
       return local_error("a node runs an earlier release than this kvcli: upgrade all nodes before the restore");

@@ -29,7 +29,7 @@ Outcome<> restore_buckets(const Environment& environment, const Metadata& metada
     } else if (!RestoreRule{options.mode}.overwrites() && (found != present->end() || metadata.cluster == cluster)) {
       fate = "differ from the saved ones, and stay: --replace restores them";
     } else if (options.dry_run) {
-      fate.insert(0, "would be ");
+      fate = fmt::format("would be {} (that needs the role admin)", fate);
     } else if (const auto report = buckets.set(name, saved); !report) {
       if (report.error().code != api::ErrorCode::denied) return cluster_error(report.error());
       fate = "NOT restored: repeat the restore with the role admin";

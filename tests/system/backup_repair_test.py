@@ -129,7 +129,7 @@ class Repairs(secured.SecuredTest):
             sound = (self.root / name).read_bytes()
             (self.root / name).write_bytes(sound[:-1])
             refused(name)
-            self.assertIn(name, self.run_kvcli("-n", node.address, "backup", name[-5:], "--incremental", "next",
+            self.assertIn(name, self.run_kvcli("-n", node.address, "backup", name.split("-")[1], "--incremental", "next",
                                                code=2 if "atomic" in name else 1).stderr)
             (self.root / name).write_bytes(sound)
         self.assertIn("is unfinished", self.cli(node, "restore", "00002", "--exact", "--yes", code=1).stderr)
