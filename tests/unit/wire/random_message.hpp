@@ -49,6 +49,8 @@ inline void randomise(Random& random, Address& address) {
 template <Struct T>
 void randomise(Random& random, T& value);
 template <class T>
+void randomise(Random& random, std::vector<T>& items);
+template <class T>
 void randomise(Random& random, std::optional<T>& value) {
   value.reset();
   if (random.chance(1, 2)) randomise(random, value.emplace());
