@@ -153,8 +153,10 @@ void Rooms::on_node_stored(port::Ticket ticket, const Result<storage::Answer>& a
 }
 
 std::string_view Rooms::limitation() const {
+  if (cluster->exclusions.is_fencing(*cluster)) return Exclusions::fencing;
   if (life != Life::ready) return life == Life::stopping ? "is stopping" : "is starting";
   if (!votes.admitted()) return "has lost state and may not vote yet";
+  if (recovering.is_storage_behind()) return "is recovering";
   return disk.full() ? "has a full disk" : "";
 }
 

@@ -99,6 +99,7 @@ void Recovering::recover(std::span<const PartitionId> damaged, const ring::Ring&
 /// The ranges are forgotten when all partitions know of their loss.
 void Recovering::on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, port::Tickets& tickets,
                            port::Outbox& out) {
+  if (ticket == refusing_) refusing_.reset();
   if (!answer || telling_.erase(ticket) == 0 || !telling_.empty()) return;
   out.store(tickets.next(), storage::SaveRecord{storage::lost_ranges_record, {}});
 }
@@ -126,7 +127,8 @@ void Recovering::set_stale(std::set<PartitionId> stale, port::Tickets& tickets, 
 void Recovering::refuse_reads(port::Tickets& tickets, port::Outbox& out) {
   partitions_ = lacking_;
   partitions_.insert(stale_.begin(), stale_.end());
-  out.store(tickets.next(), storage::RefuseReads{{partitions_.begin(), partitions_.end()}});
+  refusing_ = tickets.next();
+  out.store(*refusing_, storage::RefuseReads{{partitions_.begin(), partitions_.end()}});
 }
 
 void Recovering::save(port::Tickets& tickets, port::Outbox& out) const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <set>
 #include <span>
 #include <string_view>
@@ -52,6 +53,8 @@ class Recovering {
   const std::set<PartitionId>& stale() const { return stale_; }
 
   const std::set<PartitionId>& partitions() const { return partitions_; }
+  /// Returns whether storage may still refuse reads of partitions that have recovered.
+  bool is_storage_behind() const { return refusing_.has_value(); }
 
  private:
   void refuse_reads(port::Tickets& tickets, port::Outbox& out);
@@ -60,6 +63,7 @@ class Recovering {
   std::set<PartitionId> lacking_;
   std::set<PartitionId> stale_;
   std::set<PartitionId> partitions_;  ///< both
+  std::optional<port::Ticket> refusing_;
   std::vector<storage::TokenRange> lost_;
   std::set<port::Ticket> telling_;  ///< partitions that have lost rows
 };

@@ -124,6 +124,7 @@ TEST_CASE("two of five replicas are excluded, and return together") {
 
 TEST_CASE("the fallback copy of a sloppy write outlasts an exclusion, until it expires") {
   ExclusionScene scene(4, {.partitions = 4});  // a fallback must own some partition
+  scene.key = plain_key(0);
   scene.world.retire(scene.absent);
   scene.world.run_for(15s);
   scene.write(scene.a, {.value = "v", .w = all_replicas, .sloppy = true, .ttl_ms = 60'000});

@@ -154,6 +154,32 @@ TEST_CASE("a snapshot from before a ring change also recovers the partitions tha
   site.check_keys();
 }
 
+TEST_CASE("a snapshot does not wait for members that have been replaced since") {
+  Site site(3);
+  Host& restored = site.world.host(0);
+  const auto snapshot = restored.disk().copy();
+  for (const HostIndex host : {1, 2}) {
+    site.start_empty(host);
+    REQUIRE(site.becomes_ready(host));
+  }
+  restored.kill();
+  restored.disk().announce_restores();
+  restored.disk().restore(snapshot);
+  restored.start();
+  CHECK(site.becomes_ready(0));
+}
+
+TEST_CASE("can-stop: no stop is safe while a fence may still be decided") {
+  Site site(5, with_replicas(5));
+  site.world.host(4).kill();
+  site.world.run_for(100ms);
+  site.world.host(0).disk().stall(20s);
+  site.world.ask(0, port::RepairNowRequest{.reclaim = true});
+  site.world.host(4).start();
+  REQUIRE(site.becomes_ready(4));
+  CHECK(site.can_stop(1, {2}).contains("about to exclude"));
+}
+
 TEST_CASE("can-stop: with two replicas or w = all no stop is safe, unless an outage is allowed") {
   node::Config all = Scene::small_node();
   all.write = {QuorumLevel::Kind::all};

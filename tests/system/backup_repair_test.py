@@ -129,8 +129,8 @@ class Repairs(secured.SecuredTest):
             sound = (self.root / name).read_bytes()
             (self.root / name).write_bytes(sound[:-1])
             refused(name)
-            self.assertIn(name, self.run_kvcli("-n", node.address, "backup", name.split("-")[1], "--incremental", "next",
-                                               code=2 if "atomic" in name else 1).stderr)
+            self.assertIn(name, self.run_kvcli("-n", node.address, "backup", name.split("-")[1], "--incremental",
+                                               "next", code=2 if "atomic" in name else 1).stderr)
             (self.root / name).write_bytes(sound)
         self.assertIn("is unfinished", self.cli(node, "restore", "00002", "--exact", "--yes", code=1).stderr)
         self.assertIn("does not continue", self.cli(node, "backup", "00002", "--incremental", "full", code=2).stderr)

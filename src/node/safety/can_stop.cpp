@@ -27,6 +27,8 @@ class Stop {
       if (const auto* report = cluster_.reaches.report_of(member.id, now_);
           report && report->epoch > cluster_.book.epoch())
         return "the ring has just changed: ask again";
+    for (const auto& [node, limitation] : after_.limited)
+      if (limitation == Exclusions::fencing) return name_of(cluster_.membership, node) + " " + limitation;
     return {};
   }
 

@@ -489,7 +489,8 @@ def expiry_in_outage(column: Column) -> Cluster:
     wait_until(is_shown, "the status shows all kinds of garbage", every=0.5)
     report = cluster.kvcli_json("reclaim")
     with column.cell("reports"):
-        expect((report["large_values"], any("is excluded" in text for text in report["warnings"])), (1, True), "reclaim")
+        expect((report["large_values"], any("is excluded" in text for text in report["warnings"])), (1, True),
+               "reclaim")
         wait_until(lambda: sum(amount for amount, _ in garbage_of(cluster).values()) < sessions / 3,
                    "only retry records and sloppy writes are left")
     cluster.write()
