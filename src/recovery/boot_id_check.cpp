@@ -103,7 +103,10 @@ void BootIdCheck::on_answer(const wire::BootIdQuery& answer, Instant now, port::
     verdict_ = Verdict::copy;
     return;
   }
-  if (!others_.contains(answer.speaker)) return;
+  if (!others_.contains(answer.speaker)) {
+    if (successors_.size() < others_.size()) successors_.insert(answer.speaker);
+    return;
+  }
   answers_.insert_or_assign(answer.speaker, answer);
   const auto rank = [](const wire::BootId& life) { return std::tie(life.generation, life.nonce); };
   if (rank(answer.life) > rank(latest_.life)) latest_ = answer;
@@ -135,7 +138,8 @@ void BootIdCheck::conclude(Instant now) {
   const std::size_t majority_of_others = (others_.size() + 1) / 2;
   const bool enough =
       answers_.size() == others_.size() || (answers_.size() >= majority_of_others && now >= begun_ + settling);
-  const bool given_up = now >= begun_ + (elsewhere_ ? moved_timeout : answer_timeout);
+  const bool may_come = answers_.size() + successors_.size() < majority_of_others;
+  const bool given_up = now >= begun_ + (elsewhere_ && may_come ? moved_timeout : answer_timeout);
   if (!enough && !given_up) return;
   if (!is_ours(latest_.life))
     verdict_ = Verdict::behind;

@@ -72,6 +72,7 @@ class BootIdCheck {
 
   ClusterId cluster_;
   std::set<NodeId> others_;
+  std::set<NodeId> successors_;  ///< answer in their place: they confirm nothing, but show that waiting is useless
   std::set<Address> addresses_;
   std::map<NodeId, wire::BootIdQuery> answers_;
   wire::BootIdQuery latest_;
