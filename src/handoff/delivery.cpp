@@ -170,6 +170,7 @@ void Delivery::move_on(std::vector<storage::HintedObject> strays, Step& step) {
   for (auto& stray : strays) {
     auto to = heirs(stray.partition, step);
     if (!to) continue;
+    if (step.view.ring.is_fenced(target_) && to->size() > 1) std::erase(*to, target_);
     moves.moves.push_back({.partition = stray.partition,
                            .key = std::move(stray.key),
                            .to = *std::move(to),
