@@ -107,14 +107,10 @@ void Exclusions::poll(Cluster& cluster, Instant now, port::Outbox& out) {
   }
   for (const ring::Member& member : ring.members())
     if (!member.fenced_at && should_fence(cluster, member.id, now) && can_propose(cluster) &&
-        ring::can_exclude(ring, member.id)) {
-      fencing_in_ = ring.epoch();
+        ring::can_exclude(ring, member.id))
       return cluster.votes.propose(ring::with_fence(ring, member.id, true), now, out);
-    }
   report_barrier(cluster, now, out);
 }
-
-bool Exclusions::is_fencing(const Cluster& cluster) const { return fencing_in_ == cluster.ring().epoch(); }
 
 bool Exclusions::should_fence(const Cluster& cluster, NodeId node, Instant now) const {
   if (cluster.membership.reachable(node)) return false;

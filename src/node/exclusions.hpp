@@ -20,8 +20,6 @@ struct Cluster;
 class Exclusions {
  public:
   static constexpr const char* record_name = "resynced";
-  /// A node reports this limitation while is_fencing(). The ring may be decided after the member has returned.
-  static constexpr const char* fencing = "is about to exclude a member";
 
   /// Call these before any other module serves by the placement.
   void start(Cluster& cluster, Instant now, port::Outbox& out);
@@ -30,9 +28,6 @@ class Exclusions {
   /// Takes the next step. To be called about once a second.
   void poll(Cluster& cluster, Instant now, port::Outbox& out);
   void after_step(Cluster& cluster, Instant now, port::Outbox& out);
-  /// Returns whether this node has proposed a fence for the next ring.
-  bool is_fencing(const Cluster& cluster) const;
-
   /// Reports whether garbage threatens this node's memory or disk.
   void set_pressure(bool pressure) { pressure_ = pressure; }
   /// Excludes the members that are unreachable now, and has all others reap.
@@ -47,9 +42,8 @@ class Exclusions {
   bool should_fence(const Cluster& cluster, NodeId node, Instant now) const;
   void report_barrier(Cluster& cluster, Instant now, port::Outbox& out);
 
-  Epoch resynced_;    ///< this node's Member::stale_before, once all partitions are resynced
-  Epoch resyncing_;   ///< and when the present resync began
-  Epoch fencing_in_;  ///< the ring under which this node last proposed a fence
+  Epoch resynced_;   ///< this node's Member::stale_before, once all partitions are resynced
+  Epoch resyncing_;  ///< and when the present resync began
   std::set<NodeId> excluded_;
   std::map<NodeId, Epoch> passed_;
   std::map<NodeId, Instant> ordered_until_;

@@ -167,6 +167,7 @@ void InquiryDispatch::operator()(port::CanStopRequest&& request) {
   rooms.troubles.exclude(client);
   if (refused()) return;
   Cluster& cluster = *rooms.cluster;
+  cluster.votes.finish_pending(now, out);
   cluster.reaches.survey(cluster.view(now), rooms.tickets, out,
                          [&cluster, asker = client, request](Instant later, port::Outbox& effects) {
                            effects.answer(asker, judge_stop(cluster, request, later));

@@ -145,6 +145,7 @@ struct ClusterMessages : CommonMessages {
 
   void operator()(wire::Reach&& message) {
     cluster.book.on_epoch_seen(from, message.epoch, now, out);
+    if (message.reply_wanted && message.survey != 0) cluster.votes.finish_pending(now, out);
     cluster.reaches.on_message(from, message, cluster.view(now), out);
   }
 

@@ -73,6 +73,7 @@ void Rooms::after_step(std::size_t effects_before, Instant now, port::Outbox& ou
     start.take_place(*this, *cluster, now, out);
     cluster->handle_lost_peers(now, out);
     cluster->reaches.set_limitation(limitation());
+    cluster->reaches.set_ring_pending(votes.is_pending());
     cluster->reaches.after_step(cluster->view(now), out);
     cluster->change_requests.after_step(*cluster, now, out);
   }
@@ -153,7 +154,6 @@ void Rooms::on_node_stored(port::Ticket ticket, const Result<storage::Answer>& a
 }
 
 std::string_view Rooms::limitation() const {
-  if (cluster->exclusions.is_fencing(*cluster)) return Exclusions::fencing;
   if (life != Life::ready) return life == Life::stopping ? "is stopping" : "is starting";
   if (!votes.admitted()) return "has lost state and may not vote yet";
   if (recovering.is_storage_behind()) return "is recovering";

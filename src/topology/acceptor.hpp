@@ -42,6 +42,8 @@ class Acceptor {
   std::optional<Reply> on_stored(port::Ticket ticket, const Result<storage::Answer>& answer);
 
   const wire::Ballot& promised() const { return vote_.promised; }
+  /// Returns the encoded ring that it has accepted, or no bytes.
+  const Bytes& accepted_ring() const { return vote_.ring; }
   /// Returns whether another node has seen a vote of this acceptor that it does not have.
   bool has_forgotten(const wire::WitnessedVote& seen) const;
 

@@ -26,6 +26,12 @@ void Register::propose(const ring::Ring& next, Instant now, port::Outbox& out) {
   if (!frozen_) proposer_.propose(*ring_, next, now, out);
 }
 
+void Register::finish_pending(Instant now, port::Outbox& out) {
+  if (proposing() || !is_pending() || !admitted_) return;
+  if (const auto next = ring::decode_ring(acceptor_.accepted_ring()); next && ring::may_follow(*ring_, *next))
+    propose(*next, now, out);
+}
+
 void Register::renew(port::Outbox& out) {
   proposer_.abandon();
   incarnation_.renew(random_, out);

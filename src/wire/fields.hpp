@@ -201,7 +201,8 @@ auto fields(Of<Settings> auto& m) {
 constexpr MessageKind kind(Type<Reach>) { return {44, "reach", 2}; }
 auto fields(Of<Reach> auto& m) {
   return list(m.missed, m.reply_wanted, since(3, m.usage), since(3, m.lost_rows), since(5, m.recovering),
-              since(5, m.limitation), since(5, m.epoch), since(5, m.settings), since(5, m.survey));
+              since(5, m.limitation), since(5, m.epoch), since(5, m.settings), since(5, m.survey),
+              since(5, m.ring_pending));
 }
 
 constexpr MessageKind kind(Type<CommitLatency>) { return {45, "commit_latency", 3}; }

@@ -282,6 +282,7 @@ struct Reach {
   Epoch epoch{};
   std::optional<Settings> settings{};
   std::uint64_t survey{};  ///< numbers a question; the reply repeats it
+  bool ring_pending{};     ///< the sender is proposing a next ring, or has accepted one
   friend bool operator==(const Reach&, const Reach&) = default;
 };
 /// The sender's recent commit latency (node/slow_disks.hpp).

@@ -3,6 +3,7 @@
 
 #include "histories/exclusion_scene.hpp"
 #include "histories/histories.hpp"
+#include "sim/keys.hpp"
 #include "sim/mutants.hpp"
 
 using namespace starling;

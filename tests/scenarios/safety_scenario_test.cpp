@@ -177,7 +177,7 @@ TEST_CASE("can-stop: no stop is safe while a fence may still be decided") {
   site.world.ask(0, port::RepairNowRequest{.reclaim = true});
   site.world.host(4).start();
   REQUIRE(site.becomes_ready(4));
-  CHECK(site.can_stop(1, {2}).contains("about to exclude"));
+  CHECK(site.can_stop(1, {2}).contains("new ring"));
 }
 
 TEST_CASE("can-stop: with two replicas or w = all no stop is safe, unless an outage is allowed") {

@@ -25,10 +25,8 @@ class Stop {
     if (!cluster_.book.conflicts().empty()) return "the members have different rings: see 'kvcli status'";
     for (const ring::Member& member : cluster_.ring().members())
       if (const auto* report = cluster_.reaches.report_of(member.id, now_);
-          report && report->epoch > cluster_.book.epoch())
-        return "the ring has just changed: ask again";
-    for (const auto& [node, limitation] : after_.limited)
-      if (limitation == Exclusions::fencing) return name_of(cluster_.membership, node) + " " + limitation;
+          report && (report->ring_pending || report->epoch > cluster_.book.epoch()))
+        return "the members are deciding on a new ring: ask again";
     return {};
   }
 
@@ -129,8 +127,8 @@ port::ClientReply judge_stop(const Cluster& cluster, const port::CanStopRequest&
 
   const Stop stop(cluster, nodes, now);
   const auto checks = request.allow_outage
-                          ? std::vector{&Stop::check_ring, &Stop::check_others}
-                          : std::vector{&Stop::check_ring, &Stop::check_majorities, &Stop::check_connections,
+                          ? std::vector{&Stop::check_others, &Stop::check_ring}
+                          : std::vector{&Stop::check_majorities, &Stop::check_connections, &Stop::check_ring,
                                         &Stop::check_levels, &Stop::check_later_rings};
   for (const auto check : checks)
     if (std::string reason = (stop.*check)(); !reason.empty()) return port::CanStopReply{std::move(reason)};

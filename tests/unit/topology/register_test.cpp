@@ -59,6 +59,22 @@ TEST_CASE("a promise with a ring that may not follow is passed over") {
   CHECK(assembly.ring(0).members().front().weight == 5);
 }
 
+TEST_CASE("an accepted ring is pending until the next epoch, and its acceptor can propose it") {
+  Assembly assembly(2);
+  const ring::Ring next = successor(assembly.ring(0), 5);
+  topology::Register votes(NodeId{1}, Random(1));
+  port::Outbox out;
+  votes.on_ring(assembly.ring(0));
+  votes.finish_pending({}, out);
+  CHECK_FALSE(votes.is_pending());
+  votes.on_message(NodeId{2}, wire::PaxosAccept{Epoch{2}, by_two, encode(next)}, {}, out);
+  CHECK(votes.is_pending());
+  votes.finish_pending({}, out);
+  CHECK(votes.proposing());
+  votes.on_ring(next);
+  CHECK_FALSE(votes.is_pending());
+}
+
 TEST_CASE("a node without a ring says nothing") {
   topology::Register lonely(NodeId{1}, Random(1));
   port::Outbox out;
