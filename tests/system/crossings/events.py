@@ -476,10 +476,10 @@ def expiry_in_outage(column: Column) -> Cluster:
     node = cluster.members[2]
     node.kill()
     cluster.await_contact()
+    cluster.write()  # first, because its sloppy writes need hints, which the sessions use up
     for number in range(sessions):
         cluster.call("kv.put", str(number), "session", {"bucket": BALLAST, "ttl_ms": 1})
     cluster.call("atomic.put", "lease", "holder", {"bucket": BALLAST, "ttl_ms": 1})
-    cluster.write()
 
     def is_shown() -> bool:
         found = garbage_of(cluster)
