@@ -33,6 +33,8 @@ std::string sentence_of(const port::Notice& notice) {
     case NoticeKind::leaving:
     case NoticeKind::ring_adopted:
     case NoticeKind::recovered:
+    case NoticeKind::member_excluded:
+    case NoticeKind::resynced:
     case NoticeKind::rings_conflict:
     case NoticeKind::lineage_refused: return fmt::format("{} {}", who, notice.detail);
     case NoticeKind::message_malformed:

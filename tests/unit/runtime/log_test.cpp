@@ -27,6 +27,7 @@ TEST_CASE("a line is a sentence with the node that it is about, which is called 
   };
   CHECK(line(member_died, other, "node 'db-2' (10.0.0.2:4702) is down") == "node 'db-2' (10.0.0.2:4702) is down");
   CHECK(line(node_ready, {}, "serves cluster 0011223344556677") == "this node serves cluster 0011223344556677");
+  CHECK(line(member_excluded, other, "is excluded") == "node 'db-2' is excluded");
   CHECK(line(lineage_refused, other, "goes by another ring") == "node 'db-2' goes by another ring");
   CHECK(line(message_malformed, other, "the key is empty") ==
         "node 'db-2' sent an invalid message, which was dropped: the key is empty");
