@@ -53,10 +53,14 @@ class Injector:
 
     def __enter__(self) -> None:
         self.fired, self.visits = False, collections.Counter()
+        # CPython 3.11 may collect garbage just before it calls the trace function. If the action then raises in a
+        # finalizer, it frees that function and still calls it.
+        gc.disable()
         sys.settrace(self.trace)
 
     def __exit__(self, kind: Any, *_: object) -> bool:
         sys.settrace(None)
+        gc.enable()
         self.raised = kind in (Interrupt, asyncio.CancelledError)
         return self.raised
 
