@@ -21,6 +21,9 @@ namespace starling::coordinator {
 
 namespace {
 
+/// How long a done write waits for further replicas to confirm that its siblings have expired.
+constexpr Duration confirmation_timeout = 100ms;
+
 /// Returns false during a rolling upgrade: an older replica recognises a retry only by the id as the client sent it.
 bool all_bind_requests(const ReplicaSet& replicas, const Step& step) {
   for (std::uint32_t place = 0; place < replicas.size(); ++place) {
@@ -118,6 +121,8 @@ Progress PutRequest::on_storage(Result<storage::Answer>&& answer, Step& step) {
   committed_ = true;
   siblings_ = put->siblings;
   if (write_.repeat) siblings_ = 1;  // as after the attempt that took effect
+  expired_.set_count(write_.repeat ? 0 : put->expired);
+  if (put->complete) expired_.confirm(step.self);
   if (!put->dropped) dot_ = put->dot;
   for (const NodeId early : acked_) record_ack(early, step);
   context_ = std::move(put->context);
@@ -208,6 +213,7 @@ void PutRequest::enlist_stand_ins(Step& step) {
 }
 
 Progress PutRequest::on_message(NodeId from, const wire::MergeReply& reply, Step& step) {
+  if (reply.confirms_deadlines) expired_.confirm(from);
   const bool behind_or_ahead = reply.error && reply.error->code == ErrorCode::stale_ring;
   if (!behind_or_ahead || answered_ || !sent_) return on_vote(from, !reply.error, step);
   rings_differ_ = true;
@@ -241,8 +247,8 @@ Progress PutRequest::on_ring(Step& step) {
 }
 
 Progress PutRequest::on_late(Step& step) {
-  if (!committed_ || !rings_differ_ || answered_) return Progress::waiting;
-  replicate_anew(step);
+  if (!committed_ || answered_) return Progress::waiting;
+  if (rings_differ_) replicate_anew(step);
   return conclude(step);
 }
 
@@ -290,17 +296,7 @@ void PutRequest::answer_when_decided(Step& step) {
     answer(requester_, {.context = std::move(write_.context)}, step.out);  // like a delete with nothing to do
     answered_ = true;
   } else if (acks.won_with(kept_places()) || one_fewer) {
-    // With siblings that the client has not read the context would cover them, and its next put erase them.
-    const bool keeps_others = (write_.flags & causal::touch_flag) != 0 || !dot_;
-    const bool all_read =
-        (siblings_ == (write_.tombstone ? 0 : 1) && !keeps_others) || planted(Bug::context_over_unread);
-    answer(requester_,
-           {.siblings = siblings_,
-            .context = all_read ? causal::seal_context(step.signing_secret(), write_.key.token, context_) : Bytes{},
-            .acked = holders(),
-            .stand_ins = stand_ins_ ? stand_ins_->keepers() : std::vector<NodeId>{}},
-           step.out);
-    answered_ = true;
+    answer_done(step);
   } else if (acks.lost_with(hopeful_places())) {
     leave_in_doubt(requester_,
                    fmt::format("{} nodes have the write, {} are required; the others failed or are down",
@@ -308,6 +304,25 @@ void PutRequest::answer_when_decided(Step& step) {
                    holders(), step.out);
     answered_ = true;
   }
+}
+
+void PutRequest::answer_done(Step& step) {
+  const std::uint32_t unconfirmed = expired_.unconfirmed(step.view.ring.preference_list(write_.partition));
+  if (unconfirmed > 0 && !set_->acks.all_voted()) {
+    if (!answer_by_) answer_by_ = step.view.now + std::min(confirmation_timeout, step.ttl() / 2);
+    if (step.view.now < *answer_by_) return step.wake_after(*answer_by_ - step.view.now);
+  }
+  siblings_ += unconfirmed;
+  // With siblings that the client has not read the context would cover them, and its next put erase them.
+  const bool keeps_others = (write_.flags & causal::touch_flag) != 0 || !dot_;
+  const bool all_read = (siblings_ == (write_.tombstone ? 0 : 1) && !keeps_others) || planted(Bug::context_over_unread);
+  answer(requester_,
+         {.siblings = siblings_,
+          .context = all_read ? causal::seal_context(step.signing_secret(), write_.key.token, context_) : Bytes{},
+          .acked = holders(),
+          .stand_ins = stand_ins_ ? stand_ins_->keepers() : std::vector<NodeId>{}},
+         step.out);
+  answered_ = true;
 }
 
 std::uint32_t PutRequest::kept_places() const {

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "coordinator/expired_siblings.hpp"
 #include "coordinator/stand_ins.hpp"
 #include "coordinator/write.hpp"
 #include "coordinator/write_set.hpp"
@@ -49,6 +50,7 @@ class PutRequest {
   Progress on_vote(NodeId voter, bool yes, Step& step);
   Progress conclude(Step& step);
   void answer_when_decided(Step& step);
+  void answer_done(Step& step);
   std::vector<NodeId> unreachable(const Step& step) const;
   void hint_those_without(Step& step);
   std::uint32_t kept_places() const;
@@ -70,6 +72,8 @@ class PutRequest {
   bool committed_{};
   bool answered_{};
   std::uint32_t siblings_{};
+  ExpiredSiblings expired_;
+  std::optional<Instant> answer_by_;  ///< while a done write waits for `expired_` to be confirmed
   std::optional<causal::Dot> dot_;  ///< once committed, if the replicated state has it
   causal::VersionVector context_;  ///< of the result
 };

@@ -47,8 +47,7 @@ wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer>&& 
 
 wire::MergeReply merge_reply(wire::RequestId request, Result<storage::Answer>&& answer) {
   if (!answer) return {.request = request, .error = std::move(answer.error())};
-  expect<storage::MergeAnswer>(*answer);
-  return {.request = request};
+  return {.request = request, .confirms_deadlines = expect<storage::MergeAnswer>(*answer).confirms_deadlines};
 }
 
 wire::MergeReply payload_reply(wire::RequestId request, Result<storage::Answer>&& answer) {

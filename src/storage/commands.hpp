@@ -72,6 +72,8 @@ struct PutAnswer {
   std::vector<KeptHint> hints;    ///< one for each of `hinted`
   bool dropped{};                 ///< it repeats a replaced write, so `object` lacks `dot`
   causal::Dot record{};           ///< of the retry record, if one was added
+  std::uint32_t expired{};        ///< further values, whose deadlines have passed here
+  bool complete{};                ///< this replica has lost no writes of the partition
 };
 /// May come before the answer to a put, with the same ticket: the put is written, and its sync is under way.
 struct UnsyncedPut {
@@ -97,6 +99,7 @@ struct MergeAnswer {
   bool row_lost{};      ///< the sender has lost the row (causal/lost_row.hpp); `to_show` is ours, unchanged
   bool row_restored{};  ///< we had lost it
   bool sole{};          ///< the object had one sibling, which is now the only one of the row
+  bool confirms_deadlines{};  ///< this replica is complete, and has no touch that the sender lacks
 };
 
 /// Reads rows of one partition in (token, key) order, tombstone-only ones included (a reader that

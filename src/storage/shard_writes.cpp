@@ -36,6 +36,12 @@ bool has_stray(const causal::Object& joined, const causal::VersionVector& seen_b
          });
 }
 
+bool has_unseen_touch(const causal::Object& stored, const causal::VersionVector& seen_by_sender) {
+  return std::ranges::any_of(stored.siblings, [&](const auto& sibling) {
+    return causal::is_touch(sibling) && !seen_by_sender.covers(sibling.dot);
+  });
+}
+
 bool needs_record(const Put& put, const causal::Object& object) {
   return put.recorded && names_single_write(put.sibling.request) &&
          !causal::has_retry_record(object, put.sibling.request) && !planted(Bug::retry_not_recorded);
@@ -121,7 +127,9 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
                    .context = outcome.filled.context,
                    .object = causal::encode(outcome.filled),
                    .dropped = outcome.filled.find(outcome.dot) == nullptr,
-                   .record = outcome.record};
+                   .record = outcome.record,
+                   .complete = !unread_.contains(put.partition)};
+  answer.expired = live_siblings(outcome.filled, outcome.dot, 0) - answer.siblings;
   for (const NodeId target : put.hinted) {
     const auto kept = keep_hint({target, put.key, put.partition});
     if (!kept) return std::unexpected(kept.error());
@@ -218,11 +226,13 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   replaced_.look_at(slot(partition).life, key, stored, object);
   const auto seen_by_sender = incoming == Incoming::hinted ? object.context : causal::VersionVector();
   const causal::Dot only = object.siblings.size() == 1 ? object.siblings.front().dot : causal::Dot();
+  const bool confirms_deadlines = !unread_.contains(partition) && !has_unseen_touch(stored, object.context);
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
   // An empty join says nothing about replaced writes: we may have lost the row.
   const bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);
   MergeAnswer answer{.changed = outcome.changed || dropped,
-                     .sole = outcome.filled.siblings.size() == 1 && outcome.filled.siblings.front().dot == only};
+                     .sole = outcome.filled.siblings.size() == 1 && outcome.filled.siblings.front().dot == only,
+                     .confirms_deadlines = confirms_deadlines};
   if (dropped || (incoming == Incoming::hinted && has_stray(outcome.filled, seen_by_sender)))
     answer.to_show = Merge{.partition = partition,
                            .key = key,

@@ -73,7 +73,7 @@ auto fields(Of<MergeRequest> auto& m) {
   return list(m.request, m.epoch, m.partition, m.key, m.object, m.ttl, m.background, since(3, m.authoritative));
 }
 constexpr MessageKind kind(Type<MergeReply>) { return {3, "merge_reply"}; }
-auto fields(Of<MergeReply> auto& m) { return std::tie(m.request, m.error); }
+auto fields(Of<MergeReply> auto& m) { return list(m.request, m.error, since(5, m.confirms_deadlines)); }
 constexpr MessageKind kind(Type<StandInRequest>) { return {31, "stand_in_request"}; }
 auto fields(Of<StandInRequest> auto& m) {
   return std::tie(m.request, m.epoch, m.partition, m.key, m.object, m.target, m.ttl);

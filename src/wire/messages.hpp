@@ -71,6 +71,7 @@ struct MergeRequest {
 struct MergeReply {
   RequestId request;
   std::optional<Error> error;
+  bool confirms_deadlines{};  ///< as in storage::MergeAnswer
   friend bool operator==(const MergeReply&, const MergeReply&) = default;
 };
 

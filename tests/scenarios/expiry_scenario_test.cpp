@@ -115,6 +115,23 @@ TEST_CASE("expired siblings do not count against the limit, and go without their
   CHECK(scene.read(1).ttls_ms.at(0) == 0);
 }
 
+TEST_CASE("the context of a put covers an expired sibling, but not one whose touch the coordinator has missed") {
+  for (const QuorumLevel w : {one_replica, QuorumLevel{}})
+    for (const bool touched : {false, true}) {
+      ExpiryScene scene;
+      scene.write(0, {.value = "session", .w = all_replicas, .ttl_ms = 2000});
+      scene.world.host(0).kill();
+      if (touched) REQUIRE(scene.touch(1, 0));
+      scene.world.host(1).kill();  // with its hint
+      scene.world.run_for(2100ms);
+      scene.start(0);
+      const port::PutReply reply = scene.write(0, {.value = "first", .w = w});
+      CHECK(reply.siblings == (touched ? 2 : 1));
+      scene.write(0, {.value = "second", .context = reply.context});
+      CHECK(scene.values(0) == (touched ? Values{"session", "first", "second"} : Values{"second"}));
+    }
+}
+
 TEST_CASE("a retry keeps the deadline, but an id that is reused after the expiry writes again") {
   ExpiryScene scene;
   const port::PutRequest put{.value = "v", .request_id = 1, .ttl_ms = 1000};
