@@ -29,6 +29,10 @@ Progress ForwardedWrite::begin(Step& step) {
   // Who may stand in, the replica decides; without any replica there is nobody to issue the write's dot.
   auto enough = set ? enough_reachable(set->replicas, write_.sloppy ? Quorum(set->replicas.size(), 1) : set->acks, step)
                     : std::unexpected(set.error());
+  if (!enough && awaits_joiner(write_.partition, step)) {
+    step.wake_after(step.config.ring_retry);
+    return Progress::waiting;
+  }
   if (!enough) {
     refuse(client_, std::move(enough.error()), step.out);
     return Progress::finished;
@@ -121,8 +125,7 @@ Progress ForwardedWrite::on_peer_lost(NodeId peer, Step& step) {
 }
 
 void ForwardedWrite::on_deadline(Step& step) {
-  if (!target_)
-    return refuse(client_, {ErrorCode::timed_out, "the nodes are just learning of a new ring; try again"}, step.out);
+  if (!target_) return refuse(client_, ring_unsettled(), step.out);
   leave_in_doubt(client_, "the coordinating replica has not answered in time", {}, step.out);
 }
 

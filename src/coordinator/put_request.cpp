@@ -69,6 +69,11 @@ Progress PutRequest::begin(Step& step) {
   if (write_.sloppy) stand_ins_.emplace(ring::stand_ins_of(step.view.ring, write_.partition));
   auto possible = choose_replicas(step);
   if (possible) possible = enough(step);
+  if (!possible && awaits_joiner(write_.partition, step)) {
+    set_.reset();
+    step.wake_after(step.config.ring_retry);
+    return Progress::waiting;
+  }
   if (!possible) {
     refuse(requester_, std::move(possible.error()), step.out);
     return Progress::finished;
@@ -176,6 +181,8 @@ void PutRequest::replicate(Step& step) {
       set_->acks.yes(place);
     } else if (node == step.self) {
       if (committed_) step.out.store(step.ticket(), storage::Merge{write_.partition, write_.key, object_});
+    } else if (!step.reachable(node) && awaits_joiner(write_.partition, step) && !enough(step)) {
+      retry_soon(step);
     } else if (!step.reachable(node) || object_.size() > wire::object_bytes_max) {
       set_->acks.no(place);  // what is too large for a message goes by a hint, in parts
     } else {
@@ -214,11 +221,19 @@ void PutRequest::enlist_stand_ins(Step& step) {
 
 Progress PutRequest::on_message(NodeId from, const wire::MergeReply& reply, Step& step) {
   if (reply.confirms_deadlines) expired_.confirm(from);
-  const bool behind_or_ahead = reply.error && reply.error->code == ErrorCode::stale_ring;
+  // A joiner is not ready until it has saved its first ring.
+  const bool behind_or_ahead =
+      reply.error &&
+      (reply.error->code == ErrorCode::stale_ring ||
+       (reply.error->code == ErrorCode::not_ready && step.view.ring.newcomer(write_.partition) == from));
   if (!behind_or_ahead || answered_ || !sent_) return on_vote(from, !reply.error, step);
+  retry_soon(step);
+  return Progress::waiting;
+}
+
+void PutRequest::retry_soon(Step& step) {
   rings_differ_ = true;
   step.wake_after(step.config.ring_retry);
-  return Progress::waiting;
 }
 
 Progress PutRequest::on_peer_lost(NodeId peer, Step& step) { return on_vote(peer, false, step); }
@@ -247,12 +262,18 @@ Progress PutRequest::on_ring(Step& step) {
 }
 
 Progress PutRequest::on_late(Step& step) {
+  if (!set_) {  // it has waited for a joiner
+    if (step.view.ring.owns(step.self, write_.partition)) return begin(step);
+    refuse(requester_, ring_unsettled(), step.out);
+    return Progress::finished;
+  }
   if (!committed_ || answered_) return Progress::waiting;
   if (rings_differ_) replicate_anew(step);
   return conclude(step);
 }
 
 void PutRequest::on_deadline(Step& step) {
+  if (!set_) return refuse(requester_, ring_unsettled(), step.out);
   if (!answered_)
     leave_in_doubt(requester_,
                    committed_

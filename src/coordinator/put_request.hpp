@@ -44,6 +44,7 @@ class PutRequest {
   Progress on_merged(bool merged, Step& step);
   void replicate_anew(Step& step);
   void replicate(Step& step);
+  void retry_soon(Step& step);
   void forget_acks_of_former_owners(Epoch before);
   void enlist_stand_ins(Step& step);
   void record_ack(NodeId replica, Step& step) const;

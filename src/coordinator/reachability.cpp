@@ -20,4 +20,11 @@ Result<void> enough_reachable(const ReplicaSet& replicas, const Quorum& quorum, 
                           Quorum::count(list->voters), Quorum::count(list->voters & reachable)));
 }
 
+bool awaits_joiner(PartitionId partition, const Step& step) {
+  const auto joiner = step.view.ring.newcomer(partition);
+  return joiner && *joiner != step.self && !step.view.peers.known(*joiner);
+}
+
+Error ring_unsettled() { return {ErrorCode::timed_out, "the nodes are just learning of a new ring; try again"}; }
+
 }  // namespace starling::coordinator

@@ -78,6 +78,7 @@ class Membership final : public port::Peers {
 
   bool reachable(NodeId node) const override;
   bool suspected(NodeId node) const override;
+  bool known(NodeId node) const override { return find(node) != nullptr; }
   wire::Version speaks(NodeId node) const override;
   const FlapDetector& breaks() const { return breaks_; }
   const Strangers& strangers() const { return strangers_; }

@@ -22,6 +22,8 @@ class Peers {
   /// Reachable, but it did not answer a probe, and whether it is gone is being found out: better to ask another first,
   /// and no ground to decide who is a member.
   virtual bool suspected(NodeId) const { return false; }
+  /// False for a member that the ring names, and gossip not yet. It is unreachable, but probably runs.
+  virtual bool known(NodeId) const { return true; }
   /// The newest version of the peer protocol that it is known to speak.
   virtual wire::Version speaks(NodeId) const { return wire::newest_version; }
 };

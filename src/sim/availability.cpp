@@ -117,19 +117,6 @@ class Replicas {
   Instant began_;
 };
 
-/// A node that is no replica forwards a write to one, whose ring may be newer and need a joiner that does not serve
-/// yet.
-bool lacks_quorum_where_forwarded(const Conditions& conditions, const Attempt& attempt, Token token, Op::Strength w) {
-  const ring::Ring& ring = *conditions.ring_of(attempt.host);
-  const PartitionId partition = ring.partition_of(token);
-  if (Replicas(conditions, attempt, ring, partition).include_asked()) return false;
-  return std::ranges::any_of(ring.preference_list(partition), [&](NodeId node) {
-    const auto host = conditions.host_of(node);
-    const ring::Ring* newer = host ? conditions.ring_of(*host) : nullptr;
-    return newer && newer->epoch() > ring.epoch() && !Replicas(conditions, attempt, *newer, partition).can_write(w);
-  });
-}
-
 }  // namespace
 
 std::optional<Exemption> Availability::find_obstacle(const Needs& needs, const Attempt& attempt,
@@ -164,8 +151,6 @@ std::optional<Exemption> Availability::excuse_failure(Needs needs, const std::ve
   if (attempt.error == ErrorCode::too_many_siblings) return Exemption::sibling_limit;
   if (attempt.error == ErrorCode::not_ready && has_left(conditions_, *conditions_.ring_of(attempt.host), attempt.host))
     return Exemption::node_impaired;
-  if (needs.write && needs.token && lacks_quorum_where_forwarded(conditions_, attempt, *needs.token, *needs.write))
-    return Exemption::no_quorum;
   const bool lacks_time = attempt.words.contains(unknown_time().message);
   if (lacks_time || attempt.words.contains(atomic::clocks_differ_message)) {
     if (conditions_.lacks_clocks(attempt.began)) return Exemption::unknown_time;

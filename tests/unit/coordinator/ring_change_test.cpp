@@ -63,6 +63,43 @@ TEST_CASE("a write of a partition that moves goes to both lists, and needs a maj
   }
 }
 
+TEST_CASE("a write that needs a joiner waits until gossip knows it, and until it has its ring") {
+  World world;
+  world.down = {second};
+  world.unknown = stranger;
+  SUBCASE("the join has begun before the write") {
+    world.ring = moving();
+    world.put("k", "v");
+    world.unknown = {};
+    world.pass(25ms);
+    world.storage_answers(committed_here());
+  }
+  SUBCASE("it begins before the commit") {
+    world.put("k", "v");
+    go_by(world, moving());
+    world.storage_answers(committed_here());
+    world.unknown = {};
+    world.messages.clear();
+    world.pass(25ms);
+  }
+  world.reply(third, ack(world, third));
+  world.reply(stranger, wire::MergeReply{ack(world, stranger).request, Error{ErrorCode::not_ready, ""}});
+  world.messages.clear();
+  world.pass(25ms);
+  world.reply(stranger, ack(world, stranger));
+  CHECK(world.answer<port::PutReply>().siblings == 1);
+}
+
+TEST_CASE("a write whose joiner never appears is refused, not in doubt") {
+  World world;
+  world.ring = moving();
+  world.down = {second};
+  world.unknown = stranger;
+  world.put("k", "v");
+  world.pass(1min);
+  CHECK(world.failure() == ErrorCode::timed_out);
+}
+
 TEST_CASE("a read of a partition that moves asks the old list, and in the second stage the new one") {
   World world;
   world.ring = moving();

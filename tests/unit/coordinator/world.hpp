@@ -61,7 +61,8 @@ class World : public port::Peers {
   explicit World(std::vector<NodeId> replicas = {us, second, third}, Config config = {})
       : ring(ring_of(std::move(replicas))), coordinator(config, us, secret, Random(1)) {}
 
-  bool reachable(NodeId node) const override { return !down.contains(node); }
+  bool reachable(NodeId node) const override { return !down.contains(node) && known(node); }
+  bool known(NodeId node) const override { return node != unknown; }
   bool suspected(NodeId node) const override { return late.contains(node); }
   wire::Version speaks(NodeId) const override { return peer_version; }
   View view() const {
@@ -180,6 +181,7 @@ class World : public port::Peers {
   port::PeerRead peer_read;
   wire::Version peer_version = wire::newest_version;
   std::set<NodeId> down;
+  NodeId unknown;
   std::set<NodeId> late;  ///< they did not answer a probe
   std::vector<std::pair<NodeId, wire::Message>> messages;
   std::vector<port::Store> stored;
