@@ -114,7 +114,8 @@ void Exclusions::poll(Cluster& cluster, Instant now, port::Outbox& out) {
 
 bool Exclusions::should_fence(const Cluster& cluster, NodeId node, Instant now) const {
   if (cluster.membership.reachable(node)) return false;
-  if (ordered_until_.contains(node)) return true;
+  // A restored node may not have heard of a healthy member yet, and a fence would stop that member's reads.
+  if (ordered_until_.contains(node) && cluster.membership.known(node)) return true;
   // A member that others still reach would lift its fence again and again.
   const wire::MemberUpdate* known = cluster.membership.find(node);
   if (known != nullptr && known->state == wire::MemberState::alive) return false;

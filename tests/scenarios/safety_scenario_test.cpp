@@ -169,6 +169,36 @@ TEST_CASE("a snapshot does not wait for members that have been replaced since") 
   CHECK(site.becomes_ready(0));
 }
 
+TEST_CASE("a snapshot neither fences nor duplicates a member that it knows only from the ring") {
+  for (HostIndex index = 0; index < 3; ++index)
+    for (const bool emptied : {false, true}) {
+      Site site(5, Scene::small_node(), 1);
+      Host& restored = site.world.host(index);
+      const auto snapshot = restored.disk().copy();
+      site.world.put_to_use(5);
+      site.start_empty(5);
+      site.await_lists(3, 6);
+      if (emptied) site.world.host(5).kill();
+      site.world.run_for(30s);  // until gossip no longer spreads the news
+      const Epoch epoch = ring_at(site.world, index)->epoch();
+      restored.kill();
+      restored.disk().announce_restores();
+      restored.disk().restore(snapshot);
+      restored.start();
+      REQUIRE(site.world.run_until([&] { return ring_at(site.world, 4)->epoch() > epoch; }, 10s));
+      if (emptied) {
+        site.start_empty(5);
+        site.world.run_for(10s);
+        CHECK(ring_at(site.world, 4)->members().size() == 6);
+        CHECK(site.becomes_ready(5));
+      } else {
+        site.world.ask(index, port::RepairNowRequest{.reclaim = true});
+        site.world.run_for(10s);
+        CHECK(ring_at(site.world, 4)->epoch().value == epoch.value + 1);  // only the readmission
+      }
+    }
+}
+
 TEST_CASE("can-stop: no stop is safe while a fence may still be decided") {
   Site site(5, with_replicas(5));
   site.world.host(4).kill();

@@ -66,6 +66,22 @@ std::optional<port::Problem> obstacle_to(const Cluster& cluster, const wire::Joi
               remedy);
 }
 
+/// Returns an absent member whose name this node has yet to hear, as after the restore of an old snapshot.
+std::optional<NodeId> nameless_member(const Cluster& cluster) {
+  for (const ring::Member& member : cluster.ring().members()) {
+    if (member.standing == ring::Standing::joining || cluster.membership.reachable(member.id)) continue;
+    const wire::MemberUpdate* known = cluster.membership.find(member.id);
+    if (known == nullptr || known->name.empty()) return member.id;
+  }
+  return std::nullopt;
+}
+
+port::Problem possible_takeover(const wire::JoinAsk& ask, NodeId member) {
+  return {fmt::format("node '{}' waits to join, because it may be member {} with an empty data directory", ask.name,
+                      to_string(member)),
+          "wait a few seconds; if this lasts, run 'kvcli cluster join' or 'kvcli cluster replace'"};
+}
+
 }  // namespace
 
 std::vector<Takeover> takeovers(const Cluster& cluster, Instant now) {
@@ -74,9 +90,11 @@ std::vector<Takeover> takeovers(const Cluster& cluster, Instant now) {
   for (const wire::JoinAsk& ask : cluster.joiners.waiting(cluster.ring(), now)) {
     const auto member = std::ranges::find_if(members, [&](const auto& one) { return succeeds(cluster, ask, one.id); });
     // Gossip knows only nodes that have been members.
-    if (member != members.end() && cluster.membership.find(ask.node) == nullptr &&
-        topology::may_join(ask, cluster.ring()))
+    if (cluster.membership.known(ask.node) || !topology::may_join(ask, cluster.ring())) continue;
+    if (member != members.end())
       found.push_back({ask, member->id, obstacle_to(cluster, ask, member->id, now)});
+    else if (const auto nameless = nameless_member(cluster))
+      found.push_back({ask, *nameless, possible_takeover(ask, *nameless)});
   }
   return found;
 }
