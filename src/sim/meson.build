@@ -22,7 +22,7 @@ sim_lib = static_library('sim',
   'agenda.cpp', 'archivist.cpp', 'apart.cpp', 'availability.cpp', 'clients.cpp', 'clock.cpp', 'conditions.cpp', 'directory.cpp', 'disk.cpp',
   'atomic_clients.cpp', 'atomic_workload.cpp', 'backup_client.cpp', 'connection.cpp', 'damage_faults.cpp', 'deliveries.cpp', 'expiry_clients.cpp', 'file_clients.cpp',
   'dump.cpp', 'fault.cpp', 'fault_kinds.cpp', 'faults.cpp', 'host.cpp',
-  'ledger.cpp', 'machine_faults.cpp', 'maintenance.cpp', 'moves.cpp', 'mutants.cpp', 'network.cpp', 'network_faults.cpp', 'orders.cpp',
+  'ledger.cpp', 'lost_votes.cpp', 'machine_faults.cpp', 'maintenance.cpp', 'moves.cpp', 'mutants.cpp', 'network.cpp', 'network_faults.cpp', 'orders.cpp',
   'recovery.cpp', 'redis_client.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'user_admins.cpp', 'workload.cpp', 'world.cpp',
   include_directories: sim_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
 sim = declare_dependency(link_with: [sim_lib, sim_check_lib, planted_core_lib], include_directories: sim_include,

@@ -19,6 +19,7 @@
 #include "sim/file_clients.hpp"
 #include "sim/keys.hpp"
 #include "sim/ledger.hpp"
+#include "sim/lost_votes.hpp"
 #include "sim/maintenance.hpp"
 #include "sim/moves.hpp"
 #include "sim/recovery.hpp"
@@ -38,6 +39,12 @@ Setting setting_of(const TrialConfig& config) {
   if (config.maintenance) setting.keep_to_majorities();
   setting.node.replicas = config.replicas;
   return setting;
+}
+
+void drop_since(Instant since, std::vector<Violation>& violations, const std::function<Instant(OpId)>& end_of) {
+  std::erase_if(violations, [&](const Violation& one) {
+    return std::ranges::any_of(one.ops, [&](OpId id) { return end_of(id) >= since; });
+  });
 }
 
 class Trial {
@@ -92,7 +99,8 @@ class Trial {
       Disk& disk = world_.host(host).disk();
       disk.on_committed = [this, host](const auto& command, const auto& answer) {
         ledger_.on_committed(command, answer);
-        note_second_ring(host);
+        if (!ledger_.violations().empty() && ledger_.violations().back().rule == "one ring")
+          lost_votes_.on_second_ring(host);
         moves_.on_committed(host, command, answer, world_.now());
         deliveries_.on_committed(host, command, answer, world_.now());
       };
@@ -197,7 +205,8 @@ class Trial {
       world_.agenda().at(instant, [this, &fault, act] {
         if (recovering_) return;
         poll();
-        note_rollback(fault);
+        if (fault.kind == FaultKind::clone || (fault.kind == FaultKind::restore && !setting_.announces_restores))
+          lost_votes_.on_copy(fault, result_.faults, atomics_);
         act(world_);
         conditions_.on_fault(fault.kind);
         poll();
@@ -267,19 +276,19 @@ class Trial {
            .at = end_.at,
            .clocks = conditions_.clocks()},
           of_history);
-    atomics_.check({conditions_.clocks(), rollbacks_});
+    atomics_.check({conditions_.clocks(), lost_votes_.atomic_keys()});
     std::vector<Violation> of_disks = ledger_.violations(), plain = of_history.take(), atomic = atomic_.take();
     std::vector<Violation> of_clients = plain_.take();
     std::vector<Violation>& all = result_.violations;
-    if (split_ && split_->unwitnessed && has_reported_two_rings()) {  // the cluster then waits for its operator
+    if (const auto split = lost_votes_.excused_split()) {  // the cluster then waits for its operator
       result_.coverage.excuse("one ring", Exemption::unnoticed_rollback);
       all.clear();  // of the recovery
       std::erase_if(of_disks, [](const Violation& one) { return one.rule == "one ring"; });
-      if (admins_.first_miss() >= split_->at)  // users are part of the ring
+      if (admins_.first_miss() >= *split)  // users are part of the ring
         std::erase_if(of_clients, [](const Violation& one) { return one.rule == "users kept"; });
-      drop_after_split(plain, [this](OpId id) { return history_.ops[id].ended; });
-      drop_after_split(of_clients, [this](OpId id) { return history_.ops[id].ended; });
-      drop_after_split(atomic, [this](OpId id) { return atomics_.history()[id].ended(); });
+      drop_since(*split, plain, [this](OpId id) { return history_.ops[id].ended; });
+      drop_since(*split, of_clients, [this](OpId id) { return history_.ops[id].ended; });
+      drop_since(*split, atomic, [this](OpId id) { return atomics_.history()[id].ended(); });
     }
     // The causes before the consequences.
     all.insert(all.begin(), plain.begin(), plain.end());
@@ -307,59 +316,6 @@ class Trial {
       result_.refused += op.outcome == Outcome::refused ? 1 : 0;
       result_.in_doubt += op.outcome == Outcome::in_doubt ? 1 : 0;
       result_.stood_in += op.stood_in ? 1 : 0;
-    }
-  }
-
-  /// Notes when a host saves the second ring of an epoch, and whether a node with the first could have prevented it.
-  void note_second_ring(HostIndex saver) {
-    if (split_ || ledger_.violations().empty() || ledger_.violations().back().rule != "one ring") return;
-    split_ = {world_.now(), votes_lost_};
-    const Instant since = world_.now() - Grace::settled;
-    const ring::Ring* before = moves_.ring_of(saver);
-    for (HostIndex host = 0; before != nullptr && host < world_.hosts(); ++host)
-      if (const ring::Ring* ring = moves_.ring_of(host);
-          host != forgetful_ && ring != nullptr && ring->epoch() > before->epoch() &&
-          conditions_.is(host, Conditions::Machine::serving, since) &&
-          conditions_.are(host, forgetful_, Conditions::Way::open, since))
-        split_->unwitnessed = false;
-  }
-
-  void drop_after_split(std::vector<Violation>& violations, const std::function<Instant(OpId)>& end_of) const {
-    std::erase_if(violations, [&](const Violation& one) {
-      return std::ranges::any_of(one.ops, [&](OpId id) { return end_of(id) >= split_->at; });
-    });
-  }
-
-  bool has_reported_two_rings() {
-    std::size_t reporters = 0;
-    for (HostIndex host = 0; host < world_.hosts(); ++host)
-      reporters += world_.host(host).noticed(port::NoticeKind::rings_conflict) > 0 ? 1 : 0;
-    return reporters >= 2;
-  }
-
-  /// Returns whether another fault may cut off or restart the nodes that would expose a rollback or a copy.
-  bool may_go_unnoticed(const Fault& copy) const {
-    return std::ranges::any_of(result_.faults, [&](const auto& entry) {
-      using enum FaultKind;
-      const Fault& other = entry.second;
-      const bool is_harmless = other.kind == duplication || other.kind == reordering || other.kind == drift ||
-                               other.kind == loss || other.kind == corruption || other.kind == abort_change;
-      return &other != &copy && !is_harmless && other.begins <= copy.ends + Grace::noticed &&
-             other.ends + Grace::settled >= copy.begins;
-    });
-  }
-
-  /// Notes the atomic keys whose votes a clone or an unannounced rollback may lose unnoticed.
-  void note_rollback(const Fault& fault) {
-    const bool is_clone = fault.kind == FaultKind::clone;
-    const bool loses_votes = is_clone || (fault.kind == FaultKind::restore && !setting_.announces_restores);
-    const ring::Ring* ring = moves_.ring_of(forgetful_);
-    if (!loses_votes || !ring || !may_go_unnoticed(fault)) return;
-    votes_lost_ = true;
-    for (std::size_t key = 0; key < AtomicWorkload::keys; ++key) {
-      if (!ring->owns(world_.host(forgetful_).id(), ring->partition_of(atomics_.token_of(key)))) continue;
-      Instant& since = rollbacks_.try_emplace(key, unbounded).first->second;
-      since = std::min(since, is_clone ? fault.begins : fault.ends);
     }
   }
 
@@ -393,13 +349,7 @@ class Trial {
   AtomicWorkload atomics_{world_, config_.seed, atomic_};
   Availability atomic_availability_{conditions_, atomic_};
   std::optional<Maintenance> maintenance_;
-  std::map<std::size_t, Instant> rollbacks_;
-  bool votes_lost_{};  ///< perhaps, to a rollback or copy that no node could detect
-  struct Split {
-    Instant at;
-    bool unwitnessed;
-  };
-  std::optional<Split> split_;
+  LostVotes lost_votes_{world_, conditions_, moves_, forgetful_};
   Dump end_;
   TrialResult result_;
   bool recovering_{};
