@@ -56,7 +56,7 @@ class Request {
 
   template <class Options>
   void add_all(const Options& options, const RequestTerms& terms) {
-    const auto add_member = [this](const protocol::Option& option, const auto& member) { add(option, member); };
+    const auto add_member = [this](const protocol::Option& option, const auto& member) { this->add(option, member); };
     for_each_option(options, add_member);
     add(protocol::timeout_ms, terms.timeout);
     add(protocol::request_id, terms.request_id);
