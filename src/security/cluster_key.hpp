@@ -15,6 +15,10 @@ namespace starling::security {
 inline constexpr std::string_view cluster_key_user = "cluster-key";
 /// The name in every node's client certificate, which clients send as SNI and verify.
 inline constexpr std::string_view cluster_host_name = "starling.cluster";
+/// The hosts in every such certificate.
+inline constexpr std::array<std::string_view, 4> standard_hosts{cluster_host_name, "localhost", "127.0.0.1", "::1"};
+/// The SNI for a certificate with all hosts that a node serves under its cluster key.
+inline constexpr std::string_view all_hosts_name = "hosts.starling.cluster";
 
 struct Authority;  // security/x509.hpp
 

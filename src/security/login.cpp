@@ -137,12 +137,16 @@ Result<Login> parse_login(std::string_view text) {
     if (entry && entries.insert(*entry).second) continue;
     if (text.contains("PRIVATE KEY-----"))
       return fail(ErrorCode::invalid, "holds a private key and is no login file; give a cluster key as --cluster-key");
-    if (entry) return fail(ErrorCode::malformed, "sets a key twice; keep one each of user, token and ca");
+    if (entry) return fail(ErrorCode::malformed, "sets a key twice; keep one of each");
     return fail(ErrorCode::malformed, "line " + std::to_string(reader.line()) +
                                           " is not of the form name = \"text\"; `kvcli user add` writes login files");
   }
-  Login login{entries["user"], entries["token"], entries["ca"], {}};
-  if (login.token.empty()) return fail(ErrorCode::invalid, "has no token; `kvcli user add` writes login files");
+  Login login{entries["user"], entries["token"], entries["ca"], {}, entries["certificate"], entries["private_key"]};
+  if (login.certificate.empty() != login.private_key.empty() ||
+      (login.certificate + login.private_key).contains("-----"))
+    return fail(ErrorCode::invalid, "must set certificate and private_key together, as the paths of PEM files");
+  if (login.token.empty() && login.certificate.empty())
+    return fail(ErrorCode::invalid, "has no token; `kvcli user add` writes login files");
   return login;
 }
 
@@ -157,8 +161,16 @@ Result<Login> read_login(const std::string& path) {
 }
 
 std::string format_login(const Login& login) {
-  return "# A Starling login. Keep it secret: the token is the password.\nuser = " + toml_string(login.user, false) +
-         "\ntoken = " + toml_string(login.token, false) + "\nca = " + toml_string(login.ca, true) + '\n';
+  std::string text = login.token.empty() ? "# A Starling login with a client certificate.\n"
+                                         : "# A Starling login. Keep it secret: the token is the password.\n";
+  const auto add = [&](std::string_view name, const std::string& value) {
+    if (!value.empty()) text.append(name).append(" = ").append(toml_string(value, false)).push_back('\n');
+  };
+  add("user", login.user);
+  add("token", login.token);
+  add("certificate", login.certificate);
+  add("private_key", login.private_key);
+  return text + "ca = " + toml_string(login.ca, true) + '\n';
 }
 
 Login login_from(const ClusterKeys& keys) {

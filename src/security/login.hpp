@@ -12,18 +12,20 @@ namespace starling::security {
 
 /// A client's credentials.
 struct Login {
-  std::string user;   ///< for people; nodes identify the user by the token
+  std::string user;   ///< for people; nodes identify the user by the token or the certificate
   std::string token;  ///< secret
   std::string ca;     ///< PEM certificates to trust; empty for the system's trust store
   /// In a login made from cluster keys: each key's token, by fingerprint.
   std::map<std::string, std::string, std::less<>> key_tokens;
+  /// The paths of a client certificate's PEM files, relative to the login file. Both or neither are set.
+  std::string certificate{}, private_key{};
 
   /// Returns the token for a node that proved the key `fingerprint` (TlsSession::fingerprint()).
   const std::string& token_for(std::string_view fingerprint) const;
   friend bool operator==(const Login&, const Login&) = default;
 };
 
-/// Parses a login file: TOML with the strings `user`, `token` and `ca`. Errors give a line number and quote no value.
+/// Parses a login file: TOML with the strings of Login. Errors give a line number and quote no value.
 Result<Login> parse_login(std::string_view text);
 /// Reads and parses a login file. Errors name the path.
 Result<Login> read_login(const std::string& path);

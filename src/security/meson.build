@@ -1,7 +1,7 @@
 # The part that the client library contains. It needs no libsodium.
 security_client_sources = files(
-  'cluster_key.cpp', 'file.cpp', 'login.cpp', 'openssl.cpp', 'pem.cpp', 'random.cpp', 'tls_context.cpp', 'tls_handshake.cpp',
-  'tls_session.cpp', 'x509.cpp')
+  'authorities.cpp', 'certificate_checks.cpp', 'client_certificate.cpp', 'cluster_key.cpp', 'file.cpp', 'hosts.cpp', 'login.cpp',
+  'openssl.cpp', 'pem.cpp', 'random.cpp', 'tls_context.cpp', 'tls_handshake.cpp', 'tls_session.cpp', 'x509.cpp')
 if programs
   security_lib = static_library('security', security_client_sources, 'gossip_cipher.cpp', 'gossip_key.cpp',
     include_directories: src_include, dependencies: [base, openssl, threads])

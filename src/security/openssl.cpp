@@ -18,11 +18,12 @@ constinit bool openssl_initialised = false;  ///< under the mutex
 
 }  // namespace
 
-OpenSslScope::OpenSslScope() {
+OpenSslScope::OpenSslScope(Errors errors) {
   if (scope_depth++ > 0) return;
   openssl_mutex.lock();
   // A client's thread may still be running when exit() is called, so OpenSSL must not free itself then.
   if (!openssl_initialised) openssl_initialised = OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr) == 1;
+  if (errors == Errors::clear) ERR_clear_error();
 }
 
 OpenSslScope::~OpenSslScope() {

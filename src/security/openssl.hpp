@@ -8,10 +8,13 @@ namespace starling::security {
 
 /// Must be held around every use of OpenSSL that may take one of its global locks: all but encrypting and decrypting
 /// records. fork() waits for it, so that a child inherits no held lock. Scopes may nest. The outermost one empties the
-/// thread's error queue when it ends.
+/// thread's error queue when it begins and ends.
 class OpenSslScope {
  public:
-  OpenSslScope();
+  /// `keep` leaves the queue as it is at the beginning, to explain a call that has just failed.
+  enum class Errors : bool { clear, keep };
+
+  explicit OpenSslScope(Errors errors = Errors::clear);
   ~OpenSslScope();
   OpenSslScope(const OpenSslScope&) = delete;
   OpenSslScope& operator=(const OpenSslScope&) = delete;

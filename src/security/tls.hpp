@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/bytes.hpp"
 #include "base/error.hpp"
@@ -21,7 +22,8 @@ constexpr bool starts_tls(char first_byte) { return first_byte == 0x16; }
 struct Identity;     // security/x509.hpp
 struct TlsSettings;  // security/tls_settings.hpp
 
-/// A certificate chain with its private key, supplied by the operator for the client ports. Copies are cheap.
+/// A certificate chain with its private key, supplied by the operator for the client ports or a login. Copies are
+/// cheap.
 class OperatorCertificate {
  public:
   /// Parses the PEM texts of both files, and fails unless the key belongs to the first certificate. An expired
@@ -32,6 +34,11 @@ class OperatorCertificate {
   std::chrono::sys_seconds expires() const;
   /// The first certificate's subject, for messages: "CN=kv.example.com".
   std::string subject() const;
+  bool lists(const std::string& host) const;
+  /// Fails with the reason if clients would refuse it from a server for its dates, purpose or chain.
+  Result<> check_serves(std::chrono::sys_seconds now) const;
+  /// Fails with the reason if it has lost something of `old`: one of `hosts`, all names, or the intermediates.
+  Result<> check_replaces(const OperatorCertificate& old, std::span<const std::string> hosts) const;
 
  private:
   friend class TlsContext;
@@ -46,12 +53,14 @@ class TlsContext {
  public:
   /// For both ends of a connection between nodes. Each end proves its node id under a key that the other has.
   static Result<TlsContext> for_peers(const ClusterKeys& keys, NodeId self);
-  /// For accepting clients. The certificate lists `cluster_host_name`, localhost, 127.0.0.1, ::1 and `hosts` (names or
-  /// numeric addresses, without ports; unusable ones are skipped). `own` is served unless SNI is `cluster_host_name`.
+  /// For accepting clients. The certificate lists `standard_hosts` and, of the well-formed `hosts`, the one that SNI
+  /// names or else all. `own` is served unless SNI is `cluster_host_name` or `all_hosts_name`. With `client_ca`, a PEM
+  /// text, clients are asked for a certificate, and may decline.
   static Result<TlsContext> for_client_port(const ClusterKeys& keys, std::span<const std::string> hosts,
-                                            const std::optional<OperatorCertificate>& own = {});
-  /// For connecting to a client port. Fails if `login.ca` is neither empty nor certificates.
-  static Result<TlsContext> for_client(const Login& login);
+                                            const std::optional<OperatorCertificate>& own = {},
+                                            const std::optional<std::string>& client_ca = {});
+  /// For connecting to a client port, with `own` if that asks. Fails if `login.ca` is neither empty nor certificates.
+  static Result<TlsContext> for_client(const Login& login, const std::optional<OperatorCertificate>& own = {});
 
  private:
   friend class TlsSession;
@@ -70,8 +79,9 @@ class TlsSession {
   /// Returns the accepting end. It allocates little until a whole ClientHello record has arrived.
   static TlsSession accept(const TlsContext& context);
   /// Returns the connecting end and appends its ClientHello to `ciphertext`. A client that trusts no cluster key needs
-  /// `hosts`: the first is the one dialled, and the certificate must list one of them.
-  static TlsSession connect(const TlsContext& context, Bytes& ciphertext, std::span<const std::string> hosts = {});
+  /// `hosts`: the first is the one dialled, and the certificate must list one of them. Others ask for `cluster_name`.
+  static TlsSession connect(const TlsContext& context, Bytes& ciphertext, std::span<const std::string> hosts = {},
+                            std::string_view cluster_name = cluster_host_name);
 
   TlsSession(TlsSession&&) noexcept;
   TlsSession& operator=(TlsSession&&) noexcept;
@@ -100,6 +110,11 @@ class TlsSession {
   /// Returns whether `keys` still hold every cluster key that this session has used, in either direction. Before
   /// established(), that is every key of its context.
   bool trusted_by(const ClusterKeys& keys) const;
+  /// Returns the user that a client's certificate proves, or "" if it sent none. Fails if the certificate is no login,
+  /// has expired since, or rests on an authority that `current` lacks. Needs established().
+  Result<std::string> certified_user(const TlsContext& current, std::chrono::sys_seconds now) const;
+  /// Returns the names and addresses in the other side's certificate.
+  std::vector<std::string> certified_hosts() const;
 
  private:
   struct State;

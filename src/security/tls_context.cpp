@@ -1,8 +1,8 @@
 #include <algorithm>
-#include <ctime>
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "security/hosts.hpp"
 #include "security/tls.hpp"
 #include "security/tls_settings.hpp"
 
@@ -50,17 +50,25 @@ bool trust(TlsSettings& settings, X509* authority) {
   return SSL_CTX_add1_to_CA_list(settings.context.get(), authority) == 1;
 }
 
-std::chrono::sys_seconds expiry_of(const X509& certificate) {
-  std::tm time{};
-  if (ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &time) != 1) return {};
-  return std::chrono::sys_seconds(std::chrono::seconds(timegm(&time)));
+/// Returns a client port's certificates. One name outside an authority's constraints invalidates a whole certificate,
+/// so each name has its own. The last lists all hosts, for clients without SNI.
+Result<std::vector<Identity>> issue_per_host(const Authority& authority, std::span<const std::string> hosts) {
+  std::vector<std::span<const std::string>> groups{hosts.first(0)};
+  for (const bool wildcard : {false, true})
+    for (const std::string& host : hosts)
+      if (host.contains('*') == wildcard && !is_ip_address(host)) groups.emplace_back(&host, 1);
+  if (!hosts.empty()) groups.push_back(hosts);
+  std::vector<Identity> identities;
+  for (const auto group : groups) {
+    Result<Identity> identity = issue_for_client_port(authority, group);
+    if (!identity) return std::unexpected(identity.error());
+    identities.push_back(*std::move(identity));
+  }
+  return identities;
 }
 
-/// Fails if a handshake could not use the identity, for example because its key is too short.
-Result<> check_usable(const Identity& identity) {
-  const auto settings = new_settings(Role::client_port);
-  if (!settings) return setup_failed();
-  SSL_CTX* const context = settings->context.get();
+/// Makes `context` present the identity. Fails if a handshake could not, for example because its key is too short.
+Result<> use_identity(SSL_CTX* context, const Identity& identity) {
   const auto add = [&](const CertificatePtr& next) { return SSL_CTX_add1_chain_cert(context, next.get()) == 1; };
   if (SSL_CTX_use_cert_and_key(context, identity.certificate.get(), identity.key.get(), nullptr, 1) != 1 ||
       !std::ranges::all_of(identity.intermediates, add))
@@ -83,16 +91,19 @@ Result<OperatorCertificate> OperatorCertificate::parse(std::string_view chain_pe
   identity.intermediates = std::move(chain->certificates);
   if (X509_check_private_key(identity.certificate.get(), identity.key.get()) != 1)
     return fail(ErrorCode::invalid,
-                "the private key does not belong to the first certificate; put the server's certificate before its "
+                "the private key does not belong to the first certificate; put the holder's certificate before its "
                 "issuers, and name its key");
-  if (Result<> usable = check_usable(identity); !usable) return std::unexpected(usable.error());
+  const auto trial = new_settings(Role::client_port);
+  if (!trial) return setup_failed();
+  if (Result<> usable = use_identity(trial->context.get(), identity); !usable) return std::unexpected(usable.error());
   return OperatorCertificate(std::make_shared<const Identity>(std::move(identity)));
 }
 
 std::chrono::sys_seconds OperatorCertificate::expires() const {
   const OpenSslScope scope;
-  std::chrono::sys_seconds earliest = expiry_of(*identity_->certificate);
-  for (const CertificatePtr& next : identity_->intermediates) earliest = std::min(earliest, expiry_of(*next));
+  std::chrono::sys_seconds earliest = time_in(X509_get0_notAfter(identity_->certificate.get()));
+  for (const CertificatePtr& next : identity_->intermediates)
+    earliest = std::min(earliest, time_in(X509_get0_notAfter(next.get())));
   return earliest;
 }
 
@@ -110,31 +121,35 @@ Result<TlsContext> TlsContext::for_peers(const ClusterKeys& keys, NodeId self) {
     if (!trust(*settings, key.authority().identity.certificate.get())) return setup_failed();
     Result<Identity> identity = issue_for_peer(key.authority(), self);
     if (!identity) return std::unexpected(identity.error());
-    settings->identities.push_back(*std::move(identity));
+    settings->identities.emplace_back().push_back(*std::move(identity));
   }
   return TlsContext(settings);
 }
 
 Result<TlsContext> TlsContext::for_client_port(const ClusterKeys& keys, std::span<const std::string> hosts,
-                                               const std::optional<OperatorCertificate>& own) {
+                                               const std::optional<OperatorCertificate>& own,
+                                               const std::optional<std::string>& client_ca) {
   ensure(!keys.empty(), "TLS needs a cluster key");
   const OpenSslScope scope;
   const auto settings = new_settings(Role::client_port);
   if (!settings) return setup_failed();
   for (const ClusterKey& key : keys) {
-    Result<Identity> identity = issue_for_client_port(key.authority(), hosts);
-    if (!identity) return std::unexpected(identity.error());
+    auto identities = issue_per_host(key.authority(), own ? hosts.first(0) : hosts);
+    if (!identities) return std::unexpected(identities.error());
     settings->fingerprints.push_back(key.fingerprint());
-    settings->identities.push_back(*std::move(identity));
+    settings->identities.push_back(*std::move(identities));
   }
+  if (client_ca)
+    if (Result<> asks = request_client_certificates(*settings, *client_ca); !asks) return std::unexpected(asks.error());
   if (own) settings->own = own->identity_;
   return TlsContext(settings);
 }
 
-Result<TlsContext> TlsContext::for_client(const Login& login) {
+Result<TlsContext> TlsContext::for_client(const Login& login, const std::optional<OperatorCertificate>& own) {
   const OpenSslScope scope;
   const auto settings = new_settings(Role::client);
   if (!settings) return setup_failed();
+  if (own && !use_identity(settings->context.get(), *own->identity_)) return setup_failed();
   if (login.ca.find_first_not_of(" \t\r\n") == std::string::npos) {
     if (SSL_CTX_set_default_verify_paths(settings->context.get()) != 1) return setup_failed();
     return TlsContext(settings);

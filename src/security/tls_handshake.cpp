@@ -10,8 +10,6 @@ namespace {
 
 using Role = TlsSettings::Role;
 
-Handshake& handshake_of(const SSL* ssl) { return *static_cast<Handshake*>(SSL_get_app_data(ssl)); }
-
 std::string joined(std::span<const std::string> words, std::string_view separator) {
   std::string text;
   for (const std::string& word : words) text.append(text.empty() ? "" : separator).append(word);
@@ -57,15 +55,6 @@ std::string explain_chain(const TlsSettings& settings, const X509* certificate, 
   return fact + "; check `ca` in the login file";
 }
 
-bool lists_host(X509* certificate, const std::string& host) {
-  constexpr unsigned flags = X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
-  // OpenSSL takes a leading dot for "any subdomain".
-  if (host.empty() || host.starts_with('.')) return false;
-  const int as_address = X509_check_ip_asc(certificate, host.c_str(), 0);
-  if (as_address >= 0) return as_address == 1;
-  return X509_check_host(certificate, host.data(), host.find_last_not_of('.') + 1, flags, nullptr) == 1;
-}
-
 /// Returns why a certificate from a trusted authority is not the expected one, or "".
 std::string check_subject(Handshake& handshake, X509* certificate) {
   const std::optional<NodeId> node = node_in(*certificate);
@@ -82,11 +71,18 @@ std::string check_subject(Handshake& handshake, X509* certificate) {
 
 }  // namespace
 
+Handshake& handshake_of(const SSL* ssl) { return *static_cast<Handshake*>(SSL_get_app_data(ssl)); }
+
+Handshake& handshake_of(const X509_STORE_CTX* store) {
+  return handshake_of(static_cast<const SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx())));
+}
+
 int choose_certificate(SSL* ssl, void*) {
   Handshake& handshake = handshake_of(ssl);
   const TlsSettings& settings = *handshake.settings;
-  const char* const wanted = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
-  if (settings.own && (wanted == nullptr || wanted != cluster_host_name)) return present(ssl, *settings.own);
+  const char* const server_name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+  const std::string wanted = server_name != nullptr ? server_name : "";
+  if (settings.own && wanted != cluster_host_name && wanted != all_hosts_name) return present(ssl, *settings.own);
   const std::vector<std::string> accepted = accepted_keys(ssl);
   auto chosen = std::ranges::find_first_of(settings.fingerprints, accepted);
   if (chosen == settings.fingerprints.end()) {
@@ -94,12 +90,13 @@ int choose_certificate(SSL* ssl, void*) {
     handshake.foreign = joined(std::span(accepted).first(std::min<std::size_t>(accepted.size(), 4)), " and ");
   }
   handshake.presented = *chosen;
-  return present(ssl, settings.identities[static_cast<std::size_t>(chosen - settings.fingerprints.begin())]);
+  const auto& identities = settings.identities[static_cast<std::size_t>(chosen - settings.fingerprints.begin())];
+  const auto is_wanted = [&](const Identity& identity) { return lists_host(identity.certificate.get(), wanted); };
+  return present(ssl, *std::find_if(identities.begin(), identities.end() - 1, is_wanted));
 }
 
 int verify_certificate(X509_STORE_CTX* store, void*) {
-  Handshake& handshake =
-      handshake_of(static_cast<const SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx())));
+  Handshake& handshake = handshake_of(store);
   X509* const certificate = X509_STORE_CTX_get0_cert(store);
   if (X509_verify_cert(store) != 1) {
     handshake.refusal = explain_chain(*handshake.settings, certificate, X509_STORE_CTX_get_error(store));
@@ -133,7 +130,7 @@ Error explain_failure(const Handshake& handshake) {
       return {ErrorCode::unauthenticated,
               "the other side has no certificate, and this is the port for peers; clients use listen.client"};
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-      return {ErrorCode::unauthenticated, "the other side demands a client certificate, which a login does not have"};
+      return {ErrorCode::unauthenticated, "the other side demands a client certificate, which the login does not have"};
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_VERSION_TOO_LOW:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:

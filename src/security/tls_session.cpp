@@ -1,4 +1,4 @@
-#include <openssl/x509v3.h>
+#include <openssl/err.h>
 
 #include <algorithm>
 #include <utility>
@@ -6,6 +6,7 @@
 #include "base/byte_order.hpp"
 #include "base/ensure.hpp"
 #include "base/release.hpp"
+#include "security/hosts.hpp"
 #include "security/tls.hpp"
 #include "security/tls_settings.hpp"
 
@@ -78,6 +79,7 @@ struct TlsSession::State {
   std::uint64_t sent_under_key{};
   std::optional<Error> error;
   bool accepting{};
+  bool in_application{};  ///< other code may use OpenSSL on this thread
   bool heard{};
   bool established{};
   bool ended{};
@@ -140,6 +142,7 @@ Result<> TlsSession::State::advance_handshake() {
 }
 
 Result<> TlsSession::State::decrypt(Bytes& plaintext) {
+  if (in_application) ERR_clear_error();  // SSL_get_error() takes any queued error for this session's
   while (!ended) {
     const std::size_t available = buffers.input.size() + static_cast<std::size_t>(SSL_pending(ssl.get()));
     if (available == 0) break;
@@ -156,7 +159,7 @@ Result<> TlsSession::State::decrypt(Bytes& plaintext) {
 Result<> TlsSession::State::stopped(int status) {
   const int cause = SSL_get_error(ssl.get(), status);
   if (cause == SSL_ERROR_WANT_READ) return {};
-  const OpenSslScope scope;
+  const OpenSslScope scope(OpenSslScope::Errors::keep);
   if (cause != SSL_ERROR_ZERO_RETURN) return fail_with(explain_failure(handshake));
   ended = true;
   return established ? Result<>() : fail_with({ErrorCode::malformed, "the other side has ended the TLS handshake"});
@@ -181,7 +184,8 @@ TlsSession TlsSession::accept(const TlsContext& context) {
   return TlsSession(std::move(state));
 }
 
-TlsSession TlsSession::connect(const TlsContext& context, Bytes& ciphertext, std::span<const std::string> hosts) {
+TlsSession TlsSession::connect(const TlsContext& context, Bytes& ciphertext, std::span<const std::string> hosts,
+                               std::string_view cluster_name) {
   const TlsSettings& settings = *context.settings_;
   ensure(settings.role != TlsSettings::Role::client_port, "a client port's context cannot connect");
   const OpenSslScope scope;
@@ -191,10 +195,15 @@ TlsSession TlsSession::connect(const TlsContext& context, Bytes& ciphertext, std
   if (settings.role == TlsSettings::Role::client) {
     std::vector<std::string>& expected = state->handshake.hosts;
     expected.assign(hosts.begin(), hosts.end());
-    if (!settings.fingerprints.empty()) expected.assign(1, std::string(cluster_host_name));
+    std::string server_name = hosts.empty() ? "" : hosts.front();
+    if (!settings.fingerprints.empty()) {
+      expected.assign(1, std::string(cluster_host_name));
+      server_name = cluster_name;
+    }
     // SNI carries no addresses.
-    if (!expected.empty() && !Owned<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free>(a2i_IPADDRESS(expected[0].c_str())))
-      SSL_set_tlsext_host_name(state->ssl.get(), expected[0].c_str());
+    if (!server_name.empty() && !is_ip_address(server_name))
+      SSL_set_tlsext_host_name(state->ssl.get(), server_name.c_str());
+    state->in_application = true;
   }
   state->buffers.output = &ciphertext;
   (void)state->advance_handshake();  // receive() returns any error
@@ -225,8 +234,9 @@ Result<> TlsSession::send(BytesView plaintext, Bytes& ciphertext) {
   state.buffers = {{}, &ciphertext};
   if (plaintext.size() > record_bytes_max) ciphertext.reserve(ciphertext.size() + plaintext.size() / 512 * 513 + 1024);
   std::size_t count = 0;
+  if (state.in_application) ERR_clear_error();
   if (SSL_write_ex(state.ssl.get(), plaintext.data(), plaintext.size(), &count) == 1) return {};
-  const OpenSslScope scope;
+  const OpenSslScope scope(OpenSslScope::Errors::keep);
   return state.fail_with(explain_failure(state.handshake));
 }
 
@@ -266,6 +276,18 @@ bool TlsSession::trusted_by(const ClusterKeys& keys) const {
   // An unfinished handshake may yet use any key of its context.
   if (!established()) return std::ranges::all_of(handshake.settings->fingerprints, is_kept);
   return is_kept(handshake.presented) && is_kept(handshake.verified);
+}
+
+Result<std::string> TlsSession::certified_user(const TlsContext& current, std::chrono::sys_seconds now) const {
+  ensure(established(), "only a finished handshake proves that the client has its certificate's key");
+  const std::optional<ClientCertificate>& client = state_->handshake.client;
+  return client ? client->user_at(*current.settings_, now) : std::string();
+}
+
+std::vector<std::string> TlsSession::certified_hosts() const {
+  const OpenSslScope scope;
+  const X509* const certificate = state_->ssl ? SSL_get0_peer_certificate(state_->ssl.get()) : nullptr;
+  return established() && certificate != nullptr ? hosts_in(*certificate) : std::vector<std::string>();
 }
 
 }  // namespace starling::security

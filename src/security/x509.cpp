@@ -6,9 +6,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ctime>
 #include <utility>
 
+#include "base/byte_order.hpp"
+#include "base/ensure.hpp"
 #include "security/cluster_key.hpp"
+#include "security/hosts.hpp"
 
 namespace starling::security {
 namespace {
@@ -30,9 +34,7 @@ bool add_field(X509_NAME* name, int field, std::string_view value) {
 std::string_view field_of(const X509_NAME* name, int field) {
   const int index = X509_NAME_get_index_by_NID(name, field, -1);
   if (index < 0) return {};
-  const ASN1_STRING* value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, index));
-  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(value)),
-          static_cast<std::size_t>(ASN1_STRING_length(value))};
+  return bytes_in(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, index)));
 }
 
 /// Returns the common name as a number, if it is sixteen hex digits and the organisation matches.
@@ -60,7 +62,7 @@ bool add_extensions(X509* certificate, X509* issuer, const Extensions& extension
   });
 }
 
-/// Returns a certificate for `key` that never expires. Without an issuer it is self-signed.
+/// Returns a certificate for `key` that never expires. Without an issuer it is a self-signed authority.
 Result<Identity> issue(KeyPtr key, const Identity* issuer, std::string_view organisation, std::string_view name,
                        Extensions extensions) {
   Identity identity{std::move(key), CertificatePtr(X509_new()), {}};
@@ -71,6 +73,9 @@ Result<Identity> issue(KeyPtr key, const Identity* issuer, std::string_view orga
     extensions.emplace_back(NID_authority_key_identifier, "keyid:always");
     extensions.emplace_back(NID_basic_constraints, "critical,CA:FALSE");
     extensions.emplace_back(NID_key_usage, "critical,digitalSignature");
+  } else {
+    extensions.emplace_back(NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
+    extensions.emplace_back(NID_key_usage, "critical,keyCertSign,cRLSign");
   }
   const bool done = identity.key && made != nullptr && X509_set_version(made, X509_VERSION_3) == 1 &&
                     set_random_serial(made) && X509_set_pubkey(made, identity.key.get()) == 1 &&
@@ -85,26 +90,17 @@ Result<Identity> issue(KeyPtr key, const Identity* issuer, std::string_view orga
   return identity;
 }
 
-/// Returns a host's entry for the subjectAltName extension, or "" if a certificate cannot list it.
-std::string alternative_name(const std::string& host) {
-  const auto is_allowed = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view("-._:").contains(c);
-  };
-  if (host.empty() || host.size() > 253 || !std::ranges::all_of(host, is_allowed)) return {};
-  if (Owned<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free>(a2i_IPADDRESS(host.c_str()))) return "IP:" + host;
-  if (host.contains(':') || host.starts_with('.')) return {};
-  return "DNS:" + host.substr(0, host.find_last_not_of('.') + 1);
-}
-
 }  // namespace
 
 Result<Identity> issue_authority() {
   KeyPtr key = new_key();
   const std::string fingerprint = key ? fingerprint_of(*key) : "";
-  return issue(
-      std::move(key), nullptr, authority_organisation, fingerprint,
-      {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"}, {NID_key_usage, "critical,keyCertSign,cRLSign"}});
+  return issue(std::move(key), nullptr, authority_organisation, fingerprint, {});
+}
+
+Result<Identity> issue_constrained(const Authority& authority, const std::string& constraints) {
+  return issue(KeyPtr(EVP_PKEY_dup(authority.identity.key.get())), nullptr, authority_organisation,
+               authority.fingerprint, {{NID_ext_key_usage, "serverAuth"}, {NID_name_constraints, constraints}});
 }
 
 Result<Identity> issue_for_peer(const Authority& authority, NodeId node) {
@@ -113,9 +109,15 @@ Result<Identity> issue_for_peer(const Authority& authority, NodeId node) {
 }
 
 Result<Identity> issue_for_client_port(const Authority& authority, std::span<const std::string> hosts) {
-  std::string names = "DNS:" + std::string(cluster_host_name) + ",DNS:localhost,IP:127.0.0.1,IP:::1,";
-  for (const std::string& host : hosts)
-    if (const std::string entry = alternative_name(host) + ','; !names.contains(entry)) names += entry;
+  std::string names;
+  const auto add = [&](std::string_view entry) {
+    const Result<std::string> host = certificate_host(entry);
+    if (!host) return;
+    const std::string name = (is_ip_address(*host) ? "IP:" : "DNS:") + *host + ',';
+    if (!names.contains(name)) names += name;
+  };
+  std::ranges::for_each(standard_hosts, add);
+  std::ranges::for_each(hosts, add);
   names.pop_back();
   return issue(new_key(), &authority.identity, client_port_organisation, cluster_host_name,
                {{NID_ext_key_usage, "serverAuth"}, {NID_subject_alt_name, names}});
@@ -151,6 +153,25 @@ std::string describe_name(const X509_NAME* name) {
   char* text = nullptr;
   const long size = BIO_get_mem_data(memory.get(), &text);
   return {text, static_cast<std::size_t>(std::min(size, bytes_max))};
+}
+
+std::string key_digest_of(const X509& certificate) {
+  std::string digest(32, '\0'), text;
+  ensure(X509_pubkey_digest(&certificate, EVP_sha256(), reinterpret_cast<unsigned char*>(digest.data()), nullptr) == 1,
+         "OpenSSL has no SHA-256");
+  for (std::size_t at = 0; at < digest.size(); at += 8) text += to_hex(from_big_endian(digest.substr(at, 8)));
+  return text;
+}
+
+std::string_view bytes_in(const ASN1_STRING* value) {
+  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(value)),
+          static_cast<std::size_t>(ASN1_STRING_length(value))};
+}
+
+std::chrono::sys_seconds time_in(const ASN1_TIME* time) {
+  std::tm fields{};
+  if (ASN1_TIME_to_tm(time, &fields) != 1) return {};
+  return std::chrono::sys_seconds(std::chrono::seconds(timegm(&fields)));
 }
 
 }  // namespace starling::security

@@ -4,6 +4,7 @@
 #include <openssl/x509.h>
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -47,6 +48,8 @@ std::string to_pem(const EVP_PKEY& key);
 
 /// Returns a new self-signed authority.
 Result<Identity> issue_authority();
+/// Returns the authority's key and subject, signed again with name constraints in OpenSSL's notation.
+Result<Identity> issue_constrained(const Authority& authority, const std::string& constraints);
 /// Returns a certificate that proves `node` to its peers, and is valid for no host name.
 Result<Identity> issue_for_peer(const Authority& authority, NodeId node);
 /// Returns a server certificate for the cluster's fixed name, loopback and `hosts`. It proves no node id.
@@ -60,5 +63,12 @@ std::string fingerprint_in(const X509_NAME* name);
 std::optional<NodeId> node_in(const X509& certificate);
 /// Returns the name in RFC 2253 form, in printable ASCII.
 std::string describe_name(const X509_NAME* name);
+/// Returns the SHA-256 of a certificate's public key, in hex.
+std::string key_digest_of(const X509& certificate);
+/// Returns the well-formed names and addresses among a certificate's alternative names.
+std::vector<std::string> hosts_in(const X509& certificate);
+bool lists_host(X509* certificate, const std::string& host);
+std::string_view bytes_in(const ASN1_STRING* value);
+std::chrono::sys_seconds time_in(const ASN1_TIME* time);
 
 }  // namespace starling::security

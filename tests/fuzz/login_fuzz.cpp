@@ -22,8 +22,8 @@ void try_input(BytesView input) {
   } catch (const toml::parse_error&) {
     return;  // the reader is more lenient, for example with control characters
   }
-  ensure(table["user"].value_or(std::string()) == login->user && table["token"] == login->token &&
-             table["ca"].value_or(std::string()) == login->ca,
+  ensure(table["user"].value_or(std::string()) == login->user &&
+             table["token"].value_or(std::string()) == login->token && table["ca"].value_or(std::string()) == login->ca,
          "a login that toml++ reads differently");
 }
 

@@ -12,6 +12,13 @@ TEST_CASE("a login survives its file") {
   CHECK(format_login(login).contains(old_key().ca_pem()));
 }
 
+TEST_CASE("a login may name a certificate and its key instead of a token") {
+  const Login login{"", "", old_key().ca_pem(), {}, "a.pem", "a.key"};
+  CHECK(parse_login(format_login(login)).value() == login);
+  check_fails(parse_login("certificate = 'a.pem'"), "together");
+  check_fails(parse_login("certificate = 'a.pem'\nprivate_key = '-----BEGIN PRIVATE KEY-----'"), "paths");
+}
+
 TEST_CASE("a login file may use any of TOML's strings") {
   const Login login = parse_login(
                           "\xef\xbb\xbf# note\r\n\r\n\"user\"='a\\b' # note\r\n token = \"t\\u00e9\\t\"\r\n"

@@ -1,6 +1,7 @@
 #include "security/tls.hpp"
 
 #include <malloc.h>
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "fixtures.hpp"
+#include "security/hosts.hpp"
 #include "security/x509.hpp"
 
 namespace starling::security {
@@ -115,6 +117,27 @@ TEST_CASE("a request may arrive together with the end of the handshake") {
   CHECK(node.received.size() == 20'000);
   CHECK(node.out.empty());  // no session tickets
   CHECK_FALSE(node.session->peer_id());
+}
+
+TEST_CASE("errors that the application left in OpenSSL's queue do not disturb a client") {
+  Pair pair(trusting(old_key().ca_pem()), client_port({old_key()}));
+  REQUIRE(pair.acceptor.session->send("answer", pair.acceptor.out));
+  for (const char& byte : pair.acceptor.out) {
+    ERR_raise(ERR_LIB_SSL, SSL_R_VERSION_TOO_LOW);
+    REQUIRE(pair.dialler.session->receive({&byte, 1}, pair.dialler.received, pair.dialler.out));
+  }
+  CHECK(pair.dialler.received == "answer");
+  ERR_raise(ERR_LIB_SSL, SSL_R_VERSION_TOO_LOW);
+  check_fails(pair.dialler.session->receive(pair.acceptor.out, pair.dialler.received, pair.dialler.out), "record mac");
+}
+
+TEST_CASE("hosts are normalised for a certificate, or refused") {
+  CHECK(certificate_host(" DB-1.Example.:443 ").value() == "db-1.example");
+  CHECK(certificate_host("[fd00::1]:443").value() == "fd00::1");
+  CHECK(certificate_host("fd00::1").value() == "fd00::1");
+  CHECK(certificate_host("*.example.com").value() == "*.example.com");
+  for (const char* entry : {"", "*", "*.com", "a*.example.com", ".example.com", "a..b", "a,DNS:b", "10.0.0.0/8"})
+    CHECK_FALSE(certificate_host(entry));
 }
 
 TEST_CASE("a changed record ends the session") {
