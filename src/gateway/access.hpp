@@ -24,6 +24,7 @@ enum class SecurityMode : std::uint8_t {
 struct Remote {
   std::string address{};  ///< for the audit log
   bool tls{};
+  std::string certified_user{};  ///< named by a valid client certificate; applies while no token is sent
 };
 
 /// One entry of the audit log. The views are valid during the call, and hold no token, hash, key or value. `subject`

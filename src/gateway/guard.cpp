@@ -70,6 +70,13 @@ std::string denial(const Account& account, const Method& method, std::optional<B
 
 }  // namespace
 
+void Guard::set_remote(Remote remote) {
+  remote_ = std::move(remote);
+  if (!remote_.tls) return;
+  assume_user(remote_.certified_user);
+  logged_in_ = logged_in_ || account_ != nullptr;  // a pool's idle connection sends nothing
+}
+
 void Guard::assume_user(std::string name) {
   assumed_user_ = std::move(name);
   look_up();

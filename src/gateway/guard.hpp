@@ -14,7 +14,7 @@ class Guard {
  public:
   Guard(const Access& access, Caller caller) : access_(access), via_(caller.via) {}
 
-  void set_remote(Remote remote) { remote_ = std::move(remote); }
+  void set_remote(Remote remote);
   /// Gives the caller a user's permissions without a token.
   void assume_user(std::string name);
   /// Replaces the caller's token. An open node ignores it.

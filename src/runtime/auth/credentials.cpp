@@ -3,7 +3,10 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
+
+#include "security/hosts.hpp"
 
 namespace starling::runtime {
 
@@ -26,11 +29,17 @@ SecurityMode mode_of(const Settings& settings) {
   return settings.listen.insecure ? SecurityMode::mixed : SecurityMode::secured;
 }
 
+std::chrono::sys_seconds seconds_now() {
+  return std::chrono::time_point_cast<std::chrono::seconds>(std::chrono::system_clock::now());
+}
+
 Result<Credentials> Credentials::load(const Settings& settings, NodeId self, std::vector<std::string> hosts) {
   Credentials credentials;
   credentials.self_ = self;
   credentials.hosts_ = std::move(hosts);
+  credentials.allowed_hosts_ = settings.http.allowed_hosts;
   if (auto named = credentials.name_files(settings); !named) return std::unexpected(std::move(named.error()));
+  credentials.started_ = true;
   return credentials;
 }
 
@@ -47,7 +56,7 @@ Result<> Credentials::update(const Settings& settings, const std::function<Resul
 Result<> Credentials::certify(std::vector<std::string> hosts) {
   hosts_ = std::move(hosts);
   if (keys_.empty()) return {};
-  auto clients = security::TlsContext::for_client_port(keys_, hosts_, certificate_);
+  auto clients = security::TlsContext::for_client_port(keys_, hosts_, certificate_, client_ca_);
   if (!clients) return std::unexpected(clients.error());
   for_clients_ = *std::move(clients);
   return {};
@@ -62,6 +71,12 @@ Result<> Credentials::name_files(const Settings& settings) {
     key_file_.read();
     key_error_.reset();
     if (auto loaded = load_keys(); !loaded) return loaded;
+  }
+  if (named.client_ca != client_ca_file_.path()) {
+    client_ca_file_ = WatchedFile(named.client_ca);
+    client_ca_file_.read();
+    client_ca_error_.reset();
+    if (auto loaded = load_client_ca(); !loaded) return loaded;
   }
   if (named.certificate == certificate_file_.path() && named.private_key == private_key_file_.path()) return {};
   certificate_file_ = WatchedFile(named.certificate);
@@ -82,8 +97,13 @@ std::vector<std::string> Credentials::refresh() {
           fmt::format("read the cluster key {}: it holds {}", key_file_.path().native(), fingerprints(keys_)));
     if (keys_ != before) notify();
   }
+  if (client_ca_file_.read()) {
+    client_ca_error_ = failure_of(load_client_ca());
+    if (!client_ca_error_) messages.push_back("read the clients' authorities " + client_ca_file_.path().native());
+  }
   const bool chain_changed = certificate_file_.read();
-  if (private_key_file_.read() || chain_changed) {
+  // A refused certificate may have become valid, or the one in use invalid.
+  if (private_key_file_.read() || chain_changed || certificate_error_) {
     certificate_error_ = failure_of(load_certificate());
     if (!certificate_error_)
       messages.push_back(fmt::format("read the certificate {}: it names {}", certificate_file_.path().native(),
@@ -105,7 +125,7 @@ Result<> Credentials::load_keys() {
   if (!keys) return failure(keys.error());
   auto peers = security::TlsContext::for_peers(*keys, self_);
   if (!peers) return failure(peers.error());
-  auto clients = security::TlsContext::for_client_port(*keys, hosts_, certificate_);
+  auto clients = security::TlsContext::for_client_port(*keys, hosts_, certificate_, client_ca_);
   if (!clients) return failure(clients.error());
   keys_ = *std::move(keys);
   for_peers_ = *std::move(peers);
@@ -125,14 +145,46 @@ Result<> Credentials::load_certificate() {
     if (!key) return unusable("security.private_key", private_key_file_, key.error());
     auto parsed = security::OperatorCertificate::parse(*chain, *key);
     if (!parsed) return failure(parsed.error());
+    if (auto fit = check_successor(*parsed); !fit)
+      return unusable("security.certificate", certificate_file_, fit.error());
     certificate = *std::move(parsed);
   }
   if (!keys_.empty()) {
-    auto clients = security::TlsContext::for_client_port(keys_, hosts_, certificate);
+    auto clients = security::TlsContext::for_client_port(keys_, hosts_, certificate, client_ca_);
     if (!clients) return failure(clients.error());
     for_clients_ = *std::move(clients);
   }
   certificate_ = std::move(certificate);
+  return {};
+}
+
+/// Fails if clients that accept the certificate in use would refuse `next`. A start takes any, as the clock may be
+/// wrong.
+Result<> Credentials::check_successor(const security::OperatorCertificate& next) const {
+  const auto now = seconds_now();
+  if (!started_ || (certificate_ && !certificate_->check_serves(now))) return {};
+  if (auto serves = next.check_serves(now); !serves || !certificate_) return serves;
+  std::vector<std::string> hosts;
+  for (const std::string& entry : hosts_)
+    if (auto host = security::certificate_host(entry)) hosts.push_back(*std::move(host));
+  // This repairs a start with a certificate for other names.
+  if (std::ranges::none_of(hosts, [&](const std::string& host) { return certificate_->lists(host); }) &&
+      std::ranges::any_of(hosts, [&](const std::string& host) { return next.lists(host); }))
+    return {};
+  return next.check_replaces(*certificate_, hosts);
+}
+
+Result<> Credentials::load_client_ca() {
+  const auto failure = [this](const Error& error) { return unusable("security.client_ca", client_ca_file_, error); };
+  if (!client_ca_file_.text()) return failure(client_ca_file_.text().error());
+  std::optional<std::string> authorities;
+  if (!client_ca_file_.path().empty()) authorities = *client_ca_file_.text();
+  if (!keys_.empty()) {
+    auto clients = security::TlsContext::for_client_port(keys_, hosts_, certificate_, authorities);
+    if (!clients) return failure(clients.error());
+    for_clients_ = *std::move(clients);
+  }
+  client_ca_ = std::move(authorities);
   return {};
 }
 
@@ -142,16 +194,21 @@ void Credentials::notify() const {
 
 std::vector<port::Problem> Credentials::problems(std::chrono::sys_seconds now) const {
   std::vector<port::Problem> problems;
-  for (const auto* error : {&key_error_, &certificate_error_})
+  for (const auto* error : {&key_error_, &certificate_error_, &client_ca_error_})
     if (*error)
       problems.push_back(
-          {(*error)->message, "repair the file: the last good one stays in force, but the node would not start again"});
+          {(*error)->message, "repair the file: the last good one stays in force, but only until the node restarts"});
   if (certificate_ && certificate_->expires() - expiry_notice <= now)
     problems.push_back(
         {fmt::format("the certificate {} ({}) {} at {:%Y-%m-%d %H:%M} UTC", certificate_file_.path().native(),
                      certificate_->subject(), certificate_->expires() < now ? "expired" : "expires",
                      fmt::gmtime(certificate_->expires().time_since_epoch().count())),
          "replace the file with a renewed one; the node needs no restart"});
+  if (certificate_ && now <= certificate_->expires())
+    if (const auto serves = certificate_->check_serves(now); !serves)
+      problems.push_back({fmt::format("clients may refuse the certificate {}: {}", certificate_file_.path().native(),
+                                      serves.error().message),
+                          "replace the file; the node needs no restart"});
   return problems;
 }
 
@@ -161,6 +218,18 @@ std::vector<port::Problem> Credentials::warnings() const {
     if (secret->world_readable())
       warnings.push_back({fmt::format("every user of this machine can read the secret {}", secret->path().native()),
                           fmt::format("run: chmod o-rwx {}", secret->path().native())});
+  if (keys_.empty()) return warnings;
+  for (const std::string& entry : allowed_hosts_) {
+    const Result<std::string> host = security::certificate_host(entry);
+    if (!host)
+      warnings.push_back(
+          {fmt::format("no certificate can list \"{}\" of http.allowed_hosts: {}", entry, host.error().message),
+           "add the names that clients verify"});
+    else if (certificate_ && !certificate_->lists(*host))
+      warnings.push_back({fmt::format("the certificate {} does not list {} of http.allowed_hosts",
+                                      certificate_file_.path().native(), *host),
+                          "have it issued with that name, unless a proxy ends TLS for it"});
+  }
   return warnings;
 }
 

@@ -17,6 +17,8 @@ using gateway::SecurityMode;
 
 /// Returns the mode that the settings ask for.
 SecurityMode mode_of(const Settings& settings);
+/// Returns the system's time, by which certificates are judged.
+std::chrono::sys_seconds seconds_now();
 
 /// A node's security mode, keys and TLS contexts, kept current with the settings and the files that they name.
 class Credentials {
@@ -43,27 +45,33 @@ class Credentials {
   /// Reads the files again. An unusable one leaves the last good one in force. Returns a message per change applied.
   std::vector<std::string> refresh();
 
-  /// Returns the unusable files, and an operator's certificate that expires within 30 days.
+  /// Returns the unusable files, and an operator's certificate that is unusable or expires within 30 days.
   std::vector<port::Problem> problems(std::chrono::sys_seconds now) const;
-  /// Returns the secret files that every user can read.
+  /// Returns the secret files that every user can read, and the allowed hosts that the certificate lacks.
   std::vector<port::Problem> warnings() const;
   const std::optional<security::OperatorCertificate>& certificate() const { return certificate_; }
-  /// Returns the number of the key and the certificate whose files are unusable.
-  int unusable_files() const { return int{key_error_.has_value()} + int{certificate_error_.has_value()}; }
+  /// Returns how many of the key, the certificate and the clients' authorities have unusable files.
+  int unusable_files() const {
+    return int{key_error_.has_value()} + int{certificate_error_.has_value()} + int{client_ca_error_.has_value()};
+  }
 
  private:
   Result<> load_keys();
   Result<> load_certificate();
+  Result<> check_successor(const security::OperatorCertificate& next) const;
+  Result<> load_client_ca();
   Result<> name_files(const Settings& settings);
   void notify() const;
 
   NodeId self_;
-  std::vector<std::string> hosts_;
+  std::vector<std::string> hosts_, allowed_hosts_;
+  bool started_ = false;
   SecurityMode mode_ = SecurityMode::open;
-  WatchedFile key_file_, certificate_file_, private_key_file_;
-  std::optional<Error> key_error_, certificate_error_;
+  WatchedFile key_file_, certificate_file_, private_key_file_, client_ca_file_;
+  std::optional<Error> key_error_, certificate_error_, client_ca_error_;
   security::ClusterKeys keys_;
   std::optional<security::OperatorCertificate> certificate_;
+  std::optional<std::string> client_ca_;
   std::optional<security::TlsContext> for_peers_, for_clients_;
   std::vector<std::function<void()>> subscribers_;
 };

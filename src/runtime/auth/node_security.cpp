@@ -17,10 +17,6 @@ constexpr Duration reread_period = 2s;
 /// A lasting problem is logged again after this time.
 constexpr Duration reminder_period = 24h;
 
-std::chrono::sys_seconds seconds_now() {
-  return std::chrono::time_point_cast<std::chrono::seconds>(std::chrono::system_clock::now());
-}
-
 /// Returns the names and addresses that the node's own certificate lists.
 std::vector<std::string> certified_hosts(const Settings& settings, const Endpoints& endpoints, std::string host) {
   std::vector<std::string> hosts = endpoint_host_names(settings);

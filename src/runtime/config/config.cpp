@@ -104,6 +104,8 @@ Result<> check_security(const Settings& settings) {
   const auto& security = settings.security;
   if (security.certificate.empty() != security.private_key.empty())
     return fail(ErrorCode::invalid, "security.certificate and security.private_key must be set together");
+  if (security.cluster_key.empty() && !security.client_ca.empty())
+    return fail(ErrorCode::invalid, "security.client_ca needs security.cluster_key: without a key the node serves no TLS");
   if (security.cluster_key.empty() && !security.certificate.empty())
     return fail(ErrorCode::invalid,
                 "security.certificate needs security.cluster_key: without a key the node serves no TLS. Create one "

@@ -38,6 +38,7 @@ struct Settings {
     std::filesystem::path cluster_key;  ///< empty: the node is open
     std::filesystem::path certificate;
     std::filesystem::path private_key;
+    std::filesystem::path client_ca;
     std::string text_user;
     std::filesystem::path audit_log;  ///< empty: the node's log
   } security;

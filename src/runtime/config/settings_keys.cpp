@@ -126,6 +126,9 @@ std::vector<Key> security_keys() {
           "security.private_key", file, [](auto& s) -> auto& { return s.security.private_key; },
           "The private key of security.certificate, in PEM without a passphrase.", "/etc/starling/privkey.pem"),
       key(
+          "security.client_ca", file, [](auto& s) -> auto& { return s.security.client_ca; },
+          "The authorities, in PEM, whose client certificates log in as the user in their common name. It is reread like the key.", "/etc/starling/client-ca.pem"),
+      key(
           "security.text_user", TextForm{.word = "NAME", .bytes_max = 64},
           [](auto& s) -> auto& { return s.security.text_user; },
           "The user whose permissions apply on listen.text, which has no login. A secured node serves that port only "

@@ -1,5 +1,6 @@
 #include "runtime/net/client_connection.hpp"
 
+#include <chrono>
 #include <utility>
 
 #include "wire/stranger.hpp"
@@ -38,8 +39,19 @@ std::optional<security::TlsContext> ClientConnection::tls_context() {
 
 void ClientConnection::on_secured() {
   heard_ = true;
-  conversation_->set_remote({.address = to_string(remote()), .tls = true});
+  const std::string user = certified_user();
+  certified_ = !user.empty();
+  conversation_->set_remote({.address = to_string(remote()), .tls = true, .certified_user = user});
   if (refusal_) refuse(*refusal_);
+}
+
+std::string ClientConnection::certified_user() {
+  const auto context = tls_context();
+  if (!context) return {};
+  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  const Result<std::string> user = stream_.tls()->certified_user(*context, now);
+  if (!user) owner_.on_tls_refused(*this, user.error().message);
+  return user.value_or("");
 }
 
 /// Answers TLS in plain text: a TLS client fails on that at once, and can name the cause.
@@ -95,6 +107,11 @@ std::optional<std::string_view> ClientConnection::overdue(Instant now) {
   if (stream_.closing())
     return now - waiting_since_ > goodbye_within ? std::optional("no answer to our goodbye") : std::nullopt;
   if (refusal_ && now - accepted_ > goodbye_within) return "it was turned away and did not speak";
+  if (certified_ && certified_user().empty()) {
+    certified_ = false;
+    conversation_->set_remote({.address = to_string(remote()), .tls = true});
+    recheck(false);
+  }
   if (recheck_by_ && now >= *recheck_by_) {
     recheck_now();
     after_change();

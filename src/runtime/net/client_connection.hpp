@@ -67,6 +67,8 @@ class ClientConnection final : private StreamOwner {
   void on_broken(std::string_view why) override;
   std::optional<security::TlsContext> tls_context() override;
   void on_secured() override;
+  /// Returns the user whose valid certificate the client has, or "". Reports a certificate that is no login.
+  std::string certified_user();
   void on_first_bytes(BytesView bytes);
   void recheck_now();
   void ask(std::vector<gateway::Conversation::Asked>& asked);
@@ -81,6 +83,7 @@ class ClientConnection final : private StreamOwner {
   bool heard_ = false;     ///< a byte has arrived, or the TLS handshake is complete
   bool draining_ = false;  ///< nothing is read until the recheck
   bool feeding_ = false;
+  bool certified_ = false;  ///< the conversation has a certificate's user
   const Instant accepted_;
   std::optional<Instant> recheck_by_;
   std::optional<Error> refusal_;  ///< to be sent when the client has been heard
