@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,8 +24,8 @@ class Credentials {
   /// Loads the login that the options or STARLING_LOGIN name. Having none is no error.
   static Result<Credentials> load(const api::ClientOptions& options, const std::vector<HostPort>& configured);
 
-  /// Returns the login for a new connection, after reading its file again. A file that has become unreadable or invalid
-  /// leaves the last good login in force.
+  /// Returns the login for a new connection, after reading its files again. A file that has become unreadable or
+  /// invalid leaves the last good login in force.
   const std::optional<Loaded>& refresh();
   /// Returns the names of which the certificate at `address` must list one: its own, and for a member learnt from the
   /// ring also those of the configured nodes.
@@ -34,7 +35,9 @@ class Credentials {
   Result<security::Login> read() const;
   Result<> adopt(Result<security::Login> login);
 
-  std::string path_;  ///< empty if there is no file to read again
+  std::string path_;                              ///< empty if there is no file to read again
+  std::string directory_;                         ///< for the login's relative paths
+  std::array<std::string, 2> certificate_texts_;  ///< the chain and private key in `loaded_`
   bool is_cluster_key_{};
   std::vector<std::string> configured_hosts_;
   std::optional<Loaded> loaded_;

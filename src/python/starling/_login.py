@@ -5,9 +5,10 @@ from __future__ import annotations
 import dataclasses
 import os
 import re
+import ssl
 import stat
 import sys
-from typing import Literal, Optional, Union
+from typing import Literal, Optional, Tuple, Union
 
 from ._arguments import wrong_type
 from ._errors import describe
@@ -24,15 +25,19 @@ class InvalidLogin(ValueError):
 class Login:
     """The contents of a login file, for programs that keep it in a secret store."""
 
-    user: str  #: for people; nodes identify the user by the token
-    token: str = dataclasses.field(repr=False)
+    user: str  #: for people; nodes identify the user by the token or the certificate
+    token: str = dataclasses.field(default="", repr=False)
     ca: str = dataclasses.field(default="", repr=False)  #: PEM certificates to trust; empty for the system's
+    certificate: str = dataclasses.field(default="", repr=False)  #: the path of a client certificate's PEM chain
+    private_key: str = dataclasses.field(default="", repr=False)  #: the path of its key
 
     def __post_init__(self) -> None:
         for name, value in vars(self).items():
             if not isinstance(value, str):
                 raise wrong_type(name, "a str", value)
-        if not self.token:
+        if bool(self.certificate) != bool(self.private_key) or "-----" in self.certificate + self.private_key:
+            raise InvalidLogin("the login must set certificate and private_key together, as the paths of PEM files")
+        if not self.token and not self.certificate:
             raise InvalidLogin("the login has no token; `kvcli user add` writes a login file")
 
     @staticmethod
@@ -51,9 +56,9 @@ class Login:
             place = "".join(re.findall(r" \(at line \d+, column \d+\)$", str(error)))
         if fields is None:  # raised here because the parser's exception holds the text
             raise InvalidLogin(f"the login is not TOML{place}; `kvcli user add` writes a login file")
-        values = [fields.get(name, "") for name in ("user", "token", "ca")]
+        values = [fields.get(name, "") for name in ("user", "token", "ca", "certificate", "private_key")]
         if not all(isinstance(value, str) for value in values):
-            raise InvalidLogin("the login's user, token and ca must be strings in quotes")
+            raise InvalidLogin("the login's user, token, ca, certificate and private_key must be strings in quotes")
         return Login(*values)
 
 
@@ -64,12 +69,27 @@ LoginOption = Union[str, "os.PathLike[str]", Login, None, Literal[False]]
 class Credentials:
     """A login, ready for connecting. Immutable, so that a connection's token and certificates belong together."""
 
-    def __init__(self, login: Login, text: bytes = b"") -> None:
+    def __init__(self, login: Login, directory: str, text: bytes = b"") -> None:
         self.login = login
         self.text = text  # of its file
         self.trust = Trust(login.ca)
         if self.trust.is_empty:
             raise InvalidLogin("the login's ca holds no valid PEM certificate; `kvcli security update-login` sets it")
+        self._paths = [os.path.join(directory, path) for path in (login.certificate, login.private_key) if path]
+        self._texts = self._read_certificate()
+        if self._paths:
+            try:
+                self.trust.context.load_cert_chain(self._paths[0], self._paths[1], password="")  # never prompts
+            except ssl.SSLError:
+                raise InvalidLogin("the login's certificate and private_key must be PEM files that belong together, "
+                                   "without a passphrase") from None
+
+    def _read_certificate(self) -> Tuple[bytes, ...]:
+        return tuple(map(_read, self._paths))
+
+    def is_renewed(self) -> bool:
+        """Returns whether the files of the client certificate have changed."""
+        return self._read_certificate() != self._texts
 
 
 class LoginSource:
@@ -78,12 +98,14 @@ class LoginSource:
     def __init__(self, login: Union[str, Login]) -> None:
         self.problem = ""  # why the file's current contents are not in use
         self._path = None if isinstance(login, Login) else os.path.abspath(login)
+        self._directory = os.path.dirname(self._path or "")
         if isinstance(login, Login):
-            self._credentials = Credentials(login)
+            self._directory = os.getcwd() if login.certificate else ""
+            self._credentials = Credentials(login, self._directory)
             return
         text = _read(login)
         try:
-            self._credentials = Credentials(Login.parse(text), text)
+            self._credentials = Credentials(Login.parse(text), self._directory, text)
         except InvalidLogin as error:
             raise InvalidLogin(f"{login}: {error}") from None
 
@@ -92,11 +114,13 @@ class LoginSource:
         try:
             if self._path and stat.S_ISREG(os.stat(self._path).st_mode):  # a pipe can be read only once
                 if (text := _read(self._path)) != self._credentials.text:
-                    self._credentials = Credentials(Login.parse(text), text)
+                    self._credentials = Credentials(Login.parse(text), self._directory, text)
+            if (present := self._credentials).is_renewed():
+                self._credentials = Credentials(present.login, self._directory, present.text)
             self.problem = ""
         except (OSError, InvalidLogin) as error:
             cause = describe(error) if isinstance(error, OSError) else error
-            self.problem = f"{self._path} is unusable, so its earlier contents apply ({cause})"
+            self.problem = f"{self._path or 'the login'} is unusable, so its earlier contents apply ({cause})"
         return self._credentials
 
 
