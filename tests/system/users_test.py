@@ -40,7 +40,7 @@ class Keys(UsersTest):
         self.assertEqual((self.key.read_text(), self.files()), (before, ["cluster.key"]))
 
     def test_the_certificate_is_printed_without_the_private_key(self):
-        ca = self.run_kvcli("--cluster-key", self.key, "security", "ca").stdout
+        ca = self.kvcli(self.node("stopped"), "security", "ca").stdout
         self.assertIn("BEGIN CERTIFICATE", ca)
         self.assertNotIn("PRIVATE", ca)
         self.assertIn("--cluster-key", self.run_kvcli("security", "ca", code=USAGE).stderr)

@@ -10,9 +10,22 @@
 /// The commands under `security` and `user`.
 namespace starling::cli {
 
+struct CaArguments {
+  std::vector<std::string> hosts;
+  std::string directory;
+  bool unconstrained{};
+};
+
+struct LoginArguments {
+  std::vector<std::string> files;
+  std::string ca;  ///< a path or "system"; empty for the session's
+  std::string certificate, private_key;
+};
+
 ExitCode security_init(Session& session, const std::string& path);
-ExitCode security_ca(Session& session);
-ExitCode update_logins(Session& session, const std::vector<std::string>& paths);
+ExitCode security_ca(Session& session, const CaArguments& arguments);
+ExitCode update_logins(Session& session, const LoginArguments& arguments);
+ExitCode write_certificate_login(Session& session, const LoginArguments& arguments);
 
 struct UserArguments {
   std::string name;

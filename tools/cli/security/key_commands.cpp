@@ -1,13 +1,48 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <filesystem>
+
 #include "backup/private_file.hpp"
 #include "cli/security/commands.hpp"
 #include "cli/security/policy_report.hpp"
+#include "client/credentials.hpp"
+#include "security/authorities.hpp"
+#include "security/file.hpp"
 
-/// security init, ca and update-login. None of them contacts a node.
+/// security init, update-login and certificate-login. None of them contacts a node.
 namespace starling::cli {
 namespace {
+
+/// The `ca` for a login, and its name for messages.
+struct LoginTrust {
+  std::string ca, name;
+};
+
+/// Returns the certificates that --ca names, or else those of the session.
+backup::Outcome<LoginTrust> trust_for(const Session& session, const std::string& path) {
+  if (path == "system") return LoginTrust{"", "the system's authorities"};
+  if (path.empty()) {
+    const auto own = session.login();
+    if (!own) return std::unexpected(own.error());
+    LoginTrust trust{own->ca, ""};
+    for (const auto& key : own->key_tokens) trust.name.append(trust.name.empty() ? "" : " and ").append(key.first);
+    return trust;
+  }
+  const auto text = security::read_small_file(path);
+  const auto certificates = text ? security::split_certificates(*text) : std::unexpected(text.error());
+  if (!certificates) return backup::local_error(fmt::format("--ca {}: {}", path, certificates.error().message));
+  LoginTrust trust{"", path};
+  for (const security::TrustedCertificate& certificate : *certificates) trust.ca += certificate.pem;
+  return trust;
+}
+
+bool trusts_no_cluster_key(const std::string& path) {
+  const auto login = security::read_login(path);
+  const auto certificates = security::split_certificates(login ? login->ca : "");
+  return certificates && std::ranges::none_of(*certificates, &security::TrustedCertificate::of_cluster_key);
+}
 
 /// Returns whether the file had another `ca`.
 backup::Outcome<bool> update_login(const std::string& path, const std::string& ca) {
@@ -47,33 +82,44 @@ ExitCode security_init(Session& session, const std::string& path) {
   return ExitCode::ok;
 }
 
-ExitCode security_ca(Session& session) {
-  const auto login = session.login();
-  if (!login) return report_file_error(login.error());
-  if (login->ca.empty())
-    return report_file_error(
-        backup::local_error("the login file has no ca, so it relies on the system's trust store").error());
-  if (session.settings.format == Format::json)
-    print_json({{"ca", json_bytes(login->ca)}});
-  else
-    print_bytes(escape_for(stdout, login->ca, "\n") + (login->ca.ends_with('\n') ? "" : "\n"));
+ExitCode write_certificate_login(Session& session, const LoginArguments& arguments) {
+  const auto trust = trust_for(session, arguments.ca);
+  if (!trust) return report_file_error(trust.error());
+  std::error_code ignored;
+  const std::string text = security::format_login({"",
+                                                   "",
+                                                   trust->ca,
+                                                   {},
+                                                   std::filesystem::absolute(arguments.certificate, ignored),
+                                                   std::filesystem::absolute(arguments.private_key, ignored)});
+  if (const auto usable = client::Credentials::load({.login_text = text}, {}); !usable) {
+    const std::string& message = usable.error().message;  // begins with the option's name
+    return report_file_error(backup::local_error(message.substr(message.find(' ') + 1)).error());
+  }
+  const std::string& path = arguments.files.front();
+  if (const auto created = backup::create_private_file(path, text); !created) return report_file_error(created.error());
+  session.settings.format == Format::json ? print_json({{"file", json_bytes(path)}})
+                                          : print_line(fmt::format("The login is in {}.", path));
   return ExitCode::ok;
 }
 
-ExitCode update_logins(Session& session, const std::vector<std::string>& paths) {
-  if (session.settings.cluster_key.empty())
-    return report_usage("update-login takes the certificates from the cluster key: pass --cluster-key FILE");
-  const auto keys = security::read_cluster_keys(session.settings.cluster_key);
-  if (!keys) return report_file_error(backup::local_error(keys.error().message).error());
+ExitCode update_logins(Session& session, const LoginArguments& arguments) {
+  if (session.settings.cluster_key.empty() && arguments.ca.empty())
+    return report_usage("update-login needs the certificates to trust: pass --cluster-key FILE or --ca FILE");
+  const auto trust = trust_for(session, arguments.ca);
+  if (!trust) return report_file_error(trust.error());
   ExitCode code = ExitCode::ok;
-  for (const std::string& path : paths) {
-    const auto changed = update_login(path, security::ca_pem(*keys));
+  for (const std::string& path : arguments.files) {
+    const bool kept = arguments.ca.empty() && trusts_no_cluster_key(path);
+    const auto changed = kept ? false : update_login(path, trust->ca);
     if (!changed)
       code = report_file_error(changed.error());
     else if (session.settings.format == Format::json)
       print_json({{"file", json_bytes(path)}, {"changed", *changed}});
+    else if (kept)
+      print_line(path + " still trusts your own authority; only --ca replaces that.");
     else
-      print_line(fmt::format("{} {} trusts {}.", path, *changed ? "now" : "already", security::fingerprints(*keys)));
+      print_line(fmt::format("{} {} trusts {}.", path, *changed ? "now" : "already", trust->name));
   }
   return code;
 }

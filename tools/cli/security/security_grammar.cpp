@@ -46,6 +46,38 @@ void add_user_commands(const Builder& build) {
   on_user("remove", "Remove a user and close its connections", remove_user);
 }
 
+void add_ca_command(const Builder& build, CLI::App& security) {
+  auto arguments = std::make_shared<CaArguments>();
+  CLI::App* ca =
+      build.command(security, "ca", "Print the certificates that other software must trust", arguments, security_ca);
+  CLI::Option* host =
+      ca->add_option("--host", arguments->hosts, "Vouch for this domain or address besides the nodes' own")
+          ->delimiter(',')
+          ->option_text("NAME");
+  ca->add_flag("--unconstrained", arguments->unconstrained, "Vouch for any name; never for a browser")->excludes(host);
+  ca->add_option("--split", arguments->directory, "Write a file for each certificate, as keytool needs")
+      ->option_text("DIR");
+}
+
+void add_login_commands(const Builder& build, CLI::App& security) {
+  auto arguments = std::make_shared<LoginArguments>();
+  CLI::App* update =
+      build.command(security, "update-login", "Make login files trust --cluster-key or --ca", arguments, update_logins);
+  update->add_option("file", arguments->files, "Login files")->required();
+  CLI::App* create = build.command(security, "certificate-login", "Write a login file for a client certificate",
+                                   arguments, write_certificate_login);
+  create->add_option("file", arguments->files, "A new file")->required()->expected(1);
+  create->add_option("--certificate", arguments->certificate, "The client's certificate and intermediates, in PEM")
+      ->required()
+      ->option_text("FILE");
+  create->add_option("--private-key", arguments->private_key, "Its private key, in PEM")
+      ->required()
+      ->option_text("FILE");
+  for (CLI::App* command : {update, create})
+    command->add_option("--ca", arguments->ca, "Trust this authority of the nodes' certificates, or 'system'")
+        ->option_text("FILE");
+}
+
 }  // namespace
 
 void add_security_commands(const Builder& build) {
@@ -54,12 +86,8 @@ void add_security_commands(const Builder& build) {
   build.command<std::string>(*security, "init", "Write a new cluster key", key, security_init)
       ->add_option("file", *key, "A new file; '-' prints the key")
       ->required();
-  build.command(*security, "ca", "Print the certificates that curl or Prometheus must trust",
-                [build] { return security_ca(build.session); });
-  auto logins = std::make_shared<std::vector<std::string>>();
-  build.command(*security, "update-login", "Make login files trust the keys of --cluster-key", logins, update_logins)
-      ->add_option("file", *logins, "Login files")
-      ->required();
+  add_ca_command(build, *security);
+  add_login_commands(build, *security);
   add_user_commands(build);
 }
 
