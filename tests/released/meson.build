@@ -4,11 +4,11 @@ released_example = executable('released_example', 'fbcf285/example.cpp', depende
 foreach release, names : {'fbcf285': ['data', 'kvcli', 'rolling_upgrade', 'security'],
                           '30bae78': ['data', 'kvcli', 'listing', 'rolling_upgrade', 'security'],
                           '35781eff': ['kvcli', 'rolling_upgrade'],
-                          '6c04796': ['atomic_upgrade', 'data', 'features', 'fork', 'kvcli', 'listing', 'receipts_and_locks', 'rolling_upgrade'],
+                          '6c04796': ['atomic_upgrade', 'data', 'features', 'fork', 'kvcli', 'listing', 'logins', 'receipts_and_locks', 'rolling_upgrade'],
                           'all': ['clients']}
   foreach name : names
     # These run the release's programs, which may have to be compiled first.
-    deep = name in ['atomic_upgrade', 'fork', 'kvcli', 'listing', 'receipts_and_locks', 'rolling_upgrade', 'security']
+    deep = name in ['atomic_upgrade', 'fork', 'kvcli', 'listing', 'logins', 'receipts_and_locks', 'rolling_upgrade', 'security']
     test('released @0@ @1@'.format(release, name.replace('_', ' ')), python,
       args: files(name + '_test.py'),
       env: {'BUILD': meson.project_build_root(), 'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(),

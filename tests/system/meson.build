@@ -19,7 +19,7 @@ foreach name : ['moving', 'one_node', 'addresses', 'operator', 'reload', 'three_
 endforeach
 
 foreach name : ['data_model', 'other_kind', 'placement', 'python', 'python_interruption', 'python_security', 'python_watch',
-                 'gunicorn', 'local_cluster']
+                 'certificates', 'gunicorn', 'local_cluster']
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
     env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
