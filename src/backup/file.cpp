@@ -1,15 +1,30 @@
 #include "backup/file.hpp"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <cerrno>
 
+#include "backup/private_file.hpp"
+
 namespace starling::backup {
 
 Outcome<File> File::open(const std::string& path, const char* mode) {
-  std::FILE* file = path == "-" ? fdopen(dup(STDOUT_FILENO), "w") : std::fopen(path.c_str(), mode);
+  const int flags = *mode == 'r' ? O_RDONLY : O_WRONLY | O_CREAT | (*mode == 'a' ? O_APPEND : O_EXCL);
+  const int descriptor = path == "-" ? dup(STDOUT_FILENO) : ::open(path.c_str(), flags | O_CLOEXEC, 0600);
+  std::FILE* file = descriptor < 0 ? nullptr : fdopen(descriptor, *mode == 'r' ? "r" : "w");
   if (file == nullptr) return file_error(path, *mode == 'r' ? "read" : "written");
   return File(path == "-" ? "standard output" : path, file);
+}
+
+Outcome<File> File::stage(const std::string& path, const std::string& model) {
+  const std::string temporary = path + ".part";
+  unlink(temporary.c_str());  // an earlier one may be a link into another backup
+  auto file = open(temporary, "wxe");
+  const auto copied = file ? copy_access(model, file->descriptor()) : Outcome<>();
+  if (copied) return file;
+  unlink(temporary.c_str());
+  return std::unexpected(copied.error());
 }
 
 Outcome<std::string> File::read(std::uint64_t offset, std::size_t bytes) {

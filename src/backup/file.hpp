@@ -12,8 +12,10 @@ namespace starling::backup {
 /// A buffered file whose errors name it.
 class File {
  public:
-  /// Opens a path with a mode of fopen(). "-" is standard output.
+  /// Opens a path with the mode "re", "ae" or "wxe" of fopen(). A new file is private. "-" is standard output.
   static Outcome<File> open(const std::string& path, const char* mode);
+  /// Creates `path`.part for commit_as(), with the owner and mode of `model` if that exists.
+  static Outcome<File> stage(const std::string& path, const std::string& model);
 
   Outcome<std::string> read(std::uint64_t offset, std::size_t bytes);
   /// Appends bytes. After a failure it writes nothing more, and flush() and sync() fail.

@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "runtime/disk/directory_access.hpp"
 #include "runtime/disk/storage_location.hpp"
 #include "storage/log/disk_files.hpp"
 #include "storage/sqlite/file_lock.hpp"
@@ -38,6 +39,7 @@ class Conversion {
     std::error_code ignored;
     const std::string& directory = settings_.node.data_dir.native();
     std::string verified;
+    if (auto owned = check_owner(path(file_of(from_))); !owned) return std::unexpected(std::move(owned.error()));
     if (auto single = check_single_engine(directory); !single) {
       if (!copy_is_installed()) return std::unexpected(std::move(single.error()));
     } else if (!fs::exists(path(file_of(from_)), ignored)) {

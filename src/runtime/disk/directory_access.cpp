@@ -60,6 +60,14 @@ Result<> check_rights(const fs::path& directory) {
   return {};
 }
 
+Result<> check_owner(const fs::path& path) {
+  struct stat file {};
+  if (stat(path.c_str(), &file) != 0 || file.st_uid == geteuid()) return {};
+  return fail(ErrorCode::denied,
+              fmt::format("{} belongs to {}, who could not open the new files: run this command as that user",
+                          path.native(), name_of(file.st_uid)));
+}
+
 void tighten_permissions(const fs::path& directory) {
   std::error_code error;
   const auto tighten = [](const fs::path& path) {

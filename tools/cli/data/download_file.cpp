@@ -1,5 +1,6 @@
 #include "cli/data/download_file.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -7,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "backup/private_file.hpp"
 #include "base/hash.hpp"
 
 namespace starling::cli {
@@ -41,16 +43,25 @@ Done<DownloadFile> DownloadFile::open(const std::string& path, std::string_view 
     if (!download.file_) return download.failed();
     return download;
   }
+  if (!fs::exists(status) && fs::is_symlink(path, missing))
+    return std::unexpected(fmt::format("{} is a link to a file that does not exist: name that file", path));
   const std::string beginning = download.path_.filename().string() + ".part-";
   download.part_ = download.path_;
   download.part_.replace_filename(beginning + fmt::format("{:016x}", hash64(value)));
-  download.file_.reset(std::fopen(download.part_.c_str(), "ae"));
+  // The partial file gets the target's owner, so it must not be a link to any other file.
+  if (fs::hard_link_count(download.part_, missing) > 1 && !missing) download.discard();
+  const int descriptor = ::open(download.part_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
+                                fs::exists(status) ? 0600 : 0666);
+  if (descriptor >= 0) download.file_.reset(fdopen(descriptor, "a"));
   if (!download.file_) return download.failed();
   if (flock(fileno(download.file_.get()), LOCK_EX | LOCK_NB) != 0)
     return std::unexpected(fmt::format("another kvcli is writing {}", path));
   if (value.empty() && ftruncate(fileno(download.file_.get()), 0) != 0) return download.failed();
   download.bytes_ = value.empty() ? 0 : fs::file_size(download.part_, missing);
-  if (fs::exists(status)) fs::permissions(download.part_, status.permissions(), missing);
+  if (const auto copied = backup::copy_access(download.path_, descriptor); !copied) {
+    if (download.bytes_ == 0) download.discard();
+    return std::unexpected(copied.error().error.message);
+  }
   remove_others(download.part_, beginning);
   return download;
 }
@@ -65,6 +76,9 @@ Done<void> DownloadFile::write(std::string_view piece) {
 Done<void> DownloadFile::finish() {
   if (std::fflush(file_.get()) != 0) return failed();
   if (part_.empty()) return {};
+  // Again, because writing clears the set-user-ID bit, and the target may have changed meanwhile.
+  if (const auto copied = backup::copy_access(path_, fileno(file_.get())); !copied)
+    return std::unexpected(copied.error().error.message);
   if (fsync(fileno(file_.get())) != 0 && errno != EINVAL && errno != EROFS) return failed();
   if (std::rename(part_.c_str(), path_.c_str()) != 0) return failed();
   return {};

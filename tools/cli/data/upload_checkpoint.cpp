@@ -7,6 +7,7 @@
 #include <iterator>
 #include <system_error>
 
+#include "backup/file.hpp"
 #include "base/hash.hpp"
 #include "cli/state_directory.hpp"
 
@@ -45,10 +46,11 @@ std::string UploadCheckpoint::token() const {
 
 void UploadCheckpoint::save(std::string_view token) const {
   if (file_.empty()) return;
-  const fs::path next = fs::path(file_).concat(".next");  // renamed, so the update is atomic
-  std::ofstream(next, std::ios::binary) << token;
+  auto next = backup::File::stage(file_, file_);
+  if (!next) return;
+  next->write(token);
   std::error_code ignored;
-  fs::rename(next, file_, ignored);
+  if (next->flush()) fs::rename(fs::path(file_).concat(".part"), file_, ignored);  // not worth a sync
 }
 
 void UploadCheckpoint::discard() const {

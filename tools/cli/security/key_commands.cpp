@@ -50,13 +50,8 @@ backup::Outcome<bool> update_login(const std::string& path, const std::string& c
   if (!login) return backup::local_error(login.error().message);
   if (login->ca == ca) return false;
   login->ca = ca;
-  const std::string target = backup::follow_links(path);
-  const std::string staged = fmt::format("{}.new-{}", target, getpid());
-  auto written = backup::create_private_file(staged, security::format_login(*login));
-  if (!written) return std::unexpected(written.error());
-  written = backup::replace_private_file(target, staged);
+  const auto written = backup::rewrite_file(path, security::format_login(*login));
   if (written) return true;
-  unlink(staged.c_str());
   return std::unexpected(written.error());
 }
 

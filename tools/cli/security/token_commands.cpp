@@ -74,13 +74,14 @@ ExitCode report_token_error(const NewLogin& next, const api::Error& error) {
 ExitCode issue_token(const Session& session, const NewLogin& next, std::string_view summary,
                      const std::function<api::Result<api::PolicyReport>(const std::string& hash)>& send) {
   if (next.file != "-")
-    if (const auto created = backup::create_private_file(next.file, security::format_login(next.login)); !created)
+    if (const auto created = backup::create_private_file(next.file, security::format_login(next.login), next.replaces);
+        !created)
       return report_file_error(created.error());
   const auto sent = send(token_hash_of(next.login.token));
   if (!sent) return report_token_error(next, sent.error());
   backup::Outcome<> delivered;
   if (next.file == "-") delivered = print_login(next.login);
-  if (!next.replaces.empty()) delivered = backup::replace_private_file(next.replaces, next.file);
+  if (!next.replaces.empty()) delivered = backup::install_replacement(next.replaces, next.file);
   if (delivered && next.file != "-") {
     const std::string& file = next.replaces.empty() ? next.file : next.replaces;
     print_policy_report(session, *sent, fmt::format("{} The login is in {}.", summary, file),

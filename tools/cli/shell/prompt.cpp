@@ -21,6 +21,14 @@ constexpr int history_lines_max = 1000;
 constexpr int ctrl_c = 3;
 constexpr const char* word_breaks = " \t";
 
+/// Writes the history in place, and undoes libedit's change of the file's mode.
+void save_history(const std::filesystem::path& path) {
+  std::error_code absent;
+  const auto before = std::filesystem::status(path, absent);
+  write_history(path.c_str());
+  if (!absent) std::filesystem::permissions(path, before.permissions(), absent);
+}
+
 /// Returns an empty path, which disables history, if there is no home directory.
 std::filesystem::path history_file() {
   const std::filesystem::path directory = state_directory();
@@ -114,7 +122,7 @@ std::optional<std::string> Prompt::next(const std::string& prompt) const {
     }
     if (*line) {
       add_history(line.get());
-      if (!history_.empty()) write_history(history_.c_str());
+      if (!history_.empty()) save_history(history_);
     }
     return line.get();
   }
