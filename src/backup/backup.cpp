@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -19,15 +20,37 @@ namespace {
 /// An older unfinished backup is probably an earlier run of a scheduled job, and its data is stale.
 constexpr auto resume_within = 12h;
 
-std::string resume_advice(const std::string& directory) {
-  return fmt::format("the backup is unfinished: 'kvcli backup {}' resumes it", directory);
+std::string resume_advice(const std::string& directory, const Metadata& metadata) {
+  return fmt::format("the backup is unfinished: 'kvcli backup {}{}' resumes it", directory,
+                     metadata.encrypted() ? " --encrypt-to FILE" : "");
+}
+
+/// Fails unless this run has the recipients of a backup that it builds on.
+Outcome<> check_recipients(const std::string& directory, const Metadata& older, const FileKeys& keys,
+                           std::string_view alternative) {
+  if (keys.match(older.recipients)) return {};
+  return usage_error(fmt::format("{} is {}, but this run is {}, so nothing was saved: {}{}", directory,
+                                 security::describe_encryption(older.recipients),
+                                 security::describe_encryption(keys.fingerprints()),
+                                 older.encrypted() ? "pass the same keys to --encrypt-to, or " : "", alternative));
+}
+
+/// Lets a series of backups begin to encrypt or change its keys, but not drop encryption by accident.
+Outcome<> check_shared_recipients(const BackupOptions& options, Observer& observer) {
+  if (options.share.empty()) return {};
+  const auto older = load_metadata(options.share);
+  if (!older || options.keys.match(older->recipients)) return {};
+  if (!options.keys.encrypts()) return check_recipients(options.share, *older, options.keys, "omit --share");
+  observer.note(fmt::format("no files are shared with {}, which is {}", options.share,
+                            security::describe_encryption(older->recipients)));
+  return {};
 }
 
 /// Creates the directory and locks it against other backups while the returned file is open.
 Outcome<File> lock_directory(const std::string& directory) {
-  std::error_code error;
-  std::filesystem::create_directory(directory, error);
-  if (error) return usage_error(fmt::format("{} cannot be created: {}", directory, error.message()));
+  std::error_code ignored;
+  if (!std::filesystem::is_directory(directory, ignored) && mkdir(directory.c_str(), 0700) != 0)
+    return usage_error(file_error(directory, "created").error().error.message);
   auto file = File::open(directory + "/.", "re");
   // Other errors mean that the file system has no locks.
   if (file && flock(file->descriptor(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
@@ -36,8 +59,8 @@ Outcome<File> lock_directory(const std::string& directory) {
 }
 
 /// Returns the chain that an incremental backup of this cluster continues.
-Outcome<Chain> load_base(const std::filesystem::path& directory, const api::RingInfo& ring) {
-  auto chain = load_chain(directory);
+Outcome<Chain> load_base(const std::filesystem::path& directory, const api::RingInfo& ring, const FileKeys& keys) {
+  auto chain = load_chain(directory, keys);
   if (!chain) return chain;
   const auto refuse = [&](const std::string& fault) {
     return usage_error(fmt::format("{} {}, so nothing was saved: name another backup, or omit --incremental",
@@ -49,6 +72,8 @@ Outcome<Chain> load_base(const std::filesystem::path& directory, const api::Ring
   if (base.cluster != ring.cluster_id || base.partitions != ring.assignment.size())
     return refuse(
         fmt::format("is a backup of cluster {}, but the node belongs to cluster {}", base.cluster, ring.cluster_id));
+  if (auto same = check_recipients(directory, base, keys, "take a full backup"); !same)
+    return std::unexpected(same.error());
   if (base.checksums.empty()) return refuse("was taken before release 0.5.0 and has no index");
   // Its atomic keys may be older than its index says.
   if (full.may_lack_writes() && full.r <= full.replicas / 2) return refuse("was read from a minority of the replicas");
@@ -59,21 +84,24 @@ Outcome<Chain> load_base(const std::filesystem::path& directory, const api::Ring
   return chain;
 }
 
-Outcome<Metadata> start_backup(const std::string& directory, const api::RingInfo& ring, const Chain& base) {
+Outcome<Metadata> start_backup(const BackupOptions& options, const api::RingInfo& ring, const Chain& base) {
+  const std::string& directory = options.directory;
   std::error_code ignored;
   std::filesystem::remove(directory + "/backup.json.part", ignored);
   if (!std::filesystem::is_empty(directory, ignored))
     return usage_error(directory + " is not empty and holds no backup: name a new directory");
-  Metadata metadata{.format = backup_format,
+  Metadata metadata{.format = options.keys.encrypts() ? encrypted_format : backup_format,
                     .cluster = ring.cluster_id,
                     .epoch = ring.epoch,
                     .replicas = ring.replicas,
                     .partitions = static_cast<std::uint32_t>(ring.assignment.size()),
-                    .begun = format_utc(std::time(nullptr))};
+                    .begun = format_utc(std::time(nullptr)),
+                    .recipients = options.keys.fingerprints(),
+                    .keys = options.keys};
   for (const api::Member& member : ring.members) metadata.members.push_back(member.name);
   if (base.empty()) return metadata;
   const auto& [path, older] = base.front();
-  metadata.format = incremental_format;
+  metadata.format = std::max(metadata.format, incremental_format);
   metadata.base = Metadata::Base{std::filesystem::relative(path, directory, ignored), older.begun, older.id()};
   return metadata;
 }
@@ -94,11 +122,15 @@ Outcome<Metadata> resume_backup(const BackupOptions& options, const api::RingInf
     return refuse("an unfinished backup of " + found->begun, ", or complete that backup with --resume");
   if (!base.empty() && (!found->base || found->base->id != base.front().metadata.id()))
     return refuse("an unfinished backup that does not continue " + *options.base);
-  const auto chain = load_chain(options.directory);
+  if (auto same = check_recipients(options.directory, *found, options.keys, "name a new directory"); !same)
+    return std::unexpected(same.error());
+  const auto chain = load_chain(options.directory, options.keys);
   if (!chain) return std::unexpected(chain.error());
   base.assign(chain->begin() + 1, chain->end());
   observer.note("resuming the backup of " + found->begun);
-  if (!found->base) found->format = backup_format;  // files of an older format are taken again
+  found->keys = options.keys;
+  found->checksums.clear();
+  if (!found->base && !found->encrypted()) found->format = backup_format;  // files of an older format are taken again
   return found;
 }
 
@@ -162,10 +194,17 @@ struct AtomicBackup {
 };
 
 template <class Source>
-Outcome<> save_file(Source& source, const Observer& observer, const BackupOptions& options, std::uint32_t partition) {
-  const auto path = partition_path(options.directory, partition);
-  auto file = PartitionWriter::create(path);
+Outcome<> save_file(Source& source, Observer& observer, const BackupOptions& options, const Metadata& metadata,
+                    std::uint32_t partition) {
+  auto file = PartitionWriter::create(partition_path(options.directory, partition), metadata);
   if (!file) return std::unexpected(file.error());
+  // An encrypted file cannot be read back, so its records are checked on their way into it.
+  std::uint64_t digest = 0;
+  const auto add_to_digest = [&](const SavedKey& saved) {
+    digest = hash_words(digest, hash64(saved.key), causal::fingerprint(saved.state));
+    return true;
+  };
+  BackupReader checker({{options.directory, metadata}}, observer, {}, {}, {add_to_digest, {}});
   Prefetcher<PartitionBackup::Block> blocks(observer, std::bind_front(&Source::next, &source));
   blocks.start();
   for (bool more = true; more;) {
@@ -175,13 +214,16 @@ Outcome<> save_file(Source& source, const Observer& observer, const BackupOption
     more = !source.done();
     if (more) blocks.start();
     if (auto written = file->write(*block); !written) return written;
+    if (metadata.encrypted())
+      for (const Record& record : *block) checker.visit_record(record, {partition});
     if (options.rate == 0) continue;
     for (const Record& record : *block)
       due += std::chrono::nanoseconds(size_of(record) * std::nano::den / options.rate);
     std::this_thread::sleep_until(due);
   }
-  auto finished = file->finish();
-  if (finished && !options.share.empty()) share_file(partition_path(options.share, partition), path);
+  const Counts& counts = checker.counts();
+  auto finished = file->finish({counts.keys, counts.deleted, counts.atomic, checker.faults(), digest});
+  if (finished && !options.share.empty()) share_file(options.share, options.directory, metadata, partition);
   return finished;
 }
 
@@ -191,14 +233,14 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
   ClientCluster cluster(environment, metadata.partitions);
   bool may_have_atomic_keys = false;
   for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) {
-    if (read_index(partition_path(options.directory, partition)) &&
-        read_partition(options.directory, backup_format, partition, [](const Record&, Location) { return true; })) {
+    if (read_index(partition_path(options.directory, partition), metadata) &&
+        is_undamaged(options.directory, metadata, partition)) {
       may_have_atomic_keys = true;
     } else {
       auto index = load_index(base, partition);
       if (!index) return local_error(index.error().error.message + ". Put that file back, or take a full backup");
       PartitionBackup source(cluster, partition, base.empty() ? std::nullopt : std::optional(*std::move(index)));
-      if (auto saved = save_file(source, environment.observer, options, partition); !saved) return saved;
+      if (auto saved = save_file(source, environment.observer, options, metadata, partition); !saved) return saved;
       may_have_atomic_keys |= source.met_atomic_keys();
     }
     reader.read(partition);
@@ -206,10 +248,10 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
   // Their listing would scan the cluster again, and need majorities whatever r is.
   if (!may_have_atomic_keys || metadata.base) return {};
   AtomicBackup source{environment};
-  if (auto saved = save_file(source, environment.observer, options, atomic_file); !saved) return saved;
+  if (auto saved = save_file(source, environment.observer, options, metadata, atomic_file); !saved) return saved;
   std::error_code ignored;
   if (source.keys == 0) std::filesystem::remove(partition_path(options.directory, atomic_file), ignored);
-  if (source.has_receipts) metadata.format = receipts_format;
+  if (source.has_receipts) metadata.format = std::max(metadata.format, receipts_format);
   if (source.receipts_refused && source.keys > 0)
     environment.observer.note(
         "receipts of atomic keys are NOT in this backup, so a write that is retried after a restore "
@@ -219,7 +261,6 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
 }
 
 void record_checksums(const std::string& directory, Metadata& metadata) {
-  metadata.checksums.clear();
   const auto record = [&](std::uint32_t partition) {
     const auto path = partition_path(directory, partition);
     metadata.checksums[path.filename()] = last_checksum(path);
@@ -261,16 +302,17 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   Observer& observer = environment.observer;
   if (!options.share.empty() && !holds_backup(options.share))
     return usage_error("there is no backup in " + options.share);
+  if (auto checked = check_shared_recipients(options, observer); !checked) return std::unexpected(checked.error());
   const auto ring = environment.client.ring();
   if (!ring) return cluster_error(ring.error());
   if (ring->epoch == 0) return usage_error("the node belongs to no cluster yet: there is nothing to back up");
   if (options.base && options.base->empty()) return usage_error("--incremental needs the directory of a backup");
-  auto base = options.base ? load_base(*options.base, *ring) : Chain();
+  auto base = options.base ? load_base(*options.base, *ring, options.keys) : Chain();
   if (!base) return std::unexpected(base.error());
   const auto lock = lock_directory(directory);
   if (!lock) return std::unexpected(lock.error());
   auto metadata =
-      holds_backup(directory) ? resume_backup(options, *ring, *base, observer) : start_backup(directory, *ring, *base);
+      holds_backup(directory) ? resume_backup(options, *ring, *base, observer) : start_backup(options, *ring, *base);
   if (!metadata) return metadata;
   if (auto recorded = record_level(environment, directory, *metadata); !recorded)
     return std::unexpected(recorded.error());
@@ -278,9 +320,10 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   BackupReader reader({{directory, *metadata}}, observer);
   auto taken = back_up_keys(environment, options, *base, *metadata, reader);
   if (taken) taken = back_up_buckets(environment, *metadata);
+  if (taken) taken = save_encrypted_buckets(directory, *metadata);
   if (taken) taken = back_up_users(environment, directory, *metadata);
   if (!taken) {
-    observer.note(resume_advice(directory));
+    observer.note(resume_advice(directory, *metadata));
     if (metadata->base && lacks_method(taken.error().error))
       return local_error("a node runs an earlier release than this kvcli: upgrade all nodes, or take a full backup");
     return std::unexpected(taken.error());
@@ -300,14 +343,16 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
 
 Outcome<Counts> verify_backup(const Chain& chain, Observer& observer) {
   const std::string directory = chain.front().directory;
-  const Metadata& metadata = chain.front().metadata;
-  if (!metadata.finished()) return local_error(resume_advice(directory));
+  Metadata metadata = chain.front().metadata;
+  if (!metadata.finished()) return local_error(resume_advice(directory, metadata));
   BackupReader reader(chain, observer);
   reader.read_all([&] { return !observer.cancelled(); });
   if (observer.cancelled()) return local_error("interrupted");
   const auto users = load_users(directory, metadata);
   if (!users) observer.skipped(users.error());
-  if (reader.damaged() || !users)
+  const auto buckets = load_encrypted_buckets(directory, metadata);
+  if (!buckets) observer.skipped(buckets.error());
+  if (reader.damaged() || !users || !buckets)
     return local_error(fmt::format("the backup in {} is damaged: a restore skips what is named above", directory));
   if (!reader.matches_metadata())
     return local_error(

@@ -11,11 +11,13 @@ struct BackupOptions {
   std::string share;                ///< an older backup, to whose unchanged files this one links
   bool resume{};                    ///< continues an unfinished backup of any age
   std::optional<std::string> base;  ///< an older backup, since which only the changes are saved
+  FileKeys keys;                    ///< the public keys to encrypt to, if any
 };
 /// Takes a backup, or continues an unfinished one. Succeeds only if every value in it is readable.
 Outcome<Metadata> take_backup(const Environment& environment, const BackupOptions& options);
 
 /// Reads a whole chain, and returns its totals. Succeeds only if it is finished and every value in it is readable.
+/// Of a locked backup it checks only the checksums, and counts only the bytes.
 Outcome<Counts> verify_backup(const Chain& chain, Observer& observer);
 
 struct RestoreOptions {

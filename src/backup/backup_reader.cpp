@@ -19,7 +19,7 @@ BackupReader::BackupReader(Chain chain, Observer& observer, Buckets buckets, std
   if (metadata.format > 1) return;
   // Format 1 spreads the chunks of a value over all files. Damage is reported by read().
   for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) {
-    (void)read_partition(directory, metadata.format, partition, [this](const Record& record, Location location) {
+    (void)read_partition(directory, metadata, partition, [this](const Record& record, Location location) {
       catalog_.add(record, location);
       return !observer_.cancelled();
     });
@@ -33,32 +33,43 @@ void BackupReader::read_all(const std::function<bool()>& continues) {
 }
 
 void BackupReader::read(std::uint32_t partition) {
-  const bool self_contained = chain_.front().metadata.format > 1;
-  for (std::size_t depth = 0; depth < chain_.size(); ++depth) {
-    if (self_contained) catalog_ = {};
-    read_file(depth, partition, [&](const Record& record, Location location) {
-      location.depth = depth;
-      if (self_contained) catalog_.add(record, location);
-      if (is_client_key(record)) return visit_plain(record, depth);
-      const bool atomic = chain_[depth].metadata.base && ring::classify(record.key) == ring::KeyKind::atomic;
-      return !atomic || visit_atomic(record, depth);
-    });
-  }
+  for (std::size_t depth = 0; depth < chain_.size(); ++depth) read_file(depth, partition);
   observer_.progress((partition + 1.0) / chain_.front().metadata.partitions, counts_.keys, counts_.bytes);
 }
 
-void BackupReader::read_atomic() {
-  const std::size_t depth = chain_.size() - 1;
-  read_file(depth, atomic_file, [&](const Record& record, Location) { return visit_atomic(record, depth); });
+void BackupReader::read_atomic() { read_file(chain_.size() - 1, atomic_file); }
+
+bool BackupReader::visit_record(const Record& record, Location location) {
+  const std::size_t depth = location.depth;
+  if (location.partition == atomic_file) return visit_atomic(record, depth);
+  if (chain_[depth].metadata.format > 1) catalog_.add(record, std::move(location));
+  if (is_client_key(record)) return visit_plain(record, depth);
+  const bool atomic = chain_[depth].metadata.base && ring::classify(record.key) == ring::KeyKind::atomic;
+  return !atomic || visit_atomic(record, depth);
 }
 
-void BackupReader::read_file(std::size_t depth, std::uint32_t partition,
-                             const std::function<bool(const Record&, Location)>& visit) {
+void BackupReader::read_file(std::size_t depth, std::uint32_t partition) {
   const ChainLink& link = chain_[depth];
+  if (link.metadata.format > 1) catalog_ = {};
   if (reject_foreign(link, partition)) return;
-  const auto bytes = read_partition(link.directory, link.metadata.format, partition, visit);
-  if (!bytes) report(bytes.error());
-  counts_.bytes += bytes.value_or(0);
+  const auto bytes =
+      read_partition(link.directory, link.metadata, partition, [&](const Record& record, Location location) {
+        location.depth = depth;
+        return visit_record(record, std::move(location));
+      });
+  if (!bytes) return report(bytes.error());
+  counts_.bytes += *bytes;
+  if (!link.metadata.keys.encrypts()) return;
+  const std::string path = partition_path(link.directory, partition);
+  const auto note = read_last_note(path, link.metadata);
+  if (!note) return report(note.error());
+  const auto summary = FileSummary::decode(*note);
+  counts_.keys += summary.keys;
+  counts_.deleted += summary.deleted;
+  counts_.atomic += summary.atomic;
+  if (summary.unreadable > 0)
+    report(
+        local_error(fmt::format("{} has {} with an unreadable value", path, count_keys(summary.unreadable))).error());
 }
 
 bool BackupReader::is_current(BytesView key, std::size_t depth) {
@@ -90,21 +101,21 @@ bool BackupReader::reject_foreign(const ChainLink& link, std::uint32_t partition
   const auto path = partition_path(directory, partition);
   const auto expected = metadata.checksums.find(path.filename());
   if (expected == metadata.checksums.end() || expected->second == last_checksum(path)) return false;
-  if (!read_partition(directory, metadata.format, partition, [](const Record&, Location) { return true; }))
-    return false;
+  if (!is_undamaged(directory, metadata, partition)) return false;
   report(local_error(path.string() + " belongs to another backup or partition").error());
   return true;
 }
 
 bool BackupReader::matches_metadata() const {
-  if (chain_.size() == 1 && !buckets_ && prefix_.empty()) return counts_ == chain_.front().metadata.counts;
+  if (chain_.size() == 1 && !buckets_ && prefix_.empty() && !chain_.front().metadata.locked())
+    return counts_ == chain_.front().metadata.counts;
   std::uint64_t bytes = 0;
   for (const ChainLink& link : chain_) bytes += link.metadata.counts.bytes;
   return counts_.bytes == bytes;
 }
 
 void BackupReader::report(const Failure& damage) {
-  damaged_ = true;
+  ++faults_;
   observer_.skipped(damage);
 }
 

@@ -9,6 +9,7 @@ namespace starling::backup {
 
 /// Reads the keys of a backup with their chunks, and reports damaged files and unreadable values to the observer.
 /// Backup, verify and restore all judge a backup through it. Of a chain it yields the current record of each key.
+/// Without a private key it checks only the checksums of an encrypted backup; with the public keys it also counts.
 class BackupReader {
  public:
   /// Takes the selected keys. Returning false skips the rest of a file.
@@ -25,18 +26,21 @@ class BackupReader {
   void read(std::uint32_t partition);
   /// Does the same for the full backup's file of atomic keys, which must exist.
   void read_atomic();
+  /// Checks and visits the next record of a file. Returns false if the visitor does.
+  bool visit_record(const Record& record, Location location);
   /// Returns the totals so far. Keys count if they are selected.
   const Counts& counts() const { return counts_; }
   /// Returns whether the totals of all files are those in backup.json, as far as a selection or a chain can tell.
   bool matches_metadata() const;
-  bool damaged() const { return damaged_; }
+  bool damaged() const { return faults_ > 0; }
+  std::uint64_t faults() const { return faults_; }
   /// Returns whether some plain value so far has a deadline.
   bool has_deadlines() const { return has_deadlines_; }
 
  private:
   /// Returns whether a key's record at this depth of the chain counts.
   bool is_current(BytesView key, std::size_t depth);
-  void read_file(std::size_t depth, std::uint32_t partition, const std::function<bool(const Record&, Location)>& visit);
+  void read_file(std::size_t depth, std::uint32_t partition);
   bool visit_plain(const Record& record, std::size_t depth);
   bool visit_atomic(const Record& record, std::size_t depth);
   /// Reports an undamaged file that is not the one which backup.json names, and returns whether it did.
@@ -52,7 +56,7 @@ class BackupReader {
   std::optional<std::uint32_t> indexed_;  ///< the partition of `index_`
   Catalog catalog_;
   Counts counts_;
-  bool damaged_{};
+  std::uint64_t faults_{};
   bool has_deadlines_{};
 };
 

@@ -15,7 +15,8 @@ struct ChainLink {
 using Chain = std::vector<ChainLink>;
 
 /// Returns the chain of a backup, or an error that names the backup which is missing from it.
-Outcome<Chain> load_chain(const std::filesystem::path& directory);
+/// Fails if `keys` has private keys, and none that opens it.
+Outcome<Chain> load_chain(const std::filesystem::path& directory, const FileKeys& keys);
 /// Returns the index of a partition over the whole chain.
 Outcome<RowIndex> load_index(const Chain& chain, std::uint32_t partition);
 

@@ -1,15 +1,15 @@
 #include "backup/export.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <filesystem>
 
+#include "backup/export_file.hpp"
 #include "backup/export_lines.hpp"
-#include "backup/file.hpp"
 #include "backup/saved_atomic.hpp"
 #include "client/cluster_view.hpp"
-#include "text/line_reader.hpp"
 
 namespace starling::backup {
 namespace {
@@ -21,18 +21,23 @@ struct ExportState {
   ExportHeader header;
   ExportCheckpoint checkpoint{};
   std::optional<ExportTrailer> trailer{};
-  std::uint64_t bytes{};  ///< of the file, up to the last of these lines
+  ExportOffset offset{};  ///< after the last of these lines
 };
 
-Outcome<ExportState> read_export_state(const std::string& path) {
-  auto lines = text::LineReader::open(path);
-  if (!lines) return usage_error(lines.error());
-  if (lines->encoding() != text::Encoding::bytes)
+Outcome<ExportState> read_export_state(const std::string& path, const FileKeys& keys) {
+  auto input = text::LineReader::open(path);
+  if (!input) return usage_error(input.error());
+  if (input->encoding() != text::Encoding::bytes)
     return usage_error(path + " was converted to UTF-16: only the original file can be resumed");
   std::optional<ExportState> state;
-  for (;;) {
-    const auto line = lines->next();
-    if (!line) return usage_error(fmt::format("{}: {}", path, line.error()));
+  for (ExportReader lines(path, *std::move(input), keys, false);;) {
+    const auto line = lines.next();
+    if (lines.encrypted() && !keys.encrypts())
+      return usage_error(path + " is encrypted: resume it with the same --encrypt-to");
+    if (!lines.encrypted() && keys.encrypts())
+      return usage_error(path + " is not encrypted: remove it, or name another file");
+    if (!line && state && lines.encrypted()) break;  // the blocks after the last checkpoint are written again
+    if (!line) return usage_error(fmt::format("{} cannot be resumed: {}", path, line.error().error.message));
     if (!*line || !(*line)->has_end) break;
     if (state && !is_marker((*line)->text)) continue;
     const auto parsed = read_export_line((*line)->text);
@@ -41,7 +46,7 @@ Outcome<ExportState> read_export_state(const std::string& path) {
     if (!state) break;
     if (const auto* checkpoint = std::get_if<ExportCheckpoint>(&*parsed)) state->checkpoint = *checkpoint;
     if (const auto* trailer = std::get_if<ExportTrailer>(&*parsed)) state->trailer = *trailer;
-    state->bytes = lines->bytes_read();
+    state->offset = lines.offset();
   }
   if (!state) return usage_error(path + " is not an export: remove it, or name another file");
   return *std::move(state);
@@ -55,25 +60,13 @@ Outcome<ExportState> starting_state(const ExportOptions& options, const std::str
   if (path == "-" || !std::filesystem::is_regular_file(path, ignored)) return ExportState{{cluster, options.buckets}};
   if (!options.resume)
     return usage_error(path + " exists: name another file, or continue an interrupted export with --resume");
-  auto state = read_export_state(path);
+  auto state = read_export_state(path, options.keys);
   if (state && state->header.cluster != cluster)
     return usage_error(
         fmt::format("{} is an export of cluster {}, and this is {}", path, state->header.cluster, cluster));
   if (state && options.buckets && options.buckets != state->header.buckets)
     return usage_error(path + " was started with other buckets: omit --bucket to resume it");
   return state;
-}
-
-Outcome<File> open_export(const std::string& path, const ExportState& state) {
-  std::error_code ignored;
-  const bool stream = std::filesystem::is_fifo(path, ignored) || std::filesystem::is_character_file(path, ignored);
-  auto file = File::open(path, stream || state.bytes > 0 ? "ae" : "wxe");
-  if (!file) return usage_error(file.error().error.message);
-  if (state.bytes == 0)
-    file->write(line_of(state.header));
-  else if (ftruncate(file->descriptor(), static_cast<off_t>(state.bytes)) != 0)
-    return file_error(path, "written");
-  return file;
 }
 
 Outcome<> check_lists_all_buckets(api::Client& client) {
@@ -107,14 +100,17 @@ bool has_large(const api::ScanPage& page) {
 /// Scans the selected buckets one after the other, or all at once: first for plain keys, then for atomic ones.
 class Export {
  public:
-  Export(const Environment& environment, File file, const ExportState& state)
-      : environment_(environment), file_(std::move(file)), buckets_(state.header.buckets), written_(state.checkpoint) {}
+  Export(const Environment& environment, ExportWriter file, const ExportState& state)
+      : environment_(environment), file_(std::move(file)), buckets_(state.header.buckets), written_(state.checkpoint) {
+    if (state.offset.bytes == 0) file_.write_marker(line_of(state.header));
+    if (file_.encrypts()) resumed_after_ = written_.cursor;
+  }
 
   Outcome<> run() {
     if (auto written = write_scans<api::ScanPage>(bucket_count()); !written) return written;
     if (auto written = write_scans<api::AtomicPage>(2 * bucket_count()); !written) return written;
-    write_marker(line_of(ExportTrailer{written_.keys}));
-    return file_.sync();
+    file_.write_marker(line_of(ExportTrailer{written_.keys}), true);
+    return file_.file().sync();
   }
 
   std::uint64_t keys() const { return written_.keys; }
@@ -129,27 +125,66 @@ class Export {
   template <class Page>
   Outcome<> write_scans(std::size_t end) {
     ExportCheckpoint next = written_;
+    if (next.bucket < end && !resumed_after_.empty())
+      if (auto found = find_cursor<Page>(next); !found) return found;
     Prefetcher<Page> pages(environment_.observer, [&](api::Callback<Page> then) { scan<Page>(next, std::move(then)); });
     if (next.bucket < end) pages.start();
     while (next.bucket < end) {
       auto page = pages.wait();
       // An export that stops within a large value then repeats only this page.
-      if (!page || bytes_ - checkpointed_ >= checkpoint_bytes || has_large(*page)) write_marker(line_of(written_));
+      if (!page || bytes_ - checkpointed_ >= checkpoint_bytes || has_large(*page)) write_checkpoint();
       if (!page) return std::unexpected(page.error());
       next.bucket += page->cursor.empty() ? 1 : 0;
       next.cursor = page->cursor;
       if (next.bucket < end) pages.start();
+      std::erase_if(page->items, [&](const auto& item) { return was_written(item); });
       if (auto written = write_page(*page); !written) return written;
-      written_ = {written_.keys, next.bucket, next.cursor};
+      if (next.cursor.empty()) resumed_after_.clear();
+      if (next.cursor.empty() || !file_.encrypts())
+        written_ = {written_.keys, next.bucket, next.cursor};
+      else if (!page->items.empty())
+        written_.cursor = position_of(page->items.back());
     }
     return {};
   }
 
+  /// Returns a key's token, and a hash that tells it from others with that token. The checkpoints of an encrypted
+  /// export have this instead of the cursor, which contains a key's name.
+  template <class Item>
+  Bytes position_of(const Item& item) const {
+    const auto token_of = std::is_same_v<Item, api::AtomicItem> ? client::atomic_token_of : client::token_of;
+    const std::string bucket = buckets_ ? bucket_at(written_) : item.bucket;
+    return fmt::format("{:016x}{:02x}", token_of(bucket, item.key).value,
+                       fmt::join(mac_of({}, bucket + '\0' + item.key), ""));
+  }
+
+  /// Returns whether the interrupted run has exported a key. Keys arrive in token order.
+  bool was_written(const auto& item) const {
+    if (resumed_after_.empty()) return false;
+    const Bytes position = position_of(item);
+    return position == resumed_after_ || position < resumed_after_.substr(0, 16);
+  }
+
+  /// Lists keys without values, and sets the cursor to the first page that may have unwritten ones.
   template <class Page>
-  void scan(const ExportCheckpoint& from, api::Callback<Page> then) {
+  Outcome<> find_cursor(ExportCheckpoint& next) {
+    Prefetcher<Page> pages(environment_.observer,
+                           [&](api::Callback<Page> then) { scan<Page>(next, std::move(then), true); });
+    for (next.cursor.clear();;) {
+      pages.start();
+      const auto page = pages.wait();
+      if (!page) return std::unexpected(page.error());
+      if (page->cursor.empty() || (!page->items.empty() && !was_written(page->items.back()))) return {};
+      next.cursor = page->cursor;
+    }
+  }
+
+  template <class Page>
+  void scan(const ExportCheckpoint& from, api::Callback<Page> then, bool keys_only = false) {
     constexpr bool atomic = std::is_same_v<Page, api::AtomicPage>;  // always written to a majority, and read so
     const api::ScanOptions options{.bucket = bucket_at(from),
                                    .cursor = from.cursor,
+                                   .keys_only = keys_only,
                                    .timeout = environment_.timeout,
                                    .r = atomic ? environment_.r : environment_.save_level(),
                                    .all_buckets = !buckets_};
@@ -234,21 +269,21 @@ class Export {
     file_.write(line);
   }
 
-  /// Syncs first, so that a power loss cannot leave a marker without the lines that it vouches for.
-  void write_marker(const std::string& line) {
-    if (file_.sync()) file_.write(line);
+  void write_checkpoint() {
+    file_.write_marker(line_of(written_));
     checkpointed_ = bytes_;
   }
 
   Outcome<> flush() {
-    if (isatty(file_.descriptor()) != 1) environment_.observer.progress(share_, written_.keys, bytes_);
+    if (isatty(file_.file().descriptor()) != 1) environment_.observer.progress(share_, written_.keys, bytes_);
     return file_.flush();
   }
 
   const Environment& environment_;
-  File file_;
+  ExportWriter file_;
   Buckets buckets_;
   ExportCheckpoint written_;
+  Bytes resumed_after_;  ///< a position_of() in the current scan, or empty
   std::uint64_t bytes_{};
   std::uint64_t checkpointed_{};
   double share_{};
@@ -267,13 +302,16 @@ Outcome<> export_keys(const Environment& environment, const ExportOptions& optio
   }
   if (!state->header.buckets)
     if (auto possible = check_lists_all_buckets(environment.client); !possible) return possible;
-  auto file = open_export(options.file, *state);
+  auto file = ExportWriter::open(options.file, options.keys, state->offset);
   if (!file) return std::unexpected(file.error());
   environment.note_save_level();
   Export job(environment, *std::move(file), *state);
   auto outcome = job.run();
   std::string summary = fmt::format("{} keys exported{}", job.keys(), outcome ? "" : ", but not all");
-  if (!outcome && options.file != "-") summary += fmt::format(": 'kvcli export --resume {}' continues", options.file);
+  if (outcome && options.keys.encrypts()) summary += ", " + security::describe_encryption(options.keys.fingerprints());
+  if (!outcome && options.file != "-")
+    summary += fmt::format(": 'kvcli export --resume {}{}' continues", options.file,
+                           options.keys.encrypts() ? " --encrypt-to FILE" : "");
   environment.observer.note(summary);
   return outcome;
 }

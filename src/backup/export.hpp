@@ -1,6 +1,6 @@
 #pragma once
 
-#include "backup/environment.hpp"
+#include "backup/keys.hpp"
 
 namespace starling::backup {
 
@@ -8,6 +8,7 @@ struct ExportOptions {
   std::string file{"-"};  ///< "-": standard output
   Buckets buckets;
   bool resume{};  ///< continues an interrupted export in this file
+  FileKeys keys;  ///< the public keys to encrypt to, if any
 };
 /// Writes plain and atomic keys with their siblings, content types and deadlines as JSON lines. Never overwrites a
 /// file.

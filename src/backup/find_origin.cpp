@@ -10,7 +10,7 @@ namespace {
 SavedDots saved_dots(const Chain& chain, std::uint32_t partition) {
   SavedDots dots;
   for (const auto& [directory, metadata] : chain) {
-    (void)read_partition(directory, metadata.format, partition, [&](const Record& record, Location) {
+    (void)read_partition(directory, metadata, partition, [&](const Record& record, Location) {
       if (is_client_key(record)) dots.add(record.key, decode_state(record.states).value_or(causal::Object()));
       return true;
     });

@@ -7,9 +7,9 @@
 #include <unordered_set>
 
 #include "backup/core/steps.hpp"
+#include "backup/export_file.hpp"
 #include "backup/key_import.hpp"
 #include "ring/key.hpp"
-#include "text/line_reader.hpp"
 
 namespace starling::backup {
 namespace {
@@ -20,8 +20,11 @@ constexpr std::size_t reported_max = 20;
 class Import {
  public:
   Import(const Environment& environment, const ImportOptions& options, text::LineReader lines)
-      : environment_(environment), observer_(environment.observer), options_(options), lines_(std::move(lines)) {
-    lines_.while_waiting([this] { return !stopped(); });
+      : environment_(environment),
+        observer_(environment.observer),
+        options_(options),
+        lines_(options.file, std::move(lines), options.keys, true) {
+    lines_.input().while_waiting([this] { return !stopped(); });
   }
 
   Outcome<ImportCounts> run() {
@@ -35,7 +38,7 @@ class Import {
       const std::size_t next = counts_.failed.count > 0 ? counts_.failed.first : line_ + 1;
       observer_.skipped(
           local_error(fmt::format("stopped: the same command with --from-line {} continues", next)).error());
-    } else if (awaits_trailer_) {
+    } else if (awaits_trailer_ && !lines_.encrypted()) {
       report_truncated(line_);
     }
     if (unselected_ > 0)
@@ -50,14 +53,16 @@ class Import {
   Outcome<> read_lines() {
     while (!stopped()) {
       const auto line = lines_.next();
-      if (!line) return stopped() ? Outcome<>() : local_error(line.error());
+      if (!line) return stopped() ? Outcome<>() : std::unexpected(line.error());
       if (!*line) return line_ > 0 ? Outcome<>() : usage_error("there is nothing to import: the text is empty");
       line_ = (*line)->number;
+      if (line_ == 1 && options_.keys.decrypts() && !lines_.encrypted()) observer_.note("the export is NOT encrypted");
       if (auto taken = take_line((*line)->text); !taken) return taken;
       report_failures();
+      const text::LineReader& input = lines_.input();
       std::optional<double> share;
-      if (lines_.bytes() > 0) share = static_cast<double>(lines_.bytes_read()) / static_cast<double>(lines_.bytes());
-      observer_.progress(share, keys_, lines_.bytes_read());
+      if (input.bytes() > 0) share = static_cast<double>(input.bytes_read()) / static_cast<double>(input.bytes());
+      observer_.progress(share, keys_, input.bytes_read());
     }
     return {};
   }
@@ -193,7 +198,7 @@ class Import {
   const Environment& environment_;
   Observer& observer_;
   const ImportOptions& options_;
-  text::LineReader lines_;
+  ExportReader lines_;
   std::size_t line_{};  ///< the number of the last line read
   bool recognised_{};   ///< some line was valid
   bool awaits_trailer_{};

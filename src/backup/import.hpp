@@ -1,6 +1,6 @@
 #pragma once
 
-#include "backup/environment.hpp"
+#include "backup/keys.hpp"
 
 namespace starling::backup {
 
@@ -16,6 +16,7 @@ struct ImportOptions {
   Buckets buckets;
   Existing existing{};
   std::size_t from_line{1};
+  FileKeys keys;  ///< private keys, for an encrypted export
 };
 
 struct ImportCounts {

@@ -9,9 +9,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "backup/block_file.hpp"
 #include "backup/json_bytes.hpp"
-#include "backup/partition_file.hpp"
 #include "base/hash.hpp"
+#include "base/time.hpp"
 
 namespace starling::backup {
 namespace {
@@ -45,6 +46,18 @@ api::BucketDefaults decode_defaults(const nlohmann::ordered_json& json) {
           decode_level(json.at("r")), decode_level(json.at("w"))};
 }
 
+nlohmann::ordered_json encode_all_defaults(const DefaultsByBucket& buckets) {
+  auto json = nlohmann::ordered_json::array();
+  for (const auto& [name, defaults] : buckets) json.push_back(encode_defaults(name, defaults));
+  return json;
+}
+
+DefaultsByBucket decode_all_defaults(const nlohmann::ordered_json& json) {
+  DefaultsByBucket buckets;
+  for (const auto& bucket : json) buckets[decode_bytes(bucket.at("name"))] = decode_defaults(bucket);
+  return buckets;
+}
+
 }  // namespace
 
 std::string Metadata::id() const {
@@ -76,9 +89,9 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
   try {
     const auto json = nlohmann::ordered_json::parse(file);
     const int format = json.at("starling_backup");
-    if (format < 1 || format > incremental_format)
+    if (format < 1 || format > encrypted_format)
       return usage_error(fmt::format("{} has format {}, and this release reads up to {}: use a newer kvcli", path,
-                                     format, incremental_format));
+                                     format, encrypted_format));
     Metadata metadata{.format = format,
                       .cluster = json.at("cluster"),
                       .epoch = json.at("epoch"),
@@ -93,14 +106,15 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
                       .r = json.value("r", 0U),
                       .r_needed = json.value("r_needed", 0U)};
     if (metadata.finished()) metadata.counts = {json.at("keys"), json.at("deleted"), json.at("bytes")};
-    if (format == incremental_format) {
+    if (metadata.encrypted()) metadata.recipients = json.at("encrypted_to").get<security::Fingerprints>();
+    if (metadata.encrypted() && metadata.recipients.empty()) return usage_error(path + " is damaged: it names no key");
+    if (format == incremental_format || json.contains("base")) {
       const auto& base = json.at("base");
       metadata.base = Metadata::Base{decode_bytes(base.at("path")), base.at("begun"), base.at("id")};
     }
     if (format < extended_format) return metadata;
     metadata.counts.atomic = json.at("atomic_keys");
-    for (const auto& bucket : json.at("buckets"))
-      metadata.buckets[decode_bytes(bucket.at("name"))] = decode_defaults(bucket);
+    if (!metadata.encrypted()) metadata.buckets = decode_all_defaults(json.at("buckets"));
     return metadata;
   } catch (const std::exception&) {
     return usage_error(path + " is damaged, or does not belong to a backup");
@@ -126,21 +140,44 @@ Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& 
   }
   if (metadata.format >= extended_format) {
     json["atomic_keys"] = metadata.counts.atomic;
-    json["buckets"] = nlohmann::ordered_json::array();
-    for (const auto& [name, defaults] : metadata.buckets) json["buckets"].push_back(encode_defaults(name, defaults));
+    if (!metadata.encrypted()) json["buckets"] = encode_all_defaults(metadata.buckets);
   }
+  if (metadata.encrypted()) json["encrypted_to"] = metadata.recipients;
   if (const auto& base = metadata.base)
     json["base"] = {{"path", encode_bytes(base->path)}, {"begun", base->begun}, {"id", base->id}};
   if (metadata.users > 0) {
     json["users"] = metadata.users;
-    json["users_checksum"] = metadata.users_checksum;
+    if (!metadata.encrypted()) json["users_checksum"] = metadata.users_checksum;
   }
-  auto file = File::open(metadata_path(directory) + ".part", "we");
+  auto file = stage_backup_file(metadata_path(directory));
   if (!file) return std::unexpected(file.error());
   file->write(json.dump(2) + '\n');
   if (auto saved = file->commit_as(metadata_path(directory)); !saved) return saved;
   auto entries = File::open(directory / ".", "re");
   return entries ? entries->sync() : std::unexpected(entries.error());
+}
+
+Outcome<File> stage_backup_file(const std::filesystem::path& path) {
+  std::error_code ignored;
+  return File::stage(path, std::filesystem::exists(path, ignored) ? path.string() : metadata_path(path.parent_path()));
+}
+
+Outcome<> save_encrypted_buckets(const std::filesystem::path& directory, Metadata& metadata) {
+  if (!metadata.encrypted() || metadata.buckets.empty()) return {};
+  return save_encrypted(directory / "buckets", encode_all_defaults(metadata.buckets).dump(), metadata);
+}
+
+Outcome<> load_encrypted_buckets(const std::filesystem::path& directory, Metadata& metadata) {
+  if (!metadata.checksums.contains("buckets")) return {};
+  const std::string path = directory / "buckets";
+  const auto text = load_encrypted(path, metadata);
+  if (!text) return std::unexpected(text.error());
+  try {
+    if (!metadata.locked()) metadata.buckets = decode_all_defaults(nlohmann::ordered_json::parse(*text));
+  } catch (const std::exception&) {
+    return local_error(path + " is damaged");
+  }
+  return {};
 }
 
 std::string format_utc(std::time_t time) { return fmt::format("{:%Y-%m-%d %H:%M:%S} UTC", fmt::gmtime(time)); }

@@ -7,10 +7,23 @@
 #include <string>
 #include <vector>
 
-#include "backup/environment.hpp"
+#include "backup/file.hpp"
+#include "backup/keys.hpp"
 #include "starling/buckets.hpp"
 
 namespace starling::backup {
+
+/// In format 1 a chunk is in the file of its own partition. Since format 2 it precedes its key in the same file.
+inline constexpr int backup_format = 2;
+/// Marks a backup with deadlines, atomic keys or bucket defaults, so that older programs refuse it. Its files keep
+/// format 2.
+inline constexpr int extended_format = 3;
+/// Likewise marks a backup in which atomic keys have receipts.
+inline constexpr int receipts_format = 4;
+/// Likewise marks an incremental backup.
+inline constexpr int incremental_format = 5;
+/// Marks an encrypted backup, full or incremental, and its files.
+inline constexpr int encrypted_format = 6;
 
 struct Counts {
   std::uint64_t keys{};  ///< client keys with a value
@@ -46,11 +59,16 @@ struct Metadata {
     std::string id;
   };
   std::optional<Base> base{};
+  security::Fingerprints recipients{};  ///< of the public keys that the files are encrypted to
+  FileKeys keys{};                      ///< that this run was given; never saved
 
   /// Returns a hash that identifies a finished backup with its chain.
   std::string id() const;
   bool may_lack_writes() const { return r < r_needed; }
   bool finished() const { return !ended.empty(); }
+  bool encrypted() const { return format == encrypted_format; }
+  /// Returns whether this run cannot read the records.
+  bool locked() const { return encrypted() && !keys.decrypts(); }
 };
 
 bool last_write_wins(const DefaultsByBucket& defaults, std::string_view bucket);
@@ -61,6 +79,12 @@ bool holds_backup(const std::filesystem::path& directory);
 Outcome<Metadata> load_metadata(const std::filesystem::path& directory);
 /// Writes backup.json atomically and syncs the directory.
 Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& metadata);
+/// Stages a file of a backup with the owner and mode of the file that it replaces, or else of backup.json.
+Outcome<File> stage_backup_file(const std::filesystem::path& path);
+
+/// Save and load the bucket defaults of an encrypted backup, which backup.json omits. They do nothing for others.
+Outcome<> save_encrypted_buckets(const std::filesystem::path& directory, Metadata& metadata);
+Outcome<> load_encrypted_buckets(const std::filesystem::path& directory, Metadata& metadata);
 
 /// Returns a time like "2026-01-31 08:15:00 UTC". These sort in chronological order.
 std::string format_utc(std::time_t time);

@@ -5,29 +5,12 @@
 #include <fstream>
 
 #include "base/byte_stream.hpp"
-#include "base/hash.hpp"
+#include "ring/key.hpp"
 
 namespace starling::backup {
 namespace {
 
-constexpr std::size_t block_header_bytes = 16;  ///< length and checksum
-
-std::string first_line(int format) {
-  return fmt::format("starling backup, format {}\n", std::min(format, backup_format));
-}
-
-std::string two_words(std::uint64_t first, std::uint64_t second) {
-  ByteWriter out(2 * sizeof(std::uint64_t));
-  out.fixed64(first);
-  out.fixed64(second);
-  return std::move(out).take();
-}
-
-std::uint64_t extend_checksum(std::uint64_t checksum, std::string_view block) {
-  return hash64(two_words(checksum, hash64(block)));
-}
-
-std::string encode_block(const std::vector<Record>& records) {
+std::string encode_block(std::span<const Record> records) {
   std::size_t bytes = 0;
   for (const Record& record : records) bytes += size_of(record) + (record.states.size() + 3) * varint_bytes_max;
   ByteWriter out(bytes);
@@ -61,11 +44,34 @@ bool same_content(const std::filesystem::path& one, const std::filesystem::path&
   return first.eof() && second.eof();
 }
 
-/// Returns a temporary name for `path`, and unlinks a leftover: it may be a link into another backup.
-std::filesystem::path fresh_temporary(std::filesystem::path path) {
+/// Compares encrypted files by their sizes, summaries and indexes.
+bool same_writes(const std::filesystem::path& one, const std::filesystem::path& other, const Metadata& metadata) {
   std::error_code ignored;
-  std::filesystem::remove(path += ".part", ignored);
-  return path;
+  if (std::filesystem::file_size(one, ignored) != std::filesystem::file_size(other, ignored)) return false;
+  const auto first = read_last_note(one, metadata);
+  const auto second = read_last_note(other, metadata);
+  if (!first || !second || *first != *second) return false;
+  const auto summary = FileSummary::decode(*first);
+  return summary.atomic == 0 && summary.unreadable == 0;  // the digest covers neither
+}
+
+Outcome<std::string> read_index_state(const std::filesystem::path& path, const Metadata& metadata) {
+  if (metadata.encrypted()) {
+    auto note = read_last_note(path, metadata);
+    if (note) note->erase(0, FileSummary::bytes);
+    return note;
+  }
+  constexpr std::size_t tail_bytes = index_trailer_bytes + block_header_bytes;
+  auto file = File::open(path, "re");
+  if (!file) return std::unexpected(file.error());
+  std::error_code error;
+  const std::uint64_t size = std::filesystem::file_size(path, error);
+  if (error || size < tail_bytes) return local_error(path.string() + " is truncated");
+  const auto tail = file->read(size - tail_bytes, tail_bytes);
+  if (!tail) return tail;
+  const std::uint64_t length = ByteReader(*tail).fixed64();
+  if (length > size - tail_bytes) return local_error(path.string() + " is damaged: invalid index");
+  return file->read(size - tail_bytes - length, length + index_trailer_bytes);
 }
 
 }  // namespace
@@ -75,108 +81,98 @@ std::filesystem::path partition_path(const std::filesystem::path& directory, std
   return directory / fmt::format("partition-{:05}", partition);
 }
 
-Outcome<PartitionWriter> PartitionWriter::create(const std::filesystem::path& path) {
-  auto file = File::open(fresh_temporary(path), "wxe");
-  if (!file) return std::unexpected(file.error());
-  file->write(first_line(backup_format));
-  return PartitionWriter(path, *std::move(file));
+Outcome<PartitionWriter> PartitionWriter::create(const std::filesystem::path& path, const Metadata& metadata) {
+  auto blocks = create_block_file(path, metadata);
+  if (!blocks) return std::unexpected(blocks.error());
+  return PartitionWriter(path, *std::move(blocks));
 }
 
 Outcome<> PartitionWriter::write(const std::vector<Record>& records) {
-  if (!records.empty()) write_block(encode_block(records));
-  return file_.flush();
-}
-
-Outcome<> PartitionWriter::finish() {
-  write_block({});
-  return file_.commit_as(path_);
-}
-
-void PartitionWriter::write_block(std::string_view bytes) {
-  checksum_ = extend_checksum(checksum_, bytes);
-  file_.write(two_words(bytes.size(), checksum_));
-  file_.write(bytes);
-}
-
-Outcome<std::uint64_t> read_partition(const std::filesystem::path& directory, int format, std::uint32_t partition,
-                                      const std::function<bool(const Record&, Location)>& visit) {
-  const std::string path = partition_path(directory, partition);
-  auto file = File::open(path, "re");
-  if (!file) return std::unexpected(file.error());
-  std::error_code error;
-  const std::uint64_t size = std::filesystem::file_size(path, error);
-  std::uint64_t offset = first_line(format).size();
-  if (error || file->read(0, offset).value_or("") != first_line(format))
-    return local_error(fmt::format("{} is not a partition file of format {}", path, format));
-  for (std::uint64_t checksum = 0;;) {
-    const auto header = file->read(offset, block_header_bytes);
-    if (!header) return std::unexpected(header.error());
-    offset += block_header_bytes;
-    ByteReader fields(*header);
-    const std::uint64_t length = fields.fixed64();
-    if (length > size - offset) return local_error(path + " is truncated");
-    const auto block = file->read(offset, length);
-    if (!block) return std::unexpected(block.error());
-    checksum = extend_checksum(checksum, *block);
-    if (checksum != fields.fixed64()) return local_error(path + " is damaged: checksum mismatch");
-    if (length == 0) break;
-    for (ByteReader in(*block); !in.finished();) {
-      const char* begin = in.bytes(0).data();
-      const Record record = decode_record(in);
-      if (in.failed()) return local_error(path + " is damaged: invalid record");
-      const Location location{partition, offset, static_cast<std::uint64_t>(in.bytes(0).data() - begin)};
-      if (!visit(record, location)) return size;
-      offset += location.bytes;
+  std::span<const Record> rest = records;
+  if (blocks_.encrypts()) {
+    // Chunks come first. Each gets its own block, which read_record() can decrypt alone.
+    for (; !rest.empty() && ring::classify(rest.front().key) == ring::KeyKind::chunk; rest = rest.subspan(1))
+      blocks_.write(encode_block(rest.first(1)));
+    if (!rest.empty() && is_index(rest.back())) {
+      index_ = rest.back().states.front();
+      rest = rest.first(rest.size() - 1);
     }
   }
-  if (offset != size) return local_error(path + " is damaged: data after its last block");
-  return size;
+  blocks_.write(encode_block(rest));
+  return blocks_.file().flush();
 }
 
-std::string last_checksum(const std::filesystem::path& path) {
-  std::error_code error;
-  const std::uint64_t size = std::filesystem::file_size(path, error);
-  auto file = File::open(path, "re");
-  if (error || !file || size < block_header_bytes) return {};
-  const auto word = file->read(size - sizeof(std::uint64_t), sizeof(std::uint64_t));
-  return word ? fmt::format("{:016x}", ByteReader(*word).fixed64()) : "";
+Outcome<> PartitionWriter::finish(const FileSummary& summary) {
+  blocks_.finish(summary.encode() + index_);
+  return blocks_.file().commit_as(path_);
 }
 
-Outcome<RowIndex> read_index(const std::filesystem::path& path, std::string_view checksum) {
-  constexpr std::size_t tail_bytes = index_trailer_bytes + block_header_bytes;
-  auto file = File::open(path, "re");
-  if (!file) return std::unexpected(file.error());
-  std::error_code error;
-  const std::uint64_t size = std::filesystem::file_size(path, error);
-  if (error || size < tail_bytes) return local_error(path.string() + " is truncated");
-  const auto tail = file->read(size - tail_bytes, tail_bytes);
-  if (!tail) return std::unexpected(tail.error());
-  ByteReader in(*tail);
-  const std::uint64_t length = std::min<std::uint64_t>(in.fixed64(), size - tail_bytes);
-  in.bytes(tail_bytes - 2 * sizeof(std::uint64_t));
-  if (!checksum.empty() && checksum != fmt::format("{:016x}", in.fixed64()))
-    return local_error(path.string() + " is damaged, or belongs to another backup");
-  const auto state = file->read(size - tail_bytes - length, length + index_trailer_bytes);
+Outcome<std::uint64_t> read_partition(const std::filesystem::path& directory, const Metadata& metadata,
+                                      std::uint32_t partition,
+                                      const std::function<bool(const Record&, Location)>& visit) {
+  const std::string path = partition_path(directory, partition);
+  bool valid = true;
+  const auto size = read_block_file(path, metadata, [&](const BlockReader::Block& block, std::uint64_t offset) {
+    for (ByteReader in(block.content); !in.finished();) {
+      const std::size_t before = in.rest().size();
+      const Record record = decode_record(in);
+      Location location{partition, offset, before - in.rest().size()};
+      offset += location.bytes;
+      valid = !in.failed();
+      if (valid && metadata.encrypted() && ring::classify(record.key) == ring::KeyKind::chunk) {
+        valid = location.bytes == block.content.size();
+        location.bytes = block.stored_bytes;
+        location.cipher_state = block.cipher_state;
+      }
+      if (!valid || !visit(record, std::move(location))) return false;
+    }
+    return true;
+  });
+  return valid ? size : local_error(path + " is damaged: invalid record");
+}
+
+bool is_undamaged(const std::filesystem::path& directory, const Metadata& metadata, std::uint32_t partition) {
+  return read_partition(directory, metadata, partition, [](const Record&, const Location&) { return true; })
+      .has_value();
+}
+
+Outcome<RowIndex> read_index(const std::filesystem::path& path, const Metadata& metadata) {
+  const auto state = read_index_state(path, metadata);
   if (!state) return std::unexpected(state.error());
+  const auto expected = metadata.checksums.find(path.filename());
+  if (expected != metadata.checksums.end() && expected->second != last_checksum(path))
+    return local_error(path.string() + " is damaged, or belongs to another backup");
   auto index = decode_index(*state);
   if (!index) return local_error(path.string() + " is damaged: invalid index");
   return *std::move(index);
 }
 
 Outcome<Record> read_record(const std::filesystem::path& directory, const Location& location) {
-  auto file = File::open(partition_path(directory, location.partition), "re");
+  const std::string path = partition_path(directory, location.partition);
+  auto file = File::open(path, "re");
   if (!file) return std::unexpected(file.error());
-  const auto bytes = file->read(location.offset, location.bytes);
+  auto bytes = file->read(location.offset, location.bytes);
   if (!bytes) return std::unexpected(bytes.error());
+  if (!location.cipher_state.empty()) {
+    auto plain = security::FileDecryptor::decrypt_again(location.cipher_state, *bytes);
+    if (!plain) return local_error(path + " has changed during the restore");
+    bytes = *std::move(plain);
+  }
   ByteReader in(*bytes);
   return decode_record(in);
 }
 
-void share_file(const std::filesystem::path& older, const std::filesystem::path& path) {
-  if (!same_content(older, path)) return;
-  const std::filesystem::path link = fresh_temporary(path);
+void share_file(const std::filesystem::path& older, const std::filesystem::path& directory, const Metadata& metadata,
+                std::uint32_t partition) {
+  const auto original = partition_path(older, partition);
+  const auto path = partition_path(directory, partition);
+  const bool same = metadata.encrypted()
+                        ? same_writes(original, path, metadata) && is_undamaged(older, metadata, partition)
+                        : same_content(original, path);
+  if (!same) return;
+  const std::string link = path.string() + ".part";
   std::error_code error;
-  std::filesystem::create_hard_link(older, link, error);
+  std::filesystem::create_hard_link(original, link, error);
   if (!error) std::filesystem::rename(link, path, error);
 }
 

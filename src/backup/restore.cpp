@@ -11,6 +11,7 @@
 #include "backup/extra_keys.hpp"
 #include "backup/find_origin.hpp"
 #include "backup/partition_file.hpp"
+#include "base/ensure.hpp"
 
 namespace starling::backup {
 namespace {
@@ -135,6 +136,7 @@ class KeyWriter {
 
 Outcome<> restore_backup(const Environment& environment, const Chain& chain, const RestoreOptions& options,
                          const std::string& cluster_id, RestoreCounts& counts) {
+  ensure(!chain.front().metadata.locked(), "a backup that cannot be decrypted would look empty");
   const bool exact = options.mode == RestoreMode::exact;
   const auto origin = find_origin(environment, chain, cluster_id);
   if (!origin) return std::unexpected(origin.error());

@@ -1,20 +1,23 @@
 #include "backup/saved_users.hpp"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <fstream>
 #include <iterator>
 
 #include <nlohmann/json.hpp>
 
+#include "backup/block_file.hpp"
 #include "backup/json_bytes.hpp"
-#include "backup/private_file.hpp"
 #include "base/hash.hpp"
 
 namespace starling::backup {
 namespace {
 
-std::string users_path(const std::filesystem::path& directory) { return directory / "users.json"; }
+std::string users_path(const std::filesystem::path& directory, const Metadata& metadata) {
+  return directory / (metadata.encrypted() ? "users" : "users.json");
+}
 
 std::string users_checksum(std::string_view text) { return fmt::format("{:016x}", hash64(text)); }
 
@@ -34,8 +37,9 @@ std::set<std::string> decode_buckets(const nlohmann::ordered_json& json) {
 }  // namespace
 
 Outcome<> save_users(const std::filesystem::path& directory, const std::vector<api::User>& users, Metadata& metadata) {
+  const std::string path = users_path(directory, metadata);
   std::error_code ignored;
-  std::filesystem::remove(users_path(directory), ignored);  // of an interrupted run
+  if (users.empty()) std::filesystem::remove(path, ignored);  // of an interrupted run
   metadata.users = users.size();
   if (users.empty()) return {};
   auto json = nlohmann::ordered_json::array();
@@ -49,21 +53,30 @@ Outcome<> save_users(const std::filesystem::path& directory, const std::vector<a
                     {"token_hash", user.token_hash},
                     {"previous_token_hash", user.previous_token_hash}});
   const std::string text = json.dump(2) + '\n';
+  if (metadata.encrypted()) return save_encrypted(path, text, metadata);
   metadata.users_checksum = users_checksum(text);
-  return create_private_file(users_path(directory), text);
+  const bool is_new = !std::filesystem::exists(path, ignored);
+  auto file = stage_backup_file(path);
+  if (!file) return std::unexpected(file.error());
+  if (is_new) fchmod(file->descriptor(), 0600);  // an older release may have begun the backup, readable by all
+  file->write(text);
+  return file->commit_as(path);
 }
 
 Outcome<std::vector<api::User>> load_users(const std::filesystem::path& directory, const Metadata& metadata) {
   std::vector<api::User> users;
   if (metadata.users == 0) return users;
-  const std::string path = users_path(directory);
+  const std::string path = users_path(directory, metadata);
   std::ifstream file(path, std::ios::binary);
   if (!file) return file_error(path, "read");
   const auto damaged = local_error(path + " is damaged, or belongs to another backup");
   try {
-    const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-    if (users_checksum(text) != metadata.users_checksum) return damaged;
-    for (const auto& user : nlohmann::ordered_json::parse(text))
+    const auto text =
+        metadata.encrypted() ? load_encrypted(path, metadata) : std::string(std::istreambuf_iterator<char>(file), {});
+    if (!text) return std::unexpected(text.error());
+    if (metadata.locked()) return users;
+    if (!metadata.encrypted() && users_checksum(*text) != metadata.users_checksum) return damaged;
+    for (const auto& user : nlohmann::ordered_json::parse(*text))
       users.push_back({.name = user.at("name"),
                        .grants = {.read = decode_buckets(user.at("read")),
                                   .write = decode_buckets(user.at("write")),

@@ -68,6 +68,18 @@ LineReader::Read<std::optional<LineReader::Line>> LineReader::next() {
   }
 }
 
+LineReader::Read<std::string> LineReader::next_bytes(std::size_t count) {
+  while (buffer_.size() - at_ < count) {
+    const Read<bool> more = read_more();
+    if (!more) return std::unexpected(more.error());
+    if (!*more) break;
+  }
+  std::string taken = buffer_.substr(at_, count);
+  offset_ += taken.size();
+  searched_ = at_ += taken.size();
+  return taken;
+}
+
 bool LineReader::wait_for_input() const {
   if (!keep_waiting_) return true;
   pollfd input{.fd = file_, .events = POLLIN, .revents = 0};

@@ -33,6 +33,8 @@ class LineReader {
   void while_waiting(std::function<bool()> keep_waiting) { keep_waiting_ = std::move(keep_waiting); }
   /// Returns the next line, nullopt at the end, or an encoding or I/O error.
   Read<std::optional<Line>> next();
+  /// Returns the next bytes as they are; fewer at the end of the input.
+  Read<std::string> next_bytes(std::size_t count);
 
   Encoding encoding() const { return detected_.encoding; }
   std::uint64_t bytes_read() const { return offset_; }  ///< up to the end of the last line

@@ -47,7 +47,7 @@ MAY_INCLUDE = {
     "sim": NODE | {"protocol", "gateway", "links", "backup", "sim"},
     "client": VALUES | {"protocol", "wire", "names", "security", "client", "starling"},
     "text": BASE | {"text"},
-    "backup": VALUES | {"gateway", "client", "starling", "text", "backup"},
+    "backup": VALUES | {"gateway", "client", "starling", "security", "text", "backup"},
 }
 # Storage has two sides: the values that the core exchanges with it, and the engines that drivers own.
 STORAGE_VALUES = {"storage/commands.hpp", "storage/healing_commands.hpp", "storage/merkle_tree.hpp",

@@ -176,6 +176,19 @@ class Kvcli(two_releases.TwoReleases):
         self.assertEqual(json.loads((self.root / "backup/backup.json").read_text())["keys"], 400)
         self.assertEqual(self.kvcli(RELEASED, behind, "export").count('"key":'), 400)
 
+    @only_in((0, 2), (0, 3), (0, 4))
+    def test_the_released_one_refuses_encrypted_files_and_its_own_still_load(self) -> None:
+        node, key = self.lone_node(cluster__partitions=4), self.root / "key"
+        self.kvcli(TODAY, node, "put", "k", "v")
+        self.kvcli(TODAY, node, "backup", "keygen", key)
+        for save, load in ("backup", "restore"), ("export", "import"):
+            self.kvcli(TODAY, node, save, self.root / save, "--encrypt-to", f"{key}.pub")
+            self.assertIn("use a newer", self.run_kvcli(RELEASED, node, load, self.root / save, code=USAGE).stderr)
+            self.kvcli(RELEASED, node, save, self.root / f"old-{save}")
+            empty = self.lone_node(load)
+            self.kvcli(TODAY, empty, load, self.root / f"old-{save}", "--decrypt-with", key)
+            self.assertEqual(self.kvcli(TODAY, empty, "get", "k"), "v\n")
+
     def test_the_released_one_at_todays_nodes(self):
         self.use(RELEASED, TODAY)
 

@@ -13,7 +13,8 @@ struct Location {
   std::uint32_t partition{};
   std::uint64_t offset{};
   std::uint64_t bytes{};
-  std::size_t depth{};  ///< so many backups back in the chain
+  std::size_t depth{};   ///< so many backups back in the chain
+  Bytes cipher_state{};  ///< if the bytes are an encrypted block with only this record
 };
 
 /// The unit of a restore: a key with every chunk of its large values.

@@ -7,7 +7,8 @@ from crossings.events import back_up, change_ring, event, expect_count, populate
 from crossings.truth import Truth, expect
 
 
-def restore_exactly(cluster: Cluster, directory: pathlib.Path, saved: Truth, node: Node | None = None) -> None:
+def restore_exactly(cluster: Cluster, directory: pathlib.Path, saved: Truth, node: Node | None = None,
+                    flags: tuple[str, ...] = ()) -> None:
     """Makes the cluster equal to a backup, after a dry run that must have the same counts."""
     truth = cluster.truth
 
@@ -21,7 +22,7 @@ def restore_exactly(cluster: Cluster, directory: pathlib.Path, saved: Truth, nod
              "removed": truth.keys.keys() - common}
     for flag in ("--dry-run", "--yes"):
         cluster.compare_keys(cluster.coordinator(), "quorum")
-        counts = cluster.kvcli_json("restore", directory, "--exact", flag, node=node)
+        counts = cluster.kvcli_json("restore", directory, "--exact", flag, *flags, node=node)
         with cluster.column.cell("reports"):
             expect({fate: counts[fate] for fate in fates}, {fate: len(names) for fate, names in fates.items()},
                    f"the counts with {flag}")
@@ -50,6 +51,23 @@ def undo_clear(column: Column) -> Cluster:
     expect_count(column, done, "keys stay deleted", len(saved.keys) - len(returning))
     cluster.verify()
     restore_exactly(cluster, directory, saved, cluster.leave_one_behind())
+    return cluster
+
+
+@event
+def encrypted_chain(column: Column) -> Cluster:
+    """An encrypted full and incremental backup, taken with a replica behind, restore a cleared cluster."""
+    cluster: Cluster = populated(column)
+    key, full, changes = (column.root / name for name in ("backup.key", "full", "changes"))
+    cluster.kvcli("backup", "keygen", key)
+    cluster.kvcli("backup", full, "--encrypt-to", f"{key}.pub")
+    cluster.kvcli("backup", changes, "--incremental", full, "--encrypt-to", f"{key}.pub",
+                  node=cluster.leave_one_behind())
+    saved = cluster.truth.copy()
+    for bucket in sorted({bucket for bucket, _, _ in saved.keys}):
+        cluster.kvcli("-w", "quorum", "bucket", "clear", bucket, "--yes")
+    cluster.truth.keys.clear()
+    restore_exactly(cluster, changes, saved, flags=("--decrypt-with", str(key)))
     return cluster
 
 

@@ -1,9 +1,11 @@
 #include <fmt/format.h>
 
 #include "backup/backup.hpp"
+#include "backup/export_file.hpp"
 #include "backup/saved_users.hpp"
 #include "base/words.hpp"
 #include "cli/backup/console.hpp"
+#include "cli/backup/key_flags.hpp"
 #include "cli/backup/restore_command.hpp"
 #include "cli/output.hpp"
 
@@ -38,15 +40,46 @@ ExitCode run_backup(Session& session, const backup::BackupOptions& options) {
     const auto taken = backup::take_backup(environment, options);
     if (!taken) return std::unexpected(taken.error());
     environment.observer.note(
-        fmt::format("{} in {}{}", format_counts(*taken), options.directory,
+        fmt::format("{} in {}{}{}", format_counts(*taken), options.directory,
+                    taken->encrypted() ? ", " + security::describe_encryption(taken->recipients) : "",
                     taken->base ? ": the changes since the backup of " + taken->base->begun : ""));
     return {};
   });
 }
 
-ExitCode run_verify(Session& /*session*/, const std::string& directory) {
+constexpr std::string_view checksums_only =
+    "the checksums match, but the content was NOT checked: that needs the private key, with --decrypt-with FILE";
+
+ExitCode run_keygen(Session& session, const std::string& path) {
+  const auto fingerprint = backup::create_key_files(path);
+  if (!fingerprint) return Console().finish(std::unexpected(fingerprint.error()));
+  if (session.settings.format == Format::json)
+    print_json({{"file", json_bytes(path)}, {"public_file", json_bytes(path + ".pub")}, {"fingerprint", *fingerprint}});
+  else
+    print_line(
+        fmt::format("Wrote backup key {0} to {1}, and its public key to {1}.pub.\n"
+                    "Copy only {1}.pub to the host that takes backups. Without {1}, nobody can restore them.",
+                    *fingerprint, path));
+  return ExitCode::ok;
+}
+
+ExitCode run_decrypt(const std::string& path, const backup::FileKeys& keys) {
+  auto output = backup::File::open("-", "ae");
+  const auto outcome = output ? backup::decrypt_export(path, keys, &*output) : std::unexpected(output.error());
+  return Console().finish(outcome);
+}
+
+ExitCode verify_export(const std::string& path, const backup::FileKeys& keys) {
+  const auto outcome = backup::decrypt_export(path, keys, nullptr);
+  if (outcome) say(fmt::format("an encrypted export: {}", keys.decrypts() ? "whole and sound" : checksums_only));
+  return Console().finish(outcome);
+}
+
+ExitCode run_verify(const std::string& directory, const backup::FileKeys& keys) {
+  if (std::error_code ignored; directory == "-" || std::filesystem::is_regular_file(directory, ignored))
+    return verify_export(directory, keys);
   Console console;
-  const auto chain = backup::load_chain(directory);
+  const auto chain = backup::load_chain(directory, keys);
   if (!chain) return console.finish(std::unexpected(chain.error()));
   for (const auto& [path, older] : std::span(*chain).subspan(1))
     console.note(fmt::format("needs the {} backup of {} in {}", older.base ? "incremental" : "full", older.begun,
@@ -55,14 +88,19 @@ ExitCode run_verify(Session& /*session*/, const std::string& directory) {
   if (!counts) return console.finish(std::unexpected(counts.error()));
   backup::Metadata found = chain->front().metadata;
   found.counts = *counts;
+  if (keys.decrypts() && !found.encrypted()) console.note("the backup is NOT encrypted");
+  if (found.locked())
+    console.note(fmt::format("{}: {}", security::describe_encryption(found.recipients), checksums_only));
   const std::string verdict =
       found.may_lack_writes()
           ? fmt::format(
                 "undamaged, but acknowledged writes may be missing: it read {} of the {} replicas needed to find all",
                 found.r, found.r_needed)
-          : "whole and sound";
-  console.note(
-      fmt::format("{} of cluster {}, begun at {}: {}", format_counts(found), found.cluster, found.begun, verdict));
+      : found.locked() ? "undamaged"
+                       : "whole and sound";
+  console.note(fmt::format("{} of cluster {}, begun at {}: {}",
+                           found.locked() ? bytes_in_words(counts->bytes) : format_counts(found), found.cluster,
+                           found.begun, verdict));
   return ExitCode::ok;
 }
 
@@ -70,7 +108,12 @@ ExitCode run_verify(Session& /*session*/, const std::string& directory) {
 
 void add_backup_commands(const Builder& build) {
   auto out = std::make_shared<backup::BackupOptions>();
-  CLI::App* save = build.app.add_subcommand("backup", "Back up the running cluster")->fallthrough();
+  CLI::App* save = add_encrypting_command(build, build.app, "backup", "Back up the running cluster",
+                                          [=](const backup::FileKeys& keys) {
+                                            if (out->directory.empty()) throw CLI::RequiredError("directory");
+                                            out->keys = keys;
+                                            return run_backup(build.session, *out);
+                                          });
   save->add_option("directory", out->directory, "A new directory, or that of an interrupted backup")
       ->type_name("DIRECTORY");
   save->add_option("--rate", out->rate, "Limit in bytes per second, like 20MB")
@@ -83,16 +126,20 @@ void add_backup_commands(const Builder& build) {
       ->type_name("DIRECTORY")
       ->excludes("--share");
   save->add_flag("--resume", out->resume, "Continue an interrupted backup even if it is over 12 hours old");
-  save->callback([save, out, build] {
-    if (!save->get_subcommands().empty()) return;
-    if (out->directory.empty()) throw CLI::RequiredError("directory");
-    build.exit_code = run_backup(build.session, *out);
-  });
 
-  auto verified = std::make_shared<std::string>();
-  CLI::App* verify =
-      build.command(*save, "verify", "Check that every value in a backup is readable", verified, run_verify);
-  verify->add_option("directory", *verified, "The backup")->required()->type_name("DIRECTORY");
+  auto path = std::make_shared<std::string>();
+  CLI::App* verify = add_decrypting_command(build, *save, "verify", "Check that every value in a backup is readable",
+                                            [path](const backup::FileKeys& keys) { return run_verify(*path, keys); });
+  verify->add_option("directory", *path, "The backup, or an encrypted export")->required()->type_name("DIRECTORY");
+  CLI::App* keygen =
+      build.command(*save, "keygen", "Create a key pair for encrypted backups and exports", path, run_keygen);
+  keygen->add_option("file", *path, "A new file for the private key; FILE.pub gets the public key")
+      ->required()
+      ->type_name("FILE");
+  CLI::App* decrypt = add_decrypting_command(build, *save, "decrypt", "Print the JSON lines of an encrypted export",
+                                             [path](const backup::FileKeys& keys) { return run_decrypt(*path, keys); });
+  decrypt->add_option("file", *path, "The export; '-': standard input")->required()->type_name("FILE");
+  for (CLI::App* command : {verify, keygen, decrypt}) command->excludes(save->get_option("--encrypt-to"));
 
   add_restore_command(build);
 }

@@ -6,6 +6,7 @@
 #include "backup/export.hpp"
 #include "backup/import.hpp"
 #include "cli/backup/console.hpp"
+#include "cli/backup/key_flags.hpp"
 #include "cli/output.hpp"
 
 namespace starling::cli {
@@ -55,11 +56,13 @@ ExitCode run_import(Session& session, const backup::ImportOptions& options) {
 void add_export_commands(const Builder& build) {
   auto buckets = std::make_shared<std::vector<std::string>>();
   auto out = std::make_shared<backup::ExportOptions>();
-  CLI::App* save = build.command(build.app, "export", "Save keys with their siblings as JSON lines", [=] {
-    out->buckets = buckets_of(build, *buckets);
-    return run_job(build.session, out->buckets,
-                   [&](const backup::Environment& environment) { return export_keys(environment, *out); });
-  });
+  CLI::App* save = add_encrypting_command(
+      build, build.app, "export", "Save keys with their siblings as JSON lines", [=](const backup::FileKeys& keys) {
+        out->keys = keys;
+        out->buckets = buckets_of(build, *buckets);
+        return run_job(build.session, out->buckets,
+                       [&](const backup::Environment& environment) { return export_keys(environment, *out); });
+      });
   save->add_option("file", out->file, "A new file; '-', or none: standard output")->type_name("FILE");
   save->add_flag("--resume", out->resume, "Continue an interrupted export in this file");
   add_buckets(save, *buckets);
@@ -68,10 +71,12 @@ void add_export_commands(const Builder& build) {
   const std::map<std::string, Existing> policies{
       {"skip", Existing::skip}, {"replace", Existing::replace}, {"merge", Existing::merge}};
   auto in = std::make_shared<backup::ImportOptions>();
-  CLI::App* load = build.command(build.app, "import", "Write the keys of an export; safe to repeat", [=] {
-    in->buckets = buckets_of(build, *buckets);
-    return run_import(build.session, *in);
-  });
+  CLI::App* load = add_decrypting_command(build, build.app, "import", "Write the keys of an export; safe to repeat",
+                                          [=](const backup::FileKeys& keys) {
+                                            in->keys = keys;
+                                            in->buckets = buckets_of(build, *buckets);
+                                            return run_import(build.session, *in);
+                                          });
   load->add_option("file", in->file, "The export; '-', or none: standard input")->type_name("FILE");
   load->add_option("--existing", in->existing, "For keys with other values: keep, overwrite, or add siblings [skip]")
       ->transform(CLI::CheckedTransformer(policies))

@@ -6,6 +6,7 @@
 #include "backup/saved_users.hpp"
 #include "cli/agreement.hpp"
 #include "cli/backup/console.hpp"
+#include "cli/backup/key_flags.hpp"
 #include "cli/output.hpp"
 
 namespace starling::cli {
@@ -124,11 +125,28 @@ backup::Outcome<> restore_all(const backup::Environment& environment, const back
   return backup::restore_users(environment, metadata, options, cluster);
 }
 
-ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
+/// Returns the chain of a backup that the keys can read, with its bucket defaults.
+backup::Outcome<backup::Chain> open_chain(const backup::RestoreOptions& options, const backup::FileKeys& keys) {
+  auto chain = backup::load_chain(options.directory, keys);
+  if (!chain) return chain;
+  backup::Metadata& metadata = chain->front().metadata;
+  if (metadata.locked())
+    return backup::missing_key_error(options.directory, security::describe_encryption(metadata.recipients));
+  if (keys.decrypts() && !metadata.encrypted()) say("the backup is NOT encrypted");
+  const auto loaded = backup::load_encrypted_buckets(options.directory, metadata);
+  if (loaded) return chain;
+  const std::string fault = "the bucket defaults are lost: " + loaded.error().error.message;
+  if (!options.keep_defaults || options.mode == RestoreMode::exact)
+    return backup::local_error(fault + ". To restore the keys, pass --keep-defaults without --exact");
+  say(fault);
+  return chain;
+}
+
+ExitCode run_restore(Session& session, const RestoreArguments& arguments, const backup::FileKeys& keys) {
   const backup::RestoreOptions& options = arguments.options;
   if (options.min_ttl && options.mode == RestoreMode::join)
     return report_usage("--min-ttl writes values anew: add --missing, --replace or --exact");
-  const auto chain = backup::load_chain(options.directory);
+  const auto chain = open_chain(options, keys);
   if (!chain) return Console().finish(std::unexpected(chain.error()));
   const auto ring = session.client().and_then([](api::Client* client) { return client->ring(); });
   if (!ring) return report(ring.error());
@@ -144,10 +162,11 @@ ExitCode run_restore(Session& session, const RestoreArguments& arguments) {
 
 void add_restore_command(const Builder& build) {
   auto in = std::make_shared<RestoreArguments>();
-  CLI::App* restore = build.command(build.app, "restore", "Restore a backup into the cluster", [build, in] {
-    in->options.buckets = buckets_of(build, in->buckets);
-    return run_restore(build.session, *in);
-  });
+  CLI::App* restore = add_decrypting_command(build, build.app, "restore", "Restore a backup into the cluster",
+                                             [build, in](const backup::FileKeys& keys) {
+                                               in->options.buckets = buckets_of(build, in->buckets);
+                                               return run_restore(build.session, *in, keys);
+                                             });
   restore->add_option("directory", in->options.directory, "The backup")->required()->type_name("DIRECTORY");
   tools::add_flag(*restore, protocol::prefix, in->options.prefix);
   const auto add_mode = [&](const std::string& flag, RestoreMode mode, const std::string& help) {
