@@ -34,6 +34,14 @@ class Rendering(unittest.TestCase):
             with self.assertRaisesRegex(AssertionError, message):
                 render(**values)
 
+    def test_backups_get_public_keys_and_no_private_one(self) -> None:
+        keys = ["starling-public-key:" + letter * 48 for letter in "AB"]
+        self.assertNotIn("STARLING_ENCRYPT_TO", json.dumps(render(backup={"claim": "b"})))
+        self.assertIn(json.dumps({"name": "STARLING_ENCRYPT_TO", "value": " ".join(keys)}),
+                      json.dumps(render(backup={"claim": "b", "encryptTo": keys})))
+        with self.assertRaisesRegex(AssertionError, "encryptTo"):
+            render(backup={"claim": "b", "encryptTo": [keys[0].replace("public", "private")]})
+
     def test_the_backup_script_is_that_of_the_manual(self) -> None:
         self.assertIn((container.CONFIGS / "bin/starling-backup").read_text(), (SOURCE / "docs/backup.md").read_text())
 

@@ -48,6 +48,8 @@ backup:
   increments: 6
   # The number of full backups that are kept, with their incremental ones.
   keep: 3
+  # Public keys of `kvcli backup keygen`, each "starling-public-key:...". Setting one encrypts the backups.
+  encryptTo: []
 
 # Of the backup and of the chart's other short-lived containers.
 jobResources:

@@ -33,5 +33,8 @@ spec:
               env:
                 {{- include "starling.login" . | nindent 16 }}
                 - {name: STARLING_NODE, value: "{{ .Release.Name }}:4701"}
+                {{- with .Values.backup.encryptTo }}
+                - {name: STARLING_ENCRYPT_TO, value: {{ join " " . | quote }}}
+                {{- end }}
               resources: {{ toJson .Values.jobResources }}
 {{- end }}
