@@ -36,12 +36,15 @@ bool Housekeeping::is_extra_sweep_due(Instant now) const {
   if (is_short_)
     return deleted_ || (idle >= 10 * took && idle >= (!changed_ ? 10s : gateway_.has_large_values ? 0s : 2s));
   if (!gateway_.has_large_values) return changed_ && idle >= 1min && gateway_.unreferenced.counted_ms == 0;
-  return idle >= 200 * took && idle >= (changed_ ? 10s : 60s);
+  // A sweep that has only waited for a busy disk must not leave the status outdated for many minutes.
+  const Duration work = std::min<Duration>(took, 1ms * requests_);
+  return idle >= 200 * work && idle >= (changed_ ? 10s : 60s);
 }
 
 void Housekeeping::sweep(gateway::op::Sweep::Mode mode) {
   began_ = gateway_.now();
   changed_ = false;
+  requests_ = 0;
   channel_.submit({&gateway::method_named("uploads.sweep"), {}, gateway::op::Sweep{wall_time(), mode}});
 }
 
@@ -77,6 +80,7 @@ void Housekeeping::on_result(const gateway::Call&, gateway::Outcome&& outcome) {
 void Housekeeping::poll() {
   std::vector<gateway::Asked> asked;
   channel_.poll(asked);
+  requests_ += std::ssize(asked);
   for (auto& [id, request] : asked)
     sink_.handle(port::ClientAsked{{port::own_request_bit | id}, std::move(request), wall_time()});
 }

@@ -33,7 +33,8 @@ class Housekeeping final : private gateway::Receiver {
   Log& log_;
   Random random_;
   Instant next_;
-  Instant began_;  ///< the last sweep or count
+  std::int64_t requests_{};  ///< of the last sweep
+  Instant began_;            ///< the last sweep or count
   Instant ended_;
   bool deleted_{};  ///< it has freed something
   bool is_short_{};

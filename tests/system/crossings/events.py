@@ -486,7 +486,7 @@ def expiry_in_outage(column: Column) -> Cluster:
         waiting = {kind for kind, (_, waits_for) in found.items() if waits_for == "member"}
         return (waiting >= {"tombstones", "expired", "hints", "replaced_chunk_bytes"}
                 and found["tombstones"][0] >= 2 * sessions)
-    wait_until(is_shown, "the status shows all kinds of garbage", every=0.5)
+    wait_until(is_shown, lambda: f"the status shows all kinds of garbage: {garbage_of(cluster)}", every=0.5)
     report = cluster.kvcli_json("reclaim")
     with column.cell("reports"):
         expect((report["large_values"], any("is excluded" in text for text in report["warnings"])), (1, True),
