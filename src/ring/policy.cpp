@@ -32,6 +32,12 @@ Result<> bad_bucket_name() {
                           bucket_bytes_max));
 }
 
+Result<> needs_upgrade(std::string_view feature) {
+  return fail(ErrorCode::invalid, fmt::format("this cluster cannot have {} yet, because older releases cannot read "
+                                              "them. Upgrade all nodes, then run 'kvcli cluster upgrade finish'",
+                                              feature));
+}
+
 Result<> check_bucket(BytesView bucket, const BucketDefaults& defaults) {
   if (!is_grantable(bucket)) return bad_bucket_name();
   for (const QuorumLevel level : {defaults.r, defaults.w})
@@ -62,6 +68,8 @@ Result<> check_user(const User& user) {
                 fmt::format("the name '{}' is reserved for holders of the cluster key; choose another", user.name));
   if (!std::ranges::all_of(user.grants.read, is_grantable) || !std::ranges::all_of(user.grants.write, is_grantable))
     return bad_bucket_name();
+  if (user.previous_expires_ms != 0 && !user.previous_token)
+    return fail(ErrorCode::invalid, "there is no previous token that could expire");
   return {};
 }
 
@@ -78,9 +86,24 @@ void set_grants(Grants& grants, const Grants& named, bool granted) {
     if (named.*flag) grants.*flag = granted;
 }
 
-void rotate_token(User& user, const TokenHash& token, bool keep_old) {
-  if (user.token != token) user.previous_token = std::exchange(user.token, token);
-  if (!keep_old) user.previous_token.reset();
+Result<> rotate_token(User& user, const PolicyChange& change) {
+  if (user.token != change.user.token) {
+    if (change.if_current)
+      return fail(ErrorCode::invalid, fmt::format("the token of '{}' was replaced meanwhile: try again", user.name));
+    if (change.keep_old && user.previous_token)
+      return fail(ErrorCode::invalid,
+                  fmt::format("user '{0}' has two tokens already, and a third would invalidate the older one. Move its "
+                              "clients to the newer login, and run 'kvcli user drop-old-token {0}' first",
+                              user.name));
+    user.previous_token = std::exchange(user.token, change.user.token);
+    user.previous_expires_ms = std::exchange(user.expires_ms, 0);
+  }
+  if (change.user.expires_ms != 0) user.expires_ms = change.user.expires_ms;
+  if (!change.keep_old) {
+    user.previous_token.reset();
+    user.previous_expires_ms = 0;
+  }
+  return {};
 }
 
 Result<> change_users(std::vector<User>& users, const PolicyChange& change) {
@@ -103,7 +126,7 @@ Result<> change_users(std::vector<User>& users, const PolicyChange& change) {
                                                   named.name));
     case ChangeKind::grant: set_grants(user->grants, named.grants, true); break;
     case ChangeKind::revoke: set_grants(user->grants, named.grants, false); break;
-    case ChangeKind::rotate: rotate_token(*user, named.token, change.keep_old); break;
+    case ChangeKind::rotate: return rotate_token(*user, change);
     case ChangeKind::remove: users.erase(user); break;
   }
   return {};
@@ -121,11 +144,19 @@ BucketDefaults Policy::defaults_of(BytesView bucket) const {
   return found != buckets.end() ? found->second : BucketDefaults{};
 }
 
+Result<> check_administrator(const Policy& policy, const std::optional<Requester>& requester) {
+  if (!requester) return {};
+  const auto& [name, token] = *requester;
+  const User* user = policy.find(name);
+  if (user == nullptr || (token && token != user->token && token != user->previous_token))
+    return fail(ErrorCode::unauthenticated,
+                fmt::format("the login of {} is no longer valid: the user was removed, or the token replaced", name));
+  if (!user->grants.admin) return fail(ErrorCode::denied, fmt::format("user {} no longer has the role admin", name));
+  return {};
+}
+
 Result<> check_upgraded(const Policy& policy, std::string_view feature) {
-  if (policy.upgrade_finished) return {};
-  return fail(ErrorCode::invalid, fmt::format("this cluster cannot have {} yet, because older releases cannot read "
-                                              "them. Upgrade all nodes, then run 'kvcli cluster upgrade finish'",
-                                              feature));
+  return policy.upgrade_finished ? Result<>() : needs_upgrade(feature);
 }
 
 Result<> check_ttl(std::uint64_t ttl_ms) {
@@ -151,6 +182,8 @@ Result<> check_policy(const Policy& policy) {
   std::set<TokenHash> tokens;
   for (const User& user : policy.users) {
     if (auto valid = check_user(user); !valid) return valid;
+    if ((user.expires_ms != 0 || user.previous_expires_ms != 0) && !policy.incarnations)
+      return needs_upgrade("expiring tokens");
     if (!tokens.insert(user.token).second || (user.previous_token && !tokens.insert(*user.previous_token).second))
       return fail(ErrorCode::invalid, "that token is in use already; generate a new one");
   }

@@ -42,7 +42,15 @@ struct User {
   TokenHash token{};
   std::optional<TokenHash> previous_token{};  ///< still valid, while the user's clients switch to `token`
   Grants grants{};
+  std::uint64_t expires_ms{};  ///< when `token` expires, since 1970; 0: never
+  std::uint64_t previous_expires_ms{};
   friend bool operator==(const User&, const User&) = default;
+};
+
+/// The user who has asked for a change. Holders of the cluster key, and clients of an open node, have none.
+struct Requester {
+  std::string name;
+  std::optional<TokenHash> token{};  ///< unset after a login without a token
 };
 
 /// How far the policy's secret has replaced the founders' secret for contexts.
@@ -75,15 +83,19 @@ struct Policy {
 struct PolicyChange {
   enum class Kind : std::uint8_t { finish_upgrade, add, grant, revoke, rotate, remove, set_bucket };
   Kind kind{};
-  /// add: all fields. grant, revoke: `name` and `grants`. rotate: `name` and `token`. remove: `name`.
+  /// add: all fields. grant, revoke: `name` and `grants`. rotate: `name`, `token` and `expires_ms`. remove: `name`.
   User user{};
   bool keep_old{};        ///< rotate: the present token becomes `previous_token`
   BucketChange bucket{};  ///< set_bucket
+  bool if_current{};      ///< rotate: fails unless the user has this token already
 };
 
 /// Returns the changed policy. Fails with `not_found` for an unknown user, and with `invalid` for a bad name, a name or
 /// token that another user has, or a policy beyond its limits.
 Result<Policy> apply(Policy policy, const PolicyChange& change);
+/// Fails with `unauthenticated` or `denied` unless the requester, if there is one, is an administrator in this policy.
+/// The gateway knows only its own node's policy, so each proposed ring is checked against the ring that it extends.
+Result<> check_administrator(const Policy& policy, const std::optional<Requester>& requester);
 /// Fails with `invalid` if no policy could take the change: for a bad user name or bucket name.
 Result<> check_change(const PolicyChange& change);
 /// Fails with `invalid`, naming `feature`, until the upgrade is finished.

@@ -6,7 +6,7 @@
 #include "ring/policy.hpp"
 
 // Finished upgrades, has secret, secret (zeros if none, so that adding it cannot exceed the limit), stage, users.
-// A user: name, token, flags, previous token if flagged, read buckets, write buckets.
+// A user: name, token, flags, previous token and both expiry times if flagged, read buckets, write buckets.
 // Up to the end follow the buckets with defaults: name, replace, ttl, r, w.
 namespace starling::ring {
 
@@ -16,6 +16,7 @@ namespace {
 constexpr std::array grant_flags{&Grants::read_all, &Grants::write_all, &Grants::monitor, &Grants::backup,
                                  &Grants::admin};
 constexpr unsigned previous_token_flag = 1U << grant_flags.size();
+constexpr unsigned expiry_flag = 2 * previous_token_flag;
 constexpr std::size_t user_bytes_min = 1 + sizeof(TokenHash) + 1 + 1 + 1;
 
 void write_array(ByteWriter& out, std::span<const std::uint8_t> bytes) {
@@ -50,13 +51,19 @@ std::set<Bytes> read_buckets(ByteReader& in) {
   return buckets;
 }
 
+bool has_expiry(const User& user) { return user.expires_ms != 0 || user.previous_expires_ms != 0; }
+
 void write_user(ByteWriter& out, const User& user) {
   out.sized_bytes(user.name);
   write_array(out, user.token);
-  unsigned flags = user.previous_token ? previous_token_flag : 0;
+  unsigned flags = (user.previous_token ? previous_token_flag : 0) | (has_expiry(user) ? expiry_flag : 0);
   for (std::size_t bit = 0; bit < grant_flags.size(); ++bit) flags |= user.grants.*grant_flags[bit] ? 1U << bit : 0;
   out.byte(static_cast<std::uint8_t>(flags));
   if (user.previous_token) write_array(out, *user.previous_token);
+  if (has_expiry(user)) {
+    out.varint(user.expires_ms);
+    out.varint(user.previous_expires_ms);
+  }
   write_buckets(out, user.grants.read);
   write_buckets(out, user.grants.write);
 }
@@ -64,9 +71,14 @@ void write_user(ByteWriter& out, const User& user) {
 User read_user(ByteReader& in) {
   User user{.name = std::string(in.sized_bytes()), .token = read_array<TokenHash>(in)};
   const unsigned flags = in.byte();
-  in.require(flags < 2 * previous_token_flag);
+  in.require(flags < 2 * expiry_flag);
   for (std::size_t bit = 0; bit < grant_flags.size(); ++bit) user.grants.*grant_flags[bit] = (flags >> bit & 1U) != 0;
   if ((flags & previous_token_flag) != 0) user.previous_token = read_array<TokenHash>(in);
+  if ((flags & expiry_flag) != 0) {
+    user.expires_ms = in.varint();
+    user.previous_expires_ms = in.varint();
+    in.require(has_expiry(user));
+  }
   user.grants.read = read_buckets(in);
   user.grants.write = read_buckets(in);
   return user;
@@ -98,7 +110,7 @@ BucketDefaults read_defaults(ByteReader& in) {
 std::size_t policy_size_bound(const Policy& policy) {
   std::size_t size = 3 + sizeof(Secret) + varint_bytes_max;
   for (const User& user : policy.users) {
-    size += user.name.size() + 2 * sizeof(TokenHash) + 1 + 3 * varint_bytes_max;
+    size += user.name.size() + 2 * sizeof(TokenHash) + 1 + 5 * varint_bytes_max;
     for (const auto* buckets : {&user.grants.read, &user.grants.write})
       for (const Bytes& bucket : *buckets) size += varint_bytes_max + bucket.size();
   }

@@ -180,3 +180,34 @@ TEST_CASE("bucket defaults beyond their limits are refused") {
   CHECK(check_policy(policy));
   CHECK(refusal({.bucket = "one more", .replace = true}) == ErrorCode::invalid);
 }
+
+TEST_CASE("no rotation drops a token that its caller has not seen, and each token keeps its expiry") {
+  const auto rotation = [](const char* token, std::uint64_t expires_ms) {
+    return PolicyChange{
+        PolicyKind::rotate, {.name = "ann", .token = hash_token(token), .expires_ms = expires_ms}, true};
+  };
+  Policy policy = two_users();
+  CHECK(ring::apply(policy, rotation("second", 20)).error().message.contains("upgrade finish"));
+  policy.incarnations = true;
+  policy.users[0].expires_ms = 10;
+  policy = ring::apply(policy, rotation("second", 20)).value();
+  CHECK((policy.users[0].previous_expires_ms == 10 && policy.users[0].expires_ms == 20));
+  CHECK(decode_policy(encode(policy)).value() == policy);
+  CHECK(refusal_of(policy, rotation("third", 0)) == ErrorCode::invalid);
+
+  PolicyChange drop{.kind = PolicyKind::rotate, .user = user_named("ann"), .if_current = true};
+  CHECK(refusal_of(policy, drop) == ErrorCode::invalid);
+  drop.user.token = hash_token("second");
+  policy = ring::apply(policy, drop).value();
+  CHECK((!policy.users[0].previous_token && policy.users[0].expires_ms == 20));
+}
+
+TEST_CASE("a requester needs its token and the role admin") {
+  Policy policy = two_users();
+  policy.users[0].grants.admin = true;
+  CHECK(check_administrator(policy, Requester{"ann", hash_token("ann")}));
+  CHECK(check_administrator(policy, Requester{"ann"}));
+  CHECK(check_administrator(policy, Requester{"ann", hash_token("old")}).error().code == ErrorCode::unauthenticated);
+  CHECK(check_administrator(policy, Requester{"amy"}).error().code == ErrorCode::unauthenticated);
+  CHECK(check_administrator(policy, Requester{"bob"}).error().code == ErrorCode::denied);
+}
