@@ -117,6 +117,8 @@ enum class Bug : std::uint8_t {
   seal_skipped,
   newcomer_not_awaited,
   stale_policy_trusted,
+  removed_admin_trusted,
+  users_never_stale,
   recovering_peer_counted,
   stop_judged_by_one_list,
 

@@ -132,6 +132,12 @@ void ChangeRequests::on_client(Cluster& cluster, port::ClientToken client, port:
                                port::Outbox& out) {
   if (auto possible = check_agreement(cluster, now); !possible && !request.force && request.kind != Kind::rebalance)
     return refuse(client, std::move(possible.error()), out);
+  if (request.force && request.requester)
+    return refuse(client,
+                  {ErrorCode::denied,
+                   "a forced change needs the cluster key, because without a majority this node cannot tell whether a "
+                   "user was removed: repeat the command with --cluster-key"},
+                  out);
   // Between the steps of a new replica count, only the opposite change undoes it.
   if (const ring::Ring& ring = cluster.ring();
       request.kind == Kind::abort && ring.replicas_before() != 0 && ring.stage() != ring::Stage::read_old) {
@@ -142,9 +148,9 @@ void ChangeRequests::on_client(Cluster& cluster, port::ClientToken client, port:
   if (request.kind == Kind::abort && !request.dry_run) {
     const Instant deadline = now + request.timeout.value_or(patience);
     const port::View view = cluster.view(now);
-    return cluster.conductor.abort(client, deadline, {view, report_change(cluster, view), {}}, out);
+    return cluster.conductor.abort(client, deadline, {view, report_change(cluster, view), {}}, out, request.requester);
   }
-  Asked asked{client, std::move(request), {}};
+  Asked asked{client, std::move(request), {}, now};
   asked.deadline = now + asked.request.timeout.value_or(patience);
   const port::Ticket ticket = tickets_.next();
   measured_.emplace(ticket, std::move(asked));
@@ -202,6 +208,8 @@ void ChangeRequests::force(Cluster& cluster, const Asked& asked, Instant now, po
 
 bool ChangeRequests::attend(Cluster& cluster, const Asked& asked, Instant now, port::Outbox& out) {
   auto intent = intent_of(cluster, asked.request, now);
+  if (auto allowed = ring::check_administrator(cluster.ring().policy(), asked.request.requester); !allowed)
+    intent = std::unexpected(std::move(allowed.error()));
   if (intent && !*intent) return false;
   auto possible = intent ? check_presence(cluster, asked.request, **intent) : std::unexpected(intent.error());
   const bool is_checked = !asked.request.skip_checks && !asked.request.dry_run;
@@ -219,16 +227,22 @@ bool ChangeRequests::attend(Cluster& cluster, const Asked& asked, Instant now, p
       warnings_[asked.client] = std::move(warnings);
     const port::View view = cluster.view(now);
     cluster.conductor.change(asked.client, **intent, asked.deadline, situation_of(cluster, view), out,
-                             is_checked ? check_of(cluster, **intent) : topology::OrderCheck());
+                             is_checked ? check_of(cluster, **intent) : topology::OrderCheck(), asked.request.requester);
   }
   return true;
 }
 
 void ChangeRequests::invite(Cluster& cluster, Instant now, port::Outbox& out) {
-  for (const Asked& asked : invited_)
+  for (const Asked& asked : invited_) {
+    // An invited node joins without a further command, so a user's permission has to be confirmed first.
+    if (asked.request.requester && !cluster.policy_age.is_confirmed_since(asked.received)) {
+      cluster.clock.probe_all(cluster.view(now), out);
+      continue;
+    }
     for (std::size_t place = 0; place < asked.request.nodes.size(); ++place)
       if (const auto& address = asked.request.nodes[place].address; address && comes(asked.request.kind, place))
         out.send(*address, wire::JoinInvite{contacts_of_members(cluster)});
+  }
   if (invited_.empty()) return;
   timer_ = tickets_.next();
   out.arm(timer_, now + invite_again);
@@ -241,7 +255,7 @@ void ChangeRequests::on_join_ask(Cluster& cluster, Instant now, port::Outbox& ou
 void ChangeRequests::on_timer(Cluster& cluster, port::Ticket ticket, Instant now, port::Outbox& out) {
   if (ticket != timer_) return;
   std::erase_if(invited_, [&](const Asked& asked) {
-    if (now < asked.deadline) return false;
+    if (now < asked.deadline) return attend(cluster, asked, now, out);
     refuse(asked.client,
            {ErrorCode::timed_out,
             "the node that is to join does not answer: check that kvnode runs there, that it is in no cluster yet, and "

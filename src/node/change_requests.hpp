@@ -32,6 +32,7 @@ class ChangeRequests {
     port::ClientToken client;
     port::ChangeRequest request;
     Instant deadline;
+    Instant received{};
   };
 
   void begin(Cluster& cluster, Asked asked, Instant now, port::Outbox& out);

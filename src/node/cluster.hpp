@@ -15,11 +15,13 @@
 #include "node/expiry_sweep.hpp"
 #include "node/last_backup.hpp"
 #include "node/last_seen.hpp"
+#include "node/policy_age.hpp"
 #include "node/policy_requests.hpp"
 #include "node/quorum_watch.hpp"
 #include "node/reaches.hpp"
 #include "node/ring_changes.hpp"
 #include "node/slow_disks.hpp"
+#include "node/token_uses.hpp"
 #include "port/secrets.hpp"
 #include "recovery/actor_check.hpp"
 #include "recovery/recovering.hpp"
@@ -105,6 +107,8 @@ struct Cluster {
   topology::EpochWatch epochs{boot.node};
   topology::SecretRollover secret_rollover{boot.node, config.secret_grace};
   PolicyRequests policy_requests;
+  PolicyAge policy_age;
+  TokenUses token_uses{boot, tickets};
   LastBackup last_backup{boot, tickets};
   LastSeen sightings;
   QuorumWatch quorum_watch;

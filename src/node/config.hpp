@@ -47,6 +47,7 @@ struct Config {
   Duration actor_patience = 3s;  ///< after a start, for the other replicas to confirm our actors
   Duration handoff_period = 5s;  ///< between two looks at who is owed hints
   Duration secret_grace = 1h;    ///< how long contexts with a replaced secret stay valid
+  std::optional<Duration> users_stale_after{};  ///< see PolicyAge
   membership::Profile gossip;
   transfer::Config transfer;
   repair::Config repair;

@@ -115,7 +115,9 @@ void Exclusions::poll(Cluster& cluster, Instant now, port::Outbox& out) {
 bool Exclusions::should_fence(const Cluster& cluster, NodeId node, Instant now) const {
   if (cluster.membership.reachable(node)) return false;
   // A restored node may not have heard of a healthy member yet, and a fence would stop that member's reads.
-  if (ordered_until_.contains(node) && cluster.membership.known(node)) return true;
+  if (ordered_until_.contains(node) && cluster.membership.known(node) &&
+      ring::check_administrator(cluster.ring().policy(), ordered_by_))
+    return true;
   // A member that others still reach would lift its fence again and again.
   const wire::MemberUpdate* known = cluster.membership.find(node);
   if (known != nullptr && known->state == wire::MemberState::alive) return false;
@@ -125,7 +127,9 @@ bool Exclusions::should_fence(const Cluster& cluster, NodeId node, Instant now) 
   return absent >= (pressure_ ? absence_under_pressure : absence_max) + rank * fence_stagger;
 }
 
-void Exclusions::reclaim(Cluster& cluster, Instant now, port::Outbox& out) {
+void Exclusions::reclaim(Cluster& cluster, std::optional<ring::Requester> requester, Instant now, port::Outbox& out) {
+  ordered_until_.clear();
+  ordered_by_ = std::move(requester);
   cluster.expiry.hurry(now);
   for (const ring::Member& member : cluster.ring().members()) {
     if (!cluster.membership.reachable(member.id))

@@ -31,7 +31,7 @@ class Exclusions {
   /// Reports whether garbage threatens this node's memory or disk.
   void set_pressure(bool pressure) { pressure_ = pressure; }
   /// Excludes the members that are unreachable now, and has all others reap.
-  void reclaim(Cluster& cluster, Instant now, port::Outbox& out);
+  void reclaim(Cluster& cluster, std::optional<ring::Requester> requester, Instant now, port::Outbox& out);
   void on_message(Cluster& cluster, NodeId from, wire::BarrierPassed passed, Instant now, port::Outbox& out);
 
   /// Returns false, and answers the pull, if this node is no fit source. Clears `stale_before` if it may lack rows.
@@ -47,6 +47,7 @@ class Exclusions {
   std::set<NodeId> excluded_;
   std::map<NodeId, Epoch> passed_;
   std::map<NodeId, Instant> ordered_until_;
+  std::optional<ring::Requester> ordered_by_;
   bool pressure_{};
 };
 

@@ -13,6 +13,7 @@
 #include "node/report/repair_report.hpp"
 #include "node/report/repair_words.hpp"
 #include "node/report/status.hpp"
+#include "node/report/users.hpp"
 #include "node/safety/can_stop.hpp"
 #include "node/safety/settings.hpp"
 #include "node/safety/takeover.hpp"
@@ -55,6 +56,7 @@ bool InquiryDispatch::in_no_cluster() const {
 
 std::vector<port::MemberInfo> InquiryDispatch::members() const {
   auto list = list_members(rooms.membership.members(), rooms.ring(), rooms.boot.node);
+  for (auto& member : list) member.update.speaks = rooms.membership.speaks(member.update.node);
   if (rooms.cluster)
     for (auto& member : list) member.slow_disk = rooms.cluster->slow_disks.members().contains(member.update.node);
   return list;
@@ -105,6 +107,7 @@ void InquiryDispatch::operator()(port::StatusRequest&& request) {
     status.unready = why_unready(*rooms.cluster, rooms.cluster->impairments(now));
     status.backup_age_ms = rooms.cluster->last_backup.age_ms(wall, rooms.cluster->view(now));
     add_garbage(rooms.cluster->view(now), status);
+    add_users(*rooms.cluster, now, wall, status);
     if (auto problem = rooms.stranger.handover_problem(*rooms.cluster)) status.problems.push_back(*std::move(problem));
     if (request.ask_members) {
       rooms.cluster->changes.ask_around(*rooms.cluster, now, out);
@@ -153,7 +156,7 @@ void InquiryDispatch::operator()(port::RepairNowRequest&& request) {
     }
     std::erase_if(partitions, [&](PartitionId one) { return one != *request.partition; });
   }
-  if (request.reclaim) cluster.exclusions.reclaim(cluster, now, out);
+  if (request.reclaim) cluster.exclusions.reclaim(cluster, std::move(request.requester), now, out);
   if (!partitions.empty()) cluster.repair.on_order(partitions, cluster.view(now), out);
   out.answer(client, port::RepairNowReply{static_cast<std::uint32_t>(partitions.size())});
 }
@@ -180,7 +183,12 @@ void InquiryDispatch::operator()(port::PolicyRequest&& request) {
 }
 
 void InquiryDispatch::operator()(port::UsersRequest&&) {
-  if (!in_no_cluster()) out.answer(client, port::UsersReply{rooms.cluster->ring().policy().users});
+  if (in_no_cluster()) return;
+  Cluster& cluster = *rooms.cluster;
+  cluster.reaches.survey(cluster.view(now), rooms.tickets, out,
+                         [&cluster, asker = client](Instant later, port::Outbox& effects) {
+                           effects.answer(asker, report_users(cluster, later));
+                         });
 }
 
 void InquiryDispatch::operator()(port::BucketsRequest&& request) {

@@ -15,7 +15,7 @@ void CommonMessages::refuse(const wire::ForwardWrite& write) const {
 
 void ClusterMessages::heed(const std::optional<Error>& error) {
   if (error && error->code == ErrorCode::stale_ring)
-    cluster.book.on_epoch_seen(from, Epoch{cluster.book.epoch().value + 1}, now, out);
+    cluster.book.fetch(from, Epoch{cluster.book.epoch().value + 1}, now, out);
 }
 
 void ClusterMessages::operator()(wire::ReadReply&& message) {

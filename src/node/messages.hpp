@@ -22,7 +22,10 @@ struct CommonMessages {
   void operator()(const wire::FoundingDecision& message) const { found(message); }
   void operator()(const wire::JoinInvite& message) const { found(message); }
 
-  void operator()(const wire::ClockProbe& probe) const { out.send(from, wire::ClockReply{probe, rooms.wall.unix_ms}); }
+  void operator()(const wire::ClockProbe& probe) const {
+    const Epoch voted = rooms.cluster ? PolicyAge::last_vote(*rooms.cluster) : Epoch{};
+    out.send(from, wire::ClockReply{probe, rooms.wall.unix_ms, voted});
+  }
   void operator()(const wire::StreamPing& message) const { rooms.membership.on_message(from, message, now, out); }
   void operator()(const wire::StreamAck& message) const { rooms.membership.on_message(from, message, now, out); }
   void operator()(const wire::PushPull& message) const { rooms.membership.on_message(from, message, now, out); }
@@ -145,11 +148,17 @@ struct ClusterMessages : CommonMessages {
 
   void operator()(wire::Reach&& message) {
     cluster.book.on_epoch_seen(from, message.epoch, now, out);
-    if (message.reply_wanted && message.survey != 0) cluster.votes.finish_pending(now, out);
-    cluster.reaches.on_message(from, message, cluster.view(now), out);
+    const bool surveyed = message.reply_wanted && message.survey != 0;
+    if (surveyed) cluster.votes.finish_pending(now, out);
+    cluster.token_uses.merge(std::exchange(message.token_uses, {}));
+    cluster.reaches.on_message(from, message, cluster.view(now), out,
+                               surveyed ? cluster.token_uses.all() : std::vector<wire::TokenUse>());
   }
 
-  void operator()(wire::ClockReply&& message) { cluster.clock.on_message(from, message, cluster.view(now)); }
+  void operator()(wire::ClockReply&& message) {
+    cluster.clock.on_message(from, message, cluster.view(now));
+    cluster.policy_age.on_reply(cluster, from, message, now);
+  }
   void operator()(wire::BackupReport&& message) { cluster.last_backup.adopt(message, out); }
   void operator()(wire::CommitLatency&& message) { cluster.slow_disks.on_message(from, message, now, out); }
 

@@ -44,6 +44,15 @@ Epoch Node::epoch() const {
   return ring != nullptr ? ring->epoch() : Epoch{};
 }
 
+Result<> Node::check_users(Instant now, WallTime wall) const {
+  if (const auto& cluster = rooms_->cluster) return cluster->policy_age.check(*cluster, now, wall);
+  return rooms_->config.users_stale_after && !policy().users.empty() ? users_unconfirmed() : Result<>();
+}
+
+void Node::note_token_use(const TokenHash& token, WallTime wall) {
+  if (rooms_->cluster) rooms_->cluster->token_uses.note(token, wall);
+}
+
 const Config& Node::config() const { return rooms_->config; }
 
 bool Node::is_in_touch_with(const Address& peer) const {
@@ -106,6 +115,7 @@ void Node::step(const ConfigChanged& event, Instant now, port::Outbox& out) {
   config.write = changed.write;
   config.timeout = changed.timeout;
   config.large_rate = changed.large_rate;
+  config.users_stale_after = changed.users_stale_after;
   config.transfer.rate = changed.transfer.rate;
   config.transfer.leftover_grace = changed.transfer.leftover_grace;
   config.repair.interval = changed.repair.interval;

@@ -51,6 +51,9 @@ class Node {
   const ring::Policy& policy() const;
   /// Returns that ring's epoch, or zero. The policy changes only when it does, so a driver compares it after steps.
   Epoch epoch() const;
+  /// Fails with `not_ready` while that policy is too old to serve its users (policy_age.hpp).
+  Result<> check_users(Instant now, WallTime wall) const;
+  void note_token_use(const TokenHash& token, WallTime wall);
 
   /// Returns the configuration, with the changes taken over since the start.
   const Config& config() const;

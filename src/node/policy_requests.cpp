@@ -68,12 +68,16 @@ void PolicyRequests::on_client(Cluster& cluster, port::ClientToken client, port:
     admitted =
         fail(ErrorCode::overloaded, "too many changes of users or buckets are waiting at this node; retry later");
   if (!admitted) return out.answer(client, port::Failure{.error = std::move(admitted.error()), .acked = {}});
-  orders_.push_back({client, std::move(request.change), now + request.timeout.value_or(policy_timeout)});
+  orders_.push_back({client, std::move(request.change), now + request.timeout.value_or(policy_timeout),
+                     std::move(request.requester)});
 }
 
 void PolicyRequests::propose(Cluster& cluster, Instant now, port::Outbox& out) {
   const ring::PolicyChange& change = orders_.front().change;
   const ring::Policy& present = cluster.ring().policy();
+  const auto allowed = ring::check_administrator(present, orders_.front().requester);
+  if (!allowed && !planted(Bug::removed_admin_trusted))
+    return conclude(cluster, std::unexpected(allowed.error()), now, out);
   auto next = ring::apply(present, change);
   // Finishing is one-way, so a stale policy can tell that it is done. Before it, older voters accept no policy ring.
   if (finishes_upgrade(change) && present.incarnations) return conclude(cluster, false, now, out);

@@ -33,6 +33,7 @@ class PolicyRequests {
     port::ClientToken client;
     ring::PolicyChange change;
     Instant deadline;
+    std::optional<ring::Requester> requester;
   };
   /// The ring proposed for the first order.
   struct Proposal {

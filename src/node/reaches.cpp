@@ -51,11 +51,16 @@ void Reaches::survey(const port::View& view, port::Tickets& tickets, port::Outbo
   out.arm(timer, view.now + survey_timeout);
 }
 
-void Reaches::on_message(NodeId from, const wire::Reach& reach, const port::View& view, port::Outbox& out) {
+void Reaches::on_message(NodeId from, const wire::Reach& reach, const port::View& view, port::Outbox& out,
+                         std::vector<wire::TokenUse> token_uses) {
   if (view.ring.find(from) == nullptr) return;
   told_[from] = {reach, view.now};
   unknown_.erase(from);
-  if (reach.reply_wanted) return out.send(from, report(view, false, reach.survey));
+  if (reach.reply_wanted) {
+    wire::Reach reply = report(view, false, reach.survey);
+    reply.token_uses = std::move(token_uses);
+    return out.send(from, std::move(reply));
+  }
   for (auto& [number, survey] : surveys_)
     if (reach.survey == number || view.peers.speaks(from) < wire::health_version) survey.awaited.erase(from);
 }

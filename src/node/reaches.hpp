@@ -33,7 +33,9 @@ class Reaches {
   /// Asks them at once, and calls `then` when all have answered, or after a timeout. Silent ones count as limited.
   void survey(const port::View& view, port::Tickets& tickets, port::Outbox& out, Then then);
 
-  void on_message(NodeId from, const wire::Reach& reach, const port::View& view, port::Outbox& out);
+  /// `token_uses` go into the reply, if one is wanted.
+  void on_message(NodeId from, const wire::Reach& reach, const port::View& view, port::Outbox& out,
+                  std::vector<wire::TokenUse> token_uses = {});
   void on_connected(NodeId peer, const port::View& view, port::Outbox& out);
   /// The peer may return in any state, so it counts as limited until it reports.
   void on_peer_lost(NodeId peer);

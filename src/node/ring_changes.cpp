@@ -127,6 +127,7 @@ void RingChanges::start(Cluster& cluster, Instant now, port::Outbox& out) {
 
 void RingChanges::take(Cluster& cluster, ring::Ring ring, Instant now, port::Outbox& out) {
   if (next_ && next_->epoch() >= ring.epoch()) return;
+  cluster.policy_age.on_decided(cluster.ring(), ring);
   if (is_new_lineage(cluster.ring(), ring)) {
     cluster.recovering.add_all_of(ring, cluster.boot.node, cluster.tickets, out);
     if (!cluster.stranger() && !ring.find(cluster.boot.node)) be_fenced(cluster, out);

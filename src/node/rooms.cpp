@@ -72,6 +72,7 @@ void Rooms::after_step(std::size_t effects_before, Instant now, port::Outbox& ou
     stranger.after_step(*this, *cluster, now, out);
     start.take_place(*this, *cluster, now, out);
     cluster->handle_lost_peers(now, out);
+    cluster->policy_age.after_step(*cluster, now, wall);
     cluster->reaches.set_limitation(limitation());
     cluster->reaches.set_ring_pending(votes.is_pending());
     cluster->reaches.after_step(cluster->view(now), out);
@@ -109,6 +110,7 @@ void Rooms::stop(Instant now, port::Outbox& out) {
   out.notice(port::NoticeKind::leaving, port::Severity::info, {}, "is stopping: finishing requests in flight");
   membership.leave(now, out);
   if (cluster) cluster->atomic.on_stop(cluster->view(now), out);
+  if (cluster) cluster->token_uses.poll(cluster->ring().policy(), out);
   stop_deadline_ = now + stop_patience;
   stop_timer_ = tickets.next();
   out.arm(stop_timer_, stop_deadline_);

@@ -183,6 +183,7 @@ struct StatusReply {
   std::optional<std::uint32_t> failures_tolerated{};
   std::string unready{};  ///< why the readiness probe fails, although the node accepts requests
   std::optional<std::uint64_t> backup_age_ms{};  ///< the time since the last complete backup began
+  std::optional<std::uint64_t> users_age_ms{};   ///< of this node's list of users, if it has any
   std::vector<Garbage> garbage{};
 
   bool passes_probe() const { return ready && unready.empty(); }

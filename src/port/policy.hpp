@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,6 +17,7 @@ namespace starling::port {
 struct PolicyRequest {
   ring::PolicyChange change;
   std::optional<Duration> timeout{};
+  std::optional<ring::Requester> requester{};
 };
 struct PolicyReply {
   Epoch epoch;                         ///< of a ring that has the change
@@ -23,10 +25,12 @@ struct PolicyReply {
   std::vector<std::string> unaware{};  ///< names of the members that have not confirmed it
 };
 
-/// Lists the users in this node's ring.
+/// Lists the users in this node's ring, and asks the members when each token was last used.
 struct UsersRequest {};
 struct UsersReply {
   std::vector<ring::User> users;
+  std::map<TokenHash, WallTime> last_used{};
+  std::vector<std::string> unreported{};  ///< names of the members that may know of later uses
 };
 
 /// Lists the bucket defaults in this node's ring, and the approximate sizes of the buckets that have data.

@@ -7,6 +7,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "ring/policy.hpp"
 
 /// What may be asked about anti-entropy (part of port/client.hpp).
 namespace starling::port {
@@ -17,6 +18,7 @@ struct RepairStatusRequest {};
 struct RepairNowRequest {
   std::optional<PartitionId> partition;
   bool reclaim{};  ///< all members also reap their tombstones now, and those that are down are excluded
+  std::optional<ring::Requester> requester{};
 };
 
 /// How far this node's partitions are known to be what the other replicas hold.

@@ -8,6 +8,7 @@
 #include "base/address.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "ring/policy.hpp"
 #include "ring/ring.hpp"
 
 /// What may be asked about changes of the ring (part of port/client.hpp).
@@ -38,6 +39,7 @@ struct ChangeRequest {
   bool allow_skew{};  ///< admits a node whose join would be held
   bool skip_checks{};
   std::uint32_t replicas{};
+  std::optional<ring::Requester> requester{};
 };
 
 /// Asks whether every key keeps its quorum without these members.

@@ -113,15 +113,21 @@ void Conductor::look(const Situation& now, port::Outbox& out) {
 }
 
 void Conductor::change(port::ClientToken client, Intent intent, Instant deadline, const Situation& now,
-                       port::Outbox& out, OrderCheck check) {
-  orders_.push_back({.client = client, .intent = std::move(intent), .deadline = deadline, .check = std::move(check)});
+                       port::Outbox& out, OrderCheck check, std::optional<ring::Requester> requester) {
+  orders_.push_back({.client = client,
+                     .intent = std::move(intent),
+                     .deadline = deadline,
+                     .check = std::move(check),
+                     .requester = std::move(requester)});
   judge(now, out);
 }
 
-void Conductor::abort(port::ClientToken client, Instant deadline, const Situation& now, port::Outbox& out) {
+void Conductor::abort(port::ClientToken client, Instant deadline, const Situation& now, port::Outbox& out,
+                      std::optional<ring::Requester> requester) {
   const ring::Ring& ring = now.view.ring;
   if (ring.stage() == ring::Stage::read_old) {
-    orders_.push_back({.client = client, .abort = true, .intent = {}, .deadline = deadline});
+    orders_.push_back(
+        {.client = client, .abort = true, .intent = {}, .deadline = deadline, .requester = std::move(requester)});
     return judge(now, out);
   }
   auto error =
@@ -137,12 +143,21 @@ void Conductor::abort(port::ClientToken client, Instant deadline, const Situatio
 
 void Conductor::judge(const Situation& now, port::Outbox& out) {
   give_up_late_orders(now.view.now);
+  refuse_unauthorised_orders(now.view.ring.policy());
   if (!votes_.proposing() && now.view.ring.find(self_)) {
     awaited_.clear();
     if (auto next = next_ring(now)) votes_.propose(*next, now.view.now, out);
     if (awaited_.empty() && now.view.now < held_up_until_) awaited_ = held_up_by_;
   }
   arm(now, out);
+}
+
+void Conductor::refuse_unauthorised_orders(const ring::Policy& policy) {
+  std::erase_if(orders_, [&](const Order& order) {
+    const auto allowed = ring::check_administrator(policy, order.requester);
+    if (!allowed) outcomes_.push_back({order.client, std::unexpected(allowed.error())});
+    return !allowed;
+  });
 }
 
 void Conductor::give_up_late_orders(Instant now) {

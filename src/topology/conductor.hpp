@@ -69,8 +69,9 @@ class Conductor {
   /// An operator's word. Its outcome comes by take_outcomes(), once the ring that begins it is decided, or it cannot
   /// be.
   void change(port::ClientToken client, Intent intent, Instant deadline, const Situation& now, port::Outbox& out,
-              OrderCheck check = {});
-  void abort(port::ClientToken client, Instant deadline, const Situation& now, port::Outbox& out);
+              OrderCheck check = {}, std::optional<ring::Requester> requester = {});
+  void abort(port::ClientToken client, Instant deadline, const Situation& now, port::Outbox& out,
+             std::optional<ring::Requester> requester = {});
   std::vector<ChangeOutcome> take_outcomes() { return std::exchange(outcomes_, {}); }
 
   /// Returns the node's report on the present stage, unless it is from a ring after `epoch`.
@@ -94,6 +95,7 @@ class Conductor {
     Epoch proposed{};  ///< of the ring that was last proposed for it
     OrderCheck check{};
     std::optional<Error> delay{};  ///< from the last check
+    std::optional<ring::Requester> requester{};
   };
 
   /// The next step towards balance without those that are away; where there is none, whom it waits for.
@@ -105,6 +107,7 @@ class Conductor {
 
   void judge(const Situation& now, port::Outbox& out);
   void give_up_late_orders(Instant now);
+  void refuse_unauthorised_orders(const ring::Policy& policy);
   const Balancing& balancing(const Situation& now);
   std::optional<ring::Ring> next_ring(const Situation& now);
   std::optional<ring::Ring> beginning(const Situation& now);

@@ -40,7 +40,8 @@ class Register {
   void abandon() { proposer_.abandon(); }
   bool proposing() const { return proposer_.proposing(); }
   /// Returns whether this node is proposing a next ring, or has accepted one.
-  bool is_pending() const { return proposing() || !acceptor_.accepted_ring().empty(); }
+  bool is_pending() const { return proposing() || has_accepted(); }
+  bool has_accepted() const { return !acceptor_.accepted_ring().empty(); }
   /// Proposes the ring that this node has accepted, if any: its proposer may have crashed or given up.
   void finish_pending(Instant now, port::Outbox& out);
   /// Counts how often voters were asked to accept a ring of ours. Until then it cannot be decided.

@@ -36,6 +36,11 @@ void RingBook::compare(NodeId node, Epoch epoch, std::uint64_t hash, port::Outbo
 }
 
 void RingBook::on_epoch_seen(NodeId node, Epoch epoch, Instant now, port::Outbox& out) {
+  highest_seen_ = std::max(highest_seen_, epoch);
+  fetch(node, epoch, now, out);
+}
+
+void RingBook::fetch(NodeId node, Epoch epoch, Instant now, port::Outbox& out) {
   if (!ring_ || epoch <= ring_->epoch()) return;
   if (epoch <= asked_for_ && now < asked_at_ + retry) return;
   asked_for_ = epoch;
@@ -63,6 +68,7 @@ std::optional<ring::Ring> RingBook::examine(NodeId from, BytesView bytes, port::
     if (const auto theirs = hash_at(*ring, hash64(bytes), common)) compare(from, common, *theirs, out);
     if (conflicts_.contains(from)) return std::nullopt;
   }
+  if (ring_ && ring->cluster() == ring_->cluster()) highest_seen_ = std::max(highest_seen_, ring->epoch());
   return is_news(*ring) ? std::optional(*std::move(ring)) : std::nullopt;
 }
 

@@ -26,6 +26,10 @@ class RingBook {
 
   /// `node` goes by `epoch`. Asks for its ring where that is higher than ours, once per `retry`.
   void on_epoch_seen(NodeId node, Epoch epoch, Instant now, port::Outbox& out);
+  /// The same for an epoch that is only guessed.
+  void fetch(NodeId node, Epoch epoch, Instant now, port::Outbox& out);
+  /// Returns the highest epoch that another node was seen to have.
+  Epoch highest_seen() const { return highest_seen_; }
   void on_message(NodeId from, const wire::RingFetch& fetch, port::Outbox& out) const;
   /// The ring, if it is a whole one of our cluster with a higher epoch, and none is being saved: what is
   /// missed then is heard of again.
@@ -51,6 +55,7 @@ class RingBook {
   std::optional<ring::Ring> saving_;
   Instant asked_at_;
   Epoch asked_for_;
+  Epoch highest_seen_;
   std::set<NodeId> estranged_;
   std::set<NodeId> conflicts_;
   std::uint64_t hash_{};

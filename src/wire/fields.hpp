@@ -193,16 +193,18 @@ auto fields(Of<UnreferencedChunks> auto& m) { return std::tie(m.replaced_bytes, 
 auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
               m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security),
-              since(5, m.tombstones), since(5, m.expired), since(5, m.hints), since(5, m.chunks));
+              since(5, m.tombstones), since(5, m.expired), since(5, m.hints), since(5, m.chunks),
+              since(5, m.warnings));
 }
 auto fields(Of<Settings> auto& m) {
   return std::tie(m.replicas, m.partitions, m.expected_nodes, m.read, m.write, m.probe_period, m.durable);
 }
+auto fields(Of<TokenUse> auto& m) { return std::tie(m.token, m.unix_ms); }
 constexpr MessageKind kind(Type<Reach>) { return {44, "reach", 2}; }
 auto fields(Of<Reach> auto& m) {
   return list(m.missed, m.reply_wanted, since(3, m.usage), since(3, m.lost_rows), since(5, m.recovering),
               since(5, m.limitation), since(5, m.epoch), since(5, m.settings), since(5, m.survey),
-              since(5, m.ring_pending));
+              since(5, m.ring_pending), since(5, m.token_uses));
 }
 
 constexpr MessageKind kind(Type<CommitLatency>) { return {45, "commit_latency", 3}; }
@@ -210,7 +212,7 @@ auto fields(Of<CommitLatency> auto& m) { return std::tie(m.mean, m.slow, m.reply
 constexpr MessageKind kind(Type<ClockProbe>) { return {47, "clock_probe", 4}; }
 auto fields(Of<ClockProbe> auto& m) { return std::tie(m.boot_nonce, m.sent, m.sent_unix_ms); }
 constexpr MessageKind kind(Type<ClockReply>) { return {48, "clock_reply", 4}; }
-auto fields(Of<ClockReply> auto& m) { return std::tie(m.probe, m.unix_ms); }
+auto fields(Of<ClockReply> auto& m) { return list(m.probe, m.unix_ms, since(5, m.voted)); }
 
 constexpr MessageKind kind(Type<HandoffOffer>) { return {21, "handoff_offer"}; }
 auto fields(Of<HandoffOffer> auto& m) { return std::tie(m.request, m.hints); }

@@ -272,6 +272,12 @@ struct PushPull {
   std::vector<MemberUpdate> members;
   friend bool operator==(const PushPull&, const PushPull&) = default;
 };
+/// When a token was last used (node/token_uses.hpp).
+struct TokenUse {
+  std::uint64_t token{};  ///< the start of its hash
+  std::uint64_t unix_ms{};
+  friend bool operator==(const TokenUse&, const TokenUse&) = default;
+};
 /// Which members the sender does not reach: a cut between two members shows at a third by nothing else.
 struct Reach {
   std::vector<NodeId> missed;
@@ -284,6 +290,7 @@ struct Reach {
   std::optional<Settings> settings{};
   std::uint64_t survey{};  ///< numbers a question; the reply repeats it
   bool ring_pending{};     ///< the sender is proposing a next ring, or has accepted one
+  std::vector<TokenUse> token_uses{};  ///< only in the reply to a survey
   friend bool operator==(const Reach&, const Reach&) = default;
 };
 /// The sender's recent commit latency (node/slow_disks.hpp).
@@ -311,6 +318,7 @@ struct ClockProbe {
 struct ClockReply {
   ClockProbe probe;
   std::uint64_t unix_ms{};
+  Epoch voted{};  ///< the sender has accepted no later ring; 0 if it cannot tell (node/policy_age.hpp)
   friend bool operator==(const ClockReply&, const ClockReply&) = default;
 };
 

@@ -12,9 +12,9 @@ struct Security {
   enum class Mode : std::uint8_t { open = 0, mixed = 1, secured = 2 };  // as they travel
   Mode mode{};
   std::vector<std::string> key_fingerprints{};  ///< in the order of the key file
-  std::uint64_t plain_clients{};                ///< connections without TLS, open or closed lately
+  std::uint64_t plain_clients{};                ///< connections without TLS or a login, open or closed lately
   std::uint64_t plain_peers{};
-  std::vector<std::string> problems{};  ///< with its key or certificate
+  std::vector<std::string> problems{};  ///< with its key, certificate or list of users
   friend bool operator==(const Security&, const Security&) = default;
 };
 
@@ -43,6 +43,7 @@ struct Usage {
   std::uint64_t expired{};  ///< keys that the last expiry sweep could not remove
   std::uint64_t hints{};
   UnreferencedChunks chunks{};
+  std::vector<std::string> warnings{};  ///< about its clients
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 

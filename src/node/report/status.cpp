@@ -175,6 +175,7 @@ port::StatusReply make_status(StatusSource source) {
     const std::string name = member.self ? "this node" : title(member.update);
     for (const auto& problem : {disk_problem(usage, name), memory_problem(usage, name)})
       if (problem) status.problems.push_back(*problem);
+    for (const std::string& warning : usage.warnings) status.warnings.push_back(fmt::format("on {}, {}", name, warning));
     if (member.self || !usage.security) continue;
     for (const std::string& problem : usage.security->problems)
       status.problems.push_back({fmt::format("on {}, {}", name, problem),
