@@ -155,3 +155,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses more than one login per second"
           description: "Its audit log names the addresses. A client may still have a replaced token."
+
+      - alert: StarlingTokenExpires
+        expr: min by (job, user, token) (starling_token_remaining_seconds) < 14 * 24 * 3600
+        for: 1m
+        annotations:
+          summary: "a token of user {{ $labels.user }} expires within 14 days"
+          description: "Replace it with 'kvcli user rotate --keep-old', and then drop the old one."
+
+      - alert: StarlingUsersUnconfirmed
+        expr: starling_users_age_seconds > 600
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }} may still admit users who were removed"
+          description: "It reaches no majority of the members. Restore its contact with them, or stop it."
+
+      - alert: StarlingUserLimited
+        expr: rate(starling_limited_requests_total[5m]) > 0
+        for: 10m
+        annotations:
+          summary: "a user keeps reaching its limits on {{ $labels.instance }}"
+          description: "'kvcli status' names the user and the limit."

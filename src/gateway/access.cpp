@@ -23,8 +23,9 @@ Account account_of(const ring::User& user) {
 }  // namespace
 
 std::string_view name_of(AuditEvent::Kind kind) {
-  constexpr std::array<std::string_view, 7> names{"login_failed", "token_exposed", "denied", "logged_out",
-                                                  "requested",    "succeeded",     "failed"};
+  constexpr std::array names{"login_failed", "token_exposed", "denied",    "logged_out", "requested", "succeeded",
+                             "failed",       "limited",       "logged_in", "scan",       "export",    "backup",
+                             "restore",      "import",        "clear",     "flush"};
   return names.at(std::to_underlying(kind));
 }
 
@@ -36,6 +37,10 @@ bool Access::set_mode(SecurityMode mode) {
 
 bool Access::set_policy(const ring::Policy& policy) {
   if (policy == policy_) return false;
+  if (former_owners_.size() > 4 * ring::users_max) former_owners_.clear();
+  for (const ring::User& user : policy_.users)
+    for (const TokenHash& token : {user.token, user.previous_token.value_or(user.token)})
+      former_owners_[token] = user.name;
   policy_ = policy;
   accounts_.clear();
   for (const ring::User& user : policy_.users) accounts_.push_back(account_of(user));
@@ -51,7 +56,7 @@ bool Access::set_key_tokens(std::vector<TokenHash> hashes) {
 }
 
 const Account* Access::with_token(const TokenHash& hash) const {
-  static const Account key_holder{.name = std::string(ring::reserved_user_name), .admin = true};
+  static const Account key_holder{.name = std::string(ring::reserved_user_name), .admin = true, .key_holder = true};
   const auto matches = [&](const TokenHash& known) { return same_secret(known, hash); };
   if (std::ranges::any_of(key_tokens_, matches)) return &key_holder;
   for (std::size_t i = 0; i < accounts_.size(); ++i) {
@@ -64,6 +69,16 @@ const Account* Access::with_token(const TokenHash& hash) const {
 const Account* Access::named(std::string_view name) const {
   const auto found = std::ranges::find(accounts_, name, &Account::name);
   return found == accounts_.end() ? nullptr : &*found;
+}
+
+std::uint64_t Access::expiry_ms(const Account& account, const TokenHash& hash) const {
+  const ring::User* user = policy_.find(account.name);
+  return user == nullptr ? 0 : user->token == hash ? user->expires_ms : user->previous_expires_ms;
+}
+
+std::string_view Access::former_owner(const TokenHash& hash) const {
+  const auto found = former_owners_.find(hash);
+  return found == former_owners_.end() ? std::string_view() : found->second;
 }
 
 }  // namespace starling::gateway

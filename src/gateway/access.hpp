@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -27,17 +28,27 @@ struct Remote {
   std::string certified_user{};  ///< named by a valid client certificate; applies while no token is sent
 };
 
-/// One entry of the audit log. The views are valid during the call, and hold no token, hash, key or value. `subject`
+/// One entry of the audit log. The views are valid during the call, and hold no token, hash or value. `subject`
 /// is chosen by the client: it is short, but may have any bytes.
 struct AuditEvent {
   enum class Kind : std::uint8_t {
-    login_failed,   ///< an unknown token; anybody can cause these, so limit their rate
+    login_failed,   ///< an unknown, replaced or expired token
     token_exposed,  ///< a valid token arrived without TLS; at most once per connection
-    denied,         ///< a missing login or permission; limit their rate too
+    denied,         ///< a missing login or permission
     logged_out,     ///< a connection was closed because its token is no longer valid
     requested,      ///< an administrative action begins; no result follows if its connection closes first
     succeeded,
     failed,
+    limited,  ///< a user has reached a limit
+    // The rest is ordinary use.
+    logged_in,
+    scan,        ///< a listing of keys, or of the values under a prefix
+    export_all,  ///< a listing of all values of a bucket, or of every bucket
+    backup,
+    restore,
+    import,
+    clear,
+    flush,
   };
 
   Kind kind{};
@@ -46,9 +57,10 @@ struct AuditEvent {
   std::string_view method{};   ///< empty if none is concerned
   std::string_view subject{};  ///< the bucket, user or nodes concerned, if any
   std::optional<ErrorCode> error{};
+  std::string_view prefix{};  ///< of the keys that are cleared
 };
 
-/// Returns the enumerator's name.
+/// Returns the event's name in the log.
 std::string_view name_of(AuditEvent::Kind kind);
 
 /// A user, or the holder of a cluster key.
@@ -63,6 +75,7 @@ struct Account {
   bool monitor{};
   bool backup{};
   bool admin{};
+  bool key_holder{};
 };
 
 /// Who may use a node. The runtime keeps it current. Requests obey a change at once; after a setter has returned true,
@@ -88,12 +101,17 @@ class Access {
   /// constant time.
   const Account* with_token(const TokenHash& hash) const;
   const Account* named(std::string_view name) const;
+  /// Returns when a token of this account expires, since 1970; 0: never.
+  std::uint64_t expiry_ms(const Account& account, const TokenHash& hash) const;
+  /// Returns whose token this was, if it has become invalid while this node ran; otherwise an empty string.
+  std::string_view former_owner(const TokenHash& hash) const;
 
  private:
   SecurityMode mode_ = SecurityMode::open;
   ring::Policy policy_;
   std::vector<Account> accounts_;  ///< in the order of `policy_.users`
   std::vector<TokenHash> key_tokens_;
+  std::map<TokenHash, std::string> former_owners_;
   std::uint64_t generation_{};
 };
 

@@ -33,10 +33,28 @@ std::string audit_subject(const Action& action) {
   return fmt::format("{}", fmt::join(words, " "));
 }
 
+/// Names no key, and no prefix that an application lists.
+void audit_bulk_access(const Guard& guard, const Call& call, const Action& action) {
+  using Kind = AuditEvent::Kind;
+  const Method& method = *call.method;
+  if (const auto* scan = std::get_if<op::Scan>(&action)) {
+    const bool exports = !call.options.keys_only && scan->prefix.empty();
+    if (exports || !guard.user().empty())
+      guard.audit(exports ? Kind::export_all : Kind::scan, method.name, named_bucket(*scan).value_or(""));
+  } else if (const auto* named = std::get_if<op::Audit>(&action)) {
+    guard.audit(named->clears ? Kind::clear : Kind::import, {}, named->bucket, {},
+                BytesView(named->prefix).substr(0, audit_subject_bytes_max));
+  } else if (method.permission == Permission::backup) {
+    const auto* direct = std::get_if<op::Direct>(&action);
+    const bool ends_backup = direct != nullptr && std::holds_alternative<port::BackupFinishedRequest>(direct->request);
+    guard.audit(method.writes() && !ends_backup ? Kind::restore : Kind::backup, method.name);
+  }
+}
+
 }  // namespace
 
 void audit_request(const Guard& guard, Call& call, const Action& action) {
-  if (!is_audited(*call.method)) return;
+  if (!is_audited(*call.method)) return audit_bulk_access(guard, call, action);
   call.subject = audit_subject(action).substr(0, audit_subject_bytes_max);
   guard.audit(AuditEvent::Kind::requested, call.method->name, call.subject);
 }

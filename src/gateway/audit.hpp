@@ -2,7 +2,7 @@
 
 #include "gateway/guard.hpp"
 
-/// Reports administrative operations to the audit log. Both functions ignore all others.
+/// Reports administrative operations to the audit log, and those that read or replace data in bulk.
 namespace starling::gateway {
 
 /// Also sets Call::subject.

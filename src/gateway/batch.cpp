@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/request_name.hpp"
+#include "gateway/guard.hpp"
 #include "gateway/other_kind.hpp"
 #include "gateway/requests.hpp"
 
@@ -23,6 +24,7 @@ class BatchRun final : public Task::State {
       const auto* put = std::get_if<op::Put>(&items_[next_]);
       const bool reads = put == nullptr || reads_first(*put) || (put->tombstone && !put->context);
       if (reads && running_ > 0 && (running_ >= window_ || !task_.may_read())) return;
+      if (running_ > 0 && task_.guard().share().is_paced()) return;
       start(next_);
     }
     if (running_ == 0) task_.finish(Done{});

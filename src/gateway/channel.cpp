@@ -21,7 +21,7 @@ constexpr std::size_t downloads_max = 2;
 }  // namespace
 
 Channel::Channel(Gateway& gateway, Caller caller, Receiver& receiver, const ChannelLimits& limits)
-    : gateway_(gateway), guard_(gateway.access, caller), receiver_(receiver), limits_(limits) {}
+    : gateway_(gateway), guard_(gateway, caller), receiver_(receiver), limits_(limits) {}
 
 Channel::~Channel() {
   gateway_.budget.used -= held_ + buffered_;
@@ -54,6 +54,7 @@ void Channel::send(port::ClientRequest&& request, Task::Step&& step) {
   reads_ += step.reads;
   gateway_.budget.reads += step.reads;
   requests_.emplace_back(steps_.emplace(std::move(step)), std::move(request));
+  update_share();
 }
 
 void Channel::poll(std::vector<Asked>& asked) {
@@ -101,9 +102,12 @@ void Channel::account() {
   const auto [input, gathered, unread] = receiver_.buffers();
   gateway_.budget.used -= std::exchange(buffered_, input + 2 * gathered + unread);
   gateway_.budget.used += buffered_;
+  update_share();
 }
 
-Result<> Channel::admit(std::size_t bytes) const {
+Result<> Channel::admit(std::size_t bytes) {
+  update_share();
+  if (auto admitted = guard_.check_bytes(bytes); !admitted) return admitted;
   const Budget& budget = gateway_.budget;
   if (budget.used + bytes <= budget.limit || held_ + buffered_ + bytes <= budget.guaranteed) return {};
   return fail(
@@ -112,7 +116,7 @@ Result<> Channel::admit(std::size_t bytes) const {
                   budget.limit >> 20));
 }
 
-Result<> Channel::admit_output(std::size_t bytes) const {
+Result<> Channel::admit_output(std::size_t bytes) {
   const auto [input, gathered, unread] = receiver_.buffers();
   const std::size_t buffered = input + gathered + unread;
   if (buffered <= limits_.output_bytes_max) return admit(bytes);
@@ -123,7 +127,7 @@ Result<> Channel::admit_output(std::size_t bytes) const {
 }
 
 /// Replaces values that do not fit with an error. The reply to a write has no payload, so it is always delivered.
-Outcome Channel::outcome_of(port::ClientReply&& reply) const {
+Outcome Channel::outcome_of(port::ClientReply&& reply) {
   if (const std::size_t bytes = payload_of(reply); bytes > 0)
     if (auto admitted = admit_output(bytes); !admitted) return port::Failure{admitted.error()};
   return std::visit([](auto& one) { return Outcome(std::move(one)); }, reply);

@@ -68,15 +68,15 @@ class Channel {
   /// Returns whether the connection's window allows another operation; with `half`, whether half of it is free.
   bool has_capacity(bool half = false) const {
     return in_flight() < limits_.in_flight_pause / (half ? 2 : 1) && held_ < limits_.in_flight_pause_bytes &&
-           may_read();
+           may_read() && !guard_.share().is_paced();
   }
   /// Returns the number of requests that count against the window. Those of Purpose::wait do not.
   std::size_t in_flight() const { return steps_.size() - waiting_ + blocked_.size(); }
   std::size_t waiting() const { return waiting_; }
   /// Charges the budget with the current size of the receiver's buffers.
   void account();
-  /// Fails with OVERLOADED if the budget does not allow so many more bytes.
-  Result<> admit(std::size_t bytes) const;
+  /// Fails with OVERLOADED if the budget or the user's limit does not allow so many more bytes.
+  Result<> admit(std::size_t bytes);
 
   /// Fails if a change of Gateway::access has ended the caller's login, or its permission for a running transfer.
   Result<> recheck() { return guard_.recheck(!tasks_.empty()); }
@@ -93,8 +93,9 @@ class Channel {
   void send(port::ClientRequest&& request, Task::Step&& step);
   void hold(std::size_t bytes);
   void release(std::size_t bytes);
-  Result<> admit_output(std::size_t bytes) const;
-  Outcome outcome_of(port::ClientReply&& reply) const;
+  Result<> admit_output(std::size_t bytes);
+  Outcome outcome_of(port::ClientReply&& reply);
+  void update_share() { guard_.share().set({steps_.size() - waiting_, waiting_, held_ + buffered_}); }
   bool may_read() const;
   bool can_resume() const;
 

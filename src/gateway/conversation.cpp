@@ -19,8 +19,11 @@ void Conversation::feed(BytesView bytes, std::vector<Asked>& asked) {
     const auto verdict = channel_.guard().check_login({});
     if (!verdict) return refuse(verdict.error());
   }
-  if (bytes.empty() || buffers().input <= channel_.gateway().budget.guaranteed) return;
-  if (const auto admitted = channel_.admit(0); !admitted) refuse(admitted.error());
+  if (bytes.empty()) return;
+  const bool is_large = buffers().input > channel_.gateway().budget.guaranteed;
+  if (!is_large && buffers().input <= 2 * UserShare::guaranteed_bytes) return;  // more than one read brings
+  if (const auto admitted = is_large ? channel_.admit(0) : channel_.guard().check_bytes(0); !admitted)
+    refuse(admitted.error());
 }
 
 bool Conversation::end(std::vector<Asked>& asked) {

@@ -11,7 +11,7 @@ namespace starling::gateway {
 /// One connection of a protocol: decodes bytes to operations for its channel, and encodes their results. The driver
 ///
 ///  - feeds what arrives while wants_input(), and gives every Asked to the node;
-///  - feeds no bytes when wants_input() and mid_message(), so that waiting work continues;
+///  - feeds no bytes when wants_input() and mid_message(), also after a tick, so that waiting work continues;
 ///  - passes each of the node's replies to reply();
 ///  - takes the output, writes it, and reports how much was written;
 ///  - closes the connection when closing() and the output is written.
@@ -24,6 +24,7 @@ class Conversation : protected Receiver {
   void set_remote(Remote remote) { channel_.guard().set_remote(std::move(remote)); }
   /// Returns whether the node demands a login, and this connection has not had one yet.
   bool awaits_login() const { return channel_.guard().awaits_login(); }
+  const Guard& guard() const { return channel_.guard(); }
   /// Applies a change of Gateway::access. If the connection's token is no longer valid, or it lacks TLS or a login that
   /// the node now demands, sends one last UNAUTHENTICATED error and closes. A transfer that lost its grant ends too.
   void recheck();
@@ -68,7 +69,9 @@ class Conversation : protected Receiver {
   virtual bool can_advance() const = 0;
   virtual bool has_backlog() const = 0;
 
+  /// Returns whether further requests have to wait: until the client reads, or until its pause ends.
   bool output_full() const {
+    if (guard().share().is_paused()) return true;
     return unread_bytes() >= (awaits_login() ? before_login_bytes_max : channel_.limits().output_pause_bytes);
   }
 

@@ -16,7 +16,7 @@ constexpr std::uint64_t protocol_version = 1;
 /// Returns "" if unknown. Only a live member that names no release runs the first one.
 std::string_view release_of(const wire::MemberUpdate& member) {
   const bool heard = member.generation != Generation{} && member.state == wire::MemberState::alive;
-  if (!member.release.empty() || !heard) return member.release;
+  if (!member.release.empty() || !heard || member.speaks > wire::oldest_version) return member.release;
   return "0.1.0";
 }
 
@@ -125,7 +125,7 @@ void pack_members(Packer& packer, const std::vector<port::MemberInfo>& members) 
 
 void pack_status(Packer& packer, const port::StatusReply& status) {
   Fields fields(packer, 16 + !status.warnings.empty() + status.failures_tolerated.has_value() +
-                            status.backup_age_ms.has_value());
+                            status.backup_age_ms.has_value() + status.users_age_ms.has_value());
   fields.boolean("ready", status.ready);
   fields.id("cluster_id", status.cluster.value);
   fields.natural("epoch", status.epoch.value);
@@ -171,6 +171,7 @@ void pack_status(Packer& packer, const port::StatusReply& status) {
     for (const NodeId node : other.missed) wire::pack_str(packer, to_string(node));
   }
   if (status.backup_age_ms) fields.natural("backup_age_ms", *status.backup_age_ms);
+  if (status.users_age_ms) fields.natural("users_age_ms", *status.users_age_ms);
   fields.boolean("upgrade_finished", status.upgrade_finished);
   fields.boolean("upgrade_pending", status.upgrade_pending);
   pack_security(packer, status.security);

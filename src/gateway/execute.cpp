@@ -266,16 +266,23 @@ struct Start {
     if (options.legacy_backup) return read_for_older_backup(task, std::move(direct.request));
     if (std::holds_alternative<port::InfoRequest>(direct.request))
       std::tie(task.call().options.r, task.call().options.w) = task.gateway().levels();  // for the result
+    std::visit(
+        [&](auto& request) {
+          if constexpr (requires { request.requester; }) request.requester = task.guard().requester();
+        },
+        direct.request);
     task.forward(std::move(direct.request));
   }
 
   void operator()(op::Ping&) const { task.finish(Done{}); }
+  void operator()(op::Audit&) const { task.finish(Done{}); }
   void operator()(op::UploadAbort& abort) const { large::abort_upload(task, abort.token.upload, false); }
   void operator()(op::UploadsAbort& abort) const { large::abort_upload(task, abort.upload, true); }
   void operator()(op::UploadsList& list) const { large::list_uploads(task, list.recent); }
   void operator()(op::Sweep& sweep) const { large::sweep(task, sweep); }
   void operator()(op::Reclaim&) const {
-    task.send(Purpose::client, port::RepairNowRequest{.reclaim = true}, [self = &task](port::ClientReply&& reply) {
+    port::RepairNowRequest request{.reclaim = true, .requester = task.guard().requester()};
+    task.send(Purpose::client, std::move(request), [self = &task](port::ClientReply&& reply) {
       if (std::holds_alternative<port::Failure>(reply)) return self->finish_with(std::move(reply));
       large::sweep(*self, {self->gateway().wall_time(), op::Sweep::Mode::urgent});
     });

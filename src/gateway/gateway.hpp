@@ -9,6 +9,7 @@
 #include "gateway/access.hpp"
 #include "gateway/budget.hpp"
 #include "gateway/large/active_uploads.hpp"
+#include "gateway/user_limits.hpp"
 #include "ring/reserved_bucket.hpp"
 #include "wire/usage.hpp"
 #include "wire/version.hpp"
@@ -30,6 +31,10 @@ struct Gateway {
   std::function<std::string(wire::Version)> older_member = [](wire::Version) { return std::string(); };
   /// Returns the node's `quorum.read` and `quorum.write`.
   std::function<std::pair<QuorumLevel, QuorumLevel>()> levels = [] { return std::pair<QuorumLevel, QuorumLevel>(); };
+  /// Fails while the node's list of users is too old to serve them.
+  std::function<Result<>()> check_users = [] { return Result<>(); };
+  /// Is called at most once per second and connection.
+  std::function<void(const TokenHash&)> on_token_used = [](const TokenHash&) {};
 
   /// Both sizes are the same on all nodes of a cluster. Only simulations and tests reduce them.
   std::size_t chunk_bytes = ring::chunk_bytes;
@@ -38,6 +43,7 @@ struct Gateway {
   Budget budget{};
   large::ActiveUploads uploads{};
   Access access{};
+  UserLoads users{};
   wire::UnreferencedChunks unreferenced{};
   bool has_large_values{};  ///< an upload or a sweep has met one since the start
 

@@ -74,7 +74,8 @@ void Guard::set_remote(Remote remote) {
   remote_ = std::move(remote);
   if (!remote_.tls) return;
   assume_user(remote_.certified_user);
-  logged_in_ = logged_in_ || account_ != nullptr;  // a pool's idle connection sends nothing
+  // A pool's idle connection sends nothing. If the login is refused, so is the first request.
+  if (account_ != nullptr) (void)check_login({});
 }
 
 void Guard::assume_user(std::string name) {
@@ -84,9 +85,14 @@ void Guard::assume_user(std::string name) {
 
 void Guard::present(std::optional<TokenHash> token) {
   if (access_.mode() == SecurityMode::open) token.reset();
+  // The open node accepted any password, and users can be added only now.
+  if (token && access_.mode() == SecurityMode::mixed && (!remote_.tls || via_ == Caller::Via::redis) &&
+      access_.with_token(*token) == nullptr && access_.former_owner(*token).empty())
+    token.reset();
   anonymous_ = false;
   if (std::exchange(token_, token) == token) return;
   user_.clear();
+  used_second_ = 0;
   look_up();
 }
 
@@ -95,10 +101,12 @@ void Guard::look_up() {
   account_ = token_ ? access_.with_token(*token_) : access_.named(assumed_user_);
   if (access_.mode() == SecurityMode::open) account_ = nullptr;
   if (account_ != nullptr) user_ = account_->name;
+  expires_ms_ = account_ != nullptr && token_ ? access_.expiry_ms(*account_, *token_) : 0;
 }
 
 const Account* Guard::account() {
   if (generation_ != access_.generation()) look_up();
+  if (has_expired()) account_ = nullptr;
   return account_;
 }
 
@@ -108,29 +116,62 @@ Result<> Guard::login_verdict() {
     return refuse(fmt::format("this node is secured and accepts only TLS: connect with {}",
                               via_ == Caller::Via::redis ? "rediss://" : "a login file (--login), or with https://"));
   if (account() != nullptr || access_.mode() == SecurityMode::open || (!token_ && !secured())) return {};
+  if (has_expired())
+    return refuse(fmt::format("the token of {0} has expired: an administrator can run kvcli user rotate {0}", user_));
   if (!user_.empty())
-    return refuse(
-        fmt::format("the login of {} is no longer valid: the user was removed, or the token replaced", user_));
+    return refuse(fmt::format("the login of {} is no longer valid: the user was removed, or the {}", user_,
+                              token_ ? "token replaced" : "certificate has ended"));
   if (token_)
     return refuse("the token is not valid here: it is wrong, replaced or removed, or this node has no ring yet");
+  if (!remote_.certified_user.empty())
+    return refuse(fmt::format("the client certificate names {}, who is no user: see kvcli user list",
+                              gateway::quoted(remote_.certified_user)));
   if (via_ == Caller::Via::text)
     return refuse(fmt::format("the text port's user {} does not exist: create it with kvcli user add",
                               gateway::quoted(assumed_user_)));
   if (via_ == Caller::Via::redis) return refuse("Authentication required: send a login file's token with AUTH");
   return refuse(via_ == Caller::Via::http
                     ? "this node needs a login: send a login file's token as Authorization: Bearer, or as the password"
-                    : "this node needs a login: send a login file's token in hello");
+                    : "this node needs a login: send a login file's token in hello, or a valid client certificate");
 }
 
 Result<> Guard::check_login(std::string_view method) {
+  if (auto current = check_list_age(); !current) return current;
   if (auto verdict = login_verdict(); !verdict) {
-    audit(token_ ? AuditEvent::Kind::login_failed : AuditEvent::Kind::denied, method, {}, verdict.error().code);
+    if (lacks_tls() && token_ && account() != nullptr) audit(AuditEvent::Kind::token_exposed, {});
+    const bool has_tried = token_ || !remote_.certified_user.empty();
+    audit(has_tried ? AuditEvent::Kind::login_failed : AuditEvent::Kind::denied, method, remote_.certified_user,
+          verdict.error().code);
     return verdict;
   }
   anonymous_ = account_ == nullptr;
-  if (!anonymous_ && !std::exchange(logged_in_, true) && token_ && !remote_.tls)
-    audit(AuditEvent::Kind::token_exposed, {});
+  return anonymous_ ? Result<>() : accept_login();
+}
+
+Result<> Guard::check_list_age() {
+  const bool needs_list = account() != nullptr ? !account_->key_holder : token_ || !remote_.certified_user.empty();
+  return needs_list && !lacks_tls() ? gateway_.check_users() : Result<>();
+}
+
+Result<> Guard::accept_login() {
+  if (token_ && !account_->key_holder)
+    if (const std::uint64_t second = gateway_.wall_time().unix_ms / 1000; std::exchange(used_second_, second) != second)
+      gateway_.on_token_used(*token_);
+  if (share_.belongs_to(*account_)) return {};
+  if (auto joined = audited(share_.join(*account_), {}); !joined) return joined;
+  audit(AuditEvent::Kind::logged_in, {});
+  if (!std::exchange(logged_in_, true) && token_ && !remote_.tls) audit(AuditEvent::Kind::token_exposed, {});
   return {};
+}
+
+Result<> Guard::audited(Result<> admitted, std::string_view method) const {
+  if (!admitted) audit(AuditEvent::Kind::limited, method, {}, admitted.error().code);
+  return admitted;
+}
+
+std::optional<ring::Requester> Guard::requester() const {
+  if (account_ == nullptr || account_->key_holder) return std::nullopt;
+  return ring::Requester{user_, token_};
 }
 
 Result<> Guard::check(const Operation& operation) {
@@ -138,7 +179,10 @@ Result<> Guard::check(const Operation& operation) {
   transfer_.reset();
   if (const auto* hello = std::get_if<op::Hello>(&operation.action); hello != nullptr && hello->login)
     present(hello->login);
-  if (method.permission == Permission::none && !lacks_tls()) return {};
+  if (method.permission == Permission::none && !lacks_tls()) {
+    probed_ = true;
+    return {};
+  }
   if (auto verdict = check_login(method.name); !verdict) return verdict;
   // Otherwise any client could add an administrator who outlives the securing.
   if (method.manages_users && (account_ == nullptr || !remote_.tls)) {
@@ -152,8 +196,11 @@ Result<> Guard::check(const Operation& operation) {
     return std::unexpected(error);
   }
   if (auto granted = account_ == nullptr ? Result<>() : check_grants(operation); !granted) return granted;
-  if (!names_reserved_bucket(operation.action)) return {};
-  return fail(ErrorCode::invalid, "the cluster keeps that bucket for itself: choose another name");
+  if (names_reserved_bucket(operation.action))
+    return fail(ErrorCode::invalid, "the cluster keeps that bucket for itself: choose another name");
+  const auto* batch = std::get_if<op::Batch>(&operation.action);
+  if (method.accesses_data()) share_.charge(batch != nullptr ? batch->items.size() : 1);
+  return {};
 }
 
 Result<> Guard::check_grants(const Operation& operation) {
@@ -188,6 +235,7 @@ Result<> Guard::recheck(bool running) {
     return verdict;
   }
   if (!running || !transfer_ || account() == nullptr) return {};
+  if (auto current = check_list_age(); !current) return current;
   return check_bucket(*transfer_->method, transfer_->bucket);
 }
 
@@ -200,8 +248,9 @@ bool Guard::may_monitor() {
 }
 
 void Guard::audit(AuditEvent::Kind kind, std::string_view method, std::string_view subject,
-                  std::optional<ErrorCode> error) const {
-  if (via_ != Caller::Via::internal) access_.audit({kind, user_, remote_.address, method, subject, error});
+                  std::optional<ErrorCode> error, std::string_view prefix) const {
+  const std::string_view user = user_.empty() && token_ ? access_.former_owner(*token_) : user_;
+  if (via_ != Caller::Via::internal) access_.audit({kind, user, remote_.address, method, subject, error, prefix});
 }
 
 }  // namespace starling::gateway

@@ -162,6 +162,12 @@ struct Sweep {
 /// As Sweep. The nodes also begin to reclaim all other garbage.
 struct Reclaim {};
 
+/// Done. Names in the audit log what a node would see only as ordinary writes.
+struct Audit {
+  bool clears{};  ///< or imports
+  Bytes bucket{};
+  Bytes prefix{};
+};
 /// StatsReply, StatusReply and RepairStatusReply as parts, then Done.
 struct Metrics {};
 
@@ -172,9 +178,10 @@ struct Direct {
 
 }  // namespace op
 
-using Action = std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin, op::UploadWrite,
-                            op::UploadFind, op::UploadCommit, op::UploadAbort, op::UploadsList, op::UploadsAbort,
-                            op::Sweep, op::Reclaim, op::Metrics, op::Direct, op::Hello, op::Touch, op::Atomic>;
+using Action =
+    std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin, op::UploadWrite,
+                 op::UploadFind, op::UploadCommit, op::UploadAbort, op::UploadsList, op::UploadsAbort, op::Sweep,
+                 op::Reclaim, op::Metrics, op::Direct, op::Hello, op::Touch, op::Atomic, op::Audit>;
 
 /// Returns the one bucket that an action names, if any.
 inline constexpr auto named_bucket = [](const auto& action) -> std::optional<BytesView> {

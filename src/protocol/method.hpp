@@ -69,6 +69,10 @@ struct Method {
   bool manages_users{};          ///< needs a login over TLS, whatever the security mode
 
   constexpr bool writes() const { return effect != Effect::reads; }
+  constexpr bool accesses_data() const {
+    return permission == Permission::read || permission == Permission::write ||
+           (permission == Permission::backup && !manages_users);
+  }
   bool has(const Option& option) const { return parameters.contains(&option) || options.contains(&option); }
   /// Returns null if the method has no such option.
   constexpr const Option* find_option(std::string_view option) const {

@@ -27,6 +27,14 @@ inline constexpr Option previous_token_hash{.name = "previous_token_hash", .type
     .help = "The hash of a second token that is valid too"};
 inline constexpr Option keep_old{.name = "keep_old", .type = Type::flag, .since = "0.4.0",
     .help = "The replaced token stays valid", .flag = "--keep-old"};
+inline constexpr Option token_expires_ms{.name = "expires_ms", .type = Type::number, .since = "0.5.0",
+    .help = "When the token expires, in milliseconds since 1970", .feature = "user.expires"};
+inline constexpr Option previous_expires_ms{.name = "previous_expires_ms", .type = Type::number, .since = "0.5.0",
+    .help = "When the second token expires", .feature = "user.expires"};
+inline constexpr Option if_current{.name = "if_current", .type = Type::flag, .since = "0.5.0",
+    .help = "Fail unless this is the user's newest token already, so that only the older one is dropped"};
+inline constexpr Option audited_action{.name = "action", .type = Type::choice, .since = "0.5.0",
+    .help = "What the following writes amount to", .choices = {"clear", "import"}};
 inline constexpr Option read_buckets{.name = "read", .type = Type::list, .since = "0.4.0",
     .help = "Permission to read these buckets", .max = granted_max, .flag = "--read"};
 inline constexpr Option write_buckets{.name = "write", .type = Type::list, .since = "0.4.0",
@@ -55,14 +63,18 @@ inline constexpr Method policy_methods[]{
    .target = Target::cluster, .help = "Change a bucket's defaults", .parameters = {&bucket_name},
    .options = {&conflicts, &default_ttl_ms, &default_r, &default_w, &timeout_ms}, .result = policy_result,
    .routes = {json_post("/v1/bucket/set")}, .strict = true},
+  {.name = "bucket.audit", .since = "0.5.0", .permission = Permission::write, .effect = Effect::idempotent,
+   .target = Target::cluster, .help = "Record in the audit log that the caller is clearing or importing a bucket",
+   .parameters = {&audited_action}, .options = {&bucket, &prefix, &timeout_ms}, .result = "nil", .strict = true},
   {.name = "user.list", .since = "0.4.0", .permission = Permission::backup, .effect = Effect::reads,
-   .target = Target::cluster, .help = "List the users",
-   .result = "{users: [{name, read, write, read_all, write_all, roles, token_hash, previous_token_hash?} ...]}",
+   .target = Target::cluster, .help = "List the users, and when their tokens were last used",
+   .result = "{users: [{name, read, write, read_all, write_all, roles, token_hash, expires_ms?, last_used_ms?, "
+             "previous_token_hash?, previous_expires_ms?, previous_last_used_ms?} ...], unreported}",
    .routes = {json_get("/v1/user/list")}, .manages_users = true},
   {.name = "user.add", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Add a user", .parameters = {&user_name, &token_hash},
-   .options = {{&previous_token_hash}, grant_options}, .result = policy_result, .routes = {json_post("/v1/user/add")},
-   .manages_users = true},
+   .options = {{&token_expires_ms, &previous_token_hash, &previous_expires_ms}, grant_options},
+   .result = policy_result, .routes = {json_post("/v1/user/add")}, .manages_users = true},
   {.name = "user.grant", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Give a user permissions", .parameters = {&user_name}, .options = grant_options,
    .result = policy_result, .routes = {json_post("/v1/user/grant")}, .manages_users = true},
@@ -71,8 +83,8 @@ inline constexpr Method policy_methods[]{
    .options = grant_options, .result = policy_result, .routes = {json_post("/v1/user/revoke")}, .manages_users = true},
   {.name = "user.rotate", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Replace a user's token", .parameters = {&user_name, &token_hash},
-   .options = {&keep_old, &timeout_ms}, .result = policy_result, .routes = {json_post("/v1/user/rotate")},
-   .manages_users = true},
+   .options = {&keep_old, &token_expires_ms, &if_current, &timeout_ms}, .result = policy_result,
+   .routes = {json_post("/v1/user/rotate")}, .manages_users = true},
   {.name = "user.remove", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Remove a user", .parameters = {&user_name}, .options = {&timeout_ms},
    .result = policy_result, .routes = {json_post("/v1/user/remove")}, .manages_users = true},

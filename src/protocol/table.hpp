@@ -22,7 +22,7 @@ inline constexpr auto methods =
 /// What `hello` lists, so that clients can tell releases apart.
 inline constexpr std::string_view features[]{
     "errors.map", "kv.scan",    "request_id", "cluster.init", "repair.status", "cluster.join", "kv.upload",
-    "kv.touch",   "atomic.get", "bucket.set", "kv.retry_age", "atomic.watch",  "clock"};
+    "kv.touch",   "atomic.get", "bucket.set", "kv.retry_age", "atomic.watch",  "clock",        "user.expires"};
 
 /// Returns null if there is no such method.
 constexpr const Method* find_method(std::string_view name) {

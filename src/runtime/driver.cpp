@@ -69,8 +69,9 @@ Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, NodeSecu
   security_.credentials().subscribe([this] {
     if (security_.apply_to(gateway_.access)) clients_.recheck();
   });
-  update_policy();
 }
+
+void Driver::set_limits(const Settings& settings) { users_.set_limits(settings, client_limits().connections_max); }
 
 Result<> Driver::listen(const Address& peers, const Address& clients) {
   if (auto listening = datagrams_.listen(peers); !listening) return listening;
@@ -170,7 +171,7 @@ void Driver::step_all() {
   node_.set_wall_time(loop_.wall_lately());
   for (port::Event& event : stepping_) node_.step(std::move(event), now, outbox_);
   stepping_.clear();
-  if (node_.epoch() != policy_epoch_) update_policy();
+  if (users_.update()) clients_.recheck();
   for (port::Effect& effect : outbox_.effects()) std::visit([this](auto& one) { carry_out(one); }, effect);
   outbox_.clear();
 }
@@ -183,14 +184,10 @@ void Driver::tick() {
   security_.tick();
   datagrams_.tick();
   links_.tick();
+  if (users_.tick(now)) clients_.recheck();
   clients_.tick();
   update_usage(now);
   housekeeping_.tick(now);
-}
-
-void Driver::update_policy() {
-  policy_epoch_ = node_.epoch();
-  if (gateway_.access.set_policy(node_.policy())) clients_.recheck();
 }
 
 void Driver::update_usage(Instant now) {
@@ -199,6 +196,7 @@ void Driver::update_usage(Instant now) {
   usage.security->plain_clients = clients_.plain_connections() + clients_.plain_closed_lately();
   usage.security->plain_peers = links_.plain_connections();
   usage.chunks = gateway_.unreferenced;
+  users_.append_to(usage);
   housekeeping_.set_usage(usage);
   node_.set_usage(usage);
 }
@@ -263,12 +261,13 @@ std::vector<port::Metric> Driver::metrics() const {
   metrics.push_back(port::gauge("starling_peer_connections", "Connections to other nodes that are up.",
                                 static_cast<double>(links_.links_up())));
   security_.append_to(metrics);
+  users_.append_to(metrics);
   const auto sample = [](std::string_view label, const char* value, std::uint64_t count) {
     return port::Metric::Sample{{{label, value}}, static_cast<double>(count)};
   };
   metrics.push_back(
       {"starling_plain_connections",
-       "Open connections without TLS.",
+       "Open connections without TLS or a login.",
        port::Metric::Type::gauge,
        {sample("port", "client", clients_.plain_connections()), sample("port", "peer", links_.plain_connections())}});
   metrics.push_back(

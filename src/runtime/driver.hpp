@@ -9,6 +9,7 @@
 #include "node/node.hpp"
 #include "runtime/allocator.hpp"
 #include "runtime/auth/node_security.hpp"
+#include "runtime/auth/user_access.hpp"
 #include "runtime/disk/disk_thread.hpp"
 #include "runtime/housekeeping.hpp"
 #include "runtime/metrics/usage_monitor.hpp"
@@ -46,6 +47,7 @@ class Driver final : public EventSink {
   bool in_cluster() const { return in_cluster_; }
   /// The operator has changed the configuration.
   void take_over(node::Config config) { node_.step(node::ConfigChanged{std::move(config)}, loop_.now(), outbox_); }
+  void set_limits(const Settings& settings);
   void move_to(const node::AddressChanged& addresses);
   /// Asks the node to say goodbye; run() of the loop returns when it has.
   void stop();
@@ -61,7 +63,6 @@ class Driver final : public EventSink {
   void end_turn();
   void step_all();
   void tick();
-  void update_policy();
   void update_usage(Instant now);
 
   void carry_out(port::SendMessage& effect);
@@ -82,7 +83,6 @@ class Driver final : public EventSink {
   Log& log_;
   node::Node& node_;
   NodeSecurity& security_;
-  Epoch policy_epoch_;  ///< of the ring whose policy the gateway has
   std::vector<port::Event> events_;
   std::vector<port::Event> stepping_;
   port::Outbox outbox_;
@@ -95,6 +95,7 @@ class Driver final : public EventSink {
                             .random = system_random,
                             .older_member = [this](wire::Version version) { return node_.older_member(version); },
                             .levels = [this] { return std::pair(node_.config().read, node_.config().write); }};
+  UserAccess users_{loop_, log_, node_, gateway_};
   FreedMemory freed_memory_;
   UsageMonitor usage_;
   Histogram lateness_{bounds_of_times()};  ///< of ticks

@@ -67,6 +67,7 @@ node::Config node_config(const Settings& settings, const Endpoints& endpoints, s
           .write = settings.quorum.write,
           .timeout = settings.quorum.timeout,
           .large_rate = settings.large_values.busy_rate_bytes,
+          .users_stale_after = settings.security.stale_after,
           .gossip = settings.gossip_profile(),
           .transfer = {.rate = settings.transfer.rate_bytes, .leftover_grace = settings.transfer.grace},
           .repair = {.interval = settings.repair.interval,
@@ -175,6 +176,7 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   Driver driver(loop, log, node, lane, security,
                 {.node = boot.node, .generation = boot.generation, .peer = config.peer}, random.fork(),
                 settings.node.data_dir, settings.node.per_machine);
+  driver.set_limits(settings);
   if (auto listening = driver.listen(endpoints.peer.listens, endpoints.client.listens); !listening)
     return std::unexpected(std::move(listening.error()));
   if (auto listening = listen_http(settings, endpoints, driver, log); !listening)
@@ -200,6 +202,7 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   Reload reload(settings, given.again, given.log_file, log, [&](const Settings& changed) -> Result<> {
     if (auto updated = security.update(changed); !updated) return updated;
     if (auto listening = driver.update_text_port(endpoints.text); !listening) log.error(listening.error().message);
+    driver.set_limits(changed);
     driver.take_over(node_config(changed, endpoints, {}));
     resolver.change_to(effective_seeds(changed, endpoints.peer));
     return {};

@@ -131,7 +131,7 @@ class Credentials(secured.SecuredTest):
         self.reload(node, "nothing has changed", audit_log=audit)
         with node.log_in(shop) as client:
             self.assertRaisesRegex(harness.RpcError, "DENIED", client.put, "ann", "milk", bucket="carts")
-        entry = json.loads(audit.read_text())
+        entry = json.loads(audit.read_text().splitlines()[-1])
         self.assertEqual((entry["event"], entry["user"], entry["subject"]), ("denied", "shop", "carts"))
         self.assertEqual(audit.stat().st_mode & 0o777, 0o600)
 
@@ -153,12 +153,20 @@ class Credentials(secured.SecuredTest):
         self.assertIn(node.refusals(shop, "client_evicted"), range(200, 300))
         self.assertLess(node.log_text().count("cut off"), 30)
 
-    def test_a_tls_client_beyond_the_limit_can_read_why(self):
+    def test_a_user_who_leaks_connections_reads_why_and_locks_nobody_out(self):
         node, shop = self.limited_node()
-        with self.assertRaises(Exception) as refusal:
+        with self.assertRaisesRegex(harness.RpcError, "OVERLOADED user shop .* connections"):
             for _ in range(256):
                 self.enterContext(node.log_in(shop))
-        self.assertNotIsInstance(refusal.exception, ssl.SSLError)
+        self.enterContext(node.log_in(self.add_user(node, "blog", "--write-all"))).put("ann", "milk")
+        ops = self.add_user(node, "ops", "--role", "admin")
+        self.assertIn("user shop was refused", str(self.status(node, login=ops)["warnings"]))
+
+    def test_a_tls_client_beyond_the_limit_can_read_why(self):
+        node, shop = self.limited_node()
+        self.reload(node, "listen.insecure is now", insecure=True)  # only clients without a user can fill a node
+        for _ in range(192):
+            self.enterContext(socket.create_connection(node.client))
         with secured.TlsClient(node.client, shop.tls) as client:
             self.assertIn(b"OVERLOADED", client.receive()[2])
 

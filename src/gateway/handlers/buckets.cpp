@@ -34,6 +34,12 @@ Action decode_bucket_list(Arguments& arguments, Options& options) {
   return op::Direct{port::BucketsRequest{arguments.flag(protocol::defaults_only), options.timeout}};
 }
 
+Action decode_bucket_audit(Arguments& arguments, Options&) {
+  arguments.key("any");  // checks the bucket
+  return op::Audit{arguments.bytes(protocol::audited_action) == "clear", Bytes(arguments.bytes(protocol::bucket)),
+                   Bytes(arguments.bytes(protocol::prefix))};
+}
+
 Action decode_bucket_set(Arguments& arguments, Options& options) {
   port::PolicyRequest request{.timeout = options.timeout};
   request.change.kind = ring::PolicyChange::Kind::set_bucket;
@@ -52,6 +58,7 @@ std::span<const Handler> bucket_handlers() {
   static constexpr Handler handlers[]{
       {protocol::method("bucket.list"), decode_bucket_list},
       {protocol::method("bucket.set"), decode_bucket_set},
+      {protocol::method("bucket.audit"), decode_bucket_audit},
   };
   return handlers;
 }

@@ -35,6 +35,15 @@ TokenHash read_token_hash(Arguments& arguments, const Option& option) {
   return hash;
 }
 
+/// Refuses what can only be a duration, or a number of seconds. Other past times come from backups.
+std::uint64_t read_expiry(Arguments& arguments, const Option& option) {
+  constexpr std::uint64_t year_2001_ms = 1'000'000'000'000;
+  const std::uint64_t unix_ms = arguments.optional<std::uint64_t>(option).value_or(0);
+  if (unix_ms != 0 && unix_ms < year_2001_ms)
+    arguments.fail(ErrorCode::invalid, fmt::format("{} must be a time in milliseconds since 1970", option.name));
+  return unix_ms;
+}
+
 std::set<Bytes> read_set(Arguments& arguments, const Option& option) {
   std::set<Bytes> names;
   for (const BytesView item : arguments.items(option))
@@ -55,9 +64,17 @@ ring::Grants read_grants(Arguments& arguments) {
   return grants;
 }
 
-void pack_user(wire::Packer& packer, const ring::User& user) {
+void pack_user(wire::Packer& packer, const ring::User& user, const std::map<TokenHash, WallTime>& last_used) {
   const ring::Grants& grants = user.grants;
-  Fields fields(packer, user.previous_token ? 8 : 7);
+  const auto used_ms = [&](const std::optional<TokenHash>& token) -> std::uint64_t {
+    return token && last_used.contains(*token) ? last_used.at(*token).unix_ms : 0;
+  };
+  std::map<std::string_view, std::uint64_t> times{{"expires_ms", user.expires_ms},
+                                                  {"last_used_ms", used_ms(user.token)},
+                                                  {"previous_expires_ms", user.previous_expires_ms},
+                                                  {"previous_last_used_ms", used_ms(user.previous_token)}};
+  std::erase_if(times, [](const auto& time) { return time.second == 0; });
+  Fields fields(packer, static_cast<std::uint32_t>(times.size()) + (user.previous_token ? 8 : 7));
   fields.text("name", user.name);
   fields.array("read", grants.read.size());
   for (const Bytes& bucket : grants.read) wire::pack_bin(packer, bucket);
@@ -72,6 +89,7 @@ void pack_user(wire::Packer& packer, const ring::User& user) {
   fields.text("token_hash", fmt::format("{:02x}", fmt::join(user.token, "")));
   if (user.previous_token)
     fields.text("previous_token_hash", fmt::format("{:02x}", fmt::join(*user.previous_token, "")));
+  for (const auto& [name, unix_ms] : times) fields.natural(name, unix_ms);
 }
 
 template <ring::PolicyChange::Kind kind>
@@ -79,6 +97,9 @@ Action decode_policy_change(Arguments& arguments, Options& options) {
   ring::PolicyChange change;
   change.kind = kind;
   change.keep_old = arguments.flag(protocol::keep_old);
+  change.if_current = arguments.flag(protocol::if_current);
+  change.user.expires_ms = read_expiry(arguments, protocol::token_expires_ms);
+  change.user.previous_expires_ms = read_expiry(arguments, protocol::previous_expires_ms);
   change.user.name = arguments.bytes(protocol::user_name);
   if (arguments.has(protocol::token_hash)) change.user.token = read_token_hash(arguments, protocol::token_hash);
   if (arguments.has(protocol::previous_token_hash))
@@ -112,8 +133,11 @@ void pack_policy_reply(wire::Packer& packer, const port::PolicyReply& reply) {
 }
 
 void pack_users(wire::Packer& packer, const port::UsersReply& reply) {
-  Fields(packer, 1).array("users", reply.users.size());
-  for (const ring::User& user : reply.users) pack_user(packer, user);
+  Fields fields(packer, 2);
+  fields.array("unreported", reply.unreported.size());
+  for (const std::string& name : reply.unreported) wire::pack_str(packer, name);
+  fields.array("users", reply.users.size());
+  for (const ring::User& user : reply.users) pack_user(packer, user, reply.last_used);
 }
 
 std::string summary_of(const ring::User& user) {

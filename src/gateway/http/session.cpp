@@ -91,7 +91,8 @@ std::optional<Response> Session::log_in(const std::expected<Endpoint, Response>&
   const bool exempt = endpoint ? endpoint->method->permission == Permission::none
                                : endpoint.error().status == 403 || endpoint.error().status == 421;
   if (exempt && !guard.lacks_tls()) return std::nullopt;
-  const auto verdict = guard.check_login(endpoint ? endpoint->method->name : std::string_view());
+  auto verdict = guard.check_login(endpoint ? endpoint->method->name : std::string_view());
+  if (verdict && endpoint && endpoint->method->accesses_data()) verdict = guard.check_limits(endpoint->method->name);
   if (verdict) return std::nullopt;
   if (!guard.lacks_tls()) return error_response(verdict.error());
   parser_.request().keep_alive = false;

@@ -138,6 +138,8 @@ void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
       return guard.lacks_tls() ? close_with(msgid, verdict.error()) : respond(msgid, verdict.error());
   if (method == nullptr || !method->rpc)
     return respond(msgid, {ErrorCode::unsupported, fmt::format("there is no method {}", gateway::quoted(name))});
+  if (method->accesses_data())
+    if (const auto admitted = guard.check_limits(method->name); !admitted) return respond(msgid, admitted.error());
   auto operation = decode(*method, params);
   if (!operation) return respond(msgid, operation.error());
   if (method->writes()) {

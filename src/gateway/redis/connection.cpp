@@ -32,6 +32,7 @@ Result<> log_in(Connection& connection, BytesView user, BytesView token) {
 }
 
 Bytes wrong_password(const Error& error) {
+  if (error.code != ErrorCode::unauthenticated) return resp::error(error);
   return resp::error("WRONGPASS", "invalid username-password pair: " + error.message);
 }
 

@@ -171,6 +171,8 @@ Result<std::unique_ptr<Job>> flush_keys(Connection& connection, const Invocation
     const auto allowed = connection.channel.guard().check({&protocol::method("atomic.delete"), {}, scans.back()});
     if (!allowed) return std::unexpected(allowed.error());
   }
+  connection.channel.guard().audit(AuditEvent::Kind::flush, command->name,
+                                   scans.size() == 1 ? BytesView(scans.front().bucket) : BytesView());
   return std::make_unique<Flush>(connection, std::move(scans));
 }
 

@@ -138,13 +138,22 @@ Result<> Session::admit(const Invocation& invocation) {
   Guard& guard = channel_.guard();
   const bool needs_login = command == nullptr || (command->kind != Kind::login && command->kind != Kind::quit);
   if (needs_login || guard.lacks_tls())
-    if (auto verdict = guard.check_login(command != nullptr ? command->name : ""); !verdict) return verdict;
-  return check_usage(invocation);
+    if (auto verdict = guard.check_login(command != nullptr ? command->name : ""); !verdict) {
+      // The commands after a refused MULTI or SELECT must not run, even if the cause has passed by then.
+      closing_ = verdict.error().code != ErrorCode::unauthenticated;
+      return verdict;
+    }
+  if (auto valid = check_usage(invocation); !valid) return valid;
+  const Kind kind = command->kind;
+  const bool accesses_data =
+      queue_ ? kind == Kind::exec
+             : kind == Kind::read || kind == Kind::write || kind == Kind::list || kind == Kind::flush;
+  return accesses_data ? guard.check_limits(command->name) : Result<>();
 }
 
 /// Answers a command that is not run. The transaction that it belongs to will not run either.
 void Session::reject(const Command* command, const Error& error) {
-  if (channel_.guard().lacks_tls()) return close_with(resp::error(error));
+  if (closing_ || channel_.guard().lacks_tls()) return close_with(resp::error(error));
   if (command != nullptr && command->kind == Kind::exec) return abort_exec(error.message);
   if (queue_) queue_ = Queue{.failed = true};
   send(resp::error(error));

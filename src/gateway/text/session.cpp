@@ -56,6 +56,13 @@ bool TextSession::read_command() {
   }
   input_.erase(0, input_.size() - (*command)->rest.size());
 
+  Guard& guard = channel_.guard();
+  auto admitted = guard.check_login(method->name);
+  if (admitted) admitted = guard.check_limits(method->name);
+  if (!admitted) {
+    refuse(admitted.error());
+    return false;
+  }
   stage_ = method->has(protocol::value) ? Stage::value : Stage::response;
   if (stage_ == Stage::value) {
     const Bytes value = std::exchange(input_, {});

@@ -15,9 +15,10 @@ class Method:
 #: By option: a node that does not list the feature in hello may ignore it.
 FEATURES = {
     "ttl_ms": "kv.touch",
-    "expires_ms": "kv.touch",
+    "expires_ms": "user.expires",
     "replace": "kv.touch",
     "retry_age_ms": "kv.retry_age",
+    "previous_expires_ms": "user.expires",
 }
 METHODS = {
     "kv.get": Method("reads", "replica", bucket="bytes", r="level", timeout_ms="duration", large="flag", trace="flag",
@@ -111,13 +112,16 @@ METHODS = {
     "bucket.list": Method("reads", "cluster", defaults_only="flag", timeout_ms="duration"),
     "bucket.set": Method("once", "cluster", conflicts="choice", ttl_ms="ttl", r="level_or_default",
                          w="level_or_default", timeout_ms="duration"),
+    "bucket.audit": Method("idempotent", "cluster", bucket="bytes", prefix="bytes", timeout_ms="duration"),
     "user.list": Method("reads", "cluster"),
-    "user.add": Method("once", "cluster", previous_token_hash="bytes", read="list", write="list", read_all="flag",
-                       write_all="flag", roles="list", timeout_ms="duration"),
+    "user.add": Method("once", "cluster", expires_ms="number", previous_token_hash="bytes",
+                       previous_expires_ms="number", read="list", write="list", read_all="flag", write_all="flag",
+                       roles="list", timeout_ms="duration"),
     "user.grant": Method("once", "cluster", read="list", write="list", read_all="flag", write_all="flag", roles="list",
                          timeout_ms="duration"),
     "user.revoke": Method("once", "cluster", read="list", write="list", read_all="flag", write_all="flag", roles="list",
                           timeout_ms="duration"),
-    "user.rotate": Method("once", "cluster", keep_old="flag", timeout_ms="duration"),
+    "user.rotate": Method("once", "cluster", keep_old="flag", expires_ms="number", if_current="flag",
+                          timeout_ms="duration"),
     "user.remove": Method("once", "cluster", timeout_ms="duration"),
 }

@@ -19,14 +19,13 @@ std::string displayed_value(const Key& key, const Settings& settings) {
 SettingsUpdate update_settings(const Settings& current, const Settings& wanted) {
   SettingsUpdate update{.settings = current, .messages = {}};
   for (const Key& key : known_keys()) {
-    const std::string value = key.get(wanted);
-    if (value == key.get(current)) continue;
+    if (key.get(wanted) == key.get(current)) continue;
     const std::string before = displayed_value(key, current);
     const std::string after = displayed_value(key, wanted);
-    const bool done = key.while_running && key.set(update.settings, value);
+    if (key.while_running) key.copy(update.settings, wanted);
     update.messages.push_back(
-        done ? fmt::format("{} is now {}; it was {}", key.name, after, before)
-             : fmt::format("{} = {} needs a restart; until then it is {}", key.name, after, before));
+        key.while_running ? fmt::format("{} is now {}; it was {}", key.name, after, before)
+                          : fmt::format("{} = {} needs a restart; until then it is {}", key.name, after, before));
   }
   return update;
 }

@@ -41,7 +41,14 @@ struct Settings {
     std::filesystem::path client_ca;
     std::string text_user;
     std::filesystem::path audit_log;  ///< empty: the node's log
+    std::optional<Duration> stale_after;
   } security;
+  struct {
+    std::optional<std::uint32_t> user_connections;
+    std::uint32_t user_requests = 10'000;
+    std::optional<std::uint64_t> user_bytes;  ///< none: "auto"
+    std::optional<std::uint32_t> user_rate;
+  } limits;
   struct {
     bool smaller_stores = true;
     std::vector<std::string> allowed_hosts;

@@ -33,7 +33,8 @@ Key key(std::string_view name, Form form, Of of, std::string_view help, std::str
           .word = form.word,
           .bounds = form.bounds(),
           .set = [form, of](Settings& settings, const std::string& value) { return form.read(of(settings), value); },
-          .get = [form, of](const Settings& settings) { return form.write(of(settings)); }};
+          .get = [form, of](const Settings& settings) { return form.write(of(settings)); },
+          .copy = [of](Settings& to, const Settings& from) { of(to) = of(from); }};
 }
 
 std::vector<Key> node_keys() {
@@ -136,9 +137,36 @@ std::vector<Key> security_keys() {
           "scripts"),
       key(
           "security.audit_log", file, [](auto& s) -> auto& { return s.security.audit_log; },
-          "The file for failed logins, denials and administrative actions, as JSON lines. SIGHUP reopens it. If unset, "
-          "they go to the node's log.",
+          "The file for logins, denials, bulk access and administrative actions, as JSON lines. SIGHUP reopens it. If "
+          "unset, they go to the node's log.",
           "audit.log"),
+      key(
+          "security.stale_after", DurationForm{5s, 24h * 365}, [](auto& s) -> auto& { return s.security.stale_after; },
+          "The node serves no users once a majority of the members has not confirmed its list of users for so long. "
+          "If unset, an isolated node serves the users that it knows.",
+          "5m"),
+  });
+}
+
+std::vector<Key> limit_keys() {
+  return all_while_running({
+      key(
+          "limits.user_connections", NumberForm{1, 20'000}, [](auto& s) -> auto& { return s.limits.user_connections; },
+          "The connections that each user may have to this node. If unset, four fifths of those that the other users "
+          "leave.",
+          "1000"),
+      key(
+          "limits.user_requests", NumberForm{1, 50'000}, [](auto& s) -> auto& { return s.limits.user_requests; },
+          "The requests that each user may have in flight on this node. Pipelines and batches slow down at half of it."),
+      key(
+          "limits.user_bytes", SizeOrAutoForm{{1ULL << 20}}, [](auto& s) -> auto& { return s.limits.user_bytes; },
+          "The memory for each user's requests and unread answers. auto is three quarters of what the node has for all "
+          "clients."),
+      key(
+          "limits.user_rate", NumberForm{1, 100'000'000}, [](auto& s) -> auto& { return s.limits.user_rate; },
+          "The requests per second that each user may send to this node. Each item of a batch counts. If unset, there "
+          "is no limit.",
+          "5000"),
   });
 }
 
@@ -329,8 +357,8 @@ std::vector<Key> log_keys() {
 
 std::vector<Key> all_keys() {
   std::vector<Key> all;
-  for (auto section : {node_keys, address_keys, security_keys, http_keys, redis_keys, cluster_keys, request_keys,
-                       storage_keys, handoff_keys, healing_keys, gossip_keys, log_keys})
+  for (auto section : {node_keys, address_keys, security_keys, limit_keys, http_keys, redis_keys, cluster_keys,
+                       request_keys, storage_keys, handoff_keys, healing_keys, gossip_keys, log_keys})
     std::ranges::move(section(), std::back_inserter(all));
   return all;
 }

@@ -25,6 +25,7 @@ struct Key {
   std::function<Result<>(Settings& settings, const std::string& value)> set;
   /// The value as `set` takes it; empty if there is none.
   std::function<std::string(const Settings& settings)> get;
+  std::function<void(Settings& to, const Settings& from)> copy;
 
   std::string_view section() const { return name.substr(0, name.find('.')); }
   std::string_view key() const { return name.substr(name.find('.') + 1); }

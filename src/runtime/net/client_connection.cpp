@@ -115,9 +115,10 @@ std::optional<std::string_view> ClientConnection::overdue(Instant now) {
   if (recheck_by_ && now >= *recheck_by_) {
     recheck_now();
     after_change();
-  } else if (!recheck_by_ && now - accepted_ > login_within && awaits_login()) {
+  } else if (!recheck_by_ && now - accepted_ > login_within && awaits_login() && !conversation_->guard().has_probed()) {
     refuse({ErrorCode::timed_out, "no login within 10 s; the connection closes"});
   }
+  if (limited_) go_on();
   // While nothing is read of it, it is not the client that is late.
   if (!conversation_->wants_input()) waiting_since_ = now;
   if (conversation_->mid_message() && now - waiting_since_ > message_within)
@@ -170,6 +171,7 @@ void ClientConnection::go_on() {
 }
 
 void ClientConnection::after_change() {
+  limited_ = conversation_->guard().share().is_paused();
   if (recheck_by_ && conversation_->in_flight() == 0) recheck_now();
   if (conversation_->has_output()) stream_.touch();
   if (stream_.closing()) return;

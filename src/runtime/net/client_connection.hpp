@@ -45,8 +45,10 @@ class ClientConnection final : private StreamOwner {
   bool is_turned_away() const { return refusal_.has_value(); }
   bool awaits_login() const { return conversation_->awaits_login(); }
   bool holds_tls_session() const { return stream_.holds_tls_session(); }
-  /// Returns whether the client has spoken without TLS on a port that could use it.
-  bool is_plain() const { return may_use_tls_ && heard_ && !stream_.uses_tls(); }
+  /// Returns whether the client has spoken without TLS, or was served without a login, on a port that has both.
+  bool is_plain() const {
+    return may_use_tls_ && heard_ && (!stream_.uses_tls() || conversation_->guard().is_anonymous());
+  }
   bool closing() const { return stream_.closing(); }
   /// For one that is destroyed before the turn ends.
   void write_now() { stream_.write_now(); }
@@ -84,6 +86,7 @@ class ClientConnection final : private StreamOwner {
   bool draining_ = false;  ///< nothing is read until the recheck
   bool feeding_ = false;
   bool certified_ = false;  ///< the conversation has a certificate's user
+  bool limited_ = false;  ///< paused by its user's limits until the next tick
   const Instant accepted_;
   std::optional<Instant> recheck_by_;
   std::optional<Error> refusal_;  ///< to be sent when the client has been heard

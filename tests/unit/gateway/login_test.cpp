@@ -1,60 +1,13 @@
-#include <memory>
 #include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
 
 #include "base/base64.hpp"
-#include "samples.hpp"
+#include "visit.hpp"
 
 using namespace starling;
 using namespace starling::gateway;
-
-namespace {
-
-/// One connection to a secured gateway, whose core answers only when told to.
-struct Visit : SampleStore {
-  explicit Visit(Caller::Via via, SecurityMode mode = SecurityMode::secured, bool tls = true) {
-    secure(mode);
-    remote.tls = tls;
-    gateway.access.audit = [this](const AuditEvent& event) {
-      audited.push_back(fmt::format("{} {} {} [{}]", name_of(event.kind), event.user, event.method, event.subject));
-      CHECK(event.remote == remote.address);
-    };
-    session = connect(via);
-  }
-
-  Bytes take() {
-    Bytes output;
-    session->take_output(output);
-    session->wrote(output.size());
-    return output;
-  }
-  Bytes send(BytesView bytes) {
-    session->feed(bytes, asked);
-    return take();
-  }
-  Bytes serve(BytesView bytes) {
-    session->feed(bytes, asked);
-    for (Asked& one : std::exchange(asked, {})) session->reply(one.id, answer(std::move(one.request)));
-    return take();
-  }
-  Bytes log_in(std::string_view token) { return serve(with_token(Caller::Via::msgpack, {}, token)); }
-  ring::User& user(std::string_view name) { return *std::ranges::find(policy.users, name, &ring::User::name); }
-  Bytes apply_policy() {
-    gateway.access.set_policy(policy);
-    session->recheck();
-    return take();
-  }
-
-  std::unique_ptr<Conversation> session;
-  std::vector<Asked> asked;
-  std::vector<std::string> audited;
-};
-
-Bytes small_put() { return request(1, "kv.put", array("k", "v")); }
-
-}  // namespace
 
 TEST_CASE("before its login a connection learns nothing, and hello names the user") {
   Visit visit(Caller::Via::msgpack);
@@ -130,10 +83,11 @@ TEST_CASE("without TLS a secured node names the cause, and a mixed one manages n
     const Bytes bytes = via == Caller::Via::http ? "GET /healthz HTTP/1.1\r\n\r\n" : small_put();
     CHECK(visit.send(with_token(via, bytes, "stl_admin")).contains("only TLS"));
     CHECK((visit.session->closing() && visit.asked.empty()));
+    CHECK(visit.audited.at(0) == "token_exposed admin  []");
   }
   Visit mixed(Caller::Via::msgpack, SecurityMode::mixed, false);
   mixed.log_in("stl_admin");
-  CHECK(mixed.audited == std::vector<std::string>{"token_exposed admin  []"});
+  CHECK(mixed.audited == std::vector<std::string>{"logged_in admin  []", "token_exposed admin  []"});
   CHECK(mixed.serve(request(1, "user.remove", array("reader"))).contains("UNAUTHENTICATED"));
   const Bytes refusal = Visit(Caller::Via::http, SecurityMode::mixed, false).send("GET /v1/user/list HTTP/1.1\r\n\r\n");
   CHECK((refusal.starts_with("HTTP/1.1 401") && !refusal.contains("Basic")));
@@ -174,7 +128,8 @@ TEST_CASE("a user change reaches the core, and the audit log with its result") {
   const ring::User user = std::get<port::PolicyRequest>(visit.asked.at(0).request).change.user;
   CHECK((user.token[0] == 0x0f && user.grants == ring::Grants{.write = {"carts"}, .monitor = true}));
   visit.session->reply(visit.asked.at(0).id, port::Failure{{ErrorCode::unavailable, "no majority"}});
-  CHECK(visit.audited == std::vector<std::string>{"requested admin user.add [shop monitor write=carts]",
+  CHECK(visit.audited == std::vector<std::string>{"logged_in admin  []",
+                                                  "requested admin user.add [shop monitor write=carts]",
                                                   "failed admin user.add [shop monitor write=carts]"});
   visit.send(request(2, "user.list", array()));
   visit.session->reply(visit.asked.at(1).id, port::UsersReply{{user}});
@@ -182,4 +137,72 @@ TEST_CASE("a user change reaches the core, and the audit log with its result") {
   CHECK(visit.send(request(3, "user.grant", array("shop", map("roles", array("root"))))).contains("INVALID"));
   const Bytes refusal = visit.send(request(4, "user.rotate", array("shop", "stl_secret")));
   CHECK((refusal.contains("INVALID") && !refusal.contains("stl_secret")));
+}
+
+TEST_CASE("each token expires by itself, which closes its connections and names its user in the audit log") {
+  Visit visit(Caller::Via::msgpack);
+  WallTime now{1000};
+  visit.gateway.wall_time = [&] { return now; };
+  visit.user("writer").previous_token = hash_token("stl_old");
+  visit.user("writer").previous_expires_ms = 2000;
+  visit.apply_policy();
+  visit.log_in("stl_old");
+  CHECK(visit.serve(small_put()).contains("siblings"));
+  now = {2000};
+  CHECK(visit.serve(small_put()).contains("has expired"));
+  CHECK(visit.audited.back() == "login_failed writer kv.put []");
+  CHECK(visit.apply_policy().contains("UNAUTHENTICATED"));
+  CHECK(visit.exchange(Caller::Via::msgpack, with_token(Caller::Via::msgpack, small_put(), "stl_writer"))
+            .contains("siblings"));
+}
+
+TEST_CASE("with an outdated list of users, every method refuses them and serves the cluster key") {
+  SampleStore prepared;
+  prepared.secure();
+  prepared.text_user = "admin";
+  prepared.gateway.check_users = [] { return Result<>(fail(ErrorCode::not_ready, "outdated list")); };
+  for (const Sample& sample : prepared.samples()) {
+    CAPTURE(sample.bytes);
+    const auto is_refused = [&](std::string_view token) {
+      SampleStore store(prepared);
+      const Bytes output = store.exchange(sample.via, with_token(sample.via, sample.bytes, token));
+      return store.requests == prepared.requests &&
+             (output.contains("outdated list") || output.starts_with("HTTP/1.1 503"));
+    };
+    CHECK(is_refused("stl_admin") == (sample.method->permission != Permission::none));
+    if (sample.via != Caller::Via::text) CHECK_FALSE(is_refused("stl_key"));
+  }
+}
+
+TEST_CASE("every method that changes the ring tells the core who asks") {
+  std::size_t changes = 0;
+  for (const Method& method : protocol::methods) {
+    if (method.permission != Permission::admin ||
+        Names("cluster.init uploads.abort uploads.sweep").contains(method.name))
+      continue;
+    CAPTURE(method.name);
+    Visit visit(Caller::Via::msgpack);
+    visit.log_in("stl_admin");
+    visit.send(visit.rpc_request(method, map()));
+    const auto names_admin = [](const auto& asked) {
+      if constexpr (requires { asked.requester; }) return asked.requester.value().token == hash_token("stl_admin");
+      return false;
+    };
+    CHECK(std::visit(names_admin, visit.asked.at(0).request));
+    ++changes;
+  }
+  CHECK(changes > 10);
+}
+
+TEST_CASE("a mixed node ignores a password from before the securing, but not a removed user's token") {
+  Visit visit(Caller::Via::http, SecurityMode::mixed, false);
+  const auto get = [&](std::string_view token) {
+    return visit.serve(with_token(Caller::Via::http, "GET /v1/kv/none HTTP/1.1\r\n\r\n", token)).substr(9, 3);
+  };
+  CHECK(get("for-the-proxy") == "404");
+  CHECK(visit.session->guard().is_anonymous());
+  visit.policy.users.clear();
+  visit.apply_policy();
+  CHECK(get("stl_reader") == "401");
+  CHECK(visit.audited.back() == "login_failed reader kv.get []");
 }

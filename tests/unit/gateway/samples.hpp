@@ -123,6 +123,7 @@ struct SampleStore : TinyStore {
     if (name == "upload") return bin(encode(open));
     if (name == "id") return bin(fmt::format("{:016x}{:016x}", open.upload.begun.unix_ms, open.upload.chance));
     if (name == "handle") return bin(signer().handle(manifest));
+    if (name == "action") return bin("clear");
     if (name == "token_hash") return bin(Bytes(64, 'a'));
     if (Names("offset length partition integer ttl_ms version replicas").contains(name)) return {"\x05"};
     return bin("film");

@@ -60,10 +60,13 @@ TEST_CASE("every command gives every caller the expected verdict") {
       SecuredNode node;
       FakeClient client(node);
       if (user != "nobody") client("AUTH stl_" + user);
+      node.audited.clear();
       const Bytes reply = client(line);
       INFO(user, ": ", line, ": ", reply);
       if (users.contains(user)) {
-        CHECK(node.audited.empty());
+        const bool is_bulk = Names("scan keys dbsize flushdb flushall").contains(Bytes(command.name));
+        CHECK(node.audited.empty() != is_bulk);
+        CHECK(std::ranges::count(node.audited, "denied") == 0);
         CHECK_FALSE(reply.starts_with("-NO"));
         continue;
       }
@@ -114,4 +117,25 @@ TEST_CASE_FIXTURE(SecuredNode, "clients can get their passwords before a cluster
   CHECK(FakeClient(*this)("AUTH any\nSET k v") == "+OK +OK");
   gateway.access.set_mode(gateway::SecurityMode::mixed);
   CHECK(FakeClient(*this)("SET k v\nAUTH stl_reader\nSET k v").starts_with("+OK +OK -NOPERM"));
+}
+
+TEST_CASE_FIXTURE(SecuredNode, "an old password works until the node is secured") {
+  gateway.access.set_mode(gateway::SecurityMode::mixed);
+  CHECK(FakeClient(*this)("AUTH any\nSET k v\nAUTH app any\nSET k v") == "+OK +OK +OK +OK");
+}
+
+TEST_CASE_FIXTURE(SecuredNode, "a refusal that may pass lets no command escape its transaction") {
+  FakeClient client(*this);
+  CHECK(client("AUTH stl_admin") == "+OK");
+  SUBCASE("a limit") {
+    gateway.users.limits.requests = 0;
+    CHECK(client("MULTI\nSET k v\nEXEC").starts_with("+OK +QUEUED -EXECABORT"));
+  }
+  SUBCASE("an old list of users") {
+    gateway.check_users = [calls = 0]() mutable {
+      return ++calls == 1 ? fail(ErrorCode::not_ready, "old") : Result<>();
+    };
+    CHECK(client("MULTI\nSET k v\nEXEC") == "-NOT_READY old");
+  }
+  CHECK(requests == 0);
 }

@@ -132,3 +132,28 @@ TEST_CASE("the audit log limits refusals, counts those left out, and keeps every
   CHECK(entries[121]["count"].get<int>() == 80);
   CHECK(audit.failed_logins() == 100);
 }
+
+TEST_CASE("no flood hides an export or another host's failed login, and repeated use is counted") {
+  using Kind = gateway::AuditEvent::Kind;
+  const test::TempDirectory place;
+  Log log(port::Severity::error, LogFormat::text, "");
+  {
+    AuditLog audit(log);
+    audit.use(AuditLog::open(place.path() / "audit.log").value());
+    for (int i = 0; i < 5000; ++i) {
+      const std::string number = std::to_string(i), remote = "192.0.2.1:" + number;
+      audit.record({.kind = Kind::login_failed, .remote = remote}, Instant{});
+      audit.record({.kind = Kind::logged_in, .user = "shop", .remote = remote}, Instant{});
+      audit.record({.kind = Kind::scan, .user = "shop", .subject = number}, Instant{});
+      audit.record({.kind = Kind::requested, .user = "shop", .method = "user.list"}, Instant{});
+    }
+    audit.record({.kind = Kind::login_failed, .remote = "192.0.2.2:1"}, Instant{});
+    audit.record({.kind = Kind::export_all, .user = "shop", .subject = "größe\u2028\"}"}, Instant{});
+  }
+  std::ifstream file(place.path() / "audit.log");
+  const std::string text{std::istreambuf_iterator<char>(file), {}};
+  CHECK(std::ranges::count(text, '\n') == 22 + 2 + 1001 + 21 + 1);
+  CHECK(text.contains("größe\\u2028\\\"}"));
+  CHECK(text.contains("192.0.2.2"));
+  CHECK(text.contains("4999,"));
+}

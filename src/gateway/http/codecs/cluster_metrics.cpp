@@ -48,6 +48,9 @@ void append_metrics(std::vector<Metric>& metrics, const port::StatusReply& statu
   metrics.push_back(
       port::gauge("starling_ring_epoch", "Rises with each change of the ring.", number(status.epoch.value)));
   metrics.push_back(port::gauge("starling_ring_changing", "1 while the ring changes.", status.change ? 1 : 0));
+  if (status.users_age_ms)
+    metrics.push_back(port::gauge("starling_users_age_seconds", "Time since a majority confirmed the list of users.",
+                                  number(*status.users_age_ms) / 1000));
   if (status.backup_age_ms)
     metrics.push_back(port::gauge("starling_backup_age_seconds", "Time since the last complete backup began.",
                                   number(*status.backup_age_ms) / 1000));
