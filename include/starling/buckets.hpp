@@ -47,6 +47,8 @@ class Buckets {
   /// Changes the defaults that are set in `defaults`. Stored values keep their deadlines. Needs the role admin and a
   /// majority of the members. It is sent once, can end in doubt, and is safe to repeat.
   Result<PolicyReport> set(std::string_view name, const BucketDefaults& defaults);
+  /// Records in a node's audit log that the caller is about to "clear" or "import" keys. Needs write permission.
+  Result<void> audit(std::string_view action, std::string_view name, std::string_view prefix = {});
 
  private:
   Client& client_;

@@ -281,6 +281,7 @@ struct Status {
   /// So many more replicas of any key can fail before it loses its majority. Absent before release 0.5.0.
   std::optional<std::uint32_t> failures_tolerated{};
   std::optional<std::chrono::milliseconds> backup_age{};  ///< the time since the last complete backup began
+  std::optional<std::chrono::milliseconds> users_age{};   ///< since a majority confirmed the node's list of users
   std::vector<Garbage> garbage{};  ///< only the kinds of which there is some
 };
 

@@ -98,16 +98,35 @@ Result<PolicyReport> Buckets::set(std::string_view name, const BucketDefaults& d
   return client_.impl_->run<PolicyReport>(client_.impl_->new_call(protocol::method("bucket.set"), {name}, defaults));
 }
 
+Result<void> Buckets::audit(std::string_view action, std::string_view name, std::string_view prefix) {
+  auto call = client_.impl_->new_call(protocol::method("bucket.audit"), {action});
+  call->request.add(protocol::bucket, name);
+  call->request.add(protocol::prefix, prefix);
+  if (const auto recorded = client_.impl_->run<client::AnyResult>(std::move(call)); !recorded) return recorded.error();
+  return {};
+}
+
 std::string Users::new_token() { return security::generate_token(); }
 
 Result<std::vector<User>> Users::list(milliseconds timeout) {
-  auto call = client_.impl_->new_call(protocol::method("user.list"), {}, {}, timeout);
-  return client_.impl_->run<std::vector<User>>(std::move(call), "users");
+  auto listed = report(timeout);
+  if (!listed) return listed.error();
+  return std::move(listed->users);
+}
+
+Result<UserList> Users::report(milliseconds timeout) {
+  auto listed =
+      client_.impl_->run<client::UsersAnswer>(client_.impl_->new_call(protocol::method("user.list"), {}, {}, timeout));
+  if (!listed) return listed.error();
+  return UserList{std::move(listed->users),
+                  listed->unreported.value_or(std::vector<std::string>{"nodes before 0.5.0"})};
 }
 
 Result<PolicyReport> Users::add(const User& user) {
   auto call = client_.impl_->new_call(protocol::method("user.add"), {user.name, user.token_hash}, user.grants);
   call->request.add(protocol::previous_token_hash, user.previous_token_hash);
+  call->request.add(protocol::token_expires_ms, user.expires_ms);
+  call->request.add(protocol::previous_expires_ms, user.previous_expires_ms);
   return client_.impl_->run<PolicyReport>(std::move(call));
 }
 
@@ -120,8 +139,20 @@ Result<PolicyReport> Users::revoke(std::string_view name, const Grants& grants) 
 }
 
 Result<PolicyReport> Users::rotate(std::string_view name, std::string_view token_hash, bool keep_old) {
+  return rotate(name, token_hash, keep_old, 0);
+}
+
+Result<PolicyReport> Users::rotate(std::string_view name, std::string_view token_hash, bool keep_old,
+                                   std::uint64_t expires_ms) {
   auto call = client_.impl_->new_call(protocol::method("user.rotate"), {name, token_hash});
   call->request.add(protocol::keep_old, keep_old);
+  call->request.add(protocol::token_expires_ms, expires_ms);
+  return client_.impl_->run<PolicyReport>(std::move(call));
+}
+
+Result<PolicyReport> Users::drop_old_token(const User& user) {
+  auto call = client_.impl_->new_call(protocol::method("user.rotate"), {user.name, user.token_hash});
+  call->request.add(protocol::if_current, true);
   return client_.impl_->run<PolicyReport>(std::move(call));
 }
 

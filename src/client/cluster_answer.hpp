@@ -110,6 +110,7 @@ void name_fields(auto& field, api::Status& status) {
   field("members", status.members);
   field("warnings", status.warnings);
   field("backup_age_ms", status.backup_age);
+  field("users_age_ms", status.users_age);
   field("upgrade_finished", status.upgrade_finished);
   field("upgrade_pending", status.upgrade_pending);
   field("security", status.security);
@@ -239,6 +240,20 @@ void name_fields(auto& field, api::User& user) {
   field("roles", user.grants.roles);
   field("token_hash", user.token_hash);
   field.unless_nil("previous_token_hash", user.previous_token_hash);
+  field("expires_ms", user.expires_ms);
+  field("previous_expires_ms", user.previous_expires_ms);
+  field("last_used_ms", user.last_used_ms);
+  field("previous_last_used_ms", user.previous_last_used_ms);
+}
+
+struct UsersAnswer {
+  std::vector<api::User> users;
+  std::optional<std::vector<std::string>> unreported;  ///< absent before 0.5.0
+};
+
+void name_fields(auto& field, UsersAnswer& list) {
+  field("users", list.users);
+  field("unreported", list.unreported);
 }
 
 }  // namespace starling::client

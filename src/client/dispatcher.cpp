@@ -264,7 +264,10 @@ void Dispatcher::tick_call(std::uint32_t msgid, Call& call, Instant now) {
   if (!call.asked) return finish_failed(msgid, call, call.last_error ? *std::move(call.last_error) : router_.no_node_error());
   // Others are asked first for a while. The calls of others there have their own time.
   if (call.asked->last_progress() < call.attempt_began) call.asked->doubt();
-  on_attempt_failed(msgid, call, {api::ErrorCode::timed_out, call.unanswered(), "the node did not answer in time", {}});
+  std::string words = "the node did not answer in time";
+  if (call.last_error && call.last_error->code == api::ErrorCode::overloaded)
+    words += ", after this refusal: " + call.last_error->message;
+  on_attempt_failed(msgid, call, {api::ErrorCode::timed_out, call.unanswered(), std::move(words), {}});
 }
 
 bool Dispatcher::was_disturbed() const { return Loop::now() < disturbed_.load() + settled_after; }

@@ -112,7 +112,7 @@ void Endpoint::on_hello_answer(const Connection::Answer& answer) {
   if (answer.failed) {
     const api::Error error = decode_error(answer.content);
     const bool refused = error.code == api::ErrorCode::unauthenticated;
-    return refused && usable_ ? log_in_again(error.message) : break_off(connection_, error.message, refused);
+    return refused && usable_ ? log_in_again(error.message) : break_off(connection_, error.message, error.code);
   }
   std::vector<std::string> features;
   Field hello{{}, answer.content};
@@ -142,10 +142,10 @@ void Endpoint::log_in_again(const std::string& why) {
   listener_.on_unusable(*this, why);
 }
 
-void Endpoint::break_off(Connection& connection, const std::string& why, bool refused) {
+void Endpoint::break_off(Connection& connection, const std::string& why, api::ErrorCode code) {
   connection.close();
   trying_ = usable_ = false;
-  refused_ = refused;
+  failure_ = code;
   why_ = why;
   failed_at_ = Loop::now();
   next_try_ = failed_at_ + std::min<Duration>(first_pause * (1 << std::min(failures_, 6U)), longest_pause);

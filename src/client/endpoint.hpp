@@ -42,7 +42,9 @@ class Endpoint final : private Connection::Listener {
   bool failed() const { return !usable_ && !why_.empty(); }
   const std::string& why() const { return why_; }
   /// Whether that was a refusal of the login or of the node's certificate; and when it was.
-  bool refused() const { return failed() && refused_; }
+  bool refused() const { return failure() == api::ErrorCode::unauthenticated; }
+  /// Returns the code with which the node has refused the last connection, or else `connection_lost`.
+  api::ErrorCode failure() const { return failed() ? failure_ : api::ErrorCode::connection_lost; }
   Instant failed_at() const { return failed_at_; }
   /// Whether it failed by not answering in time, so that it may only be slow.
   bool stalled() const;
@@ -76,9 +78,13 @@ class Endpoint final : private Connection::Listener {
 
   void on_open(Connection& connection) override;
   void on_answer(Connection& connection, const Connection::Answer& answer) override;
-  void on_broken(Connection& connection, const std::string& why) override { break_off(connection, why, false); }
-  void on_refused(Connection& connection, const std::string& why) override { break_off(connection, why, true); }
-  void break_off(Connection& connection, const std::string& why, bool refused);
+  void on_broken(Connection& connection, const std::string& why) override {
+    break_off(connection, why, api::ErrorCode::connection_lost);
+  }
+  void on_refused(Connection& connection, const std::string& why) override {
+    break_off(connection, why, api::ErrorCode::unauthenticated);
+  }
+  void break_off(Connection& connection, const std::string& why, api::ErrorCode code);
   void on_hello_answer(const Connection::Answer& answer);
   void tell_of_look_up(Instant now);
   void connect();
@@ -96,7 +102,7 @@ class Endpoint final : private Connection::Listener {
   bool dormant_{};
   bool trying_{};
   bool usable_{};
-  bool refused_{};
+  api::ErrorCode failure_ = api::ErrorCode::connection_lost;
   std::string why_;
   Instant failed_at_;
   std::string node_id_, cluster_id_;

@@ -214,12 +214,16 @@ bool Router::is_locked_out(const Call& call) const {
 }
 
 api::Error Router::no_node_error(bool locked_out) const {
-  std::string words = locked_out ? "cannot log in:" : "no node can be reached:";
+  using enum api::ErrorCode;
+  api::ErrorCode code = locked_out ? unauthenticated : connection_lost;
+  std::string causes;
   for (const auto& endpoint : endpoints_) {
     if (endpoint->dormant()) continue;
-    words += ' ' + endpoint->name() + " (" + (endpoint->why().empty() ? "no answer yet" : endpoint->why()) + ")";
+    if (!locked_out && (endpoint->failure() == overloaded || endpoint->failure() == not_ready))
+      code = endpoint->failure();
+    causes += ' ' + endpoint->name() + " (" + (endpoint->why().empty() ? "no answer yet" : endpoint->why()) + ")";
   }
-  return {locked_out ? api::ErrorCode::unauthenticated : api::ErrorCode::connection_lost, {}, std::move(words), {}};
+  return {code, {}, (code == connection_lost ? "no node can be reached:" : "cannot log in:") + causes, {}};
 }
 
 bool Router::retry_logins_refused_before(Instant time) {

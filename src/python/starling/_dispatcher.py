@@ -241,6 +241,9 @@ class Dispatcher:
             return Unauthenticated("UNAUTHENTICATED", f"cannot log in to any node: {problems}{note}")
         if call.error and (call.error.name != "CONNECTION_LOST" or self._is_connected()):
             return call.error
+        for node in self._router.nodes.values():
+            if node.busy and node.problem:
+                return Refused(node.busy, f"cannot log in to any node: {problems}")
         return Refused("CONNECTION_LOST", f"no node can be reached: {problems}")
 
     # Connections.
@@ -272,7 +275,9 @@ class Dispatcher:
 
     def _on_hello(self, node: Node, result: object, error: Optional[Error], now: float) -> None:
         if error:
-            return self._disconnect(node, error.message, now)
+            self._disconnect(node, error.message, now)
+            node.busy = error.name if error.name in ("OVERLOADED", "NOT_READY") else ""
+            return None
         if not isinstance(result, dict) or "node" not in result:
             return self._disconnect(node, "its response to hello is not that of a Starling node", now)
         node.cluster_id = str(result.get("cluster_id") or "")

@@ -54,6 +54,7 @@ class Node:
         self.features: Tuple[str, ...] = ()  # from its response to hello
         self.problem = ""  # why it is not connected
         self.rejected = False  # the problem is the login, or the node's certificate
+        self.busy = ""  # OVERLOADED or NOT_READY, if it has refused hello with that
         self.failures = 0
         self.dialed_at = 0.0
         self.closed_at = 0.0
@@ -89,7 +90,7 @@ class Node:
         if self.state is State.CONNECTING:
             self.dial_failed_at = self.dialed_at if rejected else now  # the login may have changed since the dial
         self.state, self.closed_at = State.CLOSED, now
-        self.problem, self.rejected = problem, rejected
+        self.problem, self.rejected, self.busy = problem, rejected, ""
         self.head_start_until = self.watched_until = self.next_clock = 0.0
         self.reconnect_at = now + min(_BACKOFF_MIN * 2 ** min(self.failures, 6), _BACKOFF_MAX)
         self.failures += 1
