@@ -10,6 +10,7 @@
 #include "backup/export_file.hpp"
 #include "backup/key_import.hpp"
 #include "ring/key.hpp"
+#include "starling/buckets.hpp"
 
 namespace starling::backup {
 namespace {
@@ -96,7 +97,11 @@ class Import {
     abandon_large();
     if (!selects(options_.buckets, item.bucket)) {
       ++unselected_;
-    } else if (item.atomic_version == 0 && !drop_expired(environment_, item)) {
+      return;
+    }
+    // An older release lacks the method, and any other failure shows again in the writes.
+    if (audited_.insert(item.bucket).second) (void)api::Buckets(environment_.client).audit("import", item.bucket);
+    if (item.atomic_version == 0 && !drop_expired(environment_, item)) {
       record(line_, item.key, Imported::expired);
     } else if (item.large.empty()) {
       submit(item);
@@ -204,6 +209,7 @@ class Import {
   bool awaits_trailer_{};
   std::uint64_t keys_{};  ///< since the last header
   std::uint64_t unselected_{};
+  std::unordered_set<std::string> audited_;  ///< buckets
   std::size_t reported_{};
   std::optional<LargeImport> large_;
   std::size_t large_line_{};

@@ -51,7 +51,9 @@ Outcome<> save_users(const std::filesystem::path& directory, const std::vector<a
                     {"write_all", user.grants.write_all},
                     {"roles", user.grants.roles},
                     {"token_hash", user.token_hash},
-                    {"previous_token_hash", user.previous_token_hash}});
+                    {"previous_token_hash", user.previous_token_hash},
+                    {"expires_ms", user.expires_ms},
+                    {"previous_expires_ms", user.previous_expires_ms}});
   const std::string text = json.dump(2) + '\n';
   if (metadata.encrypted()) return save_encrypted(path, text, metadata);
   metadata.users_checksum = users_checksum(text);
@@ -84,7 +86,9 @@ Outcome<std::vector<api::User>> load_users(const std::filesystem::path& director
                                   .write_all = user.at("write_all"),
                                   .roles = user.at("roles")},
                        .token_hash = user.at("token_hash"),
-                       .previous_token_hash = user.at("previous_token_hash")});
+                       .previous_token_hash = user.at("previous_token_hash"),
+                       .expires_ms = user.value("expires_ms", std::uint64_t{}),
+                       .previous_expires_ms = user.value("previous_expires_ms", std::uint64_t{})});
   } catch (const std::exception&) {
     return damaged;
   }

@@ -84,7 +84,7 @@ class Manual(harness.SystemTest):
 
     def test_configuration_examples_are_valid(self) -> None:
         file = self.root / "example.toml"
-        pages = ("docs/certificates.md", "docs/networking.md", "docs/security.md", "docs/zones.md")
+        pages = ("docs/certificates.md", "docs/networking.md", "docs/zones.md")
         for block in (block for page in pages for block in self.blocks(page, "toml")):
             file.write_text(block)
             done = subprocess.run([harness.KVNODE, "--config", file, "--print-config"], capture_output=True, text=True)

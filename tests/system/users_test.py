@@ -226,7 +226,8 @@ class Backups(UsersTest):
         self.assertIn("only a part", self.restore(new, "--prefix", "x"))
         self.assertIn("2 users restored: saver, shop", self.restore(new))
         self.kvcli(new, "-b", "carts", "get", "film", "-o", "copy", login=self.shop)
-        self.assertEqual(self.users(new), self.users(self.old))
+        unused = {"last_used_ms": None, "old_token_last_used_ms": None}  # each cluster records its own clients
+        self.assertEqual(*({name: user | unused for name, user in self.users(one).items()} for one in (new, self.old)))
         self.assertIn("2 users there already", self.restore(new))
 
     def test_a_removed_user_returns_only_on_request(self):

@@ -60,6 +60,9 @@ void add_export_commands(const Builder& build) {
       build, build.app, "export", "Save keys with their siblings as JSON lines", [=](const backup::FileKeys& keys) {
         out->keys = keys;
         out->buckets = buckets_of(build, *buckets);
+        if (out->file.empty() && buckets->size() > 1)
+          say(fmt::format("Exporting to standard output, with '{}' as a bucket. To write a file, name it before -b.",
+                          buckets->back()));
         return run_job(build.session, out->buckets,
                        [&](const backup::Environment& environment) { return export_keys(environment, *out); });
       });

@@ -97,6 +97,7 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
               {"waiting", json_of(status.waiting)},
               {"uploads", json_uploads(uploads)},
               {"backup_age_ms", status.backup_age ? Json(status.backup_age->count()) : Json()},
+              {"users_age_ms", status.users_age ? Json(status.users_age->count()) : Json()},
               {"garbage", json_of(status.garbage)},
               {"upgrade_finished", status.upgrade_finished},
               {"upgrade_pending", status.upgrade_pending},

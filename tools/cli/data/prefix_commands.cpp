@@ -15,6 +15,7 @@
 #include "cli/progress.hpp"
 #include "interrupt.hpp"
 #include "starling/atomic.hpp"
+#include "starling/buckets.hpp"
 
 namespace starling::cli {
 namespace {
@@ -229,6 +230,8 @@ ExitCode delete_matching(Session& session, api::Client& client, const PrefixArgu
       say("This permanently deletes " + plan);
       if (code = ask_to_go_on(); code != ExitCode::ok) return code;
     }
+    // An older release lacks the method, and any other failure shows again in the deletes.
+    (void)api::Buckets(client).audit("clear", arguments.bucket.value_or(session.settings.bucket), arguments.prefix);
     code = walk.remove(keys, deleted, changed);
   }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <chrono>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +34,9 @@ struct UserArguments {
   api::Grants grants;
   std::string file;  ///< for the login; "-": standard output
   bool keep_old{};
+  std::optional<std::chrono::milliseconds> expires;  ///< zero: never
+  std::optional<std::chrono::milliseconds> unused_for;
+  bool yes{};
 };
 
 ExitCode list_users(Session& session, api::Client& client);

@@ -6,6 +6,19 @@
 namespace starling::cli {
 namespace {
 
+constexpr protocol::Option expires_flag{.name = "expires",
+                                        .type = protocol::Type::ttl,
+                                        .since = "0.5.0",
+                                        .help = "The token expires after this time",
+                                        .max = protocol::ttl_ms_max,
+                                        .flag = "--expires"};
+constexpr protocol::Option unused_for_flag{.name = "unused_for",
+                                           .type = protocol::Type::duration,
+                                           .since = "0.5.0",
+                                           .help = "Fail unless all members confirm that it was not used for so long",
+                                           .max = protocol::ttl_ms_max,
+                                           .flag = "--unused-for"};
+
 void add_grant_flags(CLI::App* command, const protocol::Method& method, api::Grants& grants) {
   add_method_flags(command, method, grants);
   for (CLI::Option* flag : {flag_of(command, protocol::read_buckets), flag_of(command, protocol::write_buckets)})
@@ -33,7 +46,8 @@ void add_user_commands(const Builder& build) {
   CLI::App* add = on_user("add", "Add a user and write its login file", add_user);
   add_grant_flags(add, protocol::method("user.add"), arguments->grants);
   add_login_output(add, arguments->file, "A new file for the login");
-  build.command(*user, "list", "List the users and their permissions", list_users);
+  tools::add_flag(*add, expires_flag, arguments->expires);
+  build.command(*user, "list", "List the users, their permissions and their tokens' last use", list_users);
   add_grant_flags(on_user("grant", "Give a user more permissions", grant_to_user), protocol::method("user.grant"),
                   arguments->grants);
   add_grant_flags(on_user("revoke", "Take permissions from a user", revoke_from_user), protocol::method("user.revoke"),
@@ -42,7 +56,10 @@ void add_user_commands(const Builder& build) {
   add_login_output(rotate, arguments->file, "A new file for the login, or the user's present one");
   tools::add_flag(*rotate, protocol::keep_old, arguments->keep_old)
       ->description("Keep the present token valid until 'user drop-old-token'");
-  on_user("drop-old-token", "Invalidate the token that 'rotate --keep-old' kept", drop_old_token);
+  tools::add_flag(*rotate, expires_flag, arguments->expires);
+  CLI::App* drop = on_user("drop-old-token", "Invalidate the token that 'rotate --keep-old' kept", drop_old_token);
+  tools::add_flag(*drop, unused_for_flag, arguments->unused_for);
+  drop->add_flag("--yes", arguments->yes, "Do not ask for confirmation if it is in use");
   on_user("remove", "Remove a user and close its connections", remove_user);
 }
 

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
+#include <algorithm>
 
 #include <filesystem>
 #include <functional>
@@ -10,6 +11,7 @@
 #include "cli/security/commands.hpp"
 #include "cli/security/grant_words.hpp"
 #include "cli/security/policy_report.hpp"
+#include "cli/security/token_times.hpp"
 
 /// user add and user rotate. A new token is on disk before its hash is sent, so no failure can lose it.
 namespace starling::cli {
@@ -47,6 +49,8 @@ backup::Outcome<> stage_replacement(NewLogin& next, const api::User& user) {
         "{} exists and is not a valid login of {} in this cluster, so it is not overwritten: name a new file",
         next.file, user.name));
   next.login.ca = present->ca;
+  next.login.certificate = present->certificate;
+  next.login.private_key = present->private_key;
   next.replaces = target;
   next.file = staged;
   return {};
@@ -96,6 +100,15 @@ ExitCode issue_token(const Session& session, const NewLogin& next, std::string_v
   return code;
 }
 
+void warn_after_rotation(const api::User& before, const UserArguments& arguments) {
+  const std::uint64_t used_ms = std::max(before.last_used_ms, before.previous_last_used_ms);
+  if (!arguments.keep_old && was_within(used_ms, token_in_use_for))
+    say(fmt::format("Warning: a replaced token was in use {}. Its clients fail until they have the new login.",
+                    relative_time(used_ms)));
+  if (before.expires_ms != 0 && !arguments.expires)
+    say("Warning: unlike the old token, the new one does not expire, because --expires was not given.");
+}
+
 }  // namespace
 
 ExitCode add_user(Session& session, const UserArguments& arguments) {
@@ -105,7 +118,10 @@ ExitCode add_user(Session& session, const UserArguments& arguments) {
   if (!client) return report(client.error());
   const ExitCode code =
       issue_token(session, *next, fmt::format("Added user {}.", arguments.name), [&](const std::string& hash) {
-        return api::Users(**client).add({.name = arguments.name, .grants = arguments.grants, .token_hash = hash});
+        return api::Users(**client).add({.name = arguments.name,
+                                         .grants = arguments.grants,
+                                         .token_hash = hash,
+                                         .expires_ms = expiry_after(arguments.expires)});
       });
   if (code != ExitCode::ok) return code;
   for (const std::string& warning : bucket_warnings(arguments.grants)) say("Warning: " + warning);
@@ -118,17 +134,23 @@ ExitCode rotate_token(Session& session, const UserArguments& arguments) {
   if (!next) return report_file_error(next.error());
   const auto client = session.client();
   if (!client) return report(client.error());
+  const auto user = find_user(**client, arguments.name);
   if (std::error_code ignored; arguments.file != "-" && std::filesystem::is_regular_file(arguments.file, ignored)) {
-    const auto user = find_user(**client, arguments.name);
     if (!user) return report(user.error());
     if (const auto staged = stage_replacement(*next, *user); !staged) return report_file_error(staged.error());
   }
+  if (user && arguments.keep_old && has_passed(user->previous_expires_ms))
+    if (const auto dropped = api::Users(**client).drop_old_token(*user); !dropped)
+      return report_policy_error(dropped.error());
+  const bool stays_valid = arguments.keep_old && !(user && has_passed(user->expires_ms));
   const std::string summary =
       fmt::format("User {} has a new token; the old one {}.", arguments.name,
-                  arguments.keep_old ? "stays valid until 'kvcli user drop-old-token'" : "is no longer valid");
-  return issue_token(session, *next, summary, [&](const std::string& hash) {
-    return api::Users(**client).rotate(arguments.name, hash, arguments.keep_old);
+                  stays_valid ? "stays valid until 'kvcli user drop-old-token'" : "is no longer valid");
+  const ExitCode code = issue_token(session, *next, summary, [&](const std::string& hash) {
+    return api::Users(**client).rotate(arguments.name, hash, arguments.keep_old, expiry_after(arguments.expires));
   });
+  if (code == ExitCode::ok && user) warn_after_rotation(*user, arguments);
+  return code;
 }
 
 }  // namespace starling::cli
