@@ -26,6 +26,11 @@ class GatewayConnection final : public gateway::Receiver, public std::enable_sha
     channel_.guard().present(token);
   }
 
+  bool passes_on(gateway::Operation operation) {
+    channel_.submit(std::move(operation));
+    return channel_.has_work();
+  }
+
   void start(gateway::Operation operation) {
     channel_.submit(std::move(operation));
     poll();
@@ -77,6 +82,16 @@ class GatewayConnection final : public gateway::Receiver, public std::enable_sha
   bool finished_ = false;
 };
 
+/// Only a gateway with a cluster key has users.
+std::shared_ptr<gateway::Gateway> secured_gateway(const Host& host) {
+  const auto secured = std::make_shared<gateway::Gateway>();
+  secured->access.set_mode(gateway::SecurityMode::secured);
+  secured->access.set_key_tokens({hash_token("operator")});
+  if (host.up()) secured->access.set_policy(*host.policy());
+  secured->check_users = [&host] { return host.up() ? host.check_users() : Result<>(); };
+  return secured;
+}
+
 }  // namespace
 
 void call(Host& host, gateway::Operation operation, std::function<void(std::optional<Results>)> done, Bytes body) {
@@ -85,15 +100,16 @@ void call(Host& host, gateway::Operation operation, std::function<void(std::opti
 }
 
 void administer(Host& host, std::string_view method, port::ClientRequest request,
-                std::function<void(std::optional<Results>)> done) {
-  // Only a gateway with a cluster key manages users.
-  const auto secured = std::make_shared<gateway::Gateway>();
-  const TokenHash token = hash_token("operator");
-  secured->access.set_mode(gateway::SecurityMode::secured);
-  secured->access.set_key_tokens({token});
-  const auto connection = std::make_shared<GatewayConnection>(host, secured, std::move(done));
-  connection->log_in(token);
+                std::function<void(std::optional<Results>)> done, std::optional<TokenHash> token) {
+  const auto connection = std::make_shared<GatewayConnection>(host, secured_gateway(host), std::move(done));
+  connection->log_in(token.value_or(hash_token("operator")));
   connection->start({&gateway::method_named(method), {}, gateway::op::Direct{std::move(request)}});
+}
+
+bool admits(Host& host, const TokenHash& token, gateway::Operation operation) {
+  GatewayConnection connection(host, secured_gateway(host), {});
+  connection.log_in(token);
+  return connection.passes_on(std::move(operation));
 }
 
 }  // namespace starling::sim

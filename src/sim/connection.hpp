@@ -17,9 +17,12 @@ struct Results {
 /// streamed operation. Calls `done` later, with nothing if the process is down or dies first.
 void call(Host& host, gateway::Operation operation, std::function<void(std::optional<Results>)> done, Bytes body = {});
 
-/// Submits an administrative request at the same entry point, as the holder of the cluster key.
+/// Submits an administrative request at the same entry point, as the holder of the cluster key or of `token`.
 void administer(
     Host& host, std::string_view method, port::ClientRequest request,
-    std::function<void(std::optional<Results>)> done = [](const auto&) {});
+    std::function<void(std::optional<Results>)> done = [](const auto&) {}, std::optional<TokenHash> token = {});
+
+/// Returns whether a host, which must be up, would now run an operation for the holder of a token. Runs nothing.
+bool admits(Host& host, const TokenHash& token, gateway::Operation operation);
 
 }  // namespace starling::sim

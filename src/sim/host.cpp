@@ -96,6 +96,7 @@ void Host::end_process() {
   ready_ = false;
   frozen_ = false;
   kept_.clear();
+  told_of_.clear();
   network_.on_down(index_);
   for (auto& [token, waiting] : std::exchange(asked_, {}))
     agenda_.after(100us, [answered = std::move(waiting)] { answered(std::nullopt); });
@@ -140,7 +141,17 @@ void Host::receive(port::Event event) {
   step(std::move(event));
 }
 
+std::optional<Instant> Host::told_of(Epoch epoch) const {
+  const auto found = told_of_.lower_bound(epoch);
+  return found == told_of_.end() ? std::nullopt : std::optional(found->second);
+}
+
 void Host::step(port::Event event) {
+  const auto* arrived = std::get_if<port::MessageArrived>(&event);
+  if (arrived != nullptr && misses && misses(arrived->message)) return;
+  if (const auto* told = arrived && ready_ ? std::get_if<wire::RingIs>(&arrived->message) : nullptr)
+    if (const auto ring = ring::decode_ring(told->ring); ring && !told_of(ring->epoch()))
+      told_of_[ring->epoch()] = agenda_.now();
   trace_.mix(agenda_.now(), index_, event);
   port::Outbox out;
   node_->set_wall_time(clock_.wall());

@@ -76,6 +76,10 @@ class Host final : public Endpoint {
   const std::optional<port::Halt>& halted() const { return halted_; }
   /// Returns null while the process is down.
   const ring::Policy* policy() const { return node_ ? &node_->policy() : nullptr; }
+  /// Fails if the process, which must be up, serves no users now.
+  Result<> check_users() const { return node_->check_users(clock_.now(), clock_.wall()); }
+  /// Returns when this process, once ready, was first sent a ring of this epoch or a later one.
+  std::optional<Instant> told_of(Epoch epoch) const;
   NodeId id() const { return hello_.node; }
   HostIndex index() const { return index_; }
   Address peer() const { return config_.peer; }
@@ -90,6 +94,8 @@ class Host final : public Endpoint {
   /// A process has started, with what the directory knew; and it goes by the ring that it has saved.
   std::function<void(const storage::BootRecord&)> on_started;
   std::function<void()> on_ring_adopted;
+  /// Selects messages that never arrive, for a history that depends on which news comes first.
+  std::function<bool(const wire::Message&)> misses;
 
   wire::Hello hello() const override { return hello_; }
   void receive(port::Event event) override;
@@ -116,6 +122,7 @@ class Host final : public Endpoint {
   bool frozen_{};
   bool release_pinned_{};
   std::deque<port::Event> kept_;
+  std::map<Epoch, Instant> told_of_;
   std::optional<port::Halt> halted_;
   std::map<port::ClientToken, Answered> asked_;
   std::uint64_t last_token_{};

@@ -138,6 +138,8 @@ constexpr std::array all = std::to_array<Mutant>({
     {Bug::newcomer_not_awaited, "newcomer_not_awaited", "newcomers are read before they hold what they own",
      needs_history},
     {Bug::stale_policy_trusted, "stale_policy_trusted", "a change of users is judged by a policy that may be stale"},
+    {Bug::removed_admin_trusted, "removed_admin_trusted", "only the gateway authorises a change of users"},
+    {Bug::users_never_stale, "users_never_stale", "a node serves its users however old their list is"},
     {Bug::recovering_peer_counted, "recovering_peer_counted", "can-stop counts a replica that is recovering",
      needs_history},
     {Bug::stop_judged_by_one_list, "stop_judged_by_one_list", "can-stop overlooks the next lists of a ring change",

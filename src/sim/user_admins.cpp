@@ -68,7 +68,8 @@ void UserAdmins::change(std::size_t account) {
   Host& host = choose_host(accounts_[account].name);
   if (!host.ready() || !(finished_ || all_run_newest())) return schedule(account);
   const Account& known = accounts_[account];
-  ring::PolicyChange change{.kind = PolicyKind::add, .user = {.name = known.name, .token = hash_token(known.name)}};
+  ring::PolicyChange change{.kind = PolicyKind::add,
+                            .user = {.name = known.name, .token = hash_token(known.name), .grants = {.admin = true}}};
   const char* method = "user.add";
   if (!finished_) {
     change.kind = PolicyKind::finish_upgrade;
@@ -97,6 +98,7 @@ void UserAdmins::record(std::size_t account, const ring::PolicyChange& change, c
   if (change.kind == PolicyKind::remove) {
     known.maybe_removed = known.maybe_removed || !refused;
     known.removed = done;
+    if (done) removed_.add(known.name, std::get<port::PolicyReply>(reply->outcome).epoch, until_);
   }
   if (change.kind != PolicyKind::grant) return;
   if (done || refused) (done ? known.granted : known.refused).insert(*change.user.grants.read.begin());
@@ -117,6 +119,7 @@ bool UserAdmins::decide_last_ring() {
 }
 
 void UserAdmins::compare(const ring::Policy& policy) {
+  removed_.inspect(policy);
   for (const Account& account : accounts_) {
     const ring::User* user = policy.find(account.name);
     if (user == nullptr) {

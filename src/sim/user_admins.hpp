@@ -8,6 +8,7 @@
 
 #include "sim/check/violation.hpp"
 #include "sim/connection.hpp"
+#include "sim/removed_users.hpp"
 #include "sim/world.hpp"
 
 namespace starling::sim {
@@ -18,7 +19,7 @@ namespace starling::sim {
 class UserAdmins {
  public:
   UserAdmins(World& world, std::uint64_t seed, Verdict& verdict)
-      : world_(world), random_(~seed * 17), verdict_(verdict) {}
+      : world_(world), random_(~seed * 17), verdict_(verdict), removed_(world, seed, verdict) {}
 
   void start(Instant until);
   /// Call it once the cluster has recovered. Reports the violations of "users kept", "users gone" and "one policy".
@@ -55,6 +56,7 @@ class UserAdmins {
   std::optional<Instant> first_miss_;
   std::vector<Account> accounts_;
   Verdict& verdict_;
+  RemovedUsers removed_;
 };
 
 }  // namespace starling::sim

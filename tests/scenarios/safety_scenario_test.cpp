@@ -170,26 +170,33 @@ TEST_CASE("a snapshot does not wait for members that have been replaced since") 
 }
 
 TEST_CASE("a snapshot neither fences nor duplicates a member that it knows only from the ring") {
-  for (HostIndex index = 0; index < 3; ++index)
+  for (const HostIndex index : {0, 2})
     for (const bool emptied : {false, true}) {
-      Site site(5, Scene::small_node(), 1);
+      Site site(5, with_replicas(5), 1);
       Host& restored = site.world.host(index);
       const auto snapshot = restored.disk().copy();
-      site.world.put_to_use(5);
       site.start_empty(5);
-      site.await_lists(3, 6);
+      site.await_lists(5, 6);
       if (emptied) site.world.host(5).kill();
       site.world.run_for(30s);  // until gossip no longer spreads the news
       const Epoch epoch = ring_at(site.world, index)->epoch();
       restored.kill();
       restored.disk().announce_restores();
       restored.disk().restore(snapshot);
+      for (HostIndex host = 0; host < 5; ++host)  // only the snapshot can act, and gossip tells it nothing
+        site.world.host(host).misses = [=](const wire::Message& message) {
+          return host == index ? std::holds_alternative<wire::PushPull>(message)
+                               : std::holds_alternative<wire::JoinAsk>(message);
+        };
       restored.start();
       REQUIRE(site.world.run_until([&] { return ring_at(site.world, 4)->epoch() > epoch; }, 10s));
       if (emptied) {
-        site.start_empty(5);
+        site.world.host(5).disk().wipe();
+        site.world.host(5).config().seeds = {restored.peer()};
+        site.world.host(5).start();
         site.world.run_for(10s);
         CHECK(ring_at(site.world, 4)->members().size() == 6);
+        for (HostIndex host = 0; host < 5; ++host) site.world.host(host).misses = {};
         CHECK(site.becomes_ready(5));
       } else {
         site.world.ask(index, port::RepairNowRequest{.reclaim = true});

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "changing.hpp"
+#include "sim/connection.hpp"
 #include "sim/rings.hpp"
 
 using namespace starling;
@@ -31,6 +32,28 @@ struct WithUsers : Changing {
   const ring::Policy& policy(HostIndex host) { return *world.host(host).policy(); }
   bool knows(HostIndex host, const std::string& user) { return policy(host).find(user) != nullptr; }
   port::StatusReply status(HostIndex at) { return std::get<port::StatusReply>(*world.ask(at, port::StatusRequest{})); }
+
+  void add_admin(const std::string& user) {
+    port::PolicyRequest adding = request(PolicyKind::add, user);
+    adding.change.user.grants.admin = true;
+    REQUIRE(std::holds_alternative<port::PolicyReply>(*world.ask(0, adding)));
+  }
+  bool serves(HostIndex at, const std::string& user) {
+    return admits(world.host(at), hash_token(user),
+                  {&gateway::method_named("kv.get"), {}, gateway::op::Get{*ring::Key::make("", "k")}});
+  }
+  /// Sends a request as ann, thaws the node, and returns the name of the error, or "OK".
+  std::string as_ann(HostIndex at, std::string_view method, port::ClientRequest asked) {
+    std::string verdict;
+    const auto done = [&](const std::optional<Results>& reply) {
+      const auto* failure = std::get_if<port::Failure>(&reply.value().outcome);
+      verdict = failure ? name_of(failure->error.code) : "OK";
+    };
+    administer(world.host(at), method, std::move(asked), done, hash_token("ann"));
+    world.host(at).thaw();
+    REQUIRE(world.run_until([&] { return !verdict.empty(); }, 60s));
+    return verdict;
+  }
 
   void isolate(HostIndex host) {
     for (HostIndex other = 0; other < world.hosts(); ++other)
@@ -192,4 +215,81 @@ TEST_CASE("users: the upgrade is finished only when all members are upgraded, an
   CHECK(scene.status(0).problems.at(0).what.contains("'n3' cannot join"));
   scene.restart_with(3, wire::newest_version);
   CHECK(scene.world.host(3).ready());
+}
+
+TEST_CASE("users: a node that missed an administrator's removal makes none of her changes") {
+  using Kind = port::ChangeRequest::Kind;
+  for (const bool removed : {false, true})
+    for (const std::string method : {"user.add", "cluster.leave", "cluster.join"}) {
+      CAPTURE(method);
+      WithUsers scene(5, 1);
+      scene.world.host(4).config().seeds.clear();
+      scene.world.host(4).config().init = node::InitMode::never;
+      scene.world.host(4).start();
+      scene.add_admin("ann");
+      scene.world.run_for(5s);  // a further ring replaces the secret
+      scene.world.host(2).freeze();
+      if (removed) scene.change(0, PolicyKind::remove, "ann");
+      const Epoch before = scene.status(0).epoch;
+
+      const Address joiner = scene.world.host(4).peer();
+      port::ClientRequest asked = WithUsers::request(PolicyKind::add, "bob");
+      if (method == "cluster.leave") asked = port::ChangeRequest{.kind = Kind::leave, .nodes = {{"n3", {}}}};
+      if (method == "cluster.join")
+        asked = port::ChangeRequest{.kind = Kind::join, .nodes = {{to_string(joiner), joiner}}};
+      CHECK(scene.as_ann(2, method, asked) == (removed ? "UNAUTHENTICATED" : "OK"));
+      scene.world.run_for(20s);
+      CHECK((scene.status(0).epoch == before) == removed);
+    }
+}
+
+TEST_CASE("users: an isolated node serves them and reports the age of its list, but lets none force a change") {
+  WithUsers scene(3);
+  scene.add_admin("ann");
+  scene.world.run_for(5s);
+  CHECK(scene.status(2).users_age_ms.value() <= 2000);
+  scene.isolate(2);
+  scene.change(0, PolicyKind::remove, "ann");
+  scene.world.run_for(60s);
+  CHECK(scene.serves(2, "ann"));
+  CHECK(scene.status(2).users_age_ms >= 60'000U);
+  CHECK(std::ranges::any_of(scene.status(2).warnings, [](const auto& one) { return one.contains("list of users"); }));
+  const port::ChangeRequest forced{
+      .kind = port::ChangeRequest::Kind::remove, .nodes = {{"n0", {}}, {"n1", {}}}, .force = true};
+  CHECK(scene.as_ann(2, "cluster.remove", forced) == "DENIED");
+}
+
+TEST_CASE("users: stale_after bounds a minority, also across a restart or a freeze, and spares the majority") {
+  node::Config node = Scene::small_node();
+  node.users_stale_after = 5s;
+  WithUsers scene(5, 0, node);
+  scene.add_admin("ann");
+  for (const HostIndex majority : {0, 1, 2})
+    for (const HostIndex minority : {3, 4}) scene.world.cut(majority, minority);
+  SUBCASE("running") {}
+  SUBCASE("frozen") { scene.world.host(4).freeze(); }
+  SUBCASE("restarted") {
+    scene.world.host(4).kill();
+    scene.world.host(4).start();
+    CHECK_FALSE(scene.serves(4, "ann"));
+  }
+  scene.world.run_for(5001ms);
+  scene.world.host(4).thaw();
+  CHECK_FALSE(scene.world.run_until([&] { return scene.serves(4, "ann") || !scene.serves(0, "ann"); }, 30s));
+  CHECK(scene.serves(4, "operator"));
+  CHECK_FALSE(scene.status(4).passes_probe());
+  scene.world.heal();
+  CHECK(scene.world.run_until([&] { return scene.serves(4, "ann"); }, 60s));
+}
+
+TEST_CASE("users: a node that cannot save a ring stops serving them, unless the ring has the same ones") {
+  for (const bool same : {false, true}) {
+    WithUsers scene(3);
+    scene.add_admin("ann");
+    scene.world.host(2).disk().stall(60s);
+    scene.change(0, PolicyKind::remove, same ? "nobody" : "ann");
+    scene.world.run_for(5s);
+    REQUIRE(scene.knows(2, "ann"));
+    CHECK(scene.serves(2, "ann") == same);
+  }
 }
