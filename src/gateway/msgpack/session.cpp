@@ -133,6 +133,8 @@ void Session::on_notification(BytesView method_and_params) {
 void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
   const Method* method = protocol::find_method(name);
   Guard& guard = channel_.guard();
+  if (guard.lacks_tls() && method != nullptr && method->has(protocol::token))
+    if (const auto hello = decode(*method, params)) guard.present(std::get<op::Hello>(hello->action).login);  // to audit it
   if (method == nullptr || !method->has(protocol::token) || guard.lacks_tls())
     if (const auto verdict = guard.check_login(method != nullptr ? method->name : std::string_view()); !verdict)
       return guard.lacks_tls() ? close_with(msgid, verdict.error()) : respond(msgid, verdict.error());

@@ -137,6 +137,8 @@ Result<> Session::admit(const Invocation& invocation) {
   const Command* command = invocation.command;
   Guard& guard = channel_.guard();
   const bool needs_login = command == nullptr || (command->kind != Kind::login && command->kind != Kind::quit);
+  if (!needs_login && guard.lacks_tls() && command->answer != nullptr && check_usage(invocation))
+    answer_locally(connection_, invocation);  // fails, but tells the audit log whose token is exposed
   if (needs_login || guard.lacks_tls())
     if (auto verdict = guard.check_login(command != nullptr ? command->name : ""); !verdict) {
       // The commands after a refused MULTI or SELECT must not run, even if the cause has passed by then.

@@ -139,3 +139,10 @@ TEST_CASE_FIXTURE(SecuredNode, "a refusal that may pass lets no command escape i
   }
   CHECK(requests == 0);
 }
+
+TEST_CASE_FIXTURE(SecuredNode, "a token that arrives without TLS is audited, and logs nobody in") {
+  FakeClient client(*this);
+  client.session->set_remote({.tls = false});
+  CHECK(client("AUTH stl_writer\nGET k").ends_with("rediss://"));
+  CHECK((audited.at(0) == "token_exposed" && client.session->closing() && requests == 0));
+}
