@@ -133,7 +133,6 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   expiry.poll(*this, now, out);
   clock.tick(view(now), out);
   policy_age.poll(*this, now, out);
-  token_uses.poll(ring().policy(), out);
   last_backup.poll(view(now), out);
   atomic.poll(view(now), out);
   slow_disks.tick(view(now), membership, tickets, out);

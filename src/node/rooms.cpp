@@ -84,6 +84,7 @@ void Rooms::after_step(std::size_t effects_before, Instant now, port::Outbox& ou
 
 void Rooms::see_to_requests(std::size_t effects_before, Instant now, port::Outbox& out) {
   if (cluster) cluster->handle_refused_hints(now, out);
+  if (cluster) cluster->token_uses.poll(cluster->ring().policy(), out);
   const bool hint_left = heed_effects(effects_before, now, out);
   if (hint_left) cluster->handoff.on_hint_left(cluster->view(now), out);
 }
@@ -110,7 +111,6 @@ void Rooms::stop(Instant now, port::Outbox& out) {
   out.notice(port::NoticeKind::leaving, port::Severity::info, {}, "is stopping: finishing requests in flight");
   membership.leave(now, out);
   if (cluster) cluster->atomic.on_stop(cluster->view(now), out);
-  if (cluster) cluster->token_uses.poll(cluster->ring().policy(), out);
   stop_deadline_ = now + stop_patience;
   stop_timer_ = tickets.next();
   out.arm(stop_timer_, stop_deadline_);

@@ -1,6 +1,7 @@
 #include "node/token_uses.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/byte_stream.hpp"
 
@@ -32,12 +33,12 @@ void TokenUses::merge(const std::vector<wire::TokenUse>& uses) {
   for (const auto& [token, unix_ms] : uses) {
     Use& use = uses_[token];
     use.unix_ms = std::max(use.unix_ms, unix_ms);
+    is_unsaved_ |= use.unix_ms - use.saved_ms >= unsaved_ms_max;
   }
 }
 
 void TokenUses::poll(const ring::Policy& policy, port::Outbox& out) {
-  const auto is_unsaved = [](const auto& use) { return use.second.unix_ms - use.second.saved_ms >= unsaved_ms_max; };
-  if (std::ranges::none_of(uses_, is_unsaved)) return;
+  if (!std::exchange(is_unsaved_, false)) return;
   const auto valid = of(policy);
   uses_.clear();
   Bytes record;

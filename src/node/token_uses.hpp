@@ -11,14 +11,15 @@
 namespace starling::node {
 
 /// Remembers when each token was last used, on this node or on one that has told it. That changes too often for the
-/// ring, so each node saves its own record. A crash loses about a minute of it.
+/// ring, so each node saves its own record. After a crash a time can be a minute too early.
 class TokenUses {
  public:
   TokenUses(const storage::BootRecord& boot, port::Tickets& tickets);
 
   void note(const TokenHash& token, WallTime wall);
   void merge(const std::vector<wire::TokenUse>& uses);
-  /// Forgets the tokens that the policy lacks, and saves the others, if a time has advanced enough. Call periodically.
+  /// Forgets the tokens that the policy lacks, and saves the others, if a time has advanced enough. Call after each
+  /// step.
   void poll(const ring::Policy& policy, port::Outbox& out);
 
   std::vector<wire::TokenUse> all() const;
@@ -33,6 +34,7 @@ class TokenUses {
 
   port::Tickets& tickets_;
   std::map<std::uint64_t, Use> uses_;
+  bool is_unsaved_{};
 };
 
 }  // namespace starling::node
