@@ -9,6 +9,9 @@ namespace starling::api::of_client {
 namespace {
 
 constexpr std::size_t writes_at_once = 1000;
+/// The window begins at this size, and returns to it while writes are slow. Under a rate limit, more would time out.
+constexpr std::size_t slow_writes_at_once = 64;
+constexpr Duration slow_bulk_write = 1s;
 
 }  // namespace
 
@@ -19,7 +22,7 @@ struct BulkWriter::State {
       : client(client_given),
         background(background_given),
         options(std::move(options_given)),
-        window(std::min(writes_at_once, background.options().calls_max), bytes_max) {
+        window(std::min(slow_writes_at_once, background.options().calls_max), bytes_max) {
     options.timeout = stall_timeout(options.timeout);
   }
 
@@ -30,8 +33,10 @@ struct BulkWriter::State {
   void run(std::string_view key, std::size_t bytes, const auto& start) {
     if (background.on_own_thread()) return record(std::string(key), Result<void>(would_wait_for_itself()));
     window.enter(bytes);
-    start([this, bytes, name = std::string(key)](auto written) mutable -> void {
+    start([this, bytes, name = std::string(key), began = Loop::now()](auto written) mutable -> void {
       this->record(std::move(name), std::move(written));
+      const std::size_t wanted = Loop::now() - began < slow_bulk_write ? writes_at_once : slow_writes_at_once;
+      window.resize_toward(std::min(wanted, background.options().calls_max));
       window.leave(bytes);
     });
   }

@@ -20,6 +20,11 @@ void Window::leave(std::size_t bytes) {
   if (calls_ == 0 || (waiting_ > 0 && half_empty())) changed_.notify_all();
 }
 
+void Window::resize_toward(std::size_t target) {
+  const std::lock_guard lock(mutex_);
+  if (calls_max_ != target) calls_max_ < target ? ++calls_max_ : --calls_max_;
+}
+
 void Window::wait_until_empty() {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [&] { return calls_ == 0; });

@@ -16,6 +16,8 @@ class Window {
   void enter(std::size_t bytes);
   /// Releases a call, from any thread. The window may be destroyed once wait_until_empty() has returned.
   void leave(std::size_t bytes);
+  /// Moves the limit of calls by one toward `target`.
+  void resize_toward(std::size_t target);
   void wait_until_empty();
   /// Returns the number of calls in flight.
   std::size_t calls() const;
@@ -25,7 +27,8 @@ class Window {
   /// Returns whether to wake a loader. Waiting until half is free lets it start many calls at once.
   bool half_empty() const { return calls_ <= calls_max_ / 2 && bytes_ <= bytes_max_ / 2; }
 
-  const std::size_t calls_max_, bytes_max_;
+  std::size_t calls_max_;  ///< under the mutex
+  const std::size_t bytes_max_;
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::size_t calls_{}, bytes_{}, waiting_{};  ///< under the mutex

@@ -85,12 +85,13 @@ class Access(redis_harness.RedisTest):
 
     def test_the_last_use_on_any_node_guards_the_old_token(self):
         asked, _, used = self.cluster()
-        shop = self.add_user(asked, "shop")
+        shop = self.add_user(asked, "shop", "--write-all")
         self.kvcli(asked, "user", "rotate", "shop", "--keep-old", "-o", "new.login")
         self.assertIn("two tokens", self.kvcli(asked, "user", "rotate", "shop", "--keep-old", "-o", "new.login", code=None).stderr)
         self.assertIsNone(self.user(asked)["old_token_last_used_ms"])
-        used.log_in(shop).close()
-        used.stop()
+        with used.log_in(shop) as client:
+            client.call("kv.put", "k", "v", {"w": "all"})
+        used.kill()
         drop = "user", "drop-old-token", "shop"
         self.assertIn("may be in use on node3", self.kvcli(asked, *drop, "--unused-for", "1h", code=1).stderr)
         used.start("ready:")
@@ -118,6 +119,13 @@ class Access(redis_harness.RedisTest):
             self.assertLessEqual({("logged_in", name), (name, name)}, seen)
         self.assertEqual([user for event, user in seen if event == "restore"], ["restore"])
         self.assertNotRegex(audit.read_text(), "secret-|stl_")
+
+    def test_an_import_adapts_to_a_rate_limit(self):
+        node = self.node("alone", True, limits__user_rate=50).start("ready:")
+        login = self.add_user(node, "loader", "--write-all")
+        lines = (json.dumps({"key": str(number), "values": ["v"]}) for number in range(1000))
+        (self.root / "saved.jsonl").write_text("\n".join(lines))
+        self.assertIn('"written":1000', self.kvcli(node, "-f", "json", "import", "saved.jsonl", login=login).stdout)
 
     def test_an_audit_pipe_that_nobody_reads_does_not_stop_the_node(self):
         pipe = self.root / "audit.pipe"
