@@ -33,7 +33,8 @@ Result<Register> from_sibling(const causal::Sibling& sibling) {
   Register state{.ballot = {head.epoch, sibling.hlc},
                  .version = head.version,
                  .expires = sibling.expires,
-                 .retiring = head.retiring};
+                 .retiring = head.retiring,
+                 .type = head.type};
   for (const auto& [fingerprint, version, counter] : head.short_receipts)
     state.receipts.add(from_wire({fingerprint, version, counter}));
   if (!head.retiring) in.require(decode_receipts_and_queue(head.receipts_and_queue, state));
@@ -49,6 +50,7 @@ bool outranks(Ballot a, Ballot b) { return planted(Bug::ballot_without_version) 
 
 causal::Sibling to_sibling(const Register& state) {
   ensure(state.queue.empty() || (state.value && !state.retiring), "values wait only for a key that exists");
+  ensure(state.type == ValueType::string || (state.value && !state.retiring), "0.4.0 has only strings");
   const Bytes middle = state.retiring ? Bytes() : encode_receipts_and_queue(state);
   const ring::RegisterHead head{
       .epoch = state.ballot.epoch,
@@ -56,7 +58,8 @@ causal::Sibling to_sibling(const Register& state) {
       .retiring = state.retiring,
       .short_receipts = state.retiring ? short_receipts(state) : std::vector<ring::ShortReceipt>(),
       .receipts_and_queue = middle,
-      .has_value = state.value.has_value()};
+      .has_value = state.value.has_value(),
+      .type = state.type};
   ByteWriter out((5 + 3 * head.short_receipts.size()) * varint_bytes_max + middle.size() +
                  (state.value ? state.value->size() : 0));
   ring::write_register_head(out, head);

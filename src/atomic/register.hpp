@@ -38,6 +38,7 @@ struct Register {
   std::vector<Waiter> queue{};  ///< in order of arrival; empty if the key is absent
   /// Set in format 1, which 0.4.0 reads: so many of the oldest receipts are about to leave (retired_receipts.hpp).
   std::optional<std::size_t> retiring{};
+  ValueType type{};  ///< of the value
 
   friend bool operator==(const Register&, const Register&) = default;
 };

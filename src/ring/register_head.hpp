@@ -6,6 +6,7 @@
 
 #include "base/byte_stream.hpp"
 #include "base/ids.hpp"
+#include "base/value_type.hpp"
 
 /// The stored form of an atomic key's proposal (atomic/register.hpp): a head, and then any value with its length.
 /// It is declared below the storage module, which reads heads to count and list keys.
@@ -28,6 +29,7 @@ struct RegisterHead {
   std::vector<ShortReceipt> short_receipts{};  ///< format 1
   BytesView receipts_and_queue{};              ///< format 2; the atomic module encodes them
   bool has_value{};
+  ValueType type{};
 };
 
 inline void write_register_head(ByteWriter& out, const RegisterHead& head) {
@@ -45,7 +47,7 @@ inline void write_register_head(ByteWriter& out, const RegisterHead& head) {
   } else {
     out.sized_bytes(head.receipts_and_queue);
   }
-  out.byte(head.has_value ? 1 : 0);
+  out.byte(head.has_value ? 1 + static_cast<std::uint8_t>(head.type) : 0);
 }
 
 inline ShortReceipt read_short_receipt(ByteReader& in) {
@@ -65,7 +67,10 @@ inline RegisterHead read_register_head(ByteReader& in) {
     in.require(format == register_format);
     head.receipts_and_queue = in.sized_bytes();
   }
-  head.has_value = in.byte() != 0;
+  const std::uint8_t content = in.byte();
+  in.require(content <= value_type_names.size());
+  head.has_value = content != 0;
+  if (head.has_value && !in.failed()) head.type = static_cast<ValueType>(content - 1);
   return head;
 }
 

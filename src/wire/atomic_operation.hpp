@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/bytes.hpp"
+#include "base/value_type.hpp"
 
 /// Operations on atomic keys, as clients request them and nodes forward them.
 namespace starling::wire {
@@ -18,11 +19,12 @@ inline constexpr std::uint64_t atomic_queue_ms_max = 60'000;
 inline constexpr std::size_t atomic_queued_bytes_max = 256;
 
 struct AtomicOperation {
-  /// `touch` gives an existing key a new deadline and version.
-  enum class Kind : std::uint8_t { get = 0, put = 1, remove = 2, add = 3, touch = 4 };  // as they travel
+  /// `touch` gives an existing key a new deadline and version. `program` runs Redis commands (redis/program.hpp), and
+  /// `query` those that only read. `prepare` has no result: it runs the first phase of a write that follows soon.
+  enum class Kind : std::uint8_t { get, put, remove, add, touch, program, query, prepare };  // as they travel
 
   Kind kind{};
-  Bytes value{};  ///< put
+  Bytes value{};  ///< put; or the program
   /// add. A counter is stored as the decimal text of a signed 64-bit integer, and an absent one counts as 0. Any other
   /// value, or an overflow, leaves the operation unapplied.
   std::int64_t addend{};
@@ -45,6 +47,10 @@ struct AtomicOperation {
   bool if_value{};        ///< remove: applies only to `value`, and also takes that out of the queue
   bool wants_receipts{};  ///< get: fills AtomicResult::receipts
   Bytes receipts{};       ///< put: those that a backup has saved, to be added to the key's
+  ValueType type{};       ///< put
+
+  bool may_write() const { return kind != Kind::get && kind != Kind::query && kind != Kind::prepare; }
+  bool has_program() const { return kind == Kind::program || kind == Kind::query; }
 
   friend bool operator==(const AtomicOperation&, const AtomicOperation&) = default;
 };
@@ -53,11 +59,14 @@ struct AtomicOperation {
 struct AtomicResult {
   bool applied{};           ///< the key changed; false for a get, and for a remove of an absent key
   std::uint64_t version{};  ///< 0 if the key is absent; always below 2^53
-  Bytes value{};            ///< omitted after an applied put
+  Bytes value{};            ///< omitted after an applied put; of a program, its replies
   std::uint64_t ttl_ms{};   ///< the time left; 0: never expires
   std::uint64_t expires{};  ///< the deadline in ms since 1970; 0: never
   std::uint64_t now_ms{};   ///< ClusterTime::earliest when the operation ran
   Bytes receipts{};         ///< encoded, for a backup
+  ValueType type{};
+  /// Of a query: differs from an earlier one if the key has changed in between, even from absent to absent.
+  std::uint64_t stamp{};
 
   bool found() const { return version != 0; }
   friend bool operator==(const AtomicResult&, const AtomicResult&) = default;

@@ -260,10 +260,11 @@ auto fields(Of<LeftoverReply> auto& m) { return std::tie(m.request, m.error, m.c
 auto fields(Of<AtomicOperation> auto& m) {
   return list(m.kind, m.value, m.addend, m.if_version, m.ttl_ms, m.keep_ttl, m.version_min, m.request_id, m.expires,
               m.retry_age_ms, since(5, m.session), since(5, m.sequence), since(5, m.queue_ms), since(5, m.if_value),
-              since(5, m.wants_receipts), since(5, m.receipts));
+              since(5, m.wants_receipts), since(5, m.receipts), since(5, m.type));
 }
 auto fields(Of<AtomicResult> auto& m) {
-  return list(m.applied, m.version, m.value, m.ttl_ms, m.expires, m.now_ms, since(5, m.receipts));
+  return list(m.applied, m.version, m.value, m.ttl_ms, m.expires, m.now_ms, since(5, m.receipts), since(5, m.type),
+              since(5, m.stamp));
 }
 auto fields(Of<AtomicReceipt> auto& m) { return std::tie(m.fingerprint, m.version, m.counter); }
 constexpr MessageKind kind(Type<AtomicForward>) { return {49, "atomic_forward", 4}; }
@@ -338,7 +339,11 @@ constexpr Security::Mode last_of() {
 }
 template <>
 constexpr AtomicOperation::Kind last_of() {
-  return AtomicOperation::Kind::touch;
+  return AtomicOperation::Kind::prepare;
+}
+template <>
+constexpr ValueType last_of() {
+  return ValueType::list;
 }
 template <>
 constexpr ErrorCode last_of() {

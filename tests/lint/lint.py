@@ -34,20 +34,22 @@ MAY_INCLUDE = {
     "storage": VALUES,
     "wire": VALUES | {"wire"},
     "port": PORT,
+    "redis": BASE | {"ring", "wire", "redis"},
     **{room: PORT | {room} for room in PROTOCOL},
     "repair": PORT | {"transfer", "repair"},
+    "atomic": PORT | {"redis", "atomic"},
     "coordinator": PORT | {"atomic", "coordinator"},
     "node": NODE,
     "protocol": {"protocol"},
-    "gateway": PORT | {"protocol", "gateway"},
+    "gateway": PORT | {"protocol", "redis", "gateway"},
     "links": PORT | {"links"},
     "names": BASE | {"names"},
     "security": BASE | {"security"},
     "runtime": NODE | {"protocol", "gateway", "links", "names", "security", "runtime"},
-    "sim": NODE | {"protocol", "gateway", "links", "backup", "sim"},
+    "sim": NODE | {"protocol", "gateway", "links", "redis", "backup", "sim"},
     "client": VALUES | {"protocol", "wire", "names", "security", "client", "starling"},
     "text": BASE | {"text"},
-    "backup": VALUES | {"gateway", "client", "starling", "security", "text", "backup"},
+    "backup": VALUES | {"gateway", "redis", "client", "starling", "security", "text", "backup"},
 }
 # Storage has two sides: the values that the core exchanges with it, and the engines that drivers own.
 STORAGE_VALUES = {"storage/commands.hpp", "storage/healing_commands.hpp", "storage/merkle_tree.hpp",
@@ -67,6 +69,8 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
     (r"toml\+\+/.*", ("src/runtime/", "tools/", "tests/fuzz/")),
     (r"CLI/.*", ("src/runtime/", "tools/")),
     (r"nlohmann/.*", ("src/runtime/", "src/gateway/http/", "src/backup/", "tools/", "tests/")),
+    (r"lua.*|lauxlib\.h", ("src/redis/lua/",)),
+    (r"(liblzf/)?lzf\.h", ("src/redis/",)),
     (r"llhttp\.h", ("src/gateway/http/",)),
     (r"histedit\.h|editline/.*", ("tools/",)),
     (r"doctest/.*|rapidcheck.*", ("tests/",)),
@@ -74,7 +78,7 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
 ]
 
 CORE = ("base", "causal", "ring", "wire", "port", "membership", "topology", "coordinator", "replica", "handoff",
-        "transfer", "repair", "recovery", "atomic", "node", "gateway", "links")
+        "transfer", "repair", "recovery", "atomic", "node", "gateway", "links", "redis")
 CORE_FORBIDDEN = [
     (r"\b(steady_clock|system_clock|high_resolution_clock|clock_gettime|gettimeofday)\b", "a clock in the core"),
     (r"#include <(thread|mutex|condition_variable|atomic|future|shared_mutex)>", "threads in the core"),

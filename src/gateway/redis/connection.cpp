@@ -8,7 +8,7 @@
 
 #include "gateway/arguments.hpp"
 #include "gateway/redis/commands.hpp"
-#include "gateway/redis/glob.hpp"
+#include "redis/glob.hpp"
 
 namespace starling::gateway::redis::connection_commands {
 

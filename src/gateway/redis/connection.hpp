@@ -5,7 +5,7 @@
 
 #include "gateway/channel.hpp"
 #include "gateway/redis/parser.hpp"
-#include "gateway/redis/resp.hpp"
+#include "redis/resp.hpp"
 #include "gateway/redis_buckets.hpp"
 
 namespace starling::gateway::redis {

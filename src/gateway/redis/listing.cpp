@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "gateway/redis/glob.hpp"
+#include "redis/glob.hpp"
 
 namespace starling::gateway::redis {
 

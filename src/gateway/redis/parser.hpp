@@ -7,11 +7,11 @@
 
 #include "base/bytes.hpp"
 #include "base/error.hpp"
+#include "redis/words.hpp"
 
 namespace starling::gateway::redis {
 
-/// A command's name and arguments.
-using Words = std::vector<Bytes>;
+using namespace starling::redis;
 
 /// The limits of one command, and of all commands of a transaction together.
 inline constexpr std::size_t command_bytes_max = std::size_t{16} * 1024 * 1024;
@@ -45,9 +45,5 @@ class Parser {
   std::size_t missing_words_{};
   std::optional<std::size_t> bulk_bytes_;  ///< announced, and not read yet
 };
-
-/// Parses the canonical decimal form of an integer: no plus sign, spaces or leading zeros.
-std::optional<std::int64_t> to_integer(BytesView text);
-Bytes lowercase(BytesView word);
 
 }  // namespace starling::gateway::redis

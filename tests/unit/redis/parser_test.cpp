@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "gateway/redis/glob.hpp"
+#include "redis/glob.hpp"
 
 using namespace starling;
 using namespace starling::gateway::redis;

@@ -8,7 +8,7 @@
 #include "base/error.hpp"
 
 /// Encodes replies.
-namespace starling::gateway::redis::resp {
+namespace starling::redis::resp {
 
 enum class Version : std::uint8_t { resp2 = 2, resp3 = 3 };
 
@@ -33,4 +33,4 @@ std::unexpected<Error> syntax_error();
 std::unexpected<Error> not_an_integer();
 std::unexpected<Error> wrong_arity(std::string_view command);
 
-}  // namespace starling::gateway::redis::resp
+}  // namespace starling::redis::resp

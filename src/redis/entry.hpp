@@ -5,7 +5,7 @@
 
 #include "wire/atomic_operation.hpp"
 
-namespace starling::gateway::redis {
+namespace starling::redis {
 
 /// The lifetime that a write gives a key.
 struct Expiry {
@@ -44,4 +44,4 @@ class Entry {
   bool changed_{};
 };
 
-}  // namespace starling::gateway::redis
+}  // namespace starling::redis

@@ -1,10 +1,10 @@
-#include "gateway/redis/glob.hpp"
+#include "redis/glob.hpp"
 
 #include <algorithm>
 #include <optional>
 #include <utility>
 
-namespace starling::gateway::redis {
+namespace starling::redis {
 
 namespace {
 
@@ -62,4 +62,4 @@ bool glob_matches(BytesView pattern, BytesView text) {
 
 BytesView glob_prefix(BytesView pattern) { return pattern.substr(0, pattern.find_first_of("*?[\\")); }
 
-}  // namespace starling::gateway::redis
+}  // namespace starling::redis

@@ -1,8 +1,8 @@
-#include "gateway/redis/entry.hpp"
+#include "redis/entry.hpp"
 
 #include <utility>
 
-namespace starling::gateway::redis {
+namespace starling::redis {
 
 wire::AtomicOperation put_operation(Bytes value, Expiry expiry) {
   wire::AtomicOperation put{.kind = wire::AtomicOperation::Kind::put, .value = std::move(value)};
@@ -57,4 +57,4 @@ std::optional<wire::AtomicOperation> Entry::take_write() {
   return write;
 }
 
-}  // namespace starling::gateway::redis
+}  // namespace starling::redis

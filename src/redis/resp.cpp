@@ -1,10 +1,10 @@
-#include "gateway/redis/resp.hpp"
+#include "redis/resp.hpp"
 
 #include <fmt/format.h>
 
 #include "base/printable.hpp"
 
-namespace starling::gateway::redis::resp {
+namespace starling::redis::resp {
 
 Bytes integer(std::int64_t number) { return fmt::format(":{}\r\n", number); }
 
@@ -48,4 +48,4 @@ std::unexpected<Error> wrong_arity(std::string_view command) {
   return fail(ErrorCode::invalid, fmt::format("wrong number of arguments for '{}' command", command));
 }
 
-}  // namespace starling::gateway::redis::resp
+}  // namespace starling::redis::resp

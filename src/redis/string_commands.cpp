@@ -13,10 +13,10 @@
 
 #include "gateway/operation.hpp"
 #include "gateway/redis/parser.hpp"
-#include "gateway/redis/resp.hpp"
+#include "redis/resp.hpp"
 #include "ring/bucket_defaults.hpp"
 
-namespace starling::gateway::redis::key_commands {
+namespace starling::redis::key_commands {
 
 namespace {
 
@@ -310,4 +310,4 @@ Result<Edit> persist(std::string_view, Operands) {
   }};
 }
 
-}  // namespace starling::gateway::redis::key_commands
+}  // namespace starling::redis::key_commands

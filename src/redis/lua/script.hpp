@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "base/error.hpp"
+#include "redis/resp.hpp"
+#include "redis/words.hpp"
+
+/// Runs Redis's Lua scripts in a sandbox. Nothing survives a run, and equal runs have equal results.
+namespace starling::redis {
+
+inline constexpr std::size_t script_bytes_max = std::size_t{256} * 1024;
+
+struct Script {
+  BytesView source;
+  Operands keys;
+  Operands arguments;
+  resp::Version version{};  ///< of its reply
+  std::uint64_t seed{};
+  bool may_write{};
+};
+
+/// Runs a command of `redis.call`, and returns its encoded reply, which may be an error reply. A failure ends the
+/// script, which cannot catch it.
+using CommandRunner = std::function<Result<Bytes>(Words words, resp::Version version, bool may_write)>;
+
+/// Returns the script's encoded reply, also for an error of its own. Fails if the runner does, or if the script exceeds
+/// a limit; the caller then discards its writes. Both the script and the runner count `steps_left` down, and the script
+/// fails once it is negative.
+Result<Bytes> run_script(const Script& script, const CommandRunner& runner, std::int64_t& steps_left);
+/// Fails as SCRIPT LOAD does if the source does not compile.
+Result<> check_script(BytesView source);
+/// Returns the SHA-1 in lower-case hex.
+Bytes script_name(BytesView source);
+
+}  // namespace starling::redis
