@@ -18,8 +18,24 @@ namespace starling::redis {
 
 using Items = std::vector<BytesView>;
 
+/// A field and its value, a member and its score, or a single item.
+struct Element {
+  BytesView name{};
+  BytesView value{};
+};
+
+constexpr bool has_pairs(ValueType type) { return type == ValueType::hash || type == ValueType::zset; }
+constexpr bool is_ordered(ValueType type) { return type == ValueType::set || type == ValueType::zset; }
+
+/// The order of the elements of a type that is_ordered().
+struct ElementOrder {
+  ValueType type{};
+  bool operator()(const Element& a, const Element& b) const;
+};
+
 /// Returns views into `encoded`, or nothing if it is malformed.
 std::optional<Items> decode_items(BytesView encoded);
+void append_item(Bytes& encoded, BytesView item);
 /// Sorts the items as the type demands, and encodes them. Fails if there are none, a pair is incomplete, a field or
 /// member repeats, or a score is invalid.
 Result<Bytes> make_collection(ValueType type, Items items);

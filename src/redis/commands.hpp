@@ -29,12 +29,16 @@ struct KeyCommand {
   int key_step = 1;
   Spread spread{};
   bool needs_upgrade{};  ///< 0.4.0 lacks it
+
+  bool fits_arity(std::ptrdiff_t words) const { return arity < 0 ? words >= -arity : words == arity; }
+  bool is_script() const { return name.starts_with("eval"); }
 };
 
 std::span<const KeyCommand> key_commands();
 /// Takes a name in lower case. Returns null if it is unknown.
 const KeyCommand* find_key_command(std::string_view name);
-/// Returns the positions of the keys among the words, whose number fits the arity.
+/// Returns the positions of the keys among the words, whose number fits the arity. Fails with the command's own error
+/// if its count of keys is wrong, or if MSET would fail for some of its keys.
 Result<std::vector<std::size_t>> key_positions(const KeyCommand& command, const Words& words);
 /// Returns a command's reply from those for each of its keys, in their order.
 Bytes combine_replies(const KeyCommand& command, std::span<const Bytes> replies, resp::Version version);

@@ -2,59 +2,111 @@
 
 #include <utility>
 
+#include "base/ensure.hpp"
+
 namespace starling::redis {
 
-wire::AtomicOperation put_operation(Bytes value, Expiry expiry) {
-  wire::AtomicOperation put{.kind = wire::AtomicOperation::Kind::put, .value = std::move(value)};
-  switch (expiry.kind) {
-    case Expiry::Kind::bucket_default: break;
-    case Expiry::Kind::keep: put.keep_ttl = true; break;
-    case Expiry::Kind::never: put.ttl_ms = 0; break;
-    case Expiry::Kind::after: put.ttl_ms = expiry.ms; break;
-    case Expiry::Kind::at: put.expires = expiry.ms; break;
-  }
-  return put;
+Entry::Entry(const ProgramInput& input, Workspace& work) : input_(&input), work_(&work) {
+  if (!input.value || input.time.has_passed(input.expires)) return;
+  type_ = input.type;
+  stored_ = *input.value;
+  deadline_ = input.expires;
 }
 
-Entry::Entry(wire::AtomicResult read)
-    : version_(read.version), now_ms_(read.now_ms), ttl_ms_(read.ttl_ms), deadline_(read.expires) {
-  if (read.found()) value_ = std::move(read.value);
+BytesView Entry::value() {
+  if (elements_) owned_ = elements_->encode();
+  return owned_ ? *owned_ : stored_;
+}
+
+std::size_t Entry::value_bytes() const {
+  return elements_ ? elements_->encoded_bytes() : owned_ ? owned_->size() : stored_.size();
 }
 
 std::optional<std::int64_t> Entry::expires(Expiry::Kind form) const {
-  using enum Expiry::Kind;
-  if (expiry_.kind == form) return expiry_.ms;
-  if (expiry_.kind == after) return expiry_.ms + now_ms_;
-  if (expiry_.kind == at) return expiry_.ms - now_ms_;
-  if (expiry_.kind == keep && deadline_ != 0) return form == at ? deadline_ : ttl_ms_;
-  return std::nullopt;
+  if (deadline_ == 0) return std::nullopt;
+  return form == Expiry::Kind::at ? deadline_ : input_->time.time_left(deadline_);
 }
 
-Bytes& Entry::modify() {
-  changed_ = true;
-  return value_ ? *value_ : value_.emplace();
+void Entry::assign(ValueType type, Bytes stored) {
+  drop_value();
+  owned_ = std::move(stored);
+  mark_written(type);
+}
+
+Bytes& Entry::modify_string(std::size_t zero_padded_to) {
+  ensure(!exists() || type_ == ValueType::string);
+  if (!owned_) {
+    work_->charge_bytes(stored_.size());
+    owned_.emplace(stored_);
+  }
+  if (owned_->size() < zero_padded_to) {
+    work_->charge_bytes(zero_padded_to - owned_->size());
+    owned_->resize(zero_padded_to);
+  }
+  mark_written(ValueType::string);
+  return *owned_;
+}
+
+Elements* Entry::elements(ValueType type) {
+  ensure(!exists() || type_ == type);
+  if (elements_) return &*elements_;
+  if (owned_) stored_ = work_->keep(*std::exchange(owned_, std::nullopt));
+  elements_.emplace(type, *work_);
+  if (!exists() || elements_->load(stored_)) return &*elements_;
+  elements_.reset();
+  return nullptr;
+}
+
+void Entry::end_command() {
+  if (!elements_) return;
+  if (elements_->empty()) return remove();
+  if (elements_->take_changed()) mark_written(elements_->type());
 }
 
 void Entry::set_expiry(Expiry expiry) {
   using enum Expiry::Kind;
+  const ClusterTime& time = input_->time;
   if (expiry.kind == keep) return;
-  if ((expiry.kind == after && expiry.ms <= 0) || (expiry.kind == at && expiry.ms <= now_ms_)) return remove();
-  expiry_ = expiry;
+  if (expiry.kind == bucket_default)
+    expiry = {input_->default_ttl_ms == 0 ? never : after, static_cast<std::int64_t>(input_->default_ttl_ms)};
+  if (expiry.kind != never && std::cmp_less_equal(expiry.ms, expiry.kind == at ? time.earliest.unix_ms : 0))
+    return remove();
+  deadline_ = expiry.ms + (expiry.kind == after ? time.latest.value_or(time.earliest).unix_ms : 0);
+  needs_time_ |= deadline_ != 0;
   changed_ = true;
 }
 
 void Entry::remove() {
-  value_.reset();
-  expiry_ = {};
-  changed_ = version_ != 0;
+  changed_ |= exists();
+  type_.reset();
+  deadline_ = 0;
+  drop_value();
 }
 
-std::optional<wire::AtomicOperation> Entry::take_write() {
-  if (!changed_) return std::nullopt;
-  wire::AtomicOperation write{.kind = wire::AtomicOperation::Kind::remove};
-  if (value_) write = put_operation(*std::move(value_), expiry_);
-  write.if_version = version_;
-  return write;
+Entry Entry::snapshot() const {
+  work_->charge(elements_ ? 2 * elements_->slots() : 0);
+  work_->charge_bytes(owned_ ? owned_->size() : 0);
+  return *this;
+}
+
+void Entry::move_changes_to(ProgramOutput& output) {
+  output.changed = changed_;
+  output.needs_time |= needs_time_;
+  if (!changed_ || !exists()) return;
+  output.value = elements_ ? elements_->encode() : owned_ ? *std::move(owned_) : Bytes(stored_);
+  output.type = *type_;
+  output.expires = deadline_;
+}
+
+void Entry::mark_written(ValueType type) {
+  if (!std::exchange(type_, type)) set_expiry({});
+  changed_ = true;
+}
+
+void Entry::drop_value() {
+  stored_ = {};
+  owned_.reset();
+  elements_.reset();
 }
 
 }  // namespace starling::redis

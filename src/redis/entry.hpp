@@ -3,7 +3,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "wire/atomic_operation.hpp"
+#include "redis/elements.hpp"
+#include "redis/program.hpp"
 
 namespace starling::redis {
 
@@ -14,34 +15,48 @@ struct Expiry {
   std::int64_t ms{};  ///< a duration for `after`, a Unix time for `at`
 };
 
-wire::AtomicOperation put_operation(Bytes value, Expiry expiry);
-
-/// A key as it was read, with the changes that commands have made since.
+/// A key as a program found it, with the changes that its commands have made since.
 class Entry {
  public:
-  explicit Entry(wire::AtomicResult read);
+  Entry(const ProgramInput& input, Workspace& work);
 
-  const std::optional<Bytes>& value() const { return value_; }
+  bool exists() const { return type_.has_value(); }
+  std::optional<ValueType> type() const { return type_; }
+  /// Returns the stored form, which is empty for an absent key.
+  BytesView value();
+  std::size_t value_bytes() const;
   /// Returns the time left for `after`, the deadline for `at`, and nothing if the key never expires.
   std::optional<std::int64_t> expires(Expiry::Kind form) const;
 
-  /// Returns the value for a change that keeps the deadline. Creates an absent key.
-  Bytes& modify();
+  /// Both keep the deadline, and create an absent key with the bucket's default.
+  void assign(ValueType type, Bytes stored);
+  Bytes& modify_string(std::size_t zero_padded_to = 0);
+  /// Returns no elements for an absent key, and null for a malformed value. end_command() takes over their changes.
+  Elements* elements(ValueType type);
+  /// Creates a collection that has got its first element, and deletes one that has lost its last.
+  void end_command();
   /// Removes the key if the time has passed.
   void set_expiry(Expiry expiry);
   void remove();
 
-  /// Returns the operation that stores the changes unless another write came first, or nothing if there are none.
-  std::optional<wire::AtomicOperation> take_write();
+  /// Returns a copy, whose assignment undoes later changes.
+  Entry snapshot() const;
+  void move_changes_to(ProgramOutput& output);
 
  private:
-  std::uint64_t version_;
-  std::int64_t now_ms_;
-  std::int64_t ttl_ms_;
-  std::int64_t deadline_;
-  std::optional<Bytes> value_;
-  Expiry expiry_{Expiry::Kind::keep};
+  void mark_written(ValueType type);
+  void drop_value();
+
+  const ProgramInput* input_;
+  Workspace* work_;
+  std::optional<ValueType> type_;
+  /// The value is in the last of these three that is set.
+  BytesView stored_;
+  std::optional<Bytes> owned_;
+  std::optional<Elements> elements_;
+  std::uint64_t deadline_{};
   bool changed_{};
+  bool needs_time_{};
 };
 
 }  // namespace starling::redis

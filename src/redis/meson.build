@@ -1,12 +1,14 @@
 # The stored forms, which kvcli and backups read too.
 redis_format_lib = static_library('redis_format',
-  'collection.cpp', 'glob.cpp', 'resp.cpp', 'words.cpp',
-  dependencies: [base, fmt])
+  'collection.cpp', 'dump.cpp', 'glob.cpp', 'resp.cpp', 'value_json.cpp', 'words.cpp',
+  dependencies: [base, fmt, lzf, nlohmann_json])
 redis_format = declare_dependency(link_with: redis_format_lib, dependencies: [base, fmt])
 
 subdir('lua')
 
 redis_lib = static_library('redis',
-  'commands.cpp', 'entry.cpp', 'program.cpp', 'string_commands.cpp',
+  'call.cpp', 'commands.cpp', 'elements.cpp', 'entry.cpp', 'floats.cpp', 'program.cpp',
+  'bit_commands.cpp', 'collection_commands.cpp', 'generic_commands.cpp', 'hash_commands.cpp', 'list_commands.cpp',
+  'script_commands.cpp', 'set_commands.cpp', 'string_commands.cpp', 'zset_commands.cpp',
   dependencies: [redis_format, redis_lua])
 redis = declare_dependency(link_with: redis_lib, dependencies: [redis_format, redis_lua])

@@ -31,6 +31,7 @@ struct ProgramInput {
   std::uint64_t default_ttl_ms{};  ///< of the bucket
   std::uint64_t seed{};            ///< of all random choices
   bool may_write{};
+  std::int64_t unit_steps_max = 2 * ScriptBudget::steps_max;
 };
 
 struct ProgramOutput {
@@ -43,6 +44,7 @@ struct ProgramOutput {
   std::uint64_t expires{};
   bool needs_time{};                      ///< it has set a deadline or read the clock
   std::optional<Bytes> undeclared_key{};  ///< a script tried to use it, and had no effect
+  std::uint64_t steps{};                  ///< the work of the units that ran
 };
 
 /// Fails, without any effect, if the program is malformed or its first unit exceeds a limit.

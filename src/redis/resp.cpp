@@ -8,7 +8,17 @@ namespace starling::redis::resp {
 
 Bytes integer(std::int64_t number) { return fmt::format(":{}\r\n", number); }
 
-Bytes bulk(BytesView bytes) { return fmt::format("${}\r\n{}\r\n", bytes.size(), bytes); }
+Bytes bulk(BytesView bytes) {
+  Bytes reply;
+  append_bulk(reply, bytes);
+  return reply;
+}
+
+void append_bulk(Bytes& reply, BytesView bytes) {
+  const fmt::format_int length(bytes.size());
+  reply.reserve(reply.size() + length.size() + bytes.size() + 5);
+  reply.append("$").append(length.data(), length.size()).append("\r\n").append(bytes).append("\r\n");
+}
 
 Bytes verbatim(Version version, std::string_view text) {
   return version == Version::resp3 ? fmt::format("={}\r\ntxt:{}\r\n", text.size() + 4, text) : bulk(text);
@@ -22,6 +32,10 @@ Bytes array(std::size_t items) { return fmt::format("*{}\r\n", items); }
 
 Bytes map(Version version, std::size_t pairs) {
   return version == Version::resp3 ? fmt::format("%{}\r\n", pairs) : array(2 * pairs);
+}
+
+Bytes set(Version version, std::size_t members) {
+  return version == Version::resp3 ? fmt::format("~{}\r\n", members) : array(members);
 }
 
 Bytes error(std::string_view prefix, std::string_view message) {

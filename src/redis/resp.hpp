@@ -13,16 +13,19 @@ namespace starling::redis::resp {
 enum class Version : std::uint8_t { resp2 = 2, resp3 = 3 };
 
 inline constexpr const char* ok = "+OK\r\n";
+inline constexpr const char* wrong_type = "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n";
 
 Bytes integer(std::int64_t number);
 Bytes bulk(BytesView bytes);
+void append_bulk(Bytes& reply, BytesView bytes);
 /// Encodes text that redis-cli prints without quoting.
 Bytes verbatim(Version version, std::string_view text);
 Bytes null(Version version);
 Bytes null_array(Version version);
-/// Both return a header, which the items follow.
+/// These return a header, which the items follow.
 Bytes array(std::size_t items);
 Bytes map(Version version, std::size_t pairs);
+Bytes set(Version version, std::size_t members);
 
 Bytes error(std::string_view prefix, std::string_view message);
 /// Uses Redis's prefix for the code where there is one, and else the code's name.

@@ -1,313 +1,206 @@
-#include "gateway/redis/key_commands.hpp"
-
 #include <array>
-#include <cctype>
-#include <cerrno>
-#include <charconv>
-#include <cmath>
-#include <cstdlib>
-#include <limits>
-#include <string>
 
-#include <fmt/format.h>
+#include "redis/call.hpp"
 
-#include "gateway/operation.hpp"
-#include "gateway/redis/parser.hpp"
-#include "redis/resp.hpp"
-#include "ring/bucket_defaults.hpp"
-
-namespace starling::redis::key_commands {
+namespace starling::redis {
 
 namespace {
-
-using Atomic = wire::AtomicOperation::Kind;
-
-/// Enough for any long double in fixed notation.
-constexpr std::size_t float_bytes_max = std::size_t{5} * 1024;
-
-Reply value_of(const Entry& entry) { return entry.value() ? Reply(resp::bulk(*entry.value())) : std::nullopt; }
-
-Result<> check_value_size(std::size_t bytes) {
-  if (bytes <= wire::atomic_value_bytes_max) return {};
-  return fail(ErrorCode::invalid,
-              fmt::format("string exceeds maximum allowed size: a value has at most {} bytes, not {}",
-                          wire::atomic_value_bytes_max, bytes));
-}
-
-// --- Times ---
-
-std::unexpected<Error> invalid_time(std::string_view command) {
-  return fail(ErrorCode::invalid, fmt::format("invalid expire time in '{}' command", command));
-}
-
-/// `unit` is a command or option. Those that begin with "p" count milliseconds, and those that end in "at" from 1970.
-Result<Expiry> parse_time(std::string_view command, std::string_view unit, BytesView text) {
-  const auto number = to_integer(text);
-  if (!number) return resp::not_an_integer();
-  Expiry expiry{unit.ends_with("at") ? Expiry::Kind::at : Expiry::Kind::after};
-  if (__builtin_mul_overflow(*number, unit.starts_with('p') ? 1 : 1000, &expiry.ms) ||
-      std::cmp_greater(expiry.ms, expiry.kind == Expiry::Kind::at ? integer_max : ring::ttl_ms_max))
-    return invalid_time(command);
-  return expiry;
-}
-
-/// The options of EXPIRE.
-struct ExpireCondition {
-  bool nx{}, xx{}, gt{}, lt{};
-
-  bool holds(std::optional<std::int64_t> present, std::int64_t wanted) const {
-    if (!present) return !xx && !gt;
-    return !nx && (!gt || wanted > *present) && (!lt || wanted < *present);
-  }
-};
-
-Result<ExpireCondition> parse_expire_condition(Operands options) {
-  ExpireCondition is;
-  for (const Bytes& word : options) {
-    const Bytes name = lowercase(word);
-    bool* flag = name == "nx"   ? &is.nx
-                 : name == "xx" ? &is.xx
-                 : name == "gt" ? &is.gt
-                 : name == "lt" ? &is.lt
-                                : nullptr;
-    if (flag == nullptr) return fail(ErrorCode::invalid, "Unsupported option " + word);
-    *flag = true;
-  }
-  if (is.nx && (is.xx || is.gt || is.lt))
-    return fail(ErrorCode::invalid, "NX and XX, GT or LT options at the same time are not compatible");
-  if (is.gt && is.lt) return fail(ErrorCode::invalid, "GT and LT options at the same time are not compatible");
-  return is;
-}
-
-// --- The options of SET and GETEX ---
 
 /// One of several options that exclude each other. The name is empty if none was given.
 struct Choice {
   Bytes name{};
-  BytesView operand{};
+  std::size_t operand{};  ///< its position
 };
 
+/// Of SET and GETEX.
 struct SetOptions {
   Choice condition{};
   Choice lifetime{};
   bool get{};
 };
 
-Result<SetOptions> parse_set_options(std::string_view command, Operands words) {
-  const bool sets = command == "set";
+SetOptions parse_set_options(Call& call) {
+  const bool sets = call.name() == "set";
   SetOptions options;
-  for (auto word = words.begin(); word != words.end(); ++word) {
-    const Bytes name = lowercase(*word);
+  for (std::size_t at = sets ? 3 : 2; at < call.size(); ++at) {
+    const Bytes name = lowercase(call.words[at]);
     if (sets && name == "get") {
       options.get = true;
       continue;
     }
     const bool timed = name == "ex" || name == "px" || name == "exat" || name == "pxat";
     const bool conditional = sets && (name == "nx" || name == "xx" || name == "ifeq");
-    if (!timed && !conditional && name != (sets ? "keepttl" : "persist")) return resp::syntax_error();
     Choice& choice = conditional ? options.condition : options.lifetime;
-    if (!choice.name.empty() && choice.name != name) return resp::syntax_error();
-    if ((timed || name == "ifeq") && ++word == words.end()) return resp::syntax_error();
-    choice = {name, *word};
+    call.require(timed || conditional || name == (sets ? "keepttl" : "persist"));
+    call.require(choice.name.empty() || choice.name == name);
+    if (timed || name == "ifeq") ++at;
+    if (!call.require(at < call.size())) return {};
+    choice = {name, at};
   }
   return options;
 }
 
-Result<Expiry> expiry_of(std::string_view command, const Choice& lifetime) {
-  if (lifetime.name.empty()) return Expiry{};
-  if (lifetime.name == "keepttl") return Expiry{Expiry::Kind::keep};
-  if (lifetime.name == "persist") return Expiry{Expiry::Kind::never};
-  auto expiry = parse_time(command, lifetime.name, lifetime.operand);
-  if (expiry && expiry->ms <= 0) return invalid_time(command);
-  return expiry;
+Expiry expiry_of(Call& call, const Choice& lifetime) {
+  if (lifetime.name.empty()) return {};
+  if (lifetime.name == "keepttl") return {Expiry::Kind::keep};
+  if (lifetime.name == "persist") return {Expiry::Kind::never};
+  return call.expiry(lifetime.operand, lifetime.name, 1);
 }
 
-bool holds(const Choice& condition, const Entry& entry) {
-  if (condition.name == "ifeq") return entry.value() == condition.operand;
-  return condition.name.empty() || entry.value().has_value() == (condition.name == "xx");
+/// Returns nothing if the key is absent or has another type.
+std::optional<BytesView> string_in(Entry& entry) {
+  return entry.type() == ValueType::string ? std::optional(entry.value()) : std::nullopt;
 }
 
-Result<Edit> assign(std::string_view command, BytesView value, const SetOptions& options, const Reply& done = resp::ok,
-                    const Reply& skipped = {}) {
-  const auto expiry = expiry_of(command, options.lifetime);
-  if (!expiry) return std::unexpected(expiry.error());
-  if (auto fits = check_value_size(value.size()); !fits) return std::unexpected(fits.error());
-  Edit edit{[=, lifetime = *expiry](Entry& entry) {
-    const bool applies = holds(options.condition, entry);
-    Reply reply = options.get ? value_of(entry) : applies ? done : skipped;
-    if (applies) {
-      entry.modify() = value;
-      entry.set_expiry(lifetime);
-    }
-    return reply;
-  }};
-  const bool if_absent = options.condition.name == "nx";
-  if (options.get || !(if_absent || options.condition.name.empty())) return edit;
-  edit.shortcut = put_operation(Bytes(value), *expiry);
-  if (if_absent) edit.shortcut.if_version = 0;
-  edit.shortcut_reply = done;
-  return edit;
+Bytes assign_string(Call& call, BytesView value, const SetOptions& options) {
+  const Choice& condition = options.condition;
+  const bool compares = condition.name == "ifeq";
+  const Expiry expiry = expiry_of(call, options.lifetime);
+  if (options.get || compares) call.require_type(ValueType::string);
+  if (!call.require(check_string_size(value.size()))) return call.error;
+  const bool applies = compares ? string_in(call.entry) == call.words[condition.operand]
+                                : condition.name.empty() || call.entry.exists() == (condition.name == "xx");
+  Bytes reply = options.get ? call.bulk(string_in(call.entry)) : applies ? resp::ok : call.null();
+  if (applies) {
+    call.entry.assign(ValueType::string, Bytes(value));
+    call.entry.set_expiry(expiry);
+  }
+  return reply;
 }
 
-// --- Floats, read and written as by Redis ---
-
-std::optional<long double> to_float(const Bytes& text) {
-  if (text.empty() || text.size() >= float_bytes_max || std::isspace(static_cast<unsigned char>(text[0])) != 0)
-    return std::nullopt;
-  char* end = nullptr;
-  errno = 0;
-  const long double number = std::strtold(text.c_str(), &end);
-  const bool out_of_range = errno == ERANGE && (std::isinf(number) || number == 0);
-  if (end != text.data() + text.size() || out_of_range || std::isnan(number)) return std::nullopt;
-  return number;
+Result<Bytes> string_get(Call& call) {
+  return call.require_type(ValueType::string) ? call.bulk(string_in(call.entry)) : call.error;
 }
 
-Bytes float_text(long double number) {
-  constexpr int decimals = 17;
-  std::array<char, float_bytes_max> buffer{};
-  Bytes text(buffer.data(),
-             std::to_chars(buffer.begin(), buffer.end(), number, std::chars_format::fixed, decimals).ptr);
-  text.erase(text.find_last_not_of('0') + 1);
-  if (text.ends_with('.')) text.pop_back();
-  return text == "-0" ? "0" : text;
+Result<Bytes> mget(Call& call) {
+  Bytes reply = resp::array(call.size() - 1);
+  for (std::size_t at = 1; at < call.size(); ++at) call.append(reply, string_in(call.entry));
+  return reply;
 }
 
-Reply remove_if(bool condition, Entry& entry) {
-  if (condition) entry.remove();
-  return resp::integer(condition);
+Result<Bytes> string_length(Call& call) {
+  return call.require_type(ValueType::string) ? resp::integer(call.entry.value_bytes()) : call.error;
+}
+
+Result<Bytes> getrange(Call& call) {
+  const std::int64_t start = call.integer(2);
+  const std::int64_t end = call.integer(3);
+  if (!call.require_type(ValueType::string)) return call.error;
+  if (start < 0 && start > end) return resp::bulk("");
+  const Positions range = Positions::in_string(start, end, call.entry.value_bytes());
+  return call.bulk(call.entry.value().substr(range.first, range.size()));
+}
+
+Result<Bytes> string_set(Call& call) { return assign_string(call, call.words[2], parse_set_options(call)); }
+
+Result<Bytes> setex(Call& call) { return assign_string(call, call.words[3], {.lifetime = {Bytes(call.name()), 2}}); }
+
+Result<Bytes> getset(Call& call) { return assign_string(call, call.words[2], {.get = true}); }
+
+Result<Bytes> mset(Call& call) {
+  if (call.size() % 2 == 0) return resp::wrong_arity(call.name());
+  return assign_string(call, call.words.back(), {});
+}
+
+Result<Bytes> setnx(Call& call) {
+  if (call.size() % 2 == 0) return resp::wrong_arity(call.name());
+  const bool applied = assign_string(call, call.words.back(), {.condition = {"nx"}}) == resp::ok;
+  return call.failed() ? call.error : resp::integer(applied);
+}
+
+Result<Bytes> string_append(Call& call) {
+  call.require_type(ValueType::string);
+  if (!call.require(check_string_size(call.entry.value_bytes() + call.words[2].size()))) return call.error;
+  return resp::integer(call.entry.modify_string().append(call.words[2]).size());
+}
+
+Result<Bytes> setrange(Call& call) {
+  const std::int64_t offset = call.integer(2);
+  const BytesView patch = call.words[3];
+  call.require(offset >= 0, "offset is out of range");
+  if (!call.require_type(ValueType::string)) return call.error;
+  if (!patch.empty()) {
+    if (!call.require(check_string_size(offset + patch.size()))) return call.error;
+    call.entry.modify_string(offset + patch.size()).replace(offset, patch.size(), patch);
+  }
+  return resp::integer(call.entry.value_bytes());
+}
+
+Result<Bytes> incrby(Call& call) {
+  const std::int64_t amount = call.size() == 2 ? 1 : call.integer(2);
+  const bool subtracts = call.name().starts_with("decr");
+  call.require(!subtracts || amount != INT64_MIN, "decrement would overflow");
+  if (!call.require_type(ValueType::string)) return call.error;
+  const auto before = to_integer(string_in(call.entry).value_or("0"));
+  if (!before) return resp::not_an_integer();
+  const Bytes sum = call.integer_sum(*before, subtracts ? -amount : amount);
+  if (call.failed()) return call.error;
+  call.entry.assign(ValueType::string, sum);
+  return ":" + sum + "\r\n";
+}
+
+Result<Bytes> incrbyfloat(Call& call) {
+  call.require_type(ValueType::string);
+  const auto before = call.parse_float(string_in(call.entry).value_or("0"));
+  const auto addend = call.parse_float(call.words[2]);
+  if (!call.require(before && addend, "value is not a valid float")) return call.error;
+  const Bytes sum = call.float_sum(*before, *addend);
+  if (call.failed()) return call.error;
+  call.entry.assign(ValueType::string, sum);
+  return resp::bulk(sum);
+}
+
+Result<Bytes> delifeq(Call& call) {
+  if (!call.require_type(ValueType::string)) return call.error;
+  const bool equal = string_in(call.entry) == call.words[2];
+  if (equal) call.entry.remove();
+  return resp::integer(equal);
+}
+
+Result<Bytes> getdel(Call& call) {
+  auto reply = string_get(call);
+  if (!call.failed()) call.entry.remove();
+  return reply;
+}
+
+Result<Bytes> getex(Call& call) {
+  const Choice lifetime = parse_set_options(call).lifetime;
+  auto reply = string_get(call);
+  if (!call.entry.exists() || lifetime.name.empty()) return reply;
+  const Expiry expiry = expiry_of(call, lifetime);
+  if (call.failed()) return call.error;
+  if (expiry.kind != Expiry::Kind::never || call.entry.expires(Expiry::Kind::at)) call.entry.set_expiry(expiry);
+  return reply;
 }
 
 }  // namespace
 
-// --- Reads ---
-
-Result<Edit> get(std::string_view, Operands) { return Edit{value_of}; }
-
-Result<Edit> exists(std::string_view, Operands) {
-  return Edit{[](Entry& entry) { return resp::integer(entry.value().has_value()); }};
+std::span<const KeyCommand> string_commands() {
+  static constexpr auto rows = std::to_array<KeyCommand>({
+      {"get", 2, false, string_get},
+      {"mget", -2, false, mget, 1, -1, 1, KeyCommand::Spread::array},
+      {"strlen", 2, false, string_length},
+      {"getrange", 4, false, getrange},
+      {"substr", 4, false, getrange},
+      {"set", -3, true, string_set},
+      {"setex", 4, true, setex},
+      {"psetex", 4, true, setex},
+      {"getset", 3, true, getset},
+      {"mset", -3, true, mset, 1, -1, 2, KeyCommand::Spread::ok},
+      {"setnx", 3, true, setnx},
+      {"msetnx", -3, true, setnx, 1, -1, 2},
+      {"append", 3, true, string_append},
+      {"setrange", 4, true, setrange},
+      {"incr", 2, true, incrby},
+      {"decr", 2, true, incrby},
+      {"incrby", 3, true, incrby},
+      {"decrby", 3, true, incrby},
+      {"incrbyfloat", 3, true, incrbyfloat},
+      {"delifeq", 3, true, delifeq},
+      {"getdel", 2, true, getdel},
+      {"getex", -2, true, getex},
+  });
+  return rows;
 }
 
-Result<Edit> length(std::string_view, Operands) {
-  return Edit{[](Entry& entry) { return resp::integer(entry.value() ? entry.value()->size() : 0); }};
-}
-
-Result<Edit> type(std::string_view, Operands) {
-  return Edit{[](Entry& entry) { return entry.value() ? "+string\r\n" : "+none\r\n"; }};
-}
-
-Result<Edit> ttl(std::string_view name, Operands) {
-  return Edit{[name](Entry& entry) {
-    if (!entry.value()) return resp::integer(-2);
-    const auto ms = entry.expires(name.ends_with("ttl") ? Expiry::Kind::after : Expiry::Kind::at);
-    if (!ms) return resp::integer(-1);
-    return resp::integer(name.starts_with('p') ? *ms : (*ms + 500) / 1000);
-  }};
-}
-
-// --- Values ---
-
-Result<Edit> set(std::string_view name, Operands operands) {
-  const auto options = parse_set_options(name, operands.subspan(1));
-  return options ? assign(name, operands[0], *options) : std::unexpected(options.error());
-}
-
-Result<Edit> setnx(std::string_view name, Operands operands) {
-  return assign(name, operands[0], {.condition = {"nx"}}, resp::integer(1), resp::integer(0));
-}
-
-Result<Edit> setex(std::string_view name, Operands operands) {
-  return assign(name, operands[1], {.lifetime = {Bytes(name), operands[0]}});
-}
-
-Result<Edit> getset(std::string_view name, Operands operands) { return assign(name, operands[0], {.get = true}); }
-
-Result<Edit> append(std::string_view, Operands operands) {
-  return Edit{[suffix = BytesView(operands[0])](Entry& entry) {
-    const auto fits = check_value_size(suffix.size() + (entry.value() ? entry.value()->size() : 0));
-    return fits ? resp::integer(entry.modify().append(suffix).size()) : resp::error(fits.error());
-  }};
-}
-
-Result<Edit> increment(std::string_view name, Operands operands) {
-  const auto amount = operands.empty() ? 1 : to_integer(operands[0]);
-  if (!amount) return resp::not_an_integer();
-  const bool subtracts = name.starts_with("decr");
-  if (subtracts && amount == std::numeric_limits<std::int64_t>::min())
-    return fail(ErrorCode::invalid, "decrement would overflow");
-  const std::int64_t addend = subtracts ? -*amount : *amount;
-  const auto apply = [addend](Entry& entry) {
-    const auto before = entry.value() ? to_integer(*entry.value()) : 0;
-    if (!before) return resp::error(resp::not_an_integer().error());
-    std::int64_t sum = 0;
-    if (__builtin_add_overflow(*before, addend, &sum))
-      return resp::error("ERR", "increment or decrement would overflow");
-    entry.modify() = std::to_string(sum);
-    return resp::integer(sum);
-  };
-  return Edit{apply, {.kind = Atomic::add, .addend = addend}};
-}
-
-Result<Edit> increment_float(std::string_view, Operands operands) {
-  return Edit{[addend = to_float(operands[0])](Entry& entry) {
-    const auto before = entry.value() ? to_float(*entry.value()) : 0;
-    if (!before || !addend) return resp::error("ERR", "value is not a valid float");
-    if (!std::isfinite(*before + *addend)) return resp::error("ERR", "increment would produce NaN or Infinity");
-    return resp::bulk(entry.modify() = float_text(*before + *addend));
-  }};
-}
-
-// --- Deletion and expiry ---
-
-Result<Edit> del(std::string_view, Operands) {
-  const auto apply = [](Entry& entry) { return remove_if(entry.value().has_value(), entry); };
-  return Edit{apply, {.kind = Atomic::remove}, resp::integer(1)};
-}
-
-Result<Edit> delifeq(std::string_view, Operands operands) {
-  return Edit{[operands](Entry& entry) { return remove_if(entry.value() == operands[0], entry); }};
-}
-
-Result<Edit> getdel(std::string_view, Operands) {
-  return Edit{[](Entry& entry) {
-    Reply reply = value_of(entry);
-    entry.remove();
-    return reply;
-  }};
-}
-
-Result<Edit> getex(std::string_view name, Operands operands) {
-  if (operands.empty()) return get(name, operands);
-  const auto options = parse_set_options(name, operands);
-  if (!options) return std::unexpected(options.error());
-  return Edit{[expiry = expiry_of(name, options->lifetime)](Entry& entry) -> Reply {
-    Reply reply = value_of(entry);
-    if (!reply) return reply;
-    if (!expiry) return resp::error(expiry.error());
-    if (expiry->kind != Expiry::Kind::never || entry.expires(Expiry::Kind::at)) entry.set_expiry(*expiry);
-    return reply;
-  }};
-}
-
-Result<Edit> expire(std::string_view name, Operands operands) {
-  const auto condition = parse_expire_condition(operands.subspan(1));
-  if (!condition) return std::unexpected(condition.error());
-  const auto expiry = parse_time(name, name, operands[0]);
-  if (!expiry) return std::unexpected(expiry.error());
-  const auto apply = [when = *condition, wanted = *expiry](Entry& entry) {
-    const bool applies = entry.value() && when.holds(entry.expires(wanted.kind), wanted.ms);
-    if (applies) entry.set_expiry(wanted);
-    return resp::integer(applies);
-  };
-  if (operands.size() > 1 || expiry->kind != Expiry::Kind::after || expiry->ms <= 0) return Edit{apply};
-  return Edit{apply, {.kind = Atomic::touch, .ttl_ms = expiry->ms}, resp::integer(1)};
-}
-
-Result<Edit> persist(std::string_view, Operands) {
-  return Edit{[](Entry& entry) {
-    const bool expires = entry.expires(Expiry::Kind::at).has_value();
-    if (expires) entry.set_expiry({Expiry::Kind::never});
-    return resp::integer(expires);
-  }};
-}
-
-}  // namespace starling::redis::key_commands
+}  // namespace starling::redis

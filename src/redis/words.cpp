@@ -5,6 +5,8 @@
 namespace starling::redis {
 
 std::optional<std::int64_t> to_integer(BytesView text) {
+  constexpr std::size_t bytes_max = 20;
+  if (text.size() > bytes_max) return std::nullopt;
   if (text.starts_with("-0") || (text.starts_with('0') && text.size() > 1)) return std::nullopt;
   std::int64_t number = 0;
   const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), number);

@@ -25,15 +25,17 @@ class RespClient:
         return self.read()
 
     def read(self):
-        """Returns a list for an array, a dict for a map, and else the type's byte followed by the content."""
+        """Returns a list for an array, a tuple for a set, a dict for a map, else the type's byte and the content."""
         line = self.stream.readline()[:-2]
         if not line:
             raise ConnectionError("the server closed the connection")
         kind, size = line[:1], line[1:]
-        if kind not in b"$=*%" or size == b"-1":
+        if kind not in b"$=*%~" or size == b"-1":
             return line
         if kind == b"*":
             return [self.read() for _ in range(int(size))]
+        if kind == b"~":
+            return tuple(self.read() for _ in range(int(size)))
         if kind == b"%":
             return {self.read(): self.read() for _ in range(int(size))}
         return kind + b" " + self.stream.read(int(size) + 2)[:-2]

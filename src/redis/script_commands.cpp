@@ -1,0 +1,140 @@
+#include <array>
+
+#include <fmt/format.h>
+
+#include "redis/call.hpp"
+#include "redis/lua/script.hpp"
+
+/// EVAL, and the commands that a script calls.
+namespace starling::redis {
+
+namespace {
+
+/// Redis refuses these in scripts too.
+constexpr auto not_from_scripts =
+    std::to_array<std::string_view>({"auth", "client", "config", "discard", "eval", "eval_ro", "evalsha", "evalsha_ro",
+                                     "exec", "hello", "multi", "quit", "script", "unwatch", "watch"});
+
+constexpr std::size_t quoted_bytes_max = 64;
+
+Bytes wrong_arity_in_script() { return resp::error("ERR", "Wrong number of args calling Redis command from script"); }
+
+/// Serves `redis.call` for one script, and can undo its writes.
+class ScriptCalls {
+ public:
+  explicit ScriptCalls(Execution& execution) : execution_(execution) {}
+
+  Result<Bytes> operator()(Words words, resp::Version version, bool may_write) {
+    words.at(0) = lowercase(words.at(0));
+    const KeyCommand* command = find_key_command(words[0]);
+    const bool on_key = command != nullptr && !command->is_script();
+    auto reply = on_key ? run_on_key(*command, words, version, may_write) : run_without_key(words);
+    execution_.work.charge(reply && reply->starts_with('-') ? 200 : 20);
+    if (execution_.work.exhausted()) return fail(ErrorCode::invalid, "the script has no steps left");
+    if (reply && reply->size() > unit_reply_bytes_max)
+      return fail(ErrorCode::invalid,
+                  fmt::format("a reply to the script would exceed {} bytes: ask for less", unit_reply_bytes_max));
+    return reply;
+  }
+
+  bool called_unsupported() const { return called_unsupported_; }
+
+  void undo() {
+    if (before_) execution_.entry = *std::move(before_);
+  }
+
+ private:
+  Result<Bytes> run_on_key(const KeyCommand& command, const Words& words, resp::Version version, bool may_write) {
+    if (!command.fits_arity(words.size())) return wrong_arity_in_script();
+    if (command.writes && !may_write)
+      return resp::error("ERR", "Write commands are not allowed from read-only scripts.");
+    const auto keys = key_positions(command, words);
+    if (!keys) return resp::error(keys.error());
+    for (const std::size_t at : *keys) {
+      if (execution_.input.key == BytesView(words[at])) continue;
+      if (!execution_.output.undeclared_key) execution_.output.undeclared_key = words[at];
+      return fail(ErrorCode::unsupported,
+                  fmt::format("the script used the undeclared key '{}', and had no effect: Starling is atomic only per "
+                              "key, so a script may use just one, given in KEYS",
+                              words[at].substr(0, quoted_bytes_max)));
+    }
+    if (command.writes && !execution_.input.may_write) return write_denied();
+    if (command.writes && !before_) before_ = execution_.entry.snapshot();
+    views_.assign(words.begin(), words.end());
+    return run_command(command, {execution_, views_, version});
+  }
+
+  Bytes run_without_key(const Words& words) {
+    const Bytes& name = words[0];
+    if (name == "ping" && words.size() == 1) return "+PONG\r\n";
+    if ((name == "ping" || name == "echo") && words.size() == 2) return resp::bulk(words[1]);
+    if (name == "time" && words.size() == 1) {
+      execution_.output.needs_time = true;
+      const std::uint64_t ms = execution_.input.time.earliest.unix_ms;
+      return resp::array(2) + resp::bulk(std::to_string(ms / 1000)) + resp::bulk(std::to_string(ms % 1000 * 1000));
+    }
+    if (name == "ping") return resp::error(resp::wrong_arity(name).error());
+    if (name == "echo" || name == "time") return wrong_arity_in_script();
+    if (std::ranges::count(not_from_scripts, name) > 0)
+      return resp::error("ERR", "This Redis command is not allowed from script");
+    called_unsupported_ = true;
+    return resp::error(
+        "ERR", fmt::format("Unknown Redis command called from script: '{}' is not supported by Starling in scripts",
+                           name.substr(0, quoted_bytes_max)));
+  }
+
+  Execution& execution_;
+  std::optional<Entry> before_;
+  Items views_;
+  bool called_unsupported_{};
+};
+
+std::unexpected<Error> steps_exceeded(std::uint64_t allowance) {
+  if (allowance < ScriptBudget::steps_max)
+    return fail(ErrorCode::overloaded, "the node is busy with long scripts, and this one had no effect: try again");
+  return fail(ErrorCode::invalid,
+              fmt::format("the script exceeded the limit of {} steps (instructions and the work of its commands), and "
+                          "had no effect: do less in one script",
+                          ScriptBudget::steps_max));
+}
+
+Result<Bytes> eval(Call& call) {
+  const auto keys = counted_keys(call.words);
+  if (!keys) return std::unexpected(keys.error());
+  Execution& execution = call.execution;
+  const Words operands(call.words.begin() + 3, call.words.end());
+  const Script script{.source = call.words[1],
+                      .keys = Operands(operands).first(*keys),
+                      .arguments = Operands(operands).subspan(*keys),
+                      .version = call.version,
+                      .seed = execution.random.next(),
+                      .may_write = call.name() == "eval"};
+
+  // While the script runs, the workspace counts its steps. If the unit has fewer left, it is the unit that fails.
+  const std::uint64_t allowance = execution.budget.allowance();
+  const std::int64_t granted = std::min<std::int64_t>(allowance, call.work.steps_left);
+  const std::int64_t unit_steps = std::exchange(call.work.steps_left, granted);
+  ScriptCalls calls(execution);
+  Result<Bytes> reply = run_script(script, std::ref(calls), call.work.steps_left);
+  if (call.work.exhausted()) reply = steps_exceeded(allowance);
+  // Work that is charged ahead and then refused can overdraw by any amount.
+  const auto used = std::min<std::int64_t>(granted - call.work.steps_left, granted + ScriptBudget::steps_max / 2);
+  execution.budget.spend(std::max<std::int64_t>(used, 0));
+  call.work.steps_left = unit_steps - used;
+
+  // A script that Redis would have finished must not be left half done.
+  if (!reply || (calls.called_unsupported() && reply->starts_with('-'))) calls.undo();
+  return reply;
+}
+
+}  // namespace
+
+std::span<const KeyCommand> script_commands() {
+  static constexpr auto rows = std::to_array<KeyCommand>({
+      {"eval", -3, true, eval, 0, 0, 0},
+      {"eval_ro", -3, false, eval, 0, 0, 0},
+  });
+  return rows;
+}
+
+}  // namespace starling::redis
