@@ -72,6 +72,10 @@ if programs
   nlohmann_json = dependency('nlohmann_json', include_type: 'system')
   roaring = dependency('roaring', fallback: ['croaring', 'roaring_dep'], include_type: 'system')
   liburing = dependency('liburing', include_type: 'system')
+  # Lua compiled as C++, so that its errors run destructors. Lua, BitOp and liblzf have no wraps.
+  lua = dependency('lua5.1-c++', include_type: 'system')
+  lua_bitop = cpp.find_library('lua5.1-bitop')  # its .pc file would add the C build of Lua
+  lzf = dependency('liblzf', include_type: 'system')
   sodium = dependency('libsodium', include_type: 'system')
   spdlog = dependency('spdlog', include_type: 'system')
   sqlite = dependency('sqlite3', include_type: 'system')
