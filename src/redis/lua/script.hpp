@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "base/error.hpp"
+#include "base/time.hpp"
 #include "redis/resp.hpp"
 #include "redis/words.hpp"
 
@@ -33,5 +34,12 @@ Result<Bytes> run_script(const Script& script, const CommandRunner& runner, std:
 Result<> check_script(BytesView source);
 /// Returns the SHA-1 in lower-case hex.
 Bytes script_name(BytesView source);
+
+/// Returns the calling thread's processor time, which may lag by a few milliseconds. Called every microsecond or so.
+using ScriptClock = Duration (*)();
+/// Makes processor time count as steps too. Lua does not report the work within an instruction, such as comparing long
+/// strings or following hash collisions, so only a clock bounds it. A server sets one before it starts threads; the
+/// simulator does not. The clock can fail a script, but never changes a reply.
+void set_script_clock(ScriptClock clock);
 
 }  // namespace starling::redis
