@@ -23,6 +23,7 @@ fuzzers = {
   'redis': [gateway_redis],
   'redis_program': [redis],
   'ring': [ring],
+  'script': [redis_lua],
   'session': [gateway],
   'text': [gateway],
 }
