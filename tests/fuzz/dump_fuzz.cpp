@@ -1,0 +1,20 @@
+#include "fuzz.hpp"
+#include "redis/collection.hpp"
+#include "redis/dump.hpp"
+#include "wire/atomic_operation.hpp"
+
+/// The payloads of RESTORE. An input is also tried with a valid checksum in place of its last bytes.
+namespace starling::fuzz {
+
+void try_input(BytesView input) {
+  constexpr std::size_t footer_bytes = 10;
+  (void)redis::decode_dump(input);
+  const auto value = redis::decode_dump(redis::finish_dump(Bytes(input.substr(0, input.size() - footer_bytes))));
+  if (!value) return;
+  ensure(value->bytes.size() <= wire::atomic_value_bytes_max, "a restored value exceeds the limit");
+  ensure(redis::is_canonical(value->type, value->bytes), "a restored value is not canonical");
+  const auto again = redis::decode_dump(redis::encode_dump(value->type, value->bytes));
+  ensure(again && again->type == value->type && again->bytes == value->bytes, "DUMP and RESTORE change a value");
+}
+
+}  // namespace starling::fuzz
