@@ -35,11 +35,15 @@ struct AtomicOptions {
   std::optional<std::string> if_value{};  ///< remove: only with this value, which also leaves the key's queue
 };
 
+/// Redis clients can store collections in atomic keys. This library writes only strings.
+enum class AtomicType : std::uint8_t { string, hash, set, zset, list };
+
 /// The state of an atomic key.
 struct AtomicValue {
   std::string value{};
   std::uint64_t version{};          ///< 0 if the key is absent; otherwise it only grows, also across delete and expiry
   std::chrono::milliseconds ttl{};  ///< the time left; zero: never expires
+  AtomicType type{};                ///< of a collection, `value` is the stored form (docs/protocol.md)
 
   bool found() const { return version != 0; }
 };

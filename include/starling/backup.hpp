@@ -47,9 +47,9 @@ class Backup {
   /// Writes a value in its stored form, replacing the values that WriteOptions::context covers.
   void put(std::string_view key, std::string_view value, const WriteOptions& options, Callback<Written> then);
 
-  /// Writes an atomic key with the item's value and deadline, and at least its version. The item's receipts are added
-  /// to the key's; nodes before release 0.5.0 refuse them. Of the options, `if_version`, `keep_ttl` and `timeout`
-  /// apply.
+  /// Writes an atomic key with the item's value, type and deadline, and at least its version. The item's receipts are
+  /// added to the key's. Nodes before release 0.5.0 refuse receipts and collections. Of the options, `if_version`,
+  /// `keep_ttl` and `timeout` apply.
   void put_atomic(const AtomicItem& item, const AtomicOptions& options, Callback<AtomicWritten> then);
 
   // Nodes before release 0.5.0 answer the next six with `unsupported`.

@@ -39,16 +39,21 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
                        });
   }
 
+  bool has_saved_deadline(const api::AtomicWritten& current) const {
+    // Older nodes tell only the time left.
+    if (current.expires_ms == 0) return environment.same_deadline(current.ttl, saved.expires_ms);
+    const auto [earlier, later] = std::minmax(current.expires_ms, saved.expires_ms);
+    return later - earlier <= rule.deadline_tolerance_ms;
+  }
+
   /// Decides by the key's state, and again if that has changed before the write.
   void apply(const api::AtomicWritten& current) {
     // An expired value is written too, and never shown: it carries the version of a lease into the cluster.
     if (!current.found()) return put(saved, {.if_version = 0}, Fate::created);
     if (expired && rule.mode == RestoreMode::exact) return put(saved, {}, Fate::removed);
     const bool older = current.version < saved.version;
-    const bool same = current.value == saved.value;
-    // Older nodes tell only the time left.
-    const bool equal = same && (current.expires_ms != 0 ? current.expires_ms == saved.expires_ms
-                                                        : environment.same_deadline(current.ttl, saved.expires_ms));
+    const bool same = current.value == saved.value && current.type == saved.type;
+    const bool equal = same && has_saved_deadline(current);
     if (!expired && (rule.overwrites() || (rule.mode == RestoreMode::join && older))) {
       if (equal && !older) return finish(Fate::unchanged);
       // A compare-and-set could lose against a busy counter for ever.
@@ -57,7 +62,7 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
     }
     const Fate fate = equal ? Fate::unchanged : Fate::kept;
     if (!older) return finish(fate);
-    api::AtomicItem raised{{current.value, saved.version + 1}, saved.key, saved.bucket};
+    api::AtomicItem raised{{current.value, saved.version + 1, {}, current.type}, saved.key, saved.bucket};
     if (same) raised.receipts = saved.receipts;
     put(raised, {.if_version = current.version, .keep_ttl = true}, fate);
   }
@@ -75,7 +80,9 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
         });
   }
 
-  void fail(const api::Error& error) {
+  void fail(api::Error error) {
+    if (error.message.contains("no option 'type'"))
+      error.message = "the node cannot store Redis collections: upgrade all nodes, then 'kvcli cluster upgrade finish'";
     if (saved.receipts.empty() || !receipts_refused || !refuses_receipts(error)) return done(error);
     receipts_refused();
     saved.receipts.clear();

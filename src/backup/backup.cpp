@@ -155,7 +155,7 @@ struct AtomicBackup {
   const Environment& environment;
   std::optional<Bytes> cursor{};
   std::uint64_t keys{};
-  bool has_receipts{};
+  bool needs_receipts_format{};
   bool receipts_refused{};
 
   bool done() const { return cursor && cursor->empty(); }
@@ -185,7 +185,7 @@ struct AtomicBackup {
     PartitionBackup::Block block;
     for (const api::AtomicItem& item : page->items) {
       block.push_back(atomic_record(item));
-      has_receipts |= !item.receipts.empty();
+      needs_receipts_format |= !item.receipts.empty() || item.type != api::AtomicType::string;
     }
     keys += block.size();
     cursor = page->cursor;
@@ -251,7 +251,7 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
   if (auto saved = save_file(source, environment.observer, options, metadata, atomic_file); !saved) return saved;
   std::error_code ignored;
   if (source.keys == 0) std::filesystem::remove(partition_path(options.directory, atomic_file), ignored);
-  if (source.has_receipts) metadata.format = std::max(metadata.format, receipts_format);
+  if (source.needs_receipts_format) metadata.format = std::max(metadata.format, receipts_format);
   if (source.receipts_refused && source.keys > 0)
     environment.observer.note(
         "receipts of atomic keys are NOT in this backup, so a write that is retried after a restore "

@@ -9,6 +9,7 @@
 #include "backup/export_file.hpp"
 #include "backup/export_lines.hpp"
 #include "backup/saved_atomic.hpp"
+#include "client/atomic_type.hpp"
 #include "client/cluster_view.hpp"
 
 namespace starling::backup {
@@ -200,7 +201,8 @@ class Export {
                                      .key = item.key,
                                      .values = {std::move(item.value)},
                                      .expires_ms = {item.expires_ms},
-                                     .atomic_version = item.version}));
+                                     .atomic_version = item.version,
+                                     .type = client::stored_type(item.type)}));
     written_.keys += page.items.size();
     return flush();
   }

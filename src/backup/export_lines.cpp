@@ -9,6 +9,7 @@
 
 #include "base/base64.hpp"
 #include "base/utf8.hpp"
+#include "redis/value_json.hpp"
 
 namespace starling::backup {
 namespace {
@@ -144,10 +145,22 @@ Read<ExportLine> with_deadlines_and_version(ExportedKey key, const Json& json) {
   return key;
 }
 
+/// Returns the stored form of a key's one collection, and sets its type.
+Read<std::vector<std::string>> collection_of(const Json& json, ValueType& type) {
+  const Json &name = json["redis_type"], &values = json["values"];
+  type = value_type_named(name.is_string() ? name.get<std::string>() : "").value_or(ValueType::string);
+  if (type == ValueType::string) return wrong("has a 'redis_type' other than hash, set, zset or list");
+  if (!json.contains("atomic_version") || !values.is_array() || values.size() != 1)
+    return wrong("is a Redis collection, which needs an 'atomic_version' and one value");
+  auto stored = redis::collection_of_json(type, values.front());
+  if (!stored) return wrong(fmt::format("has an invalid {}: {}", name_of(type), stored.error().message));
+  return std::vector{*std::move(stored)};
+}
+
 Read<ExportLine> read_key(const Json& json) {
   if (!json.contains("key")) return wrong("has no 'key'");
-  if (Read<void> known =
-          only(json, {"bucket", "key", "values", "large", "content_types", "expires_ms", "atomic_version"});
+  if (Read<void> known = only(
+          json, {"bucket", "key", "values", "large", "content_types", "expires_ms", "atomic_version", "redis_type"});
       !known)
     return std::unexpected(known.error());
   if (!json.contains("values")) return wrong("has no 'values'");
@@ -159,7 +172,7 @@ Read<ExportLine> read_key(const Json& json) {
   }
   auto key = bytes_of(json["key"], "key");
   if (!key) return std::unexpected(std::move(key).error());
-  auto values = array_of(json["values"], "values");
+  auto values = json.contains("redis_type") ? collection_of(json, exported.type) : array_of(json["values"], "values");
   if (!values) return std::unexpected(std::move(values).error());
   if (json.contains("large")) {
     auto sizes = sizes_of(json["large"]);
@@ -207,7 +220,11 @@ std::string line_of(const ExportedKey& key) {
   line += R"("key":)";
   append_bytes(line, key.key);
   line += R"(,"values":)";
-  append_array(line, key.values);
+  if (key.type == ValueType::string)
+    append_array(line, key.values);
+  else
+    line += fmt::format(R"([{}],"redis_type":"{}")", redis::json_of_value(key.type, key.values.front()).dump(),
+                        name_of(key.type));
   if (!key.large.empty()) line += R"(,"large":)" + Json(key.large).dump();
   if (std::ranges::any_of(key.content_types, [](const std::string& type) { return !type.empty(); })) {
     line += R"(,"content_types":)";
@@ -250,6 +267,8 @@ std::expected<ExportLine, std::string> read_export_line(std::string_view text) {
     json = Json::parse(text);
   } catch (const Json::parse_error& error) {
     return wrong(describe(error, text));
+  } catch (const Json::out_of_range&) {
+    return wrong("has a number that is too large");
   }
   if (json.contains(header_field)) return read_header(json);
   if (json.contains(checkpoint_field)) return read_checkpoint(json[checkpoint_field]);

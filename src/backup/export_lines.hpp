@@ -9,6 +9,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/value_type.hpp"
+
 /// The lines of an export, each a JSON object. docs/backup.md describes them.
 namespace starling::backup {
 
@@ -27,6 +29,7 @@ struct ExportedKey {
   std::vector<std::string> content_types{};  ///< of `values`, then of `large`; may be empty if none has one
   std::vector<std::uint64_t> expires_ms{};   ///< likewise, their deadlines; 0: never
   std::uint64_t atomic_version{};            ///< not 0: an atomic key, with one value
+  ValueType type{};                          ///< of that value, which is in its stored form
 
   std::string_view content_type(std::size_t index) const {
     return index < content_types.size() ? content_types[index] : std::string_view();

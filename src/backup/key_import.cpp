@@ -5,6 +5,7 @@
 
 #include "backup/atomic_restore.hpp"
 #include "backup/core/steps.hpp"
+#include "client/atomic_type.hpp"
 
 namespace starling::backup {
 namespace {
@@ -44,6 +45,7 @@ api::WriteOptions options_for(const Environment& environment, const ExportedKey&
 void import_atomic(const Environment& environment, Existing existing, ExportedKey item,
                    const std::function<void(api::Result<Imported>)>& done) {
   api::AtomicItem saved{{std::move(item.values.front()), item.atomic_version}, item.key, item.bucket, item.deadline(0)};
+  saved.type = client::public_type(item.type);
   const RestoreMode mode = existing == Existing::replace ? RestoreMode::replace : RestoreMode::missing;
   restore_atomic(environment, {mode}, std::move(saved), [done](const api::Result<Fate>& fate) {
     if (!fate) return done(fate.error());

@@ -18,7 +18,7 @@ inline constexpr int backup_format = 2;
 /// Marks a backup with deadlines, atomic keys or bucket defaults, so that older programs refuse it. Its files keep
 /// format 2.
 inline constexpr int extended_format = 3;
-/// Likewise marks a backup in which atomic keys have receipts.
+/// Likewise marks a backup in which atomic keys have receipts or hold Redis collections.
 inline constexpr int receipts_format = 4;
 /// Likewise marks an incremental backup.
 inline constexpr int incremental_format = 5;

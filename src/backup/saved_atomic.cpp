@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "client/atomic_type.hpp"
+#include "redis/collection.hpp"
 #include "ring/backup_formats.hpp"
 #include "ring/key.hpp"
 
@@ -21,7 +23,8 @@ bool refuses_receipts(const api::Error& error) {
 
 Record atomic_record(const api::AtomicItem& item) {
   return {ring::join_names(item.bucket, item.key),
-          {ring::encode_saved_register({item.version, item.expires_ms, item.value, item.receipts})},
+          {ring::encode_saved_register(
+              {item.version, item.expires_ms, item.value, item.receipts, client::stored_type(item.type)})},
           1};
 }
 
@@ -29,8 +32,8 @@ std::optional<api::AtomicItem> atomic_in(const Record& record) {
   const auto key = ring::Key::from_bytes(record.key);
   if (!key || record.states.size() != 1) return std::nullopt;
   const auto saved = ring::decode_saved_register(record.states.front());
-  if (!saved) return std::nullopt;
-  return api::AtomicItem{{Bytes(saved->value), saved->version},
+  if (!saved || !redis::is_canonical(saved->type, saved->value)) return std::nullopt;
+  return api::AtomicItem{{Bytes(saved->value), saved->version, {}, client::public_type(saved->type)},
                          Bytes(key->key()),
                          Bytes(key->bucket()),
                          saved->expires,

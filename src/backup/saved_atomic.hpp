@@ -5,8 +5,8 @@
 #include "backup/core/records.hpp"
 #include "backup/environment.hpp"
 
-/// Atomic keys are saved as value, version, deadline and receipts. Their rows hold ballots, which mean nothing to
-/// another cluster.
+/// Atomic keys are saved as value, type, version, deadline and receipts. Their rows hold ballots, which mean nothing
+/// to another cluster.
 namespace starling::backup {
 
 /// Lists a page of atomic keys. The listing is empty where the cluster does not support them yet.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "client/atomic_type.hpp"
 #include "client/fields.hpp"
 #include "starling/backup.hpp"
 
@@ -97,8 +98,15 @@ void name_fields(auto& field, Page& page) {
   if constexpr (requires { page.sums; }) field("sums", page.sums);
 }
 
+inline void read_whole(Field& whole, api::AtomicType& type) {
+  const auto named = value_type_named(whole.value.bytes());
+  if (!named) return whole.value.fail();
+  type = public_type(*named);
+}
+
 void name_fields(auto& field, api::AtomicValue& state) {
   field.unless_nil("value", state.value);
+  field("type", state.type);
   field("version", state.version);
   field("ttl_ms", state.ttl);
 }

@@ -1,5 +1,6 @@
 #include "starling/backup.hpp"
 
+#include "client/atomic_type.hpp"
 #include "client/implementation.hpp"
 
 namespace starling::api {
@@ -68,6 +69,8 @@ void Backup::put_atomic(const AtomicItem& item, const AtomicOptions& options, Ca
   call->request.add(protocol::version_min, item.version);
   call->request.add(protocol::expires_ms, item.expires_ms);
   call->request.add(protocol::receipts, item.receipts);
+  if (item.type != AtomicType::string)
+    call->request.add(protocol::atomic_type, starling::name_of(client::stored_type(item.type)));
   client_.impl_->submit(std::move(call), std::move(then));
 }
 

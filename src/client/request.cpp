@@ -87,6 +87,7 @@ Request hello_request(std::string_view client_name, std::string_view token) {
   hello.add(protocol::errors, std::string_view("map"));
   hello.add(protocol::client_name, client_name);
   hello.add(protocol::token, token);
+  hello.add(protocol::knows_types, true);
   return hello;
 }
 

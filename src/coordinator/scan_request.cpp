@@ -155,7 +155,8 @@ Progress ScanRequest::on_message(NodeId from, wire::AtomicOutcome read, Step& st
   }
   at_.after = joined_.rows[next_row_++].key;
   if (const wire::AtomicResult& state = read.result; state.found() && copies_) {
-    const Bytes saved = ring::encode_saved_register({state.version, state.expires, state.value, state.receipts});
+    const Bytes saved =
+        ring::encode_saved_register({state.version, state.expires, state.value, state.receipts, state.type});
     add_copy({at_.after.bytes, {saved}, 1}, ring::unknown_sum);
   } else if (state.found()) {
     show_atomic(at_.after, std::move(read.result));
@@ -243,7 +244,8 @@ Result<> ScanRequest::show_register(const storage::ScannedRow& row, Step& step) 
                         .value = *std::move(state->value),
                         .ttl_ms = time.time_left(state->expires),
                         .expires = state->expires,
-                        .receipts = receipts_ ? encode(state->receipts) : Bytes()});
+                        .receipts = receipts_ ? encode(state->receipts) : Bytes(),
+                        .type = state->type});
   return {};
 }
 
@@ -252,6 +254,7 @@ void ScanRequest::show_atomic(const ring::Key& key, wire::AtomicResult state) {
   item.key = all_buckets_ ? key.bytes.substr(prefix_.size()) : Bytes(key.key());
   if (!names_only_) item.values.push_back(std::move(state.value));
   item.version = state.version;
+  item.type = state.type;
   if (state.expires != 0) {
     item.ttls_ms = {state.ttl_ms};
     item.deadlines = {state.expires};
@@ -273,7 +276,7 @@ Result<> ScanRequest::copy(storage::ScannedRow row) {
   port::BackupReply::Item item{std::move(row.key.bytes), {}, state->value ? 1U : 0U};
   if (state->value)
     item.states.push_back(ring::encode_saved_register(
-        {state->version, state->expires, *state->value, receipts_ ? encode(state->receipts) : Bytes()}));
+        {state->version, state->expires, *state->value, receipts_ ? encode(state->receipts) : Bytes(), state->type}));
   add_copy(std::move(item), sum);
   return {};
 }

@@ -108,6 +108,7 @@ std::optional<Error> refusal_of(const Call& call, const Outcome& reply) {
   if (const auto* conflict = std::get_if<Conflict>(&reply)) return conflict->error;
   if (const auto check = handler_of(*call.method).check)
     if (const auto checked = check(reply); !checked) return checked.error();
+  if (const auto known = check_types_known(call, reply); !known) return known.error();
   return too_large(call, reply);
 }
 
@@ -264,9 +265,11 @@ class ResultPacker {
 
   void pack_scanned_atomic(const port::ScanReply::Item& item) {
     const Expiry expiry(item, 0);
-    Fields fields =
-        pack_scanned_key(item.key, (call_.options.keys_only ? 1 : 2) + expiry.field_count() + !item.receipts.empty());
+    const bool collection = item.type != ValueType::string;
+    Fields fields = pack_scanned_key(
+        item.key, (call_.options.keys_only ? 1 : 2) + collection + expiry.field_count() + !item.receipts.empty());
     if (!call_.options.keys_only) fields.bytes("value", item.values.front());
+    if (collection) fields.text("type", name_of(item.type));
     fields.natural("version", item.version);
     expiry.pack(fields);
     if (!item.receipts.empty()) fields.bytes("receipts", item.receipts);

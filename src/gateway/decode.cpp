@@ -22,7 +22,8 @@ Options decode_options(const Arguments& arguments) {
           .retry_age_ms = arguments.optional<std::uint64_t>(protocol::retry_age_ms),
           .reports_other_kind = true,
           .other_kind = arguments.flag(protocol::other_kind),
-          .for_write = for_write ? std::optional(arguments.level(protocol::for_write)) : std::nullopt};
+          .for_write = for_write ? std::optional(arguments.level(protocol::for_write)) : std::nullopt,
+          .knows_types = arguments.flag(protocol::knows_types)};
 }
 
 }  // namespace

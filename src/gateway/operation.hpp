@@ -38,6 +38,7 @@ struct Options {
   bool other_kind{};                            ///< a read that finds nothing looks up the other kind of key
   std::optional<QuorumLevel> for_write{};       ///< as in port::GetRequest
   std::uint64_t delay_ms{};                     ///< as in port::PutRequest
+  bool knows_types{};                           ///< the client does not take a Redis collection for a string
 };
 
 /// What clients can ask for, independent of any protocol. Each comment names the result.

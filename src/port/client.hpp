@@ -133,6 +133,7 @@ struct ScanReply {
     /// Parallel to `ttls_ms`: the deadlines themselves, for exports and backups.
     std::vector<std::uint64_t> deadlines{};
     Bytes receipts{};  ///< as in wire::AtomicResult
+    ValueType type{};  ///< of an atomic key, also in a scan of names
   };
   std::vector<Item> items;
   Bytes cursor;  ///< empty: that was the last page

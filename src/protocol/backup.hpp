@@ -24,6 +24,8 @@ inline constexpr Option version_min{.name = "version_min", .type = Type::number,
     .help = "The new version is at least this"};
 inline constexpr Option receipts{.name = "receipts", .type = Type::opaque, .since = "0.5.0",
     .help = "Receipts as atomic.scan_all returned them, to be added to the key's", .max = atomic_value_bytes_max};
+inline constexpr Option atomic_type{.name = "type", .type = Type::bytes, .since = "0.5.0",
+    .help = "The type of the value: string, hash, set, zset or list"};
 inline constexpr Option token_ranges{.name = "ranges", .type = Type::opaque, .since = "0.5.0",
     .help = "Ascending pairs of a first and a last token, each of 8 bytes, little-endian; without it, all tokens"};
 inline constexpr Option backup_age_ms{.name = "age_ms", .type = Type::number, .since = "0.5.0",
@@ -55,11 +57,12 @@ inline constexpr Method backup_methods[]{
    .options = {&context, &expires_ms, &w, &timeout_ms, &request_id}, .result = "{siblings, context?}"},
   {.name = "backup.atomic_put", .since = "0.4.0", .permission = Permission::backup, .effect = Effect::by_request_id,
    .target = Target::proposer, .help = "Restore an atomic key", .parameters = {&key, &atomic_value},
-   .options = {{&if_version, &version_min, &ttl_ms, &keep_ttl, &expires_ms, &receipts}, atomic_write_options},
-   .result = "{applied, version, found?, value?, ttl_ms?, expires_ms?}", .strict = true},
+   .options = {{&if_version, &version_min, &ttl_ms, &keep_ttl, &expires_ms, &receipts, &atomic_type},
+               atomic_write_options},
+   .result = "{applied, version, found?, value?, type?, ttl_ms?, expires_ms?}", .strict = true},
   {.name = "backup.atomic_get", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::reads,
    .target = Target::proposer, .help = "Read an atomic key with its deadline", .parameters = {&key},
-   .options = {&bucket, &timeout_ms}, .result = "{found, value, version, ttl_ms?, expires_ms?}", .strict = true},
+   .options = {&bucket, &timeout_ms}, .result = "{found, value, type?, version, ttl_ms?, expires_ms?}", .strict = true},
   {.name = "backup.delete", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::by_request_id,
    .target = Target::replica, .help = "Delete a key that a backup lacks", .parameters = {&stored_key},
    .options = {&context, &w, &timeout_ms, &request_id}, .result = "{siblings, context?}"},

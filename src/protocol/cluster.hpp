@@ -15,6 +15,8 @@ inline constexpr Option errors{.name = "errors", .type = Type::choice, .since = 
     .help = "This connection's error format", .choices = {"string", "map"}};
 inline constexpr Option client_name{.name = "client", .type = Type::any, .since = "0.1.0",
     .help = "The client's name; nodes neither log nor store it"};
+inline constexpr Option knows_types{.name = "types", .type = Type::flag, .since = "0.5.0",
+    .help = "The client tells Redis collections from strings by the type in a result"};
 inline constexpr Option token{.name = "token", .type = Type::bytes, .since = "0.4.0",
     .help = "The token of a login file"};
 inline constexpr Option peers{.name = "peers", .type = Type::list, .since = "0.1.0",
@@ -54,7 +56,7 @@ inline constexpr Method cluster_methods[]{
   {.name = "ping", .since = "0.1.0", .permission = Permission::login, .effect = Effect::reads, .target = Target::node,
    .help = "Check that the node answers", .result = "\"pong\""},
   {.name = "hello", .since = "0.1.0", .permission = Permission::login, .effect = Effect::reads, .target = Target::node,
-   .help = "Log in, and learn the node's features", .options = {&errors, &client_name, &token},
+   .help = "Log in, and learn the node's features", .options = {&errors, &client_name, &token, &knows_types},
    .result = "{server, version, protocol, cluster_id, node, features, user?}"},
   {.name = "cluster.members", .since = "0.1.0", .permission = Permission::monitor, .effect = Effect::reads,
    .target = Target::cluster, .help = "List the nodes that gossip knows", .result = "[member ...]",

@@ -66,11 +66,13 @@ std::optional<PartitionSummary> decode_summary(BytesView bytes) {
 }
 
 Bytes encode_saved_register(const SavedRegister& saved) {
-  ByteWriter out(4 * varint_bytes_max + saved.value.size() + saved.receipts.size());
+  ByteWriter out(5 * varint_bytes_max + saved.value.size() + saved.receipts.size());
   out.varint(saved.version);
   out.varint(saved.expires);
   out.sized_bytes(saved.value);
-  if (!saved.receipts.empty()) out.sized_bytes(saved.receipts);
+  const bool collection = saved.type != ValueType::string;
+  if (collection || !saved.receipts.empty()) out.sized_bytes(saved.receipts);
+  if (collection) out.byte(static_cast<std::uint8_t>(saved.type));
   return std::move(out).take();
 }
 
@@ -78,6 +80,8 @@ std::optional<SavedRegister> decode_saved_register(BytesView bytes) {
   ByteReader in(bytes);
   SavedRegister saved{in.varint(), in.varint(), in.sized_bytes()};
   if (!in.finished()) saved.receipts = in.sized_bytes();
+  if (!in.finished()) saved.type = static_cast<ValueType>(in.byte());
+  in.require(static_cast<std::size_t>(saved.type) < value_type_names.size());
   if (!in.finished()) return std::nullopt;
   return saved;
 }

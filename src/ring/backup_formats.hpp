@@ -7,6 +7,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/ids.hpp"
+#include "base/value_type.hpp"
 
 /// The encodings that nodes and backups share. A row's *sum* is what it adds to its Merkle leaf: a hash of its live
 /// dots, and 0 if it has none.
@@ -58,6 +59,7 @@ struct SavedRegister {
   std::uint64_t expires{};
   BytesView value;
   BytesView receipts{};
+  ValueType type{};
 };
 
 Bytes encode_saved_register(const SavedRegister& saved);

@@ -1,4 +1,4 @@
-"""Today's Python locks and backups work with nodes that have no watch, no lock queue and no receipts in their rows."""
+"""Today's Python locks and backups work with nodes that have no watch, lock queue, receipts or Redis collections."""
 
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -52,6 +52,20 @@ class OlderNodes(two_releases.TwoReleases):
         self.assertIn("receipts of atomic keys were NOT", self.run_kvcli(TODAY, old, "restore", self.root / "b").stderr)
         for node, key in (old, "new"), (new, "old"):
             self.assertEqual(self.kvcli(TODAY, node, "atomic", "get", key), "v\n")
+
+    def test_older_programs_refuse_redis_collections(self) -> None:
+        old, new = self.lone_node("old", release=RELEASED), self.lone_node("new")
+        new.call("backup.atomic_put", "cart", b"\x01a", {"type": "set"})
+        backup, export = self.root / "backup", self.root / "export"
+        for words in ("backup", backup), ("export",), ("export", "-b", ""), ("atomic", "get", "cart"):
+            self.assertRegex(self.run_kvcli(RELEASED, new, *words, code=1).stderr, "Redis set.*newer kvcli")
+        self.kvcli(TODAY, new, "backup", backup)
+        self.kvcli(TODAY, new, "export", export)
+        self.assertIn("newer kvcli", self.run_kvcli(RELEASED, old, "restore", backup, code=2).stderr)
+        self.assertIn("redis_type", self.run_kvcli(RELEASED, old, "import", export, code=1).stderr)
+        for words in ("restore", backup), ("import", export):
+            self.assertIn("cannot store Redis collections", self.run_kvcli(TODAY, old, *words, code=1).stderr)
+        self.kvcli(RELEASED, old, "atomic", "get", "cart", code=3)
 
 
 if __name__ == "__main__":

@@ -159,8 +159,12 @@ class OpenApi(secured.SecuredTest):
         self.tries(node, 200, "GET", "/v1/atomic/count", **key)
         self.tries(node, 200, "GET", "/v1/atomic/count", Accept="application/json", **key)
         etag = self.tries(node, 200, "PUT", "/v1/atomic/bytes", b"\xff", **key)[0].headers["ETag"]
+        node.call("backup.atomic_put", "tags", b"\x01a", {"type": "set", "ttl_ms": 3_600_000})
+        self.tries(node, 200, "GET", "/v1/atomic/tags", Accept="application/json", **key)
         for verb in ("GET", "HEAD"):
             self.tries(node, 200, verb, "/v1/atomic/bytes", **key)
+            self.tries(node, 406, verb, "/v1/atomic/tags", **key)
+            self.tries(node, 406, verb, "/v1/watch/tags?version=0", **watch)
             self.tries(node, 304, verb, "/v1/atomic/bytes", If_None_Match=etag, **key)
             self.tries(node, 404, verb, "/v1/atomic/typed?other_kind", **key)
             self.tries(node, 404, verb, "/v1/kv/count?other_kind", route="/v1/kv/{key}")

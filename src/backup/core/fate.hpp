@@ -18,6 +18,7 @@ struct RestoreRule {
   RestoreMode mode{};
   bool dry_run{};                               ///< finds each key's fate, and writes nothing
   std::optional<std::uint64_t> deadline_min{};  ///< earlier deadlines become this one; 0: never. Not for a join
+  std::uint64_t deadline_tolerance_ms{};        ///< an atomic key's deadline that differs by no more counts as equal
 
   bool overwrites() const { return mode == RestoreMode::replace || mode == RestoreMode::exact; }
   /// Returns the deadline with which a saved value is written.

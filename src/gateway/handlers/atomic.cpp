@@ -1,5 +1,7 @@
 #include "gateway/handlers/atomic.hpp"
 
+#include <fmt/format.h>
+
 #include <charconv>
 
 #include "base/request_name.hpp"
@@ -23,6 +25,21 @@ void read_session(BytesView id, wire::AtomicOperation& operation) {
   operation.sequence = sequence;
 }
 
+ValueType read_value_type(Arguments& arguments) {
+  if (!arguments.has(protocol::atomic_type)) return ValueType::string;
+  const auto type = value_type_named(arguments.bytes(protocol::atomic_type));
+  if (!type) arguments.fail(ErrorCode::invalid, "type must be string, hash, set, zset or list");
+  return type.value_or(ValueType::string);
+}
+
+/// The code is not `unsupported`, from which a backup of 0.4.0 concludes that there are no atomic keys.
+std::unexpected<Error> refuse_collection(std::string_view key, ValueType type) {
+  return fail(ErrorCode::invalid,
+              fmt::format("{} holds a Redis {}, which this program would take for a string: use a newer kvcli or "
+                          "library, whose hello has the option 'types'",
+                          key, name_of(type)));
+}
+
 template <wire::AtomicOperation::Kind kind>
 Action decode_atomic(Arguments& arguments, Options& options) {
   const bool if_value = arguments.has(protocol::if_value);
@@ -39,7 +56,8 @@ Action decode_atomic(Arguments& arguments, Options& options) {
       .retry_age_ms = options.retry_age_ms,
       .queue_ms = arguments.number(protocol::queue_ms),
       .if_value = if_value,
-      .receipts = Bytes(arguments.bytes(protocol::receipts))};
+      .receipts = Bytes(arguments.bytes(protocol::receipts)),
+      .type = read_value_type(arguments)};
   if (operation.request_id == request_of_words(""))
     arguments.fail(ErrorCode::invalid, "request_id is empty: give each write its own, or omit it");
   if (kind != wire::AtomicOperation::Kind::get) read_session(arguments.bytes(protocol::request_id), operation);
@@ -81,16 +99,34 @@ Result<std::int64_t> counter_of(const port::AtomicReply& reply) {
   std::int64_t counter{};
   const char* end = reply.value.data() + reply.value.size();
   if (reply.applied && std::from_chars(reply.value.data(), end, counter).ptr == end) return counter;
+  if (reply.type != ValueType::string)
+    return fail(ErrorCode::invalid,
+                fmt::format("the key holds a Redis {}, not a counter: nothing was added", name_of(reply.type)));
   return fail(ErrorCode::invalid,
               "the key's value is not a decimal integer, or the sum would not fit in 64 bits: nothing was added");
+}
+
+Result<> check_types_known(const Call& call, const Outcome& outcome) {
+  if (call.options.knows_types || call.options.keys_only) return {};
+  const auto* state = std::get_if<port::AtomicReply>(&outcome);
+  if (state != nullptr && shows_collection(*state)) return refuse_collection("the atomic key", state->type);
+  const auto* page = std::get_if<port::ScanReply>(&outcome);
+  if (page == nullptr) return {};
+  for (const port::ScanReply::Item& item : page->items) {
+    if (item.type == ValueType::string) continue;
+    const BytesView key = call.method->has(protocol::bucket) ? BytesView(item.key) : ring::split_names(item.key).key;
+    return refuse_collection("the atomic key " + gateway::quoted(key), item.type);
+  }
+  return {};
 }
 
 void pack_atomic(wire::Packer& packer, const Call& call, const port::AtomicReply& reply) {
   const bool conditional = call.method->has(protocol::if_version);
   const bool shows_ttl = reply.ttl_ms != 0 && !(conditional && reply.applied);
   const bool shows_deadline = shows_ttl && call.method->permission == Permission::backup;
-  Fields fields = fields_with_other_kind(packer, (reply.applied ? 2 : 3 + conditional) + shows_ttl + shows_deadline,
-                                         call.other_kind);
+  const bool shows_type = shows_collection(reply);
+  Fields fields = fields_with_other_kind(
+      packer, (reply.applied ? 2 : 3 + conditional) + shows_type + shows_ttl + shows_deadline, call.other_kind);
   if (conditional) fields.boolean("applied", reply.applied);
   if (!reply.applied) {
     fields.boolean("found", reply.found());
@@ -98,6 +134,7 @@ void pack_atomic(wire::Packer& packer, const Call& call, const port::AtomicReply
   } else if (!conditional) {
     packer.pack("value").pack_int64(counter_of(reply).value());
   }
+  if (shows_type) fields.text("type", name_of(reply.type));
   fields.natural("version", reply.version);
   if (shows_ttl) fields.natural("ttl_ms", reply.ttl_ms);
   if (shows_deadline) fields.natural("expires_ms", reply.expires);

@@ -152,6 +152,8 @@ void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
   }
   older_export_.on_request(*operation);
   errors_ = operation->options.errors.value_or(errors_);
+  knows_types_ |= operation->options.knows_types;
+  operation->options.knows_types = knows_types_;
   std::uint64_t tag = msgid;
   if (const auto* batch = std::get_if<op::Batch>(&operation->action))
     tag = batch_tag | batches_.insert({msgid, std::vector<Bytes>(batch->items.size())});

@@ -47,6 +47,7 @@ class Session final : public Conversation {
   void keep_input_from(std::size_t at);
 
   ErrorShape errors_{ErrorShape::string};
+  bool knows_types_{};  ///< a hello has said so
   Bytes input_;  ///< what has arrived of an incomplete message
   wire::MsgpackScan scan_;
   bool held_ = false;        ///< feed() stopped although there may be whole requests in the input

@@ -173,7 +173,7 @@ def raw(name: str, params: Tuple[Any, ...] = ()) -> Request:
 
 
 def hello(client: str, token: str = "") -> Request:
-    return request("hello", Options(), None, errors=b"map", client=client.encode(), token=token.encode())
+    return request("hello", Options(), None, errors=b"map", client=client.encode(), token=token.encode(), types=True)
 
 
 def ring() -> Request:
@@ -258,6 +258,7 @@ def atomic_of(result: Dict[str, Any]) -> Atomic:
     value = result.get("value")
     state = Atomic(None if value is None else to_bytes(value), int(result.get("version", 0)), _ttl_of(result),
                    result.get("applied"))
+    state.type = to_bytes(result.get("type", "string")).decode()
     state.other_kind = "other_kind" in result
     return state
 

@@ -94,6 +94,7 @@ class _AtomicState(NamedTuple):
 class Atomic(_AtomicState):
     """The state of an atomic key after an operation. It is true if a write was applied, or a read found the key."""
 
+    type: str = "string"  #: or "hash", "set", "zset", "list": `value` is the stored form of a Redis collection
     other_kind: bool = False  #: a delete found no atomic key, but a plain key of that name, which remains
 
     @property

@@ -43,6 +43,7 @@ class Column:
             self.settings |= feature.settings
         self.rounds = itertools.count()
         self.failures = {}
+        self.upgraded = True  # false while the features of this release are refused
         self.cleanup = contextlib.ExitStack()
 
     @contextlib.contextmanager
@@ -91,7 +92,9 @@ class Node(harness.Node):
 
     def call(self, method, *params):
         try:
-            self.connection = self.connection or self.connect()
+            if not self.connection:
+                self.connection = self.connect()
+                self.connection.call("hello", {"types": True})
             return self.connection.call(method, *params)
         except OSError:
             self.disconnect()

@@ -545,6 +545,7 @@ def upgrade(column):
         node.program = released
         node.settings["quorum.read"] = "quorum"  # with "one", an upload can fail in 0.4.0
 
+    column.upgraded = False
     cluster = populated(column, prepare=downgrade)
     for node in cluster.members:
         cluster.stop(node)
@@ -555,4 +556,5 @@ def upgrade(column):
         cluster.verify()
     eventually(lambda: cluster.kvcli("cluster", "upgrade", "finish", "--yes"))
     cluster.await_contact()
+    column.upgraded = True
     return cluster

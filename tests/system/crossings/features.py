@@ -4,10 +4,11 @@ import concurrent.futures
 import hashlib
 import os
 import secrets
+import struct
 
 import redis_harness
 from chaos.nodes import Client, RpcError, looks
-from crossings.cluster import ADMIN, TRANSIENT, eventually
+from crossings.cluster import ADMIN, TRANSIENT, Cluster, eventually
 from crossings.truth import HOUR, INLINE_MAX, deadline_of, expect, now_ms
 from harness import wait_until
 from starling import _placement
@@ -204,6 +205,9 @@ class RedisClient(redis_harness.RespClient):
 class RedisKeys(Feature):
     name = "redis"
 
+    def owns(self, bucket: str) -> bool:
+        return bucket == "redis3"
+
     def write(self, cluster, number):
         bucket, redis = cluster.bucket("redis3"), RedisClient(cluster.coordinator(), 3)
 
@@ -235,6 +239,31 @@ class RedisKeys(Feature):
                   for (bucket, _, key), (value, *_) in cluster.truth.keys.items() if bucket == "redis3"}
         keys = [key[2:].decode() for key in redis("KEYS", "*")]
         expect({key: (redis("GET", key), redis("PEXPIRETIME", key)) for key in keys}, wanted, f"Redis at {node.name}")
+        redis.close()
+
+
+class RedisCollections(Feature):
+    name = "collections"
+
+    def owns(self, bucket: str) -> bool:
+        return bucket == "redis4"
+
+    def write(self, cluster: Cluster, number: int) -> None:
+        """Adds one element to a key of each type. It sorts last, so it extends the stored form."""
+        if not cluster.column.upgraded:
+            return
+        bucket, redis = cluster.bucket("redis4"), RedisClient(cluster.coordinator(), 4)
+        member = b"round %04d" % number
+        for kind, command, words, items in (("hash", "HSET", [member, b"\xff"], [member, b"\xff"]),
+                                            ("set", "SADD", [member], [member]),
+                                            ("zset", "ZADD", [b"0.1", member], [member, struct.pack("<d", 0.1)]),
+                                            ("list", "RPUSH", [member], [member])):
+            old = bucket.register(kind)
+            stored = (old.content if old else b"") + b"".join(bytes([len(item)]) + item for item in items)
+            count = stored.count(b"round") if kind == "list" else 1
+            expect(redis(command, cluster.prefix + kind, *words), b":%d" % count, command)
+            bucket.record_atomic(kind, stored, None)
+            bucket.register(kind).content_type = kind
         redis.close()
 
 

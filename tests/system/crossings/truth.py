@@ -51,7 +51,7 @@ def deadline_of(ttl_ms, sent_ms):
 class Value:
     content: bytes
     deadline: Range | None = None
-    content_type: str = ""
+    content_type: str = ""  # or the type of a Redis collection
     version: Range | None = None  # of an atomic key
 
     @property
@@ -115,4 +115,4 @@ def plain_rows(item):
 
 
 def atomic_rows(item):
-    return [(item[b"value"], "", item.get(b"expires_ms"), item[b"version"])]
+    return [(item[b"value"], item.get(b"type", b"").decode(), item.get(b"expires_ms"), item[b"version"])]

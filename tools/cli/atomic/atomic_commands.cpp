@@ -7,6 +7,8 @@
 #include "cli/data/expiry.hpp"
 #include "cli/data/large_values.hpp"
 #include "cli/data/other_kind.hpp"
+#include "client/atomic_type.hpp"
+#include "redis/value_json.hpp"
 #include "starling/watch.hpp"
 
 namespace starling::cli {
@@ -31,17 +33,37 @@ api::AtomicOptions atomic_options(const Session& session, const AtomicArguments&
   return options;
 }
 
+/// Returns a string as it is, and a collection as JSON.
+std::string shown_value(const api::AtomicValue& state) {
+  if (state.type == api::AtomicType::string) return state.value;
+  return redis::json_of_value(client::stored_type(state.type), state.value).dump();
+}
+
+std::string_view type_name(const api::AtomicValue& state) { return starling::name_of(client::stored_type(state.type)); }
+
+/// Prints a line with a label and the value. The type of a collection is a third field.
+void print_labelled(std::string_view label, const api::AtomicValue& state, bool raw) {
+  if (state.type == api::AtomicType::string) return print_fields({label, state.value}, raw);
+  print_fields({label, shown_value(state), type_name(state)}, raw);
+}
+
+void mention_collection(const api::AtomicValue& state) {
+  if (state.type != api::AtomicType::string) say(fmt::format("a Redis {}, shown as JSON", type_name(state)));
+}
+
 Json with_state(Json object, const api::AtomicValue& state) {
   object["found"] = state.found();
-  object["value"] = state.found() ? json_bytes(state.value) : Json();
+  object["value"] = nullptr;
+  if (state.found()) redis::add_value(object, client::stored_type(state.type), state.value);
   object["version"] = state.version;
   return with_ttl(std::move(object), state.ttl);
 }
 
 void print_watched(Format format, const std::string& key, const api::AtomicValue& state) {
   if (format == Format::json) return print_json(with_state({{"key", json_bytes(key)}}, state));
-  if (format == Format::raw) return print_fields({state.value}, true);
-  print_fields({fmt::to_string(state.version), state.value}, false);
+  if (format != Format::raw) return print_labelled(fmt::to_string(state.version), state, false);
+  mention_collection(state);
+  print_fields({shown_value(state)}, true);
 }
 
 ExitCode report_absent() {
@@ -68,7 +90,9 @@ ExitCode atomic_get(Session& session, api::Client& client, const AtomicArguments
   if (format == Format::json)
     print_json(with_other_kind(with_state({{"key", json_bytes(arguments.key)}}, *state), plain, "plain"));
   if (format == Format::json || !state->found()) return code;
-  const ExitCode printed = print_value(session, client, {.size = state->value.size(), .bytes = state->value});
+  mention_collection(*state);
+  const std::string shown = shown_value(*state);
+  const ExitCode printed = print_value(session, client, {.size = shown.size(), .bytes = shown});
   if (format == Format::table) {
     print_line("");
     std::fflush(stdout);
@@ -148,10 +172,11 @@ ExitCode atomic_list(Session& session, api::Client& client, const ListArguments&
     for (const api::AtomicItem& item : page->items) {
       if (format == Format::json) {
         Json line = {{"key", json_bytes(item.key)}, {"version", item.version}};
-        if (arguments.values) line["value"] = json_bytes(item.value);
+        if (arguments.values) redis::add_value(line, client::stored_type(item.type), item.value);
+        if (item.type != api::AtomicType::string) line["type"] = type_name(item);
         print_json(with_ttl(std::move(line), item.ttl));
       } else if (arguments.values) {
-        print_fields({item.key, item.value}, format == Format::raw);
+        print_labelled(item.key, item, format == Format::raw);
       } else {
         print_fields({item.key}, format == Format::raw);
       }

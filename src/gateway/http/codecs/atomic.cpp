@@ -7,6 +7,7 @@
 #include "gateway/http/codecs/representation.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "redis/value_json.hpp"
 
 namespace starling::gateway::http {
 
@@ -59,6 +60,7 @@ class AtomicCodec final : public Codec {
     const char* effect = queues_ ? ": the value waits in its queue, unless it is the key's" : ": nothing was written";
     Json refusal = json_of_error({ErrorCode::invalid, fault + effect}, {});
     refusal.update(result);
+    if (shows_collection(reply)) starling::redis::add_value(refusal, reply.type, reply.value);
     return with_version(json_response(412, refusal), reply);
   }
 

@@ -16,6 +16,7 @@
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/syntax/fields.hpp"
 #include "gateway/ttl.hpp"
+#include "redis/value_json.hpp"
 
 namespace starling::gateway::http {
 
@@ -124,8 +125,15 @@ Response negotiate(const Request& request, port::AtomicReply& reply) {
   if (!reply.found()) return error_response({ErrorCode::not_found, "there is no such atomic key"});
   const std::string etag = version_tag(reply.version);
   if (auto response = check_precondition(request, etag)) return *std::move(response);
-  if (!prefers_json(read_accept(request))) return one_value(request, {std::move(reply.value), {}}, etag);
-  Json json{{"found", true}, {"value", json_of_bytes(reply.value)}, {"version", reply.version}};
+  if (!prefers_json(read_accept(request))) {
+    if (reply.type == ValueType::string) return one_value(request, {std::move(reply.value), {}}, etag);
+    const std::string fault =
+        fmt::format("the key holds a Redis {}, not a string: send Accept: application/json", name_of(reply.type));
+    return json_response(406, json_of_error({ErrorCode::invalid, fault}, {}));
+  }
+  Json json{{"found", true}};
+  starling::redis::add_value(json, reply.type, reply.value);
+  json["version"] = reply.version;
   if (reply.ttl_ms != 0) json["ttl_ms"] = reply.ttl_ms;
   return json_response(200, json);
 }

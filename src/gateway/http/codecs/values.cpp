@@ -8,6 +8,7 @@
 #include "gateway/http/routing/parameters.hpp"
 #include "gateway/http/syntax/fields.hpp"
 #include "gateway/ttl.hpp"
+#include "redis/value_json.hpp"
 
 namespace starling::gateway::http {
 
@@ -73,7 +74,7 @@ class WriteCodec final : public Codec {
 
 void add_scanned(Json& object, const port::ScanReply::Item& item, const large::Signer& signer) {
   if (item.version == 0) return add_read(object, item.values, item.context, item.ttls_ms, signer);
-  object["value"] = json_of_bytes(item.values.front());
+  starling::redis::add_value(object, item.type, item.values.front());
   object["version"] = item.version;
   if (const std::uint64_t ttl_ms = ttl_of_key(item.ttls_ms); ttl_ms != 0) object["ttl_ms"] = ttl_ms;
 }
