@@ -78,9 +78,9 @@ class Migrating(harness.SystemTest):
         self.assertEqual(new.mget(values), list(values.values()))
         self.assertAlmostEqual(new.ttl("n0"), old.ttl("n0"), delta=30)
         self.assertEqual((new.ttl("n1"), new.incr("n1")), (-1, 42))
-        old.hset("hash", "a", "b")
+        old.xadd("stream", {"a": "b"})
         old.set("large", LARGE)
-        self.assertCountEqual(re.findall(r"not copied: b'(\w+)'", self.follow("Redis", 1).stderr), ["hash", "large"])
+        self.assertCountEqual(re.findall(r'kvcli: key "(\w+)" of', self.follow("Redis", 1).stderr), ["stream", "large"])
 
     def test_etcd(self) -> None:
         if not shutil.which("etcdctl") or not shutil.which("jq"):

@@ -34,6 +34,8 @@ void summarise_import(const backup::ImportCounts& counts, backup::Observer& out)
 ExitCode run_import(Session& session, const backup::ImportOptions& options) {
   if (options.file.empty() && isatty(STDIN_FILENO) == 1)
     return report_usage("import reads a file written by 'kvcli export': name it, or send it to standard input");
+  if (options.file.starts_with("redis://") || options.file.starts_with("rediss://"))
+    return report_usage("import reads a file: copy a Redis server with 'kvcli import-redis URL'");
   return run_job(session, options.buckets, [&](const backup::Environment& environment) -> backup::Outcome<> {
     const auto counts = backup::import_keys(environment, options);
     if (!counts) return std::unexpected(counts.error());

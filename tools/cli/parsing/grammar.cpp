@@ -60,6 +60,7 @@ void add_commands(const Builder& build) {
   add_atomic_commands(build);
   add_bucket_commands(build);
   add_export_commands(build);
+  add_redis_import_command(build);
   add_upload_commands(build);
   add_reclaim_command(build);
   add_backup_commands(build);

@@ -93,6 +93,7 @@ void add_repair_commands(const Builder& build);
 void add_security_commands(const Builder& build);
 /// export and import.
 void add_export_commands(const Builder& build);
+void add_redis_import_command(const Builder& build);
 /// backup and restore.
 void add_backup_commands(const Builder& build);
 

@@ -1,0 +1,209 @@
+#include "backup/redis_import.hpp"
+
+#include <fmt/format.h>
+
+#include <atomic>
+#include <cinttypes>
+#include <cstdio>
+#include <mutex>
+#include <set>
+#include <sstream>
+
+#include "backup/atomic_restore.hpp"
+#include "client/atomic_type.hpp"
+#include "gateway/redis_buckets.hpp"
+#include "redis/dump.hpp"
+#include "starling/buckets.hpp"
+#include "starling/bulk.hpp"
+
+namespace starling::backup {
+namespace {
+
+/// Lists each database with SCAN, reads a page's keys in one pipeline, and feeds them to the bulk writer.
+class RedisImport {
+ public:
+  RedisImport(const Environment& environment, const RedisImportOptions& options)
+      : environment_(environment),
+        observer_(environment.observer),
+        options_(options),
+        source_(options.source, observer_, std::max(environment.timeout, outage_timeout)) {}
+
+  Outcome<RedisImportCounts> run() {
+    Outcome<> copied = find_databases();
+    for (const std::int64_t database : databases_)
+      if (copied && !stopped()) copied = copy_database(database);
+    writer_.finish();
+    report_failures();
+    if (observer_.cancelled()) copied = local_error("interrupted");
+    if (!copied && keys_ == 0) return std::unexpected(copied.error());
+    if (!copied) observer_.skipped(copied.error());
+    if (!copied || stopped()) observer_.note("the copy is incomplete: the same command adds the remaining keys");
+    return counts_;
+  }
+
+ private:
+  using Kind = RedisReply::Kind;
+
+  /// A deadline is computed from the time left, so that the source's clock does not matter. Two runs differ slightly.
+  static constexpr std::uint64_t deadline_tolerance_ms = 1000;
+  static constexpr std::string_view page_keys = "200";
+  static constexpr std::int64_t ttl_of_absent_key = -2;
+
+  bool stopped() const { return cluster_failed_ || observer_.cancelled(); }
+
+  /// Returns the connection's failure, or else that of a command.
+  Outcome<> refusal(std::string_view command, const RedisReply& reply, std::string_view remedy = {}) const {
+    if (!source_.status()) return source_.status();
+    return local_error(fmt::format("the source refuses {} ({}){}", command, reply.text, remedy));
+  }
+
+  Outcome<> find_databases() {
+    const std::optional<std::int64_t> chosen = options_.source.url.database;
+    const RedisReply info = source_.call({"INFO"});
+    if (!source_.status() || (info.refused() && !chosen))
+      return refusal("INFO", info, ", which lists its databases: end the URL with one, like /0");
+    if (info.refused()) observer_.note("the source refuses INFO: if it is part of a Redis Cluster, copy every primary");
+    if (info.text.contains("cluster_enabled:1") && !options_.cluster_node)
+      return usage_error(
+          "the source is a node of a Redis Cluster and has only some of its keys, so nothing was copied: run this "
+          "command with --cluster-node for each primary");
+    std::istringstream lines(info.text);
+    for (std::string line; std::getline(lines, line);) {
+      std::int64_t database{}, size{};
+      if (std::sscanf(line.c_str(), "db%18" SCNd64 ":keys=%18" SCNd64, &database, &size) != 2) continue;
+      if (database != chosen.value_or(database)) continue;
+      databases_.insert(database);
+      total_ += static_cast<double>(size);
+    }
+    if (databases_.empty()) databases_.insert(chosen.value_or(0));
+    return {};
+  }
+
+  Outcome<> copy_database(std::int64_t database) {
+    if (database != 0)  // the first in order; a cluster node or proxy may lack SELECT
+      if (const auto selected = source_.call({"SELECT", std::to_string(database)}); selected.refused())
+        return refusal("SELECT", selected);
+    if (!options_.bucket && database >= gateway::redis_databases) {
+      const auto fault = local_error(fmt::format(
+          "database {0} is not copied, because the last here is {1}: end the URL with /{0}, and pass --bucket redisN",
+          database, gateway::redis_databases - 1));
+      observer_.skipped(fault.error());
+      return {};
+    }
+    database_ = database;
+    bucket_ = options_.bucket.value_or(gateway::redis_bucket(static_cast<int>(database)));
+    const auto audited = api::Buckets(environment_.client).audit("import", bucket_);
+    if (!audited && !lacks_method(audited.error())) return cluster_error(audited.error());
+    std::string cursor = "0";
+    do {
+      const RedisReply page = source_.call({"SCAN", cursor, "MATCH", options_.pattern, "COUNT", page_keys});
+      if (page.items.size() != 2) return refusal("SCAN", page);
+      if (auto copied = copy_page(page.items[1].items); !copied) return copied;
+      cursor = page.items[0].text;
+      report_failures();
+      std::optional<double> share;
+      if (options_.pattern == "*" && total_ > 0) share = std::min(1.0, static_cast<double>(keys_) / total_);
+      observer_.progress(share, keys_, bytes_);
+    } while (cursor != "0" && !stopped());
+    return {};
+  }
+
+  Outcome<> copy_page(const std::vector<RedisReply>& keys) {
+    for (const RedisReply& key : keys) {
+      source_.queue({"DUMP", key.text});
+      source_.queue({"PTTL", key.text});
+    }
+    // Redis runs the whole pipeline now, however slowly its replies are read.
+    const std::uint64_t sent_ms = environment_.now_ms();
+    for (const RedisReply& key : keys) {
+      const RedisReply dump = source_.next(), ttl = source_.next();
+      if (!source_.status() || stopped()) return source_.status();
+      if (is_forbidden(dump))
+        return refusal("DUMP", dump, ": allow it for this user, or copy from a replica that does");
+      if (is_forbidden(ttl)) return refusal("PTTL", ttl);
+      copy_key(key.text, dump, ttl, sent_ms);
+    }
+    return {};
+  }
+
+  /// Returns whether the error is about the command, and not just this key.
+  static bool is_forbidden(const RedisReply& reply) {
+    return reply.refused() && (reply.text.starts_with("ERR") || reply.text.contains("permissions to run"));
+  }
+
+  void copy_key(const std::string& key, const RedisReply& dump, const RedisReply& ttl, std::uint64_t sent_ms) {
+    ++keys_;
+    bytes_ += key.size() + dump.text.size();
+    const std::string name = fmt::format("key {} of database {}", quote_key(key), database_);
+    if (dump.refused() || ttl.refused()) return reject(name, local_error((dump.refused() ? dump : ttl).text));
+    if (dump.kind == Kind::null || ttl.number == ttl_of_absent_key) return record(name, Fate::expired);
+    if (dump.kind == Kind::oversized) return reject(name, local_error(redis::dump_too_large));
+    auto value = redis::decode_dump(dump.text);
+    if (!value) return reject(name, local_error(value.error().message));
+    api::AtomicItem item{{.value = std::move(value->bytes), .version = 1, .type = client::public_type(value->type)},
+                         key,
+                         bucket_,
+                         ttl.number < 0 ? 0 : sent_ms + static_cast<std::uint64_t>(ttl.number)};
+    const RestoreRule rule{.mode = options_.replace ? RestoreMode::replace : RestoreMode::missing,
+                           .deadline_tolerance_ms = deadline_tolerance_ms};
+    writer_.run(key, key.size() + item.value.size(), [&](const auto& done) {
+      restore_atomic(environment_, rule, std::move(item), [this, name, done](const api::Result<Fate>& fate) {
+        record(name, fate);
+        done({});
+      });
+    });
+  }
+
+  void record(const std::string& name, const api::Result<Fate>& fate) {
+    if (!fate) {
+      const api::Error& error = fate.error();
+      if (error.code == api::ErrorCode::invalid) return reject(name, local_error(error.message));
+      // Any other error would hit every key. The client has already waited through an outage.
+      if (!cluster_failed_.exchange(true)) reject(name, cluster_error(error));
+      return;
+    }
+    const std::lock_guard lock(mutex_);
+    if (*fate == Fate::kept && counts_.skipped == 0) counts_.first_skipped = name;
+    ++(*fate == Fate::kept        ? counts_.skipped
+       : *fate == Fate::unchanged ? counts_.unchanged
+       : *fate == Fate::expired   ? counts_.expired
+                                  : counts_.written);
+  }
+
+  void reject(const std::string& name, const std::unexpected<Failure>& failure) {
+    const std::lock_guard lock(mutex_);
+    failures_.emplace_back(failure.error()).error.message.insert(0, name + ": ");
+    ++counts_.failed;
+  }
+
+  void report_failures() {
+    const std::lock_guard lock(mutex_);
+    for (const Failure& failure : failures_) observer_.skipped(failure);
+    failures_.clear();
+  }
+
+  const Environment& environment_;
+  Observer& observer_;
+  const RedisImportOptions& options_;
+  RedisConnection source_;
+  std::set<std::int64_t> databases_;  ///< to copy
+  double total_{};                    ///< their keys
+  std::int64_t database_{};
+  std::string bucket_;
+  std::uint64_t keys_{}, bytes_{};  ///< read so far
+  std::atomic<bool> cluster_failed_{};
+
+  std::mutex mutex_;  ///< guards the next two
+  std::vector<Failure> failures_;
+  RedisImportCounts counts_;
+
+  api::Client::BulkWriter writer_{environment_.client};
+};
+
+}  // namespace
+
+Outcome<RedisImportCounts> import_redis(const Environment& environment, const RedisImportOptions& options) {
+  return RedisImport(environment, options).run();
+}
+
+}  // namespace starling::backup
