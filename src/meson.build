@@ -52,7 +52,7 @@ protocols_lib = static_library('protocols', protocols_planted,
   objects: [request_protocols_sound.extract_all_objects(recursive: false),
     cluster_protocols_sound.extract_all_objects(recursive: false)],
   dependencies: [port, fmt])
-protocols = declare_dependency(link_with: protocols_lib, dependencies: [port, fmt])
+protocols = declare_dependency(link_with: protocols_lib, dependencies: [port, redis, fmt])
 
 subdir('node')
 subdir('gateway')

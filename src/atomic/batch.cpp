@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "atomic/program_replies.hpp"
 #include "atomic/retired_receipts.hpp"
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
+#include "redis/effect.hpp"
 
 namespace starling::atomic {
 
@@ -14,6 +16,8 @@ namespace {
 constexpr std::uint64_t clock_spread_ms_max = 60'000;
 /// Receipts pile up in a register of format 1 while competing proposers keep it from settling.
 constexpr std::size_t retiring_receipts_max = 4096;
+/// A batch starts no further program after so many steps, about 20 ms: the node does nothing else meanwhile.
+constexpr std::uint64_t batch_steps_max = 2'000'000;
 
 const Receipt* find_receipt(const Register& state, const Job& job, const Promises& promises) {
   if (!is_write(job.operation) || planted(Bug::receipt_ignored)) return nullptr;
@@ -36,8 +40,7 @@ std::uint64_t version_min(const port::View& view) {
   return view.reincarnated || !view.ring.lineages().empty() ? initial_version(0, view.time) : 0;
 }
 
-Result<> check_time(const Register& state, const Job& job, const ClusterTime& time) {
-  const bool sets_deadline = job.operation.ttl_ms > 0U || job.operation.queue_ms != 0;
+Result<> check_time(const Register& state, bool sets_deadline, const ClusterTime& time) {
   if (!time.latest && (sets_deadline || (state.value && state.expires != 0)))
     return fail(ErrorCode::not_ready, unknown_time().message);
   if (sets_deadline && time.latest->unix_ms > time.earliest.unix_ms + clock_spread_ms_max)
@@ -63,59 +66,126 @@ Result<> check_unapplied(const Register& state, const Job& job, const Promises& 
 Result<> check_capacity(const Register& state, const Operation& operation, const ClusterTime& time) {
   if (overflows_queue(state, operation, time))
     return fail(ErrorCode::overloaded, "too many values wait for the key; try again");
-  if (state.retiring && (operation.queue_ms != 0 || !operation.receipts.empty()))
+  if (state.retiring && (operation.queue_ms != 0 || !operation.receipts.empty() || operation.has_program() ||
+                         operation.type != ValueType::string))
     return fail(ErrorCode::stale_ring, "a replica of the key has not learned that the upgrade is finished");
   if (state.retiring && state.receipts.others.entries.size() >= retiring_receipts_max)
     return fail(ErrorCode::overloaded, "several nodes compete for the key; try again");
   return {};
 }
 
-Result<wire::AtomicResult> run_job(Register& state, Job& job, const Promises& promises, const port::View& view) {
+/// Applies the job's operation, or the effect of its program.
+wire::AtomicResult apply(Register& state, Job& job, const Operation& effect, const port::View& view) {
   const Operation& operation = job.operation;
-  const Receipt* earlier = find_receipt(state, job, promises);
-  job.is_in_state = earlier != nullptr;
-  auto possible = check_time(state, job, view.time);
-  if (possible && (earlier != nullptr || !is_write(operation))) return result_of(state, operation, earlier, view.time);
-  if (possible) possible = check_unapplied(state, job, promises, view);
-  if (possible) possible = check_capacity(state, operation, view.time);
-  if (!possible) return std::unexpected(std::move(possible.error()));
-
-  job.is_in_state = changes(state, operation);
-  auto receipt = change(state, operation, view.time, version_min(view));
+  job.is_in_state = changes(state, effect);
+  job.needs_space = job.is_in_state && effect.kind != Operation::Kind::remove;
+  auto receipt = change(state, effect, view.time, version_min(view));
   if (!receipt) return result_of(state, operation, nullptr, view.time);
   receipt->fingerprint = job.fingerprint;
   receipt->session = state.retiring ? 0 : operation.session;
   receipt->sequence = operation.sequence;
+  if (operation.has_program()) receipt->reply = store_replies(state.receipts, job.replies.back());
   state.receipts.add(*receipt);
   return result_of(state, operation, &*receipt, view.time);
 }
 
+/// Changes nothing. A program that demands another version has no replies.
+Result<redis::ProgramOutput> evaluate(const Register& state, Job& job, const BatchContext& context) {
+  const Operation& operation = job.operation;
+  job.changed = false;
+  if (!has_version(state, operation)) return {};
+  context.scripts.refill(context.view.now);
+  auto output = redis::run_program(operation.value,
+                                   {.key = context.key.key(),
+                                    .value = state.value,
+                                    .type = state.type,
+                                    .expires = state.value ? state.expires : 0,
+                                    .time = context.view.time,
+                                    .default_ttl_ms = operation.ttl_ms.value_or(0),
+                                    .seed = job.fingerprint,
+                                    .may_write = is_write(operation)},
+                                   context.scripts);
+  job.steps = output ? output->steps : batch_steps_max;
+  if (!output) return output;
+  if (auto timed = check_time(state, output->needs_time, context.view.time); !timed)
+    return std::unexpected(timed.error());
+  ensure(is_write(operation) || !output->changed, "a query changes nothing");
+  job.changed = output->changed && (output->value || state.value);
+  return output;
+}
+
+Result<wire::AtomicResult> run_program(Register& state, Job& job, const BatchContext& context) {
+  auto output = evaluate(state, job, context);
+  if (!output) return std::unexpected(std::move(output.error()));
+  if (job.proposals == 0) job.replies.clear();
+  if (job.changed == true && (job.replies.empty() || job.replies.back() != output->replies))
+    job.replies.push_back(output->replies);
+  wire::AtomicResult result = apply(state, job, redis::take_effect(*output), context.view);
+  result.value = std::move(output->replies);
+  return result;
+}
+
+Result<wire::AtomicResult> repeat(const Register& state, const Job& job, const Receipt& receipt,
+                                  const ClusterTime& time) {
+  wire::AtomicResult result = result_of(state, job.operation, &receipt, time);
+  if (!job.operation.has_program()) return result;
+  auto replies = recall_replies(receipt, job.replies);
+  if (!replies) return fail(ErrorCode::in_doubt, "its reply was too long to be kept for a retry");
+  result.value = *std::move(replies);
+  return result;
+}
+
+Result<wire::AtomicResult> run_job(Register& state, Job& job, const BatchContext& context) {
+  const Operation& operation = job.operation;
+  const port::View& view = context.view;
+  const Receipt* earlier = find_receipt(state, job, context.promises);
+  job.is_in_state = earlier != nullptr;
+  job.needs_space = job.is_in_state && operation.kind != Operation::Kind::remove;
+  job.changed.reset();
+  const bool sets_deadline = !operation.has_program() && (operation.ttl_ms > 0U || operation.queue_ms != 0);
+  auto possible = check_time(state, sets_deadline, view.time);
+  if (possible && earlier != nullptr) return repeat(state, job, *earlier, view.time);
+  if (possible && is_write(operation)) possible = check_unapplied(state, job, context.promises, view);
+  if (possible && is_write(operation)) possible = check_capacity(state, operation, view.time);
+  if (!possible) return std::unexpected(std::move(possible.error()));
+  return operation.has_program() ? run_program(state, job, context) : apply(state, job, operation, view);
+}
+
 }  // namespace
 
-bool may_change(const Register& state, const Batch& batch, const Promises& promises, const ClusterTime& time) {
+bool may_change(const Register& state, Batch& batch, const BatchContext& context) {
+  const ClusterTime& time = context.view.time;
   if (state.value && time.has_passed(state.expires) && !planted(Bug::expiry_not_written)) return true;
   if (!state.value && time.latest) {  // if a clock was ahead at the removal, the row would stay
     const std::uint64_t limit_ms = time.latest->unix_ms + retry_window_ms;
     if (state.expires > limit_ms + retry_window_ms) return true;
     if (!state.retiring && state.receipts.last_write_ms() > limit_ms) return true;
   }
-  return std::ranges::any_of(batch, [&](const Job& job) {
-    return changes(state, job.operation) && find_receipt(state, job, promises) == nullptr;
+  std::uint64_t steps = 0;
+  return std::ranges::any_of(batch, [&](Job& job) {
+    if (!is_write(job.operation) || find_receipt(state, job, context.promises) != nullptr) return false;
+    if (job.operation.has_program() && !job.changed && steps < batch_steps_max) (void)evaluate(state, job, context);
+    steps += job.steps;
+    return job.changed.value_or(changes(state, job.operation));
   });
 }
 
-void run_batch(Register& state, Ballot ballot, Batch& batch, const Promises& promises, const port::View& view,
-               bool is_steady) {
+void run_batch(Register& state, Ballot ballot, Batch& batch, const BatchContext& context, bool is_steady) {
+  const port::View& view = context.view;
   if (state.ballot.round == 0) state = absent_register(ballot.round, view);
   state.ballot = ballot;
   if (view.ring.policy().incarnations) state.retiring.reset();
   expire(state, view.time, version_min(view));
   const bool sweeps = !state.value && !batch.empty() && batch.back().purpose == Purpose::sweep;
-  if (state.retiring && promises.settled()) retire_receipts(state, sweeps ? 0 : receipts_kept);
+  if (state.retiring && context.promises.settled()) retire_receipts(state, sweeps ? 0 : receipts_kept);
 
+  std::uint64_t steps = 0;
   for (Job& job : batch) {
+    job.deferred = job.operation.has_program() && steps >= batch_steps_max;
+    if (job.deferred) continue;
     const std::uint64_t version_before = state.version;
-    job.result = run_job(state, job, promises, view);
+    job.result = run_job(state, job, context);
+    steps += job.steps;
     expire(state, view.time, version_min(view));
     ensure(state.version >= version_before, "a key's version only grows");
   }
@@ -123,6 +193,11 @@ void run_batch(Register& state, Ballot ballot, Batch& batch, const Promises& pro
   state.receipts.date(view.time);
   if (!state.retiring) state.receipts.trim(is_steady ? now_ms : 0);
   if (!state.value) state.expires = std::min(state.receipts.last_write_ms(), now_ms) + retry_window_ms;
+}
+
+bool read_batch(Register state, Batch& batch, const BatchContext& context) {
+  run_batch(state, state.ballot, batch, context, false);
+  return std::ranges::none_of(batch, [](const Job& job) { return !job.deferred && job.changed == true; });
 }
 
 bool may_be_swept(const Register& state, const ClusterTime& time) {

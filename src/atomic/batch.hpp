@@ -5,6 +5,7 @@
 #include "atomic/operations.hpp"
 #include "atomic/round.hpp"
 #include "port/peers.hpp"
+#include "redis/script_budget.hpp"
 
 /// Applies the operations of one round to a register, each at most once. Nothing here sends or stores.
 namespace starling::atomic {
@@ -36,21 +37,36 @@ struct Job {
   // Set by run_batch().
   Result<wire::AtomicResult> result{};  ///< an error is final; a result holds if the state is chosen
   bool is_in_state{};
+  bool needs_space{};  ///< it has added to the state, which a full disk refuses
+
+  // Of a program.
+  std::optional<bool> changed{};  ///< whether its last run changed the key
+  std::vector<Bytes> replies{};   ///< of its runs that may be in a proposal
+  std::uint64_t steps{};          ///< of its last run
+  bool deferred{};                ///< to the next round, because those before it took long
 
   /// Returns whether an earlier attempt may be in some proposal.
   bool is_retry() const { return is_write(operation) && (operation.retry_age_ms || proposals > 0); }
-  /// Returns whether it has added to the state, which a full disk refuses.
-  bool needs_space() const { return is_in_state && operation.kind != Operation::Kind::remove; }
 };
 using Batch = std::list<Job>;
 
-/// Returns whether run_batch() may change the state. If not, the batch can be answered without a write.
-bool may_change(const Register& state, const Batch& batch, const Promises& promises, const ClusterTime& time);
+/// What the jobs of a round run with.
+struct BatchContext {
+  const ring::Key& key;
+  const Promises& promises;
+  const port::View& view;
+  redis::ScriptBudget& scripts;
+};
 
-/// Turns the top of `promises` into the proposal of this ballot, and gives each job its result.
+/// Returns whether run_batch() may change the state. For a program that is a guess from its last run, or a trial run.
+bool may_change(const Register& state, Batch& batch, const BatchContext& context);
+
+/// Turns the top of the promises into the proposal of this ballot, and gives each job its result.
 /// `is_steady`: see ClockGuard.
-void run_batch(Register& state, Ballot ballot, Batch& batch, const Promises& promises, const port::View& view,
-               bool is_steady);
+void run_batch(Register& state, Ballot ballot, Batch& batch, const BatchContext& context, bool is_steady);
+
+/// Gives each job its result from a chosen state. Returns false if a program changes it after all.
+bool read_batch(Register state, Batch& batch, const BatchContext& context);
 
 /// Returns whether the key is absent, and no retry needs its receipts.
 bool may_be_swept(const Register& state, const ClusterTime& time);

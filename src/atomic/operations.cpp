@@ -28,9 +28,13 @@ std::uint64_t deadline_of(const Operation& operation, const ClusterTime& time) {
 }
 
 bool applies(const Register& state, const Operation& operation) {
-  if (operation.if_version && *operation.if_version != (state.value ? state.version : 0)) return false;
+  if (!has_version(state, operation)) return false;
+  if (state.type != ValueType::string && (operation.if_value || operation.kind == Operation::Kind::add)) return false;
   switch (operation.kind) {
-    case Operation::Kind::get: return false;
+    case Operation::Kind::get:
+    case Operation::Kind::program:
+    case Operation::Kind::query:
+    case Operation::Kind::prepare: return false;
     case Operation::Kind::put: return true;
     case Operation::Kind::remove: return operation.if_value ? state.value == operation.value : state.value.has_value();
     case Operation::Kind::touch: return state.value.has_value();
@@ -66,6 +70,7 @@ void enqueue(Register& state, const Operation& operation, const ClusterTime& tim
 /// The first waiter takes the value's place in the same step, so that no other client finds the key absent.
 void remove_value(Register& state, const ClusterTime& time, std::uint64_t version_min) {
   state.value.reset();
+  state.type = {};
   drop_expired_waiters(state, time);
   if (planted(Bug::queue_ignored)) state.queue.clear();
   if (state.queue.empty()) return;
@@ -96,6 +101,10 @@ bool expire(Register& state, const ClusterTime& time, std::uint64_t version_min)
   return true;
 }
 
+bool has_version(const Register& state, const Operation& operation) {
+  return !operation.if_version || *operation.if_version == (state.value ? state.version : 0);
+}
+
 bool changes(const Register& state, const Operation& operation) {
   return applies(state, operation) || waits(state, operation) || withdraws(state, operation);
 }
@@ -121,7 +130,10 @@ std::optional<Receipt> change(Register& state, const Operation& operation, const
   }
   const bool keeps_deadline = state.value && (operation.keep_ttl || operation.kind == Operation::Kind::add);
   if (!keeps_deadline) state.expires = deadline_of(operation, time);
-  if (operation.kind == Operation::Kind::put) state.value = operation.value;
+  if (operation.kind == Operation::Kind::put) {
+    state.value = operation.value;
+    state.type = operation.type;
+  }
   if (operation.kind == Operation::Kind::add)
     state.value = receipt.reply = std::to_string(sum_of(state.value, operation.addend).value());
   if (!operation.receipts.empty() && !planted(Bug::receipts_not_restored))
@@ -139,9 +151,15 @@ wire::AtomicResult result_of(const Register& state, const Operation& operation, 
     if (operation.kind == Operation::Kind::touch) result.value = state.value.value_or(Bytes());
   } else if (state.value) {
     result.version = state.version;
-    result.value = *state.value;
+    if (!operation.has_program() && operation.kind != Operation::Kind::prepare) result.value = *state.value;
   }
-  if (result.found() && state.value) result.expires = state.expires;
+  if (result.found() && state.value) {
+    result.expires = state.expires;
+    result.type = state.type;
+  }
+  // A key without a row has a made-up version, and no receipts.
+  if (operation.kind == Operation::Kind::query && (state.value || !state.receipts.empty()))
+    result.stamp = 2 * state.version + (state.value ? 1 : 0);
   result.ttl_ms = time.time_left(result.expires);
   if (operation.wants_receipts) result.receipts = encode(state.receipts);
   return result;

@@ -12,7 +12,7 @@ namespace starling::atomic {
 
 using Operation = wire::AtomicOperation;
 
-inline bool is_write(const Operation& operation) { return operation.kind != Operation::Kind::get; }
+inline bool is_write(const Operation& operation) { return operation.may_write(); }
 
 /// Identifies a write across retries. An id that is reused for another key or operation gives another fingerprint.
 std::uint64_t fingerprint_of(const Operation& operation, Token key);
@@ -25,7 +25,9 @@ std::uint64_t initial_version(std::uint64_t round, const ClusterTime& time);
 /// least `version_min`.
 bool expire(Register& state, const ClusterTime& time, std::uint64_t version_min);
 
-/// Returns whether the operation changes the value or the queue.
+/// Returns whether the key has the version that the operation demands, if any.
+bool has_version(const Register& state, const Operation& operation);
+/// Returns whether the operation changes the value or the queue. Programs do so only through their effect.
 bool changes(const Register& state, const Operation& operation);
 /// Returns whether the operation needs a place in a queue that has none left.
 bool overflows_queue(const Register& state, const Operation& operation, const ClusterTime& time);

@@ -27,6 +27,17 @@ bool needs_both_phases(const Job& job) {
   return job.purpose != Purpose::client || (job.is_retry() && !planted(Bug::retry_only_read));
 }
 
+bool only_prepares(const Batch& batch) {
+  return !batch.empty() &&
+         std::ranges::all_of(batch, [](const Job& job) { return job.operation.kind == Operation::Kind::prepare; });
+}
+
+void requeue_deferred(Batch& batch, Batch& queue) {
+  const auto behind = queue.begin();
+  for (auto next = batch.begin(); next != batch.end();)
+    if (const auto job = next++; job->deferred) queue.splice(behind, batch, job);
+}
+
 }  // namespace
 
 void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose, Step& step) {
@@ -44,12 +55,15 @@ void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose,
     job.fingerprint = operation.request_id != 0 ? fingerprint_of(operation, key->token) : random_.nonzero();
     if (operation.kind == Operation::Kind::remove || operation.expires != 0) operation.ttl_ms = 0;
     if (!operation.ttl_ms) operation.ttl_ms = step.view.ring.policy().defaults_of(key->bucket()).ttl_ms;
+  } else if (operation.has_program()) {
+    job.fingerprint = random_.nonzero();  // the seed of its choices
   }
   sweeps_ += purpose == Purpose::sweep ? 1 : 0;
   const auto [entry, is_new] = instances_.try_emplace(*key);
   Instance& instance = entry->second;
   instance.queue.push_back(std::move(job));
   if (instance.round.sweep) instance.timeout = std::min(instance.timeout, now + short_timeout);
+  if (instance.phase == Phase::prepared) return use_promises(instance, step);
   if (!is_new) return;
   instance.key = *key;
   begin(instance, step);
@@ -137,7 +151,8 @@ void Proposer::on_message(NodeId from, const wire::AtomicPromise& promise, Step&
   if (auto added = round.promises.add(promise, round.tally.bit(from)); !added)
     return on_refusal(*instance, from, added.error(), 0, step);
   round.tally.vote(from, true);
-  const bool may_write = std::ranges::any_of(instance->batch, is_write, &Job::operation);
+  const bool may_write =
+      std::ranges::any_of(instance->batch, is_write, &Job::operation) || only_prepares(instance->batch);
   if (from == step.self && round.ballot.round == 0 && may_write) return on_own_row(*instance, step);
   advance(*instance, step);
 }
@@ -145,9 +160,12 @@ void Proposer::on_message(NodeId from, const wire::AtomicPromise& promise, Step&
 void Proposer::on_own_row(Instance& instance, Step& step) {
   Round& round = instance.round;
   auto state = round.promises.top();
-  if (!state || !may_change(*state, instance.batch, round.promises, step.view.time)) return advance(instance, step);
+  const bool is_ahead = only_prepares(instance.batch);
+  if (!state || (!is_ahead && !may_change(*state, instance.batch, context_of(instance, step))))
+    return advance(instance, step);
   instance.needs_ballot = true;
   if (!may_reuse(instance, *state, step)) return begin(instance, step);
+  if (is_ahead) return finish(instance, step);
   round.ballot = state->ballot;
   round.reused = true;
   propose(instance, *state, step);
@@ -184,14 +202,22 @@ void Proposer::on_promised(Instance& instance, Step& step) {
   auto state = round.promises.top();
   if (!state) return give_up(instance, state.error(), step);
   ceiling_.observe(std::max(state->ballot.round, round.sweep ? state->version : 0), step);
+  if (only_prepares(instance.batch)) {
+    if (round.ballot.round == 0 || !outranks(round.ballot, state->ballot)) return finish(instance, step);
+    for (Job& job : std::exchange(instance.batch, {})) answer(job, step);
+    instance.phase = Phase::prepared;
+    instance.timeout = step.view.now + short_timeout;
+    return use_promises(instance, step);
+  }
   const bool skips_proof =
       planted(Bug::comparison_not_rewritten) && std::ranges::any_of(instance.batch, is_write, &Job::operation);
   const bool writes = (std::ranges::any_of(instance.batch, needs_both_phases) && !skips_proof) ||
-                      may_change(*state, instance.batch, round.promises, step.view.time);
+                      may_change(*state, instance.batch, context_of(instance, step));
   // Only a chosen state may be shown without a write. A later read could miss any other.
   if (!writes && (round.promises.prove_chosen(round.tally, round.ballot.epoch) || skips_proof)) {
-    run_batch(*state, state->ballot, instance.batch, round.promises, step.view, false);
-    return finish(instance, step);
+    const bool is_read = read_batch(*std::move(state), instance.batch, context_of(instance, step));
+    requeue_deferred(instance.batch, instance.queue);
+    return is_read ? finish(instance, step) : on_promised(instance, step);
   }
   instance.needs_ballot = true;
   if (!writes && !round.tally.all_answered() && (round.ballot.round == 0 || instance.attempts == 0)) {
@@ -203,12 +229,26 @@ void Proposer::on_promised(Instance& instance, Step& step) {
   outranks(round.ballot, state->ballot) ? propose(instance, *state, step) : retry(instance, step);
 }
 
+/// The promises are older than the queued jobs. A majority's accept shows that they still hold; a read would not.
+void Proposer::use_promises(Instance& instance, Step& step) {
+  if (instance.queue.empty()) return;
+  const auto is_new_write = [](const Job& job) { return job.operation.session != 0 && !needs_both_phases(job); };
+  Register state = instance.round.promises.top().value();
+  if (instance.round.ballot.epoch != step.version_of(instance.key) || instance.queue.size() > batch_max ||
+      !std::ranges::all_of(instance.queue, is_new_write) ||
+      !may_change(state, instance.queue, context_of(instance, step)))
+    return finish(instance, step);
+  instance.batch.swap(instance.queue);
+  propose(instance, state, step);
+}
+
 /// Paxos Made Simple, P2c: `state` is the highest proposal below this one that a majority can have accepted.
 void Proposer::propose(Instance& instance, Register& state, Step& step) {
   Round& round = instance.round;
   ensure(round.reused ? round.ballot == state.ballot : round.tally.won() && outranks(round.ballot, state.ballot),
          "a proposal follows the promises of a majority, or its own predecessor");
-  run_batch(state, round.ballot, instance.batch, round.promises, step.view, clock_.is_steady());
+  run_batch(state, round.ballot, instance.batch, context_of(instance, step), clock_.is_steady());
+  requeue_deferred(instance.batch, instance.queue);
   reject(instance.batch, {}, step, [](const Job& job) { return !job.result; });
 
   enter(instance, Phase::accept, step);
@@ -327,7 +367,7 @@ void Proposer::retry(Instance& instance, Step& step) {
 
 /// Returns the jobs to their routers, which try other replicas. Keeps those that the next round may complete.
 void Proposer::give_up(Instance& instance, const Error& error, Step& step) {
-  const auto stores = [](const Job& job) { return job.needs_space(); };
+  const auto stores = [](const Job& job) { return job.needs_space; };
   instance.needs_ballot = false;
   if (error.code == ErrorCode::disk_full && std::ranges::any_of(instance.batch, stores))
     reject(instance.batch, error, step, stores);
@@ -340,7 +380,8 @@ void Proposer::give_up(Instance& instance, const Error& error, Step& step) {
 void Proposer::on_peer_lost(NodeId peer, Step& step) {
   for (auto next = instances_.begin(); next != instances_.end();) {
     Instance& instance = (next++)->second;
-    if (instance.round.tally.awaits(peer)) on_refusal(instance, peer, std::nullopt, 0, step);
+    if (instance.phase != Phase::prepared && instance.round.tally.awaits(peer))
+      on_refusal(instance, peer, std::nullopt, 0, step);
   }
 }
 
@@ -354,6 +395,8 @@ void Proposer::poll(Step& step) {
     const Tally& tally = instance.round.tally;
     if (instance.phase == Phase::backoff) {
       if (now >= instance.timeout) begin(instance, step);
+    } else if (instance.phase == Phase::prepared) {
+      if (now >= instance.timeout) finish(instance, step);
     } else if (now >= instance.timeout || instance.round.ballot.epoch != step.version_of(instance.key)) {
       retry(instance, step);
     } else if (instance.phase == Phase::prepare && now >= instance.since + hedge_delay) {

@@ -18,6 +18,8 @@ namespace starling::atomic {
 /// - If the row's highest proposal is its own, it reuses that ballot, and only sends accepts. As with a leader's log in
 ///   Multi-Paxos, no other ballot lies between the two proposals, so the first one's prepare holds for the second.
 /// - Otherwise, or if one of these fails, it runs both phases under a new ballot.
+///
+/// A pipeline can have the first phase run ahead of a write. The proposer then keeps the promises for a moment.
 class Proposer {
  public:
   Proposer(Ceiling& ceiling, Acceptor& acceptor, Sync& sync, const RetiredReceipts& retired, const ClockGuard& clock,
@@ -40,7 +42,7 @@ class Proposer {
   std::uint64_t swept() const { return swept_; }
 
  private:
-  enum class Phase : std::uint8_t { backoff, prepare, accept, erase };
+  enum class Phase : std::uint8_t { backoff, prepare, prepared, accept, erase };
   struct Round {
     Ballot ballot{};  ///< round 0: a read
     bool sweep{};
@@ -72,6 +74,7 @@ class Proposer {
   void advance(Instance& instance, Step& step);
   void on_own_row(Instance& instance, Step& step);
   void on_promised(Instance& instance, Step& step);
+  void use_promises(Instance& instance, Step& step);
   void propose(Instance& instance, Register& state, Step& step);
   void on_chosen(Instance& instance, Step& step);
   void on_refusal(Instance& instance, NodeId from, std::optional<Error> error, std::uint64_t outbid, Step& step);
@@ -79,6 +82,9 @@ class Proposer {
   void retry(Instance& instance, Step& step);
   void give_up(Instance& instance, const Error& error, Step& step);
 
+  BatchContext context_of(const Instance& instance, const Step& step) {
+    return {instance.key, instance.round.promises, step.view, scripts_};
+  }
   bool may_reuse(const Instance& instance, const Register& state, const Step& step) const;
   void enter(Instance& instance, Phase phase, Step& step);
   void send_prepares(Instance& instance, bool to_all, Step& step);
@@ -95,6 +101,7 @@ class Proposer {
   const ClockGuard& clock_;
   Random random_;
   Budget budget_;
+  redis::ScriptBudget scripts_;
   std::map<ring::Key, Instance> instances_;
   std::map<wire::RequestId, Instance*> by_request_;
   NodeId slow_peer_;               ///< the last one whose promise was late

@@ -40,6 +40,7 @@ struct Receipts {
   List others{};
   std::uint64_t since_ms{undated};  ///< earlier writes may have their receipts in RetiredReceipts instead
 
+  bool empty() const { return sessions.entries.empty() && others.entries.empty(); }
   /// Returns null if there is none.
   const Receipt* find(std::uint64_t fingerprint) const;
   /// Returns the number of the session's last applied write, or 0.

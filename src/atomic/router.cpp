@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "atomic/operations.hpp"
+#include "redis/collection.hpp"
 
 namespace starling::atomic {
 
@@ -47,7 +48,7 @@ Result<> check_request(const port::AtomicRequest& request, const ring::Policy& p
   if (request.key.kind != ring::KeyKind::atomic) return fail(ErrorCode::invalid, "the key is not an atomic key");
   if (request.timeout <= Duration::zero() || request.timeout > timeout_max)
     return fail(ErrorCode::invalid, fmt::format("timeout_ms is 1 to {}", timeout_max / 1ms));
-  if (operation.value.size() > wire::atomic_value_bytes_max)
+  if (operation.value.size() > wire::atomic_value_bytes_max && !operation.has_program())
     return fail(ErrorCode::invalid, fmt::format("an atomic value has at most {} bytes, not {}: use a plain key",
                                                 wire::atomic_value_bytes_max, operation.value.size()));
   if (operation.ttl_ms > ring::ttl_ms_max)
@@ -62,12 +63,16 @@ Result<> check_request(const port::AtomicRequest& request, const ring::Policy& p
                                                 wire::atomic_queue_ms_max, wire::atomic_queued_bytes_max));
   if (!operation.receipts.empty() && !decode_receipts(operation.receipts))
     return fail(ErrorCode::invalid, "the receipts are not those of a backup");
-  const bool is_new =
-      request.watched_version || operation.queue_ms != 0 || operation.if_value || !operation.receipts.empty();
+  if (!redis::is_canonical(operation.type, operation.value) ||
+      (operation.type != ValueType::string && operation.queue_ms != 0))
+    return fail(ErrorCode::invalid, fmt::format("the value is not a stored {}", name_of(operation.type)));
+  const bool is_new = request.watched_version || operation.queue_ms != 0 || operation.if_value ||
+                      !operation.receipts.empty() || operation.type != ValueType::string ||
+                      operation.kind > Operation::Kind::touch;
   if (is_new && policy.upgrade_finished && !policy.incarnations)
     return fail(ErrorCode::unsupported,
-                "this cluster has no watches, lock queues or restored receipts yet, because 0.4.0 lacks them. Upgrade "
-                "all nodes, then run 'kvcli cluster upgrade finish'");
+                "this cluster has no watches, lock queues, Redis collections or restored receipts yet, because 0.4.0 "
+                "lacks them. Upgrade all nodes, then run 'kvcli cluster upgrade finish'");
   return ring::check_upgraded(policy, "atomic keys");
 }
 
@@ -140,8 +145,8 @@ void Router::on_message(NodeId from, wire::AtomicOutcome outcome, Step& step) {
 
 void Router::on_failure(Route route, Error error, Step& step) {
   route.in_doubt |= error.code == ErrorCode::in_doubt;
-  // A second proposer would only add to an overload.
-  if (error.code == ErrorCode::overloaded || error.code == ErrorCode::timed_out)
+  // A second proposer would only add to an overload, and refuse the same program.
+  if (error.code == ErrorCode::overloaded || error.code == ErrorCode::timed_out || error.code == ErrorCode::invalid)
     return refuse(route, std::move(error), step);
   route.tried.push_back(route.proposer);
   if (!route.error || is_transient(error.code)) route.error = std::move(error);
@@ -186,7 +191,8 @@ void Router::refuse(const Route& route, Error error, Step& step) {
     error = {ErrorCode::in_doubt, "the write may have been applied: " + error.message};
   } else if (error.code == ErrorCode::timed_out) {
     step.out.notice(port::NoticeKind::request_timed_out);
-  } else if (error.code != ErrorCode::overloaded && error.code != ErrorCode::disk_full) {
+  } else if (error.code != ErrorCode::overloaded && error.code != ErrorCode::disk_full &&
+             error.code != ErrorCode::invalid) {
     error.code = ErrorCode::unavailable;  // the fault is a replica's, not the client's or this node's
   }
   answer(route, port::Failure{std::move(error), {}}, step);

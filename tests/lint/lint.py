@@ -45,7 +45,7 @@ MAY_INCLUDE = {
     "links": PORT | {"links"},
     "names": BASE | {"names"},
     "security": BASE | {"security"},
-    "runtime": NODE | {"protocol", "gateway", "links", "names", "security", "runtime"},
+    "runtime": NODE | {"protocol", "gateway", "links", "names", "redis", "security", "runtime"},
     "sim": NODE | {"protocol", "gateway", "links", "redis", "backup", "sim"},
     "client": VALUES | {"protocol", "wire", "names", "security", "client", "starling"},
     "text": BASE | {"text"},
@@ -65,10 +65,11 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
     (r"spdlog/.*", ("src/runtime/", "tools/")),
     (r"xxhash\.h", ("src/base/",)),
     (r"sodium.*", ("src/base/", "src/security/")),
+    (r"openssl/sha\.h", ("src/security/", "src/redis/lua/")),
     (r"openssl/.*", ("src/security/", "tests/unit/security/")),
     (r"toml\+\+/.*", ("src/runtime/", "tools/", "tests/fuzz/")),
     (r"CLI/.*", ("src/runtime/", "tools/")),
-    (r"nlohmann/.*", ("src/runtime/", "src/gateway/http/", "src/backup/", "tools/", "tests/")),
+    (r"nlohmann/.*", ("src/runtime/", "src/gateway/http/", "src/redis/value_json", "src/backup/", "tools/", "tests/")),
     (r"lua.*|lauxlib\.h", ("src/redis/lua/",)),
     (r"(liblzf/)?lzf\.h", ("src/redis/",)),
     (r"llhttp\.h", ("src/gateway/http/",)),
@@ -118,8 +119,8 @@ def check_project_include(path: str, header: str):
         return None  # a header beside the file
     if target not in MAY_INCLUDE[room]:
         return f"{room} may not include {target}: arrows run downward only"
-    if room == "backup" and target == "gateway" and header not in LARGE_FORMATS:
-        return "backup may include only the stored formats of large values from the gateway"
+    if room == "backup" and target == "gateway" and header not in LARGE_FORMATS | {"gateway/redis_buckets.hpp"}:
+        return "backup may include only the stored formats of large values and Redis's buckets from the gateway"
     if (room == "sim" or path.startswith("src/backup/core/")) and target in ("backup", "client", "text") \
             and not header.startswith("backup/core/"):
         return "simulated code may include only backup/core, which does no I/O"
