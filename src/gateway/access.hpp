@@ -96,6 +96,8 @@ class Access {
   std::uint64_t generation() const { return generation_; }
   const std::optional<Secret>& secret() const { return policy_.secret; }
   bool upgrade_finished() const { return policy_.upgrade_finished; }
+  /// Returns whether all members can run Redis programs, which 0.4.0 cannot.
+  bool runs_programs() const { return policy_.incarnations; }
   const auto& buckets() const { return policy_.buckets; }
   /// Both return null if there is no such account. The pointer is valid until the next change. Hashes are compared in
   /// constant time.

@@ -35,6 +35,10 @@ class Conversation : protected Receiver {
   void reply(std::uint64_t id, port::ClientReply&& reply) { channel_.reply(id, std::move(reply)); }
   /// Sends one last error, and closes.
   virtual void refuse(const Error& error) = 0;
+  /// Returns whether the requests that a client has sent still run if its connection breaks.
+  virtual bool outlives_client() const { return false; }
+  /// Is called repeatedly before the node stops. Returns whether the node should go on serving for this connection.
+  virtual bool wind_down() { return false; }
   /// Adds any last output before the process exits. No further replies will come.
   virtual void on_shutdown() {}
 

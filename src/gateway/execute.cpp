@@ -17,6 +17,7 @@
 #include "gateway/large/sweep.hpp"
 #include "gateway/large/upload.hpp"
 #include "gateway/older_export.hpp"
+#include "gateway/older_program.hpp"
 #include "gateway/other_kind.hpp"
 #include "gateway/requests.hpp"
 
@@ -237,6 +238,8 @@ struct Start {
   }
 
   void operator()(op::Atomic& atomic) const {
+    if (atomic.operation.has_program() && !task.gateway().access.runs_programs())
+      return run_program_here(task, std::move(atomic));
     if (auto possible = check_queueing(atomic.operation); !possible) return task.fail(possible.error());
     add_delay(atomic.operation, options.delay_ms);
     const bool checked = checks(atomic);

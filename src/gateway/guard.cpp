@@ -243,6 +243,10 @@ bool Guard::may_read(std::optional<BytesView> bucket) {
   return login_verdict() && (account_ == nullptr || allows(*account_, Permission::read, bucket));
 }
 
+bool Guard::may_write(BytesView bucket) {
+  return login_verdict() && (account_ == nullptr || allows(*account_, Permission::write, bucket));
+}
+
 bool Guard::may_monitor() {
   return login_verdict() && (account_ == nullptr || allows(*account_, Permission::monitor, std::nullopt));
 }

@@ -37,6 +37,7 @@ class Guard {
   Result<> recheck(bool running);
   /// Returns whether the caller may read a bucket, or without one every bucket.
   bool may_read(std::optional<BytesView> bucket);
+  bool may_write(BytesView bucket);
   bool may_monitor();
   void audit(AuditEvent::Kind kind, std::string_view method, std::string_view subject = {},
              std::optional<ErrorCode> error = {}, std::string_view prefix = {}) const;

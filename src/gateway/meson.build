@@ -34,7 +34,7 @@ page_text = configure_file(input: 'http/codecs/page_text.cpp.in', output: 'page_
 # The entry point and all behind it. The simulator links these objects with its own core.
 gateway_core_lib = static_library('gateway_core',
   'access.cpp', 'arguments.cpp', 'audit.cpp', 'batch.cpp', 'budget.cpp', 'channel.cpp', 'conceal.cpp', 'conversation.cpp',
-  'execute.cpp', 'guard.cpp', 'older_export.cpp', 'other_kind.cpp', 'precondition.cpp', 'requests.cpp', 'task.cpp',
+  'execute.cpp', 'guard.cpp', 'older_export.cpp', 'older_program.cpp', 'other_kind.cpp', 'precondition.cpp', 'requests.cpp', 'task.cpp',
   'user_limits.cpp', 'handlers/buckets.cpp', 'handlers/users.cpp',
   'large/active_uploads.cpp', 'large/cleanup.cpp', 'large/commit.cpp', 'large/download.cpp',
   'large/find_end.cpp', 'large/signature.cpp', 'large/sweep.cpp',
@@ -56,12 +56,12 @@ gateway_lib = static_library('gateway', openapi, page_text,
   link_with: gateway_core_lib,
   include_directories: src_include,
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
-  dependencies: [port, fmt, llhttp, nlohmann_json])
-gateway = declare_dependency(link_with: [gateway_lib, gateway_core_lib, large_format_lib], include_directories: src_include, dependencies: [port, fmt, llhttp])
+  dependencies: [port, redis_format, fmt, llhttp, nlohmann_json])
+gateway = declare_dependency(link_with: [gateway_lib, gateway_core_lib, large_format_lib], include_directories: src_include, dependencies: [port, redis, fmt, llhttp])
 
 gateway_redis_lib = static_library('gateway_redis',
-  'redis/commands.cpp', 'redis/connection.cpp', 'redis/entry.cpp', 'redis/glob.cpp', 'redis/job.cpp', 'redis/key_commands.cpp',
-  'redis/listing.cpp', 'redis/parser.cpp', 'redis/resp.cpp', 'redis/session.cpp', 'redis/transaction.cpp',
+  'redis/command_table.cpp', 'redis/connection.cpp', 'redis/info.cpp', 'redis/job.cpp', 'redis/listing.cpp', 'redis/parser.cpp',
+  'redis/pipeline.cpp', 'redis/rename.cpp', 'redis/scripts.cpp', 'redis/server.cpp', 'redis/session.cpp', 'redis/transaction.cpp',
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
   dependencies: gateway)
 gateway_redis = declare_dependency(link_with: gateway_redis_lib, dependencies: gateway)

@@ -15,4 +15,7 @@ void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply);
 /// Returns the change for the audit log, as in "sessions conflicts=latest ttl_ms=60000".
 std::string summary_of(const ring::BucketChange& change);
 
+/// Returns the action of bucket.list without options.
+inline Action measure_buckets() { return op::Direct{port::BucketsRequest{}}; }
+
 }  // namespace starling::gateway

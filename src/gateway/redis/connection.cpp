@@ -7,8 +7,18 @@
 #include <fmt/format.h>
 
 #include "gateway/arguments.hpp"
-#include "gateway/redis/commands.hpp"
+#include "gateway/redis/command_table.hpp"
 #include "redis/glob.hpp"
+
+namespace starling::gateway::redis {
+
+std::unexpected<Error> unknown_subcommand(const Words& words, std::string_view known) {
+  return fail(ErrorCode::unsupported,
+              fmt::format("unknown subcommand or wrong number of arguments for {}: Starling supports {}",
+                          gateway::quoted(words[1]), known));
+}
+
+}  // namespace starling::gateway::redis
 
 namespace starling::gateway::redis::connection_commands {
 
@@ -16,8 +26,6 @@ namespace {
 
 using Field = std::pair<std::string_view, std::string_view>;
 
-/// Clients choose their commands by this version.
-constexpr std::string_view redis_version = "7.0.0";
 constexpr std::size_t name_bytes_max = 1024;
 
 /// A token identifies its user. A name other than Redis's "default" must agree with it, or the pair counts as a wrong
@@ -45,12 +53,6 @@ Result<Bytes> set_name(Bytes& name, const Bytes& text) {
   return resp::ok;
 }
 
-std::unexpected<Error> unknown_subcommand(const Words& words, std::string_view known) {
-  return fail(ErrorCode::unsupported,
-              fmt::format("unknown subcommand or wrong number of arguments for {}: Starling supports {}",
-                          gateway::quoted(words[1]), known));
-}
-
 Bytes greeting(const Connection& connection) {
   const auto fields = std::to_array<std::pair<std::string_view, Bytes>>({
       {"server", resp::bulk("redis")},
@@ -68,11 +70,10 @@ Bytes greeting(const Connection& connection) {
 
 /// Returns an item of COMMAND: name, arity, flags, first key, last key, key step, and four empty lists.
 Bytes describe(const Command& one) {
-  const int first = one.prepare != nullptr ? 1 : 0;
+  const KeyCommand keys = one.key != nullptr ? *one.key : KeyCommand{.first_key = 0, .last_key = 0, .key_step = 0};
   return fmt::format("*10\r\n{}:{}\r\n*1\r\n+{}\r\n:{}\r\n:{}\r\n:{}\r\n*0\r\n*0\r\n*0\r\n*0\r\n", resp::bulk(one.name),
-                     one.arity,
-                     one.kind == Command::Kind::write || one.kind == Command::Kind::flush ? "write" : "readonly", first,
-                     one.key_step > 0 ? -1 : first, std::max(one.key_step, first));
+                     one.arity, one.needs == Permission::write ? "write" : "readonly", keys.first_key, keys.last_key,
+                     keys.key_step);
 }
 
 }  // namespace
@@ -129,6 +130,7 @@ Result<Bytes> client(Connection& connection, const Words& words) {
 
 Result<Bytes> ping(Connection& connection, const Words& words) {
   if (words.size() > 2) return resp::wrong_arity("ping");
+  if (auto serves = connection.server.check_quorums(); !serves) return std::unexpected(serves.error());
   return words.size() == 2 ? echo(connection, words) : "+PONG\r\n";
 }
 
@@ -141,28 +143,9 @@ Result<Bytes> time(Connection& connection, const Words&) {
   return resp::array(2) + resp::bulk(std::to_string(ms / 1000)) + resp::bulk(std::to_string(ms % 1000 * 1000));
 }
 
-Result<Bytes> info(Connection& connection, const Words& words) {
-  const std::string server =
-      fmt::format("redis_version:{}\r\nredis_mode:standalone\r\nserver_name:starling\r\nstarling_version:{}",
-                  redis_version, STARLING_VERSION);
-  std::string text;
-  for (const Field& section : {Field{"Server", server},
-                               {"Memory", "maxmemory:0\r\nmaxmemory_policy:noeviction"},
-                               {"Persistence", "loading:0"},
-                               {"Replication", "role:master\r\nconnected_slaves:0"},
-                               {"Cluster", "cluster_enabled:0"}}) {
-    const auto selects = [&](const Bytes& word) {
-      const Bytes name = lowercase(word);
-      return name == lowercase(section.first) || name == "default" || name == "all" || name == "everything";
-    };
-    if (words.size() == 1 || std::ranges::any_of(Operands(words).subspan(1), selects))
-      text += fmt::format("{}# {}\r\n{}\r\n", text.empty() ? "" : "\r\n", section.first, section.second);
-  }
-  return resp::verbatim(connection.version, text);
-}
-
 Result<Bytes> config(Connection& connection, const Words& words) {
-  if (words.size() < 3 || lowercase(words[1]) != "get") return unknown_subcommand(words, "CONFIG GET");
+  if (words.size() < 3 || lowercase(words[1]) != "get")
+    return unknown_subcommand(words, "only CONFIG GET, and never evicts keys");
   const std::string database_count = std::to_string(databases);
   Bytes pairs;
   std::size_t count = 0;

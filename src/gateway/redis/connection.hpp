@@ -5,29 +5,45 @@
 
 #include "gateway/channel.hpp"
 #include "gateway/redis/parser.hpp"
-#include "redis/resp.hpp"
+#include "gateway/redis/server.hpp"
 #include "gateway/redis_buckets.hpp"
+#include "redis/resp.hpp"
 
 namespace starling::gateway::redis {
 
 inline constexpr int databases = redis_databases;
+
+/// Clients choose their commands by this version.
+inline constexpr std::string_view redis_version = "7.0.0";
 
 inline Bytes bucket_of(int database) { return redis_bucket(database); }
 
 /// The state that a client sets on its connection.
 struct Connection {
   Channel& channel;
+  Server& server;
   std::uint64_t id{};
   resp::Version version = resp::Version::resp2;
   int database{};
   Bytes name{};
+
+  Result<ring::Key> key(BytesView key_name) const { return ring::Key::make_atomic(bucket_of(database), key_name); }
 };
+
+/// Returns the method whose permission a command needs.
+inline const Method& method_for(bool writes) {
+  const Method& get = protocol::method("atomic.get");
+  const Method& put = protocol::method("atomic.put");
+  return writes ? put : get;
+}
+
+std::unexpected<Error> unknown_subcommand(const Words& words, std::string_view known);
 
 /// Runs a command that needs no stored data, and returns its encoded reply.
 using Answer = Result<Bytes>(Connection& connection, const Words& words);
 
 namespace connection_commands {
-Answer auth, hello, select, client, ping, echo, time, info, config, command, acknowledge;
+Answer auth, hello, select, client, ping, echo, time, config, command, acknowledge;
 }
 
 }  // namespace starling::gateway::redis

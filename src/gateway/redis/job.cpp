@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/error_table.hpp"
+#include "gateway/handlers/buckets.hpp"
 
 namespace starling::gateway::redis {
 
@@ -28,18 +29,31 @@ std::optional<Bytes> Job::run() {
   return failure_ ? error_reply(*failure_) : std::move(encoded);
 }
 
-void Job::submit(const ring::Key& key, wire::AtomicOperation operation, bool writes, Then<Outcome&&> then) {
-  const Method& get = protocol::method("atomic.get");
-  const Method& put = protocol::method("atomic.put");
-  const bool changes = operation.kind != wire::AtomicOperation::Kind::get;
-  possible_writes_ += changes;
-  connection_.channel.submit({writes || changes ? &put : &get, {}, op::Atomic{key, std::move(operation)}},
-                             requests_.insert({std::move(then), changes}));
+void Job::submit(const ring::Key& key, wire::AtomicOperation operation, const Then<port::AtomicReply&>& then) {
+  const bool writes = operation.may_write();
+  possible_writes_ += writes;
+  const auto on_result = [then](Outcome&& outcome) { then(std::get<port::AtomicReply>(outcome)); };
+  connection_.channel.submit(
+      {method_ != nullptr ? method_ : &method_for(writes), {}, op::Atomic{key, std::move(operation)}},
+      requests_.insert({on_result, writes}));
 }
 
-void Job::submit(op::Scan scan, Then<Outcome&&> then) {
-  connection_.channel.submit({&protocol::method("atomic.scan"), {.keys_only = true}, std::move(scan)},
-                             requests_.insert({std::move(then)}));
+void Job::submit(op::Scan scan, const Then<port::ScanReply&>& then) {
+  const Method& own = protocol::method("atomic.scan");
+  connection_.channel.submit(
+      {method_ != nullptr ? method_ : &own, {.keys_only = true}, std::move(scan)},
+      requests_.insert({[then](Outcome&& outcome) { then(std::get<port::ScanReply>(outcome)); }}));
+}
+
+void Job::measure(const Then<const Sizes&>& then) {
+  const auto on_result = [then](Outcome&& outcome) {
+    Sizes sizes{};
+    for (const wire::BucketSize& size : std::get<port::BucketsReply>(outcome).sizes.value())
+      for (int database = 0; database < databases && is_redis_bucket(size.name); ++database)
+        if (size.name == bucket_of(database)) sizes.at(database) = size;
+    then(sizes);
+  };
+  connection_.channel.submit({&protocol::method("bucket.list"), {}, measure_buckets()}, requests_.insert({on_result}));
 }
 
 bool Job::may_submit() const {
@@ -59,9 +73,7 @@ bool Job::hold(std::size_t bytes) {
   Channel& channel = connection_.channel;
   held_ += bytes;
   channel.account();
-  if (const std::size_t limit = channel.limits().output_bytes_max; held_ > limit)
-    fail_with({ErrorCode::invalid,
-               fmt::format("the command and its reply exceed {} MiB: name fewer keys, or use SCAN", limit >> 20)});
+  if (held_ > channel.limits().output_bytes_max) fail_with(reply_too_long(connection_));
   if (auto admitted = channel.admit(0); !admitted) fail_with(admitted.error());
   return !failure_;
 }
@@ -70,8 +82,13 @@ void Job::fail_with(Error error) {
   if (!failure_) failure_ = std::move(error);
 }
 
-Bytes Job::error_reply(const Error& error) const {
-  if (possible_writes_ == 0) return resp::error(error);
+Error reply_too_long(const Connection& connection) {
+  return {ErrorCode::invalid, fmt::format("the command and its reply exceed {} MiB: name fewer keys, or use SCAN",
+                                          connection.channel.limits().output_bytes_max >> 20)};
+}
+
+Bytes failure_reply(const Error& error, bool may_have_written) {
+  if (!may_have_written) return resp::error(error);
   return resp::error({ErrorCode::in_doubt, "the command may have changed any of its keys: " + error.message});
 }
 

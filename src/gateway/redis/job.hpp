@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -9,11 +10,19 @@
 
 namespace starling::gateway::redis {
 
-/// A command that needs stored data. Submits its operations to the channel, and tracks whether a failure
-/// leaves anything changed.
+/// The tag of a request whose result nobody needs.
+inline constexpr std::uint64_t no_tag = UINT64_MAX;
+
+/// Returns the reply of a command that has failed: IN_DOUBT if it may have changed a key.
+Bytes failure_reply(const Error& error, bool may_have_written);
+Error reply_too_long(const Connection& connection);
+
+/// A command of several steps, which runs alone on its connection. Submits its operations to the channel, and tracks
+/// whether a failure leaves anything changed.
 class Job {
  public:
-  explicit Job(Connection& connection) : connection_(connection) {}
+  /// If `method` is set, all operations need its permission instead of their own.
+  explicit Job(Connection& connection, const Method* method = nullptr) : connection_(connection), method_(method) {}
   virtual ~Job() = default;
   Job(const Job&) = delete;
   Job& operator=(const Job&) = delete;
@@ -24,17 +33,22 @@ class Job {
   /// Continues as far as possible. Returns the encoded reply once no operation is left.
   std::optional<Bytes> run();
   /// Returns the error reply for a job that ends now: IN_DOUBT if it may have changed a key.
-  Bytes error_reply(const Error& error) const;
+  virtual Bytes error_reply(const Error& error) { return failure_reply(error, possible_writes_ > 0); }
+  bool has_failed() const { return failure_.has_value(); }
   std::size_t held_bytes() const { return held_; }
 
  protected:
+  using Sizes = std::array<wire::BucketSize, databases>;
+
   /// Submits further operations. The job ends when there are none.
   virtual void advance() = 0;
   virtual Bytes reply() = 0;
 
-  /// Both call `then` on success, and else fail the job. `writes`: even a read needs the permission to write.
-  void submit(const ring::Key& key, wire::AtomicOperation operation, bool writes, Then<Outcome&&> then);
-  void submit(op::Scan scan, Then<Outcome&&> then);
+  /// These call `then` on success, and else fail the job.
+  void submit(const ring::Key& key, wire::AtomicOperation operation, const Then<port::AtomicReply&>& then);
+  void submit(op::Scan scan, const Then<port::ScanReply&>& then);
+  /// Estimates the size of each database that the caller may see.
+  void measure(const Then<const Sizes&>& then);
   bool may_submit() const;
   bool idle() const { return requests_.size() == 0; }
   /// Charges the node's memory budget. Fails the job and returns false if the budget or the reply limit is exceeded.
@@ -53,11 +67,15 @@ class Job {
 
   void complete(const Request& request, Outcome&& outcome);
 
+  const Method* method_;
   SlotTable<Request> requests_{0};
   std::vector<std::pair<std::uint64_t, Outcome>> results_;
   std::optional<Error> failure_;
   std::size_t possible_writes_{};  ///< running, applied or in doubt
   std::size_t held_{};
 };
+
+/// Checks a command's words, of which the first is in lower case, and returns its job.
+using StartJob = Result<std::unique_ptr<Job>>(Connection& connection, const Words& words);
 
 }  // namespace starling::gateway::redis

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "gateway/redis/listing.hpp"
-#include "gateway/redis/transaction.hpp"
+#include "gateway/redis/pipeline.hpp"
+#include "gateway/redis/scripts.hpp"
 #include "wire/stranger.hpp"
 
 namespace starling::gateway::redis {
@@ -18,15 +18,22 @@ namespace {
 constexpr std::size_t backlog_bytes_max = std::size_t{64} * 1024;
 /// The same while replies are unread. Many clients send a whole pipeline before they read, and would deadlock.
 constexpr std::size_t pipeline_bytes_max = std::size_t{64} * 1024 * 1024;
+/// While the node stops, a connection that is never idle is read for so long.
+constexpr Duration stop_input_time = 1s;
 
-/// Runs one command at a time, so that pipelined commands take effect in order.
+/// Reads commands and keeps the state of MULTI. Commands on keys go through the pipeline; all others run alone.
 class Session final : public Conversation {
  public:
-  Session(Gateway& gateway, Settings settings, const ChannelLimits& limits)
-      : Conversation(gateway, {Caller::Via::redis}, limits),
-        settings_(settings),
-        connection_{channel_, 1 + gateway.random() % integer_max} {}
+  Session(Server& server, const ChannelLimits& limits)
+      : Conversation(server.gateway, {Caller::Via::redis}, limits),
+        server_(server),
+        connection_{channel_, server, 1 + server.gateway.random() % integer_max} {
+    ++server.counters.opened;
+  }
+  ~Session() override { ++server_.counters.closed; }
 
+  bool outlives_client() const override { return true; }
+  bool wind_down() override;
   void refuse(const Error& error) override;
   void on_shutdown() override;
 
@@ -48,87 +55,156 @@ class Session final : public Conversation {
   void on_result(const Call& call, Outcome&& outcome) override;
   Buffers buffers() const override;
 
+  void collect_replies();
+  void finish_job(BytesView reply);
+  bool can_read() const;
   /// Both return whether the next command can follow.
-  bool finish_job();
   bool read_command();
+  bool run_command();
+  bool runs_alone(const Invocation& invocation) const;
+  bool lacks_script(const Invocation& invocation) const;
   Result<> admit(const Invocation& invocation);
   void reject(const Command* command, const Error& error);
   void dispatch(Invocation invocation);
   void dispatch_in_multi(Invocation invocation);
-  void start(Result<std::unique_ptr<Job>> job);
+  void start_job(const Invocation& invocation);
   void start_single(Invocation invocation);
   void watch(Invocation invocation);
   void enqueue(Invocation invocation);
   void exec();
   void abort_exec(std::string_view reason);
   void end_multi(BytesView reply);
-  void send(BytesView reply) { output_ += reply; }
+  void send(BytesView reply);
+  void write(BytesView reply);
+  /// Answers what is running with the error. Returns whether there was anything.
+  bool abort(const Error& error);
   void close_with(BytesView reply);
 
-  Settings settings_;
+  Server& server_;
   Connection connection_;
   Parser parser_;
   Watch watch_;
   std::optional<Queue> queue_;
+  Pipeline pipeline_{connection_, watch_};
+  std::optional<Invocation> next_;  ///< waits for the pipeline to empty, or for its script
   std::unique_ptr<Job> job_;
-  bool ended_{};  ///< the client has closed its side
+  bool job_writes_{};
+  bool ended_{};  ///< no further input counts
+  std::optional<Instant> stop_began_;
 };
 
 // --- Flow ---
 
 void Session::parse(BytesView bytes) {
-  parser_.append(bytes);
-  while (!closing_ && finish_job() && !output_full() && read_command()) continue;
+  server_.counters.input_bytes += bytes.size();
+  if (stop_began_ && server_.gateway.now() - *stop_began_ > stop_input_time) ended_ = true;
+  if (!ended_) parser_.append(bytes);
+  for (bool further = true; further && !closing_;) {
+    collect_replies();
+    further = false;
+    while (can_read() && (next_ || read_command()) && run_command()) further = true;
+    if (!output_full()) pipeline_.start();
+    further |= pipeline_.has_results();
+  }
 }
 
-bool Session::finish_job() {
-  if (!job_) return true;
-  const auto reply = job_->run();
-  if (!reply) return false;
-  job_.reset();
-  if (watch_.key && !watch_.version) watch_.failed = true;
-  queue_ ? end_multi(*reply) : send(*reply);
-  return true;
+void Session::collect_replies() {
+  while (const auto reply = pipeline_.take_reply()) write(*reply);
+  if (const auto reply = job_ ? job_->run() : std::nullopt) finish_job(*reply);
+}
+
+void Session::finish_job(BytesView reply) {
+  const bool has_failed = std::exchange(job_, nullptr)->has_failed();
+  if (has_failed && job_writes_) pipeline_.refuse_writes();
+  if (!next_) return send(reply);
+  next_->reply = reply;  // the job has fetched its script
+  if (has_failed && queue_) queue_->failed = true;
+}
+
+bool Session::can_read() const {
+  return !closing_ && !job_ && !output_full() && (pipeline_.empty() || (!next_ && !pipeline_.full()));
 }
 
 bool Session::read_command() {
   auto words = parser_.next();
+  if (words && !words->empty()) {
+    ++server_.counters.commands;
+    next_ = {find_command(words->front()), *std::move(words)};
+    return true;
+  }
   if (!words) {
     const Error& error = words.error();
     close_with(error.code == ErrorCode::unsupported ? wire::refusal(wire::Speaker::http, error.message)
                                                     : resp::error(error));
-    return false;
   }
-  if (words->empty()) {
-    if (ended_) close_with({});
-    return false;
+  if (parser_.empty()) pipeline_.on_input_drained();
+  const bool may_stop = stop_began_ && parser_.empty() && !queue_ && !watch_.key;
+  if ((ended_ || may_stop) && pipeline_.empty()) closing_ = true;
+  return false;
+}
+
+bool Session::run_command() {
+  if (!pipeline_.empty() && runs_alone(*next_)) return false;
+  const auto admitted = admit(*next_);
+  if (admitted && lacks_script(*next_)) {
+    job_ = fetch_script(connection_, next_->words[1]);
+    job_writes_ = next_->command->needs == Permission::write;
+    return true;
   }
-  Invocation invocation{find_command(words->front()), *std::move(words)};
-  if (const auto admitted = admit(invocation); !admitted)
+  Invocation invocation = *std::exchange(next_, std::nullopt);
+  if (!admitted) {
     reject(invocation.command, admitted.error());
-  else if (queue_)
-    dispatch_in_multi(std::move(invocation));
-  else
-    dispatch(std::move(invocation));
+    return true;
+  }
+  auto& [command, words, reply] = invocation;
+  words[0] = command->name;
+  if (command->kind == Kind::eval) remember_script(connection_, words[1]);
+  if (command->kind == Kind::evalsha && reply.empty()) words[1] = *server_.scripts.find(lowercase(words[1]));
+  queue_ ? dispatch_in_multi(std::move(invocation)) : dispatch(std::move(invocation));
   return true;
 }
 
+bool Session::runs_alone(const Invocation& invocation) const {
+  if (watch_.key || !check_usage(invocation) || lacks_script(invocation)) return true;
+  const Kind kind = invocation.command->kind;
+  return !queue_ && kind != Kind::multi && (invocation.command->key == nullptr || kind == Kind::watch);
+}
+
+bool Session::lacks_script(const Invocation& invocation) const {
+  const auto& [command, words, reply] = invocation;
+  return command->kind == Kind::evalsha && reply.empty() && server_.scripts.find(lowercase(words[1])) == nullptr;
+}
+
 bool Session::can_advance() const {
-  if (job_ ? job_->has_results() : !output_full()) return true;
+  if (can_read() || has_backlog()) return true;
   return parser_.held_bytes() < (unread_bytes() > kept_bytes ? pipeline_bytes_max : backlog_bytes_max);
 }
 
 bool Session::has_backlog() const {
-  return job_ ? job_->has_results() : !output_full() && (ended_ || !parser_.empty());
+  if (job_) return job_->has_results();
+  if (pipeline_.has_results() || (pipeline_.is_stalled() && !output_full())) return true;
+  return pipeline_.empty() && can_read() && (ended_ || next_ || !parser_.empty());
 }
 
 void Session::on_result(const Call& call, Outcome&& outcome) {
-  if (job_) job_->on_result(call.tag, std::move(outcome));
+  if (call.tag == no_tag || closing_) return;
+  job_ ? job_->on_result(call.tag, std::move(outcome)) : pipeline_.on_result(call.tag, std::move(outcome));
 }
 
 Receiver::Buffers Session::buffers() const {
   const std::size_t queued = queue_ ? queue_->bytes + queue_->words * sizeof(Invocation) : 0;
-  return {parser_.held_bytes() + queued, job_ ? job_->held_bytes() : 0, unread_bytes()};
+  return {parser_.held_bytes() + queued + pipeline_.input_bytes(), job_ ? job_->held_bytes() : pipeline_.reply_bytes(),
+          unread_bytes()};
+}
+
+void Session::send(BytesView reply) {
+  server_.inspect_reply(reply);
+  pipeline_.empty() ? write(reply) : pipeline_.push_reply(reply);
+}
+
+void Session::write(BytesView reply) {
+  server_.counters.output_bytes += reply.size();
+  output_ += reply;
 }
 
 // --- Commands ---
@@ -142,31 +218,36 @@ Result<> Session::admit(const Invocation& invocation) {
   if (needs_login || guard.lacks_tls())
     if (auto verdict = guard.check_login(command != nullptr ? command->name : ""); !verdict) {
       // The commands after a refused MULTI or SELECT must not run, even if the cause has passed by then.
-      closing_ = verdict.error().code != ErrorCode::unauthenticated;
+      if (verdict.error().code != ErrorCode::unauthenticated || guard.lacks_tls()) close_with({});
       return verdict;
     }
   if (auto valid = check_usage(invocation); !valid) return valid;
-  const Kind kind = command->kind;
-  const bool accesses_data =
-      queue_ ? kind == Kind::exec
-             : kind == Kind::read || kind == Kind::write || kind == Kind::list || kind == Kind::flush;
-  return accesses_data ? guard.check_limits(command->name) : Result<>();
+  const bool accesses_data = command->needs != Permission::login;
+  if (accesses_data)
+    if (auto granted =
+            guard.check_again(method_for(command->needs == Permission::write), bucket_of(connection_.database));
+        !granted)
+      return granted;
+  return (queue_ ? command->kind == Kind::exec : accesses_data) ? guard.check_limits(command->name) : Result<>();
 }
 
 /// Answers a command that is not run. The transaction that it belongs to will not run either.
 void Session::reject(const Command* command, const Error& error) {
-  if (closing_ || channel_.guard().lacks_tls()) return close_with(resp::error(error));
-  if (command != nullptr && command->kind == Kind::exec) return abort_exec(error.message);
+  const Kind kind = command != nullptr ? command->kind : Kind::local;
+  if (error.code == ErrorCode::overloaded && command != nullptr && command->needs != Permission::read)
+    pipeline_.refuse_writes();
+  if (kind == Kind::exec) return abort_exec(error.message);
+  if (kind == Kind::watch && error.code != ErrorCode::invalid) watch_.failed = true;
   if (queue_) queue_ = Queue{.failed = true};
   send(resp::error(error));
 }
 
 void Session::dispatch(Invocation invocation) {
   switch (invocation.command->kind) {
-    case Kind::read:
-    case Kind::write: return start_single(std::move(invocation));
-    case Kind::list: return start(list_keys(connection_, invocation));
-    case Kind::flush: return start(flush_keys(connection_, invocation));
+    case Kind::key:
+    case Kind::eval:
+    case Kind::evalsha: return start_single(std::move(invocation));
+    case Kind::job: return start_job(invocation);
     case Kind::multi: queue_ = Queue(); return send(resp::ok);
     case Kind::exec: return send(resp::error("ERR", "EXEC without MULTI"));
     case Kind::discard: return send(resp::error("ERR", "DISCARD without MULTI"));
@@ -181,8 +262,9 @@ void Session::dispatch(Invocation invocation) {
 
 void Session::dispatch_in_multi(Invocation invocation) {
   switch (invocation.command->kind) {
-    case Kind::read:
-    case Kind::write:
+    case Kind::key:
+    case Kind::eval:
+    case Kind::evalsha:
     case Kind::local:
     case Kind::unwatch: return enqueue(std::move(invocation));
     case Kind::exec: return exec();
@@ -190,8 +272,9 @@ void Session::dispatch_in_multi(Invocation invocation) {
     case Kind::multi: return send(resp::error("ERR", "MULTI calls can not be nested"));
     case Kind::watch: return send(resp::error("ERR", "WATCH inside MULTI is not allowed"));
     case Kind::quit: return close_with(resp::ok);
-    case Kind::list:
-    case Kind::flush:
+    case Kind::job:
+      if (invocation.command->answer != nullptr) return enqueue(std::move(invocation));
+      [[fallthrough]];
     case Kind::login:
     case Kind::select:
       return reject(invocation.command, {ErrorCode::unsupported,
@@ -200,7 +283,10 @@ void Session::dispatch_in_multi(Invocation invocation) {
   }
 }
 
-void Session::start(Result<std::unique_ptr<Job>> job) {
+void Session::start_job(const Invocation& invocation) {
+  job_writes_ = invocation.command->needs == Permission::write;
+  if (auto allowed = pipeline_.check_write(); job_writes_ && !allowed) return send(resp::error(allowed.error()));
+  auto job = invocation.command->start(connection_, invocation.words);
   if (!job) return send(resp::error(job.error()));
   job_ = *std::move(job);
 }
@@ -208,7 +294,7 @@ void Session::start(Result<std::unique_ptr<Job>> job) {
 void Session::start_single(Invocation invocation) {
   std::vector<Invocation> one;
   one.push_back(std::move(invocation));
-  job_ = std::make_unique<Transaction>(connection_, std::move(one), watch_, false);
+  pipeline_.push({connection_, std::move(one), false}, parser_.empty());
 }
 
 // --- Transactions ---
@@ -216,7 +302,7 @@ void Session::start_single(Invocation invocation) {
 /// A client may send WATCH and EXEC in one pipeline, so a failed WATCH must fail the EXEC.
 void Session::watch(Invocation invocation) {
   for (const Bytes& name : Operands(invocation.words).subspan(1)) {
-    auto key = ring::Key::make_atomic(bucket_of(connection_.database), name);
+    auto key = connection_.key(name);
     if (key && watch_.key && *watch_.key != *key)
       key = fail(ErrorCode::unsupported, "WATCH is limited to one key, because Starling is atomic only per key");
     if (!key) {
@@ -244,12 +330,17 @@ void Session::enqueue(Invocation invocation) {
 void Session::exec() {
   if (queue_->failed) return end_multi(resp::error("EXECABORT", "Transaction discarded because of previous errors."));
   if (watch_.failed) return abort_exec("an earlier WATCH failed");
-  auto transaction = std::make_unique<Transaction>(connection_, std::exchange(*queue_, {}).invocations, watch_, true);
-  if (transaction->key_count() > 1 && (watch_.key || !settings_.multi_per_key))
+  Transaction transaction(connection_, std::move(queue_->invocations), true);
+  if (watch_.key) transaction.watch(*watch_.key, watch_.version.value());
+  if (transaction.spans_keys())
+    return abort_exec("a command names different keys, and Starling is atomic only per key");
+  if (transaction.parts().size() > 1 && (watch_.key || !server_.settings.multi_per_key))
     return abort_exec(
         "it uses several keys, and Starling is atomic only per key. The node setting redis.multi_key = \"per_key\" "
         "allows that without WATCH");
-  job_ = std::move(transaction);
+  if (watch_.changed) return end_multi(resp::null_array(connection_.version));
+  pipeline_.push(std::move(transaction), parser_.empty());
+  end_multi({});
 }
 
 void Session::abort_exec(std::string_view reason) {
@@ -266,33 +357,50 @@ void Session::end_multi(BytesView reply) {
 
 bool Session::on_end() {
   ended_ = true;
-  return job_ || !parser_.empty() || unread_bytes() > 0;
+  return job_ || next_ || !pipeline_.empty() || !parser_.empty() || unread_bytes() > 0;
+}
+
+/// Clients reconnect when a connection closes, but hand an error to the application.
+bool Session::wind_down() {
+  if (!stop_began_) stop_began_ = server_.gateway.now();
+  parse({});
+  return !closing_;
 }
 
 void Session::refuse(const Error& error) {
-  if (!closing_) close_with(job_ ? job_->error_reply(error) : resp::error(error));
+  if (!closing_ && !abort(error)) write(resp::error(error));
 }
 
 /// Answers the waiting commands too: some clients resend a whole pipeline if any of its replies is missing.
 void Session::on_shutdown() {
   const Error error{ErrorCode::not_ready, "this node has stopped: use another one"};
-  if (job_) send(job_->error_reply(error));
+  if (closing_) return;
+  abort(error);
   for (auto words = parser_.next(); words && !words->empty() && !output_full(); words = parser_.next())
-    send(resp::error(error));
-  close_with({});
+    write(resp::error(error));
 }
 
+bool Session::abort(const Error& error) {
+  const std::size_t before = output_.size();
+  closing_ = true;
+  pipeline_.abort(error);
+  while (const auto reply = pipeline_.take_reply()) write(*reply);
+  if (job_ || next_) write(next_ ? resp::error(error) : job_->error_reply(error));
+  job_.reset();
+  return output_.size() > before;
+}
+
+/// Closes once the earlier commands are answered.
 void Session::close_with(BytesView reply) {
   send(reply);
-  closing_ = true;
-  job_.reset();
+  ended_ = true;
   parser_ = {};
 }
 
 }  // namespace
 
-std::unique_ptr<Conversation> make_session(Gateway& gateway, Settings settings, const ChannelLimits& limits) {
-  return std::make_unique<Session>(gateway, settings, limits);
+std::unique_ptr<Conversation> make_session(Server& server, const ChannelLimits& limits) {
+  return std::make_unique<Session>(server, limits);
 }
 
 }  // namespace starling::gateway::redis

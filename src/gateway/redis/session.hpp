@@ -3,14 +3,11 @@
 #include <memory>
 
 #include "gateway/conversation.hpp"
+#include "gateway/redis/server.hpp"
 
 namespace starling::gateway::redis {
 
-struct Settings {
-  bool multi_per_key{};  ///< allows MULTI over several keys, which is atomic only per key
-};
-
 /// Returns a conversation in the Redis protocol (docs/redis.md).
-std::unique_ptr<Conversation> make_session(Gateway& gateway, Settings settings = {}, const ChannelLimits& limits = {});
+std::unique_ptr<Conversation> make_session(Server& server, const ChannelLimits& limits = {});
 
 }  // namespace starling::gateway::redis

@@ -1,137 +1,136 @@
 #include "gateway/redis/transaction.hpp"
 
 #include <algorithm>
-#include <tuple>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "gateway/arguments.hpp"
+#include "redis/collection.hpp"
+#include "redis/program.hpp"
 
 namespace starling::gateway::redis {
 
 namespace {
 
-constexpr int conflicts_max = 1000;
-constexpr std::uint64_t retry_ms_max = 3000;
+constexpr auto releasing_commands =
+    std::to_array<std::string_view>({"del", "unlink", "getdel", "delifeq", "eval", "eval_ro"});
 
 }  // namespace
 
-Transaction::Transaction(Connection& connection, std::vector<Invocation> invocations, Watch& watch, bool exec)
-    : Job(connection), invocations_(std::move(invocations)), watch_(watch), exec_(exec) {
-  std::size_t bytes = 0;
-  for (const Invocation& invocation : invocations_) {
-    const std::size_t before = steps_.size();
-    if (!step_counts_.emplace_back(add_steps(invocation))) steps_.resize(before);
-    for (const Bytes& word : invocation.words) bytes += word.size();
+Transaction::Transaction(Connection& connection, std::vector<Invocation> invocations, bool exec)
+    : connection_(connection), exec_(exec), may_release_(exec) {
+  steps_.reserve(invocations.size());
+  for (Invocation& invocation : invocations) {
+    Step& step = steps_.emplace_back(std::move(invocation));
+    auto& [command, words, reply] = step.invocation;
+    for (const Bytes& word : words) bytes_ += sizeof(Part) + word.size();
+    if (command->key == nullptr || !reply.empty()) continue;
+    if (const auto planned = plan(step); !planned) reply = resp::error(planned.error());
+    may_release_ |= std::ranges::count(releasing_commands, command->key->name) > 0;
+    bytes_ += reply.size();
+    words = {};
   }
-  if (exec_ && watch_.key) steps_.push_back({*watch_.key, *key_commands::exists({}, {})});
-  group_by_key();
-  hold(bytes + steps_.size() * sizeof(Step));
 }
 
-Result<std::size_t> Transaction::add_steps(const Invocation& invocation) {
-  const Command& command = *invocation.command;
-  if (command.prepare == nullptr) return 0;
-  const Operands words = Operands(invocation.words).subspan(1);
-  const std::size_t stride = command.key_step > 0 ? command.key_step : words.size();
-  if (words.size() % stride != 0) return resp::wrong_arity(command.name);
-  for (std::size_t at = 0; at < words.size(); at += stride) {
-    auto edit = command.prepare(command.name, words.subspan(at + 1, stride - 1));
-    if (!edit) return std::unexpected(std::move(edit.error()));
-    auto key = ring::Key::make_atomic(bucket_of(connection_.database), words[at]);
+void Transaction::watch(const ring::Key& key, std::uint64_t version) {
+  add(key, std::array<BytesView, 2>{"exists", key.key()}, false);
+  if_version_ = version;
+}
+
+Result<> Transaction::plan(Step& step) {
+  const KeyCommand& command = *step.invocation.command->key;
+  const Words& words = step.invocation.words;
+  const auto positions = key_positions(command, words);
+  if (!positions) return std::unexpected(positions.error());
+  if (std::ranges::any_of(*positions, [&](std::size_t at) { return words[at] != words[positions->front()]; }))
+    return plan_spread(step, *positions);
+  std::vector<BytesView> views(words.begin(), words.end());
+  views[0] = command.name;
+  const auto name = positions->empty() ? run_without_key(step.invocation, views) : words[positions->front()];
+  if (!name) return {};
+  auto key = connection_.key(*name);
+  if (!key) return std::unexpected(std::move(key.error()));
+  step.places.push_back(add(*std::move(key), views, command.writes));
+  return {};
+}
+
+/// Checks all keys first, so that a refused command has no effect.
+Result<> Transaction::plan_spread(Step& step, const std::vector<std::size_t>& positions) {
+  const KeyCommand& command = *step.invocation.command->key;
+  const Words& words = step.invocation.words;
+  if (command.spread == KeyCommand::Spread::refused) {
+    spans_keys_ = true;
+    return fail(
+        ErrorCode::unsupported,
+        fmt::format("'{}' names different keys, and Starling is atomic only per key: nothing was run", words[0]));
+  }
+  std::vector<ring::Key> keys;
+  for (const std::size_t at : positions) {
+    auto key = connection_.key(words[at]);
     if (!key) return std::unexpected(std::move(key.error()));
-    steps_.push_back({*std::move(key), *std::move(edit), command.kind == Command::Kind::write});
+    keys.push_back(*std::move(key));
   }
-  return words.size() / stride;
-}
-
-void Transaction::group_by_key() {
-  for (Step& step : steps_) by_key_.push_back(&step);
-  std::ranges::sort(by_key_, [](const Step* a, const Step* b) { return std::tie(a->key, a) < std::tie(b->key, b); });
-  for (auto first = by_key_.begin(); first != by_key_.end();) {
-    const auto last = std::find_if(first, by_key_.end(), [&](const Step* step) { return step->key != (*first)->key; });
-    updates_.push_back({{first, last}});
-    first = last;
+  for (std::size_t index = 0; index < keys.size(); ++index) {
+    const Operands own = Operands(words).subspan(positions[index], command.key_step);
+    std::vector<BytesView> views{command.name};
+    views.insert(views.end(), own.begin(), own.end());
+    step.places.push_back(add(std::move(keys[index]), views, command.writes));
   }
+  return {};
 }
 
-void Transaction::advance() {
-  while (started_ < updates_.size() && may_submit()) {
-    Update& update = updates_[started_++];
-    Step& first = *update.steps.front();
-    first.reply = std::move(first.edit.shortcut_reply);
-    send(update, update.steps.size() == 1 ? std::move(first.edit.shortcut) : wire::AtomicOperation());
-  }
+std::optional<Bytes> Transaction::run_without_key(Invocation& invocation, std::span<const BytesView> words) {
+  Server& server = connection_.server;
+  const WallTime now = server.gateway.wall_time();
+  Bytes unit;
+  append_command(unit, words);
+  server.budget.refill(server.gateway.now());
+  const auto output =
+      run_program(encode_program(connection_.version, std::array<BytesView, 1>{unit}),
+                  {.time = {now, now}, .seed = server.gateway.random(), .may_write = true}, server.budget);
+  if (output && output->undeclared_key) return output->undeclared_key;
+  const auto fits =
+      output ? connection_.channel.admit(bytes_ + output->replies.size()) : std::unexpected(output.error());
+  invocation.reply = fits ? Bytes(decode_items(output->replies).value().at(0)) : resp::error(fits.error());
+  return std::nullopt;
 }
 
-void Transaction::send(Update& update, wire::AtomicOperation operation) {
-  const bool adds = operation.kind == wire::AtomicOperation::Kind::add;
-  const bool writes = std::ranges::any_of(update.steps, &Step::writes);
-  submit(update.steps.front()->key, std::move(operation), writes, [this, &update, adds](Outcome&& outcome) {
-    auto& state = std::get<port::AtomicReply>(outcome);
-    if (adds && state.applied) update.steps.front()->reply = fmt::format(":{}\r\n", state.value);
-    on_state(update, std::move(state));
-  });
+Transaction::Place Transaction::add(ring::Key key, std::span<const BytesView> words, bool writes) {
+  const bool is_first = parts_.empty() || parts_.front().key == key;
+  const std::size_t index = is_first ? 0 : later_parts_.try_emplace(key, parts_.size()).first->second;
+  if (index == parts_.size()) parts_.push_back({std::move(key)});
+  Part& part = parts_[index];
+  append_command(part.unit, words);
+  part.writes |= writes;
+  writes_ |= writes;
+  return {index, part.commands++};
 }
 
-void Transaction::on_state(Update& update, wire::AtomicResult&& state) {
-  if (watch_.key == update.steps.front()->key) {
-    if (!watch_.version) watch_.version = state.version;
-    watch_.changed |= state.applied || watch_.version != state.version;
-    aborted_ = exec_ && watch_.changed && !state.applied;
-  }
-  if (!state.applied && !aborted_) apply_edits(update, Entry(std::move(state)));
-}
-
-void Transaction::apply_edits(Update& update, Entry entry) {
-  release(std::exchange(update.reply_bytes, 0));
-  for (Step* step : update.steps) {
-    step->reply = step->edit.apply(entry);
-    if (!step->reply) continue;
-    update.reply_bytes += step->reply->size();
-    if (!hold(step->reply->size())) return;
-  }
-  auto write = entry.take_write();
-  if (!write) return;
-  const std::uint64_t now_ms = connection_.channel.gateway().wall_time().unix_ms;
-  if (update.attempts++ == 0) update.begun_ms = now_ms;
-  if (update.attempts <= conflicts_max && now_ms - update.begun_ms < retry_ms_max)
-    return send(update, *std::move(write));
-  fail_with({ErrorCode::overloaded, fmt::format("other clients keep changing key {}: try again",
-                                                gateway::quoted(update.steps.front()->key.key()))});
-}
-
-Bytes Transaction::reply() {
-  if (aborted_) return resp::null_array(connection_.version);
-  Bytes out = exec_ ? resp::array(invocations_.size()) : Bytes();
-  std::span<Step> steps = steps_;
-  for (std::size_t index = 0; index < invocations_.size(); ++index) {
-    const Invocation& invocation = invocations_[index];
-    if (const Result<std::size_t>& count = step_counts_[index]; !count) {
-      out += resp::error(count.error());
-    } else if (*count > 0) {
-      combine(*invocation.command, steps.first(*count), out);
-      steps = steps.subspan(*count);
-    } else {
-      const Bytes answer = answer_locally(connection_, invocation);
-      if (!hold(answer.size())) break;
-      out += answer;
-    }
+Bytes Transaction::take_reply() {
+  if (!exec_) return take_reply(steps_.front());
+  if (if_version_ && parts_.front().replies.empty()) return resp::null_array(connection_.version);
+  Bytes out = resp::array(steps_.size());
+  for (Step& step : steps_) {
+    if (out.size() > connection_.channel.limits().output_bytes_max)
+      return failure_reply(reply_too_long(connection_), writes_);
+    const Bytes reply = take_reply(step);
+    connection_.server.inspect_reply(reply);
+    out += reply;
   }
   return out;
 }
 
-void Transaction::combine(const Command& command, std::span<Step> steps, Bytes& out) const {
-  switch (command.combine) {
-    case Command::Combine::ok: out += resp::ok; break;
-    case Command::Combine::count:
-      out += resp::integer(std::ranges::count(steps, Reply(resp::integer(1)), &Step::reply));
-      break;
-    case Command::Combine::array: out += resp::array(steps.size()); [[fallthrough]];
-    case Command::Combine::single:
-      for (Step& step : steps) out += std::move(step.reply).value_or(resp::null(connection_.version));
-  }
+Bytes Transaction::take_reply(Step& step) {
+  const Command& command = *step.invocation.command;
+  if (command.key == nullptr) return answer_locally(connection_, step.invocation);
+  if (!step.invocation.reply.empty()) return std::move(step.invocation.reply);
+  if (command.kind == Command::Kind::watch) return resp::ok;
+  const auto take = [&](Place place) { return std::move(parts_[place.part].replies.at(place.command)); };
+  if (step.places.size() == 1) return take(step.places.front());
+  std::vector<Bytes> replies;
+  std::ranges::transform(step.places, std::back_inserter(replies), take);
+  return combine_replies(*command.key, replies, connection_.version);
 }
 
 }  // namespace starling::gateway::redis

@@ -1,68 +1,72 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
-#include <span>
 #include <vector>
 
-#include "gateway/redis/commands.hpp"
-#include "gateway/redis/job.hpp"
+#include "gateway/redis/command_table.hpp"
 
 namespace starling::gateway::redis {
 
-/// The state of WATCH on a connection.
-struct Watch {
-  std::optional<ring::Key> key{};
-  std::optional<std::uint64_t> version{};  ///< as first read
-  bool changed{};                          ///< some command has seen another version
-  bool failed{};                           ///< a WATCH was answered with an error
-};
-
-/// Runs one command, or the commands between MULTI and EXEC, atomically per key: reads the key, applies all its edits,
-/// and writes it if its version is unchanged. Starts over with a key if another write came first.
-class Transaction final : public Job {
+/// One command, or the commands between MULTI and EXEC. Splits them by key, and makes one reply of the keys' replies.
+class Transaction {
  public:
-  /// With `exec` the reply is an array, or null if the watched key has changed.
-  Transaction(Connection& connection, std::vector<Invocation> invocations, Watch& watch, bool exec);
+  /// What it does to one key.
+  struct Part {
+    ring::Key key;
+    Bytes unit{};  ///< of a program
+    std::size_t commands{};
+    bool writes{};
+    std::vector<Bytes> replies{};  ///< none if the watched key has changed
+  };
 
-  /// Returns the number of different keys; for EXEC that includes the watched one.
-  std::size_t key_count() const { return updates_.size(); }
+  /// With `exec` the reply is an array.
+  Transaction(Connection& connection, std::vector<Invocation> invocations, bool exec);
+  /// Lets it run only if the key has this version.
+  void watch(const ring::Key& key, std::uint64_t version);
+
+  std::vector<Part>& parts() { return parts_; }
+  const std::vector<Part>& parts() const { return parts_; }
+  std::optional<std::uint64_t> if_version() const { return if_version_; }
+  bool writes() const { return writes_; }
+  /// Returns whether it is a delete, a script or an EXEC, which may release a lock.
+  bool may_release() const { return may_release_; }
+  /// Returns whether one of its commands needs several keys to be atomic together, and is answered with an error.
+  bool spans_keys() const { return spans_keys_; }
+  std::size_t bytes() const { return bytes_; }
+
+  /// Requires the replies of all parts, and takes them.
+  Bytes take_reply();
 
  private:
-  /// The part of a command that concerns one key.
+  /// Where a reply is among those of the parts.
+  struct Place {
+    std::size_t part{};
+    std::size_t command{};
+  };
   struct Step {
-    ring::Key key;
-    Edit edit;
-    bool writes{};
-    Reply reply{};
-  };
-  /// All steps of one key, in order.
-  struct Update {
-    std::span<Step*> steps;
-    std::size_t reply_bytes{};
-    int attempts{};
-    std::uint64_t begun_ms{};
+    Invocation invocation;
+    std::vector<Place> places{};
   };
 
-  /// Appends a command's steps and returns their number.
-  Result<std::size_t> add_steps(const Invocation& invocation);
-  void group_by_key();
-  void advance() override;
-  void send(Update& update, wire::AtomicOperation operation);
-  void on_state(Update& update, wire::AtomicResult&& state);
-  void apply_edits(Update& update, Entry entry);
-  Bytes reply() override;
-  void combine(const Command& command, std::span<Step> steps, Bytes& out) const;
+  Result<> plan(Step& step);
+  Result<> plan_spread(Step& step, const std::vector<std::size_t>& positions);
+  /// Runs a script that declares no key. Returns the key that it uses nevertheless, or else sets its reply.
+  std::optional<Bytes> run_without_key(Invocation& invocation, std::span<const BytesView> words);
+  Place add(ring::Key key, std::span<const BytesView> words, bool writes);
+  Bytes take_reply(Step& step);
 
-  std::vector<Invocation> invocations_;
-  std::vector<Result<std::size_t>> step_counts_;  ///< of each invocation
+  Connection& connection_;
   std::vector<Step> steps_;
-  std::vector<Step*> by_key_;
-  std::vector<Update> updates_;
-  std::size_t started_{};
-  Watch& watch_;
+  std::vector<Part> parts_;
+  std::map<ring::Key, std::size_t> later_parts_;  ///< the indexes of all but the first
+  std::optional<std::uint64_t> if_version_;
+  std::size_t bytes_{};
   bool exec_;
-  bool aborted_{};
+  bool may_release_;
+  bool writes_{};
+  bool spans_keys_{};
 };
 
 }  // namespace starling::gateway::redis

@@ -10,6 +10,7 @@
 
 #include "gateway/redis/parser.hpp"
 #include "gateway/redis/session.hpp"
+#include "redis/effect.hpp"
 
 namespace starling::gateway::redis {
 
@@ -17,27 +18,37 @@ namespace starling::gateway::redis {
 struct FakeNode {
   static constexpr std::uint64_t now_ms = 1'000'000;
 
+  FakeNode() { set_upgraded(true); }
+  void set_upgraded(bool upgraded) {
+    ring::Policy policy;
+    policy.incarnations = upgraded;
+    gateway.access.set_policy(policy);
+  }
+
   Gateway gateway;
   std::map<ring::Key, wire::AtomicResult> keys;
   std::uint64_t versions{};
+  std::map<ring::Key, std::uint64_t> stamps;
   std::size_t requests{};
   /// Runs before each atomic request, and may fail it.
   std::function<std::optional<ErrorCode>(const port::AtomicRequest&)> intercept;
 
   port::ClientReply answer(const port::ClientRequest& request) {
     ++requests;
+    if (std::holds_alternative<port::BucketsRequest>(request)) return measure();
     if (const auto* scan = std::get_if<port::ScanRequest>(&request)) return list(*scan);
     const auto& atomic = std::get<port::AtomicRequest>(request);
     if (const auto code = intercept ? intercept(atomic) : std::nullopt) return port::Failure{{*code, "injected"}};
     return apply(atomic.key, atomic.operation);
   }
 
-  wire::AtomicResult apply(const ring::Key& key, const wire::AtomicOperation& operation) {
+  port::ClientReply apply(const ring::Key& key, const wire::AtomicOperation& operation) {
     using enum wire::AtomicOperation::Kind;
     wire::AtomicResult& state = keys[key];
     state.now_ms = now_ms;
     const auto kind = operation.kind;
-    if (kind == get || operation.if_version.value_or(state.version) != state.version) return state;
+    if (operation.has_program()) return run(key, operation);
+    if (!operation.may_write() || operation.if_version.value_or(state.version) != state.version) return state;
     if (!state.found() && (kind == remove || kind == touch)) return state;
     if (kind == add) {
       auto sum = state.found() ? to_integer(state.value) : 0;
@@ -48,9 +59,34 @@ struct FakeNode {
       state.ttl_ms = state.expires > now_ms ? state.expires - now_ms : 0;
     }
     if (kind == put) state.value = operation.value;
-    state.version = ++versions;
+    if (kind == put) state.type = operation.type;
+    stamps[key] = state.version = ++versions;
     if (kind == remove) state = {};
-    return {.applied = true, .version = state.version, .value = kind == add ? state.value : ""};
+    return port::AtomicReply{.applied = true, .version = state.version, .value = kind == add ? state.value : ""};
+  }
+
+  port::ClientReply run(const ring::Key& key, const wire::AtomicOperation& program) {
+    const wire::AtomicResult& state = keys[key];
+    if (program.if_version.value_or(state.version) != state.version) return port::AtomicReply{.version = state.version};
+    ScriptBudget budget;
+    auto output = run_program(program.value,
+                              {.key = key.key(),
+                               .value = state.found() ? std::optional<BytesView>(state.value) : std::nullopt,
+                               .type = state.type,
+                               .expires = state.expires,
+                               .time = {{now_ms}, WallTime{now_ms}},
+                               .may_write = program.may_write()},
+                              budget);
+    if (!output) return port::Failure{output.error()};
+    auto result = std::get<port::AtomicReply>(apply(key, take_effect(*output)));
+    result.value = output->replies;
+    result.stamp = stamps[key];
+    return result;
+  }
+
+  port::BucketsReply measure() const {
+    const auto is_counted = [](const auto& one) { return one.second.found() && one.first.bucket() == "redis0"; };
+    return {{}, {{{"redis0", static_cast<std::uint64_t>(std::ranges::count_if(keys, is_counted))}}}};
   }
 
   /// Returns short pages, as a node does with large values.
@@ -70,7 +106,7 @@ struct FakeNode {
 /// Drives a session as the runtime does.
 struct FakeClient {
   explicit FakeClient(FakeNode& to, Settings settings = {}, const ChannelLimits& limits = {})
-      : node(to), session(make_session(to.gateway, settings, limits)) {
+      : node(to), server(to.gateway, settings), session(make_session(server, limits)) {
     session->set_remote({.tls = true});
   }
 
@@ -103,6 +139,7 @@ struct FakeClient {
   }
 
   FakeNode& node;
+  Server server;
   std::unique_ptr<Conversation> session;
   std::vector<Asked> asked;
 };

@@ -5,7 +5,7 @@
 
 #include "../gateway/names.hpp"
 #include "fake_node.hpp"
-#include "gateway/redis/commands.hpp"
+#include "gateway/redis/command_table.hpp"
 
 using namespace starling;
 using namespace starling::gateway::redis;
@@ -21,6 +21,7 @@ struct SecuredNode : FakeNode {
         {"other", {.write = {"redis1"}}},   {"read_all", {.read_all = true}}, {"reader", {.read = {"redis0"}}},
         {"write_all", {.write_all = true}}, {"writer", {.write = {"redis0"}}}};
     for (const auto& [name, grants] : users) policy.users.push_back({name, hash_token("stl_" + name), {}, grants});
+    policy.incarnations = true;
     gateway.access.set_policy(policy);
     gateway.access.set_mode(gateway::SecurityMode::secured);
     gateway.access.audit = [this](const gateway::AuditEvent& event) { audited.emplace_back(name_of(event.kind)); };
@@ -33,10 +34,17 @@ struct SecuredNode : FakeNode {
 /// Stated here, and not derived from the command table, so that a new command needs a decision.
 std::map<std::string, Names> allowed_users() {
   const std::vector<std::pair<Names, Names>> rows{
-      {"get mget exists strlen type ttl pttl expiretime pexpiretime watch scan keys dbsize",
+      {"get mget exists strlen type ttl pttl expiretime pexpiretime watch scan keys dbsize "
+       "getbit bitcount bitpos touch dump hget hmget hstrlen hgetall hkeys hvals hlen hexists hrandfield hscan llen "
+       "lindex lrange lpos smembers sunion sinter sdiff scard sismember smismember srandmember sscan getrange substr "
+       "zrange zrevrange zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex zcount zlexcount zcard zscore "
+       "zmscore zrank zrevrank zrandmember zscan eval_ro evalsha_ro script randomkey",
        "admin backup read_all reader write_all writer"},
       {"set setnx setex psetex getset getdel getex mset append incr incrby decr decrby incrbyfloat del unlink delifeq "
-       "expire pexpire expireat pexpireat persist flushdb",
+       "expire pexpire expireat pexpireat persist flushdb "
+       "setbit restore hset hmset hsetnx hincrby hincrbyfloat hdel lpush rpush lpushx rpushx lpop rpop lmpop lmove "
+       "rpoplpush lset linsert lrem ltrim sadd srem spop smove msetnx setrange zadd zincrby zrem zremrangebyrank "
+       "zremrangebyscore zremrangebylex zpopmin zpopmax zmpop eval evalsha rename renamenx copy",
        "admin write_all writer"},
       {"flushall", "admin write_all"},
       {"hello select ping echo time info client config command multi exec discard unwatch",
@@ -64,10 +72,10 @@ TEST_CASE("every command gives every caller the expected verdict") {
       const Bytes reply = client(line);
       INFO(user, ": ", line, ": ", reply);
       if (users.contains(user)) {
-        const bool is_bulk = Names("scan keys dbsize flushdb flushall").contains(Bytes(command.name));
+        const bool is_bulk = Names("scan keys randomkey dbsize flushdb flushall").contains(Bytes(command.name));
         CHECK(node.audited.empty() != is_bulk);
         CHECK(std::ranges::count(node.audited, "denied") == 0);
-        CHECK_FALSE(reply.starts_with("-NO"));
+        CHECK_FALSE((reply.starts_with("-NOPERM") || reply.starts_with("-NOAUTH")));
         continue;
       }
       CHECK(reply.starts_with(line == "exec"                        ? "-EXECABORT"

@@ -48,9 +48,9 @@ Bytes set_sized(std::size_t bytes) {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Redis, "common commands are one operation each") {
+TEST_CASE_FIXTURE(Redis, "commands that follow each other on one key are one operation") {
   CHECK(client("SET k 1 EX 9\nSET k 2 NX\nINCR k\nEXPIRE k 5\nGET k\nTTL k\nDEL k") == "+OK $-1 :2 :1 $1 2 :5 :1");
-  CHECK(node.requests == 7);
+  CHECK(node.requests == 1);
 }
 
 TEST_CASE_FIXTURE(Redis, "IFEQ and DELIFEQ compare the value") {
@@ -58,6 +58,7 @@ TEST_CASE_FIXTURE(Redis, "IFEQ and DELIFEQ compare the value") {
   CHECK(client("SET k b IFEQ x\nSET k b IFEQ x GET\nSET k b IFEQ a PX 50\nPTTL k") == "$-1 $1 a +OK :50");
   CHECK(client("SET k c IFEQ b NX\nSET k c IFEQ") == "-ERR syntax error -ERR syntax error");
   CHECK(client("DELIFEQ k a\nDELIFEQ k b\nEXISTS k\nSET k 1") == ":0 :1 :0 +OK");
+  node.set_upgraded(false);
   race_next(1);
   CHECK(client("DELIFEQ k 1\nGET k") == ":0 $1 2");
 }
@@ -67,11 +68,14 @@ TEST_CASE_FIXTURE(Redis, "deadlines do not depend on this node's clock") {
   CHECK(client("SET k v\nEXPIREAT k 1060\nTTL k\nAPPEND k w\nEXPIRETIME k") == "+OK :1 :60 :2 :1060");
 }
 
-TEST_CASE_FIXTURE(Redis, "a transaction starts over after a conflict, within a bound") {
+TEST_CASE_FIXTURE(Redis, "beside 0.4.0, a transaction starts over after a conflict, and common writes queue") {
+  node.set_upgraded(false);
   race_next(3);
   CHECK(client("MULTI\nINCR k\nINCR k\nEXEC") == "+OK +QUEUED +QUEUED *2 :4 :5");
   race_next(1'000'000);
   CHECK(client("GETSET k 0").starts_with("-OVERLOADED other clients keep changing key 'k'"));
+  CHECK(client("SET k 1 EX 9\nDECRBY k 3\nTTL k\nEXPIRE k 5\nTTL k\nDEL k") == "+OK :-2 :9 :1 :5 :1");
+  CHECK(client("HSET k a 1").contains("upgrade finish"));
 }
 
 TEST_CASE_FIXTURE(Redis, "EXEC does nothing if the watched key has changed") {
@@ -90,7 +94,7 @@ TEST_CASE_FIXTURE(Redis, "EXEC does nothing if the watched key has changed") {
 
 TEST_CASE_FIXTURE(Redis, "a transaction that cannot be kept is refused") {
   CHECK(client("MULTI\nSET a 1\nSET b 1\nEXEC").contains("redis.multi_key = \"per_key\""));
-  for (const Bytes before : {"WATCH b", "WATCH a b", "WATCH a\nSELECT 1", "MULTI\nSELECT 2", "MULTI\nEVAL x 0"})
+  for (const Bytes before : {"WATCH b", "WATCH a b", "WATCH a\nSELECT 1", "MULTI\nSELECT 2", "MULTI\nEVAL x 2 a b"})
     CHECK(other(before + "\nMULTI\nSET a 1\nEXEC").contains("-EXECABORT"));
   fail_next({ErrorCode::overloaded});
   CHECK(other("WATCH a\nGET a\nMULTI\nSET a 1\nEXEC").ends_with("an earlier WATCH failed"));
@@ -100,7 +104,8 @@ TEST_CASE_FIXTURE(Redis, "a transaction that cannot be kept is refused") {
 
 TEST_CASE_FIXTURE(Redis, "writes have no request id, so that the core gives them a session") {
   fail_next({});
-  client("INCR k\nINCR k");
+  client("INCR k");
+  client("INCR k");
   other("INCR k");
   CHECK(ids == std::vector<std::uint64_t>{0, 0, 0});
 }
@@ -119,7 +124,7 @@ TEST_CASE_FIXTURE(Redis, "an error says IN_DOUBT exactly if a key may have chang
 }
 
 TEST_CASE_FIXTURE(Redis, "a connection that has to close answers its running write first") {
-  client.write("INCR k\nINCR k\n");
+  client.write("INCR k\nINCR l\n");
   client.session->on_shutdown();
   const Bytes replies = client.read();
   CHECK((replies.starts_with("-IN_DOUBT") && replies.contains("\r\n-NOT_READY")));
@@ -128,9 +133,8 @@ TEST_CASE_FIXTURE(Redis, "a connection that has to close answers its running wri
   CHECK(other.read().starts_with("-IN_DOUBT"));
 }
 
-TEST_CASE_FIXTURE(Redis, "a pipeline runs one command at a time, also after the client has closed its side") {
+TEST_CASE_FIXTURE(Redis, "a pipeline runs to its end after the client has closed its side") {
   client.write("SET a 1\nSET b 2\nPING\nGET a\nDEL a");
-  CHECK(client.asked.size() == 1);
   CHECK(client.session->end(client.asked));
   CHECK(client.read() == "+OK\r\n+OK\r\n+PONG\r\n$1\r\n1\r\n");
   CHECK(client.session->closing());
@@ -138,7 +142,7 @@ TEST_CASE_FIXTURE(Redis, "a pipeline runs one command at a time, also after the 
 
 TEST_CASE_FIXTURE(Redis, "input is read ahead only for a client that sends before it reads") {
   client(set_sized(600'000));
-  const Bytes megabyte(1 << 20, ' ');
+  const Bytes megabyte = repeated("PING 12\n", 1 << 17) + "PING\n";
   client.write("GET k\nGET k\nGET k\n" + megabyte);
   CHECK_FALSE(client.session->wants_input());
   client.serve();
@@ -156,10 +160,11 @@ TEST_CASE_FIXTURE(Redis, "exceeding a limit is an error that changes nothing") {
   CHECK(client("APPEND k v").contains("at most 1048576 bytes"));
   CHECK(client("MSET a 1 '' 2") == "-ERR a key has 1 to 4096 bytes, not 0");
   CHECK(client("DEL k " + Bytes(4097, 'k')).ends_with("not 4097"));
-  CHECK(client("MGET" + repeated(" k", 65)).contains("exceed 64 MiB"));
+  CHECK(client("MGET" + repeated(" k", 65)).contains("would exceed"));
   CHECK(client("KEYS " + Bytes(1025, '*')).contains("at most 1024 bytes"));
   CHECK(client("MULTI\n" + repeated(set_sized(1 << 20) + '\n', 16) + "EXEC").contains("split it -EXECABORT"));
   CHECK(node.versions == 1);
+  CHECK(client("COPY k l\nMGET" + repeated(" k l", 33)).contains("exceed 64 MiB"));
   CHECK(node.gateway.budget.used == 0);
 }
 

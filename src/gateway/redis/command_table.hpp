@@ -4,21 +4,21 @@
 #include <span>
 #include <string_view>
 
-#include "gateway/redis/connection.hpp"
-#include "gateway/redis/key_commands.hpp"
+#include "gateway/redis/job.hpp"
+#include "redis/commands.hpp"
 
 namespace starling::gateway::redis {
 
 /// One row of the command table.
 struct Command {
   enum class Kind : std::uint8_t {
-    read,
-    write,
+    key,
+    eval,
+    evalsha,
+    job,
     local,
     login,
     select,
-    list,
-    flush,
     multi,
     exec,
     discard,
@@ -26,21 +26,20 @@ struct Command {
     unwatch,
     quit
   };
-  /// How the replies for a command's keys become one.
-  enum class Combine : std::uint8_t { single, array, count, ok };
 
   std::string_view name;
   int arity{};  ///< the number of words; negative for a minimum
   Kind kind{};
-  Prepare* prepare{};  ///< set if the command names keys
-  int key_step{};      ///< the words per key, if it takes several
-  Combine combine{};
-  Answer* answer{};  ///< set if it needs no stored data
+  Permission needs = Permission::login;  ///< `read` and `write` are for the selected database
+  const KeyCommand* key{};               ///< set if it runs as that command at its keys' proposers
+  StartJob* start{};                     ///< set if it takes several steps
+  Answer* answer{};                      ///< set if it can do without stored data
 };
 
 struct Invocation {
   const Command* command{};
   Words words;
+  Bytes reply{};  ///< set if it is known without running the command
 };
 
 std::span<const Command> commands();

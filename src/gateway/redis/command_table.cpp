@@ -1,0 +1,92 @@
+#include "gateway/redis/command_table.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "gateway/arguments.hpp"
+#include "gateway/redis/info.hpp"
+#include "gateway/redis/listing.hpp"
+#include "gateway/redis/rename.hpp"
+#include "gateway/redis/scripts.hpp"
+
+namespace starling::gateway::redis {
+
+namespace {
+
+std::vector<Command> all_commands() {
+  using enum Command::Kind;
+  constexpr Permission read = Permission::read;
+  constexpr Permission write = Permission::write;
+  namespace own = connection_commands;
+  std::vector<Command> table{
+      {"eval", -3, eval, write, find_key_command("eval")},
+      {"eval_ro", -3, eval, read, find_key_command("eval_ro")},
+      {"evalsha", -3, evalsha, write, find_key_command("eval")},
+      {"evalsha_ro", -3, evalsha, read, find_key_command("eval_ro")},
+      {"watch", -2, watch, read, find_key_command("exists")},
+      {"multi", 1, multi},
+      {"exec", 1, exec},
+      {"discard", 1, discard},
+      {"quit", -1, quit},
+      {"script", -2, job, read, {}, manage_scripts},
+      {"scan", -2, job, read, {}, list_keys},
+      {"keys", 2, job, read, {}, list_keys},
+      {"randomkey", 1, job, read, {}, pick_key},
+      {"dbsize", 1, job, read, {}, count_keys},
+      {"flushdb", -1, job, write, {}, flush_keys},
+      {"flushall", -1, job, write, {}, flush_keys},
+      {"rename", 3, job, write, {}, rename_key},
+      {"renamenx", 3, job, write, {}, rename_key},
+      {"copy", -3, job, write, {}, copy_key},
+      {.name = "info", .arity = -1, .kind = job, .start = gather_info, .answer = local_info},
+      {.name = "unwatch", .arity = 1, .kind = unwatch, .answer = own::acknowledge},
+      {.name = "auth", .arity = -2, .kind = login, .answer = own::auth},
+      {.name = "hello", .arity = -1, .kind = login, .answer = own::hello},
+      {.name = "select", .arity = 2, .kind = select, .answer = own::select},
+      {.name = "ping", .arity = -1, .kind = local, .answer = own::ping},
+      {.name = "echo", .arity = 2, .kind = local, .answer = own::echo},
+      {.name = "time", .arity = 1, .kind = local, .answer = own::time},
+      {.name = "client", .arity = -2, .kind = local, .answer = own::client},
+      {.name = "config", .arity = -2, .kind = local, .answer = own::config},
+      {.name = "command", .arity = -1, .kind = local, .answer = own::command},
+  };
+  for (const KeyCommand& one : key_commands())
+    if (std::ranges::count(table, one.name, &Command::name) == 0)
+      table.push_back({one.name, one.arity, key, one.writes ? write : read, &one});
+  std::ranges::sort(table, {}, &Command::name);
+  return table;
+}
+
+}  // namespace
+
+std::span<const Command> commands() {
+  static const std::vector<Command> table = all_commands();
+  return table;
+}
+
+const Command* find_command(BytesView name) {
+  const Bytes lower = lowercase(name);
+  const auto found = std::ranges::lower_bound(commands(), BytesView(lower), {}, &Command::name);
+  return found == commands().end() || found->name != lower ? nullptr : &*found;
+}
+
+Result<> check_usage(const Invocation& invocation) {
+  const auto& [command, words, reply] = invocation;
+  if (command == nullptr)
+    return fail(
+        ErrorCode::unsupported,
+        fmt::format("unknown command {}: it is not supported by Starling. Pub/sub, streams, blocking commands and "
+                    "eviction are out of scope; docs/redis.md lists the commands",
+                    gateway::quoted(words[0])));
+  const bool fits = command->arity < 0 ? std::ssize(words) >= -command->arity : std::ssize(words) == command->arity;
+  return fits ? Result<>() : resp::wrong_arity(command->name);
+}
+
+Bytes answer_locally(Connection& connection, const Invocation& invocation) {
+  auto reply = invocation.command->answer(connection, invocation.words);
+  return reply ? *std::move(reply) : resp::error(reply.error());
+}
+
+}  // namespace starling::gateway::redis

@@ -1,0 +1,134 @@
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+#include "fake_node.hpp"
+
+using namespace starling;
+using namespace starling::gateway::redis;
+
+namespace {
+
+struct Pipelines {
+  /// Returns the keys of each wave of concurrent requests. A first phase alone is in brackets.
+  Bytes waves(FakeClient& from, const Bytes& lines) {
+    Bytes text;
+    for (from.write(lines + '\n'); !from.asked.empty(); from.write({})) {
+      if (!text.empty()) text += ' ';
+      for (const auto& [id, request] : std::exchange(from.asked, {})) {
+        const auto& atomic = std::get<port::AtomicRequest>(request);
+        text += atomic.operation.has_program() ? Bytes(atomic.key.key()) : fmt::format("[{}]", atomic.key.key());
+        from.session->reply(id, node.answer(request));
+      }
+    }
+    from.read();
+    return text;
+  }
+
+  /// Lets another client run commands just before some of the next requests, counted from 1.
+  void interleave(const std::map<int, Bytes>& commands) {
+    node.intercept = [this, commands, count = 0, inside = false](const port::AtomicRequest&) mutable {
+      if (std::exchange(inside, true)) return std::nullopt;
+      if (commands.contains(++count)) rival(commands.at(count));
+      inside = false;
+      return std::nullopt;
+    };
+  }
+
+  void fail_writes_of(const Bytes& key, ErrorCode code) {
+    node.intercept = [=](const port::AtomicRequest& request) {
+      return request.key.key() == key && request.operation.may_write() ? std::optional(code) : std::nullopt;
+    };
+  }
+
+  FakeNode node;
+  FakeClient ordered{node};
+  FakeClient per_key{node, {.pipeline_per_key = true}};
+  FakeClient rival{node};
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Pipelines, "by default only reads and first phases overlap") {
+  CHECK(waves(ordered, "SET a 1\nINCR a\nSET b 1\nINCR a\nGET c") == "a[b] b[a] a c");
+  CHECK(waves(ordered, "GET a\nGET b\nGET c\nGET d\nSET a 1") == "abcd bcd a");
+  node.set_upgraded(false);
+  ordered.write("GET a\nGET b\nGET c\n");
+  CHECK(ordered.asked.size() == 1);
+}
+
+TEST_CASE_FIXTURE(Pipelines, "overlapping reads never show a flag without its data") {
+  ordered.write("GET other\nGET flag\nGET data\n");
+  std::ranges::reverse(ordered.asked);
+  interleave({{2, "SET data 1\nSET flag 1"}});
+  CHECK(ordered("") == "$-1 $1 1 $1 1");
+}
+
+TEST_CASE_FIXTURE(Pipelines, "a read is repeated behind a key that was created and deleted between two passes") {
+  interleave({{4, "SET b 1\nPING\nDEL b"}});
+  CHECK(waves(ordered, "GET a\nGET b\nGET c") == "abc bc c");
+}
+
+TEST_CASE_FIXTURE(Pipelines, "per_key keeps the orders that it promises") {
+  CHECK(waves(per_key, "SET a 1\nSET b 1\nINCR a\nGET c\nSET z 1") == "abc z");
+  CHECK(waves(per_key, "SET a 1\nDEL b\nMULTI\nINCR c\nEXEC\nGET b\nSET d 1\nGET z") == "ad bc z");
+  CHECK(waves(per_key, "SET a 1\nSET b 1\nPING\nSET c 1\nMSET d 1 e 1\nGET f\nGET z") == "ab c de f z");
+}
+
+TEST_CASE_FIXTURE(Pipelines, "a failed write stops the writes behind it, but no read and no later pipeline") {
+  for (FakeClient* client : {&ordered, &per_key})
+    for (const ErrorCode code : {ErrorCode::in_doubt, ErrorCode::disk_full}) {
+      CHECK((*client)("SET lock 1") == "+OK");
+      fail_writes_of("data", code);
+      const Bytes replies = (*client)("SET data 1\nDEL lock\nPING\nRENAME lock other\nSET lock 2\nGET lock");
+      CHECK(replies.contains("an earlier write of its pipeline has failed +PONG -UNAVAILABLE"));
+      CHECK(replies.ends_with("has failed $1 1"));
+    }
+  CHECK(ordered("GET data\nSET data 1\nGET data") == "$-1 -DISK_FULL injected $-1");
+}
+
+TEST_CASE_FIXTURE(Pipelines, "status suggests per_key for deep pipelines, and reports refusals") {
+  const auto warnings = [&] {
+    wire::Usage usage;
+    ordered.server.update(usage);
+    return fmt::format("{}", fmt::join(usage.warnings, "\n"));
+  };
+  Bytes sets;
+  for (int key = 0; key < 20; ++key) sets += fmt::format("SET k{} v\n", key);
+  ordered("SET a 1\nSET b 1");
+  CHECK(warnings() == "");
+  ordered(sets + "SUBSCRIBE news");
+  CHECK(warnings().contains("redis.pipeline"));
+  CHECK(warnings().contains("SUBSCRIBE"));
+}
+
+TEST_CASE_FIXTURE(Pipelines, "a stopping node answers what it has received, and closes without an error") {
+  CHECK_FALSE(rival.session->wind_down());
+  CHECK((rival.session->closing() && rival.read().empty()));
+  ordered.write("INCR a\nMULTI\nINCR b\n");
+  CHECK(ordered.session->wind_down());
+  CHECK(ordered("") == ":1 +OK +QUEUED");
+  CHECK(ordered("EXEC") == "*1 :1");
+  CHECK(ordered.session->closing());
+}
+
+TEST_CASE_FIXTURE(Pipelines, "a script is known at every node, and finds the key that it does not declare") {
+  const Bytes name = ordered("SCRIPT LOAD \"return redis.call('incr', ARGV[1])\"").substr(4);
+  CHECK(rival(fmt::format("INCR k\nMULTI\nEVALSHA {} 0 k\nEXEC", name)) == ":1 +OK +QUEUED *1 :2");
+  CHECK(rival(fmt::format("EVALSHA {} 1 other k", name)).contains("atomic only per key"));
+  CHECK(rival(fmt::format("SCRIPT FLUSH\nEVALSHA {} 0 k", name)).starts_with("+OK -NOSCRIPT"));
+  CHECK(ordered("EVAL 'return 1' 0") == ":1");
+  CHECK(rival("EVALSHA E0E1F9FABFC9D4800C877A703B823AC0578FF8DB 0") == ":1");
+}
+
+TEST_CASE_FIXTURE(Pipelines, "RENAME keeps type and deadline, and loses no concurrent write") {
+  ordered("RPUSH a 1\nEXPIRE a 9");
+  interleave({{3, "RPUSH a 2"}});
+  CHECK(ordered("RENAME a b\nEXISTS a\nLLEN b\nTTL b") == "+OK :0 :2 :9");
+}
+
+TEST_CASE_FIXTURE(Pipelines, "DBSIZE of a large database is one request") {
+  for (int key = 0; key < 1500; ++key) ordered(fmt::format("SET k{} v", key));
+  node.requests = 0;
+  CHECK(ordered("DBSIZE") == ":1500");
+  CHECK(node.requests == 1);
+}
