@@ -49,6 +49,13 @@ Result<> Node::check_users(Instant now, WallTime wall) const {
   return rooms_->config.users_stale_after && !policy().users.empty() ? users_unconfirmed() : Result<>();
 }
 
+Result<> Node::check_quorums() const {
+  if (rooms_->life != Rooms::Life::ready)
+    return fail(ErrorCode::not_ready, "this node cannot serve: " + rooms_->waiting());
+  if (!rooms_->cluster->quorum_watch.has_lost_most()) return {};
+  return fail(ErrorCode::unavailable, "this node reaches no majority of the replicas of most keys");
+}
+
 void Node::note_token_use(const TokenHash& token, WallTime wall) {
   if (rooms_->cluster) rooms_->cluster->token_uses.note(token, wall);
 }

@@ -53,6 +53,8 @@ class Node {
   Epoch epoch() const;
   /// Fails with `not_ready` while that policy is too old to serve its users (policy_age.hpp).
   Result<> check_users(Instant now, WallTime wall) const;
+  /// Fails unless this node serves, and reaches a quorum for at least half of the keys.
+  Result<> check_quorums() const;
   void note_token_use(const TokenHash& token, WallTime wall);
 
   /// Returns the configuration, with the changes taken over since the start.

@@ -15,6 +15,7 @@ namespace starling::node {
 void QuorumWatch::poll(const ring::Ring& ring, const Impairments& impairments, const NameOf& name_of,
                        port::Outbox& out) {
   const Shortfall lost = impairments.down.empty() && told_ == 0 ? Shortfall() : count_quorums(ring, impairments).lost;
+  polls_without_most_ = 2 * lost.partitions > ring.partitions() ? polls_without_most_ + 1 : 0;
   const bool lasts = std::exchange(was_lost_, lost.partitions > 0) && lost.partitions > 0;
   if (lasts && lost.partitions > told_) {
     told_ = lost.partitions;

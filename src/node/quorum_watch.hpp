@@ -18,10 +18,13 @@ class QuorumWatch {
 
   /// Checks the quorums. Ignores a loss seen in only one poll, which is usually a reconnect.
   void poll(const ring::Ring& ring, const Impairments& impairments, const NameOf& name_of, port::Outbox& out);
+  /// Returns whether most partitions have lacked a quorum for some seconds.
+  bool has_lost_most() const { return polls_without_most_ >= 3; }
 
  private:
   std::uint32_t told_{};  ///< partitions last reported
   bool was_lost_{};       ///< at the last poll
+  std::uint64_t polls_without_most_{};
 };
 
 }  // namespace starling::node

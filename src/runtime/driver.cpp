@@ -11,9 +11,11 @@
 #include "gateway/redis/session.hpp"
 #include "gateway/text/session.hpp"
 #include "port/own_request.hpp"
+#include "redis/lua/script.hpp"
 #include "runtime/memory_limit.hpp"
 #include "runtime/metrics/machine_metrics.hpp"
 #include "runtime/net/descriptors.hpp"
+#include "runtime/script_clock.hpp"
 #include "wire/object_bytes.hpp"
 
 namespace starling::runtime {
@@ -30,6 +32,8 @@ ClientLimits client_limits() {
 constexpr auto tick_period = 250ms;
 /// How long a node may take to say goodbye.
 constexpr std::uint64_t goodbye_ms = 10'000;
+/// The part of that time in which it still serves the commands that Redis clients have sent.
+constexpr Duration wind_down_time = 4s;
 
 PeerTraffic::Others other_traffic(const PeerLinks& links, const Datagrams& datagrams) {
   const auto [hello, keepalive, transport] = links.overhead();
@@ -62,6 +66,7 @@ Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, NodeSecu
         outbox_.add(port::Halt{true, std::move(error.message)});
       }) {
   gateway_.budget.limit = std::min(gateway_.budget.limit, memory_max(nodes_per_machine) / 8 * 3);
+  redis::set_script_clock(script_clock);
   ticking_->data = this;
   patience_->data = this;
   gateway_.access.audit = [this](const gateway::AuditEvent& event) { security_.audit(event); };
@@ -85,9 +90,12 @@ Result<> Driver::listen_http(const Address& at, std::vector<std::string> own_nam
                          [this, settings] { return std::make_unique<gateway::http::Session>(gateway_, settings); });
 }
 
-Result<> Driver::listen_redis(const Address& at, bool multi_per_key) {
+Result<> Driver::listen_redis(const Address& at, gateway::redis::Settings settings) {
   if (!at) return {};
-  const auto greet = [this, multi_per_key] { return gateway::redis::make_session(gateway_, {multi_per_key}); };
+  redis_.settings = settings;
+  redis_.check_quorums = [this] { return node_.check_quorums(); };
+  redis_.log_warning = [this](const std::string& warning) { log_.warning(warning); };
+  const auto greet = [this] { return gateway::redis::make_session(redis_); };
   auto listening = clients_.listen(at, "Redis clients", greet);
   if (listening) log_.info(fmt::format("serves Redis clients on {}", to_string(at)));
   return listening;
@@ -124,7 +132,8 @@ void Driver::move_to(const node::AddressChanged& addresses) {
 void Driver::stop() {
   stopping_ = true;
   clients_.stop_listening();
-  handle(port::StopAsked{});
+  wind_down_by_ = loop_.now() + wind_down_time;
+  wind_down();
   uv_timer_start(
       patience_.get(),
       [](uv_timer_t* timer) {
@@ -133,6 +142,12 @@ void Driver::stop() {
         self->outbox_.add(port::Halt{});
       },
       goodbye_ms, 0);
+}
+
+void Driver::wind_down() {
+  if (!wind_down_by_ || (clients_.wind_down() && loop_.now() < *wind_down_by_)) return;
+  wind_down_by_.reset();
+  handle(port::StopAsked{});
 }
 
 void Driver::on_message(NodeId from, wire::Message&& message) {
@@ -186,6 +201,7 @@ void Driver::tick() {
   links_.tick();
   if (users_.tick(now)) clients_.recheck();
   clients_.tick();
+  wind_down();
   update_usage(now);
   housekeeping_.tick(now);
 }
@@ -197,6 +213,7 @@ void Driver::update_usage(Instant now) {
   usage.security->plain_peers = links_.plain_connections();
   usage.chunks = gateway_.unreferenced;
   users_.append_to(usage);
+  redis_.update(usage);
   housekeeping_.set_usage(usage);
   node_.set_usage(usage);
 }
@@ -262,6 +279,8 @@ std::vector<port::Metric> Driver::metrics() const {
                                 static_cast<double>(links_.links_up())));
   security_.append_to(metrics);
   users_.append_to(metrics);
+  metrics.push_back(port::counter("starling_redis_unsupported_total", "Redis commands refused for a missing feature.",
+                                  static_cast<double>(redis_.counters.unsupported)));
   const auto sample = [](std::string_view label, const char* value, std::uint64_t count) {
     return port::Metric::Sample{{{label, value}}, static_cast<double>(count)};
   };

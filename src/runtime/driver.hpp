@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gateway/gateway.hpp"
+#include "gateway/redis/server.hpp"
 #include "node/node.hpp"
 #include "runtime/allocator.hpp"
 #include "runtime/auth/node_security.hpp"
@@ -37,7 +38,7 @@ class Driver final : public EventSink {
   Result<> listen(const Address& peers, const Address& clients);
   /// `own_names`: host names that stand for this node.
   Result<> listen_http(const Address& at, std::vector<std::string> own_names, bool smaller_stores);
-  Result<> listen_redis(const Address& at, bool multi_per_key);
+  Result<> listen_redis(const Address& at, gateway::redis::Settings settings);
   /// Opens or closes the text port, as the security settings now demand.
   Result<> update_text_port(const Address& at);
   void start();
@@ -63,6 +64,7 @@ class Driver final : public EventSink {
   void end_turn();
   void step_all();
   void tick();
+  void wind_down();
   void update_usage(Instant now);
 
   void carry_out(port::SendMessage& effect);
@@ -90,12 +92,14 @@ class Driver final : public EventSink {
   std::function<void()> ready_;
   bool in_cluster_ = false;
   bool stopping_ = false;
+  std::optional<Instant> wind_down_by_;  ///< set while the stop waits for clients
   gateway::Gateway gateway_{.wall_time = wall_time,
                             .now = [this] { return loop_.now(); },
                             .random = system_random,
                             .older_member = [this](wire::Version version) { return node_.older_member(version); },
                             .levels = [this] { return std::pair(node_.config().read, node_.config().write); }};
   UserAccess users_{loop_, log_, node_, gateway_};
+  gateway::redis::Server redis_{gateway_};
   FreedMemory freed_memory_;
   UsageMonitor usage_;
   Histogram lateness_{bounds_of_times()};  ///< of ticks

@@ -183,7 +183,8 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
     return std::unexpected(std::move(listening.error()));
   if (auto listening = driver.update_text_port(endpoints.text); !listening)
     return std::unexpected(std::move(listening.error()));
-  if (auto listening = driver.listen_redis(endpoints.redis, settings.redis.multi_per_key); !listening) return listening;
+  const gateway::redis::Settings redis{settings.redis.multi_per_key, settings.redis.pipeline_per_key};
+  if (auto listening = driver.listen_redis(endpoints.redis, redis); !listening) return listening;
   Resolver resolver(loop, driver, log, seeds, [&](const Address& seed) { return node.is_in_touch_with(seed); });
   Result<> outcome;
   AddressWatch watch(loop, settings, endpoints, [&](const Result<Endpoints>& moved) {

@@ -48,7 +48,7 @@ test('system cli', python,
   timeout: patience)
 
 foreach name : ['backup', 'completion', 'credentials', 'expiry', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page',
-                 'access', 'backup_encryption', 'file_access',
+                 'access', 'backup_encryption', 'file_access', 'redis_import', 'redis_types',
                  'backup_data_model', 'backup_quorum', 'backup_repair', 'lost_state', 'watch', 'openapi', 'recipes',
                  'peer_security', 'redis', 'redis_differential', 'security', 'terminal', 'traffic', 'users']
   browser = name == 'page'

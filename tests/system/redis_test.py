@@ -1,9 +1,13 @@
 """Real Redis clients at the Redis port of real nodes."""
 
+import collections
+import contextlib
+import itertools
 import os
 import socket
 import subprocess
 import sys
+import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -13,9 +17,10 @@ import harness
 from redis_harness import RedisTest, encode, needs_redis_tools
 
 try:
+    import limits
     import redis
 except ImportError:
-    print("skipped: python3-redis is not installed")
+    print("skipped: python3-redis or python3-limits is not installed")
     sys.exit(77)
 
 NODE_MODULES = Path("/usr/share/nodejs")
@@ -37,7 +42,7 @@ class OneNode(RedisTest):
         self.assertIn("errors: 0, replies: 2", redis_cli(node, "--pipe", given="SET a 1\r\nINCR a\r\n"))
         self.assertEqual(redis_cli(node, "-3", "get", "a"), "2")
         self.assertEqual(redis_cli(node, "--scan"), "a")
-        self.assertIn("out of scope", redis_cli(node, "lpush", "list", "a"))
+        self.assertIn("out of scope", redis_cli(node, "blpop", "list", "0"))
 
     @unittest.skipUnless((NODE_MODULES / "redis").exists(), "node-redis is not installed")
     def test_node_redis(self):
@@ -76,6 +81,30 @@ class OneNode(RedisTest):
         for number in range(1, 301):
             self.assertEqual((client.read(), client.read()), (b"$ " + value, b":%d" % number))
         self.assertRaises(ConnectionError, client.read)
+
+    def test_a_pipeline_runs_after_its_client_has_gone(self):
+        node = self.lone_node()
+        client = self.connect(node.redis)
+        client.socket.sendall(b"".join(encode("SET", number, "v") for number in range(300)))
+        client.close()
+        self.wait_until(lambda: redis_py(node).dbsize() == 300)
+
+    def test_a_script_cannot_stall_the_node(self):
+        client = redis_py(self.lone_node())
+        for loop in "while true do end", "local s = ('a'):rep(1e6) while true do local x = s < s end":
+            self.assertRaises(redis.ResponseError, client.eval, "redis.call('set', KEYS[1], 1) " + loop, 1, "k")
+        self.assertIsNone(client.get("k"))
+
+    def test_info_has_what_dashboards_read(self):
+        client = redis_py(self.lone_node(), db=2)
+        client.mset({"a": 1, "b": 2})
+        client.expire("a", 3600)
+        client.mget("a", "b", "c")
+        self.wait_until(lambda: client.info("memory")["used_memory"] > 1 << 20)
+        info = client.info()
+        self.assertEqual((info["db2"]["keys"], info["db2"]["expires"]), (2, 1))
+        self.assertEqual((info["keyspace_hits"], info["keyspace_misses"], info["connected_clients"]), (2, 1, 1))
+        self.assertGreater(info["total_net_input_bytes"], 100)
 
     @needs_redis_tools
     def test_users_log_in_over_tls_until_they_are_removed(self):
@@ -136,11 +165,75 @@ class ThreeNodes(RedisTest):
         keys, rounds = [f"n{n}" for n in range(12)], 50
         connections = [self.connect(self.nodes[n % 2].redis) for n in range(len(keys))]
         for key, connection in zip(keys, connections):
-            connection.socket.sendall(encode("INCR", key) * rounds)
+            connection.socket.sendall((encode("INCR", key) + encode("ECHO", "")) * rounds)
         for number in range(1, rounds + 1):
             self.assertEqual({connection.read() for connection in connections}, {b":%d" % number})
+            self.assertEqual({connection.read() for connection in connections}, {b"$ "})  # keeps the rounds apart
             if number == 3:
                 self.nodes[2].kill()
+
+    def under_kills(self, work):
+        """Calls work(client) from six threads while each node is killed and started again. Errors are expected."""
+        done, successes = threading.Event(), []
+
+        def run(client):
+            while not done.wait(0.002):
+                with contextlib.suppress(redis.RedisError):
+                    successes.append(work(client))
+
+        def await_progress():
+            wanted = len(successes) + 100
+            self.wait_until(lambda: len(successes) >= wanted)
+
+        with ThreadPoolExecutor(6) as pool:
+            threads = [pool.submit(run, client) for client in self.clients * 2]
+            try:
+                for node in self.nodes:
+                    await_progress()
+                    node.kill()
+                    await_progress()
+                    node.start()
+            finally:
+                done.set()
+        for thread in threads:
+            thread.result()
+
+    def test_under_kills_a_limiter_admits_no_more_and_a_lock_has_one_holder(self):
+        limiters = {client: limits.strategies.MovingWindowRateLimiter(
+            limits.storage.RedisStorage("redis://", connection_pool=client.connection_pool)) for client in self.clients}
+        attempts, admitted, holds = itertools.count(), [], []
+
+        def work(client):
+            number = next(attempts)
+            if limiters[client].hit(limits.parse("5/hour"), str(number // 20)):
+                admitted.append(number // 20)
+            lock = client.lock(f"lock{number // 40}", timeout=600)  # a lost release blocks only this name
+            if lock.acquire(blocking=False):
+                began = time.monotonic()
+                lock.reacquire()
+                holds.append((lock.name, began, time.monotonic()))
+                lock.release()
+
+        self.under_kills(work)
+        self.assertEqual(max(collections.Counter(admitted).values()), 5)
+        self.assertGreater(len(holds), 30)
+        for (name, _, ended), (next_name, began, _) in itertools.pairwise(sorted(holds)):
+            self.assertTrue(name != next_name or ended < began)
+
+    def test_only_a_node_with_a_majority_answers_ping(self):
+        client = self.connect(self.nodes[0].redis)
+        for node in self.nodes[1:]:
+            node.kill()
+        self.wait_until(lambda: client("PING").startswith(b"-UNAVAILABLE"))
+        self.nodes[1].start()
+        self.wait_until(lambda: client("PING") == b"+PONG")
+
+    def test_a_stopping_node_finishes_a_pipeline_and_closes(self):
+        client = self.connect(self.nodes[0].redis)
+        client.socket.sendall(b"".join(encode("INCR", number) for number in range(40)))
+        self.assertEqual(client.read(), b":1")
+        self.assertEqual(self.nodes[0].stop(), 0)
+        self.assertEqual(client.stream.read(), b":1\r\n" * 39)
 
     def test_a_stopping_node_answers_commands_that_cannot_finish(self):
         client = self.connect(self.nodes[0].redis)

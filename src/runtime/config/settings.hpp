@@ -55,6 +55,7 @@ struct Settings {
   } http;
   struct {
     bool multi_per_key = false;
+    bool pipeline_per_key = false;
   } redis;
   struct {
     std::string client;  ///< where others reach what is listened on; empty: there

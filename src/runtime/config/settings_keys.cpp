@@ -183,11 +183,17 @@ std::vector<Key> http_keys() {
 }
 
 std::vector<Key> redis_keys() {
-  return {key(
-      "redis.multi_key", ChoiceForm<bool>{{"refuse", false}, {"per_key", true}},
-      [](auto& s) -> auto& { return s.redis.multi_per_key; },
-      "What happens to a MULTI over several keys. With per_key it runs if it has no WATCH, and is atomic only for each "
-      "key.")};
+  return {
+      key(
+          "redis.multi_key", ChoiceForm<bool>{{"refuse", false}, {"per_key", true}},
+          [](auto& s) -> auto& { return s.redis.multi_per_key; },
+          "What happens to a MULTI over several keys. With per_key it runs if it has no WATCH, and is atomic only for "
+          "each key."),
+      key(
+          "redis.pipeline", ChoiceForm<bool>{{"ordered", false}, {"per_key", true}},
+          [](auto& s) -> auto& { return s.redis.pipeline_per_key; },
+          "With per_key a pipeline's commands on different keys overlap. That is much faster for writes, but other "
+          "clients may see them in another order.")};
 }
 
 std::vector<Key> cluster_keys() {

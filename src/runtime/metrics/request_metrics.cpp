@@ -42,7 +42,7 @@ RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request)
   if (const auto* put = std::get_if<port::PutRequest>(&request)) return put->tombstone ? Kind::remove : Kind::put;
   if (const auto* atomic = std::get_if<port::AtomicRequest>(&request)) {
     if (atomic->watched_version) return Kind::atomic_watch;
-    return atomic->operation.kind == wire::AtomicOperation::Kind::get ? Kind::atomic_get : Kind::atomic_write;
+    return atomic->operation.may_write() ? Kind::atomic_write : Kind::atomic_get;
   }
   if (std::holds_alternative<port::TouchRequest>(request)) return Kind::touch;
   return std::holds_alternative<port::ScanRequest>(request) ? Kind::scan : Kind::other;

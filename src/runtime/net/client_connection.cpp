@@ -96,6 +96,12 @@ void ClientConnection::refuse(const Error& error) {
   after_change();
 }
 
+bool ClientConnection::wind_down() {
+  const bool is_busy = conversation_->wind_down();
+  go_on();
+  return is_busy;
+}
+
 void ClientConnection::on_shutdown() {
   conversation_->on_shutdown();
   if (conversation_->has_output()) stream_.touch();

@@ -36,6 +36,8 @@ class ClientConnection final : private StreamOwner {
   void reply(std::uint64_t id, port::ClientReply&& reply);
   /// One last error, then the connection closes.
   void refuse(const Error& error);
+  /// As Conversation::wind_down().
+  bool wind_down();
   void on_shutdown();
   /// Refuses a new connection. If the client may speak TLS, waits until it has, so that it can read the error.
   void turn_away(Error error);
@@ -64,6 +66,7 @@ class ClientConnection final : private StreamOwner {
  private:
   void on_bytes(BytesView bytes) override;
   bool on_end() override;
+  bool outlives_peer() const override { return conversation_->outlives_client(); }
   void before_write(Bytes& output) override;
   void on_taken(std::size_t bytes) override;
   void on_broken(std::string_view why) override;

@@ -52,6 +52,13 @@ void Clients::recheck() {
       (*connections_.find(*number))->recheck(credentials_.mode() == SecurityMode::secured);
 }
 
+bool Clients::wind_down() {
+  bool is_busy = false;
+  for (std::uint32_t slot = 0; slot < connections_.slots(); ++slot)
+    if (const auto number = connections_.in_slot(slot)) is_busy |= (*connections_.find(*number))->wind_down();
+  return is_busy;
+}
+
 void Clients::on_shutdown() {
   for (std::uint32_t slot = 0; slot < connections_.slots(); ++slot)
     if (const auto number = connections_.in_slot(slot)) (*connections_.find(*number))->on_shutdown();

@@ -45,6 +45,8 @@ class Clients final : public ClientConnectionOwner {
   void stop_listening(const Address& at) { listeners_.erase(at); }
   /// Applies a change of the gateway's access to every connection.
   void recheck();
+  /// Tells every connection that the node will stop. Returns whether it should wait for some.
+  bool wind_down();
   /// Lets every connection add its last output before the process exits.
   void on_shutdown();
   void answer(port::ClientToken token, port::ClientReply&& reply);

@@ -98,7 +98,7 @@ void Stream::on_readable() {
 void Stream::on_read(const char* bytes, std::ptrdiff_t result) {
   if (result == 0) return on_end();
   if (result == UV_EAGAIN) return;
-  if (result < 0) return broke(describe(static_cast<int>(result)));
+  if (result < 0) return owner_.outlives_peer() ? on_end() : broke(describe(static_cast<int>(result)));
   const BytesView received(bytes, static_cast<std::size_t>(result));
   if (before_first_byte_) begin_tls(received);
   if (!tls_) return owner_.on_bytes(received);
@@ -214,8 +214,9 @@ bool Stream::has_output() {
 }
 
 void Stream::on_written(std::ptrdiff_t result) {
-  if (result < 0 && result != UV_EAGAIN) return broke(describe(static_cast<int>(result)));
-  const auto taken = static_cast<std::size_t>(std::max<std::ptrdiff_t>(result, 0));
+  const bool failed = result < 0 && result != UV_EAGAIN;
+  if (failed && !owner_.outlives_peer()) return broke(describe(static_cast<int>(result)));
+  const auto taken = failed ? wire().size() : static_cast<std::size_t>(std::max<std::ptrdiff_t>(result, 0));
   Bytes& written = wire();
   if (!owner_.is_peer()) queue_.count_client_bytes(written.size());
   if (taken < written.size()) return wait_for_socket(taken);
@@ -279,7 +280,7 @@ Duration Stream::stalled(Instant now) {
 }
 
 void Stream::on_waited(int status, std::size_t bytes) {
-  if (status != 0) return broke(describe(status));
+  if (status != 0 && !owner_.outlives_peer()) return broke(describe(status));
   loop_.look_at_clock();  // the owner may go on with bytes that it had held back
   owner_.on_taken(plaintext_taken(bytes));
   touch();

@@ -46,6 +46,8 @@ class StreamOwner {
   virtual std::size_t gathered_bytes() const { return 0; }
   /// The other side sends no more. True: it is still to be told something, and then the stream closes.
   virtual bool on_end() { return false; }
+  /// True: after a reset, the output is dropped and the input is still read to its end.
+  virtual bool outlives_peer() const { return false; }
   /// No more will come, and nothing more can be sent. Told once, never from within a call of the owner.
   virtual void on_broken(std::string_view why) = 0;
 };
