@@ -94,7 +94,7 @@ void AtomicClients::attempt(OpId id, HostIndex host, Duration hang_up, std::func
   };
   const auto on_reply = [=, this](const auto& reply) { finish(read_outcome(history_[id], reply)); };
   if (listens && uses_redis(history_[id].client))
-    call_redis(world_.host(host), redis_commands(history_[id]), on_reply);
+    call_redis(world_.host(host), redis_commands(history_[id], id % 2 == 0), on_reply);
   else if (listens)
     call(world_.host(host), request_of(id), on_reply);
   world_.agenda().after(listens ? hang_up : 100us, [finish] { finish(std::nullopt); });

@@ -8,10 +8,16 @@
 #include "base/ensure.hpp"
 #include "base/error_table.hpp"
 #include "gateway/redis/session.hpp"
+#include "redis/lua/script.hpp"
 
 namespace starling::sim {
 
 namespace {
+
+constexpr BytesView limiter_script =
+    "local count = redis.call('incrby', KEYS[1], ARGV[1]) "
+    "if redis.call('pttl', KEYS[1]) < 0 then redis.call('pexpire', KEYS[1], ARGV[2]) end return count";
+constexpr BytesView release_script = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1]) or 0";
 
 Error redis_error(BytesView line) {
   Error error{ErrorCode::invalid, std::string(line)};
@@ -41,12 +47,13 @@ void parse_reply(BytesView& input, RedisReply& reply) {
 
 class RedisConnection : public std::enable_shared_from_this<RedisConnection> {
  public:
-  RedisConnection(Host& host, std::size_t commands, std::function<void(std::optional<RedisReply>)> done)
-      : host_(host),
-        gateway_(host.gateway()),
-        session_(gateway::redis::make_session(*gateway_)),
-        awaited_(commands),
-        done_(std::move(done)) {}
+  RedisConnection(Host& host, std::size_t commands, gateway::redis::Settings settings,
+                  std::function<void(std::vector<RedisReply>)> done)
+      : host_(host), server_(gateway_, settings), awaited_(commands), done_(std::move(done)) {
+    if (host.up()) gateway_.access.set_policy(*host.policy());
+    for (const BytesView source : {limiter_script, release_script})
+      server_.scripts.add(redis::script_name(source), source);
+  }
 
   void feed(BytesView bytes) {
     std::vector<gateway::Asked> asked;
@@ -64,7 +71,7 @@ class RedisConnection : public std::enable_shared_from_this<RedisConnection> {
  private:
   void on_reply(std::uint64_t id, std::optional<port::ClientReply> reply) {
     if (!done_) return;
-    if (!reply) return std::exchange(done_, nullptr)(std::nullopt);
+    if (!reply) return std::exchange(done_, nullptr)(std::move(replies_));
     session_->reply(id, *std::move(reply));
     feed({});
   }
@@ -75,32 +82,44 @@ class RedisConnection : public std::enable_shared_from_this<RedisConnection> {
     session_->take_output(output);
     session_->wrote(output.size());
     for (BytesView input = output; !input.empty();) {
-      RedisReply reply;
-      parse_reply(input, reply);
-      if (--awaited_ == 0) return std::exchange(done_, nullptr)(std::move(reply));
+      parse_reply(input, replies_.emplace_back());
+      if (replies_.size() == awaited_) return std::exchange(done_, nullptr)(std::move(replies_));
     }
     feed({});
   }
 
   Host& host_;
-  std::shared_ptr<gateway::Gateway> gateway_;  ///< the agenda may keep a connection longer than its host lives
-  std::unique_ptr<gateway::Conversation> session_;
-  std::size_t awaited_;  ///< replies
-  std::function<void(std::optional<RedisReply>)> done_;
+  gateway::Gateway gateway_;
+  gateway::redis::Server server_;
+  std::unique_ptr<gateway::Conversation> session_ = gateway::redis::make_session(server_);
+  std::size_t awaited_;
+  std::vector<RedisReply> replies_;
+  std::function<void(std::vector<RedisReply>)> done_;
 };
 
 }  // namespace
 
-void call_redis(Host& host, const std::vector<Bytes>& commands, std::function<void(std::optional<RedisReply>)> done) {
+void send_pipeline(Host& host, const std::vector<Bytes>& commands, gateway::redis::Settings settings,
+                   std::function<void(std::vector<RedisReply>)> done) {
   Bytes pipeline;
   for (const Bytes& command : commands) pipeline += command + "\r\n";
-  std::make_shared<RedisConnection>(host, commands.size(), std::move(done))->feed(pipeline);
+  std::make_shared<RedisConnection>(host, commands.size(), settings, std::move(done))->feed(pipeline);
 }
 
-std::vector<Bytes> redis_commands(const AtomicOp& op) {
+void call_redis(Host& host, const std::vector<Bytes>& commands, std::function<void(std::optional<RedisReply>)> done) {
+  send_pipeline(host, commands, {}, [done = std::move(done), count = commands.size()](std::vector<RedisReply> replies) {
+    done(replies.size() == count ? std::optional(std::move(replies.back())) : std::nullopt);
+  });
+}
+
+std::vector<Bytes> redis_commands(const AtomicOp& op, bool as_script) {
   ensure(op.if_version.value_or(0) == 0, "Redis commands compare no versions");
   const Bytes key = History::key_name(op.key);
   const Bytes add = fmt::format("INCRBY {} {}", key, op.addend);
+  if (as_script && op.kind == AtomicOp::Kind::add && op.ttl)
+    return {fmt::format("EVAL \"{}\" 1 {} {} {}", limiter_script, key, op.addend, *op.ttl / 1ms)};
+  if (as_script && op.kind == AtomicOp::Kind::remove && op.if_value)
+    return {fmt::format("EVALSHA {} 1 {} {}", redis::script_name(release_script), key, *op.if_value)};
   switch (op.kind) {
     case AtomicOp::Kind::get: return {"GET " + key};
     case AtomicOp::Kind::remove: return {op.if_value ? fmt::format("DELIFEQ {} {}", key, *op.if_value) : "DEL " + key};

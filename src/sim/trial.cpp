@@ -22,6 +22,7 @@
 #include "sim/lost_votes.hpp"
 #include "sim/maintenance.hpp"
 #include "sim/moves.hpp"
+#include "sim/pipeline_clients.hpp"
 #include "sim/recovery.hpp"
 #include "sim/rings.hpp"
 #include "sim/user_admins.hpp"
@@ -157,6 +158,7 @@ class Trial {
     if (setting_.backups) archivist_.start(world_.now() + lasting() + setting_.goes_on);
     if (setting_.files) files_.start(world_.now() + lasting());
     if (setting_.atomic) atomics_.start(world_.now() + lasting() + setting_.goes_on);
+    if (setting_.atomic && config_.seed % 2 == 0) pipelines_.start(world_.now() + lasting());
     if (setting_.expiry) expiring_.start(world_.now() + lasting(), config_.maintenance);
     admins_.start(world_.now() + lasting());
     watch();
@@ -347,6 +349,8 @@ class Trial {
   ExpiryClients expiring_{world_, clients_, config_.seed};
   UserAdmins admins_{world_, config_.seed, plain_};
   AtomicWorkload atomics_{world_, config_.seed, atomic_};
+  gateway::redis::Settings redis_{.pipeline_per_key = config_.seed % 8 == 0};
+  PipelineClients pipelines_{world_, config_.seed, atomic_, redis_, redis_};
   Availability atomic_availability_{conditions_, atomic_};
   std::optional<Maintenance> maintenance_;
   LostVotes lost_votes_{world_, conditions_, moves_, forgetful_};

@@ -36,6 +36,9 @@ test('atomic storms', executable('atomic_storms', 'atomic_storm_test.cpp', '../s
 test('falsified histories', executable('falsified_histories', 'falsified_histories_test.cpp',
   dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
 
+test('pipelines', executable('pipeline_scenarios', 'pipeline_scenario_test.cpp', dependencies: [sim, fmt, test_main]),
+  suite: 'scenarios', timeout: 600)
+
 test('placement', executable('placement_scenarios', 'placement_scenario_test.cpp', dependencies: [sim, fmt, test_main]),
   suite: 'scenarios', timeout: 600)
 
