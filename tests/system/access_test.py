@@ -71,8 +71,10 @@ class Access(redis_harness.RedisTest):
         shop = self.add_user(node, "shop", "--role", "monitor", "--expires", "3d")
         self.assertIn("the token of user shop expires in 2 d", str(self.status(node)["warnings"]))
         with contextlib.closing(connect_http(node, shop)) as web:
-            self.assertIn('starling_token_remaining_seconds{user="shop",token="new"} 259', fetch(web, "/metrics", shop.token)[1])
-        self.assertIn("was in use", self.kvcli(node, "user", "rotate", "shop", "--expires", "4s", "-o", shop.path).stderr)
+            self.assertIn('starling_token_remaining_seconds{user="shop",token="new"} 259',
+                          fetch(web, "/metrics", shop.token)[1])
+        self.assertIn("was in use",
+                      self.kvcli(node, "user", "rotate", "shop", "--expires", "4s", "-o", shop.path).stderr)
         shop = secured.Login(shop.path)
         with node.log_in(shop) as idle:
             self.assertIn(b"has expired", idle.receive()[2])
@@ -87,7 +89,8 @@ class Access(redis_harness.RedisTest):
         asked, _, used = self.cluster()
         shop = self.add_user(asked, "shop", "--write-all")
         self.kvcli(asked, "user", "rotate", "shop", "--keep-old", "-o", "new.login")
-        self.assertIn("two tokens", self.kvcli(asked, "user", "rotate", "shop", "--keep-old", "-o", "new.login", code=None).stderr)
+        self.assertIn("two tokens",
+                      self.kvcli(asked, "user", "rotate", "shop", "--keep-old", "-o", "new.login", code=None).stderr)
         self.assertIsNone(self.user(asked)["old_token_last_used_ms"])
         with used.log_in(shop) as client:
             client.call("kv.put", "k", "v", {"w": "all"})
@@ -158,7 +161,8 @@ class Access(redis_harness.RedisTest):
 
         def await_new_connections():
             before = dict(served)
-            harness.wait_until(lambda: any(job.done() for job in jobs) or all(served[n] > before[n] + 40 for n in before))
+            harness.wait_until(lambda: any(job.done() for job in jobs)
+                               or all(served[n] > before[n] + 40 for n in before))
 
         with ThreadPoolExecutor(len(nodes)) as pool, contextlib.ExitStack() as stack:
             stack.callback(done.set)

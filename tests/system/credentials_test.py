@@ -3,7 +3,6 @@
 import json
 import signal
 import socket
-import ssl
 import subprocess
 
 import harness
