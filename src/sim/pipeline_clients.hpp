@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "sim/check/verdict.hpp"
+#include "sim/check/violation.hpp"
 #include "sim/redis_client.hpp"
 #include "sim/world.hpp"
 
