@@ -99,8 +99,11 @@ void Proposer::enter(Instance& instance, Phase phase, Step& step) {
   if (planted(Bug::accepted_by_one_list) || (planted(Bug::prepared_by_one_list) && phase == Phase::prepare))
     quorum = Tally::Quorum::read_list;
   round.tally = Tally(step.view.ring, step.partition_of(instance.key), step.self, quorum);
-  for (const NodeId node : round.tally.voters())
-    if (!step.reachable(node)) round.tally.vote(node, false);
+  for (const NodeId node : round.tally.voters()) {
+    if (step.reachable(node)) continue;
+    round.tally.vote(node, false);
+    if (!step.view.peers.known(node)) round.refusal = {ErrorCode::not_ready, "a replica of the key is just joining"};
+  }
 }
 
 void Proposer::begin(Instance& instance, Step& step) {

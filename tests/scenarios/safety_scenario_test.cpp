@@ -393,6 +393,23 @@ TEST_CASE("settings: each difference from the cluster is reported at the other n
   CHECK(site.world.host(2).noticed(port::NoticeKind::setting_overridden) == 3);
 }
 
+TEST_CASE("changes: requests wait for a joiner that they need") {
+  Site site(1, Scene::small_node(), 1);
+  Host& host = site.world.host(0);
+  int served = 0;
+  const auto count = [&](std::optional<port::ClientReply> reply) {
+    served += !std::holds_alternative<port::Failure>(reply.value());
+  };
+  const auto send = [&] {
+    host.ask(port::PutRequest{.key = *ring::Key::make("", "k"), .value = "v"}, count);
+    host.ask(port::AtomicRequest{*ring::Key::make_atomic("", "k"), {.kind = wire::AtomicOperation::Kind::add}}, count);
+  };
+  host.on_ring_adopted = [&] { site.world.agenda().after(0s, send); };
+  site.start_empty(1);
+  site.await_lists(2, 2);
+  CHECK(served == 2 * 3);  // a change has three rings
+}
+
 TEST_CASE("replicas: the count grows and shrinks") {
   Site site(5, with_replicas(1));
   for (const std::uint32_t count : {3, 5, 2, 1}) {
