@@ -24,7 +24,7 @@ constexpr Duration short_timeout = 50ms;
 
 /// An earlier attempt of a retry may be in a proposal that a read misses. Only a higher ballot rules that out.
 bool needs_both_phases(const Job& job) {
-  return job.purpose != Purpose::client || (job.is_retry() && !planted(Bug::retry_only_read));
+  return job.purpose >= Purpose::rewrite || (job.is_retry() && !planted(Bug::retry_only_read));
 }
 
 bool only_prepares(const Batch& batch) {
@@ -222,6 +222,9 @@ void Proposer::on_promised(Instance& instance, Step& step) {
     requeue_deferred(instance.batch, instance.queue);
     return is_read ? finish(instance, step) : on_promised(instance, step);
   }
+  reject(instance.batch, {ErrorCode::unavailable, "the key is being written"}, step,
+         [](const Job& job) { return job.purpose == Purpose::peek; });
+  if (instance.batch.empty()) return finish(instance, step);
   instance.needs_ballot = true;
   if (!writes && !round.tally.all_answered() && (round.ballot.round == 0 || instance.attempts == 0)) {
     instance.timeout = std::min(instance.timeout, step.view.now + short_timeout);

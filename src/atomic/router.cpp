@@ -90,7 +90,9 @@ void Router::on_client(port::ClientToken client, port::AtomicRequest request, St
   const Instant deadline = step.view.now + *request.timeout;
   const bool lacks_id = is_write(request.operation) && request.operation.request_id == 0;
   if (lacks_id) assign_session(request.operation);
-  forward({client, std::move(request), deadline, lacks_id}, step);
+  const bool peeks = request.operation.kind == Operation::Kind::query && !step.view.has_slow_disk(step.self) &&
+                     std::ranges::count(step.view.ring.preference_list(step.partition_of(request.key)), step.self) > 0;
+  forward({client, std::move(request), deadline, lacks_id, peeks}, step);
 }
 
 void Router::assign_session(Operation& operation) {
@@ -113,6 +115,7 @@ void Router::forward(Route route, Step& step) {
   const bool may_wait = left > 3 * retry_pause && (step.view.admitted || waited < admission_wait);
   route.since = step.view.now;
   route.proposer = choose_proposer(key, route.tried, step);
+  if (route.peeks) route.peeks = std::exchange(route.proposer, step.self) != step.self;
   if (route.proposer) {
     if (route.proposer != step.self) step.out.notice(port::NoticeKind::request_forwarded);
     Operation operation = route.request.operation;
@@ -148,6 +151,7 @@ void Router::on_failure(Route route, Error error, Step& step) {
   // A second proposer would only add to an overload, and refuse the same program.
   if (error.code == ErrorCode::overloaded || error.code == ErrorCode::timed_out || error.code == ErrorCode::invalid)
     return refuse(route, std::move(error), step);
+  if (std::exchange(route.peeks, false)) return forward(std::move(route), step);
   route.tried.push_back(route.proposer);
   if (!route.error || is_transient(error.code)) route.error = std::move(error);
   forward(std::move(route), step);

@@ -27,6 +27,11 @@ class Router {
   void on_peer_lost(NodeId peer, Step& step);
   void poll(Step& step);
 
+  /// Returns whether this attempt is a Purpose::peek.
+  bool peeks(wire::RequestId request) const {
+    const auto found = routes_.find(request);
+    return found != routes_.end() && found->second.peeks;
+  }
   std::size_t in_flight() const { return routes_.size(); }
 
  private:
@@ -35,6 +40,7 @@ class Router {
     port::AtomicRequest request;
     Instant deadline;
     bool has_own_session{};
+    bool peeks{};       ///< a query first tries this node, if it is a replica, which saves forwarding
     NodeId proposer{};  ///< none during a pause
     Instant since{};    ///< the start of the attempt or pause
     std::vector<NodeId> tried{};

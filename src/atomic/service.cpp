@@ -53,7 +53,8 @@ struct Service::Roles {
         [&]<class T>(T& one) {
           if constexpr (std::same_as<T, wire::AtomicForward>) {
             if (from != self) clock.add_stall(one.operation);
-            proposer.submit(from, std::move(one), Purpose::client, step);
+            const Purpose purpose = from == self && router.peeks(one.request) ? Purpose::peek : Purpose::client;
+            proposer.submit(from, std::move(one), purpose, step);
           } else if constexpr (std::same_as<T, wire::AtomicOutcome>) {
             handover.on_message(one, step);
             router.on_message(from, std::move(one), step);

@@ -95,7 +95,7 @@ Result<> Driver::listen_redis(const Address& at, gateway::redis::Settings settin
   redis_.settings = settings;
   redis_.check_quorums = [this] { return node_.check_quorums(); };
   redis_.log_warning = [this](const std::string& warning) { log_.warning(warning); };
-  const auto greet = [this] { return gateway::redis::make_session(redis_); };
+  const auto greet = [this] { return gateway::redis::make_session(redis_, {.in_flight_pause = 128}); };
   auto listening = clients_.listen(at, "Redis clients", greet);
   if (listening) log_.info(fmt::format("serves Redis clients on {}", to_string(at)));
   return listening;
