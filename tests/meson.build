@@ -21,7 +21,7 @@ foreach target : [kvnode, runtime_lib, runtime_settings_lib, packets_lib, socket
 endforeach
 kvnode_planted = executable('kvnode-planted', 'support/plant_from_environment.cpp', '../src/sim/mutants.cpp',
   objects: node_objects, link_with: planted_core_lib, include_directories: src_include, cpp_args: planted_args,
-  dependencies: [core_headers, fmt, jemalloc, liburing, libuv, llhttp.partial_dependency(link_args: true), openssl,
+  dependencies: [lzf, lua_dependencies, core_headers, fmt, jemalloc, liburing, libuv, llhttp.partial_dependency(link_args: true), openssl,
     quickly_linked, spdlog, sqlite, threads, tomlplusplus])
 
 subdir('unit')
