@@ -142,7 +142,8 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, const BatchContext
   job.is_in_state = earlier != nullptr;
   job.needs_space = job.is_in_state && operation.kind != Operation::Kind::remove;
   job.changed.reset();
-  const bool sets_deadline = !operation.has_program() && (operation.ttl_ms > 0U || operation.queue_ms != 0);
+  const bool sets_deadline =
+      is_write(operation) && !operation.has_program() && (operation.ttl_ms > 0U || operation.queue_ms != 0);
   auto possible = check_time(state, sets_deadline, view.time);
   if (possible && earlier != nullptr) return repeat(state, job, *earlier, view.time);
   if (possible && is_write(operation)) possible = check_unapplied(state, job, context.promises, view);

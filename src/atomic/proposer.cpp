@@ -27,6 +27,8 @@ bool needs_both_phases(const Job& job) {
   return job.purpose >= Purpose::rewrite || (job.is_retry() && !planted(Bug::retry_only_read));
 }
 
+bool holds_key(const Job& job) { return job.operation.kind == Operation::Kind::get && job.operation.queue_ms != 0; }
+
 bool only_prepares(const Batch& batch) {
   return !batch.empty() &&
          std::ranges::all_of(batch, [](const Job& job) { return job.operation.kind == Operation::Kind::prepare; });
@@ -61,6 +63,10 @@ void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose,
   sweeps_ += purpose == Purpose::sweep ? 1 : 0;
   const auto [entry, is_new] = instances_.try_emplace(*key);
   Instance& instance = entry->second;
+  if (instance.phase == Phase::held && job.operation.kind == Operation::Kind::remove && job.operation.if_version) {
+    instance.queue.push_front(std::move(job));
+    return begin(instance, step);
+  }
   instance.queue.push_back(std::move(job));
   if (instance.round.sweep) instance.timeout = std::min(instance.timeout, now + short_timeout);
   if (instance.phase == Phase::prepared) return use_promises(instance, step);
@@ -108,7 +114,7 @@ void Proposer::enter(Instance& instance, Phase phase, Step& step) {
 
 void Proposer::begin(Instance& instance, Step& step) {
   auto& batch = instance.batch;
-  while (!instance.queue.empty() && batch.size() < batch_max)
+  while (!instance.queue.empty() && batch.size() < batch_max && (batch.empty() || !holds_key(batch.back())))
     batch.splice(batch.end(), instance.queue, instance.queue.begin());
   if (batch.empty()) {
     by_request_.erase(instance.request);
@@ -358,10 +364,16 @@ void Proposer::on_refusal(Instance& instance, NodeId from, std::optional<Error> 
 }
 
 void Proposer::finish(Instance& instance, Step& step) {
-  for (Job& job : std::exchange(instance.batch, {})) answer(job, step);
+  std::uint64_t hold_ms = 0;
+  for (Job& job : std::exchange(instance.batch, {})) {
+    if (holds_key(job) && job.result && job.result->found()) hold_ms = job.operation.queue_ms;
+    answer(job, step);
+  }
   instance.attempts = 0;
   instance.needs_ballot = false;
-  begin(instance, step);
+  if (hold_ms == 0) return begin(instance, step);
+  enter(instance, Phase::held, step);
+  instance.timeout = step.view.now + std::chrono::milliseconds(hold_ms);
 }
 
 /// Starts another round: at first at once, then after a random pause that lets a rival finish.
@@ -399,7 +411,7 @@ void Proposer::poll(Step& step) {
     for (auto* jobs : {&instance.batch, &instance.queue})
       reject(*jobs, late, step, [&](const Job& job) { return now >= job.deadline; });
     const Tally& tally = instance.round.tally;
-    if (instance.phase == Phase::backoff) {
+    if (instance.phase == Phase::backoff || instance.phase == Phase::held) {
       if (now >= instance.timeout) begin(instance, step);
     } else if (instance.phase == Phase::prepared) {
       if (now >= instance.timeout) finish(instance, step);

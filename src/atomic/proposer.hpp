@@ -20,6 +20,9 @@ namespace starling::atomic {
 /// - Otherwise, or if one of these fails, it runs both phases under a new ballot.
 ///
 /// A pipeline can have the first phase run ahead of a write. The proposer then keeps the promises for a moment.
+///
+/// A get with `queue_ms` holds the key: other operations wait so long for its conditional remove. Safety does not
+/// depend on that, but RENAME would starve on a busy key.
 class Proposer {
  public:
   Proposer(Ceiling& ceiling, Acceptor& acceptor, Sync& sync, const RetiredReceipts& retired, const ClockGuard& clock,
@@ -42,7 +45,7 @@ class Proposer {
   std::uint64_t swept() const { return swept_; }
 
  private:
-  enum class Phase : std::uint8_t { backoff, prepare, prepared, accept, erase };
+  enum class Phase : std::uint8_t { backoff, prepare, prepared, accept, erase, held };
   struct Round {
     Ballot ballot{};  ///< round 0: a read
     bool sweep{};

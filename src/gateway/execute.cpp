@@ -164,7 +164,7 @@ void emit_each(Task& task, std::vector<port::ClientRequest> requests, std::size_
 
 /// Fails if a put with `queue_ms` cannot wait. Not part of decoding, because HTTP adds the condition and value later.
 Result<> check_queueing(const wire::AtomicOperation& operation) {
-  if (operation.queue_ms == 0) return {};
+  if (operation.queue_ms == 0 || !operation.may_write()) return {};
   if (operation.if_version != 0U)
     return fail(ErrorCode::invalid,
                 "only a put that needs an absent key can wait in its queue: add if_absent, or over HTTP "

@@ -79,5 +79,26 @@ TEST_CASE_FIXTURE(RedisScene, "long programs on one key take a round each, and a
   CHECK(world.host(owners[0]).noticed(port::NoticeKind::atomic_proposed) == 1 + 4);
 }
 
+TEST_CASE_FIXTURE(RedisScene, "RENAME drains a busy counter exactly, and one of two concurrent ones wins") {
+  std::vector<Bytes> counting;
+  for (int number = 0; number < 100; ++number) counting.insert(counting.end(), {"INCR k", "PING"});
+  for (const HostIndex host : owners) send_pipeline(world.host(host), counting, {}, [](auto) {});
+  int drained = 0;
+  for (int turn = 0; turn < 6; ++turn) {
+    world.run_for(turn < 5 ? 10ms : 5s);
+    const auto replies = run({"RENAME k taken", "GET taken"});
+    REQUIRE_FALSE(replies[0].error);
+    drained += std::stoi(*replies[1].items.at(0));
+  }
+  CHECK(drained == 300);
+
+  int winners = 0;
+  for (const HostIndex host : owners)
+    call_redis(world.host(host), {fmt::format("RENAME taken by{}", host)},
+               [&](auto reply) { winners += !reply.value().error; });
+  world.run_for(1s);
+  CHECK(winners == 1);
+}
+
 }  // namespace
 }  // namespace starling::sim

@@ -75,11 +75,11 @@ const Command* find_command(BytesView name) {
 Result<> check_usage(const Invocation& invocation) {
   const auto& [command, words, reply] = invocation;
   if (command == nullptr)
-    return fail(
-        ErrorCode::unsupported,
-        fmt::format("unknown command {}: it is not supported by Starling. Pub/sub, streams, blocking commands and "
-                    "eviction are out of scope; docs/redis.md lists the commands",
-                    gateway::quoted(words[0])));
+    return fail(ErrorCode::unsupported,
+                fmt::format("unknown command {}: it is not supported by Starling. Pub/sub, streams, HyperLogLog, geo, "
+                            "blocking commands and "
+                            "eviction are out of scope; docs/redis.md lists the commands",
+                            gateway::quoted(words[0])));
   const bool fits = command->arity < 0 ? std::ssize(words) >= -command->arity : std::ssize(words) == command->arity;
   return fits ? Result<>() : resp::wrong_arity(command->name);
 }

@@ -1,12 +1,15 @@
 #include "gateway/redis/rename.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace starling::gateway::redis {
 
 namespace {
 
-constexpr int copies_max = 100;
+constexpr int copies_max = 10;
+/// How long the source's other clients wait for the copy, at first. A slow target gets longer each time.
+constexpr std::uint64_t hold_ms = 200;
 
 class Copy final : public Job {
  public:
@@ -22,11 +25,17 @@ class Copy final : public Job {
   using Kind = wire::AtomicOperation::Kind;
 
   void advance() override {
-    if (std::exchange(started_, true)) return;
-    submit(plan_.source, {}, [this](port::AtomicReply& source) {
-      found_ = source.found();
-      if (found_ && plan_.source != plan_.target) copy(source);
-    });
+    if (!std::exchange(started_, true)) read();
+  }
+
+  void read() {
+    const bool differ = plan_.source != plan_.target;
+    const bool holds = plan_.moves && differ && connection_.server.gateway.access.runs_programs();
+    submit(plan_.source, {.queue_ms = holds ? hold_ms << std::min(copies_, 2) : 0},
+           [this, differ](port::AtomicReply& source) {
+             found_ |= source.found();
+             if (source.found() && differ) copy(source);
+           });
   }
 
   void copy(port::AtomicReply& source) {
@@ -39,13 +48,13 @@ class Copy final : public Job {
     if (!plan_.replaces && copies_ == 0) put.if_version = 0;
     submit(plan_.target, std::move(put), [this, version = source.version](port::AtomicReply& target) {
       copies_ += target.applied;
-      if (target.applied && plan_.moves) remove(version);
+      if (plan_.moves) remove(target.applied ? version : 0);  // version 0 only ends the hold
     });
   }
 
   void remove(std::uint64_t version) {
     submit(plan_.source, {.kind = Kind::remove, .if_version = version}, [this](port::AtomicReply& source) {
-      if (!source.applied && source.found()) copy(source);
+      if (!source.applied && source.found() && copies_ > 0) read();
     });
   }
 

@@ -27,16 +27,21 @@ void ScriptCache::add(const Bytes& name, BytesView source) {
 
 void Server::inspect_reply(BytesView reply) {
   if (!reply.starts_with('-')) return;
-  const bool spans_keys = reply.contains("atomic only per key");
-  if (!spans_keys && !reply.contains("not supported by Starling")) return;
+  if (!reply.contains("atomic only per key") && !reply.contains("not supported by Starling") &&
+      !reply.contains("upgrade finish"))
+    return;
   ++counters.unsupported;
   const Instant now = gateway.now();
   if (refusal_logged_at_ && now - *refusal_logged_at_ < refusal_log_period) return;
   refusal_logged_at_ = now;
   // Monitors must not learn the names of keys.
-  refusal_ = "a Redis client was refused, which some libraries hide: " +
-             (spans_keys ? "a script, transaction or command has to be atomic on several keys"
-                         : printable(reply.substr(1, std::min<std::size_t>(reply.find_first_of(".\r"), 120) - 1)));
+  const std::string cause =
+      reply.contains("redis.multi_key") ? "a MULTI has several keys, which needs redis.multi_key = \"per_key\""
+      : reply.contains("undeclared key")
+          ? "a script has used a second key"
+          : printable(reply.substr(1, std::min<std::size_t>({reply.find(". "), reply.find('\r'), 120}) - 1));
+  refusal_ = fmt::format("Redis clients were refused {} times, which some libraries hide. Lately: {}",
+                         counters.unsupported, cause);
   log_warning(refusal_);
 }
 
