@@ -135,6 +135,12 @@ Bytes run_command(const KeyCommand& command, Call call) {
 
 Bytes write_denied() { return resp::error("NOPERM", "this user may not write the key: it needs write permission"); }
 
+Result<> check_not_oversized(BytesView reply) {
+  constexpr BytesView prefix = "-ERR ";
+  if (!reply.starts_with(prefix) || !reply.contains("exceeds maximum allowed size")) return {};
+  return fail(ErrorCode::invalid, std::string(reply.substr(prefix.size(), reply.find('\r') - prefix.size())));
+}
+
 Result<> check_string_size(std::size_t bytes) {
   if (bytes <= wire::atomic_value_bytes_max) return {};
   return fail(ErrorCode::invalid,

@@ -72,6 +72,9 @@ Bytes run_command(const KeyCommand& command, Call call);
 /// Returns the reply to a write without ProgramInput::may_write.
 Bytes write_denied();
 Result<> check_string_size(std::size_t bytes);
+/// Fails if the reply refuses a value for its size. Redis would have stored that, so the rest of its transaction or
+/// script must not apply alone.
+Result<> check_not_oversized(BytesView reply);
 /// Returns the number of keys of a command that has it in a word.
 Result<std::size_t> counted_keys(std::span<const BytesView> words);
 

@@ -44,6 +44,8 @@ Result<> run_unit(Execution& execution, BytesView unit, resp::Version version, I
     const KeyCommand* command = read_command(in, words) ? find_key_command(words[0]) : nullptr;
     if (command == nullptr || (!input.key && !command->is_script())) return malformed_program();
     const Bytes reply = check_and_run(*command, {execution, words, version});
+    const bool is_alone = reply_bytes == 0 && in.rest().empty();
+    if (auto fits = check_not_oversized(reply); !fits && !is_alone) return fits;
     reply_bytes += reply.size();
     if (reply_bytes > unit_reply_bytes_max)
       return fail(ErrorCode::invalid,

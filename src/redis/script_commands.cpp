@@ -61,7 +61,9 @@ class ScriptCalls {
     if (command.writes && !execution_.input.may_write) return write_denied();
     if (command.writes && !before_) before_ = execution_.entry.snapshot();
     views_.assign(words.begin(), words.end());
-    return run_command(command, {execution_, views_, version});
+    Bytes reply = run_command(command, {execution_, views_, version});
+    if (auto fits = check_not_oversized(reply); !fits) return std::unexpected(fits.error());
+    return reply;
   }
 
   Bytes run_without_key(const Words& words) {

@@ -12,6 +12,9 @@ constexpr std::size_t cached_script_bytes_max = std::size_t{8} << 20;
 constexpr std::size_t cached_scripts_max = 4096;
 constexpr Duration refusal_log_period = 10s;
 constexpr Duration warning_life = 5min;
+/// Replies arrive encoded, so only their text tells what Redis would have done.
+constexpr std::array refusal_phrases{"atomic only per key", "not supported by Starling", "upgrade finish",
+                                     "exceeds maximum allowed size"};
 
 }  // namespace
 
@@ -27,9 +30,7 @@ void ScriptCache::add(const Bytes& name, BytesView source) {
 
 void Server::inspect_reply(BytesView reply) {
   if (!reply.starts_with('-')) return;
-  if (!reply.contains("atomic only per key") && !reply.contains("not supported by Starling") &&
-      !reply.contains("upgrade finish"))
-    return;
+  if (std::ranges::none_of(refusal_phrases, [&](BytesView phrase) { return reply.contains(phrase); })) return;
   ++counters.unsupported;
   const Instant now = gateway.now();
   if (refusal_logged_at_ && now - *refusal_logged_at_ < refusal_log_period) return;

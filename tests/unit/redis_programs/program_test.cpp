@@ -126,8 +126,13 @@ TEST_CASE("a write beyond 1 MiB has no effect") {
     CHECK_FALSE(key.last.changed);
   }
   Key key;
-  CHECK(key("setrange k 1048576 x;setbit k 8388608 1;rpush k " + half + half + ";exists k").ends_with(" :0"));
-  CHECK(key("rpush k " + half + half.substr(5) + ";rpush k ab;rpush k a").ends_with(" :2"));
+  for (const Bytes& write : Words{"setrange k 1048576 x", "setbit k 8388608 1", "rpush k " + half + half})
+    CHECK((key(write).starts_with("-ERR") && !key.value));
+  key("rpush k " + half + half.substr(5));
+  CHECK(key("rpush k ab").starts_with("-ERR"));
+  CHECK(key("rpush k a") == ":2");
+  CHECK(key("del k;rpush k " + half + half).starts_with("failed: list exceeds"));
+  CHECK(key.eval("redis.call('del', 'k') redis.pcall('setrange', 'k', 1048576, 'x')").contains("exceeds"));
   CHECK(key.value->size() == wire::atomic_value_bytes_max);
 }
 
