@@ -21,7 +21,7 @@ Outcome<std::string> read_key_text(const std::string& path) {
   if (!bytes) return usage_error(fmt::format("key file {} {}", path, bytes.error().message));
   const auto detected = text::detect_encoding(std::string_view(*bytes).substr(0, 4));
   if (!detected) return usage_error(fmt::format("{}: {}", path, detected.error()));
-  const std::string content = bytes->substr(detected->mark_bytes);
+  std::string content = bytes->substr(detected->mark_bytes);
   if (detected->encoding == text::Encoding::bytes) return content;
   return text::from_utf16(content, detected->encoding).value_or("");
 }
@@ -61,7 +61,7 @@ Outcome<std::string> create_key_files(const std::string& path) {
   if (path == "-" || path.empty()) return usage_error("a key pair needs two files: name that of the private key");
   const Bytes private_key = security::generate_private_key();
   const Bytes public_key = security::public_key_of(private_key);
-  const std::string fingerprint = security::fingerprint_of_key(public_key);
+  std::string fingerprint = security::fingerprint_of_key(public_key);
   const std::string public_text = security::format_file_key(public_key_prefix, public_key);
   auto created = create_private_file(path, fmt::format("# Starling backup key {}\n# {}\n{}\n", fingerprint, public_text,
                                                        security::format_file_key(private_key_prefix, private_key)));

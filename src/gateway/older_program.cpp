@@ -82,7 +82,8 @@ class LocalProgram final : public Task::State {
     if (!output) return task_.fail(output.error());
     replies_ = std::move(output->replies);
     if (!output->changed || (!output->value && !state.found())) return finish(state);
-    if (++writes_ > conflicts_max || (writes_ > 1 && task_.gateway().now() > deadline_))
+    ++writes_;
+    if (writes_ > conflicts_max || (writes_ > 1 && task_.gateway().now() > deadline_))
       return task_.fail({ErrorCode::overloaded,
                          fmt::format("other clients keep changing key {}: try again", gateway::quoted(key_.key()))});
     wire::AtomicOperation write = redis::take_effect(*output);

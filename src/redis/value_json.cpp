@@ -58,7 +58,7 @@ void add_value(Json& object, ValueType type, BytesView stored) {
 Result<Bytes> collection_of_json(ValueType type, const Json& json) {
   std::vector<Bytes> items;
   const auto add = [&](std::optional<Bytes> item) {
-    if (item) items.push_back(*std::move(item));
+    if (item) items.push_back(std::move(*item));
     return item.has_value();
   };
   const auto add_element = [&](const Json& element) {
