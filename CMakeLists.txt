@@ -12,7 +12,7 @@ find_path(STARLING_MSGPACK_CXX_INCLUDE msgpack.hpp REQUIRED)
 find_path(STARLING_XXHASH_INCLUDE xxhash.h REQUIRED)
 
 file(GLOB sources CONFIGURE_DEPENDS src/client/*.cpp src/security/*.cpp)
-list(FILTER sources EXCLUDE REGEX "/security/gossip_[a-z]*\\.cpp$")  # for nodes only; they need libsodium
+list(FILTER sources EXCLUDE REGEX "/security/(gossip|file)_[a-z]*\\.cpp$")  # for the programs only; they need libsodium
 foreach(file base64 crc32 ensure error hash host_port ids random)
   list(APPEND sources src/base/${file}.cpp)
 endforeach()
