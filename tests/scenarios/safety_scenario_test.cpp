@@ -180,7 +180,7 @@ TEST_CASE("a snapshot neither fences nor duplicates a member that it knows only 
       if (emptied) site.world.host(5).kill();
       site.world.run_for(1s);
       site.world.ask(4, port::RepairNowRequest{.reclaim = true});  // so that no recovery waits for it
-      site.world.run_for(30s);  // until gossip no longer spreads the news
+      site.world.run_for(30s);                                     // until gossip no longer spreads the news
       const Epoch epoch = ring_at(site.world, index)->epoch();
       restored.kill();
       restored.disk().announce_restores();

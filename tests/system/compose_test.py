@@ -69,8 +69,9 @@ class Compose(harness.SystemTest):
     def test_the_image_installs_every_library_that_the_programs_need(self) -> None:
         needed = re.findall(r"NEEDED.*\[(.*)\.so", execute("readelf", "-d", program("kvnode"), program("kvcli")))
         implied = ("libc", "libm", "libgcc_s", "libstdc++", "libcrypto", "libllhttp")  # Debian 12 compiles llhttp in
+        packages = {"liblua5.1-bitop": "lua-bitop", "liblua5.1-c++": "liblua5.1-0"}  # the others have its name
         for library in (name for name in needed if name.startswith("lib") and name not in implied):
-            self.assertIn(library, (CONFIGS / "Containerfile").read_text())
+            self.assertIn(packages.get(library, library), (CONFIGS / "Containerfile").read_text())
 
 
 if __name__ == "__main__":

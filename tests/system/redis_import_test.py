@@ -16,7 +16,7 @@ import harness
 import pki
 import redis_harness
 
-SERVER = os.environ.get("REDIS_SERVER", "redis-server")
+SERVER = os.environ.get("REDIS_SERVER", "redis-check-rdb")  # Debian's redis-server is a link to it
 
 
 def fill(server: Any) -> None:
@@ -40,7 +40,7 @@ def contents(server: Any) -> dict[bytes, Any]:
     return {key: (read[server.type(key)](key), round(server.ttl(key) / 600)) for key in server.keys()}
 
 
-@unittest.skipUnless(shutil.which(SERVER), "redis-server is not installed")
+@unittest.skipUnless(shutil.which(SERVER), "redis-tools is not installed")
 class Import(redis_harness.RedisTest):
     def client(self, port: int, database: int = 0) -> Any:
         client = redis.Redis("127.0.0.1", port, database)
@@ -50,8 +50,8 @@ class Import(redis_harness.RedisTest):
     def start(self, *flags: object, secured: bool = False) -> None:
         self.port = next(harness.PORTS)
         self.url = f"redis://127.0.0.1:{self.port}"
-        process = subprocess.Popen([SERVER, "--bind", "127.0.0.1", "--port", str(self.port), *map(str, flags)],
-                                   cwd=self.root, stdout=subprocess.DEVNULL)
+        process = subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", str(self.port), *map(str, flags)],
+                                   executable=SERVER, cwd=self.root, stdout=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         self.one = self.lone_node(secured=secured)
