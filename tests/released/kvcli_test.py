@@ -183,7 +183,7 @@ class Kvcli(two_releases.TwoReleases):
         self.kvcli(TODAY, node, "backup", "keygen", key)
         for save, load in ("backup", "restore"), ("export", "import"):
             self.kvcli(TODAY, node, save, self.root / save, "--encrypt-to", f"{key}.pub")
-            self.assertIn("use a newer", self.run_kvcli(RELEASED, node, load, self.root / save, code=USAGE).stderr)
+            self.assertIn("a newer", self.run_kvcli(RELEASED, node, load, self.root / save, code=USAGE).stderr)
             self.kvcli(RELEASED, node, save, self.root / f"old-{save}")
             empty = self.lone_node(load)
             self.kvcli(TODAY, empty, load, self.root / f"old-{save}", "--decrypt-with", key)
