@@ -25,6 +25,14 @@ Bytes converse(BytesView stream, std::size_t piece_bytes, gateway::SecurityMode 
   return output;
 }
 
+/// Returns whether the replies may depend on which commands arrived together: INFO counts the input, a failure refuses
+/// the writes behind it, and commands that travel together share their random numbers.
+bool shows_timing(BytesView input, BytesView output) {
+  const Bytes commands = redis::lowercase(input);
+  return commands.contains("rand") || commands.contains("spop") || output.contains("total_net_input_bytes") ||
+         output.contains("an earlier write") || output.contains("-OVERLOADED");
+}
+
 }  // namespace
 
 void try_input(BytesView input) {
@@ -35,7 +43,9 @@ void try_input(BytesView input) {
   converse(stream, piece_bytes, secured);
   // The replies to longer input could exceed the fuzzer's allocation limit.
   const BytesView start = stream.substr(0, 2048);
-  ensure(converse(start, piece_bytes, open) == converse(start, start.size(), open), "replies depend on the splits");
+  const Bytes split = converse(start, piece_bytes, open);
+  const Bytes whole = converse(start, start.size(), open);
+  ensure(split == whole || shows_timing(start, split + whole), "replies depend on the splits");
 }
 
 }  // namespace starling::fuzz
