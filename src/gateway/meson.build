@@ -60,7 +60,7 @@ gateway_lib = static_library('gateway', openapi, page_text,
 gateway = declare_dependency(link_with: [gateway_lib, gateway_core_lib, large_format_lib], include_directories: src_include, dependencies: [port, redis, fmt, llhttp])
 
 gateway_redis_lib = static_library('gateway_redis',
-  'redis/command_table.cpp', 'redis/connection.cpp', 'redis/info.cpp', 'redis/job.cpp', 'redis/listing.cpp', 'redis/parser.cpp',
+  'redis/command_table.cpp', 'redis/connection.cpp', 'redis/info.cpp', 'redis/job.cpp', 'redis/listing.cpp', 'redis/multi.cpp', 'redis/parser.cpp',
   'redis/pipeline.cpp', 'redis/rename.cpp', 'redis/scripts.cpp', 'redis/server.cpp', 'redis/session.cpp', 'redis/transaction.cpp',
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
   dependencies: gateway)

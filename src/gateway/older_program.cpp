@@ -9,6 +9,7 @@
 #include "redis/collection.hpp"
 #include "redis/commands.hpp"
 #include "redis/effect.hpp"
+#include "redis/refusals.hpp"
 
 namespace starling::gateway {
 
@@ -59,8 +60,7 @@ class LocalProgram final : public Task::State {
   Result<redis::ProgramOutput> evaluate(const port::AtomicReply& state, std::uint64_t latest_ms) const {
     for (const auto& words : commands_)
       if (redis::find_key_command(words[0])->needs_upgrade)
-        return fail(ErrorCode::unsupported,
-                    fmt::format("'{}' needs 0.5.0 on all nodes, and then 'kvcli cluster upgrade finish'", words[0]));
+        return fail(ErrorCode::unsupported, fmt::format("'{}' {}", words[0], redis::refusal::upgrade));
     if (program_.if_version.value_or(state.version) != state.version) return {};
     const auto& buckets = task_.gateway().access.buckets();
     const auto defaults = buckets.find(key_.bucket());

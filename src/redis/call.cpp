@@ -6,6 +6,7 @@
 
 #include "base/byte_stream.hpp"
 #include "redis/floats.hpp"
+#include "redis/refusals.hpp"
 #include "ring/bucket_defaults.hpp"
 #include "wire/atomic_operation.hpp"
 
@@ -54,9 +55,14 @@ std::size_t Call::count(std::size_t at, std::int64_t min, std::string_view messa
 Expiry Call::expiry(std::size_t at, std::string_view unit, std::int64_t min) {
   constexpr std::uint64_t deadline_max = (std::uint64_t{1} << 53) - 1;  // exact in JSON
   Expiry parsed{unit.ends_with("at") ? Expiry::Kind::at : Expiry::Kind::after};
+  const bool relative = parsed.kind == Expiry::Kind::after;
+  const std::int64_t base_ms = relative ? execution.input.time.earliest.unix_ms : 0;
   if (__builtin_mul_overflow(integer(at), unit.starts_with('p') ? 1 : 1000, &parsed.ms) || parsed.ms < min ||
-      std::cmp_greater(parsed.ms, parsed.kind == Expiry::Kind::at ? deadline_max : ring::ttl_ms_max))
+      parsed.ms > INT64_MAX - base_ms)
     require(false, fmt::format("invalid expire time in '{}' command", name()));
+  else if (std::cmp_greater(parsed.ms, relative ? ring::ttl_ms_max : deadline_max))  // Redis accepts these
+    require(false, fmt::format("invalid expire time in '{}' command: {}", name(),
+                               relative ? "a TTL is at most 100 years" : "a deadline is less than 2^53 ms after 1970"));
   return parsed;
 }
 
@@ -121,11 +127,8 @@ Bytes run_command(const KeyCommand& command, Call call) {
 
   Result<Bytes> result = command.run(call);
   call.entry.end_command();
-  if (const std::size_t bytes = call.entry.value_bytes(); before && bytes > bytes_max) {
-    result = fail(ErrorCode::invalid,
-                  fmt::format("{} exceeds maximum allowed size: a value has at most {} bytes, not {}; split it over "
-                              "several keys",
-                              name_of(*call.entry.type()), bytes_max, bytes));
+  if (before && call.entry.value_bytes() > bytes_max) {
+    result = std::unexpected(oversized(name_of(*call.entry.type())));
     call.entry = *std::move(before);
   }
   Bytes reply = result ? *std::move(result) : resp::error(result.error());
@@ -135,17 +138,19 @@ Bytes run_command(const KeyCommand& command, Call call) {
 
 Bytes write_denied() { return resp::error("NOPERM", "this user may not write the key: it needs write permission"); }
 
-Result<> check_not_oversized(BytesView reply) {
+Result<> check_not_refused(BytesView reply) {
   constexpr BytesView prefix = "-ERR ";
-  if (!reply.starts_with(prefix) || !reply.contains("exceeds maximum allowed size")) return {};
+  if (!reply.starts_with(prefix) || refusal::cause_of(reply).empty()) return {};
   return fail(ErrorCode::invalid, std::string(reply.substr(prefix.size(), reply.find('\r') - prefix.size())));
 }
 
+Error oversized(std::string_view subject) {
+  static_assert(wire::atomic_value_bytes_max == 1048576, "refusal::size states the limit");
+  return {ErrorCode::invalid, fmt::format("{} {}", subject, refusal::size)};
+}
+
 Result<> check_string_size(std::size_t bytes) {
-  if (bytes <= wire::atomic_value_bytes_max) return {};
-  return fail(ErrorCode::invalid,
-              fmt::format("string exceeds maximum allowed size: a value has at most {} bytes, not {}",
-                          wire::atomic_value_bytes_max, bytes));
+  return bytes <= wire::atomic_value_bytes_max ? Result<>() : std::unexpected(oversized("string"));
 }
 
 }  // namespace starling::redis

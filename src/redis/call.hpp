@@ -72,9 +72,10 @@ Bytes run_command(const KeyCommand& command, Call call);
 /// Returns the reply to a write without ProgramInput::may_write.
 Bytes write_denied();
 Result<> check_string_size(std::size_t bytes);
-/// Fails if the reply refuses a value for its size. Redis would have stored that, so the rest of its transaction or
-/// script must not apply alone.
-Result<> check_not_oversized(BytesView reply);
+/// Fails if the reply is a refusal. Redis would have run that command, so the rest of its transaction or script must
+/// not apply alone.
+Result<> check_not_refused(BytesView reply);
+Error oversized(std::string_view subject);
 /// Returns the number of keys of a command that has it in a word.
 Result<std::size_t> counted_keys(std::span<const BytesView> words);
 

@@ -4,6 +4,8 @@
 #include <array>
 #include <map>
 
+#include <fmt/format.h>
+
 #include "redis/call.hpp"
 
 namespace starling::redis {
@@ -25,6 +27,11 @@ std::size_t take_reply_header(BytesView& reply) {
 
 Bytes combine_sets(KeyCommand::Spread spread, std::span<const Bytes> replies, resp::Version version) {
   using enum KeyCommand::Spread;
+  constexpr std::size_t members_max = 500'000;  // bounds the node's time and memory
+  std::size_t members = 0;
+  for (BytesView reply : replies) members += take_reply_header(reply);
+  if (members > members_max)
+    return resp::error("ERR", fmt::format("the sets have more than {} members together: name fewer keys", members_max));
   std::map<Element, std::size_t, ElementOrder> occurrences(ElementOrder{ValueType::set});
   for (const Bytes& reply : replies) {
     BytesView rest = reply;

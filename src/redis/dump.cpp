@@ -299,8 +299,7 @@ Bytes encode_dump(ValueType type, BytesView stored) {
   constexpr std::array encodings{Encoding::string, Encoding::hash, Encoding::set, Encoding::zset, Encoding::list};
   Bytes body(1, static_cast<char>(encodings.at(static_cast<std::size_t>(type))));
   const Items items = type == ValueType::string ? Items{stored} : decode_items(stored).value_or(Items());
-  const bool pairs = type == ValueType::hash || type == ValueType::zset;
-  if (type != ValueType::string) rdb::write_length(body, items.size() / (pairs ? 2 : 1));
+  if (type != ValueType::string) rdb::write_length(body, items.size() / (has_pairs(type) ? 2 : 1));
   for (std::size_t i = 0; i < items.size(); ++i) {
     const bool is_score = type == ValueType::zset && i % 2 == 1;
     if (!is_score) rdb::write_length(body, items[i].size());

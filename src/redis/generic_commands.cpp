@@ -98,7 +98,7 @@ Result<Bytes> restore_key(Call& call) {
   if (!value) {
     const std::size_t bytes_max = std::min(compression_max * payload.size(), wire::atomic_value_bytes_max);
     call.work.charge(conversion_steps(ValueType::set, bytes_max));
-    return std::unexpected(value.error());
+    return std::unexpected(value.error().message == dump_too_large ? oversized("the value") : value.error());
   }
   call.work.charge(conversion_steps(value->type, value->bytes.size()));
   call.entry.remove();

@@ -45,7 +45,7 @@ Result<> run_unit(Execution& execution, BytesView unit, resp::Version version, I
     if (command == nullptr || (!input.key && !command->is_script())) return malformed_program();
     const Bytes reply = check_and_run(*command, {execution, words, version});
     const bool is_alone = reply_bytes == 0 && in.rest().empty();
-    if (auto fits = check_not_oversized(reply); !fits && !is_alone) return fits;
+    if (auto fits = check_not_refused(reply); !fits && !is_alone) return fits;
     reply_bytes += reply.size();
     if (reply_bytes > unit_reply_bytes_max)
       return fail(ErrorCode::invalid,

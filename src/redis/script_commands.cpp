@@ -4,6 +4,7 @@
 
 #include "redis/call.hpp"
 #include "redis/lua/script.hpp"
+#include "redis/refusals.hpp"
 
 /// EVAL, and the commands that a script calls.
 namespace starling::redis {
@@ -53,16 +54,14 @@ class ScriptCalls {
     for (const std::size_t at : *keys) {
       if (execution_.input.key == BytesView(words[at])) continue;
       if (!execution_.output.undeclared_key) execution_.output.undeclared_key = words[at];
-      return fail(ErrorCode::unsupported,
-                  fmt::format("the script used the undeclared key '{}', and had no effect: Starling is atomic only per "
-                              "key, so a script may use just one, given in KEYS",
-                              words[at].substr(0, quoted_bytes_max)));
+      return fail(ErrorCode::unsupported, fmt::format("the script used the undeclared key '{}', and had no effect. {}",
+                                                      words[at].substr(0, quoted_bytes_max), refusal::second_key));
     }
     if (command.writes && !execution_.input.may_write) return write_denied();
     if (command.writes && !before_) before_ = execution_.entry.snapshot();
     views_.assign(words.begin(), words.end());
     Bytes reply = run_command(command, {execution_, views_, version});
-    if (auto fits = check_not_oversized(reply); !fits) return std::unexpected(fits.error());
+    if (auto fits = check_not_refused(reply); !fits) return std::unexpected(fits.error());
     return reply;
   }
 
@@ -80,9 +79,8 @@ class ScriptCalls {
     if (std::ranges::count(not_from_scripts, name) > 0)
       return resp::error("ERR", "This Redis command is not allowed from script");
     called_unsupported_ = true;
-    return resp::error(
-        "ERR", fmt::format("Unknown Redis command called from script: '{}' is not supported by Starling in scripts",
-                           name.substr(0, quoted_bytes_max)));
+    return resp::error("ERR", fmt::format("Unknown Redis command called from script: '{}' in a script is {}",
+                                          name.substr(0, quoted_bytes_max), refusal::command));
   }
 
   Execution& execution_;

@@ -13,8 +13,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-bool is_shown_in_pairs(ValueType type) { return type == ValueType::hash || type == ValueType::zset; }
-
 Json json_of_item(BytesView item) { return is_utf8(item) ? Json(item) : Json{{"base64", to_base64(item)}}; }
 
 Json json_of_score(BytesView item) {
@@ -40,7 +38,7 @@ Json json_of_value(ValueType type, BytesView stored) {
   if (type == ValueType::string || !is_canonical(type, stored)) return json_of_item(stored);
   const Items items = decode_items(stored).value();
   Json json = Json::array();
-  if (!is_shown_in_pairs(type)) {
+  if (!has_pairs(type)) {
     for (const BytesView item : items) json.push_back(json_of_item(item));
     return json;
   }
@@ -62,7 +60,7 @@ Result<Bytes> collection_of_json(ValueType type, const Json& json) {
     return item.has_value();
   };
   const auto add_element = [&](const Json& element) {
-    if (!is_shown_in_pairs(type)) return add(item_of_json(element));
+    if (!has_pairs(type)) return add(item_of_json(element));
     return element.is_array() && element.size() == 2 && add(item_of_json(element[0])) &&
            add(type == ValueType::zset ? score_of_json(element[1]) : item_of_json(element[1]));
   };

@@ -124,10 +124,16 @@ Result<Bytes> zscore(Call& call) {
 }
 
 Result<Bytes> zrank(Call& call) {
+  if (call.size() > 4) return resp::wrong_arity(call.name());
+  const bool with_score = call.size() == 4 && call.require(call.is(3, "withscore"));
   Elements* zset = call.open(ValueType::zset);
   if (zset == nullptr) return call.error;
   const auto position = zset->position_of(call.words[2]);
-  return position ? resp::integer(zset->all().nth(*position, call.name() == "zrevrank")) : call.null();
+  if (!position) return with_score ? resp::null_array(call.version) : call.null();
+  Bytes reply = with_score ? resp::array(2) : Bytes();
+  reply += resp::integer(zset->all().nth(*position, call.name() == "zrevrank"));
+  if (with_score) call.append_score(reply, zset->at(*position).value);
+  return reply;
 }
 
 struct ZaddArguments {
@@ -196,8 +202,8 @@ std::span<const KeyCommand> zset_commands() {
       {"zcard", 2, false, count_elements},
       {"zscore", 3, false, zscore},
       {"zmscore", -3, false, zscore},
-      {"zrank", 3, false, zrank},
-      {"zrevrank", 3, false, zrank},
+      {"zrank", -3, false, zrank},
+      {"zrevrank", -3, false, zrank},
       {"zrandmember", -2, false, random_elements},
       {"zscan", -3, false, scan_elements},
       {"zadd", -4, true, zadd},

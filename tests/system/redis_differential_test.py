@@ -134,7 +134,8 @@ class Generator(random.Random):
     def command(self, templates: list[str], keys: list[str] = KEYS) -> Words:
         words = list(self.expand(self.choice(templates), keys))
         if self.random() < 0.1:
-            return self.choice([words[:-1] or words, [*words, keys[0]]])
+            extra = [] if words[0].upper() in ("ZRANK", "ZREVRANK") else keys[:1]  # Redis 7.0 lacks their WITHSCORE
+            return self.choice([words[:-1] or words, words + extra])
         return words
 
     def queueable(self, templates: list[str], keys: list[str]) -> Words:

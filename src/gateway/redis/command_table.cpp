@@ -10,6 +10,7 @@
 #include "gateway/redis/listing.hpp"
 #include "gateway/redis/rename.hpp"
 #include "gateway/redis/scripts.hpp"
+#include "redis/refusals.hpp"
 
 namespace starling::gateway::redis {
 
@@ -75,11 +76,9 @@ const Command* find_command(BytesView name) {
 Result<> check_usage(const Invocation& invocation) {
   const auto& [command, words, reply] = invocation;
   if (command == nullptr)
-    return fail(ErrorCode::unsupported,
-                fmt::format("unknown command {}: it is not supported by Starling. Pub/sub, streams, HyperLogLog, geo, "
-                            "blocking commands and "
-                            "eviction are out of scope; docs/redis.md lists the commands",
-                            gateway::quoted(words[0])));
+    return fail(ErrorCode::unsupported, fmt::format("unknown command {}: it is {}. Pub/sub, streams, HyperLogLog, geo, "
+                                                    "blocking commands and eviction are out of scope",
+                                                    gateway::quoted(words[0]), refusal::command));
   const bool fits = command->arity < 0 ? std::ssize(words) >= -command->arity : std::ssize(words) == command->arity;
   return fits ? Result<>() : resp::wrong_arity(command->name);
 }

@@ -191,7 +191,7 @@ std::optional<Bytes> Pipeline::take_reply() {
 
   Slot& slot = slots_.front();
   Bytes reply = slot.failure ? failure_reply(*slot.failure, slot.possible_writes > 0) : slot.transaction.take_reply();
-  connection_.server.inspect_reply(reply);
+  connection_.server.inspect_reply(slot.transaction.name(), reply);
   reply += slot.following;
   if (watch_.key && !watch_.version) watch_.failed = true;
   if (slot.next_on_key != nullptr) slot.next_on_key->previous_on_key = nullptr;

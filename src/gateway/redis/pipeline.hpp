@@ -6,17 +6,9 @@
 #include <vector>
 
 #include "base/slot_table.hpp"
-#include "gateway/redis/transaction.hpp"
+#include "gateway/redis/multi.hpp"
 
 namespace starling::gateway::redis {
-
-/// The state of WATCH on a connection.
-struct Watch {
-  std::optional<ring::Key> key{};
-  std::optional<std::uint64_t> version{};  ///< as first read
-  bool changed{};                          ///< some command has seen another version
-  bool failed{};                           ///< a WATCH was answered with an error
-};
 
 /// Runs the transactions of one connection as concurrently as their order allows (docs/redis.md, "Pipelines"), and
 /// returns their replies in order. Those that follow each other on one key travel as one program. One with several keys

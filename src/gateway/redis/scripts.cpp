@@ -1,5 +1,6 @@
 #include "gateway/redis/scripts.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "gateway/redis/listing.hpp"
@@ -23,6 +24,18 @@ wire::AtomicOperation put_script(BytesView source, bool for_good) {
       .kind = wire::AtomicOperation::Kind::put, .value = Bytes(source), .ttl_ms = for_good ? 0 : script_ttl_ms};
   if (!for_good) put.if_version = 0;
   return put;
+}
+
+/// Fails if the script does not compile, or the node has no steps left to find out.
+Result<> check_within_budget(Server& server, BytesView source) {
+  server.budget.refill(server.gateway.now());
+  const std::int64_t granted = std::min<std::int64_t>(server.budget.allowance(), compile_steps_max);
+  std::int64_t steps_left = granted;
+  auto valid = check_script(source, steps_left);
+  server.budget.spend(granted - steps_left);
+  if (steps_left < 0 && granted < compile_steps_max)
+    return fail(ErrorCode::overloaded, "the node is busy with long scripts, and did not load this one: try again");
+  return valid;
 }
 
 class Load final : public Job {
@@ -102,7 +115,7 @@ Result<std::unique_ptr<Job>> manage_scripts(Connection& connection, const Words&
     return std::make_unique<Exists>(connection, Words(words.begin() + 2, words.end()));
   if (subcommand == "kill" && words.size() == 2) return std::make_unique<Kill>(connection);
   if (subcommand == "load" && words.size() == 3) {
-    if (auto valid = check_script(words[2]); !valid) return std::unexpected(valid.error());
+    if (auto valid = check_within_budget(connection.server, words[2]); !valid) return std::unexpected(valid.error());
     return std::make_unique<Load>(connection, words[2]);
   }
   if (subcommand != "flush") return unknown_subcommand(words, "SCRIPT LOAD, EXISTS, FLUSH and KILL");
@@ -119,7 +132,7 @@ std::unique_ptr<Job> fetch_script(Connection& connection, BytesView name) {
 
 void remember_script(Connection& connection, BytesView source) {
   const Bytes name = script_name(source);
-  if (connection.server.scripts.find(name) != nullptr || !check_script(source)) return;
+  if (connection.server.scripts.find(name) != nullptr || !check_within_budget(connection.server, source)) return;
   connection.server.scripts.add(name, source);
   connection.channel.submit({&script_method, {}, op::Atomic{script_key(name), put_script(source, false)}}, no_tag);
 }

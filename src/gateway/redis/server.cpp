@@ -2,7 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "base/printable.hpp"
+#include "gateway/arguments.hpp"
+#include "redis/refusals.hpp"
 
 namespace starling::gateway::redis {
 
@@ -12,9 +13,6 @@ constexpr std::size_t cached_script_bytes_max = std::size_t{8} << 20;
 constexpr std::size_t cached_scripts_max = 4096;
 constexpr Duration refusal_log_period = 10s;
 constexpr Duration warning_life = 5min;
-/// Replies arrive encoded, so only their text tells what Redis would have done.
-constexpr std::array refusal_phrases{"atomic only per key", "not supported by Starling", "upgrade finish",
-                                     "exceeds maximum allowed size"};
 
 }  // namespace
 
@@ -28,22 +26,18 @@ void ScriptCache::add(const Bytes& name, BytesView source) {
   if (sources_.try_emplace(name, source).second) bytes_ += source.size();
 }
 
-void Server::inspect_reply(BytesView reply) {
-  if (!reply.starts_with('-')) return;
-  if (std::ranges::none_of(refusal_phrases, [&](BytesView phrase) { return reply.contains(phrase); })) return;
+void Server::inspect_reply(BytesView command, BytesView reply) {
+  const std::string_view cause = starling::redis::refusal::cause_of(reply);
+  if (cause.empty()) return;
   ++counters.unsupported;
+  auto& [count, logged_at, warning] = refusals_[cause];
+  // Quotes nothing else of the reply, because monitors must not learn keys or values.
+  warning = fmt::format("the Redis command {} was refused ({} of this kind so far), which some libraries hide: {}",
+                        gateway::quoted(command), ++count, cause);
   const Instant now = gateway.now();
-  if (refusal_logged_at_ && now - *refusal_logged_at_ < refusal_log_period) return;
-  refusal_logged_at_ = now;
-  // Monitors must not learn the names of keys.
-  const std::string cause =
-      reply.contains("redis.multi_key") ? "a MULTI has several keys, which needs redis.multi_key = \"per_key\""
-      : reply.contains("undeclared key")
-          ? "a script has used a second key"
-          : printable(reply.substr(1, std::min<std::size_t>({reply.find(". "), reply.find('\r'), 120}) - 1));
-  refusal_ = fmt::format("Redis clients were refused {} times, which some libraries hide. Lately: {}",
-                         counters.unsupported, cause);
-  log_warning(refusal_);
+  if (logged_at && now - *logged_at < refusal_log_period) return;
+  logged_at = now;
+  log_warning(warning);
 }
 
 void Server::update(wire::Usage& node) {
@@ -55,10 +49,12 @@ void Server::update(wire::Usage& node) {
     rate_since_ = now;
   }
   const auto is_recent = [&](std::optional<Instant> at) { return at && now - *at < warning_life; };
-  if (is_recent(refusal_logged_at_)) node.warnings.push_back(refusal_);
+  for (const auto& [cause, refusals] : refusals_)
+    if (is_recent(refusals.logged_at)) node.warnings.push_back(refusals.warning);
   if (is_recent(deep_pipeline_at_))
     node.warnings.emplace_back(
-        "deep Redis pipelines wait for one write after another. redis.pipeline = \"per_key\" is much faster, if no "
+        "deep Redis pipelines wait for one write after another. redis.pipeline = \"per_key\" (after a restart) is much "
+        "faster, if no "
         "application relies on the order across keys");
 }
 

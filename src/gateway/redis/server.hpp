@@ -50,8 +50,8 @@ class Server {
 
   explicit Server(Gateway& of, Settings with = {}) : gateway(of), settings(with) {}
 
-  /// Counts and logs an error reply if it says that Starling lacks a feature, because some libraries hide it.
-  void inspect_reply(BytesView reply);
+  /// Counts and logs a command's reply if it is a refusal (redis/refusals.hpp), because some libraries hide it.
+  void inspect_reply(BytesView command, BytesView reply);
   void note_deep_pipeline() { deep_pipeline_at_ = gateway.now(); }
   /// Takes the node's figures, and adds what `status` should say about the last minutes. Call it a few times per
   /// second.
@@ -68,12 +68,17 @@ class Server {
   Counters counters{};
   std::array<Sample, redis_databases> samples{};
   ScriptCache scripts;
-  starling::redis::ScriptBudget budget;  ///< for scripts without a key
+  starling::redis::ScriptBudget budget;  ///< for checking scripts, and running those without a key
 
  private:
+  struct Refusals {
+    std::uint64_t count{};
+    std::optional<Instant> logged_at{};
+    std::string warning{};
+  };
+
   std::optional<Instant> deep_pipeline_at_;
-  std::optional<Instant> refusal_logged_at_;
-  std::string refusal_;
+  std::map<std::string_view, Refusals> refusals_;  ///< by cause
   Instant rate_since_;
   std::uint64_t commands_before_{};
   std::uint64_t commands_per_second_{};

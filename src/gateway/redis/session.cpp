@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/redis/multi.hpp"
 #include "gateway/redis/pipeline.hpp"
 #include "gateway/redis/scripts.hpp"
 #include "wire/stranger.hpp"
@@ -21,7 +22,7 @@ constexpr std::size_t pipeline_bytes_max = std::size_t{64} * 1024 * 1024;
 /// While the node stops, a connection that is never idle is read for so long.
 constexpr Duration stop_input_time = 1s;
 
-/// Reads commands and keeps the state of MULTI. Commands on keys go through the pipeline; all others run alone.
+/// Reads and dispatches commands. Commands on keys go through the pipeline; all others run alone.
 class Session final : public Conversation {
  public:
   Session(Server& server, const ChannelLimits& limits)
@@ -39,14 +40,6 @@ class Session final : public Conversation {
 
  private:
   using Kind = Command::Kind;
-
-  /// The commands since MULTI.
-  struct Queue {
-    std::vector<Invocation> invocations{};
-    std::size_t bytes{};
-    std::size_t words{};
-    bool failed{};
-  };
 
   void parse(BytesView bytes) override;
   bool on_end() override;
@@ -70,9 +63,7 @@ class Session final : public Conversation {
   void start_job(const Invocation& invocation);
   void start_single(Invocation invocation);
   void watch(Invocation invocation);
-  void enqueue(Invocation invocation);
   void exec();
-  void abort_exec(std::string_view reason);
   void end_multi(BytesView reply);
   void send(BytesView reply);
   void write(BytesView reply);
@@ -83,9 +74,8 @@ class Session final : public Conversation {
   Server& server_;
   Connection connection_;
   Parser parser_;
-  Watch watch_;
-  std::optional<Queue> queue_;
-  Pipeline pipeline_{connection_, watch_};
+  Multi multi_{connection_};
+  Pipeline pipeline_{connection_, multi_.watch};
   std::optional<Invocation> next_;  ///< waits for the pipeline to empty, or for its script
   std::unique_ptr<Job> job_;
   bool job_writes_{};
@@ -118,7 +108,7 @@ void Session::finish_job(BytesView reply) {
   if (has_failed && job_writes_) pipeline_.refuse_writes();
   if (!next_) return send(reply);
   next_->reply = reply;  // the job has fetched its script
-  if (has_failed && queue_) queue_->failed = true;
+  if (has_failed) multi_.mark_failed();
 }
 
 bool Session::can_read() const {
@@ -138,7 +128,7 @@ bool Session::read_command() {
                                                     : resp::error(error));
   }
   if (parser_.empty()) pipeline_.on_input_drained();
-  const bool may_stop = stop_began_ && parser_.empty() && !queue_ && !watch_.key;
+  const bool may_stop = stop_began_ && parser_.empty() && !multi_.is_open() && !multi_.watch.key;
   if ((ended_ || may_stop) && pipeline_.empty()) closing_ = true;
   return false;
 }
@@ -153,6 +143,7 @@ bool Session::run_command() {
   }
   Invocation invocation = *std::exchange(next_, std::nullopt);
   if (!admitted) {
+    server_.inspect_reply(invocation.words[0], resp::error(admitted.error()));
     reject(invocation.command, admitted.error());
     return true;
   }
@@ -160,14 +151,14 @@ bool Session::run_command() {
   words[0] = command->name;
   if (command->kind == Kind::eval) remember_script(connection_, words[1]);
   if (command->kind == Kind::evalsha && reply.empty()) words[1] = *server_.scripts.find(lowercase(words[1]));
-  queue_ ? dispatch_in_multi(std::move(invocation)) : dispatch(std::move(invocation));
+  multi_.is_open() ? dispatch_in_multi(std::move(invocation)) : dispatch(std::move(invocation));
   return true;
 }
 
 bool Session::runs_alone(const Invocation& invocation) const {
-  if (watch_.key || !check_usage(invocation) || lacks_script(invocation)) return true;
+  if (multi_.watch.key || !check_usage(invocation) || lacks_script(invocation)) return true;
   const Kind kind = invocation.command->kind;
-  return !queue_ && kind != Kind::multi && (invocation.command->key == nullptr || kind == Kind::watch);
+  return !multi_.is_open() && kind != Kind::multi && (invocation.command->key == nullptr || kind == Kind::watch);
 }
 
 bool Session::lacks_script(const Invocation& invocation) const {
@@ -192,15 +183,11 @@ void Session::on_result(const Call& call, Outcome&& outcome) {
 }
 
 Receiver::Buffers Session::buffers() const {
-  const std::size_t queued = queue_ ? queue_->bytes + queue_->words * sizeof(Invocation) : 0;
-  return {parser_.held_bytes() + queued + pipeline_.input_bytes(), job_ ? job_->held_bytes() : pipeline_.reply_bytes(),
-          unread_bytes()};
+  return {parser_.held_bytes() + multi_.held_bytes() + pipeline_.input_bytes(),
+          job_ ? job_->held_bytes() : pipeline_.reply_bytes(), unread_bytes()};
 }
 
-void Session::send(BytesView reply) {
-  server_.inspect_reply(reply);
-  pipeline_.empty() ? write(reply) : pipeline_.push_reply(reply);
-}
+void Session::send(BytesView reply) { pipeline_.empty() ? write(reply) : pipeline_.push_reply(reply); }
 
 void Session::write(BytesView reply) {
   server_.counters.output_bytes += reply.size();
@@ -228,7 +215,8 @@ Result<> Session::admit(const Invocation& invocation) {
             guard.check_again(method_for(command->needs == Permission::write), bucket_of(connection_.database));
         !granted)
       return granted;
-  return (queue_ ? command->kind == Kind::exec : accesses_data) ? guard.check_limits(command->name) : Result<>();
+  return (multi_.is_open() ? command->kind == Kind::exec : accesses_data) ? guard.check_limits(command->name)
+                                                                          : Result<>();
 }
 
 /// Answers a command that is not run. The transaction that it belongs to will not run either.
@@ -236,9 +224,9 @@ void Session::reject(const Command* command, const Error& error) {
   const Kind kind = command != nullptr ? command->kind : Kind::local;
   if (error.code == ErrorCode::overloaded && command != nullptr && command->needs != Permission::read)
     pipeline_.refuse_writes();
-  if (kind == Kind::exec) return abort_exec(error.message);
-  if (kind == Kind::watch && error.code != ErrorCode::invalid) watch_.failed = true;
-  if (queue_) queue_ = Queue{.failed = true};
+  if (kind == Kind::exec) return end_multi(exec_aborted(error.message));
+  if (kind == Kind::watch && error.code != ErrorCode::invalid) multi_.watch.failed = true;
+  multi_.mark_failed();
   send(resp::error(error));
 }
 
@@ -248,7 +236,7 @@ void Session::dispatch(Invocation invocation) {
     case Kind::eval:
     case Kind::evalsha: return start_single(std::move(invocation));
     case Kind::job: return start_job(invocation);
-    case Kind::multi: queue_ = Queue(); return send(resp::ok);
+    case Kind::multi: multi_.begin(); return send(resp::ok);
     case Kind::exec: return send(resp::error("ERR", "EXEC without MULTI"));
     case Kind::discard: return send(resp::error("ERR", "DISCARD without MULTI"));
     case Kind::watch: return watch(std::move(invocation));
@@ -266,14 +254,14 @@ void Session::dispatch_in_multi(Invocation invocation) {
     case Kind::eval:
     case Kind::evalsha:
     case Kind::local:
-    case Kind::unwatch: return enqueue(std::move(invocation));
+    case Kind::unwatch: return send(multi_.enqueue(std::move(invocation)));
     case Kind::exec: return exec();
     case Kind::discard: return end_multi(resp::ok);
     case Kind::multi: return send(resp::error("ERR", "MULTI calls can not be nested"));
     case Kind::watch: return send(resp::error("ERR", "WATCH inside MULTI is not allowed"));
     case Kind::quit: return close_with(resp::ok);
     case Kind::job:
-      if (invocation.command->answer != nullptr) return enqueue(std::move(invocation));
+      if (invocation.command->answer != nullptr) return send(multi_.enqueue(std::move(invocation)));
       [[fallthrough]];
     case Kind::login:
     case Kind::select:
@@ -299,57 +287,22 @@ void Session::start_single(Invocation invocation) {
 
 // --- Transactions ---
 
-/// A client may send WATCH and EXEC in one pipeline, so a failed WATCH must fail the EXEC.
 void Session::watch(Invocation invocation) {
-  for (const Bytes& name : Operands(invocation.words).subspan(1)) {
-    auto key = connection_.key(name);
-    if (key && watch_.key && *watch_.key != *key)
-      key = fail(ErrorCode::unsupported, "WATCH is limited to one key, because Starling is atomic only per key");
-    if (!key) {
-      watch_.failed = true;
-      return send(resp::error(key.error()));
-    }
-    watch_.key = *std::move(key);
-  }
-  start_single(std::move(invocation));
-}
-
-void Session::enqueue(Invocation invocation) {
-  if (!queue_->failed) {
-    queue_->words += invocation.words.size();
-    for (const Bytes& word : invocation.words) queue_->bytes += word.size();
-    if (queue_->bytes > command_bytes_max || queue_->words > command_words_max)
-      return reject(invocation.command,
-                    {ErrorCode::invalid, fmt::format("a transaction has at most {} MiB and {} words: split it",
-                                                     command_bytes_max >> 20, command_words_max)});
-    queue_->invocations.push_back(std::move(invocation));
-  }
-  send("+QUEUED\r\n");
+  const auto added = multi_.add_watch(Operands(invocation.words).subspan(1));
+  if (added) return start_single(std::move(invocation));
+  server_.inspect_reply("watch", added.error());
+  send(added.error());
 }
 
 void Session::exec() {
-  if (queue_->failed) return end_multi(resp::error("EXECABORT", "Transaction discarded because of previous errors."));
-  if (watch_.failed) return abort_exec("an earlier WATCH failed");
-  Transaction transaction(connection_, std::move(queue_->invocations), true);
-  if (watch_.key) transaction.watch(*watch_.key, watch_.version.value());
-  if (transaction.spans_keys())
-    return abort_exec("a command names different keys, and Starling is atomic only per key");
-  if (transaction.parts().size() > 1 && (watch_.key || !server_.settings.multi_per_key))
-    return abort_exec(
-        "it uses several keys, and Starling is atomic only per key. The node setting redis.multi_key = \"per_key\" "
-        "allows that without WATCH");
-  if (watch_.changed) return end_multi(resp::null_array(connection_.version));
-  pipeline_.push(std::move(transaction), parser_.empty());
-  end_multi({});
-}
-
-void Session::abort_exec(std::string_view reason) {
-  end_multi(resp::error("EXECABORT", fmt::format("Transaction discarded because of: {}", reason)));
+  auto transaction = multi_.take();
+  if (!transaction) return end_multi(transaction.error());
+  pipeline_.push(*std::move(transaction), parser_.empty());
+  multi_.reset();
 }
 
 void Session::end_multi(BytesView reply) {
-  queue_.reset();
-  watch_ = {};
+  multi_.reset();
   send(reply);
 }
 

@@ -8,6 +8,7 @@
 
 #include "redis/collection.hpp"
 #include "redis/program.hpp"
+#include "redis/refusals.hpp"
 
 namespace starling::gateway::redis {
 
@@ -22,6 +23,7 @@ Transaction::Transaction(Connection& connection, std::vector<Invocation> invocat
     : connection_(connection), exec_(exec), may_release_(exec) {
   steps_.reserve(invocations.size());
   for (Invocation& invocation : invocations) {
+    if (is_over_budget()) break;
     Step& step = steps_.emplace_back(std::move(invocation));
     auto& [command, words, reply] = step.invocation;
     for (const Bytes& word : words) bytes_ += sizeof(Part) + word.size();
@@ -59,12 +61,9 @@ Result<> Transaction::plan(Step& step) {
 Result<> Transaction::plan_spread(Step& step, const std::vector<std::size_t>& positions) {
   const KeyCommand& command = *step.invocation.command->key;
   const Words& words = step.invocation.words;
-  if (command.spread == KeyCommand::Spread::refused) {
-    spans_keys_ = true;
-    return fail(
-        ErrorCode::unsupported,
-        fmt::format("'{}' names different keys, and Starling is atomic only per key: nothing was run", words[0]));
-  }
+  if (command.spread == KeyCommand::Spread::refused)
+    return fail(ErrorCode::unsupported,
+                fmt::format("'{}' names different keys, and was not run. {}", words[0], refusal::second_key));
   std::vector<ring::Key> keys;
   for (const std::size_t at : positions) {
     auto key = connection_.key(words[at]);
@@ -89,6 +88,7 @@ std::optional<Bytes> Transaction::run_without_key(Invocation& invocation, std::s
   const auto output =
       run_program(encode_program(connection_.version, std::array<BytesView, 1>{unit}),
                   {.time = {now, now}, .seed = server.gateway.random(), .may_write = true}, server.budget);
+  if (output) script_steps_ += output->steps;
   if (output && output->undeclared_key) return output->undeclared_key;
   const auto fits =
       output ? connection_.channel.admit(bytes_ + output->replies.size()) : std::unexpected(output.error());
@@ -115,7 +115,7 @@ Bytes Transaction::take_reply() {
     if (out.size() > connection_.channel.limits().output_bytes_max)
       return failure_reply(reply_too_long(connection_), writes_);
     const Bytes reply = take_reply(step);
-    connection_.server.inspect_reply(reply);
+    connection_.server.inspect_reply(step.invocation.command->name, reply);
     out += reply;
   }
   return out;

@@ -32,8 +32,9 @@ class Transaction {
   bool writes() const { return writes_; }
   /// Returns whether it is a delete, a script or an EXEC, which may release a lock.
   bool may_release() const { return may_release_; }
-  /// Returns whether one of its commands needs several keys to be atomic together, and is answered with an error.
-  bool spans_keys() const { return spans_keys_; }
+  /// Returns whether its scripts without a key have taken too long together. It is then incomplete, and must not run.
+  bool is_over_budget() const { return script_steps_ > 2 * ScriptBudget::steps_max; }
+  std::string_view name() const { return exec_ ? "exec" : steps_.front().invocation.command->name; }
   std::size_t bytes() const { return bytes_; }
 
   /// Requires the replies of all parts, and takes them.
@@ -63,10 +64,10 @@ class Transaction {
   std::map<ring::Key, std::size_t> later_parts_;  ///< the indexes of all but the first
   std::optional<std::uint64_t> if_version_;
   std::size_t bytes_{};
+  std::uint64_t script_steps_{};
   bool exec_;
   bool may_release_;
   bool writes_{};
-  bool spans_keys_{};
 };
 
 }  // namespace starling::gateway::redis

@@ -202,8 +202,7 @@ Result<Bytes> run_script(const Script& script, const CommandRunner& runner, std:
   return reply;
 }
 
-Result<> check_script(BytesView source) {
-  std::int64_t steps_left = ScriptBudget::steps_max / 4;
+Result<> check_script(BytesView source, std::int64_t& steps_left) {
   return lua::sandbox.use(steps_left, [&](lua_State* state) {
     if (const auto compiled = lua::compile(state, source); !compiled) lua::Run::of(state).abort(compiled.error());
   });

@@ -12,6 +12,7 @@
 namespace starling::redis {
 
 inline constexpr std::size_t script_bytes_max = std::size_t{256} * 1024;
+inline constexpr std::int64_t compile_steps_max = 2'500'000;
 
 struct Script {
   BytesView source;
@@ -30,8 +31,8 @@ using CommandRunner = std::function<Result<Bytes>(Words words, resp::Version ver
 /// a limit; the caller then discards its writes. Both the script and the runner count `steps_left` down, and the script
 /// fails once it is negative.
 Result<Bytes> run_script(const Script& script, const CommandRunner& runner, std::int64_t& steps_left);
-/// Fails as SCRIPT LOAD does if the source does not compile.
-Result<> check_script(BytesView source);
+/// Fails as SCRIPT LOAD does if the source does not compile within the steps.
+Result<> check_script(BytesView source, std::int64_t& steps_left);
 /// Returns the SHA-1 in lower-case hex.
 Bytes script_name(BytesView source);
 

@@ -7,6 +7,11 @@
 
 namespace starling::redis {
 
+inline Result<> check_script(BytesView source) {
+  std::int64_t steps_left = compile_steps_max;
+  return check_script(source, steps_left);
+}
+
 /// Runs scripts whose commands all get one reply.
 struct Scripting {
   /// Returns the reply, or "failed: " and the reason.

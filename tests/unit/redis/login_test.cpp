@@ -154,3 +154,12 @@ TEST_CASE_FIXTURE(SecuredNode, "a token that arrives without TLS is audited, and
   CHECK(client("AUTH stl_writer\nGET k").ends_with("rediss://"));
   CHECK((audited.at(0) == "token_exposed" && client.session->closing() && requests == 0));
 }
+
+TEST_CASE_FIXTURE(SecuredNode, "a node without a ring calls no password wrong") {
+  FakeClient client(*this);
+  gateway.access.set_policy({});
+  client.server.check_quorums = []() -> Result<> { return fail(ErrorCode::not_ready, "no ring"); };
+  CHECK(client("AUTH stl_writer").starts_with("-NOT_READY"));
+  CHECK(client("HELLO 3 AUTH writer stl_writer").starts_with("-NOT_READY"));
+  CHECK(client("GET k").starts_with("-NOAUTH"));
+}

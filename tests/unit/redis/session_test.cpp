@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include "fake_node.hpp"
+#include "redis/commands.hpp"
+#include "redis/dump.hpp"
 
 using namespace starling;
 using namespace starling::gateway::redis;
@@ -100,6 +102,87 @@ TEST_CASE_FIXTURE(Redis, "a transaction that cannot be kept is refused") {
   CHECK(other("WATCH a\nGET a\nMULTI\nSET a 1\nEXEC").ends_with("an earlier WATCH failed"));
   CHECK(node.versions == 0);
   CHECK(other("MULTI\nSET a 1\nMGET a b\nINCR b\nEXEC").ends_with("*3 +OK *2 $1 1 $-1 :1"));
+}
+
+TEST_CASE_FIXTURE(Redis, "a transaction is refused from its second key on") {
+  CHECK(client("MULTI\nSET a 1\nGET a") == "+OK +QUEUED +QUEUED");
+  for (const Bytes command : {"SET b 1", "GET a", "EXEC"}) {
+    const Bytes reply = client(command);
+    CHECK(reply.starts_with(command == "EXEC" ? "-EXECABORT" : "-CROSSSLOT"));
+    CHECK(reply.contains("redis.multi_key"));
+  }
+  for (const Bytes lines : {"WATCH a b\nMULTI", "WATCH a\nMULTI\nSET b 1", "MULTI\nGET c\nRPOPLPUSH a b"}) {
+    const Bytes replies = client(lines + "\nDISCARD");
+    CHECK((replies.contains("-CROSSSLOT") && !replies.contains("redis.multi_key") && replies.ends_with("+OK")));
+  }
+  CHECK(client("MULTI\nEXISTS b\nEXEC\nEXISTS a") == "+OK +QUEUED *1 :0 :0");
+}
+
+TEST_CASE_FIXTURE(Redis, "no part of a transaction applies beside a refused command") {
+  const Bytes large(wire::atomic_value_bytes_max + 1, 'v');
+  const auto encoded = [](const Words& words) {
+    Bytes command = resp::array(words.size());
+    for (const Bytes& word : words) command += resp::bulk(word);
+    return command;
+  };
+  client("SET k old");
+  for (const Words& words :
+       {Words{"MSET", "k", large}, Words{"RESTORE", "k", "0", encode_dump(ValueType::string, large)},
+        Words{"EVAL", "redis.call('get', 'l')", "0"}, Words{"EVAL", "redis.call('get', 'l')", "1", "k"},
+        Words{"EVAL", "redis.call('publish', 'c', 'm')", "1", "k"}})
+    CHECK(client("MULTI\nDEL k\n" + encoded(words) + "EXEC\nGET k").ends_with("$3 old"));
+  CHECK(client.server.counters.unsupported == 5);
+}
+
+TEST_CASE_FIXTURE(Redis, "each kind of refusal is reported with its command and remedy, and without data") {
+  std::vector<std::string> logged;
+  client.server.log_warning = [&](const std::string& line) { logged.push_back(line); };
+  const auto reports = [&](const Bytes& lines, BytesView command, BytesView remedy) {
+    logged.clear();
+    client(lines);
+    wire::Usage usage;
+    client.server.update(usage);
+    return logged.size() == 1 && logged[0].contains(command) && logged[0].contains(remedy) &&
+           !logged[0].contains("secret") && std::ranges::count(usage.warnings, logged[0]) == 1;
+  };
+  client("EVAL \"return {err = 'secret upgrade finish'}\" 0");
+  CHECK(logged.empty());
+  CHECK(reports("MULTI\nGET a\nSETEX secret 1 v\nEXEC", "'setex'", "redis.multi_key"));
+  CHECK(reports("EVAL \"redis.call('get', 'secret')\" 1 k", "'eval'", "use one key"));
+  CHECK(reports("PFADD secret 1", "'PFADD'", "docs/redis.md"));
+  CHECK(reports("SETRANGE secret 2000000 v", "'setrange'", "split it"));
+  node.set_upgraded(false);
+  CHECK(reports("HSET secret a 1", "'hset'", "upgrade finish"));
+}
+
+TEST_CASE_FIXTURE(Redis, "compiling a script takes steps from the node's budget") {
+  const Bytes load = "SCRIPT LOAD '" + Bytes(60'000, ' ') + "'";
+  client.server.budget.spend(3 * ScriptBudget::steps_max - 150'000);
+  CHECK(client(load).starts_with("$40"));
+  CHECK(client(load).starts_with("-OVERLOADED"));
+  CHECK(client("SCRIPT LOAD 'return 1'").starts_with("$40"));
+}
+
+TEST_CASE_FIXTURE(Redis, "the scripts of a transaction share one limit, also without keys") {
+  const Bytes scripts = repeated("EVAL 'for i = 1, 15000 do end' 0\n", 1500);
+  CHECK(client("MULTI\nSET k v\n" + scripts + "EXEC\nGET k").ends_with("split it $-1"));
+}
+
+TEST_CASE("the sets of one command have a limit together") {
+  const Words sets(6, resp::array(100'000) + repeated("$1\r\na\r\n", 100'000));
+  CHECK(combine_replies(*find_key_command("sunion"), sets, resp::Version::resp2).contains("name fewer keys"));
+}
+
+TEST_CASE_FIXTURE(Redis, "an expiry that only Starling refuses names the limit") {
+  CHECK(client("SET k v EX 9999999999").ends_with("at most 100 years"));
+  CHECK(client("PEXPIREAT k 9223372036854775807").contains("2^53"));
+  CHECK(client("PEXPIRE k 9223372036854775807") == "-ERR invalid expire time in 'pexpire' command");
+}
+
+TEST_CASE_FIXTURE(Redis, "ZRANK takes the WITHSCORE of Redis 7.2") {
+  CHECK(client("ZADD z 1.5 a 2 b\nZRANK z a WITHSCORE\nZREVRANK z a withscore") == ":2 *2 :0 $3 1.5 *2 :1 $3 1.5");
+  CHECK(client("ZRANK z c WITHSCORE\nZRANK z c\nZRANK z a WITHSCORES") == "*-1 $-1 -ERR syntax error");
+  CHECK(client("HELLO 3\nZRANK z b WITHSCORE\nZRANK none a WITHSCORE").ends_with("*2 :1 ,2 _"));
 }
 
 TEST_CASE_FIXTURE(Redis, "writes have no request id, so that the core gives them a session") {

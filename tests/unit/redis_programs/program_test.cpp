@@ -188,7 +188,8 @@ TEST_CASE("a script keeps its writes only after an error of its own") {
   CHECK(key.eval(push + "redis.call('publish', 'c', 'm')").contains("not supported by Starling"));
   CHECK(key("llen k") == ":1");
   CHECK(key.eval(push + "redis.pcall('publish', 'c', 'm') return 1") == ":1");
-  CHECK(key("rpush k y;eval redis.call('del','k')redis.call('get','j') 1 k;llen k").ends_with(" :3"));
+  CHECK(key("rpush k y;eval redis.call('del','k')redis.call('get','j') 1 k;llen k").starts_with("failed:"));
+  CHECK(key("rpush k y;eval redis.call('del','k')string.rep('x',1e9) 1 k;llen k").ends_with(" :3"));
 }
 
 TEST_CASE("a script beyond its steps is retryable only if the node was busy") {
