@@ -1,5 +1,7 @@
 #include "sim/pipeline_clients.hpp"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 namespace starling::sim {
@@ -11,6 +13,7 @@ constexpr std::size_t chain_links = 5;
 constexpr std::size_t transaction_link = 2;  ///< is written with MULTI
 constexpr int readers_per_chain = 5;
 constexpr int increments = 4;
+constexpr int pushes_per_rename = 5;
 
 }  // namespace
 
@@ -20,6 +23,7 @@ void PipelineClients::start(Instant until) {
     world_.agenda().after(begins, [=, this] {
       write_chain(round);
       count(round);
+      if (round % 2 == 0) push_to_source(round, 0);
     });
     for (int reader = 0; reader < readers_per_chain; ++reader)
       world_.agenda().after(begins + 1us * static_cast<int>(random_.below(2000U << (2 * random_.below(4)))),
@@ -89,6 +93,38 @@ void PipelineClients::count(std::size_t round) {
                         fmt::format("push {} to list {} gave the length {}", place / 2 + 1, round, length));
     }
   });
+}
+
+/// Pushes this item and then the later ones, each through any node. The RENAME starts after the first.
+void PipelineClients::push_to_source(std::size_t round, int item) {
+  send({fmt::format("RPUSH source{} {}", round, item)}, used_, [=, this](std::span<const RedisReply> replies) {
+    if (replies.empty() || replies[0].error) return check_renamed(round);
+    acknowledged_[round].push_back(std::to_string(item));
+    if (item == 0) rename(round);
+    item + 1 < pushes_per_rename ? push_to_source(round, item + 1) : check_renamed(round);
+  });
+}
+
+void PipelineClients::rename(std::size_t round) {
+  std::vector<Bytes> commands{
+      fmt::format("{0} source{1} target{1}", renames_unconditionally ? "COPY" : "RENAME", round)};
+  if (renames_unconditionally) commands.push_back(fmt::format("DEL source{}", round));
+  send(std::move(commands), {}, [this, round](auto) { check_renamed(round); });
+}
+
+/// Reads the source first: an item leaves it only after it has reached the target.
+void PipelineClients::check_renamed(std::size_t round) {
+  send({fmt::format("LRANGE source{} 0 -1", round), fmt::format("LRANGE target{} 0 -1", round)}, {},
+       [this, round, items = acknowledged_[round]](std::span<const RedisReply> lists) {
+         if (lists.size() < 2 || lists[0].error || lists[1].error) return;
+         for (const Bytes& item : items) {
+           verdict_.coverage.judge("renames");
+           if (std::ranges::count(lists[0].items, item) + std::ranges::count(lists[1].items, item) == 0)
+             verdict_.report("renames", 0,
+                             fmt::format("at {} ms, item {} of list {} is under neither name",
+                                         world_.now().since_start / 1ms, item, round));
+         }
+       });
 }
 
 }  // namespace starling::sim

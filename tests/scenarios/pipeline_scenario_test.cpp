@@ -5,15 +5,18 @@
 namespace starling::sim {
 namespace {
 
-std::size_t violations_of(gateway::redis::Settings promised, gateway::redis::Settings used) {
+std::size_t violations_of(gateway::redis::Settings promised, gateway::redis::Settings used,
+                          bool renames_unconditionally = false) {
   Verdict verdict;
   for (std::uint64_t seed = 0; seed < 10; ++seed) {
     ExpiryScene scene(5, Scene::small_node());
     PipelineClients clients(scene.world, seed, verdict, promised, used);
+    clients.renames_unconditionally = renames_unconditionally;
     clients.start(scene.world.now() + 1s);
     scene.world.run_for(2s);
   }
   CHECK(verdict.coverage.rules["pipelines"].judged > 1000);
+  CHECK(verdict.coverage.rules["renames"].judged > 300);
   return verdict.take().size();
 }
 
@@ -38,6 +41,8 @@ TEST_CASE("pipelines keep the order that their setting promises, and the check c
   CHECK(violations_of(per_key, per_key) == 0);
   CHECK(violations_of({}, per_key) > 0);
 }
+
+TEST_CASE("the check finds a rename that deletes a changed source") { CHECK(violations_of({}, {}, true) > 0); }
 
 TEST_CASE_FIXTURE(RedisScene, "a script whose proposer dies applies once, and has its first reply") {
   const Bytes name =
