@@ -19,6 +19,11 @@
 namespace starling::backup {
 namespace {
 
+/// Returns whether a string has the 16-byte header of a HyperLogLog, dense or sparse.
+bool is_hyperloglog(BytesView value) {
+  return value.size() > 16 && value.starts_with("HYLL") && (value[4] == 0 || value[4] == 1);
+}
+
 /// Lists each database with SCAN, reads a page's keys in one pipeline, and feeds them to the bulk writer.
 class RedisImport {
  public:
@@ -34,6 +39,9 @@ class RedisImport {
       if (copied && !stopped()) copied = copy_database(database);
     writer_.finish();
     report_failures();
+    if (hyperloglogs_ > 0)
+      observer_.note(fmt::format("HyperLogLogs are only strings here, without PFADD and PFCOUNT: found {}, first {}",
+                                 hyperloglogs_, first_hyperloglog_));
     if (observer_.cancelled()) copied = local_error("interrupted");
     if (!copied && keys_ == 0) return std::unexpected(copied.error());
     if (!copied) observer_.skipped(copied.error());
@@ -140,6 +148,8 @@ class RedisImport {
     if (dump.kind == Kind::oversized) return reject(name, local_error(redis::dump_too_large));
     auto value = redis::decode_dump(dump.text);
     if (!value) return reject(name, local_error(value.error().message));
+    if (value->type == ValueType::string && is_hyperloglog(value->bytes) && hyperloglogs_++ == 0)
+      first_hyperloglog_ = name;
     api::AtomicItem item{{.value = std::move(value->bytes), .version = 1, .type = client::public_type(value->type)},
                          key,
                          bucket_,
@@ -191,6 +201,8 @@ class RedisImport {
   std::int64_t database_{};
   std::string bucket_;
   std::uint64_t keys_{}, bytes_{};  ///< read so far
+  std::uint64_t hyperloglogs_{};
+  std::string first_hyperloglog_;
   std::atomic<bool> cluster_failed_{};
 
   std::mutex mutex_;  ///< guards the next two

@@ -86,7 +86,9 @@ class Import(redis_harness.RedisTest):
         for i in range(25):
             self.old.xadd(f"stream{i}", {"a": 1})
         self.client(self.port, 17).set("far", 1)
+        self.client(self.port, 1).pfadd("visitors", "a")
         said = self.copy(self.url, code=1).stderr
+        self.assertRegex(said, 'HyperLogLogs .* found 1, first key "visitors" of database 1')
         self.assertEqual(len(re.findall(r'"stream\d+" of database 0: streams are not', said)), 25)
         for fault in '"large".*1 MiB', '"huge".*1 MiB', '"kkk', "database 17 is not copied", "29 keys failed":
             self.assertRegex(said, fault)
