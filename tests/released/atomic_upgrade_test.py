@@ -118,6 +118,8 @@ class AtomicUpgrade(two_releases.TwoReleases):
         self.roll(TODAY, [last])
         self.wait_until(lambda: HINT in self.kvcli(TODAY, first, "status", code=None))
         self.assertIn("one-way", self.run_kvcli(TODAY, first, *FINISH, code=USAGE).stderr)
+        self.assertIn("Redis scripts", self.run_kvcli(TODAY, first, *FINISH, code=USAGE).stderr)
+        self.assertIn("Redis scripts", self.kvcli(TODAY, first, "status", code=None))
         self.assertEqual(self.levels(first), (True, True))
         with first.connect() as client:
             for call in (("atomic.watch", "owner", 0), ("atomic.delete", "owner", {"if_value": "bob"}),
