@@ -1,21 +1,30 @@
 """tools/compare: measures what it is asked to, and leaves nothing behind."""
 
+import argparse
+import contextlib
+import copy
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 COMPARE = os.environ["COMPARE"]
 sys.path.insert(0, os.path.dirname(COMPARE))
-from chaos.counters import descendants  # noqa: E402
+from chaos.counters import Device, descendants  # noqa: E402
 from chaos.nodes import wait_until  # noqa: E402
 from chaos.programs import SOURCE  # noqa: E402
+from comparison import cold, cold_tables  # noqa: E402
 from comparison.docs import BLOCK, PAGES  # noqa: E402
 from comparison.loads import LOADS  # noqa: E402
+
+COLD_BLOCKS = {"cold-run", *cold_tables.BLOCKS}
+REDIS_PORT_BLOCKS = {"redis-port-run", "redis-port"}
 
 
 class Compare(unittest.TestCase):
@@ -84,6 +93,24 @@ class Compare(unittest.TestCase):
         self.assertEqual(self.of_its_nodes(), [])
 
 
+class Cold(unittest.TestCase):
+    def test_a_cold_run_reads_the_disk_and_fills_every_table(self) -> None:
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/var/tmp")))
+        if Device(directory).reads() is None:
+            self.skipTest("/var/tmp is not on a block device")
+        if not shutil.which("fio"):
+            self.enterContext(unittest.mock.patch("comparison.page_cache.random_reads", return_value=1))
+        with contextlib.closing(cold.ColdRun(argparse.Namespace(rounds=1, time=0.2), directory / "run", 1000)) as run:
+            run.measure_all()
+        self.assertGreater(run.samples["backup", "read"], 0.5)
+        self.assertGreater(run.samples["cold get", "reads"], 0)
+        large = copy.deepcopy(run.samples)
+        large.keys += 1000
+        large.values["node", "memory"][0] += 48_000
+        self.assertIn("cache | 48 bytes", cold_tables.blocks(run.samples, large, run.samples)["cost-model"])
+        self.assertEqual(list(directory.iterdir()), [])
+
+
 class WriteDocs(unittest.TestCase):
     def setUp(self):
         self.tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -96,17 +123,20 @@ class WriteDocs(unittest.TestCase):
     def pages(self):
         return "".join((self.tree / page).read_text() for page in PAGES)
 
+    def stale_blocks(self) -> set[str]:
+        return {block[1] for block in BLOCK.finditer(self.pages()) if "STALE" in block[0]}
+
     def compare(self, *flags, status):
         done = subprocess.run([sys.executable, COMPARE, "--write-docs", self.tree, "--stores", "log", "--keys", "500",
                                "--rounds", "1", "--time", "0.5", *flags], capture_output=True, text=True)
         self.assertEqual(done.returncode, status, done.stderr)
         return done.stderr
 
-    def test_one_run_replaces_every_block_and_nothing_else(self):
+    def test_one_run_replaces_all_its_blocks_and_nothing_else(self):
         self.compare("--only", "write, 64", "--against", os.environ["KVNODE"], status=0)
         after = self.pages()
         self.assertEqual(BLOCK.sub("", after), BLOCK.sub("", self.before))
-        self.assertNotIn("STALE", after)
+        self.assertEqual(self.stale_blocks(), COLD_BLOCKS | REDIS_PORT_BLOCKS)
         self.assertNotIn(os.environ["KVNODE"], after)
         self.assertRegex(after, r"watcher, p50 and p99: \d")
         for row in ("CPU with 64 connections, µs", "write, 64 connections", "atomic write, 64 connections"):
@@ -120,6 +150,7 @@ class WriteDocs(unittest.TestCase):
 
     def test_mistakes_are_reported_before_the_run(self):
         self.assertIn("neither --atomic", self.compare("--atomic", status=2))
+        self.assertIn("--cold takes only", self.compare("--cold", status=2))
         (self.tree / "README.md").write_text("no markers")
         self.assertRegex(self.compare(status=1), r"^compare: .*generated: headlines")
 

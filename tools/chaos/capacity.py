@@ -62,12 +62,12 @@ def timed(cluster: Cluster, name: str, *steps: Callable[[], object]) -> None:
           f"{(peer_bytes(cluster) - sent).total():,} bytes between nodes", flush=True)
 
 
-def rest(cluster: Cluster) -> None:
-    """Waits until the nodes are idle."""
+def rest(cluster: Cluster, seconds: float = 2) -> None:
+    """Waits until the nodes have been idle for so long."""
     def is_idle() -> bool:
         before = sum(node.cpu_seconds() for node in cluster.members)
-        time.sleep(2)
-        return bool(sum(node.cpu_seconds() for node in cluster.members) - before < 0.1)
+        time.sleep(seconds)
+        return bool(sum(node.cpu_seconds() for node in cluster.members) - before < 0.05 * seconds)
 
     cluster.wait_until(is_idle, "the nodes come to rest")
 

@@ -1,4 +1,4 @@
-"""Reads kernel counters: process CPU and memory, device writes, and background load."""
+"""Reads kernel counters: process CPU and memory, device I/O, and background load."""
 
 import collections
 import os
@@ -36,6 +36,12 @@ def resident_bytes(processes: list[int]) -> int:
     return pages * os.sysconf("SC_PAGE_SIZE")
 
 
+def named_counter(process: int, file: str, name: str) -> int:
+    """Returns a number from a file such as /proc/PID/io."""
+    words = pathlib.Path(f"/proc/{process}/{file}").read_text().split()
+    return int(words[words.index(f"{name}:") + 1])
+
+
 def descendants(process: int) -> list[int]:
     """Returns the process's children, recursively."""
     children: dict[int, list[int]] = {}
@@ -59,11 +65,17 @@ class Device:
         self.number = [str(os.major(number)), str(os.minor(number))]
 
     def written_bytes(self) -> int | None:
-        """Returns the bytes written by all processes, or None if the file system has no such counter."""
+        return self.counter(9, SECTOR)
+
+    def reads(self) -> int | None:
+        return self.counter(3, 1)
+
+    def counter(self, column: int, unit: int) -> int | None:
+        """Returns a total over all processes, or None if the file system has no such counter."""
         for line in pathlib.Path("/proc/diskstats").read_text().splitlines():
             fields = line.split()
             if fields[:2] == self.number:
-                return int(fields[9]) * SECTOR
+                return int(fields[column]) * unit
         return None
 
 

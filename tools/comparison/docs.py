@@ -1,17 +1,18 @@
-"""The generated blocks of docs/performance.md and README.md, and the loads that they need."""
+"""The generated blocks of the manual and README.md, and the loads that they need."""
 
 import argparse
 import collections
 import re
 import shlex
 import textwrap
+from collections.abc import Iterable
 
 from chaos.programs import SOURCE, execute, succeeds, version
 from comparison.loads import (ATOMIC_PUT, DEEP_GET, DEEP_PUT, GET, LOADS, LONE_ATOMIC_PUT, LONE_PUT, OPERATIONS, PUT,
                               REDIS_PAIRS, VALUES, WIDE_PUT)
 from comparison.table import Results, Stores, markdown, number, ratio, short, whole
 
-PAGES = ("README.md", "docs/performance.md")
+PAGES = ("README.md", "docs/performance.md", "docs/sizing.md")
 BLOCK = re.compile(r"<!-- generated: (\S+) -->.*?<!-- end -->", re.DOTALL)
 
 # Plain writes run again beside the atomic ones, because only turns that are close in time can be compared.
@@ -73,7 +74,9 @@ def command(arguments: argparse.Namespace) -> str:
     """Returns the command that repeats the run, without this machine's paths."""
     words = ["tools/compare", "--write-docs", "--keys", str(arguments.keys), "--time", f"{arguments.time:g}",
              "--rounds", str(arguments.rounds)]
-    if {*arguments.stores, "against"} != set(LOADS_OF):
+    if arguments.mode:
+        words.insert(1, f"--{arguments.mode}")
+    elif {*arguments.stores, "against"} != set(LOADS_OF):
         words += ["--stores", *arguments.stores]
     if arguments.only:
         words += ["--only", *arguments.only]
@@ -91,18 +94,19 @@ def commit() -> str:
 
 
 class Pages:
-    def __init__(self, arguments: argparse.Namespace):
+    def __init__(self, arguments: argparse.Namespace, names: Iterable[str]):
         """Notes the build and checks the markers, so that a mistake shows before the run."""
         self.paths = [arguments.write_docs / page for page in PAGES]
         self.command = command(arguments)
         self.build = f"Starling {version()} at {commit()}"
         marked = {name for path in self.paths for name in BLOCK.findall(path.read_text(encoding="utf-8"))}
-        if missing := blocks({}, "").keys() - marked:
+        if missing := set(names) - marked:
             raise AssertionError(f"add '<!-- generated: {min(missing)} -->' and '<!-- end -->' to {' or '.join(PAGES)}")
 
-    def write(self, stores: Stores, conditions: str) -> None:
-        texts = blocks(stores, f"```sh\n{self.command}\n```\n\n" + textwrap.fill(f"{self.build}: {conditions}", 120))
+    def describe_run(self, conditions: str) -> str:
+        return f"```sh\n{self.command}\n```\n\n" + textwrap.fill(f"{self.build}: {conditions}", 120)
 
+    def write(self, texts: dict[str, str]) -> None:
         def filled(block: re.Match[str]) -> str:
             name = block[1]
             return f"<!-- generated: {name} -->\n\n{texts[name]}\n\n<!-- end -->" if name in texts else block[0]

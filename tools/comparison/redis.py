@@ -1,4 +1,4 @@
-"""Redis Cluster: three masters with a replica each. A write is answered when it is in both files."""
+"""Redis, as a cluster or as one master. Every master has a replica, and all servers sync every write."""
 
 import pathlib
 import socket
@@ -14,10 +14,10 @@ SLOTS = 16_384
 
 
 class RedisServer(Server):
-    def __init__(self, path: str, directory: pathlib.Path):
+    def __init__(self, path: str, directory: pathlib.Path, clustered: bool = True):
         port, self.bus = next(PORTS), next(PORTS)
         super().__init__([
-            path, "--port", str(port), "--bind", "127.0.0.1", "--cluster-enabled", "yes",
+            path, "--port", str(port), "--bind", "127.0.0.1", "--cluster-enabled", "yes" if clustered else "no",
             "--cluster-port", str(self.bus), "--appendonly", "yes", "--appendfsync", "always", "--save", "",
         ], directory, port)
 
@@ -37,7 +37,32 @@ class RedisServer(Server):
         self.call("SET", key, "value")
 
 
+class RedisPair(OtherStore):
+    """One master, for redis-benchmark."""
+
+    copies = "2, one synced"
+
+    def __init__(self, directory: pathlib.Path, path: str):
+        master, replica = (RedisServer(path, directory / name, clustered=False) for name in ("master", "replica"))
+        self.servers = [master, replica]
+        self.redis_flags = ["-h", "127.0.0.1", "-p", str(master.port)]
+        master.call("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+        replica.call("REPLICAOF", "127.0.0.1", master.port)
+        wait_until(lambda: "state=online" in master.call("INFO", "replication"), "Redis has its replica")
+
+    def supports(self, load: Load) -> bool:
+        return load.is_redis()
+
+    def bench(self, workload: str, load: Load) -> list[str]:
+        raise AssertionError(f"only redis-benchmark can load a single master, not '{load.name}'")
+
+    def kill_one(self) -> None:
+        self.servers[0].kill()
+
+
 class Redis(OtherStore):
+    """Three masters. A write is answered when it is in both files."""
+
     servers: list[RedisServer]
     copies = "2, both synced"
 

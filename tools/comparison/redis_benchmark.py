@@ -18,7 +18,8 @@ def path() -> str:
 
 def run(store: Store, load: Load, keys: int, requests: int) -> Figures:
     words = [path(), *store.redis_flags, "-t", load.workload.removeprefix("redis-"), "-n", str(requests),
-             "-r", str(load.keys(keys)), "-c", str(load.connections), "-d", str(load.value_bytes), "--csv"]
+             "-r", str(load.keys(keys)), "-c", str(load.connections), "-d", str(load.value_bytes),
+             "-P", str(load.pipeline), "--csv"]
     before = cpu_seconds(store.processes())
     done = subprocess.run(words, capture_output=True, text=True, check=False, env=debian.environment(path()))
     cpu = cpu_seconds(store.processes()) - before

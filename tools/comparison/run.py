@@ -9,7 +9,6 @@ import pathlib
 import shutil
 import signal
 import statistics
-import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
@@ -17,7 +16,7 @@ from collections.abc import Callable, Iterator
 from chaos.counters import Background, Device, descendants, resident_bytes, watch_background
 from chaos.nodes import RpcError
 from chaos.programs import has_flag, program
-from comparison import debian, docs, redis_benchmark, table
+from comparison import cold, cold_tables, debian, docs, redis_benchmark, redis_port, table
 from comparison.etcd import Etcd
 from comparison.loads import ATOMIC, CAS, LOADS, PUT, VALUES, Load, select
 from comparison.measure import fill, measure
@@ -25,6 +24,7 @@ from comparison.outage import longest_pause
 from comparison.redis import Redis
 from comparison.starling import Starling
 from comparison.store import Store
+from comparison.table import say
 from comparison.watch import watch_delays
 
 Start = Callable[[pathlib.Path], Store]
@@ -32,8 +32,16 @@ AT_REST = 0.06  # fraction of total CPU time
 CACHE_FOR_A_KEY = 512  # bytes for the entry, garbage awaiting compaction, and the digest
 
 
-def say(words: str) -> None:
-    print(f"compare: {words}", file=sys.stderr, flush=True)
+def synced_append(directory: pathlib.Path) -> float:
+    """Returns the median time of a synced append, in milliseconds."""
+    times = []
+    with open(directory / "append", "wb", buffering=0) as file:
+        for _ in range(200):
+            begun = time.monotonic()
+            file.write(bytes(4096))
+            os.fdatasync(file.fileno())
+            times.append(time.monotonic() - begun)
+    return statistics.median(times) * 1000
 
 
 def starter(name: str, arguments: argparse.Namespace) -> Start:
@@ -80,18 +88,7 @@ class Comparison:
         self.running: dict[str, Store] = {}
         self.filled: set[object] = set()  # stores, each with a kind of key
         self.complete = True
-        self.synced = self.synced_append()
-
-    def synced_append(self) -> float:
-        """Returns the median time of a synced append, in milliseconds."""
-        times = []
-        with open(self.directory / "append", "wb", buffering=0) as file:
-            for _ in range(200):
-                begun = time.monotonic()
-                file.write(bytes(4096))
-                os.fdatasync(file.fileno())
-                times.append(time.monotonic() - begun)
-        return statistics.median(times) * 1000
+        self.synced = synced_append(directory)
 
     @contextlib.contextmanager
     def or_without(self, name: str) -> Iterator[None]:
@@ -194,6 +191,19 @@ class Comparison:
         print(f"{self.conditions()} {table.others(self.backgrounds)}.")
 
 
+def run_separate(arguments: argparse.Namespace, directory: pathlib.Path) -> None:
+    """Runs --cold or --redis-port. Each has blocks of its own in the manual."""
+    names, measure_blocks = ((cold_tables.BLOCKS, cold.measure) if arguments.mode == "cold" else
+                             (redis_port.BLOCKS, redis_port.measure))
+    heading = f"{arguments.mode}-run"
+    pages = docs.Pages(arguments, [heading, *names]) if arguments.write_docs else None
+    conditions = f"medians of {arguments.rounds} for each load. On {table.machine(synced_append(directory))}."
+    texts = measure_blocks(arguments, directory)
+    print(*texts.values(), f"Figures are {conditions}", sep="\n\n")
+    if pages:
+        pages.write(texts | {heading: pages.describe_run(conditions)})
+
+
 def end_processes() -> None:
     """Kills the servers and load generators that this process started."""
     for process in descendants(os.getpid()):
@@ -210,8 +220,11 @@ def run(arguments: argparse.Namespace) -> int:
     os.environ.pop("STARLING_LOGIN", None)  # it belongs to another cluster
     directory = pathlib.Path(tempfile.mkdtemp(prefix="starling-compare-", dir=arguments.dir))
     try:
+        if arguments.mode:
+            run_separate(arguments, directory)
+            return 0
         comparison = Comparison(arguments, directory)
-        pages = docs.Pages(arguments) if arguments.write_docs else None
+        pages = docs.Pages(arguments, docs.blocks({}, "")) if arguments.write_docs else None
         try:
             comparison.start()
             if comparison.complete or not pages:
@@ -222,11 +235,11 @@ def run(arguments: argparse.Namespace) -> int:
         if pages:
             if not comparison.complete or not comparison.has_figures():
                 raise AssertionError("the run is incomplete, so the pages are unchanged")
-            pages.write(comparison.results, comparison.conditions())
+            pages.write(docs.blocks(comparison.results, pages.describe_run(comparison.conditions())))
         return 0 if comparison.complete else 1
     except KeyboardInterrupt:
         return 130
-    except (AssertionError, OSError) as failure:
+    except (AssertionError, OSError, RpcError) as failure:
         say(str(failure))
         return 1
     finally:

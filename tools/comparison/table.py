@@ -4,6 +4,7 @@ import os
 import pathlib
 import platform
 import statistics
+import sys
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
@@ -39,6 +40,10 @@ class Results:
 
 
 Stores = dict[str, Results]  # by the keys of TITLES
+
+
+def say(words: str) -> None:
+    print(f"compare: {words}", file=sys.stderr, flush=True)
 
 
 def number(value: float | None, unit: str = "") -> str:
