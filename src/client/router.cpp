@@ -84,7 +84,12 @@ Endpoint* Router::choose_by_zone(const Call& call) {
   if (candidates_.empty()) return nullptr;
   if (std::ranges::none_of(candidates_, &Endpoint::usable)) return candidates_[seed_ % candidates_.size()];
   std::erase_if(candidates_, [](const Endpoint* endpoint) { return !endpoint->usable(); });
-  return candidates_[next_endpoint_++ % candidates_.size()];
+  return candidates_[take_turn(call) % candidates_.size()];
+}
+
+std::size_t Router::take_turn(const Call& call) {
+  if (!call.request.method().has(protocol::cursor)) return next_endpoint_++;
+  return static_cast<std::uint32_t>(seed_);
 }
 
 bool Router::dial(Endpoint& endpoint) {
@@ -138,7 +143,7 @@ Endpoint* Router::best_connected(const Call& call) {
   if (candidates_.size() <= call.attempts) {
     // No replica is left to ask: any node will do, each in its turn so that none gets all of it.
     bool anyone = !prefers_configured(call);
-    std::size_t first = anyone ? next_endpoint_++ : 0;
+    std::size_t first = anyone ? take_turn(call) : 0;
     for (std::size_t i = 0; i < endpoints_.size(); ++i) {
       Endpoint* endpoint = endpoints_[(first + i) % endpoints_.size()].get();
       if (anyone || endpoint->configured()) add(endpoint);

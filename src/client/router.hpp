@@ -54,6 +54,8 @@ class Router {
   Endpoint* choose_by_zone(const Call& call);
   /// Returns the best connected node, or null. Each attempt of a call takes the next best.
   Endpoint* best_connected(const Call& call);
+  /// Returns a number that picks among equally good nodes. Scans stay at one node, because its disk has read ahead.
+  std::size_t take_turn(const Call& call);
   /// Wakes the endpoint, and returns whether it was dormant.
   bool dial(Endpoint& endpoint);
   /// Connects to more nodes while there is no spare connection, or a call has run out of nodes to try.

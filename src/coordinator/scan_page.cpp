@@ -4,8 +4,10 @@
 #include <iterator>
 #include <utility>
 
+#include "base/planted.hpp"
 #include "causal/lost_row.hpp"
 #include "coordinator/peer_object.hpp"
+#include "storage/known_rows.hpp"
 
 namespace starling::coordinator {
 
@@ -28,7 +30,7 @@ void drop_reaped(storage::ScanAnswer& page, const storage::ScanAnswer& other) {
 }  // namespace
 
 Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply) {
-  storage::ScanAnswer page{.verified = reply.verified, .summary = reply.summary};
+  storage::ScanAnswer page{.verified = reply.verified, .summary = reply.summary, .confirmed = reply.confirmed};
   page.rows.reserve(reply.rows.size());
   for (const auto& row : reply.rows) {
     auto key = ring::Key::from_bytes(row.key);
@@ -59,6 +61,29 @@ Result<void> check_page(const storage::ScanAnswer& page, const ScanCursor& from,
       return fail(ErrorCode::malformed, "a scan page has misplaced rows");
     last = &row.key;
   }
+  return {};
+}
+
+std::vector<std::uint64_t> digests_of(const storage::ScanAnswer& page) {
+  std::vector<std::uint64_t> digests;
+  digests.reserve(page.rows.size());
+  for (const auto& [key, object] : page.rows)
+    digests.push_back(storage::scan_digest(storage::share_of(key.token, object)));
+  return digests;
+}
+
+Result<void> add_confirmed(storage::ScanAnswer& page, std::span<const storage::ScannedRow> first) {
+  if (planted(Bug::scan_mismatch_ignored) && !first.empty()) page = {.rows = {first.begin(), first.end()}};
+  const auto sent = std::ssize(page.rows);
+  std::size_t next = 0;
+  for (const std::uint32_t position : page.confirmed) {
+    if (position < next || position >= first.size())
+      return fail(ErrorCode::malformed, "a scan page confirms rows that it was not asked about");
+    next = position + 1;
+    // Equal siblings have replaced the same writes. The replica adds only what it has seen of the partition.
+    page.rows.emplace_back(first[position]).object.context.join(page.absent.context);
+  }
+  std::ranges::inplace_merge(page.rows, page.rows.begin() + sent, {}, &storage::ScannedRow::key);
   return {};
 }
 

@@ -41,6 +41,7 @@ ScanRequest::ScanRequest(port::ClientToken client, const port::BackupScanRequest
     : ScanRequest(client, port::ScanRequest{Bytes(port::every_bucket), {}, {}, request.limit, request.r, {}},
                   std::move(start), step) {
   copies_ = true;
+  copied_.compressed = request.compressed && step.view.ring.policy().incarnations;
   summary_ = request.summary;
   ranges_ = request.ranges;
   receipts_ = step.view.ring.policy().incarnations;
@@ -55,6 +56,10 @@ Progress ScanRequest::begin(Step& step) {
   asking_.emplace(replicas, *needed);
   version_ = step.view.ring.version(at_.partition);
   stalled_ = false;
+  // A key prefix that matched nothing in the last rows makes each replica search, which is quicker in parallel.
+  const bool searches =
+      !all_buckets_ && prefix_ != ring::key_space_of(prefix_) && at_ != start_ && joined_.rows.empty();
+  confirmers_ = names_only_ || summary_ || searches ? 0 : *needed - 1;
   pages_.clear();
   step.wake_after(step.config.hedge_ceiling);
   return ask_more(step);
@@ -65,8 +70,17 @@ Progress ScanRequest::ask_more(Step& step) {
     const auto place = asking_->next(step);
     if (!place) return stall(step);
     ask(*place, step);
+    if (confirmers_ > 0) break;
   }
   return Progress::waiting;
+}
+
+/// Does not count on the replicas that are still reading a whole page, since they are slower than the first.
+Progress ScanRequest::ask_to_confirm(Step& step) {
+  for (; confirmers_ > 0; --confirmers_)
+    if (const auto place = asking_->next(step)) ask(*place, step);
+  step.wake_after(step.config.hedge_ceiling);
+  return ask_more(step);
 }
 
 Progress ScanRequest::stall(Step& step) {
@@ -79,20 +93,30 @@ Progress ScanRequest::stall(Step& step) {
 void ScanRequest::ask(std::uint32_t place, Step& step) {
   const NodeId node = asking_->replicas()[place];
   const auto& ring = step.view.ring;
+  const bool clients_only = all_buckets_ && !atomic_ && !copies_;
+  Token last = ring.last_token(at_.partition);
+  std::vector<std::uint64_t> known;
+  if (!pages_.empty() && !summary_) {
+    const storage::ScanAnswer& first = pages_.front();
+    if (!first.complete_to.bytes.empty()) last = first.complete_to.token;
+    known = digests_of(first);
+  }
   if (node == step.self) {
     step.out.store(step.ticket(), storage::Scan{.partition = at_.partition,
                                                 .first = std::max(first_, ring.first_token(at_.partition)),
-                                                .last = ring.last_token(at_.partition),
+                                                .last = last,
                                                 .after = at_.after,
                                                 .prefix = prefix_,
                                                 .rows_max = rows_left_,
                                                 .bytes_max = bytes_left_,
                                                 .names_only = names_only_,
                                                 .ranges = ranges_,
-                                                .summary = summary_});
+                                                .summary = summary_,
+                                                .clients_only = clients_only,
+                                                .known = std::move(known)});
     return;
   }
-  if (OwnZone(ring, step.self).is_remote(node)) step.out.notice(port::NoticeKind::read_left_zone);
+  if (pages_.empty() && OwnZone(ring, step.self).is_remote(node)) step.out.notice(port::NoticeKind::read_left_zone);
   step.out.send(node, wire::ScanRequest{.request = step.request(),
                                         .epoch = version_,
                                         .partition = at_.partition,
@@ -104,7 +128,10 @@ void ScanRequest::ask(std::uint32_t place, Step& step) {
                                         .first = first_,
                                         .names_only = names_only_,
                                         .ranges = ring::encode_ranges(ranges_),
-                                        .summary = summary_});
+                                        .summary = summary_,
+                                        .clients_only = clients_only,
+                                        .last = last,
+                                        .known = std::move(known)});
 }
 
 Progress ScanRequest::on_storage(Result<storage::Answer> answer, Step& step) {
@@ -125,8 +152,11 @@ Progress ScanRequest::on_message(NodeId from, const wire::ScanReply& reply, Step
 
 Progress ScanRequest::take(std::uint32_t place, Result<storage::ScanAnswer> page, Step& step) {
   if (asking_->won()) return Progress::waiting;
-  if (page)
-    if (auto sound = check_page(*page, at_, step.view.ring); !sound) page = std::unexpected(std::move(sound.error()));
+  if (page) {
+    auto sound = check_page(*page, at_, step.view.ring);
+    if (sound) sound = pages_.empty() ? add_confirmed(*page, {}) : add_confirmed(*page, pages_.front().rows);
+    if (!sound) page = std::unexpected(std::move(sound.error()));
+  }
   if (!page) {
     step.out.notice(port::NoticeKind::message_malformed, port::Severity::warning, asking_->replicas()[place],
                     page.error().message);
@@ -137,7 +167,7 @@ Progress ScanRequest::take(std::uint32_t place, Result<storage::ScanAnswer> page
     std::erase_if(page->rows, [this](const auto& row) { return !ring::contains(ranges_, row.key.token); });
   pages_.push_back(std::move(*page));
   if (asking_->replicas()[place] != step.self) reader_ = asking_->replicas()[place];
-  if (!asking_->won()) return Progress::waiting;
+  if (!asking_->won()) return confirmers_ > 0 ? ask_to_confirm(step) : Progress::waiting;
   if (summary_) return answer_with_summaries(step);
   if (atomic_ || copies_) disputed_ = disputed_keys(pages_);
   joined_ = join_pages(std::move(pages_));
@@ -266,7 +296,12 @@ void ScanRequest::show_atomic(const ring::Key& key, wire::AtomicResult state) {
 Result<> ScanRequest::copy(storage::ScannedRow row) {
   // Of differing proposals any may be chosen later, without a new dot.
   const auto sum = disputed_.contains(row.key) ? ring::unknown_sum : storage::share_of(row.key.token, row.object).sum;
+  if (row.key.kind == ring::KeyKind::chunk && !ranges_.empty()) {
+    add_copy({std::move(row.key.bytes), {}, 0}, sum);  // a backup reads it through its manifest
+    return {};
+  }
   if (row.key.kind != ring::KeyKind::atomic) {
+    if (auto valid = copied_.compressed ? Result<>() : decompress_row(row.object); !valid) return valid;
     add_copy(backup_item(std::move(row.key.bytes), std::move(row.object)), sum);
     return {};
   }

@@ -15,8 +15,10 @@ namespace starling::coordinator {
 /// asked for their rows, and what lives in the joined rows is shown. A page ends when it is full,
 /// when half of its time is gone, or with the store; its cursor says where the next one begins.
 ///
-/// Atomic keys are listed from a majority. Where its rows differ, the highest proposal may never be chosen, so a replica
-/// is asked for a linearizable read of that key. A scan repairs nothing, so rows without values go no further.
+/// Values are read at one replica first. The others get the digests of its rows, and send only the rows that differ.
+///
+/// Atomic keys are listed from a majority. Where its rows differ, the highest proposal may never be chosen, so a
+/// replica is asked for a linearizable read of that key. A scan repairs nothing, so rows without values go no further.
 class ScanRequest {
  public:
   /// `start` is what the request's cursor means.
@@ -36,6 +38,7 @@ class ScanRequest {
  private:
   void ask(std::uint32_t place, Step& step);
   Progress ask_more(Step& step);
+  Progress ask_to_confirm(Step& step);
   Progress stall(Step& step);
   Progress take(std::uint32_t place, Result<storage::ScanAnswer> page, Step& step);
   Progress failed(std::uint32_t place, ErrorCode why, Step& step);
@@ -59,7 +62,7 @@ class ScanRequest {
   bool receipts_{};
   bool summary_{};
   ring::ScanRanges ranges_;  ///< see port::BackupScanRequest
-  Bytes prefix_;  ///< of ring::Key::bytes
+  Bytes prefix_;             ///< of ring::Key::bytes
   port::QuorumLevel level_;
   std::uint32_t rows_left_{};
   std::uint32_t bytes_left_{};
@@ -71,6 +74,7 @@ class ScanRequest {
   std::optional<Asking> asking_;  ///< for the rows behind `at_`
   Epoch version_;                 ///< of the partition, for which they are asked
   bool stalled_{};                ///< too few can answer until all go by the same ring
+  std::uint32_t confirmers_{};    ///< replicas to ask once the first page is here; 0: all are asked at once
   std::vector<storage::ScanAnswer> pages_;
   storage::ScanAnswer joined_;
   std::size_t next_row_{};        ///< of `joined_`

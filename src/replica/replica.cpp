@@ -119,12 +119,12 @@ SenderRing Replica::on_message(NodeId from, wire::StandInRequest request, const 
 SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const ring::Ring& ring, Instant now,
                                port::Outbox& out) {
   if (expired(request, out)) return SenderRing::known;
-  const auto bytes = request.after.size() + request.prefix.size() + request.ranges.size();
+  const auto bytes = request.after.size() + request.prefix.size() + request.ranges.size() + 8 * request.known.size();
   if (auto admitted = admit(request.epoch, request.partition, bytes, ring, out); !admitted)
     return refuse(from, request, std::move(admitted.error()), ring, out);
   auto ranges = ring::decode_ranges(request.ranges);
   if (!ranges) return refuse(from, request, std::move(ranges.error()), ring, out);
-  const Token last = ring.last_token(request.partition);
+  const Token last = std::clamp(request.last, ring.first_token(request.partition), ring.last_token(request.partition));
   storage::Scan scan{.partition = request.partition,
                      .first = std::clamp(request.first, ring.first_token(request.partition), last),
                      .last = last,
@@ -133,7 +133,9 @@ SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const rin
                      .bytes_max = std::min(request.bytes_max, config_.scan_bytes_max),
                      .names_only = request.names_only,
                      .ranges = *std::move(ranges),
-                     .summary = request.summary};
+                     .summary = request.summary,
+                     .clients_only = request.clients_only,
+                     .known = std::move(request.known)};
   if (!request.after.empty()) {
     auto after = key_of(request.after, request.partition, ring);
     if (!after) return refuse(from, request, std::move(after.error()), ring, out);

@@ -63,6 +63,7 @@ wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer>&& an
   reply.absent = causal::encode(page.absent);
   reply.verified = page.verified;
   reply.summary = std::move(page.summary);
+  reply.confirmed = std::move(page.confirmed);
   reply.rows.reserve(page.rows.size());
   std::size_t bytes = 0;
   for (auto& row : page.rows) {

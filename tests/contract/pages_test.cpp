@@ -3,6 +3,7 @@
 
 #include "causal/codec.hpp"
 #include "contract/healing.hpp"
+#include "storage/known_rows.hpp"
 
 /// Many rows of another replica at once.
 namespace starling::test {
@@ -29,6 +30,54 @@ void check_equal(Store<Disk>& a, Store<Disk>& b, int keys) {
 template <class Disk>
 void put_some(Store<Disk>& store, int keys) {
   for (int i = 0; i < keys; i += 3) REQUIRE(store.put(fmt::format("k{}", i), "ours").has_value());
+}
+
+FOR_EACH_DISK("a scan confirms the rows that its reader has, unless they have changed or hold a tombstone") {
+  Store<Disk> store;
+  for (const char* name : {"same", "sibling", "deleted", "tombstone beside"}) REQUIRE(store.put(name, "v").has_value());
+  remove(store, "deleted");
+  Scan scan{here, everywhere.first, everywhere.last, {}, {}, 10, 1000};
+  const auto first = ask<ScanAnswer>(store, scan).rows;
+  for (const auto& [key, object] : first) scan.known.push_back(scan_digest(share_of(key.token, object)));
+  for (const char* name : {"sibling", "new"}) REQUIRE(store.put(name, "w").has_value());
+  Put tombstone = store.put_command("tombstone beside", "");
+  tombstone.sibling.tombstone = true;
+  ask<PutAnswer>(store, tombstone);
+  const auto second = ask<ScanAnswer>(store, scan);
+  REQUIRE(second.confirmed.size() == 1);
+  CHECK(first.at(second.confirmed[0]).key == named("same"));
+  CHECK(second.rows.size() == 4);
+}
+
+FOR_EACH_DISK("a scan of ranges returns chunks without their values, and one of clients' keys omits them") {
+  Store<Disk> store;
+  std::vector<ring::Key> keys;
+  for (int i = 0; i < 30; ++i) {
+    Put put = store.put_command(fmt::format("k{}", i), Bytes(3000, 'v'));
+    if (i % 3 != 0) put.key = ring::Key::make(ring::reserved_bucket, fmt::format("c{}", i)).value();
+    keys.push_back(put.key);
+    ask<PutAnswer>(store, put);
+  }
+  std::ranges::sort(keys);
+  Scan scan{here, everywhere.first, everywhere.last, {}, {}, 100, 100'000};
+  scan.clients_only = true;
+  CHECK(ask<ScanAnswer>(store, scan).rows.size() == 10);
+  scan.clients_only = false;
+  scan.bytes_max = 10'000;
+  scan.ranges = {{everywhere.first, keys[9].token}, {keys[10].token, everywhere.last}};
+  for (const std::uint32_t rows_max : {1, 4, 100}) {
+    scan.rows_max = rows_max;
+    std::vector<ring::Key> found;
+    do {
+      const auto page = ask<ScanAnswer>(store, scan);
+      for (const auto& [key, object] : page.rows) {
+        CHECK(object.siblings.at(0).value.empty() == (key.kind == ring::KeyKind::chunk));
+        found.push_back(key);
+      }
+      scan.after = page.complete_to;
+    } while (!scan.after.bytes.empty());
+    CHECK(found == keys);
+  }
 }
 
 FOR_EACH_DISK("a page says the same as a merge of each of its rows, on an empty partition") {

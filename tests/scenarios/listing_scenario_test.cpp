@@ -1,5 +1,6 @@
 #include "changing.hpp"
 #include "histories/expiry_scene.hpp"
+#include "histories/histories.hpp"
 
 using namespace starling;
 using namespace starling::sim;
@@ -118,4 +119,45 @@ TEST_CASE("names and bucket sizes stay right while a node joins") {
     world.run_for(pause);
   }
   CHECK(estimated_keys(world) == 400);
+}
+
+TEST_CASE("a scan through a stale replica shows the write that it missed") { CHECK(scan_of_a_stale_replica().empty()); }
+
+TEST_CASE("a scan and a backup fetch only the differing rows from a second replica, and join them") {
+  constexpr std::size_t value_bytes = 10'000;
+  ExpiryScene scene;
+  Random random(1);
+  std::map<Bytes, Values> expected;
+  const auto write = [&](int number, port::PutRequest put) {
+    scene.key = *ring::Key::make("b", std::to_string(number));
+    while (!put.tombstone && put.value.size() < value_bytes) put.value += static_cast<char>(random.next());
+    if (put.tombstone || put.replace) expected.erase(std::to_string(number));
+    if (!put.tombstone) expected[std::to_string(number)].insert(put.value);
+    scene.write(0, std::move(put));
+  };
+  for (int number = 0; number < 60; ++number) write(number, {.w = all_replicas});
+  scene.world.host(2).kill();
+  write(0, {.replace = true});
+  write(1, {});
+  write(2, {.tombstone = true});
+  write(60, {});
+  scene.world.host(0).kill();  // with the hints
+  scene.start(2);
+
+  const auto sent = [&] { return scene.world.network().bytes_sent_by(1) + scene.world.network().bytes_sent_by(2); };
+  for (const HostIndex host : {1, 2}) {
+    const std::uint64_t before = sent();
+    std::map<Bytes, Values> found;
+    port::ScanRequest scan{.bucket = "b", .limit = 7};
+    do {
+      const auto page = scene.ask<port::ScanReply>(host, scan);
+      for (const auto& item : page.items) found[item.key].insert(item.values.begin(), item.values.end());
+      scan.cursor = page.cursor;
+    } while (!scan.cursor.empty());
+    CHECK(found == expected);
+    const auto saved = scene.ask<port::BackupReply>(host, port::BackupScanRequest{}).items;
+    CHECK(saved.size() == 61);
+    CHECK(std::ranges::count(saved, 0U, &port::BackupReply::Item::live) == 1);
+    CHECK(sent() - before < 12 * value_bytes);
+  }
 }

@@ -104,7 +104,9 @@ class Router:
             return self._seeds
         connected = [node for node in self.nodes.values() if node.usable]
         self._round_robin += 1
-        first = self._round_robin % max(len(connected), 1)
+        # Scans stay at one node, because its disk has read ahead.
+        turn = os.getpid() if ".scan" in request.method else self._round_robin
+        first = turn % max(len(connected), 1)
         # Behind NAT a replica is reachable only as a seed, and is recognized when that seed says its id.
         seeds_first = self._seeds if request.prefers_seed else [n for n in self._seeds if replicas and not n.id]
         members = self._cluster.ring.members

@@ -140,6 +140,21 @@ TEST_CASE("a scan, and what is asked about the cluster, go to another node where
   CHECK(Clock::now() - began < 30s);
 }
 
+TEST_CASE("the pages of a scan are asked of one node") {
+  const auto empty_page = [](std::string_view, wire::Reader) {
+    return FakeNode::result([](wire::Packer& packer) { packer.pack_map(0); });
+  };
+  FakeNode one("1", empty_page), other("2", empty_page);
+  api::Client client = client_of({one.address(), other.address()});
+  wait_until([&] {  // both connections are up
+    (void)client.get("k");
+    return one.requests() > 0 && other.requests() > 0;
+  });
+  const auto before = one.requests();
+  for (int page = 0; page < 4; ++page) CHECK(client.scan());
+  CHECK((one.requests() - before) % 4 == 0);
+}
+
 TEST_CASE("a node is told no longer timeout than it takes, and no longer page") {
   std::atomic<std::uint64_t> longest = 0, largest = 0;
   FakeNode node("a", [&](std::string_view, wire::Reader params) -> std::optional<FakeNode::Reply> {

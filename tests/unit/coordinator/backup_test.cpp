@@ -192,7 +192,10 @@ TEST_CASE("a backup reads enough replicas for every default write level, whateve
   const auto asked = [](port::QuorumLevel w, auto request) {
     World world({us, second, third}, {.read = level(1), .write = w});
     world.ask(std::move(request));
-    return world.stored.size() + world.messages.size();
+    const std::size_t own = world.stored.size();
+    if (std::holds_alternative<storage::Scan>(world.stored.at(0).command))
+      world.storage_answers(world.stored[0].ticket.number, storage::ScanAnswer{});  // the others confirm this page
+    return own + world.messages.size();
   };
   for (const auto& [w, replicas] : {std::pair{3U, 2U}, {2U, 2U}, {1U, 3U}}) {
     CHECK(asked(level(w), port::BackupScanRequest{}) == replicas);

@@ -309,6 +309,7 @@ TEST_CASE("a read or scan asks again a replica that was learning the ring, if th
   const auto read = world.sent_to<wire::ReadRequest>(second);
   world.reply(second, refusal(read, ErrorCode::stale_ring));
   world.ask(port::ScanRequest{.bucket = "b"});
+  world.storage_answers(world.stored.back().ticket.number, storage::ScanAnswer{});
   const auto scan = world.sent_to<wire::ScanRequest>(second);
   world.reply(second, wire::ScanReply{scan.request, Error{ErrorCode::stale_ring, {}}});
   world.pass(300ms);

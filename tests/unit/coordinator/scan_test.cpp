@@ -16,7 +16,7 @@ namespace {
 
 using Rows = std::map<ring::Key, causal::Object>;
 
-/// Three replicas with rows of their own, which answer scans as storage does.
+/// Three replicas with rows of their own, which answer scans as storage did before it could confirm rows.
 class Cluster {
  public:
   explicit Cluster(Config config = {}) : world({us, second, third}, config) {}
@@ -214,12 +214,17 @@ TEST_CASE("a replica that refuses, lies or is lost in the middle of a scan is re
   for (int i = 0; i < 20; ++i) cluster.add(name(i), object({sibling(a1, name(i))}));
   auto& world = cluster.world;
   world.ask(port::ScanRequest{.bucket = "b"});
+  cluster.answer_all();
   const auto asked = world.sent_to<wire::ScanRequest>(second);
   SUBCASE("refuses") {
     world.reply(second, wire::ScanReply{.request = asked.request, .error = Error{ErrorCode::overloaded, ""}});
   }
   SUBCASE("lies") {
     world.reply(second, wire::ScanReply{.request = asked.request, .rows = {{"junk", "junk"}}});
+    CHECK(world.noticed(port::NoticeKind::message_malformed) == 1);
+  }
+  SUBCASE("confirms a row that the page lacks") {
+    world.reply(second, wire::ScanReply{.request = asked.request, .confirmed = {20}});
     CHECK(world.noticed(port::NoticeKind::message_malformed) == 1);
   }
   SUBCASE("is lost") { world.lose(second); }
@@ -235,10 +240,11 @@ TEST_CASE("an answer to an earlier part of the scan is not taken for one to the 
   for (int i = 0; i < 20; ++i) cluster.add(name(i), object({sibling(a1, name(i))}));
   auto& world = cluster.world;
   world.ask(port::ScanRequest{.bucket = "b"});
-  world.pass(250ms);  // third is asked too: storage is late
+  world.pass(250ms);  // second is asked too: storage is late
   const auto late = world.stored.front().ticket.number;
   world.stored.clear();
   cluster.answer_all();
+  cluster.answer_all();  // third confirms, without a further wait
   REQUIRE(world.stored.size() == 1);
   CHECK(world.stored.front().ticket.number != late);
   const auto before = world.messages.size();
@@ -254,6 +260,8 @@ TEST_CASE("too few replicas is unavailable at the start of a page, and ends a pa
   auto& world = cluster.world;
   world.ask(port::ScanRequest{.bucket = "b"});
   cluster.answer_all();
+  cluster.answer_all();
+  cluster.answer_all();  // the second partition awaits its confirmation
   world.lose(second);
   world.lose(third);
   const auto part = world.answer<port::ScanReply>();
@@ -297,6 +305,7 @@ TEST_CASE("a scan without a cursor starts at the token that it names") {
   const auto& own = std::get<storage::Scan>(cluster.world.stored.at(0).command);
   CHECK(own.partition == cluster.world.ring.partition_of(first));
   CHECK(own.first == first);
+  cluster.world.storage_answers(cluster.world.stored[0].ticket.number, storage::ScanAnswer{});
   const auto& [peer, message] = cluster.world.messages.at(0);
   CHECK(std::get<wire::ScanRequest>(message).first == first);
 }
@@ -338,4 +347,14 @@ TEST_CASE("a scan hides a value whose tombstone another replica has reaped, but 
   CHECK(is_shown(object({sibling(b1, "other")})));
   CHECK(is_shown(object({sibling(a1, "old")})));
   CHECK_FALSE(is_shown(object({sibling(a1, "old")}), false));
+}
+
+TEST_CASE("a confirmed row counts as the replica's own, with what that replica has seen") {
+  const storage::ScanAnswer first{.rows = {{*ring::Key::make_atomic("b", "k"), object({sibling(a1, "v")})}}};
+  storage::ScanAnswer other{.absent = {.context = seen({a1, b1})}};
+  CHECK(disputed_keys({first, other}).size() == 1);
+  other.confirmed = {0};
+  REQUIRE(add_confirmed(other, first.rows));
+  CHECK(disputed_keys({first, other}).empty());
+  CHECK(join_pages({first, other}).rows.at(0).object == object({sibling(a1, "v")}, seen({a1, b1})));
 }
