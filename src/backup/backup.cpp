@@ -7,11 +7,8 @@
 
 #include <cerrno>
 
-#include "backup/backup_reader.hpp"
-#include "backup/client_cluster.hpp"
-#include "backup/core/partition_backup.hpp"
+#include "backup/back_up_keys.hpp"
 #include "backup/partition_file.hpp"
-#include "backup/saved_atomic.hpp"
 #include "backup/saved_users.hpp"
 
 namespace starling::backup {
@@ -150,116 +147,6 @@ Outcome<> record_level(const Environment& environment, const std::string& direct
   return save_metadata(directory, metadata);
 }
 
-/// Produces the records of all atomic keys, like a PartitionBackup.
-struct AtomicBackup {
-  const Environment& environment;
-  std::optional<Bytes> cursor{};
-  std::uint64_t keys{};
-  bool needs_receipts_format{};
-  bool receipts_refused{};
-
-  bool done() const { return cursor && cursor->empty(); }
-
-  void next(api::Callback<PartitionBackup::Block> then) {
-    api::AtomicKeys(environment.client)
-        .scan(options(true), [this, then = std::move(then)](const api::Result<api::AtomicPage>& page) mutable {
-          if (page || !refuses_receipts(page.error())) return then(take(page));
-          receipts_refused = true;
-          scan_atomic(
-              environment.client, options(false),
-              [this, then = std::move(then)](const api::Result<api::AtomicPage>& bare) mutable { then(take(bare)); });
-        });
-  }
-
-  api::ScanOptions options(bool receipts) const {
-    return {.cursor = cursor.value_or(""),
-            .timeout = environment.timeout,
-            .r = environment.r,
-            .all_buckets = true,
-            .receipts = receipts};
-  }
-
-  /// Returns the records of a page, and moves the cursor past it.
-  api::Result<PartitionBackup::Block> take(const api::Result<api::AtomicPage>& page) {
-    if (!page) return page.error();
-    PartitionBackup::Block block;
-    for (const api::AtomicItem& item : page->items) {
-      block.push_back(atomic_record(item));
-      needs_receipts_format |= !item.receipts.empty() || item.type != api::AtomicType::string;
-    }
-    keys += block.size();
-    cursor = page->cursor;
-    return block;
-  }
-};
-
-template <class Source>
-Outcome<> save_file(Source& source, Observer& observer, const BackupOptions& options, const Metadata& metadata,
-                    std::uint32_t partition) {
-  auto file = PartitionWriter::create(partition_path(options.directory, partition), metadata);
-  if (!file) return std::unexpected(file.error());
-  // An encrypted file cannot be read back, so its records are checked on their way into it.
-  std::uint64_t digest = 0;
-  const auto add_to_digest = [&](const SavedKey& saved) {
-    digest = hash_words(digest, hash64(saved.key), causal::fingerprint(saved.state));
-    return true;
-  };
-  BackupReader checker({{options.directory, metadata}}, observer, {}, {}, {add_to_digest, {}});
-  Prefetcher<PartitionBackup::Block> blocks(observer, std::bind_front(&Source::next, &source));
-  blocks.start();
-  for (bool more = true; more;) {
-    auto due = std::chrono::steady_clock::now();
-    const auto block = blocks.wait();
-    if (!block) return std::unexpected(block.error());
-    more = !source.done();
-    if (more) blocks.start();
-    if (auto written = file->write(*block); !written) return written;
-    if (metadata.encrypted())
-      for (const Record& record : *block) checker.visit_record(record, {partition});
-    if (options.rate == 0) continue;
-    for (const Record& record : *block)
-      due += std::chrono::nanoseconds(size_of(record) * std::nano::den / options.rate);
-    std::this_thread::sleep_until(due);
-  }
-  const Counts& counts = checker.counts();
-  auto finished = file->finish({counts.keys, counts.deleted, counts.atomic, checker.faults(), digest});
-  if (finished && !options.share.empty()) share_file(options.share, options.directory, metadata, partition);
-  return finished;
-}
-
-/// Saves the files that are missing, and checks each through `reader`.
-Outcome<> back_up_keys(const Environment& environment, const BackupOptions& options, const Chain& base,
-                       Metadata& metadata, BackupReader& reader) {
-  ClientCluster cluster(environment, metadata.partitions);
-  bool may_have_atomic_keys = false;
-  for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) {
-    if (read_index(partition_path(options.directory, partition), metadata) &&
-        is_undamaged(options.directory, metadata, partition)) {
-      may_have_atomic_keys = true;
-    } else {
-      auto index = load_index(base, partition);
-      if (!index) return local_error(index.error().error.message + ". Put that file back, or take a full backup");
-      PartitionBackup source(cluster, partition, base.empty() ? std::nullopt : std::optional(*std::move(index)));
-      if (auto saved = save_file(source, environment.observer, options, metadata, partition); !saved) return saved;
-      may_have_atomic_keys |= source.met_atomic_keys();
-    }
-    reader.read(partition);
-  }
-  // Their listing would scan the cluster again, and need majorities whatever r is.
-  if (!may_have_atomic_keys || metadata.base) return {};
-  AtomicBackup source{environment};
-  if (auto saved = save_file(source, environment.observer, options, metadata, atomic_file); !saved) return saved;
-  std::error_code ignored;
-  if (source.keys == 0) std::filesystem::remove(partition_path(options.directory, atomic_file), ignored);
-  if (source.needs_receipts_format) metadata.format = std::max(metadata.format, receipts_format);
-  if (source.receipts_refused && source.keys > 0)
-    environment.observer.note(
-        "receipts of atomic keys are NOT in this backup, so a write that is retried after a restore "
-        "can apply again: upgrade all nodes, then run 'kvcli cluster upgrade finish'");
-  if (source.keys > 0) reader.read_atomic();
-  return {};
-}
-
 void record_checksums(const std::string& directory, Metadata& metadata) {
   const auto record = [&](std::uint32_t partition) {
     const auto path = partition_path(directory, partition);
@@ -318,8 +205,9 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
     return std::unexpected(recorded.error());
 
   BackupReader reader({{directory, *metadata}}, observer);
-  auto taken = back_up_keys(environment, options, *base, *metadata, reader);
-  if (taken) taken = back_up_buckets(environment, *metadata);
+  auto taken = back_up_buckets(environment, *metadata);
+  if (taken) taken = back_up_keys(environment, options, *base, *metadata, reader);
+  if (taken) taken = back_up_buckets(environment, *metadata);  // they may have changed meanwhile
   if (taken) taken = save_encrypted_buckets(directory, *metadata);
   if (taken) taken = back_up_users(environment, directory, *metadata);
   if (!taken) {
@@ -333,6 +221,8 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   record_checksums(directory, *metadata);
   if (reader.has_deadlines() || metadata->counts.atomic > 0 || !metadata->buckets.empty())
     metadata->format = std::max(metadata->format, extended_format);
+  if (reader.has_compressed() || !uncompressed_buckets(metadata->buckets).empty())
+    metadata->format = std::max(metadata->format, receipts_format);
   if (auto saved = save_metadata(directory, *metadata); !saved) return std::unexpected(saved.error());
   if (reader.damaged())
     return local_error(

@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import pty
 import signal
 import subprocess
@@ -12,8 +13,8 @@ from cli_test import ERROR, KVCLI, OK, UNAVAILABLE, USAGE, Cli
 
 
 class Listing(harness.SystemTest):
-    def fill(self, keys: int, value: str = "v") -> None:
-        lines = "".join(f"k{number}\t{value}\n" for number in range(keys))
+    def fill(self, keys: int) -> None:
+        lines = "".join(f"k{number}\tv\n" for number in range(keys))
         self.cli.text("-b", "b", "-w", "all", "mput", "--blind", "-", stdin=lines.encode())
 
     def count(self, *words: str) -> int:
@@ -87,9 +88,9 @@ class Listing(harness.SystemTest):
             return sum(float(line.split()[-1]) for at in addresses for line in get(at, "/metrics").splitlines()
                        if line.startswith("starling_peer_sent_bytes_total"))
 
-        self.fill(8, "x" * 1_000_000)
         for number in range(8):
-            self.cli.text("-b", "b", "atomic", "put", f"a{number}", "-", stdin=bytes(1_000_000))
+            self.cli.text("-b", "b", "-w", "all", "put", f"k{number}", "-", stdin=os.urandom(1_000_000))
+            self.cli.text("-b", "b", "atomic", "put", f"a{number}", "-", stdin=os.urandom(1_000_000))
         self.wait_until(lambda: self.sizes("bytes")["b"] >= 16_000_000)
         before = sent()
         self.assertGreater(before, 32_000_000)
@@ -98,6 +99,24 @@ class Listing(harness.SystemTest):
         self.assertTrue(json.loads(get(addresses[0], "/v1/kv?bucket=b&keys=1&timeout=60s"))["items"])
         self.assertEqual(self.cli.json("bucket", "clear", "b", "--yes")["deleted"], 16)
         self.assertLess(sent() - before, 2_000_000)
+
+    def test_a_backup_and_an_export_read_each_value_at_one_replica(self) -> None:
+        nodes = self.cluster(3, storage__cache="4MiB")
+        self.cli = Cli(*nodes)
+        self.cli.text("-w", "all", "put", "large", "-", stdin=os.urandom(9_000_000))
+        with nodes[0].connect() as client:
+            for number in range(18):
+                client.call("kv.put", f"k{number}", os.urandom(500_000), {"w": 3})
+                client.call("atomic.put", f"k{number}", os.urandom(500_000))
+
+        def read() -> int:
+            """Returns the bytes that the nodes have read from files, cached or not."""
+            return sum(int(pathlib.Path(f"/proc/{node.process.pid}/io").read_text().split()[1]) for node in nodes)
+
+        for command in ("backup", "export"):
+            before = read()
+            self.cli.text(command, str(self.root / command))
+            self.assertLess(read() - before, 1.25 * 27_000_000, command)
 
     def test_a_clear_finds_keys_that_only_one_replica_has(self) -> None:
         nodes = self.cluster(3)
@@ -117,7 +136,7 @@ class Listing(harness.SystemTest):
         first, _, behind = self.cluster(3, quorum__read="one", handoff__max_hints=1, repair__rate="64KiB")
         behind.stop()
         with first.connect() as client:
-            client.call("kv.mput", [[f"k{number}", "v" * 20_000] for number in range(400)], {"bucket": "b"})
+            client.call("kv.mput", [[f"k{number}", os.urandom(20_000)] for number in range(400)], {"bucket": "b"})
         behind.start("ready:")
         self.cli = Cli(behind)
         self.assertEqual(self.count("b"), 400)

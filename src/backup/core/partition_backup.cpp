@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/hash.hpp"
+#include "ring/key.hpp"
 
 namespace starling::backup {
 namespace {
@@ -24,7 +25,8 @@ void PartitionBackup::next(api::Callback<Block> then) {
     return;
   }
   if (pending_.empty()) {
-    const ring::ScanRanges ranges = search_ ? search_->batch() : ring::ScanRanges();
+    ring::ScanRanges ranges = search_ ? search_->batch() : ring::ScanRanges();
+    if (single_pass_ && !search_) ranges.push_back({{0}, {UINT64_MAX}});
     cluster_.scan(partition_, ranges, cursor_,
                   [this, then = std::move(then)](api::Result<api::StoredPage> page) mutable {
                     if (!page) return then(std::move(page).error());
@@ -41,6 +43,9 @@ void PartitionBackup::next(api::Callback<Block> then) {
 PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
   page_ = {{}, std::move(page.cursor)};
   rows_.clear();
+  const auto compresses = [&](const Record& record) {
+    return page.compressed && !uncompressed_.contains(ring::Key{.bytes = record.key, .token = {}}.bucket());
+  };
   page.sums.resize(page.items.size(), ring::unknown_sum);  // an older node sends none
   for (std::size_t i = 0; i < page.items.size(); ++i) {
     Record& record = page.items[i];
@@ -48,10 +53,12 @@ PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
     if (search_ && !search_->is_changed(rows_.back())) continue;
     if (ring::classify(record.key) == ring::KeyKind::atomic) {
       met_atomic_keys_ = true;
-      if (search_ && !record.states.empty()) page_.items.push_back(std::move(record));
+      if (compresses(record)) compress_atomic(record);
+      if (!record.states.empty()) page_.items.push_back(std::move(record));
     } else if (is_client_key(record)) {
-      for (const large::Manifest& value : manifests_of(decode_state(record.states).value_or(causal::Object()))) {
-        const Progress& progress = progress_[value.upload];
+      for (const large::Manifest& value : manifests_of(join_parts(record.states).value_or(causal::Object()))) {
+        Progress& progress = progress_[value.upload];
+        progress.compress = compresses(record);
         if (progress.failures >= read_failures_max)
           rows_.back().sum = ring::unknown_sum;  // the next backup tries again
         else if (progress.bytes < value.bytes)
@@ -75,8 +82,8 @@ api::Result<PartitionBackup::Block> PartitionBackup::on_chunks(const api::Result
     return block;
   }
   for (std::size_t at = 0; at < bytes->size(); at += value.chunk_bytes)
-    block.push_back(
-        chunk_record(value.upload, (progress.bytes + at) / value.chunk_bytes, bytes->substr(at, value.chunk_bytes)));
+    block.push_back(chunk_record(value.upload, (progress.bytes + at) / value.chunk_bytes,
+                                 bytes->substr(at, value.chunk_bytes), progress.compress));
   progress.bytes += bytes->size();
   if (progress.bytes >= value.bytes) pending_.pop_back();
   return finish_page(std::move(block));

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -9,19 +10,30 @@
 
 namespace starling::backup {
 
+/// The buckets whose compression is off.
+using UncompressedBuckets = std::set<Bytes, std::less<>>;
+
 /// Produces the records of one partition: its client keys, each after the chunks of its large values, and
 /// then its index. An incremental backup has only the changed keys, atomic ones among them.
 ///
 /// Chunks are read through the manifest, whichever partitions hold them. If they are gone, the value was replaced, and
 /// the page is read again. A value that is still there then is damaged in the cluster: its key is saved without the
 /// missing chunks, and Catalog::resolve() fails for it.
+///
+/// Plain values are saved as they are stored. Chunks and atomic values arrive as originals, and are compressed again.
 class PartitionBackup {
  public:
   using Block = std::vector<Record>;
 
   /// `base`: of an incremental backup, the index of the chain that it continues.
-  PartitionBackup(Cluster& cluster, std::uint32_t partition, std::optional<RowIndex> base = {})
-      : cluster_(cluster), partition_(partition), base_(std::move(base)) {}
+  /// `single_pass`: a full backup's pages come with the atomic keys and without chunks. Needs nodes of release 0.5.0.
+  PartitionBackup(Cluster& cluster, std::uint32_t partition, std::optional<RowIndex> base = {},
+                  UncompressedBuckets uncompressed = {}, bool single_pass = false)
+      : cluster_(cluster),
+        partition_(partition),
+        single_pass_(single_pass),
+        base_(std::move(base)),
+        uncompressed_(std::move(uncompressed)) {}
 
   bool done() const { return done_; }
   /// Returns whether the partition has atomic keys, which a full backup saves separately.
@@ -40,10 +52,12 @@ class PartitionBackup {
   struct Progress {
     std::uint64_t bytes{};
     int failures{};
+    bool compress{};
   };
 
   Cluster& cluster_;
   std::uint32_t partition_;
+  bool single_pass_;
   std::optional<RowIndex> base_;        ///< until the summaries have arrived
   std::optional<ChangeSearch> search_;  ///< from then on
   RowIndex index_;                      ///< of a full backup
@@ -52,6 +66,7 @@ class PartitionBackup {
   api::StoredPage page_;
   std::vector<large::Manifest> pending_;  ///< of `page_`; the last is being read
   std::map<large::UploadId, Progress> progress_;
+  UncompressedBuckets uncompressed_;
   bool done_{};
   bool met_atomic_keys_{};
 };

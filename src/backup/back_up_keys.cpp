@@ -1,0 +1,215 @@
+#include "backup/back_up_keys.hpp"
+
+#include <ranges>
+
+#include "backup/client_cluster.hpp"
+#include "backup/core/partition_backup.hpp"
+#include "backup/partition_file.hpp"
+#include "backup/saved_atomic.hpp"
+#include "ring/reserved_bucket.hpp"
+
+namespace starling::backup {
+namespace {
+
+/// Produces the records of all atomic keys, like a PartitionBackup.
+struct AtomicBackup {
+  const Environment& environment;
+  const UncompressedBuckets& uncompressed;
+  std::optional<Bytes> cursor{};
+  bool receipts_refused{};
+
+  bool done() const { return cursor && cursor->empty(); }
+
+  void next(api::Callback<PartitionBackup::Block> then) {
+    api::AtomicKeys(environment.client)
+        .scan(options(true), [this, then = std::move(then)](const api::Result<api::AtomicPage>& page) mutable {
+          if (page || !refuses_receipts(page.error())) return then(take(page));
+          receipts_refused = true;
+          scan_atomic(
+              environment.client, options(false),
+              [this, then = std::move(then)](const api::Result<api::AtomicPage>& bare) mutable { then(take(bare)); });
+        });
+  }
+
+  api::ScanOptions options(bool receipts) const {
+    return {.cursor = cursor.value_or(""),
+            .timeout = environment.timeout,
+            .r = environment.r,
+            .all_buckets = true,
+            .receipts = receipts};
+  }
+
+  /// Returns the records of a page, and moves the cursor past it.
+  api::Result<PartitionBackup::Block> take(const api::Result<api::AtomicPage>& page) {
+    if (!page) return page.error();
+    PartitionBackup::Block block;
+    for (const api::AtomicItem& item : page->items) {
+      block.push_back(atomic_record(item));
+      // A cluster has receipts and compression from the same upgrade on.
+      if (!receipts_refused && !uncompressed.contains(item.bucket)) compress_atomic(block.back());
+    }
+    cursor = page->cursor;
+    return block;
+  }
+};
+
+/// Writes one file of a backup, which it creates with the first records.
+class CheckedFile {
+ public:
+  CheckedFile(Observer& observer, const BackupOptions& options, const Metadata& metadata, std::uint32_t partition)
+      : options_(options),
+        metadata_(metadata),
+        partition_(partition),
+        checker_({{options.directory, metadata}}, observer, {}, {},
+                 {std::bind_front(&CheckedFile::add_to_digest, this), {}}) {}
+  CheckedFile(const CheckedFile&) = delete;
+
+  bool empty() const { return !file_; }
+
+  Outcome<> write(const PartitionBackup::Block& block) {
+    if (block.empty()) return {};
+    if (!file_) {
+      auto file = PartitionWriter::create(partition_path(options_.directory, partition_), metadata_);
+      if (!file) return std::unexpected(file.error());
+      file_.emplace(*std::move(file));
+    }
+    // An encrypted file cannot be read back, so its records are checked on their way into it.
+    if (metadata_.encrypted())
+      for (const Record& record : block) checker_.visit_record(record, {partition_});
+    return file_->write(block);
+  }
+
+  Outcome<> finish() {
+    const Counts& counts = checker_.counts();
+    auto finished = file_.value().finish({counts.keys, counts.deleted, counts.atomic, checker_.faults(), digest_});
+    if (finished && !options_.share.empty()) share_file(options_.share, options_.directory, metadata_, partition_);
+    return finished;
+  }
+
+ private:
+  bool add_to_digest(const SavedKey& saved) {
+    digest_ = hash_words(digest_, hash64(saved.key), causal::fingerprint(saved.state));
+    return true;
+  }
+
+  const BackupOptions& options_;
+  const Metadata& metadata_;
+  std::uint32_t partition_;
+  BackupReader checker_;
+  std::optional<PartitionWriter> file_;
+  std::uint64_t digest_{};
+};
+
+/// Passes all blocks of the source to `write`, at up to `rate` bytes a second unless that is 0.
+template <class Source>
+Outcome<> copy_blocks(Source& source, Observer& observer, std::uint64_t rate,
+                      const std::function<Outcome<>(PartitionBackup::Block&)>& write) {
+  Prefetcher<PartitionBackup::Block> blocks(observer, std::bind_front(&Source::next, &source));
+  blocks.start();
+  for (bool more = true; more;) {
+    auto due = std::chrono::steady_clock::now();
+    auto block = blocks.wait();
+    if (!block) return std::unexpected(block.error());
+    more = !source.done();
+    if (more) blocks.start();
+    if (rate != 0)
+      for (const Record& record : *block) due += std::chrono::nanoseconds(size_of(record) * std::nano::den / rate);
+    if (auto written = write(*block); !written) return written;
+    std::this_thread::sleep_until(due);
+  }
+  return {};
+}
+
+/// Returns whether the partitions' pages can bring the atomic keys. That needs a majority, and a finished upgrade,
+/// which a node shows by offering compressed values.
+bool allows_single_pass(const Environment& environment, std::uint32_t partitions) {
+  if (environment.quorums.count(environment.save_level()) < environment.quorums.majority()) return false;
+  std::promise<bool> promise;
+  auto upgraded = promise.get_future();
+  const Bytes one_token = ring::encode_ranges({ring::ScanRange{}});
+  api::Backup(environment.client, partitions)
+      .read_ranges(0, one_token, {}, {.r = api::Level::one(), .timeout = environment.timeout},
+                   [promise = std::move(promise)](const api::Result<api::StoredPage>& page) mutable {
+                     promise.set_value(page && page->compressed);
+                   });
+  return upgraded.get();
+}
+
+/// Removes the atomic keys from a partition's block. Returns the unexpired ones as records of the file of atomic keys.
+PartitionBackup::Block extract_atomic_keys(PartitionBackup::Block& block, const Environment& environment) {
+  const auto atomic = std::ranges::stable_partition(
+      block, [](const Record& record) { return ring::classify(record.key) != ring::KeyKind::atomic; });
+  PartitionBackup::Block extracted;
+  for (Record& record : atomic) {
+    const auto saved = ring::decode_saved_register(record.states.front());
+    if (saved && environment.has_passed(saved->expires)) continue;
+    record.key.erase(0, ring::reserved_bucket.size() + 1 + ring::atomic_prefix.size());
+    extracted.push_back(std::move(record));
+  }
+  block.erase(atomic.begin(), atomic.end());
+  return extracted;
+}
+
+bool needs_receipts_format(const Record& record) {
+  const auto saved = ring::decode_saved_register(record.states.front());
+  return saved && (!saved->receipts.empty() || saved->type != ValueType::string);
+}
+
+}  // namespace
+
+Outcome<> back_up_keys(const Environment& environment, const BackupOptions& options, const Chain& base,
+                       Metadata& metadata, BackupReader& reader) {
+  Observer& observer = environment.observer;
+  ClientCluster cluster(environment, metadata.partitions);
+  const UncompressedBuckets uncompressed = uncompressed_buckets(metadata.buckets);
+  const bool single_pass = base.empty() && allows_single_pass(environment, metadata.partitions);
+  std::error_code ignored;
+  // A resumed backup does not read all partitions, so it lists the atomic keys afterwards.
+  bool lists_atomic_keys = std::ranges::any_of(std::views::iota(0U, metadata.partitions), [&](std::uint32_t partition) {
+    return std::filesystem::exists(partition_path(options.directory, partition), ignored);
+  });
+  CheckedFile atomic_keys(observer, options, metadata, atomic_file);
+  bool has_receipts = false;
+  const auto write_atomic = [&](const PartitionBackup::Block& block) {
+    has_receipts = has_receipts || std::ranges::any_of(block, needs_receipts_format);
+    return atomic_keys.write(block);
+  };
+  for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) {
+    if (!read_index(partition_path(options.directory, partition), metadata) ||
+        !is_undamaged(options.directory, metadata, partition)) {
+      auto index = load_index(base, partition);
+      if (!index) return local_error(index.error().error.message + ". Put that file back, or take a full backup");
+      PartitionBackup source(cluster, partition, base.empty() ? std::nullopt : std::optional(*std::move(index)),
+                             uncompressed, single_pass);
+      CheckedFile file(observer, options, metadata, partition);
+      auto saved = copy_blocks(source, observer, options.rate, [&](PartitionBackup::Block& block) {
+        const auto atomic = single_pass ? extract_atomic_keys(block, environment) : PartitionBackup::Block();
+        const auto written = file.write(block);
+        return written && !lists_atomic_keys ? write_atomic(atomic) : written;
+      });
+      if (saved) saved = file.finish();
+      if (!saved) return saved;
+      lists_atomic_keys |= !single_pass && source.met_atomic_keys();
+    }
+    reader.read(partition);
+  }
+  if (metadata.base) return {};
+  AtomicBackup listing{environment, uncompressed};
+  if (lists_atomic_keys)
+    if (auto saved = copy_blocks(listing, observer, options.rate, write_atomic); !saved) return saved;
+  if (atomic_keys.empty()) {  // an interrupted run may have had some
+    for (const char* suffix : {"", ".part"})
+      std::filesystem::remove(partition_path(options.directory, atomic_file) += suffix, ignored);
+    return {};
+  }
+  if (auto finished = atomic_keys.finish(); !finished) return finished;
+  if (has_receipts) metadata.format = std::max(metadata.format, receipts_format);
+  if (listing.receipts_refused)
+    observer.note(
+        "receipts of atomic keys are NOT in this backup, so a write that is retried after a restore "
+        "can apply again: upgrade all nodes, then run 'kvcli cluster upgrade finish'");
+  reader.read_atomic();
+  return {};
+}
+
+}  // namespace starling::backup
