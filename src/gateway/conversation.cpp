@@ -32,12 +32,28 @@ bool Conversation::end(std::vector<Asked>& asked) {
   return owes;
 }
 
+void Conversation::splice_output(std::size_t at, Bytes value) {
+  taken_ += at + value.size();
+  parts_.push_back(output_.substr(0, at));
+  parts_.push_back(std::move(value));
+  output_.erase(0, at);
+}
+
 void Conversation::take_output(Bytes& into) {
-  taken_ += output_.size();
+  while (has_output()) take_output_part(into);
+}
+
+void Conversation::take_output_part(Bytes& into) {
+  if (parts_.empty()) taken_ += output_.size();
+  Bytes& part = parts_.empty() ? output_ : parts_.front();
   if (into.empty())
-    std::swap(into, output_);
+    std::swap(into, part);
   else
-    into.append(output_);
+    into.append(part);
+  if (!parts_.empty()) {
+    parts_.erase(parts_.begin());
+    return;
+  }
   output_.clear();
   if (output_.capacity() > kept_bytes) release(output_);
 }

@@ -49,7 +49,10 @@ class Conversation : protected Receiver {
 
   /// Appends the output to `into`. It counts as unread until wrote().
   void take_output(Bytes& into);
-  bool has_output() const { return !output_.empty(); }
+  /// Does the same with the next part of the output. A large value is a part of its own, and is moved if `into` is
+  /// empty.
+  void take_output_part(Bytes& into);
+  bool has_output() const { return !output_.empty() || !parts_.empty(); }
   void wrote(std::size_t bytes);
   std::size_t unread_bytes() const { return output_.size() + taken_; }
   /// Returns whether the connection closes after its output. Later results are dropped.
@@ -79,12 +82,16 @@ class Conversation : protected Receiver {
     return unread_bytes() >= (awaits_login() ? before_login_bytes_max : channel_.limits().output_pause_bytes);
   }
 
+  /// Inserts a large value into `output_` without copying it.
+  void splice_output(std::size_t at, Bytes value);
+
   Channel channel_;
   Bytes output_;
   bool closing_ = false;
 
  private:
-  std::size_t taken_{};
+  std::vector<Bytes> parts_;  ///< precede `output_`
+  std::size_t taken_{};       ///< unwritten bytes outside `output_`
 };
 
 }  // namespace starling::gateway

@@ -111,9 +111,10 @@ std::size_t gathered_max(const Gateway& gateway, std::uint64_t expected) {
 }
 
 Progress progress_at(const Gateway& gateway, const UploadToken& token) {
+  constexpr std::size_t pieces_ahead = 3;  // with fewer, the disks idle while the next piece arrives
   const bool busy = gateway.uploads.many();
   const bool ended = token.bytes % gateway.chunk_bytes != 0;
-  return {token, gateway.piece_bytes() / (busy ? 2 : 1), busy || ended ? 0U : 1U};
+  return {token, gateway.piece_bytes() / (busy ? 2 : 1), busy || ended ? 0 : pieces_ahead};
 }
 
 Then<const UploadToken&> report_progress(Task& task, std::optional<std::uint32_t> checksum = {}) {

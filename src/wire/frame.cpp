@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/ensure.hpp"
 #include "base/release.hpp"
@@ -58,7 +59,10 @@ Result<std::optional<BytesView>> FrameReader::next() {
   if (length == 0 || length > limit_) return std::unexpected(no_frame(waiting, length, limit_));
   if (waiting.size() - length_bytes < length) {
     // Growing early moves few bytes. The frame's last piece may bring the start of the next one.
-    if (length > kept_bytes) buffer_.reserve(at_ + std::min(length + kept_bytes, reserve_factor * waiting.size()));
+    if (length > kept_bytes) {
+      buffer_.erase(0, std::exchange(at_, 0));  // or growing would copy the frames before it
+      buffer_.reserve(std::min(length + kept_bytes, reserve_factor * buffer_.size()));
+    }
     return std::nullopt;
   }
   at_ += length_bytes + length;

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <cstring>
+#include <optional>
 
 #include <msgpack.hpp>
 
@@ -13,12 +14,20 @@ namespace starling::wire {
 /// Lets msgpack-c pack into a growing byte string: it appends, whatever is there already.
 class BytesSink {
  public:
-  explicit BytesSink(Bytes& out) : out_(out) {}
+  /// `omitted`: a large value that may be left out instead of copied. The caller then sends it at gap().
+  explicit BytesSink(Bytes& out, BytesView omitted = {}) : out_(out), omitted_(omitted) {}
+  std::optional<std::size_t> gap() const { return gap_; }
+
   void write(const char* data, std::size_t size) {
     if (size == 1) return out_.push_back(*data);
     if (size == 0) return;
-    if (size > out_.capacity() - out_.size()) [[unlikely]]
+    if (size > out_.capacity() - out_.size()) [[unlikely]] {
+      if (data == omitted_.data() && size == omitted_.size() && !gap_) {
+        gap_ = out_.size();
+        return;
+      }
       grow(size);
+    }
     const std::size_t at = out_.size();
     resize_for_overwrite(out_, at + size);
     // msgpack-c has just stored a marker and a number. One load of both would wait until they are in the cache.
@@ -34,6 +43,8 @@ class BytesSink {
   }
 
   Bytes& out_;
+  BytesView omitted_;
+  std::optional<std::size_t> gap_;
 };
 using Packer = msgpack::packer<BytesSink>;
 

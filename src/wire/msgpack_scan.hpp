@@ -29,6 +29,8 @@ class MsgpackScan {
   Result<std::optional<std::size_t>> advance(BytesView bytes);
   /// For the next value of the stream.
   void restart();
+  /// Returns a lower bound of the value's length, from the lengths declared so far.
+  std::size_t declared_bytes() const { return at_; }
 
  private:
   ScanLimits limits_;

@@ -25,15 +25,27 @@ constexpr std::size_t request_bytes_max = value_bytes_max + 1024 * 1024;
 /// Marks a tag that is the number of a batch. Any other tag is a msgid.
 constexpr std::uint64_t batch_tag = std::uint64_t{1} << 63;
 
-/// Starts a response; the error and the result follow.
+/// From this size on, copying a value into the output costs more than two further writes to the socket.
+constexpr std::size_t spliced_bytes_min = 512 * 1024;
+
+/// Starts a response; the error and the result follow. Returns where `omitted` was left out, if it was.
 template <class PackOutcome>
-void append_response(Bytes& out, std::uint64_t msgid, PackOutcome pack_both) {
-  wire::BytesSink sink(out);
+std::optional<std::size_t> append_response(Bytes& out, std::uint64_t msgid, PackOutcome pack_both,
+                                           BytesView omitted = {}) {
+  wire::BytesSink sink(out, omitted);
   wire::Packer packer(sink);
   packer.pack_array(4);
   packer.pack_uint64(response_type);
   packer.pack_uint64(msgid);
   pack_both(packer);
+  return sink.gap();
+}
+
+/// Returns the first value of a read if it is worth sending from its own buffer, or null.
+Bytes* value_to_splice(Outcome& outcome) {
+  auto* read = std::get_if<port::GetReply>(&outcome);
+  const bool is_large = read != nullptr && !read->values.empty() && read->values.front().size() >= spliced_bytes_min;
+  return is_large ? &read->values.front() : nullptr;
 }
 
 /// Of a request that never became whole: its msgid, if that much of it is there.
@@ -62,11 +74,20 @@ Session::Session(Gateway& gateway, const ChannelLimits& limits)
 void Session::parse(BytesView bytes) {
   if (recognised_ && input_.empty()) {
     bytes.remove_prefix(handle_all(bytes));
-    if (!closing_ && !bytes.empty()) input_ = bytes;
+    if (!closing_ && !bytes.empty()) append_input(bytes);
     return;
   }
-  input_.append(bytes);
+  append_input(bytes);
   if (recognise_client()) keep_input_from(handle_all(input_));
+}
+
+/// Grows the buffer early for a large request, which moves few bytes. A declared length alone claims no memory.
+void Session::append_input(BytesView bytes) {
+  constexpr std::size_t reserve_factor = 8;
+  const std::size_t size = input_.size() + bytes.size();
+  if (size > input_.capacity() && size > kept_bytes && scan_.declared_bytes() > size)
+    input_.reserve(std::min(scan_.declared_bytes() + bytes.size(), reserve_factor * size));
+  input_.append(bytes);
 }
 
 /// Takes whole requests while they may begin, and returns how many bytes they had.
@@ -134,7 +155,8 @@ void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
   const Method* method = protocol::find_method(name);
   Guard& guard = channel_.guard();
   if (guard.lacks_tls() && method != nullptr && method->has(protocol::token))
-    if (const auto hello = decode(*method, params)) guard.present(std::get<op::Hello>(hello->action).login);  // to audit it
+    if (const auto hello = decode(*method, params))
+      guard.present(std::get<op::Hello>(hello->action).login);  // to audit it
   if (method == nullptr || !method->has(protocol::token) || guard.lacks_tls())
     if (const auto verdict = guard.check_login(method != nullptr ? method->name : std::string_view()); !verdict)
       return guard.lacks_tls() ? close_with(msgid, verdict.error()) : respond(msgid, verdict.error());
@@ -172,9 +194,13 @@ void Session::on_part(const Call& call, std::size_t index, Outcome&& outcome) {
 
 void Session::on_result(const Call& call, Outcome&& outcome) {
   if (closing_) return;
-  if ((call.tag & batch_tag) == 0)
-    return append_response(output_, call.tag,
-                           [&](wire::Packer& packer) { pack_outcome(packer, errors_, call, outcome); });
+  if ((call.tag & batch_tag) == 0) {
+    Bytes* value = value_to_splice(outcome);
+    const auto pack = [&](wire::Packer& packer) { pack_outcome(packer, errors_, call, outcome); };
+    if (const auto gap = append_response(output_, call.tag, pack, value != nullptr ? *value : BytesView()))
+      splice_output(*gap, std::move(*value));
+    return;
+  }
   Batch& batch = *batches_.find(call.tag & ~batch_tag);
   if (const auto* failure = std::get_if<port::Failure>(&outcome))
     respond(batch.msgid, failure->error);

@@ -44,11 +44,12 @@ class Session final : public Conversation {
   void finish(Batch& batch);
   void respond(std::uint64_t msgid, const Error& error);
   void close_with(std::uint64_t msgid, const Error& error);
+  void append_input(BytesView bytes);
   void keep_input_from(std::size_t at);
 
   ErrorShape errors_{ErrorShape::string};
   bool knows_types_{};  ///< a hello has said so
-  Bytes input_;  ///< what has arrived of an incomplete message
+  Bytes input_;         ///< what has arrived of an incomplete message
   wire::MsgpackScan scan_;
   bool held_ = false;        ///< feed() stopped although there may be whole requests in the input
   bool recognised_ = false;  ///< the first bytes were a client's

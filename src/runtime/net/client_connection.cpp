@@ -192,7 +192,7 @@ void ClientConnection::after_change() {
 }
 
 void ClientConnection::before_write(Bytes& output) {
-  if (conversation_->has_output()) conversation_->take_output(output);
+  if (conversation_->has_output()) conversation_->take_output_part(output);
 }
 
 void ClientConnection::on_taken(std::size_t bytes) {

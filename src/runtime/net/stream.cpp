@@ -28,6 +28,7 @@ Stream* stream_of(const uv_handle_t* handle) { return static_cast<Stream*>(handl
 struct Stream::Waiting {
   uv_write_t request{};
   Bytes bytes;
+  std::size_t taken{};  ///< of them, by the first attempt
 };
 
 Stream::Stream(Loop& loop, StreamQueue& queue, StreamOwner& owner)
@@ -244,14 +245,15 @@ void Stream::say_goodbye() {
 
 void Stream::wait_for_socket(std::size_t taken) {
   auto waiting = std::make_unique<Waiting>();
-  wire().erase(0, taken);
+  waiting->taken = taken;
   waiting->bytes.swap(wire());
   waiting->request.data = waiting.get();
-  const uv_buf_t buffer = uv_buf_init(waiting->bytes.data(), static_cast<unsigned>(waiting->bytes.size()));
+  const uv_buf_t buffer =
+      uv_buf_init(waiting->bytes.data() + taken, static_cast<unsigned>(waiting->bytes.size() - taken));
   const int error = uv_write(&waiting->request, tcp_.as_stream(), &buffer, 1, [](uv_write_t* request, int status) {
     std::unique_ptr<Waiting> owned(static_cast<Waiting*>(request->data));
     Stream* self = stream_of(reinterpret_cast<uv_handle_t*>(request->handle));
-    if (self != nullptr) self->on_waited(status, owned->bytes.size());
+    if (self != nullptr) self->on_waited(status, owned->bytes.size() - owned->taken);
   });
   if (error != 0) return broke(describe(error));
   (void)waiting.release();  // the callback owns it

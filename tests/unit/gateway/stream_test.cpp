@@ -245,3 +245,24 @@ TEST_CASE("answers that come after the end are dropped") {
   client.answers();
   CHECK(client.answer_with(get_reply("A")).empty());
 }
+
+TEST_CASE("a large value leaves from its own buffer, in order with the answers around it") {
+  const Bytes large(600'000, 'v');
+  TestClient client;
+  for (std::uint64_t msgid = 1; msgid <= 3; ++msgid) client.call(msgid, "kv.get", array("k"));
+  port::GetReply reply = get_reply(large);
+  const void* buffer = reply.values[0].data();
+  client.session.reply(client.asked[0].id, get_reply("before"));
+  client.session.reply(client.asked[1].id, std::move(reply));
+  client.session.reply(client.asked[2].id, get_reply("after"));
+  const std::size_t unread = client.session.unread_bytes();
+  Bytes head, value, rest;
+  for (Bytes* part : {&head, &value, &rest}) client.session.take_output_part(*part);
+  CHECK(head.contains("before"));
+  CHECK(head.ends_with(BytesView("\xc6\x00\x09\x27\xc0", 5)));  // a bin of that size
+  CHECK(static_cast<const void*>(value.data()) == buffer);
+  CHECK(rest.contains("after"));
+  CHECK(head.size() + large.size() + rest.size() == unread);
+  client.session.wrote(unread);
+  CHECK(client.session.unread_bytes() == 0);
+}
