@@ -21,6 +21,7 @@ struct StoredPage {
   std::vector<StoredKey> items;
   std::string cursor;                 ///< of the next page; empty after the partition's last page
   std::vector<std::uint64_t> sums{};  ///< for each item, a hash of the ids of its values; none before release 0.5.0
+  bool compressed{};                  ///< states may hold compressed values, which nodes before release 0.5.0 refuse
 };
 struct StoredState {
   std::vector<std::string> states;
@@ -32,6 +33,8 @@ class Backup {
  public:
   /// `partitions`: the size of RingInfo::assignment.
   Backup(Client& client, std::uint32_t partitions) : client_(client), partitions_(partitions) {}
+  /// Returns a copy whose write(), put() and rewind() store values uncompressed, whatever the bucket's setting.
+  Backup uncompressed() const;
 
   /// Reads a page of one partition, including deleted and internal keys. A complete backup also needs
   /// AtomicKeys::scan() and Buckets::list(). Without ReadOptions::r, a node of release 0.5.0 or later asks enough
@@ -79,6 +82,7 @@ class Backup {
  private:
   Client& client_;
   std::uint32_t partitions_;
+  bool uncompressed_{};
 };
 
 }  // namespace starling::api

@@ -18,6 +18,7 @@ struct BucketDefaults {
   std::optional<std::chrono::milliseconds> ttl{};  ///< zero: values never expire
   std::optional<Level> r{};                        ///< Level(): as the node is configured
   std::optional<Level> w{};
+  std::optional<bool> compress{};  ///< whether new values are compressed; lists omit the default, true
 };
 
 /// Sizes are approximate, include atomic keys, and count each key once for all its replicas.

@@ -182,6 +182,9 @@ struct Usage {
   std::uint64_t index_entries{};
   std::uint64_t index_capacity{};  ///< entries at which new keys are refused; 0: unlimited
   std::uint64_t uptime_seconds{};
+  /// The values that entered the cluster at this node since its start, before and after compression.
+  std::uint64_t written_bytes{};
+  std::uint64_t written_stored_bytes{};
 };
 
 /// An upload that takes disk space and has not become a value.

@@ -272,7 +272,7 @@ void Proposer::propose(Instance& instance, Register& state, Step& step) {
   storage::Put put{.partition = step.partition_of(instance.key),
                    .key = instance.key,
                    .context = round.promises.context(),
-                   .sibling = to_sibling(state),
+                   .sibling = to_sibling(state, step.view.ring.policy().compresses(instance.key.bucket()), &written_),
                    .may_use_reserve = may_use_reserve};
   if (!acceptor_.accept_own(round.accept, std::move(put), step)) return retry(instance, step);
   step.out.notice(port::NoticeKind::atomic_proposed);

@@ -40,6 +40,7 @@ class Proposer {
   /// Handles timeouts and changes of the ring.
   void poll(Step& step);
 
+  const CompressionTotals& written() const { return written_; }
   bool idle() const { return instances_.empty(); }
   std::size_t sweeps() const { return sweeps_; }
   std::uint64_t swept() const { return swept_; }
@@ -105,6 +106,7 @@ class Proposer {
   Random random_;
   Budget budget_;
   redis::ScriptBudget scripts_;
+  CompressionTotals written_;
   std::map<ring::Key, Instance> instances_;
   std::map<wire::RequestId, Instance*> by_request_;
   NodeId slow_peer_;               ///< the last one whose promise was late

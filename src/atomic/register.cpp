@@ -39,6 +39,11 @@ Result<Register> from_sibling(const causal::Sibling& sibling) {
     state.receipts.add(from_wire({fingerprint, version, counter}));
   if (!head.retiring) in.require(decode_receipts_and_queue(head.receipts_and_queue, state));
   if (head.has_value) state.value = in.sized_bytes();
+  if (head.compressed && state.value && !state.value->empty()) {
+    auto original = decompress(*state.value, wire::atomic_value_bytes_max);
+    if (!original) return std::unexpected(std::move(original.error()));
+    state.value = *std::move(original);
+  }
   in.require(state.value || state.queue.empty());
   if (!in.finished()) return fail(ErrorCode::malformed, "the row of an atomic key cannot be decoded");
   return state;
@@ -48,9 +53,14 @@ Result<Register> from_sibling(const causal::Sibling& sibling) {
 
 bool outranks(Ballot a, Ballot b) { return planted(Bug::ballot_without_version) ? a.round > b.round : a > b; }
 
-causal::Sibling to_sibling(const Register& state) {
+causal::Sibling to_sibling(const Register& state, bool may_compress, CompressionTotals* totals) {
   ensure(state.queue.empty() || (state.value && !state.retiring), "values wait only for a key that exists");
   ensure(state.type == ValueType::string || (state.value && !state.retiring), "0.4.0 has only strings");
+  const BytesView original = state.value ? BytesView(*state.value) : BytesView();
+  may_compress &= !state.retiring && original.size() <= wire::atomic_value_bytes_max;
+  const auto compressed = may_compress ? compress(original) : std::nullopt;
+  const BytesView value = compressed ? BytesView(*compressed) : original;
+  if (totals != nullptr) totals->add(original.size(), value.size());
   const Bytes middle = state.retiring ? Bytes() : encode_receipts_and_queue(state);
   const ring::RegisterHead head{
       .epoch = state.ballot.epoch,
@@ -59,11 +69,11 @@ causal::Sibling to_sibling(const Register& state) {
       .short_receipts = state.retiring ? short_receipts(state) : std::vector<ring::ShortReceipt>(),
       .receipts_and_queue = middle,
       .has_value = state.value.has_value(),
-      .type = state.type};
-  ByteWriter out((5 + 3 * head.short_receipts.size()) * varint_bytes_max + middle.size() +
-                 (state.value ? state.value->size() : 0));
+      .type = state.type,
+      .compressed = compressed.has_value()};
+  ByteWriter out((5 + 3 * head.short_receipts.size()) * varint_bytes_max + middle.size() + value.size());
   ring::write_register_head(out, head);
-  if (state.value) out.sized_bytes(*state.value);
+  if (state.value) out.sized_bytes(value);
   return {.dot = {}, .hlc = state.ballot.round, .value = std::move(out).take(), .expires = state.expires};
 }
 

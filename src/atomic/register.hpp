@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "atomic/receipts.hpp"
+#include "base/compression.hpp"
 #include "base/error.hpp"
 #include "causal/object.hpp"
 #include "wire/atomic_messages.hpp"
@@ -43,7 +44,8 @@ struct Register {
   friend bool operator==(const Register&, const Register&) = default;
 };
 
-causal::Sibling to_sibling(const Register& state);
+/// Encodes a proposal, and adds the sizes of its value to any `totals`.
+causal::Sibling to_sibling(const Register& state, bool may_compress = false, CompressionTotals* totals = nullptr);
 /// Returns the ballot of a stored proposal.
 Ballot ballot_of(const causal::Sibling& proposal);
 /// Returns the sibling with the highest ballot, or null.

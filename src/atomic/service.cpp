@@ -1,6 +1,7 @@
 #include "atomic/service.hpp"
 
 #include "atomic/handover.hpp"
+#include "atomic/sweeper.hpp"
 #include "atomic/watches.hpp"
 #include "port/asker.hpp"
 #include "storage/transient_records.hpp"
@@ -179,6 +180,13 @@ void Service::sweep(const ring::Key& key, const port::View& view, port::Outbox& 
   });
 }
 
+void Service::with_sweeper(const port::View& view, port::Outbox& out, const std::function<void(Sweeper&)>& reaction) {
+  roles_->run(view, out, [&](Step& step) {
+    Sweeper sweeper(roles_->ceiling, roles_->acceptor, roles_->sync, roles_->clock, step);
+    reaction(sweeper);
+  });
+}
+
 void Service::on_pull(NodeId from, const wire::PullRequest& pull, port::Outbox& out) const {
   const std::uint64_t round = roles_->ceiling.highest_round();
   if (pull.whole && round != 0) out.send(from, wire::AtomicSyncReply{.request = {}, .round = round});
@@ -201,6 +209,7 @@ std::size_t Service::heard(PartitionId partition, const ring::Ring& ring) const 
 }
 std::size_t Service::heard() const { return roles_->sync.heard(); }
 bool Service::take_rollback() { return roles_->sync.take_rollback(); }
+const CompressionTotals& Service::written() const { return roles_->proposer.written(); }
 std::size_t Service::in_flight() const { return roles_->router.in_flight(); }
 bool Service::idle() const { return in_flight() == 0 && roles_->proposer.idle() && roles_->acceptor.idle(); }
 

@@ -1,16 +1,20 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "base/compression.hpp"
 #include "port/outbox.hpp"
 #include "port/peers.hpp"
 #include "storage/boot_record.hpp"
 
 namespace starling::atomic {
+
+class Sweeper;
 
 template <class T>
 concept Message =
@@ -44,6 +48,8 @@ class Service {
   /// Deletes the key's row if the key is deleted or expired, and its retry window has ended. Does nothing unless every
   /// replica can take part or is excluded.
   void sweep(const ring::Key& key, const port::View& view, port::Outbox& out);
+  /// Runs one step of a sweep of many keys.
+  void with_sweeper(const port::View& view, port::Outbox& out, const std::function<void(Sweeper&)>& reaction);
   /// Return the number of sweeps in flight, and of rows deleted so far.
   std::size_t sweeps() const;
   std::uint64_t swept() const;
@@ -60,6 +66,8 @@ class Service {
   std::size_t heard() const;
   bool take_rollback();
 
+  /// Returns the sizes of the values that this node has proposed.
+  const CompressionTotals& written() const;
   /// Returns the number of client requests that wait for an answer.
   std::size_t in_flight() const;
   bool idle() const;

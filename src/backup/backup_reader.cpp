@@ -43,6 +43,8 @@ bool BackupReader::visit_record(const Record& record, Location location) {
   const std::size_t depth = location.depth;
   if (location.partition == atomic_file) return visit_atomic(record, depth);
   if (chain_[depth].metadata.format > 1) catalog_.add(record, std::move(location));
+  if (is_client_key(record) || ring::classify(record.key) == ring::KeyKind::chunk)
+    has_compressed_ = has_compressed_ || has_compressed_value(record, false);
   if (is_client_key(record)) return visit_plain(record, depth);
   const bool atomic = chain_[depth].metadata.base && ring::classify(record.key) == ring::KeyKind::atomic;
   return !atomic || visit_atomic(record, depth);
@@ -86,6 +88,7 @@ bool BackupReader::is_current(BytesView key, std::size_t depth) {
 }
 
 bool BackupReader::visit_atomic(const Record& record, std::size_t depth) {
+  has_compressed_ = has_compressed_ || has_compressed_value(record, true);
   auto item = atomic_in(record);
   if (!item) report(local_error(fmt::format("atomic key {} is unreadable", quote_key(record.key))).error());
   if (!item || !selects(buckets_, item->bucket) || !item->key.starts_with(prefix_) ||

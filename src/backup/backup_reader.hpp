@@ -36,6 +36,8 @@ class BackupReader {
   std::uint64_t faults() const { return faults_; }
   /// Returns whether some plain value so far has a deadline.
   bool has_deadlines() const { return has_deadlines_; }
+  /// Returns whether some value so far is compressed.
+  bool has_compressed() const { return has_compressed_; }
 
  private:
   /// Returns whether a key's record at this depth of the chain counts.
@@ -58,6 +60,7 @@ class BackupReader {
   Counts counts_;
   std::uint64_t faults_{};
   bool has_deadlines_{};
+  bool has_compressed_{};
 };
 
 }  // namespace starling::backup

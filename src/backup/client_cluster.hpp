@@ -12,6 +12,7 @@ class ClientCluster final : public Cluster {
  public:
   ClientCluster(const Environment& environment, std::uint32_t partitions)
       : environment_(environment), backup_(environment.client, partitions) {}
+  ClientCluster(const Environment& environment, api::Backup backup) : environment_(environment), backup_(backup) {}
 
   void summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) override {
     backup_.summarize(partition, scan_options(), std::move(then));

@@ -34,16 +34,18 @@ api::Level decode_level(const nlohmann::ordered_json& json) {
 }
 
 nlohmann::ordered_json encode_defaults(const std::string& bucket, const api::BucketDefaults& defaults) {
-  return {{"name", encode_bytes(bucket)},
-          {"latest", defaults.replace.value_or(false)},
-          {"ttl_ms", defaults.ttl.value_or(0ms).count()},
-          {"r", encode_level(defaults.r.value_or(api::Level()))},
-          {"w", encode_level(defaults.w.value_or(api::Level()))}};
+  nlohmann::ordered_json json{{"name", encode_bytes(bucket)},
+                              {"latest", defaults.replace.value_or(false)},
+                              {"ttl_ms", defaults.ttl.value_or(0ms).count()},
+                              {"r", encode_level(defaults.r.value_or(api::Level()))},
+                              {"w", encode_level(defaults.w.value_or(api::Level()))}};
+  if (defaults.compress == false) json["compression"] = "none";
+  return json;
 }
 
 api::BucketDefaults decode_defaults(const nlohmann::ordered_json& json) {
   return {json.at("latest").get<bool>(), std::chrono::milliseconds(json.at("ttl_ms").get<std::int64_t>()),
-          decode_level(json.at("r")), decode_level(json.at("w"))};
+          decode_level(json.at("r")), decode_level(json.at("w")), json.value("compression", "") != "none"};
 }
 
 nlohmann::ordered_json encode_all_defaults(const DefaultsByBucket& buckets) {
@@ -69,6 +71,13 @@ std::string Metadata::id() const {
 bool last_write_wins(const DefaultsByBucket& defaults, std::string_view bucket) {
   const auto found = defaults.find(std::string(bucket));
   return found != defaults.end() && found->second.replace == true;
+}
+
+std::set<std::string, std::less<>> uncompressed_buckets(const DefaultsByBucket& defaults) {
+  std::set<std::string, std::less<>> names;
+  for (const auto& [name, bucket] : defaults)
+    if (bucket.compress == false) names.insert(name);
+  return names;
 }
 
 bool same_defaults(const api::BucketDefaults& one, const api::BucketDefaults& other) {

@@ -4,6 +4,7 @@
 #include <ctime>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,8 @@ inline constexpr int backup_format = 2;
 /// Marks a backup with deadlines, atomic keys or bucket defaults, so that older programs refuse it. Its files keep
 /// format 2.
 inline constexpr int extended_format = 3;
-/// Likewise marks a backup in which atomic keys have receipts or hold Redis collections.
+/// Likewise marks a backup in which atomic keys have receipts or hold Redis collections, or that has compressed values
+/// or a compression setting.
 inline constexpr int receipts_format = 4;
 /// Likewise marks an incremental backup.
 inline constexpr int incremental_format = 5;
@@ -72,6 +74,8 @@ struct Metadata {
 };
 
 bool last_write_wins(const DefaultsByBucket& defaults, std::string_view bucket);
+/// Returns the buckets whose compression is off.
+std::set<std::string, std::less<>> uncompressed_buckets(const DefaultsByBucket& defaults);
 bool same_defaults(const api::BucketDefaults& one, const api::BucketDefaults& other);
 
 /// Returns whether a backup was started in the directory.

@@ -54,7 +54,9 @@ class KeyWriter {
         rule_(rule),
         origin_(origin),
         defaults_(std::move(defaults)),
-        counts_(counts) {}
+        counts_(counts) {
+    uncompressed_.merge(uncompressed_buckets(chain_.front().metadata.buckets));
+  }
 
   BackupReader::Visitor visitor() {
     return {std::bind_front(&KeyWriter::add_plain, this), std::bind_front(&KeyWriter::add_atomic, this)};
@@ -95,9 +97,11 @@ class KeyWriter {
 
   bool add_plain(SavedKey saved) {
     if (!continues()) return false;
-    saved.latest_now = last_write_wins(defaults_, ring::split_names(saved.key).bucket);
+    const BytesView bucket = ring::split_names(saved.key).bucket;
+    saved.latest_now = last_write_wins(defaults_, bucket);
+    Cluster& cluster = uncompressed_.contains(bucket) ? uncompressed_cluster_ : cluster_;
     writer_.run(saved.key, weight_of(saved), [&](const Completion& done) {
-      restore_key(cluster_, source_, std::move(saved), rule_, counted(done, false), origin_);
+      restore_key(cluster, source_, std::move(saved), rule_, counted(done, false), origin_);
     });
     return true;
   }
@@ -128,6 +132,10 @@ class KeyWriter {
   std::mutex counting_;  ///< a key that needs no request ends on the job's thread
   std::atomic<bool> receipts_refused_ = false;
   ClientCluster cluster_{environment_, chain_.front().metadata.partitions};
+  /// Nodes know neither the bucket of a chunk, nor the saved settings, which are restored last.
+  std::set<std::string, std::less<>> uncompressed_ = uncompressed_buckets(defaults_);
+  ClientCluster uncompressed_cluster_{
+      environment_, api::Backup(environment_.client, chain_.front().metadata.partitions).uncompressed()};
   RecordSource source_ = std::bind_front(&KeyWriter::load, this);
   api::Client::BulkWriter writer_{environment_.client};  ///< last, because its destructor waits for the keys
 };
@@ -140,7 +148,8 @@ Outcome<> restore_backup(const Environment& environment, const Chain& chain, con
   const bool exact = options.mode == RestoreMode::exact;
   const auto origin = find_origin(environment, chain, cluster_id);
   if (!origin) return std::unexpected(origin.error());
-  auto defaults = exact ? api::Buckets(environment.client).list(outage_timeout) : DefaultsByBucket();
+  auto defaults = api::Buckets(environment.client).list(outage_timeout);
+  if (!defaults && !exact && defaults.error().code == api::ErrorCode::unsupported) defaults = DefaultsByBucket();
   if (!defaults) return cluster_error(defaults.error());
   const RestoreRule rule = rule_of(options, environment.now_ms());  // asks a node, which callbacks cannot
   KeyWriter writer(environment, chain, rule, *origin, *std::move(defaults), counts);

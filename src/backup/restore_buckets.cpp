@@ -12,15 +12,17 @@ Outcome<> restore_buckets(const Environment& environment, const Metadata& metada
   const auto present = buckets.list(outage_timeout);
   if (!present) return cluster_error(present.error());
   DefaultsByBucket wanted = metadata.buckets;
-  const api::BucketDefaults unset{false, std::chrono::milliseconds::zero(), api::Level(), api::Level()};
+  const api::BucketDefaults unset{false, std::chrono::milliseconds::zero(), api::Level(), api::Level(), true};
   if (exact)
     for (const auto& entry : *present) wanted.try_emplace(entry.first, unset);
   Outcome<> outcome;
-  for (const auto& [name, saved] : wanted) {
+  for (auto& [name, saved] : wanted) {
     const auto found = present->find(name);
     if (!selects(options.buckets, name) || same_defaults(found != present->end() ? found->second : unset, saved))
       continue;
     if (environment.observer.cancelled()) return local_error("interrupted");
+    // Release 0.4.0 would refuse the option.
+    if (saved.compress == true && (found == present->end() || found->second.compress != false)) saved.compress.reset();
     std::string fate = metadata.buckets.contains(name) ? "restored" : "removed: the backup has none";
     if (options.keep_defaults) {
       fate = "not restored, because of --keep-defaults";

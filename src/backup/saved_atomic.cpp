@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/compression.hpp"
 #include "client/atomic_type.hpp"
 #include "redis/collection.hpp"
 #include "ring/backup_formats.hpp"
@@ -32,8 +33,10 @@ std::optional<api::AtomicItem> atomic_in(const Record& record) {
   const auto key = ring::Key::from_bytes(record.key);
   if (!key || record.states.size() != 1) return std::nullopt;
   const auto saved = ring::decode_saved_register(record.states.front());
-  if (!saved || !redis::is_canonical(saved->type, saved->value)) return std::nullopt;
-  return api::AtomicItem{{Bytes(saved->value), saved->version, {}, client::public_type(saved->type)},
+  if (!saved) return std::nullopt;
+  auto value = saved->compressed ? decompress(saved->value) : Bytes(saved->value);
+  if (!value || !redis::is_canonical(saved->type, *value)) return std::nullopt;
+  return api::AtomicItem{{*std::move(value), saved->version, {}, client::public_type(saved->type)},
                          Bytes(key->key()),
                          Bytes(key->bucket()),
                          saved->expires,

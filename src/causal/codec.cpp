@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/byte_stream.hpp"
+#include "causal/compressed.hpp"
 
 namespace starling::causal {
 
@@ -15,6 +16,8 @@ constexpr std::uint8_t format_version = 1;
 constexpr std::uint8_t kind_value = 0;
 constexpr std::uint8_t kind_tombstone = 1;
 constexpr std::uint8_t kind_expiring_value = 2;  ///< has a deadline; written only after the upgrade is finished
+/// Added to a kind in place of compressed_flag, which releases before 0.5.0 would ignore. They refuse this.
+constexpr std::uint8_t kind_compressed = 4;
 
 constexpr std::size_t dot_bytes_min = 8 + 1;
 constexpr std::size_t dot_bytes_max = 8 + 5;
@@ -154,8 +157,8 @@ std::size_t bytes_max(const Object& object) {
 void write(ByteWriter& out, const Sibling& sibling) {
   write(out, sibling.dot);
   const auto kind = sibling.tombstone ? kind_tombstone : sibling.expires != 0 ? kind_expiring_value : kind_value;
-  out.byte(kind);
-  out.varint(sibling.flags);
+  out.byte(is_compressed(sibling) ? kind | kind_compressed : kind);
+  out.varint(sibling.flags & ~compressed_flag);
   out.varint(sibling.hlc);
   out.varint(sibling.request);
   if (kind == kind_expiring_value) out.varint(sibling.expires);
@@ -282,11 +285,12 @@ std::uint64_t skip_to_siblings(ByteReader& in) {
 Sibling read_sibling_head(ByteReader& in) {
   Sibling sibling;
   sibling.dot = read_dot(in);
-  const std::uint8_t kind = in.byte();
+  const std::uint8_t form = in.byte();
+  const int kind = form & ~kind_compressed;
   const std::uint64_t flags = in.varint();
-  in.require(kind <= kind_expiring_value && flags <= UINT32_MAX);
+  in.require(kind <= kind_expiring_value && flags <= UINT32_MAX && (flags & compressed_flag) == 0);
   sibling.tombstone = kind == kind_tombstone;
-  sibling.flags = static_cast<std::uint32_t>(flags);
+  sibling.flags = static_cast<std::uint32_t>(flags) | (form != kind ? compressed_flag : 0);
   sibling.hlc = in.varint();
   sibling.request = in.varint();
   if (kind == kind_expiring_value) {

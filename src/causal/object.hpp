@@ -13,7 +13,7 @@ namespace starling::causal {
 struct Sibling {
   Dot dot;
   bool tombstone{};
-  std::uint32_t flags{};    ///< see parts.hpp, retry.hpp, retry_record.hpp, visibility.hpp and atomic/round.hpp
+  std::uint32_t flags{};    ///< see {compressed,parts,retry,retry_record,visibility}.hpp and atomic/round.hpp
   std::uint64_t hlc{};      ///< hybrid logical clock of the write, ms << 16 | logical; for humans and last-write-wins
   std::uint64_t request{};  ///< the client's request id, 0 for none: a retry finds its own write by it
   Bytes value;              ///< empty for a tombstone

@@ -6,6 +6,7 @@
 
 #include "base/release.hpp"
 #include "causal/codec.hpp"
+#include "causal/compressed.hpp"
 
 namespace starling::causal {
 
@@ -19,7 +20,7 @@ std::size_t end_of_part(const std::vector<Sibling>& siblings, std::size_t from, 
   std::size_t bytes = 0;
   std::size_t end = from;
   for (; end < siblings.size(); ++end) {
-    bytes += siblings[end].value.size() + bytes_beside_value;
+    bytes += value_size(siblings[end]) + bytes_beside_value;
     if (bytes > bytes_max && end > from) break;
   }
   return end;

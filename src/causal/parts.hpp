@@ -5,7 +5,7 @@
 
 #include "causal/object.hpp"
 
-/// Splits objects that are too large for one peer message.
+/// Splits objects that are too large for one peer message. Compressed values count with their original size.
 namespace starling::causal {
 
 /// Returns the leading siblings that fit in `bytes_max` (at least one), with a context that covers no others. This is a

@@ -96,6 +96,7 @@ void name_fields(auto& field, Page& page) {
   field("items", page.items);
   field("cursor", page.cursor);
   if constexpr (requires { page.sums; }) field("sums", page.sums);
+  if constexpr (requires { page.compressed; }) field("compressed", page.compressed);
 }
 
 inline void read_whole(Field& whole, api::AtomicType& type) {

@@ -5,6 +5,12 @@
 
 namespace starling::api {
 
+Backup Backup::uncompressed() const {
+  Backup copy = *this;
+  copy.uncompressed_ = true;
+  return copy;
+}
+
 void Backup::read(std::uint32_t partition, std::string_view cursor, const ReadOptions& options,
                   Callback<StoredPage> then) {
   auto call =
@@ -12,7 +18,7 @@ void Backup::read(std::uint32_t partition, std::string_view cursor, const ReadOp
   call->token = token_within(partition, partitions_);
   call->request.add(protocol::cursor, cursor);
   call->request.add(protocol::limit, protocol::limit.max);
-  call->request.add(protocol::backup_format, 3U);
+  call->request.add(protocol::backup_format, 4U);
   client_.impl_->submit(std::move(call), std::move(then));
 }
 
@@ -54,8 +60,9 @@ void Backup::put(std::string_view key, std::string_view value, const WriteOption
   WriteOptions stored = options;  // without the two options that do not apply here, and would be refused
   stored.ttl.reset();
   stored.replace.reset();
-  client_.impl_->submit(client_.impl_->new_write(protocol::method("backup.put"), {key, value}, stored),
-                        std::move(then));
+  auto call = client_.impl_->new_write(protocol::method("backup.put"), {key, value}, stored);
+  call->request.add(protocol::uncompressed, uncompressed_);
+  client_.impl_->submit(std::move(call), std::move(then));
 }
 
 void Backup::put_atomic(const AtomicItem& item, const AtomicOptions& options, Callback<AtomicWritten> then) {
@@ -93,8 +100,9 @@ void Backup::remove(std::string_view key, const WriteOptions& options, Callback<
 }
 
 void Backup::write(std::string_view key, std::string_view state, const WriteOptions& options, Callback<Written> then) {
-  client_.impl_->submit(client_.impl_->new_write(protocol::method("backup.write"), {key, state}, options),
-                        std::move(then));
+  auto call = client_.impl_->new_write(protocol::method("backup.write"), {key, state}, options);
+  call->request.add(protocol::uncompressed, uncompressed_);
+  client_.impl_->submit(std::move(call), std::move(then));
 }
 
 void Backup::rewind(std::string_view key, std::string_view state, const Rewind& which, const WriteOptions& options,
@@ -102,6 +110,7 @@ void Backup::rewind(std::string_view key, std::string_view state, const Rewind& 
   auto call = client_.impl_->new_write(protocol::method("backup.write"), {key, state}, options);
   call->request.add(protocol::rewind, std::optional(which.value));
   call->request.add(protocol::beside, which.beside);
+  call->request.add(protocol::uncompressed, uncompressed_);
   client_.impl_->submit(std::move(call), std::move(then));
 }
 

@@ -16,6 +16,8 @@ void name_fields(auto& field, api::Usage& usage) {
   field("index_entries", usage.index_entries);
   field("index_capacity", usage.index_capacity);
   field("uptime_seconds", usage.uptime_seconds);
+  field("written_bytes", usage.written_bytes);
+  field("written_stored_bytes", usage.written_stored_bytes);
 }
 
 void name_fields(auto& field, api::Security& security) {
@@ -224,6 +226,7 @@ void name_fields(auto& field, api::BucketInfo& bucket) {
   field("ttl_ms", bucket.defaults.ttl);
   field("r", bucket.defaults.r);
   field("w", bucket.defaults.w);
+  if (field.name == "compression") bucket.defaults.compress = field.value.bytes() != "none";
 }
 
 void name_fields(auto& field, api::BucketList& list) {

@@ -87,6 +87,7 @@ void for_each_option(MaybeConst<api::BucketDefaults> auto& defaults, const auto&
   visit(protocol::default_ttl_ms, defaults.ttl);
   visit(protocol::default_r, defaults.r);
   visit(protocol::default_w, defaults.w);
+  visit(protocol::compression, defaults.compress);
 }
 
 void for_each_option(MaybeConst<api::Grants> auto& grants, const auto& visit) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "causal/codec.hpp"
 #include "causal/visibility.hpp"
 #include "coordinator/levels.hpp"
 #include "coordinator/peer_object.hpp"
@@ -10,9 +11,13 @@
 namespace starling::coordinator {
 namespace {
 
-/// Decodes a key's state from a backup. Fails if members that run an older release would misread it.
+/// Decodes a key's state from a backup, with its original values. Fails if members that run an older release would
+/// misread it.
 Result<causal::Object> decode_saved_state(BytesView bytes, const View& view) {
   auto state = decode_peer_object(bytes);
+  // No part of causal::encode_in_parts() holds more than the largest value.
+  if (auto valid = state ? causal::decompress_values(*state, compressible_bytes_max) : Result<>(); !valid)
+    return std::unexpected(std::move(valid.error()));
   const auto is_new = [](const auto& sibling) { return sibling.expires != 0 || causal::reads_first(sibling.flags); };
   if (state && std::ranges::any_of(state->siblings, is_new))
     if (auto allowed = check_new_features(view); !allowed) return std::unexpected(std::move(allowed.error()));
@@ -50,10 +55,14 @@ void Coordinator::on_client(port::ClientToken client, port::BackupGetRequest req
 
 void Coordinator::on_client(port::ClientToken client, port::RestoreRequest request, const View& view,
                             port::Outbox& out) {
+  auto state = decode_saved_state(request.state, view);
+  if (!state) return refuse(client, state.error(), out);
+  for (causal::Sibling& sibling : state->siblings)
+    if (causal::is_value(sibling)) state_->compress_new(sibling, request.key, request.compress, view);
+  request.state = causal::encode(*state);
   const auto bytes = request.key.bytes.size() + request.state.size();
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
   if (!deadline) return;
-  if (auto state = decode_saved_state(request.state, view); !state) return refuse(client, state.error(), out);
   const auto partition = view.ring.partition_of(request.key.token);
   Write write{.key = std::move(request.key),
               .partition = partition,
@@ -65,9 +74,6 @@ void Coordinator::on_client(port::ClientToken client, port::RestoreRequest reque
 
 void Coordinator::on_client(port::ClientToken client, port::RewindRequest request, WallTime wall, const View& view,
                             port::Outbox& out) {
-  const auto bytes = request.key.bytes.size() + request.state.size();
-  const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
-  if (!deadline) return;
   const auto state = decode_saved_state(request.state, view);
   if (!state) return refuse(client, state.error(), out);
   std::vector<const causal::Sibling*> values;
@@ -76,6 +82,9 @@ void Coordinator::on_client(port::ClientToken client, port::RewindRequest reques
   if (request.index >= values.size())
     return refuse(client, {ErrorCode::invalid, fmt::format("the state has {} values", values.size())}, out);
   const causal::Sibling& value = *values[request.index];
+  const auto bytes = request.key.bytes.size() + std::max(request.state.size(), value.value.size());
+  const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
+  if (!deadline) return;
   SavedValue saved{causal::live_dots(*state), value.dot, request.as_sibling};
   // The loser of an overwrite must stay hidden, so it is written as long expired.
   const bool lost = causal::has_lost(*state, value, defaults_for(request.key, view).replace);
@@ -88,6 +97,7 @@ void Coordinator::on_client(port::ClientToken client, port::RewindRequest reques
               .hlc = lost ? 0 : state_->clock.tick(wall),
               .flags = value.flags & causal::keep_flag,
               .expires = lost ? 1 : causal::deadline_of(*state, value)};
+  state_->compress_new(write, write.key, request.compress, view);
   const auto r = level_before_restore(write.partition, state_->config, view, state_->self);
   InformedWrite rewind(client, std::move(saved), r, std::move(write));
   state_->requests.start(std::move(rewind), bytes, *deadline, view, out);

@@ -103,6 +103,7 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
               .expires = request.expires,
               .retry_age_ms = request.retry_age_ms,
               .delay_ms = request.delay_ms};
+  state_->compress_new(write, write.key, request.compress, view);
   const auto start = [&](Request&& begun) {
     state_->requests.start(std::move(begun), bytes, *deadline, view, out, request.trace);
   };
@@ -210,7 +211,8 @@ void Coordinator::on_forward(NodeId from, wire::ForwardWrite request, const View
               .client_request = request.client_request,
               .hlc = request.hlc,
               .sloppy = request.sloppy,
-              .flags = request.flags & (causal::overwrite_flag | causal::keep_flag | causal::touch_flag),
+              .flags = request.flags &
+                       (causal::overwrite_flag | causal::keep_flag | causal::touch_flag | causal::compressed_flag),
               .expires = request.expires,
               .confirm_by = request.confirm_by,
               .base = std::move(request.base),
@@ -276,6 +278,8 @@ std::optional<wire::ActorCheck::Claim> Coordinator::last_acknowledged(NodeId rep
 std::vector<NodeId> Coordinator::take_unhinted() { return std::exchange(state_->unhinted, {}); }
 
 std::size_t Coordinator::in_flight() const { return state_->requests.size(); }
+
+const CompressionTotals& Coordinator::written() const { return state_->written; }
 
 bool Coordinator::idle() const { return state_->requests.size() + state_->requests.listening() == 0; }
 

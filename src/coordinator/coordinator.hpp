@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/compression.hpp"
 #include "base/error.hpp"
 #include "base/hash.hpp"
 #include "base/ids.hpp"
@@ -78,6 +79,8 @@ class Coordinator {
 
   /// Requests that a client or a peer waits for.
   std::size_t in_flight() const;
+  /// Returns the sizes of the values that clients have sent to this node.
+  const CompressionTotals& written() const;
   /// Nothing is under way at all, nor does any write listen for its last replicas.
   bool idle() const;
 

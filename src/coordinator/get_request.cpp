@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/planted.hpp"
+#include "causal/compressed.hpp"
 #include "causal/context_token.hpp"
 #include "causal/parts.hpp"
 #include "causal/visibility.hpp"
@@ -20,6 +21,10 @@ Progress GetRequest::answer(Read::Outcome&& outcome, Step& step) {
   Bytes context = causal::seal_context(step.signing_secret(), read_.key().token, shown.context);
   if (planted(Bug::not_found_without_context) && !shown.live()) context.clear();
   if (reply_ == Reply::state) {
+    if (auto valid = decompress_row(shown); !valid) {
+      step.out.answer(client_, port::Failure{std::move(valid.error()), {}});
+      return Progress::finished;
+    }
     step.out.answer(client_,
                     port::BackupReply{{backup_item(read_.key().bytes, std::move(shown))}, {}, std::move(context)});
     return Progress::finished;
@@ -46,7 +51,14 @@ std::vector<std::uint64_t> Shown::ttls_ms(const ClusterTime& time) const {
   return ttls;
 }
 
+Result<> decompress_row(causal::Object& object) {
+  const auto done = causal::decompress_values(object);
+  if (done) return {};
+  return fail(ErrorCode::storage_failed, done.error().message + ": replace or delete the key");
+}
+
 Result<Shown> show_values(causal::Object& object, const ring::Key& key, const View& view, GetRequest::Reply reply) {
+  if (auto valid = decompress_row(object); !valid) return std::unexpected(std::move(valid.error()));
   Shown shown;
   const auto take = [&](causal::Sibling& value) {
     shown.values.push_back(std::move(value.value));

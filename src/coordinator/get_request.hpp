@@ -54,6 +54,8 @@ struct Shown {
 
   std::vector<std::uint64_t> ttls_ms(const ClusterTime& time) const;
 };
+/// Restores the original values of a row that replicas have sent.
+Result<> decompress_row(causal::Object& object);
 /// Takes the visible values out of `object`. Fails if one has a deadline and the time is unknown.
 Result<Shown> show_values(causal::Object& object, const ring::Key& key, const View& view,
                           GetRequest::Reply reply = GetRequest::Reply::values);

@@ -27,7 +27,8 @@ bool can_record_retry(PartitionId partition, const View& view, NodeId self) {
 std::uint64_t single_use_id(const Write& write) {
   if (names_single_write(write.client_request)) return write.client_request;
   if (write.client_request == 0 || write.context.empty() || causal::reads_first(write.flags)) return 0;
-  causal::Sibling sibling{.tombstone = write.tombstone, .request = write.client_request, .value = write.value};
+  causal::Sibling sibling{
+      .tombstone = write.tombstone, .flags = write.flags, .request = write.client_request, .value = write.value};
   causal::bind_request(sibling, write.context);
   return sibling.request;
 }

@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "causal/compressed.hpp"
 #include "coordinator/coordinator.hpp"
 #include "coordinator/hybrid_clock.hpp"
 #include "coordinator/in_flight.hpp"
+#include "ring/envelope.hpp"
 
 /// The coordinator's state, and the checks that its handlers of requests share.
 namespace starling::coordinator {
@@ -31,6 +33,14 @@ inline Result<> check_new_features(const View& view, std::uint64_t ttl_ms = 0) {
   return allowed ? ring::check_ttl(ttl_ms) : allowed;
 }
 
+/// Excludes the records of uploads, and manifests, whose sizes storage adds up.
+inline bool may_compress(const ring::Key& key, BytesView value, const View& view) {
+  if (key.kind == ring::KeyKind::chunk) return view.ring.policy().incarnations;
+  if (key.kind != ring::KeyKind::client || !view.ring.policy().compresses(key.bucket())) return false;
+  const auto envelope = ring::open_envelope(value);
+  return !envelope || !envelope->manifest;
+}
+
 class Coordinator::State {
  public:
   State(const Config& config_of_node, NodeId self_id, const Secret& secret, Random random)
@@ -46,9 +56,23 @@ class Coordinator::State {
     return std::nullopt;
   }
 
+  /// Compresses the value of a Write or a sibling as it enters the cluster, if it is `allowed` and the key's bucket
+  /// agrees.
+  void compress_new(auto& write, const ring::Key& key, bool allowed, const View& view) {
+    const std::size_t original_bytes = write.value.size();
+    if (allowed && original_bytes >= compressible_bytes_min && may_compress(key, write.value, view)) {
+      if (auto compressed = compress(write.value)) {
+        write.value = *std::move(compressed);
+        write.flags |= causal::compressed_flag;
+      }
+    }
+    written.add(original_bytes, write.value.size());
+  }
+
   Config config;
   NodeId self;
   HybridClock clock;
+  CompressionTotals written;
   Removals removals;
   InFlight requests;
   std::vector<NodeId> unhinted;

@@ -25,7 +25,7 @@ struct Write {
   std::uint64_t client_request{};
   std::uint64_t hlc{};
   bool sloppy{};  ///< others may stand in for replicas that cannot be reached
-  std::uint32_t flags{};       ///< of causal/visibility.hpp
+  std::uint32_t flags{};       ///< of causal/visibility.hpp and compressed.hpp
   std::uint64_t expires{};     ///< the deadline; 0: never
   std::uint64_t confirm_by{};  ///< a touch that ends later is in doubt, since its values may have been removed
   Bytes base{};                ///< these three as in storage::Put

@@ -8,12 +8,12 @@
 
 #include "base/ensure.hpp"
 #include "base/error_table.hpp"
+#include "gateway/describe.hpp"
 #include "gateway/handlers/atomic.hpp"
 #include "gateway/handlers/buckets.hpp"
-#include "gateway/describe.hpp"
+#include "gateway/handlers/users.hpp"
 #include "gateway/large/envelope.hpp"
 #include "gateway/ttl.hpp"
-#include "gateway/handlers/users.hpp"
 
 namespace starling::gateway {
 
@@ -235,7 +235,7 @@ class ResultPacker {
   void operator()(const port::Failure&) { ensure(false, "a failure has no result"); }
 
   void operator()(const port::BackupReply& reply) {
-    Fields fields(packer_, 2 + !reply.sums.empty());
+    Fields fields(packer_, 2 + !reply.sums.empty() + reply.compressed);
     fields.array("items", reply.items.size());
     for (const auto& item : reply.items) {
       packer_.pack_array(3);
@@ -245,6 +245,7 @@ class ResultPacker {
       packer_.pack(item.live);
     }
     fields.bytes("cursor", reply.cursor);
+    if (reply.compressed) fields.boolean("compressed", true);
     if (reply.sums.empty()) return;
     fields.array("sums", reply.sums.size());
     for (const std::uint64_t sum : reply.sums) packer_.pack(sum);

@@ -43,7 +43,7 @@ void pack_security(Packer& packer, const wire::Security& security) {
 
 void pack_usage(Packer& packer, const wire::Usage& usage) {
   wire::pack_str(packer, "usage");
-  Fields fields(packer, 7 + (usage.disk_free_bytes ? 1 : 0));
+  Fields fields(packer, 9 + (usage.disk_free_bytes ? 1 : 0));
   fields.natural("keys", usage.keys);
   fields.natural("data_bytes", usage.data_bytes);
   if (usage.disk_free_bytes) fields.natural("disk_free_bytes", *usage.disk_free_bytes);
@@ -52,6 +52,8 @@ void pack_usage(Packer& packer, const wire::Usage& usage) {
   fields.natural("index_entries", usage.index_entries);
   fields.natural("index_capacity", usage.index_capacity);
   fields.natural("uptime_seconds", usage.uptime_seconds);
+  fields.natural("written_bytes", usage.written_bytes);
+  fields.natural("written_stored_bytes", usage.written_stored_bytes);
 }
 
 }  // namespace

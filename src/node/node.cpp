@@ -25,6 +25,9 @@ void Node::set_usage(const wire::Usage& measured) {
   if (auto& cluster = rooms_->cluster) {
     usage.expired = cluster->expiry.left();
     for (const auto& [target, hints] : cluster->handoff.owed()) usage.hints += hints;
+    const CompressionTotals& plain = cluster->coordinator.written();
+    usage.written_bytes = plain.original_bytes + cluster->atomic.written().original_bytes;
+    usage.written_stored_bytes = plain.stored_bytes + cluster->atomic.written().stored_bytes;
   }
   rooms_->disk.set_usage(usage);
   rooms_->founding.set_usage(rooms_->disk.usage());

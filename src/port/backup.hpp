@@ -21,9 +21,11 @@ struct BackupScanRequest {
   std::uint32_t limit{};
   wire::QuorumLevel r{};
   std::optional<Duration> timeout{};
-  /// If there are any, only these rows are read, and an atomic key has a ring::SavedRegister as its state.
+  /// If there are any, only these rows are read. An atomic key's state is a ring::SavedRegister; a chunk has none.
   ring::ScanRanges ranges{};
   bool summary{};  ///< returns BackupReply::summaries instead of rows
+  /// The client reads compressed values. Otherwise it gets the originals.
+  bool compressed{};
 };
 
 /// Records that a complete backup has ended. Answered by an empty BackupReply.
@@ -44,6 +46,7 @@ struct RestoreRequest {
   Bytes state;
   wire::QuorumLevel w{};
   std::optional<Duration> timeout{};
+  bool compress = true;  ///< as in PutRequest
 };
 
 /// Writes one value of a saved state as a new write, unless the key still has it. Answered by a PutReply.
@@ -55,6 +58,7 @@ struct RewindRequest {
   wire::QuorumLevel w{};
   std::optional<Duration> timeout{};
   std::uint64_t request_id{};
+  bool compress = true;  ///< as in PutRequest
 };
 
 struct BackupReply {
@@ -68,6 +72,7 @@ struct BackupReply {
   Bytes context{};                    ///< of a get: the token that replaces all its values
   std::vector<std::uint64_t> sums{};  ///< of a scan: one for each item (ring/backup_formats.hpp)
   std::vector<Bytes> summaries{};     ///< storage::ScanAnswer::summary of each replica read
+  bool compressed{};                  ///< the scan accepts compressed values, and the cluster writes them
 };
 
 }  // namespace starling::port

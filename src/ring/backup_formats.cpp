@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/byte_stream.hpp"
+#include "ring/register_head.hpp"
 
 namespace starling::ring {
 
@@ -70,9 +71,10 @@ Bytes encode_saved_register(const SavedRegister& saved) {
   out.varint(saved.version);
   out.varint(saved.expires);
   out.sized_bytes(saved.value);
-  const bool collection = saved.type != ValueType::string;
-  if (collection || !saved.receipts.empty()) out.sized_bytes(saved.receipts);
-  if (collection) out.byte(static_cast<std::uint8_t>(saved.type));
+  const auto form =
+      static_cast<std::uint8_t>(static_cast<int>(saved.type) | (saved.compressed ? compressed_content : 0));
+  if (form != 0 || !saved.receipts.empty()) out.sized_bytes(saved.receipts);
+  if (form != 0) out.byte(form);
   return std::move(out).take();
 }
 
@@ -80,7 +82,9 @@ std::optional<SavedRegister> decode_saved_register(BytesView bytes) {
   ByteReader in(bytes);
   SavedRegister saved{in.varint(), in.varint(), in.sized_bytes()};
   if (!in.finished()) saved.receipts = in.sized_bytes();
-  if (!in.finished()) saved.type = static_cast<ValueType>(in.byte());
+  const std::uint8_t form = in.finished() ? 0 : in.byte();
+  saved.type = static_cast<ValueType>(form & ~compressed_content);
+  saved.compressed = (form & compressed_content) != 0;
   in.require(static_cast<std::size_t>(saved.type) < value_type_names.size());
   if (!in.finished()) return std::nullopt;
   return saved;

@@ -60,6 +60,7 @@ struct SavedRegister {
   BytesView value;
   BytesView receipts{};
   ValueType type{};
+  bool compressed{};  ///< the value is a result of compress()
 };
 
 Bytes encode_saved_register(const SavedRegister& saved);

@@ -17,6 +17,7 @@ struct BucketDefaults {
   std::uint64_t ttl_ms{};  ///< 0: values never expire
   QuorumLevel r{};
   QuorumLevel w{};
+  bool compress = true;
   friend bool operator==(const BucketDefaults&, const BucketDefaults&) = default;
 };
 
@@ -27,6 +28,7 @@ struct BucketChange {
   std::optional<std::uint64_t> ttl_ms{};
   std::optional<QuorumLevel> r{};
   std::optional<QuorumLevel> w{};
+  std::optional<bool> compress{};
 };
 
 }  // namespace starling::ring

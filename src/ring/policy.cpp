@@ -48,7 +48,7 @@ Result<> check_bucket(BytesView bucket, const BucketDefaults& defaults) {
 
 BucketDefaults changed_defaults(const BucketDefaults& old, const BucketChange& change) {
   return {change.replace.value_or(old.replace), change.ttl_ms.value_or(old.ttl_ms), change.r.value_or(old.r),
-          change.w.value_or(old.w)};
+          change.w.value_or(old.w), change.compress.value_or(old.compress)};
 }
 
 void change_bucket(Policy& policy, const BucketChange& change) {
@@ -190,8 +190,10 @@ Result<> check_policy(const Policy& policy) {
   if (policy.buckets.size() > buckets_with_defaults_max)
     return fail(ErrorCode::invalid, fmt::format("at most {} buckets can have defaults; reset those of another first",
                                                 buckets_with_defaults_max));
-  for (const auto& [bucket, defaults] : policy.buckets)
+  for (const auto& [bucket, defaults] : policy.buckets) {
     if (auto valid = check_bucket(bucket, defaults); !valid) return valid;
+    if (!defaults.compress && !policy.incarnations) return needs_upgrade("compression settings");
+  }
   if (encode(policy).size() > policy_bytes_max)
     return fail(ErrorCode::invalid,
                 fmt::format("users, permissions and bucket defaults may take at most {} KiB; remove some, or "

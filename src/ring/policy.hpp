@@ -76,6 +76,8 @@ struct Policy {
   /// Returns null if there is no such user.
   const User* find(std::string_view name) const;
   BucketDefaults defaults_of(BytesView bucket) const;
+  /// Returns whether new values of the bucket may be compressed.
+  bool compresses(BytesView bucket) const { return incarnations && defaults_of(bucket).compress; }
   friend bool operator==(const Policy&, const Policy&) = default;
 };
 

@@ -84,8 +84,11 @@ User read_user(ByteReader& in) {
   return user;
 }
 
+constexpr std::uint8_t replace_flag = 1;
+constexpr std::uint8_t uncompressed_flag = 2;
+
 void write_defaults(ByteWriter& out, const BucketDefaults& defaults) {
-  out.byte(defaults.replace ? 1 : 0);
+  out.byte((defaults.replace ? replace_flag : 0) | (defaults.compress ? 0 : uncompressed_flag));
   out.varint(defaults.ttl_ms);
   for (const QuorumLevel level : {defaults.r, defaults.w}) {
     out.byte(static_cast<std::uint8_t>(level.kind));
@@ -101,8 +104,10 @@ QuorumLevel read_level(ByteReader& in) {
 }
 
 BucketDefaults read_defaults(ByteReader& in) {
-  const BucketDefaults defaults{read_bool(in), in.varint(), read_level(in), read_level(in)};
-  in.require(defaults != BucketDefaults{});
+  const std::uint8_t flags = in.byte();
+  const BucketDefaults defaults{(flags & replace_flag) != 0, in.varint(), read_level(in), read_level(in),
+                                (flags & uncompressed_flag) == 0};
+  in.require(flags <= (replace_flag | uncompressed_flag) && defaults != BucketDefaults{});
   return defaults;
 }
 

@@ -14,6 +14,8 @@ namespace starling::ring {
 
 inline constexpr std::uint8_t retiring_register_format = 1;
 inline constexpr std::uint8_t register_format = 2;
+/// Added to the byte that holds the value's type.
+inline constexpr std::uint8_t compressed_content = 0x80;
 
 /// A receipt of format 1.
 struct ShortReceipt {
@@ -30,6 +32,7 @@ struct RegisterHead {
   BytesView receipts_and_queue{};              ///< format 2; the atomic module encodes them
   bool has_value{};
   ValueType type{};
+  bool compressed{};  ///< the value is a result of compress(), or empty in an outline; format 2 only
 };
 
 inline void write_register_head(ByteWriter& out, const RegisterHead& head) {
@@ -47,7 +50,7 @@ inline void write_register_head(ByteWriter& out, const RegisterHead& head) {
   } else {
     out.sized_bytes(head.receipts_and_queue);
   }
-  out.byte(head.has_value ? 1 + static_cast<std::uint8_t>(head.type) : 0);
+  out.byte(head.has_value ? 1 + static_cast<std::uint8_t>(head.type) + (head.compressed ? compressed_content : 0) : 0);
 }
 
 inline ShortReceipt read_short_receipt(ByteReader& in) {
@@ -67,8 +70,10 @@ inline RegisterHead read_register_head(ByteReader& in) {
     in.require(format == register_format);
     head.receipts_and_queue = in.sized_bytes();
   }
-  const std::uint8_t content = in.byte();
-  in.require(content <= value_type_names.size());
+  const std::uint8_t form = in.byte();
+  const auto content = static_cast<std::uint8_t>(form & ~compressed_content);
+  head.compressed = form != content;
+  in.require(content <= value_type_names.size() && (!head.compressed || (content != 0 && !head.retiring)));
   head.has_value = content != 0;
   if (head.has_value && !in.failed()) head.type = static_cast<ValueType>(content - 1);
   return head;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "atomic/receipts.hpp"
+#include "base/compression.hpp"
 #include "base/ensure.hpp"
 #include "sim/check/linearizability.hpp"
 #include "sim/redis_client.hpp"
@@ -152,7 +153,7 @@ AtomicOp AtomicWorkload::draw_register(std::size_t client, std::size_t key) {
   AtomicOp op{.kind = random_.chance(1, 5) ? AtomicKind::remove : AtomicKind::put, .key = key};
   if (random_.chance(2, 3)) expect_known(op, client);
   if (op.kind == AtomicKind::remove) return op;
-  op.value = fresh_value();
+  op.value = fresh_value() + Bytes(history().size() % 4 == 3 ? compressible_bytes_min : 0, '.');
   if (random_.chance(1, 8)) op.ttl = draw_ttl();
   op.keep_ttl = !op.ttl && random_.chance(1, 4);
   return op;

@@ -23,6 +23,7 @@ api::Error client_error(const Error& error) {
 
 void convert(port::BackupReply& reply, api::StoredPage& page) {
   page.cursor = reply.cursor;
+  page.compressed = reply.compressed;
   page.sums = std::move(reply.sums);
   for (auto& item : reply.items) page.items.push_back({item.key, std::move(item.states), item.live});
 }
@@ -53,8 +54,9 @@ void BackupClient::summarize(std::uint32_t partition, api::Callback<std::vector<
 
 void BackupClient::scan(std::uint32_t partition, const ring::ScanRanges& ranges, BytesView cursor,
                         api::Callback<api::StoredPage> then) {
-  const port::BackupScanRequest page{
+  port::BackupScanRequest page{
       {static_cast<std::uint16_t>(partition)}, Bytes(cursor), backup_page_items, {}, {}, ranges};
+  page.compressed = true;
   request<port::BackupReply>("backup.read", gateway::op::Direct{page}, std::move(then));
 }
 

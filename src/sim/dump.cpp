@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "causal/compressed.hpp"
 #include "ring/ring.hpp"
 #include "sim/check/convergence.hpp"
 #include "sim/check/history.hpp"
@@ -43,7 +44,9 @@ class Dumping {
     if (!ring_.owns(world_.host(host).id(), partition)) return;
     auto answer = world_.host(host).disk().look(storage::Get{partition, key});
     if (!answer) return report_unread(number, host, answer.error());
-    dump_.holdings.push_back({host, number, std::move(std::get<storage::GetAnswer>(*answer).object)});
+    causal::Object& object = std::get<storage::GetAnswer>(*answer).object;
+    if (auto valid = causal::decompress_values(object); !valid) return report_unread(number, host, valid.error());
+    dump_.holdings.push_back({host, number, std::move(object)});
   }
 
   void report_unread(std::size_t number, HostIndex host, const Error& why) {

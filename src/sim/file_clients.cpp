@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/compression.hpp"
 #include "gateway/large/sweep.hpp"
 
 namespace starling::sim {
@@ -13,7 +14,7 @@ namespace {
 namespace ops = gateway::op;
 
 constexpr std::size_t file_count = 3;
-constexpr std::size_t tiny_chunk_bytes = 64;
+constexpr std::size_t tiny_chunk_bytes = compressible_bytes_min;
 constexpr std::size_t tiny_inline_bytes = 5 * tiny_chunk_bytes;
 constexpr std::size_t file_bytes_max = 14 * tiny_chunk_bytes;
 /// Every deadline of a request has passed by then.
@@ -171,7 +172,8 @@ void FileClients::sweep() {
 Bytes FileClients::new_value(const ring::Key& key, std::size_t bytes_max) {
   Bytes value(random_.below(bytes_max + 1), '\0');
   if (random_.chance(1, 4)) value.resize(value.size() / tiny_chunk_bytes * tiny_chunk_bytes);
-  for (char& byte : value) byte = static_cast<char>('a' + random_.below(26));
+  const std::uint64_t alphabet = random_.chance(1, 4) ? 256 : 2;  // most values are compressible
+  for (char& byte : value) byte = static_cast<char>('a' + random_.below(alphabet));
   written_.try_emplace({key, value}, world_.now());
   return value;
 }

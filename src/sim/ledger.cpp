@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "causal/codec.hpp"
+#include "causal/compressed.hpp"
 #include "ring/ring.hpp"
 #include "sim/check/history.hpp"
 #include "topology/cluster_record.hpp"
@@ -12,6 +13,13 @@
 namespace starling::sim {
 
 void Ledger::on_committed(const storage::Command& command, const Result<storage::Answer>& answer) {
+  if (const auto* remove = std::get_if<storage::RemoveExpired>(&command)) {
+    const auto* done = answer ? &std::get<storage::RemoveExpiredAnswer>(*answer) : nullptr;
+    for (std::size_t i = 0; i < remove->puts.size(); ++i)
+      on_committed(remove->puts[i], done ? Result<storage::Answer>(done->puts[i]) : answer);
+    for (std::size_t i = 0; i < remove->merges.size(); ++i)
+      on_committed(remove->merges[i], done ? Result<storage::Answer>(done->merges[i]) : answer);
+  }
   const auto* put = std::get_if<storage::Put>(&command);
   const auto* merge = std::get_if<storage::Merge>(&command);
   const auto* get = std::get_if<storage::Get>(&command);
@@ -35,7 +43,8 @@ void Ledger::on_committed(const storage::Command& command, const Result<storage:
 
 void Ledger::on_put(const storage::Put& put, const storage::PutAnswer& answer) {
   if (answer.dot.actor && on_issued(put.partition, answer.dot, put.sibling.request))
-    reissued_.emplace_back(put.key, put.sibling.value);
+    reissued_.emplace_back(
+        put.key, causal::is_compressed(put.sibling) ? decompress(put.sibling.value).value_or("") : put.sibling.value);
   if (answer.record.actor) on_issued(put.partition, answer.record, 0);
   keys_.emplace(put.key, put.partition);
   if (const auto object = causal::decode_object(answer.object)) on_state(put.key, *object);

@@ -5,7 +5,7 @@ subdir('vfs')
 # are compiled once more, with the switch (base/planted.hpp). One archive of objects, which drags in
 # no room's own library, so that no program ever has both.
 planted_args = '-DSTARLING_PLANTED_BUGS'
-core_headers = [node.partial_dependency(includes: true), roaring, sodium, xxhash, common]
+core_headers = [node.partial_dependency(includes: true), roaring, sodium, xxhash, zstd, common]
 sim_include = [src_include, public_include]
 core_objects = []
 foreach room : hash_libs + [

@@ -2,6 +2,9 @@
 #include <utility>
 
 #include "causal/codec.hpp"
+#include "causal/compressed.hpp"
+#include "ring/register_head.hpp"
+#include "storage/known_rows.hpp"
 #include "storage/old_proposal.hpp"
 #include "storage/row.hpp"
 #include "storage/row_page.hpp"
@@ -23,6 +26,86 @@ Result<Result<Answer>> ending(Result<Result<ring::Key>> complete_to, Pages answe
   return answer;
 }
 
+/// Returns how much larger a row is with its original values.
+std::size_t saved_by_compression(const ring::Key& key, const causal::Object& object) {
+  std::size_t bytes = 0;
+  for (const causal::Sibling& sibling : object.siblings) {
+    BytesView compressed = causal::is_compressed(sibling) ? BytesView(sibling.value) : BytesView();
+    if (ByteReader in(sibling.value); key.kind == ring::KeyKind::atomic && ring::read_register_head(in).compressed)
+      compressed = in.sized_bytes();
+    bytes += std::max(original_size(compressed), compressed.size()) - compressed.size();
+  }
+  return bytes;
+}
+
+/// Collects the rows of a Scan. A returned key says how far it has looked, as in RowPage::read().
+struct ScanReader {
+  Engine& engine;
+  const ring::ScanRanges& ranges;
+  const causal::Seen& seen;
+  KnownRows& known;
+  std::vector<ScannedRow>& rows;
+
+  /// Appends the page's rows that are in the ranges and not known.
+  Result<Result<ring::Key>> read(RowPage page) const {
+    std::size_t taken = 0;
+    std::size_t bytes = 0;
+    bool full = false;
+    const RowPage::Visitor take = [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
+      if (!known.empty() && known.confirm(share_of(key.token, object))) return Verdict::passed_over;
+      bytes += row_bytes + saved_by_compression(key, object);  // or the coordinator would discard most of the page
+      full = taken > 0 && (bytes > page.bytes_max || taken == page.rows_max);
+      if (full) return Verdict::no_room;
+      rows.push_back({.key = key, .object = causal::fill(std::move(object), seen)});
+      ++taken;
+      return Verdict::taken;
+    };
+    if (ranges.empty()) return page.read(engine, take);
+    const ring::ScanRange whole{page.first, page.last};
+    for (const ring::ScanRange& range : ranges) {
+      page.first = std::max(range.first, whole.first);
+      page.last = std::min(range.last, whole.last);
+      if (page.last < std::max(page.first, page.after.token)) continue;
+      if (page.after.token < page.first) page.after = {};
+      auto complete_to = page.read(engine, take);
+      if (is_deferred(complete_to)) read_ahead(page, std::min(ranges.back().last, whole.last));
+      if (!complete_to || !*complete_to) return complete_to;
+      if (full) return rows.back().key;  // which may be of an earlier range
+      if (!(*complete_to)->bytes.empty()) return complete_to;
+    }
+    return ring::Key{};
+  }
+
+  /// Has the engine fetch the rows of the ranges up to `last` too. Otherwise the scan would be deferred once for each.
+  void read_ahead(const RowPage& page, Token last) const {
+    if (last == page.last) return;
+    RowPage rest = page;
+    rest.last = last;
+    rest.needs = [&](Token token, const RowSummary& row) {
+      return ring::contains(ranges, token) && (!page.needs || page.needs(token, row));
+    };
+    (void)rest.read_rows(engine, [](const ring::Key&, BytesView) { return Verdict::passed_over; });
+  }
+
+  /// Merges the outlines of the chunks into a page that was read without them up to `end`.
+  Result<Result<ring::Key>> add_chunks(RowPage page, ring::Key end) const {
+    const Bytes chunks = ring::join_names(ring::reserved_bucket, ring::chunk_prefix);
+    page.prefix = chunks;
+    page.names_only = true;
+    page.skips = nullptr;
+    if (!end.bytes.empty()) page.last = end.token;
+    const auto others = std::ssize(rows);
+    auto chunks_end = read(page);
+    if (!chunks_end || !*chunks_end) return chunks_end;
+    if (!(*chunks_end)->bytes.empty() && (end.bytes.empty() || **chunks_end < end)) end = **chunks_end;
+    std::ranges::inplace_merge(rows, rows.begin() + others, {}, &ScannedRow::key);
+    if (!end.bytes.empty()) std::erase_if(rows, [&](const ScannedRow& row) { return end < row.key; });
+    if (rows.size() <= page.rows_max) return end;
+    rows.resize(page.rows_max);
+    return rows.back().key;
+  }
+};
+
 }  // namespace
 
 Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
@@ -34,15 +117,7 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
     answer.summary = summarize(scan.partition);
     return answer;
   }
-  std::size_t bytes = 0;
-  bool full = false;
-  const RowPage::Visitor take = [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
-    bytes += row_bytes;
-    full = !answer.rows.empty() && (bytes > scan.bytes_max || answer.rows.size() == scan.rows_max);
-    if (full) return Verdict::no_room;
-    answer.rows.push_back({.key = key, .object = causal::fill(std::move(object), seen)});
-    return Verdict::taken;
-  };
+  KnownRows known(scan.known);
   RowPage page{.first = scan.first,
                .last = scan.last,
                .after = scan.after,
@@ -50,18 +125,18 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
                .rows_max = scan.rows_max,
                .names_only = scan.names_only,
                .bytes_max = scan.bytes_max};
-  Result<Result<ring::Key>> complete_to;
-  if (scan.ranges.empty()) complete_to = page.read(*engine_, take);
-  for (const ring::ScanRange& range : scan.ranges) {
-    page.first = std::max(range.first, scan.first);
-    page.last = std::min(range.last, scan.last);
-    if (page.last < std::max(page.first, page.after.token)) continue;
-    if (page.after.token < page.first) page.after = {};
-    complete_to = page.read(*engine_, take);
-    if (!complete_to || !*complete_to) break;
-    if (full) *complete_to = answer.rows.back().key;  // which may be of an earlier range
-    if (!(*complete_to)->bytes.empty()) break;
+  if (!known.empty()) page.needs = [&](Token token, const RowSummary& row) { return !known.confirm(row.share(token)); };
+  const bool outlines_chunks = !scan.ranges.empty() && scan.prefix.empty() && !scan.clients_only;
+  if (scan.clients_only) page.skips = [](ring::KeyKind kind) { return kind != ring::KeyKind::client; };
+  if (outlines_chunks) page.skips = [](ring::KeyKind kind) { return kind == ring::KeyKind::chunk; };
+  if (scan.prefix == ring::join_names(ring::reserved_bucket, ring::atomic_prefix)) {
+    page.prefix = {};  // the index knows a key's kind, whereas a prefix of several key spaces needs its name
+    page.skips = [](ring::KeyKind kind) { return kind != ring::KeyKind::atomic; };
   }
+  const ScanReader reader{*engine_, scan.ranges, seen, known, answer.rows};
+  auto complete_to = reader.read(page);
+  if (outlines_chunks && complete_to && *complete_to) complete_to = reader.add_chunks(page, **complete_to);
+  answer.confirmed = known.confirmed();
   return ending(std::move(complete_to), std::move(answer));
 }
 
@@ -79,7 +154,9 @@ Shard::Outcome<Answer> Shard::execute(const ScanUnseen& scan) {
   if (scan.rows_max == 0) return Result<Answer>(fail(ErrorCode::invalid, "a scan returns at least one row"));
   ScanUnseenAnswer answer{.seen = slot(scan.partition).state.seen(), .rows = {}, .complete_to = {}};
   std::size_t bytes = 0;
-  const RowPage page{.first = scan.first, .last = scan.last, .after = scan.after, .rows_max = scan.rows_max};
+  RowPage page{.first = scan.first, .last = scan.last, .after = scan.after, .rows_max = scan.rows_max};
+  if (!scan.lists_held)
+    page.needs = [&](Token, const RowSummary& row) { return !row.single || !scan.seen.contains(*row.only_dot()); };
   auto complete_to = page.read_rows(*engine_, [&](const ring::Key& key, BytesView row) -> Result<Verdict> {
     const auto object = open_row(key.token, key.bytes, row);
     if (!object) return std::unexpected(object.error());
@@ -109,7 +186,8 @@ Shard::Outcome<Answer> Shard::execute(const ListDigests& list) {
                      .last = list.last,
                      .after = list.after,
                      .rows_max = list.rows_max,
-                     .damage = RowPage::Damage::passed_over};
+                     .damage = RowPage::Damage::passed_over,
+                     .names_only = true};
   auto complete_to = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t) {
     if (!object.live()) return Verdict::passed_over;
     answer.rows.push_back({key, causal::digest(object)});

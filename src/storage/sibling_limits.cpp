@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "causal/compressed.hpp"
 #include "causal/parts.hpp"
 #include "causal/retry.hpp"
 #include "causal/retry_record.hpp"
@@ -19,7 +20,7 @@ constexpr std::size_t expired_factor = 10;
 
 std::size_t value_bytes(const causal::Object& object) {
   std::size_t bytes = 0;
-  for (const causal::Sibling& sibling : object.siblings) bytes += sibling.value.size();
+  for (const causal::Sibling& sibling : object.siblings) bytes += causal::value_size(sibling);
   return bytes;
 }
 
@@ -27,7 +28,7 @@ std::size_t value_bytes(const causal::Object& object) {
 std::size_t bytes_that_stay(const causal::Object& object, const causal::Object& other) {
   std::size_t bytes = 0;
   for (const causal::Sibling& sibling : object.siblings)
-    if (other.find(sibling.dot) != nullptr || !other.context.covers(sibling.dot)) bytes += sibling.value.size();
+    if (other.find(sibling.dot) != nullptr || !other.context.covers(sibling.dot)) bytes += causal::value_size(sibling);
   return bytes;
 }
 
@@ -41,12 +42,12 @@ Result<> check_put(const causal::Object& stored, const Put& put) {
   const std::size_t before = siblings.size() - causal::count_retry_records(stored);
   std::size_t count = 1;
   std::size_t uncounted = 0;
-  std::size_t bytes = put.sibling.value.size();
+  std::size_t bytes = causal::value_size(put.sibling);
   for (const causal::Sibling& old : siblings) {
     if (put.context.covers(old.dot) || causal::is_retry_record(old)) continue;
     ++count;
     if (before >= put.siblings_max && (causal::is_touch(old) || causal::has_expired(stored, old, put.now))) ++uncounted;
-    bytes += old.value.size();
+    bytes += causal::value_size(old);
   }
   if ((count - uncounted > put.siblings_max || count > expired_factor * put.siblings_max) && count > before)
     return fail(ErrorCode::too_many_siblings, fmt::format("the key has {} siblings: {}", before, advice));
@@ -63,7 +64,7 @@ Result<> check_join(const causal::Object& stored, const causal::Seen& seen, cons
   if (value_bytes(stored) + value_bytes(incoming) <= row_bytes_max) return {};
   std::size_t bytes = bytes_that_stay(stored, incoming);
   for (const causal::Sibling& sibling : incoming.siblings)
-    if (stored.find(sibling.dot) == nullptr) bytes += sibling.value.size();
+    if (stored.find(sibling.dot) == nullptr) bytes += causal::value_size(sibling);
   if (bytes <= row_bytes_max) return {};
   return fail(ErrorCode::too_many_siblings,
               fmt::format("the key's siblings would have {} bytes together, more than a row can: {}", bytes, advice));

@@ -94,13 +94,14 @@ auto fields(Of<BackupReport> auto& m) { return std::tie(m.serial, m.begun_ms); }
 constexpr MessageKind kind(Type<ScanRequest>) { return {6, "scan_request"}; }
 auto fields(Of<ScanRequest> auto& m) {
   return list(m.request, m.epoch, m.partition, m.after, m.prefix, m.rows_max, m.bytes_max, m.ttl, since(4, m.first),
-              since(4, m.names_only), since(5, m.ranges), since(5, m.summary));
+              since(4, m.names_only), since(5, m.ranges), since(5, m.summary), since(5, m.clients_only),
+              since(5, m.last), since(5, m.known));
 }
 auto fields(Of<Row> auto& m) { return std::tie(m.key, m.object); }
 constexpr MessageKind kind(Type<ScanReply>) { return {7, "scan_reply"}; }
 auto fields(Of<ScanReply> auto& m) {
-  return list(m.request, m.error, m.rows, m.complete_to, since(5, m.absent), since(5, m.verified),
-              since(5, m.summary));
+  return list(m.request, m.error, m.rows, m.complete_to, since(5, m.absent), since(5, m.verified), since(5, m.summary),
+              since(5, m.confirmed));
 }
 
 auto fields(Of<ActorCheck::Claim> auto& m) { return std::tie(m.partition, m.actor, m.counter); }
@@ -193,8 +194,8 @@ auto fields(Of<UnreferencedChunks> auto& m) { return std::tie(m.replaced_bytes, 
 auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
               m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security),
-              since(5, m.tombstones), since(5, m.expired), since(5, m.hints), since(5, m.chunks),
-              since(5, m.warnings));
+              since(5, m.tombstones), since(5, m.expired), since(5, m.hints), since(5, m.chunks), since(5, m.warnings),
+              since(5, m.written_bytes), since(5, m.written_stored_bytes));
 }
 auto fields(Of<Settings> auto& m) {
   return std::tie(m.replicas, m.partitions, m.expected_nodes, m.read, m.write, m.probe_period, m.durable);
@@ -240,6 +241,12 @@ constexpr MessageKind kind(Type<BarrierPassed>) { return {62, "barrier_passed", 
 auto fields(Of<BarrierPassed> auto& m) { return std::tie(m.epoch); }
 constexpr MessageKind kind(Type<Reclaim>) { return {63, "reclaim", 5}; }
 auto fields(Of<Reclaim> auto&) { return std::tie(); }
+constexpr MessageKind kind(Type<ExpiryCheck>) { return {64, "expiry_check", 5}; }
+auto fields(Of<ExpiryCheck> auto& m) { return std::tie(m.request, m.epoch, m.round, m.keys); }
+constexpr MessageKind kind(Type<ExpiryMerge>) { return {65, "expiry_merge", 5}; }
+auto fields(Of<ExpiryMerge> auto& m) { return std::tie(m.request, m.epoch, m.round, m.rows); }
+constexpr MessageKind kind(Type<ExpiryReply>) { return {66, "expiry_reply", 5}; }
+auto fields(Of<ExpiryReply> auto& m) { return std::tie(m.request, m.digests); }
 constexpr MessageKind kind(Type<SumsRequest>) { return {27, "sums_request"}; }
 auto fields(Of<SumsRequest> auto& m) { return std::tie(m.request, m.epoch, m.partition, m.bits, m.nodes, m.ttl); }
 constexpr MessageKind kind(Type<SumsReply>) { return {28, "sums_reply"}; }

@@ -44,6 +44,9 @@ struct Usage {
   std::uint64_t hints{};
   UnreferencedChunks chunks{};
   std::vector<std::string> warnings{};  ///< about its clients
+  /// The values that entered the cluster at this node since its start, before and after compression.
+  std::uint64_t written_bytes{};
+  std::uint64_t written_stored_bytes{};
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 

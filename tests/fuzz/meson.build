@@ -4,6 +4,7 @@ fuzzers = {
   'answer': [client],
   'boot': [node, storage],
   'cluster_key': [security],
+  'compressed': [causal],
   'config': [runtime_settings],
   'context': [causal],
   'cursor': [protocols],

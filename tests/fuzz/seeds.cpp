@@ -7,6 +7,7 @@
 
 #include "base/byte_stream.hpp"
 #include "causal/codec.hpp"
+#include "causal/compressed.hpp"
 #include "causal/context_token.hpp"
 #include "coordinator/scan_cursor.hpp"
 #include "fuzz.hpp"
@@ -101,6 +102,15 @@ Inputs object_seeds() {
     for (const auto& y : some_objects())
       inputs.push_back(as_chunk(encode(seen_some())) + as_chunk(encode(x)) + encode(y));
   return inputs;
+}
+
+Inputs compressed_seeds() {
+  Bytes text;
+  for (int i = 0; i < 100; ++i) text += "item " + std::to_string(i * i);
+  causal::Sibling sibling{.dot = {ActorId{7}, 1}, .value = text};
+  causal::compress_value(sibling);
+  return {text, sibling.value, causal::encode(causal::put({}, {}, sibling)),
+          compress(Bytes(compressible_bytes_max, 'x')).value()};
 }
 
 Inputs dot_set_seeds() {
@@ -236,7 +246,7 @@ Inputs client_requests() {
           request(30, "atomic.delete", array("lock", map("if_version", 7))),
           request(31, "atomic.add", array("hits", -3, map("request_id", 9))),
           request(32, "atomic.scan", array(map("prefix", "l"))),
-          request(33, "bucket.set", array("cache", map("conflicts", "latest", "w", "default"))),
+          request(33, "bucket.set", array("cache", map("conflicts", "latest", "w", "default", "compression", "none"))),
           request(34, "bucket.list", array()),
           array(2, "notified", array()).bytes,
           array(1, 2, nil(), nil()).bytes,
@@ -423,6 +433,7 @@ int main(int argc, char** argv) {
   write(into / "config", config_seeds(argv[2]));
   write(into / "context", context_seeds());
   write(into / "cursor", cursor_seeds());
+  write(into / "compressed", compressed_seeds());
   write(into / "dot_set", dot_set_seeds());
   write(into / "frame", frame_seeds());
   write(into / "gossip", gossip_seeds());

@@ -2,6 +2,7 @@
 #include "base/byte_stream.hpp"
 #include "base/request_name.hpp"
 #include "causal/codec.hpp"
+#include "causal/compressed.hpp"
 #include "causal/context_token.hpp"
 #include "causal/retry_record.hpp"
 #include "causal/visibility.hpp"
@@ -140,6 +141,13 @@ golden::Lines all_records() {
 
 TEST_CASE("what is stored has the bytes that released data has") {
   golden::compare(golden::load("records.txt"), all_records());
+}
+
+TEST_CASE("a released compressed value is read, whatever bytes this zstd would write") {
+  auto saved = causal::decode_object(golden::from_hex(
+      "010107000000000000000101070000000000000001040000051b5435c87d60b4d1a528b52ffd602c004d00001078780100272ac002"));
+  REQUIRE(causal::decompress_values(saved.value()));
+  CHECK(saved->siblings.at(0).value == Bytes(300, 'x'));
 }
 
 TEST_CASE("released records are read") {

@@ -53,7 +53,8 @@ MAY_INCLUDE = {
 }
 # Storage has two sides: the values that the core exchanges with it, and the engines that drivers own.
 STORAGE_VALUES = {"storage/commands.hpp", "storage/healing_commands.hpp", "storage/merkle_tree.hpp",
-                  "storage/boot_record.hpp", "storage/transient_records.hpp", "storage/fork_records.hpp"}
+                  "storage/boot_record.hpp", "storage/transient_records.hpp", "storage/fork_records.hpp",
+                  "storage/known_rows.hpp"}
 LARGE_FORMATS = {f"gateway/large/{name}.hpp" for name in ("chunks", "entry", "envelope", "index")}
 MAY_INCLUDE_ENGINES = {"storage", "runtime", "sim", "tools", "tests"}
 
@@ -64,6 +65,7 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
     (r"roaring/.*", ("src/causal/", "src/repair/", "src/precompiled/")),
     (r"spdlog/.*", ("src/runtime/", "tools/")),
     (r"xxhash\.h", ("src/base/",)),
+    (r"zstd\.h", ("src/base/",)),
     (r"sodium.*", ("src/base/", "src/security/")),
     (r"openssl/sha\.h", ("src/security/", "src/redis/lua/")),
     (r"openssl/.*", ("src/security/", "tests/unit/security/")),

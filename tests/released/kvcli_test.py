@@ -170,7 +170,7 @@ class Kvcli(two_releases.TwoReleases):
                                         cluster__partitions=4)
         behind.stop()
         with first.connect() as client:
-            client.call("kv.mput", [[f"key{i}", b"v" * 10_000] for i in range(400)], {})
+            client.call("kv.mput", [[f"key{i}", os.urandom(10_000)] for i in range(400)], {})
         behind.start("ready:")
         self.kvcli(RELEASED, behind, "backup", self.root / "backup")
         self.assertEqual(json.loads((self.root / "backup/backup.json").read_text())["keys"], 400)

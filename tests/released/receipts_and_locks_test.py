@@ -1,4 +1,4 @@
-"""Today's Python locks and backups work with nodes that have no watch, lock queue, receipts or Redis collections."""
+"""Today's Python locks and backups work with nodes without watch, lock queue, receipts, collections or compression."""
 
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -52,6 +52,27 @@ class OlderNodes(two_releases.TwoReleases):
         self.assertIn("receipts of atomic keys were NOT", self.run_kvcli(TODAY, old, "restore", self.root / "b").stderr)
         for node, key in (old, "new"), (new, "old"):
             self.assertEqual(self.kvcli(TODAY, node, "atomic", "get", key), "v\n")
+
+    def test_compression_waits_for_the_upgrade_and_never_reaches_older_programs(self) -> None:
+        old, node = self.lone_node("old", release=RELEASED), self.lone_node("new", release=RELEASED)
+        node.go_on_with(TODAY)
+        value = b"text " * 2000
+        for kind in "kv", "atomic":
+            node.call(f"{kind}.put", "k", value, {"bucket": "before " + kind})
+        refused = self.run_kvcli(TODAY, node, "bucket", "set", "b", "--compression", "none", code=1)
+        self.assertIn("upgrade finish", refused.stderr)
+        self.kvcli(TODAY, node, "backup", self.root / "before")
+        self.kvcli(RELEASED, old, "backup", "verify", self.root / "before")
+        self.kvcli(TODAY, node, "cluster", "upgrade", "finish", "--yes")
+        node.call("bucket.set", "then", {"conflicts": "latest"})
+        for name, release in ("today", TODAY), ("released", RELEASED):
+            node.call("kv.put", name, value, {"bucket": "then"})
+            self.kvcli(release, node, "backup", self.root / name)
+            self.kvcli(release, old, "restore", self.root / name)
+            self.assertEqual(old.call("kv.get", name, {"bucket": "then"})[b"values"], [value])
+        self.assertIn("newer kvcli", self.run_kvcli(RELEASED, old, "restore", self.root / "today", code=2).stderr)
+        sizes = [bucket[b"bytes"] for bucket in node.call("bucket.list")[b"buckets"]]
+        self.assertEqual([size > len(value) for size in sizes], [True, True, False])
 
     def test_older_programs_refuse_redis_collections(self) -> None:
         old, new = self.lone_node("old", release=RELEASED), self.lone_node("new")

@@ -29,6 +29,7 @@ struct LargeKey {
 
   port::ClientReply put(std::size_t host, Bytes value, Bytes context = {}, port::QuorumLevel w = one) {
     port::PutRequest put{.key = key, .value = std::move(value), .w = w, .timeout = 20s};
+    put.compress = false;  // or the key would fit a message
     if (!context.empty()) put.context = std::move(context);
     const auto reply = world.ask(host, std::move(put));
     REQUIRE(reply);

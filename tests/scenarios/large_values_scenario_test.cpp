@@ -1,6 +1,7 @@
 #include <deque>
 #include <functional>
 
+#include "base/byte_stream.hpp"
 #include "base/random.hpp"
 #include "changing.hpp"
 #include "gateway/channel.hpp"
@@ -20,7 +21,7 @@ constexpr std::size_t film_bytes = 9 * 1024 * 1024 + 77;
 Bytes film(std::uint64_t seed) {
   Random random(seed);
   Bytes bytes(film_bytes, '\0');
-  for (std::size_t i = 0; i < bytes.size(); i += 64) bytes[i] = static_cast<char>(random.next());
+  for (std::size_t i = 0; i + 8 <= bytes.size(); i += 8) store_fixed64(&bytes[i], random.next());
   return bytes;
 }
 

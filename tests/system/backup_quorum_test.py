@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import os
 import pathlib
 import shutil
 import subprocess
@@ -35,7 +36,7 @@ class Quorums(harness.SystemTest):
                                         cluster__partitions=4)
         behind.stop()
         with first.connect() as client:
-            for error, _ in client.call("kv.mput", [[key, b"v" * 10_000] for key in KEYS], {"bucket": "b"}):
+            for error, _ in client.call("kv.mput", [[key, os.urandom(10_000)] for key in KEYS], {"bucket": "b"}):
                 self.assertIsNone(error)
         behind.start("ready:")
         return behind

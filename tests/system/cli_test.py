@@ -437,7 +437,7 @@ class ThreeNodes(harness.SystemTest):
         new = self.node("node4", cluster__seeds=nodes[0].peer, cluster__join="manual").start()
         self.wait_until(lambda: [each["name"] for each in cli.json("status")["waiting"]] == ["node4"])
         self.wait_until(lambda: all(each["name"] for each in cli.json("status")["members"]))
-        cli.text("-w", "all", "put", "big", "-", stdin=bytes(4_000_000))  # the node that is asked goes by what it has
+        cli.text("-w", "all", "put", "big", "-", stdin=os.urandom(4_000_000))  # the node that is asked goes by what it has
         plan = cli.json("cluster", "join", "node4", "--dry-run")
         self.assertEqual(plan["moving"], 192)
         # A quarter of everything goes to the new node, which is three of its twelve quarters.

@@ -69,7 +69,7 @@ class PlainKeys(CommandTest):
         self.cli.text("bucket", "set", "cache", "-r", "default")
         self.assertEqual(self.lines("bucket", "list"),
                          [{"name": "cache", "keys": 0, "bytes": 0, "conflicts": "latest", "ttl_ms": HOUR,
-                           "r": "default", "w": "all"}])
+                           "r": "default", "w": "all", "compression": "zstd"}])
         self.assertEqual(self.cli.text("complete", "--", "bucket", "set", "c").split(), ["cache"])
         self.cli.text("-b", "cache", "put", "k", "v")
         self.assertEqual(self.hours_left("-b", "cache", "get", "k"), 1)

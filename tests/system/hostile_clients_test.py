@@ -2,6 +2,7 @@
 
 import itertools
 import multiprocessing
+import os
 import socket
 import threading
 import time
@@ -108,7 +109,7 @@ class HostileClients(harness.SystemTest):
         for i in range(10):
             with nodes[i % 3].connect() as client:
                 try:
-                    client.put("large", bytes([i]) * (8 << 20), w="one", timeout_ms=60_000)
+                    client.put("large", os.urandom(8 << 20), w="one", timeout_ms=60_000)
                 except harness.RpcError as error:
                     refusals.append(error)
         self.assertEqual({error.name for error in refusals}, {"TOO_MANY_SIBLINGS"})

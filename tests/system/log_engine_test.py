@@ -1,5 +1,6 @@
 """Nodes that keep their data in a log."""
 
+import os
 import shutil
 import subprocess
 
@@ -109,7 +110,7 @@ class LogEngine(harness.SystemTest):
         node = self.lone_node(storage__engine="log")
         with node.connect() as client:
             for number in range(60):
-                client.put(f"key {number}", bytes(4 << 20))
+                client.put(f"key {number}", os.urandom(4 << 20))
             for number in range(60):
                 client.call("kv.delete", f"key {number}", {})
         self.wait_until(lambda: len(list(node.directory.glob("data/starling.log/segment-*"))) <= 3)

@@ -150,13 +150,15 @@ test('system watch and lock', python,
   suite: 'system',
   timeout: patience)
 
-test('system listing', python,
-  args: files('listing_test.py'),
-  env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'KVBENCH': kvbench.full_path(),
-        'EXAMPLE': example.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
-  depends: [kvnode, kvcli, kvbench],
-  suite: 'system',
-  timeout: patience)
+foreach name : ['compression', 'listing']
+  test('system ' + name, python,
+    args: files(name + '_test.py'),
+    env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'KVBENCH': kvbench.full_path(),
+          'EXAMPLE': example.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+    depends: [kvnode, kvcli, kvbench],
+    suite: 'system',
+    timeout: patience)
+endforeach
 
 test('system chaos checked', python,
   args: files('chaos_checked_test.py'),
@@ -171,8 +173,8 @@ test('system chaos checked', python,
 test('system compare', python,
   args: files('compare_test.py'),
   env: {'KVNODE': kvnode.full_path(), 'KVBENCH': kvbench.full_path(), 'COMPARE': meson.project_source_root() / 'tools/compare',
-        'PYTHONDONTWRITEBYTECODE': '1'},
-  depends: [kvnode, kvbench],
+        'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+  depends: [kvnode, kvbench, kvcli],
   suite: ['system', 'deep'],
   timeout: patience)
 

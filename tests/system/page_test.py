@@ -1,6 +1,7 @@
 """The page that a node serves at /, in Chromium: what people read on it, and what it asks for."""
 
 import json
+import os
 import pathlib
 import random
 import subprocess
@@ -60,7 +61,7 @@ class Page(harness.SystemTest):
         self.start(1)
         with self.first.connect() as client:
             for bucket in ("", "<b>carts</b>", b"\xff"):
-                client.call("kv.put", "k", bytes(2 << 20), {"bucket": bucket})
+                client.call("kv.put", "k", os.urandom(2 << 20), {"bucket": bucket})
         self.wait_for_text("#buckets", "default", "<b>carts</b>\t1\t2 MiB", "/w==")
 
     def test_it_counts_every_request_for_data(self):

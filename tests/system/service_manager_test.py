@@ -1,6 +1,7 @@
 """What a node tells systemd, played here by a socket (sd_notify(3)), and what `systemctl start` makes of it."""
 
 import contextlib
+import os
 import socket
 import subprocess
 
@@ -62,7 +63,7 @@ class ServiceManager(harness.SystemTest):
         node = self.lone_node(storage__engine="sqlite")
         with node.connect() as client:
             for i in range(KEYS):
-                client.put(f"key {i}", "x" * 1000)
+                client.put(f"key {i}", os.urandom(1000))
         node.stop()
         with open(node.database(), "r+b") as database:
             database.seek(1 << 20)

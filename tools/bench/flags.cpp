@@ -64,6 +64,9 @@ void add_what(CLI::App& app, Plan& plan) {
   app.add_option("--value-size", plan.value_bytes, "Value size in bytes; detecting stale reads needs at least 8")
       ->check(CLI::Range(0, int{protocol::value_bytes_max}))
       ->capture_default_str();
+  app.add_option("--values", plan.values, "Incompressible bytes (the default), or JSON documents")
+      ->check(tools::one_of({"random", "json"}))
+      ->option_text("random|json");
   app.add_flag("--uniform", plan.uniform, "Draw all keys equally often, also in the workloads of YCSB");
   tools::add_flag(app, protocol::bucket, plan.bucket);
   tools::add_flag(app, protocol::ttl_ms, plan.ttl);

@@ -5,7 +5,7 @@
 #include <cstring>
 
 #include "base/prefetch.hpp"
-#include "base/random.hpp"
+#include "bench/values.hpp"
 
 namespace starling::bench {
 namespace {
@@ -24,11 +24,8 @@ std::uint64_t version_in(const std::string& value) {
 
 }  // namespace
 
-Ledger::Ledger(std::uint64_t keys, std::size_t value_bytes)
-    : entries_(keys), version_(first_version()), value_(value_bytes, '\0') {
-  Random random(version_);
-  for (char& byte : value_) byte = static_cast<char>(random.next());
-}
+Ledger::Ledger(std::uint64_t keys, std::size_t value_bytes, bool json)
+    : entries_(keys), version_(first_version()), values_(make_values(json, value_bytes, version_)) {}
 
 Ledger::Entry& Ledger::entry(std::uint64_t key) {
   if (key >= entries_.size()) entries_.resize(key + key / 8 + 1);
@@ -45,8 +42,9 @@ const std::string& Ledger::context(std::uint64_t key) { return entry(key).contex
 void Ledger::keep_context(std::uint64_t key, std::string_view context) { entry(key).context = context; }
 
 const std::string& Ledger::value_of(std::uint64_t version) {
-  std::memcpy(value_.data(), &version, std::min(value_.size(), sizeof version));
-  return value_;
+  std::string& value = values_[version % values_.size()];
+  std::memcpy(value.data(), &version, std::min(value.size(), sizeof version));
+  return value;
 }
 
 void Ledger::acknowledged(std::uint64_t key, std::uint64_t version) {
@@ -55,7 +53,7 @@ void Ledger::acknowledged(std::uint64_t key, std::uint64_t version) {
 }
 
 std::uint64_t Ledger::must_show(std::uint64_t key) {
-  return value_.size() < sizeof(version_) ? 0 : entry(key).acknowledged;
+  return values_.front().size() < sizeof(version_) ? 0 : entry(key).acknowledged;
 }
 
 bool Ledger::shows(const api::Reading& reading, std::uint64_t version) {

@@ -15,7 +15,7 @@ namespace starling::bench {
 /// that begins after an acknowledgement must show that version or a higher one.
 class Ledger {
  public:
-  Ledger(std::uint64_t keys, std::size_t value_bytes);
+  Ledger(std::uint64_t keys, std::size_t value_bytes, bool json = false);
 
   /// These keys come soon: `next` before `after`. The ledger is larger than the processor's caches.
   void expect(std::uint64_t next, std::uint64_t after) const;
@@ -46,7 +46,7 @@ class Ledger {
 
   std::vector<Entry> entries_;
   std::uint64_t version_;
-  std::string value_;
+  std::vector<std::string> values_;
 };
 
 }  // namespace starling::bench

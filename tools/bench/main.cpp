@@ -61,7 +61,7 @@ Result<Tally> run(const Plan& plan, api::Client& client, api::RingInfo ring) {
   std::vector<client::HostPort> nodes = nodes_to_use(plan, ring);
   Result<client::Credentials> credentials = client::Credentials::load(client_options(plan), nodes);
   if (!credentials) return std::unexpected(credentials.error());
-  Ledger ledger(plan.keys, plan.value_bytes);
+  Ledger ledger(plan.keys, plan.value_bytes, plan.values == "json");
   if (plan.atomic() || plan.ttl || plan.replace) {
     // Older nodes would ignore the options. A user without the role monitor may not ask, but implies a newer cluster.
     if (const auto status = client.status(); status && !status->upgrade_finished)

@@ -41,6 +41,7 @@ struct Plan {
   std::uint64_t keys = 1'000'000;
   bool uniform{};  ///< all keys are equally likely, also where the workload is zipfian
   std::size_t value_bytes = 100;
+  std::string values = "random";  ///< or "json"
   std::uint32_t connections = 64;
   std::uint32_t pipeline = 1;  ///< operations under way per connection
   double rate{};               ///< offered per second, whatever the answers do: an open loop

@@ -65,6 +65,7 @@ Json json_report(const Plan& plan, const Tally& tally, const std::optional<Floor
             {"loop", plan.open_loop() ? "open" : "closed"},
             {"keys", plan.keys},
             {"value_bytes", plan.value_bytes},
+            {"values", plan.values},
             {"connections", plan.connections},
             {"pipeline", plan.pipeline},
             {"seconds", us(tally.elapsed) / 1e6},

@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "causal/codec.hpp"
+#include "causal/compressed.hpp"
 #include "causal/visibility.hpp"
 #include "gateway/large/chunks.hpp"
+#include "ring/backup_formats.hpp"
 
 namespace starling::backup {
 
@@ -17,7 +19,7 @@ std::size_t size_of(const Record& record) {
   return bytes;
 }
 
-api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts) {
+api::Result<causal::Object> join_parts(const std::vector<Bytes>& parts) {
   causal::Object state;
   for (const Bytes& encoded : parts) {
     auto part = causal::decode_filled_object(encoded);
@@ -25,6 +27,36 @@ api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts) {
     state = causal::join(std::move(state), *std::move(part));
   }
   return state;
+}
+
+api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts) {
+  auto state = join_parts(parts);
+  if (!state) return state;
+  if (const auto valid = causal::decompress_values(*state); !valid)
+    return api::Error{api::ErrorCode::malformed, {}, "invalid state of a key: " + valid.error().message};
+  return state;
+}
+
+bool has_compressed_value(const Record& record, bool atomic) {
+  return std::ranges::any_of(record.states, [&](BytesView state) {
+    if (atomic) return ring::decode_saved_register(state).value_or(ring::SavedRegister()).compressed;
+    ByteReader in(state);
+    BytesView value;
+    for (std::uint64_t left = causal::skip_to_siblings(in); left > 0 && !in.failed(); --left)
+      if (causal::is_compressed(causal::read_sibling(in, value))) return true;
+    return false;
+  });
+}
+
+void compress_atomic(Record& record) {
+  for (Bytes& state : record.states) {
+    auto saved = ring::decode_saved_register(state);
+    const auto compressed = saved && !saved->compressed ? compress(saved->value) : std::nullopt;
+    if (!compressed) continue;
+    saved->value = *compressed;
+    saved->compressed = true;
+    state = ring::encode_saved_register(*saved);
+  }
 }
 
 std::vector<ShownValue> shown_values(const causal::Object& state, WallTime now, bool latest) {
@@ -52,9 +84,10 @@ std::vector<large::Manifest> manifests_of(const causal::Object& state) {
 
 std::uint64_t chunk_count(const large::Manifest& value) { return (value.bytes - 1) / value.chunk_bytes + 1; }
 
-Record chunk_record(const large::UploadId& upload, std::uint64_t number, Bytes chunk) {
+Record chunk_record(const large::UploadId& upload, std::uint64_t number, Bytes chunk, bool may_compress) {
   // Any dot will do: a restore writes chunks anew and never joins them.
-  const causal::Object state = causal::put({}, {}, {.dot = {ActorId{1}, 1}, .value = std::move(chunk)});
+  causal::Object state = causal::put({}, {}, {.dot = {ActorId{1}, 1}, .value = std::move(chunk)});
+  if (may_compress) causal::compress_value(state.siblings.front());
   return {large::key_of_chunk(upload, number).bytes, {causal::encode(state)}, 1};
 }
 

@@ -16,7 +16,13 @@ bool is_client_key(const Record& record);
 std::size_t size_of(const Record& record);
 
 /// Joins the parts of a state. Fails with `malformed` if one does not decode.
+api::Result<causal::Object> join_parts(const std::vector<Bytes>& parts);
+/// Does the same, and decompresses the values. A restore handles only originals, so that any cluster can take them.
 api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts);
+/// Returns whether a record of a plain or atomic key has a compressed value.
+bool has_compressed_value(const Record& record, bool atomic);
+/// Compresses the value in an atomic key's record, if that pays.
+void compress_atomic(Record& record);
 
 struct ShownValue {
   Bytes value;
@@ -31,7 +37,7 @@ std::vector<Bytes> visible_values(const causal::Object& state);
 std::vector<large::Manifest> manifests_of(const causal::Object& state);
 
 std::uint64_t chunk_count(const large::Manifest& value);
-Record chunk_record(const large::UploadId& upload, std::uint64_t number, Bytes chunk);
+Record chunk_record(const large::UploadId& upload, std::uint64_t number, Bytes chunk, bool may_compress = false);
 /// Returns the chunk that a state holds, or nothing if it is deleted, ambiguous or malformed.
 std::optional<Bytes> chunk_in(const std::vector<Bytes>& parts);
 

@@ -6,6 +6,8 @@ namespace {
 
 /// The first format of backups that has atomic keys and bucket defaults.
 constexpr std::uint64_t atomic_backup_format = 3;
+/// The first that has compressed values.
+constexpr std::uint64_t compressed_backup_format = 4;
 
 ring::Key stored_key_of(Arguments& arguments) {
   const BytesView bytes = arguments.bytes(protocol::stored_key);
@@ -22,11 +24,14 @@ port::BackupScanRequest backup_scan_of(const Arguments& arguments, const Options
 
 Action decode_backup_read(Arguments& arguments, Options& options) {
   options.legacy_backup = arguments.number(protocol::backup_format) < atomic_backup_format;
-  return op::Direct{backup_scan_of(arguments, options)};
+  port::BackupScanRequest scan = backup_scan_of(arguments, options);
+  scan.compressed = arguments.number(protocol::backup_format) >= compressed_backup_format;
+  return op::Direct{std::move(scan)};
 }
 
 Action decode_backup_ranges(Arguments& arguments, Options& options) {
   port::BackupScanRequest scan = backup_scan_of(arguments, options);
+  scan.compressed = true;
   scan.ranges = arguments.value_or_fail(ring::decode_ranges(arguments.bytes(protocol::token_ranges)));
   if (scan.ranges.empty()) scan.ranges.push_back({{0}, {UINT64_MAX}});
   return op::Direct{std::move(scan)};
@@ -54,11 +59,12 @@ void pack_recorded(wire::Packer& packer, const Call&, const Outcome&) { packer.p
 Action decode_backup_write(Arguments& arguments, Options& options) {
   ring::Key key = stored_key_of(arguments);
   Bytes state(arguments.bytes(protocol::state));
+  const bool compress = !arguments.flag(protocol::uncompressed);
   if (const auto rewind = arguments.optional<std::uint32_t>(protocol::rewind))
     return op::Direct{port::RewindRequest{std::move(key), std::move(state), *rewind - 1,
                                           arguments.flag(protocol::beside), options.w, options.timeout,
-                                          options.request_id}};
-  return op::Direct{port::RestoreRequest{std::move(key), std::move(state), options.w, options.timeout}};
+                                          options.request_id, compress}};
+  return op::Direct{port::RestoreRequest{std::move(key), std::move(state), options.w, options.timeout, compress}};
 }
 
 Action decode_backup_get(Arguments& arguments, Options& options) {
@@ -83,7 +89,8 @@ Action decode_backup_put(Arguments& arguments, Options& options) {
                                      .request_id = options.request_id,
                                      .ttl_ms = 0,  // no default of the bucket applies
                                      .replace = false,
-                                     .expires = arguments.number(protocol::expires_ms)}};
+                                     .expires = arguments.number(protocol::expires_ms),
+                                     .compress = !arguments.flag(protocol::uncompressed)}};
 }
 
 Action decode_backup_delete(Arguments& arguments, Options& options) {

@@ -12,6 +12,8 @@ namespace {
 
 std::string_view conflicts_name(bool replace) { return replace ? "latest" : "siblings"; }
 
+std::string_view compression_name(bool compress) { return protocol::compression.choices[compress ? 0 : 1]; }
+
 std::string level_name(QuorumLevel level) {
   constexpr std::array names{"default", "one", "quorum", "all"};
   if (level.kind == QuorumLevel::Kind::number) return std::to_string(level.number);
@@ -49,6 +51,8 @@ Action decode_bucket_set(Arguments& arguments, Options& options) {
   change.ttl_ms = arguments.optional<std::uint64_t>(protocol::default_ttl_ms);
   if (arguments.has(protocol::default_r)) change.r = arguments.level(protocol::default_r);
   if (arguments.has(protocol::default_w)) change.w = arguments.level(protocol::default_w);
+  if (arguments.has(protocol::compression))
+    change.compress = arguments.bytes(protocol::compression) == compression_name(true);
   return op::Direct{std::move(request)};
 }
 
@@ -80,7 +84,7 @@ void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply) {
   for (const auto& [name, bucket] : buckets) {
     const auto& [defaults, size] = bucket;
     Fields fields(packer, (reply.sizes ? 4 : 2) + (defaults.ttl_ms != 0) + (defaults.r != QuorumLevel()) +
-                              (defaults.w != QuorumLevel()));
+                              (defaults.w != QuorumLevel()) + !defaults.compress);
     fields.bytes("name", name);
     if (reply.sizes) {
       fields.natural("keys", size.keys);
@@ -90,6 +94,7 @@ void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply) {
     if (defaults.ttl_ms != 0) fields.natural("ttl_ms", defaults.ttl_ms);
     pack_default_level(fields, "r", defaults.r);
     pack_default_level(fields, "w", defaults.w);
+    if (!defaults.compress) fields.text("compression", compression_name(false));
   }
 }
 
@@ -99,6 +104,7 @@ std::string summary_of(const ring::BucketChange& change) {
   if (change.ttl_ms) text += fmt::format(" ttl_ms={}", *change.ttl_ms);
   if (change.r) text += " r=" + level_name(*change.r);
   if (change.w) text += " w=" + level_name(*change.w);
+  if (change.compress) text += fmt::format(" compression={}", compression_name(*change.compress));
   return text;
 }
 

@@ -144,17 +144,19 @@ class Upload final : public Task::State {
         task_, token_.upload, [this](Entry& entry) { entry.declared.merge(std::exchange(declared_, {})); }, then);
   }
 
-  /// Returns the w of the value. The core cannot apply the default of its bucket, because chunks are in another.
-  QuorumLevel chunk_level() const {
+  /// Returns the defaults of the value's bucket. The core cannot apply them, because chunks are in another.
+  ring::BucketDefaults bucket_defaults() const {
     const auto& buckets = task_.gateway().access.buckets();
     const auto defaults = buckets.find(token_.key.bucket());
-    return task_.options().w != QuorumLevel() || defaults == buckets.end() ? task_.options().w : defaults->second.w;
+    return defaults == buckets.end() ? ring::BucketDefaults() : defaults->second;
   }
 
   void write_chunk(std::uint64_t number) {
+    const ring::BucketDefaults defaults = bucket_defaults();
     port::PutRequest put{.key = key_of_chunk(token_.upload, number),
                          .value = task_.take_body(task_.gateway().chunk_bytes),
-                         .w = chunk_level()};
+                         .w = task_.options().w != QuorumLevel() ? task_.options().w : defaults.w,
+                         .compress = defaults.compress};
     in_flight_.insert(number);
     token_.bytes += put.value.size();
     if (fingerprint_ != 0) fingerprint_ = hash64(fmt::format("{:x}/{:x}", fingerprint_, hash64(put.value)));
@@ -171,7 +173,8 @@ class Upload final : public Task::State {
       const Bytes* other = other_value(key, read, id);
       if (other == nullptr) return on_stored(number);
       refused_ = number;
-      task_.put(Purpose::chunk, {.key = key, .value = *other, .context = read.context},
+      task_.put(Purpose::chunk,
+                {.key = key, .value = *other, .context = read.context, .compress = bucket_defaults().compress},
                 [this, number, kept = request_id_of(key, *other)](auto&&) { close_unless_kept(number, kept); });
     });
   }

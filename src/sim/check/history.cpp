@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/byte_stream.hpp"
+#include "base/compression.hpp"
+#include "base/random.hpp"
 #include "causal/visibility.hpp"
 
 namespace starling::sim {
@@ -18,6 +21,16 @@ std::optional<Number> leading_number(BytesView bytes) {
   Number number{};
   const auto parsed = std::from_chars(bytes.data(), bytes.data() + bytes.size(), number);
   return parsed.ec == std::errc{} ? std::optional(number) : std::nullopt;
+}
+
+/// Makes every fourth value compressible. Other long ones are random, so that they still fill disks and messages.
+void pad_value(Bytes& value, OpId put, std::size_t bytes_min) {
+  const bool compressible = put % 4 == 3;
+  const std::size_t start = value.size();
+  value.append(std::max(put * 37 % 150 + (compressible ? compressible_bytes_min : 0), bytes_min), 'v');
+  if (compressible || value.size() < compressible_bytes_min) return;
+  Random random(put);
+  for (std::size_t at = start; at + 8 <= value.size(); at += 8) store_fixed64(&value[at], random.next());
 }
 
 }  // namespace
@@ -53,7 +66,7 @@ std::optional<std::size_t> History::key_of(BytesView name) {
 
 Bytes History::value_of(OpId put) const {
   Bytes value = std::to_string(put) + ':';
-  if (ops[put].adds.empty()) value.append(std::max(put * 37 % 150, ops[put].bytes), 'v');
+  if (ops[put].adds.empty()) pad_value(value, put, ops[put].bytes);
   for (const OpId add : ops[put].adds) {
     const fmt::format_int digits(add);
     (value += ' ').append(digits.data(), digits.size());

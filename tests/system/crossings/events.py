@@ -420,7 +420,8 @@ def fill_disk(cluster, node):
         with open(node.data / "ballast", "ab", buffering=0) as ballast, contextlib.suppress(OSError):
             while ballast.write(bytes(1 << 20)):
                 pass
-        error_of(lambda: node.call("kv.put", os.urandom(8).hex(), bytes(1 << 18), {"bucket": BALLAST, "w": "one"}))
+        error_of(lambda: node.call("kv.put", os.urandom(8).hex(), os.urandom(1 << 18),
+                                   {"bucket": BALLAST, "w": "one"}))
         cluster.truth.uncounted += 1
         return any(b"this node is full" in problem[b"what"] for problem in node.call("cluster.status")[b"problems"])
     wait_until(is_full, f"the disk of {node.name} is full")

@@ -22,7 +22,7 @@ def use_up_preallocated_space(host: Host) -> list[str]:
     for number in range(200):
         keys.append(str(number))
         try:
-            host.call("kv.put", keys[-1], bytes(1 << 19), BALLAST | {"w": "all"})
+            host.call("kv.put", keys[-1], os.urandom(1 << 19), BALLAST | {"w": "all"})
         except (OSError, RpcError):
             break
     return keys

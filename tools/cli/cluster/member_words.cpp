@@ -17,7 +17,9 @@ Json json_usage(const api::Usage& usage) {
             {"memory_limit_bytes", usage.memory_limit_bytes},
             {"index_entries", usage.index_entries},
             {"index_capacity", usage.index_capacity},
-            {"uptime_seconds", usage.uptime_seconds}};
+            {"uptime_seconds", usage.uptime_seconds},
+            {"written_bytes", usage.written_bytes},
+            {"written_stored_bytes", usage.written_stored_bytes}};
   if (usage.disk_free_bytes) json["disk_free_bytes"] = *usage.disk_free_bytes;
   return json;
 }

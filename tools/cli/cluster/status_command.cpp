@@ -71,6 +71,21 @@ void print_usage(const std::vector<api::Member>& members) {
   table.print();
 }
 
+void print_compression(const std::vector<api::Member>& members) {
+  std::uint64_t original = 0;
+  std::uint64_t stored = 0;
+  for (const api::Member& member : members) {
+    if (!member.usage) continue;
+    original += member.usage->written_bytes;
+    stored += member.usage->written_stored_bytes;
+  }
+  if (stored == 0) return;
+  print_line("");
+  print_line(fmt::format("Compression ratio {:.2f}: the {} of values written since these nodes started became {}.",
+                         static_cast<double>(original) / static_cast<double>(stored), bytes_in_words(original),
+                         bytes_in_words(stored)));
+}
+
 /// Asks again for up to 0.3 s while a live member's usage is missing: the first request makes the node poll the others.
 api::Result<api::Status> status_with_usage(api::Client& client) {
   const auto is_missing = [](const api::Member& one) { return one.in_ring && one.state == "alive" && !one.usage; };
@@ -163,6 +178,7 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   print_line("");
   print_members(status.members, Places(ring));
   print_usage(status.members);
+  print_compression(status.members);
   print_backup(status);
   print_garbage(status);
   print_upgrade(status.members);

@@ -28,7 +28,7 @@ ExitCode finish_upgrade(Session& session, api::Client& client, bool yes) {
   if (status->upgrade_pending) {
     say(status->upgrade_finished
             ? "Finishing the upgrade enables the features that older releases cannot read: watches, lock queues,\n"
-              "Redis scripts and collections, and safe voting after a node has lost data."
+              "Redis scripts and collections, compression, and safe voting after a node has lost data."
             : "Finishing the upgrade enables the features that older releases cannot read: users, expiry, "
               "overwrite,\nbucket defaults and atomic keys.");
     say("It is one-way: afterwards older programs refuse the data directories and cannot join the cluster.");

@@ -17,9 +17,9 @@ struct BucketArguments {
 };
 
 ExitCode set_bucket(Session& session, api::Client& client, const BucketArguments& arguments) {
-  const auto& [replace, ttl, r, w] = arguments.defaults;
-  if (!replace && !ttl && !r && !w)
-    return report_usage("name a default after 'bucket set BUCKET': --conflicts, --ttl, -r or -w");
+  const auto& [replace, ttl, r, w, compress] = arguments.defaults;
+  if (!replace && !ttl && !r && !w && !compress)
+    return report_usage("name a default after 'bucket set BUCKET': --conflicts, --ttl, --compression, -r or -w");
   if (session.settings.r.kind != api::Level::Kind::standard || session.settings.w.kind != api::Level::Kind::standard)
     say("-r and -w before the command set no defaults: write them after 'bucket set BUCKET'");
   const auto done = api::Buckets(client).set(arguments.name, arguments.defaults);
@@ -28,6 +28,7 @@ ExitCode set_bucket(Session& session, api::Client& client, const BucketArguments
                       done->changed ? "The defaults are set. Stored values keep their deadlines."
                                     : "The bucket had these defaults already.",
                       {{"name", json_bytes(arguments.name)}});
+  if (done->changed && compress) say("Stored values keep their compression until they are written again.");
   if (done->changed && replace == true) say("Keys that already have siblings may now lose all but the latest.");
   return ExitCode::ok;
 }
@@ -35,19 +36,25 @@ ExitCode set_bucket(Session& session, api::Client& client, const BucketArguments
 ExitCode list_buckets(Session& session, api::Client& client) {
   const auto listed = api::Buckets(client).sizes();
   if (!listed) return report(listed.error());
-  Table table({"BUCKET", "KEYS", "SIZE", "CONFLICTS", "TTL", "R", "W"});
+  Table table({"BUCKET", "KEYS", "SIZE", "CONFLICTS", "TTL", "R", "W", "COMPRESSION"});
   for (const auto& [name, keys, bytes, defaults] : listed->buckets) {
     const std::string conflicts = defaults.replace.value_or(false) ? "latest" : "siblings";
     const std::string r = client::level_name(defaults.r.value_or(api::Level()));
     const std::string w = client::level_name(defaults.w.value_or(api::Level()));
+    const std::string compression = defaults.compress.value_or(true) ? "zstd" : "none";
     const auto ttl = defaults.ttl.value_or(std::chrono::milliseconds());
     if (session.settings.format == Format::json)
-      print_json(with_ttl(
-          {{"name", json_bytes(name)}, {"keys", keys}, {"bytes", bytes}, {"conflicts", conflicts}, {"r", r}, {"w", w}},
-          ttl));
+      print_json(with_ttl({{"name", json_bytes(name)},
+                           {"keys", keys},
+                           {"bytes", bytes},
+                           {"conflicts", conflicts},
+                           {"r", r},
+                           {"w", w},
+                           {"compression", compression}},
+                          ttl));
     else
-      table.add(
-          {name.empty() ? "''" : name, fmt::to_string(keys), bytes_in_words(bytes), conflicts, ttl_text(ttl), r, w});
+      table.add({name.empty() ? "''" : name, fmt::to_string(keys), bytes_in_words(bytes), conflicts, ttl_text(ttl), r,
+                 w, compression});
   }
   if (listed->buckets.empty())
     say("no bucket with data or defaults was found");
