@@ -16,7 +16,7 @@ bool is_any_of(const Command& command) {
 inline bool is_read(const Command& command) {
   return is_any_of<Get, GetDigest, Scan, CountHints, ListHints, CheckActors, ListActors, Survey, BuildTree, DropTree,
                    SumLeaves, ScanUnseen, ListDigests, RefuseReads, ListPartitions, Measure, LookForRoom, FindExpired,
-                   MeasureBuckets>(command);
+                   MeasureBuckets, GetDigests>(command);
 }
 
 /// How a single-key command accesses its key. Refers into the command.

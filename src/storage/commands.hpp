@@ -26,11 +26,13 @@ struct Get {
   PartitionId partition;
   ring::Key key;
   std::uint64_t write_id{};  ///< a single-use request id to look up, or 0
+  bool outline{};            ///< a large row may come without its values, as with Scan::names_only
 };
 struct GetAnswer {
   causal::Object object;  ///< filled; no siblings (but base(seen) as its context) where there is no row
   bool verified{};        ///< see verification.hpp
   WriteMemory write{};
+  bool is_outline{};
 };
 
 /// Reads what lives of a key as one number (causal::digest). Counts as a read.
@@ -102,6 +104,26 @@ struct MergeAnswer {
   bool confirms_deadlines{};  ///< this replica is complete, and has no touch that the sender lacks
 };
 
+/// Runs many GetDigest. Counts as a read.
+struct GetDigests {
+  std::vector<GetDigest> keys;
+};
+struct DigestsAnswer {
+  std::vector<std::uint64_t> digests;  ///< 0 also for a key that cannot be read
+};
+
+/// Runs either puts or merges that replace expired values, also on a full disk. Durable when answered.
+struct RemoveExpired {
+  std::vector<Put> puts;  ///< with `may_use_reserve`
+  std::vector<Merge> merges;
+};
+struct RemoveExpiredAnswer {
+  std::vector<Result<PutAnswer>> puts;
+  std::vector<Result<MergeAnswer>> merges;
+
+  bool succeeded(std::size_t index) const { return puts.empty() ? merges[index].has_value() : puts[index].has_value(); }
+};
+
 /// Reads rows of one partition in (token, key) order, tombstone-only ones included (a reader that
 /// joins several replicas needs them), `after` excluded, until a bound is reached: one of these, or
 /// storage's own on rows looked at, so a page without rows need not be the last.
@@ -115,8 +137,12 @@ struct Scan {
   /// Returns every value empty, also the one inside an atomic register. Touch records and all metadata are kept, so the
   /// rows can be joined and their visibility decided. They must never be stored.
   bool names_only{};
-  ring::ScanRanges ranges{};  ///< if there are any, other rows are not read
+  ring::ScanRanges ranges{};  ///< if there are any, other rows are not read, and chunks only as with `names_only`
   bool summary{};             ///< returns ScanAnswer::summary instead of rows
+  bool clients_only{};        ///< skips the reserved bucket
+  /// The digests of rows that the reader has from another replica (known_rows.hpp). Matching rows are confirmed instead
+  /// of returned, and do not count towards the bounds.
+  std::vector<std::uint64_t> known{};
 };
 struct ScannedRow {
   ring::Key key;
@@ -130,6 +156,8 @@ struct ScanAnswer {
   causal::Object absent{};  ///< the state of each key that has no row, as in GetAnswer
   bool verified{};          ///< as in GetAnswer
   Bytes summary{};          ///< an encoded ring::PartitionSummary; empty while the Merkle tree is incomplete
+  /// Ascending positions in Scan::known: this replica has those rows with the same siblings.
+  std::vector<std::uint32_t> confirmed{};
 };
 
 /// Returns the sizes of the clients' buckets from counters, without reading rows. Counts as a read.
@@ -276,7 +304,7 @@ struct Command
     : std::variant<Get, GetDigest, Put, Merge, Scan, KeepHint, KeepPayload, CountHints, ListHints, SettleHints,
                    MoveHints, CheckActors, ListActors, DoubtActors, SaveRecord, Survey, BuildTree, DropTree, SumLeaves,
                    ScanUnseen, ListDigests, MergePage, Reap, Recover, RefuseReads, ListPartitions, Measure,
-                   DropPartition, LookForRoom, MarkVerified, FindExpired, MeasureBuckets> {
+                   DropPartition, LookForRoom, MarkVerified, FindExpired, MeasureBuckets, GetDigests, RemoveExpired> {
   using variant::variant;
   Command();
   Command(const Command&);
@@ -290,7 +318,8 @@ struct Answer
     : std::variant<Done, GetAnswer, DigestAnswer, PutAnswer, MergeAnswer, ScanAnswer, HintsAnswer, CountHintsAnswer,
                    ListHintsAnswer, CheckActorsAnswer, ListActorsAnswer, SurveyAnswer, BuildTreeAnswer, SumLeavesAnswer,
                    ScanUnseenAnswer, ListDigestsAnswer, ReapAnswer, RecoverAnswer, ListPartitionsAnswer, MeasureAnswer,
-                   DropPartitionAnswer, UnsyncedPut, FindExpiredAnswer, MeasureBucketsAnswer> {
+                   DropPartitionAnswer, UnsyncedPut, FindExpiredAnswer, MeasureBucketsAnswer, DigestsAnswer,
+                   RemoveExpiredAnswer> {
   using variant::variant;
   Answer();
   Answer(const Answer&);

@@ -12,8 +12,12 @@
 #include "base/error.hpp"
 #include "base/ids.hpp"
 #include "ring/key.hpp"
+#include "storage/disk_reads.hpp"
+#include "storage/row_summary.hpp"
 
 namespace starling::storage {
+
+using KindPredicate = bool (*)(ring::KeyKind kind);
 
 class BucketIndex;
 
@@ -47,9 +51,15 @@ struct RowFilter {
   bool names_only{};   ///< their outlines suffice (outline.hpp)
   /// Asked just before a large row is read: whether the caller can still take it. Unset: always.
   std::function<bool(std::size_t row_bytes)> fits{};
+  RowPredicate needs{};         ///< other rows may be left out. Unset: all are needed
+  std::size_t rows_expected{};  ///< about so many are read; 0: unknown
+  KindPredicate skips{};        ///< keys of these kinds count as lacking the prefix
 
+  bool matches(BytesView key) const { return key.starts_with(prefix) && !(skips && skips(ring::classify(key))); }
+  /// Returns whether any key of the key space can match.
+  bool matches_space(BytesView space) const { return matches(space) || prefix.starts_with(space); }
   bool wants(BytesView key, std::size_t row_bytes) const {
-    return key.starts_with(prefix) && (!fits || fits(row_bytes));
+    return matches(key) && (!fits || fits(row_bytes));
   }
 };
 
@@ -86,6 +96,15 @@ class Engine {
   /// From now on the engine waits in this way, if it can be read meanwhile. An empty function ends that.
   virtual void wait_by(const WaitForDisk&) {}
 
+  using StartReads = std::function<void(std::shared_ptr<DiskReads> reads)>;
+  /// Gives the engine threads to read with, if it can use them. An empty function takes them away.
+  virtual void read_by(const StartReads&) {}
+  /// While `awaited` is set and the engine has such threads, a call that would wait for a read starts it instead, adds
+  /// it to `awaited`, and fails with deferred().
+  virtual void defer_reads(AwaitedReads* /*awaited*/) {}
+  /// Defers the reads of all these rows together. Succeeds if none has to be waited for.
+  virtual Result<> prefetch(std::span<const Token>) { return {}; }
+
   /// Rows of these tokens are read next. Memory and disks find many at once in little more time than one.
   virtual void expect(std::span<const Token>) {}
   /// False when there is no such row; `row` is then empty.
@@ -95,6 +114,12 @@ class Engine {
     const auto found = get(key, buffer);
     if (!found) return std::unexpected(found.error());
     return *found ? std::optional<BytesView>(buffer) : std::nullopt;
+  }
+  using OutlineTest = std::function<bool(BytesView outline)>;
+  /// Acts as view(), but may return a large row's outline (outline.hpp) if that `suffices`.
+  virtual Result<std::optional<BytesView>> view_or_outline(const ring::Key& key, Bytes& buffer,
+                                                           const OutlineTest& /*suffices*/) {
+    return view(key, buffer);
   }
   /// The caller has read before it writes, and says what it found: an engine need not look again.
   virtual Result<> insert(const ring::Key& key, BytesView row) = 0;  ///< there is none yet
@@ -119,6 +144,11 @@ class Engine {
   /// prefix's key space.
   virtual Result<> scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
                                   const RowVisitor& visit) = 0;
+  /// Returns whether scan_summaries() works, which reads nothing from the disk.
+  virtual bool has_summaries() const { return false; }
+  using SummaryVisitor = std::function<Visit(Token token, BytesView key_space, const RowSummary& summary)>;
+  /// Visits the rows from token `first` to `last` in order. `key_space` is ring::key_space_of() of the row's key.
+  virtual void scan_summaries(Token /*first*/, Token /*last*/, const SummaryVisitor&) const {}
   /// Returns the index of the key spaces. Its totals may lack the open transaction.
   virtual Result<const BucketIndex*> buckets() const = 0;
 

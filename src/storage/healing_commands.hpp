@@ -6,6 +6,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "causal/object.hpp"
 #include "causal/seen.hpp"
 #include "ring/key.hpp"
 
@@ -39,7 +40,8 @@ struct MarkVerified {
   std::uint64_t stamp{};
 };
 
-/// Goes on building the tree of a partition by reading its rows, a bounded number of them at a time. Counts as a read.
+/// Goes on building the tree of a partition from its rows or their summaries, a bounded number at a time. Counts as a
+/// read.
 struct BuildTree {
   PartitionId partition;
   Token first, last;  ///< the partition's range
@@ -48,7 +50,7 @@ struct BuildTreeAnswer {
   bool built{};
 };
 
-/// Throws a tree away that turned out wrong. Counts as a read.
+/// Throws a tree away. The next one is built by reading every row, which finds damage. Counts as a read.
 struct DropTree {
   PartitionId partition;
 };
@@ -105,8 +107,12 @@ struct FindExpired {
   ring::Key after{};
   std::uint32_t keys_max{};  ///< at least 1
 };
+struct ExpiredRow {
+  ring::Key key;
+  causal::Object object;  ///< filled; may be an outline (outline.hpp)
+};
 struct FindExpiredAnswer {
-  std::vector<ring::Key> keys;
+  std::vector<ExpiredRow> rows;
   std::optional<ring::Key> resume_after{};  ///< unset at the end
   bool trees_missing{};                     ///< some partition has no Merkle tree, and was skipped
 };

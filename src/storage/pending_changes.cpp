@@ -13,6 +13,12 @@ void PendingChanges::add_write(const Access& write, const causal::VersionVector&
 
 void PendingChanges::add(const Command& command) {
   if (is_read(command) || is_any_of<KeepHint, KeepPayload, SettleHints>(command)) return;
+  if (const auto* remove = std::get_if<RemoveExpired>(&command)) {
+    for (const Put& put : remove->puts) partitions_.push_back(put.partition);
+    for (const Merge& merge : remove->merges) partitions_.push_back(merge.partition);
+    partitions_.erase(std::unique(partitions_.begin(), partitions_.end()), partitions_.end());
+    return;
+  }
   if (const auto* page = std::get_if<MergePage>(&command))
     partitions_.push_back(page->partition);
   else if (const auto* reap = std::get_if<Reap>(&command))

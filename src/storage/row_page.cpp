@@ -8,6 +8,16 @@
 
 namespace starling::storage {
 
+namespace {
+
+/// After so many rows that `needs` has declined, one is read, and the page ends with its key.
+constexpr std::size_t declined_max = 100'000;
+/// With so much, a page ends at a row that is still being read. With less, it is deferred.
+constexpr std::size_t short_page_rows_min = 64;
+constexpr std::size_t short_page_bytes_min = 512 * 1024;
+
+}  // namespace
+
 Result<Result<ring::Key>> RowPage::read(Engine& engine, const Visitor& visit) const {
   return read_rows(engine, [&](const ring::Key& key, BytesView row) -> Result<Verdict> {
     std::optional<Bytes> outline;
@@ -30,24 +40,34 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
   bool too_large = false;
   bool ended_early = false;
   std::optional<Error> broken;
+  std::size_t declined = 0;
+  Token last_declined = last;
   const auto ends = [&] {
     ended_early = true;
     return Engine::Visit::stop;
   };
   const auto is_full = [&] {
-    return too_large || taken == rows_max || visited == visits_max || visited_bytes >= visited_bytes_max;
+    return too_large || taken == rows_max || visited == visits_max || visited_bytes >= visited_bytes_max ||
+           (visited > 0 && looked_at.token > last_declined);
   };
   const auto fits = [&](std::size_t row_bytes) {
     too_large = !names_only && taken > 0 && taken_bytes + row_bytes > bytes_max;
     return !is_full();
   };
+  RowFilter filter{.prefix = prefix, .names_only = names_only, .fits = fits, .rows_expected = rows_max, .skips = skips};
+  if (needs)
+    filter.needs = [&](Token token, const RowSummary& summary) {
+      if (token > last_declined || needs(token, summary)) return true;
+      if (++declined == declined_max) last_declined = token;
+      return false;
+    };
   const auto each = [&](Token token, BytesView bytes, BytesView row) {
     if (is_full()) return ends();
     visited_bytes += row.size();
     key.bytes.assign(bytes);
     key.token = token;
     key.kind = ring::classify(bytes);
-    if (bytes.starts_with(prefix)) {
+    if (filter.matches(bytes)) {
       auto verdict = visit(key, row);
       if (!verdict && damage == Damage::fails) {
         // To pass over it would be to say that there is no such key.
@@ -65,8 +85,10 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
     std::swap(looked_at, key);
     return Engine::Visit::go_on;
   };
-  auto scanned = prefix.empty() && !names_only ? engine.scan(start, last, each)
-                                               : engine.scan_beginning({prefix, names_only, fits}, start, last, each);
+  const bool filters = engine.has_summaries() || !prefix.empty() || names_only || skips != nullptr;
+  auto scanned = filters ? engine.scan_beginning(filter, start, last, each) : engine.scan(start, last, each);
+  if (is_deferred(scanned) && (is_full() || visited >= short_page_rows_min || visited_bytes >= short_page_bytes_min))
+    return looked_at;
   if (!scanned) return std::unexpected(std::move(scanned.error()));
   if (broken) return Result<ring::Key>(std::unexpected(*std::move(broken)));
   return ended_early ? std::move(looked_at) : ring::Key{};

@@ -29,6 +29,8 @@ struct RowPage {
   bool names_only{};   ///< read() shows the rows' outlines
   /// Where the visitor has room for only so many bytes: a large row beyond them is not read.
   std::size_t bytes_max = SIZE_MAX;
+  RowPredicate needs{};  ///< the engine may pass over other rows unread
+  KindPredicate skips{};  ///< keys of these kinds are passed over unread
 
   enum class Verdict { taken, passed_over, no_room };
   /// `no_room`: the page ends before this row. Must not call the engine.

@@ -27,6 +27,16 @@ void for_each_access(std::span<const Command> commands, const Visit& visit) {
 /// Another thread has written them. Beyond the first ones the processor fetches ahead by itself.
 void expect_bytes(BytesView bytes) { prefetch(bytes.data(), std::min<std::size_t>(bytes.size(), 256)); }
 
+Attempt* attempt_at(std::span<Attempt> attempts, std::size_t index) {
+  return attempts.empty() ? nullptr : &attempts[index];
+}
+
+/// Returns whether the command has no effect before it calls stop_deferring().
+bool reads_first(const Command& command) {
+  if (is_read(command)) return !is_any_of<LookForRoom>(command);
+  return is_any_of<Put, Merge, Reap, KeepHint, KeepPayload>(command);
+}
+
 }  // namespace
 
 Result<Shard> Shard::open(Engine& engine, Random random, const ShardOptions& options, KeptTrees trees) {
@@ -38,6 +48,36 @@ Result<Shard> Shard::open(Engine& engine, Random random, const ShardOptions& opt
   return shard;
 }
 
+// --- Parking ----------------------------------------------------------------------------------
+
+Shard::Outcome<Answer> Shard::run_or_park(const Command& command, Attempt* attempt, const auto& execute) {
+  if (attempt == nullptr) return execute();
+  const bool waits = order_.blocks(attempt->number, command);
+  if (!waits && ++attempt->count < Attempt::count_max) awaited_ = &attempt->reads;
+  if (reads_first(command)) engine_->defer_reads(awaited_);
+  Outcome<Answer> outcome = waits ? deferred() : execute();
+  stop_deferring();
+  if (is_deferred(outcome)) {
+    park(command, *attempt);
+    outcome = Answer(Done{});
+  }
+  return outcome;
+}
+
+void Shard::park(const Command& command, Attempt& attempt) {
+  order_.add(attempt.number, command);
+  attempt.parked = true;
+}
+
+Result<> Shard::prefetch(std::span<const ring::Key* const> keys) {
+  std::vector<Token> tokens;
+  for (const ring::Key* key : keys) tokens.push_back(key->token);
+  engine_->defer_reads(awaited_);
+  auto fetched = engine_->prefetch(tokens);
+  stop_deferring();
+  return fetched;
+}
+
 // --- Batches ----------------------------------------------------------------------------------
 
 std::vector<Result<Answer>> Shard::run(std::span<Command> commands) {
@@ -46,23 +86,24 @@ std::vector<Result<Answer>> Shard::run(std::span<Command> commands) {
   return answers;
 }
 
-std::vector<Result<Answer>> Shard::write(std::span<Command> commands) {
+std::vector<Result<Answer>> Shard::write(std::span<Command> commands, std::span<Attempt> attempts) {
   ensure(!is_unsynced_, "a batch is synced before the next one is written");
   std::vector<Result<Answer>> answers;
   answers.reserve(commands.size());
   if (poison_ || std::ranges::all_of(commands, is_read)) {
     expect(commands);
-    for (const Command& command : commands) answers.push_back(poison_ ? std::unexpected(*poison_) : read(command));
+    for (std::size_t i = 0; i < commands.size(); ++i)
+      answers.push_back(poison_ ? std::unexpected(*poison_) : read(commands[i], attempt_at(attempts, i)));
     return answers;
   }
   auto done = engine_->begin();
   const bool refused = !done && done.error().code == ErrorCode::disk_full;
-  if (done) done = transact(commands, answers);
+  if (done) done = transact(commands, answers, attempts);
   if (done) done = engine_->commit_unsynced();
   is_unsynced_ = done.has_value();
   if (done) return answers;
   if (!refused) undo(done.error());
-  return answer_failed(done.error(), commands);
+  return answer_failed(done.error(), commands, attempts);
 }
 
 /// Other replicas may know of the batch by now, so it cannot be undone like one that found no room.
@@ -74,20 +115,19 @@ void Shard::sync(std::span<Result<Answer>> answers) {
   std::ranges::fill(answers, Result<Answer>(std::unexpected(*poison_)));
 }
 
-Result<Answer> Shard::read(const Command& command) {
+Result<Answer> Shard::read(const Command& command, Attempt* attempt) {
   ensure(is_read(command), "a write needs a batch");
   if (poison_) return std::unexpected(*poison_);
-  auto outcome = std::visit(
-      [this](const auto& read) -> Outcome<Answer> {
-        if constexpr (std::same_as<decltype(read), const Get&>)
-          return execute(
-              read, pending_.hides(read.partition, read.key.token) ? nullptr : pending_.base_before(read.partition));
-        else if constexpr (requires { execute(read); })
-          return execute(read);
-        else
-          std::unreachable();
-      },
-      command);
+  const auto run = [this](const auto& read) -> Outcome<Answer> {
+    if constexpr (std::same_as<decltype(read), const Get&>)
+      return execute(read,
+                     pending_.hides(read.partition, read.key.token) ? nullptr : pending_.base_before(read.partition));
+    else if constexpr (requires { execute(read); })
+      return execute(read);
+    else
+      std::unreachable();
+  };
+  auto outcome = run_or_park(command, attempt, [&] { return std::visit(run, command); });
   if (outcome) return *std::move(outcome);
   poison(outcome.error());
   return std::unexpected(*poison_);
@@ -105,7 +145,8 @@ void Shard::expect(std::span<const Command> commands) {
   if (poison_) return;
   for_each_access(commands, [&](const Access& access) {
     if (access.partition.value < slots_.size())
-      prefetch(&slots_[access.partition.value], sizeof(Slot) - (access.kind == write ? 0 : sizeof(Slot::index)));
+      starling::prefetch(&slots_[access.partition.value],
+                         sizeof(Slot) - (access.kind == write ? 0 : sizeof(Slot::index)));
     if (access.kind != row) digests_.expect(access.key.token);
     if (access.kind != digest) expected_.push_back(access.key.token);
   });
@@ -115,7 +156,7 @@ void Shard::expect(std::span<const Command> commands) {
     if (access.kind == digest || access.partition.value >= slots_.size()) return;
     const Slot& slot = slots_[access.partition.value];
     const auto seen = slot.state.seen().base().entries();
-    prefetch(seen.data(), seen.size_bytes());
+    starling::prefetch(seen.data(), seen.size_bytes());
     expect_bytes(access.key.bytes);
     if (access.kind != write) return;
     if (slot.index) slot.index->tree().expect(access.key.token);
@@ -129,18 +170,21 @@ void Shard::expect_rows() {
   expected_.clear();
 }
 
-Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>>& answers) {
+Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>>& answers,
+                         std::span<Attempt> attempts) {
   constexpr std::size_t expected_at_once = 32;
   for (std::size_t i = 0; i < commands.size(); ++i) {
     if (i % expected_at_once == 0) expect(commands.subspan(i, std::min(expected_at_once, commands.size() - i)));
     Command& command = commands[i];
     if (may_look_for_new_rows(command))
       if (auto written = write_new_rows(); !written) return written;
-    if (const auto access = access_of(command); access && access->writes())
-      pending_.add_write(*access, slot(access->partition).state.seen().base());
-    else
-      pending_.add(command);
-    auto outcome = std::visit([this](auto& any) { return execute(any); }, command);
+    auto outcome = run_or_park(command, attempt_at(attempts, i), [&] {
+      if (const auto access = access_of(command); access && access->writes())
+        pending_.add_write(*access, slot(access->partition).state.seen().base());
+      else
+        pending_.add(command);
+      return std::visit([this](auto& any) { return execute(any); }, command);
+    });
     if (!outcome) return std::unexpected(std::move(outcome.error()));
     answers.push_back(*std::move(outcome));
   }
@@ -221,9 +265,15 @@ void Shard::touch(PartitionId partition) {
 
 // --- Rows -------------------------------------------------------------------------------------
 
-Shard::Outcome<Shard::Stored> Shard::load(PartitionId partition, const ring::Key& key) {
+Shard::Outcome<Shard::Stored> Shard::load(PartitionId partition, const ring::Key& key,
+                                          const std::function<bool(const causal::Object&)>& suffices) {
   if (is_going(partition)) return Stored{};
-  const auto row = engine_->view(key, row_);
+  bool is_outline = false;
+  const auto test = [&](BytesView outline) {
+    const auto object = decode_row(key.token, key.bytes, outline);
+    return is_outline = object && suffices(*object);
+  };
+  const auto row = suffices ? engine_->view_or_outline(key, row_, std::cref(test)) : engine_->view(key, row_);
   if (!row) return std::unexpected(row.error());
   if (!*row) return Stored{};
   auto object = decode_row(key.token, key.bytes, **row);
@@ -231,7 +281,7 @@ Shard::Outcome<Shard::Stored> Shard::load(PartitionId partition, const ring::Key
     slot(partition).damaged = true;
     return Result<Stored>(std::unexpected(std::move(object.error())));
   }
-  return Stored{*std::move(object), true};
+  return Stored{*std::move(object), true, is_outline};
 }
 
 Shard::Place Shard::place_of(PartitionId partition, const ring::Key& key, const causal::Object& object, bool exists) {

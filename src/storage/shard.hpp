@@ -12,6 +12,7 @@
 #include "base/random.hpp"
 #include "causal/partition_state.hpp"
 #include "storage/access.hpp"
+#include "storage/command_order.hpp"
 #include "storage/commands.hpp"
 #include "storage/digest_cache.hpp"
 #include "storage/engine.hpp"
@@ -44,6 +45,7 @@ struct ShardOptions {
 ///   the same, where the engine has a reserve for it (shard_full_disk.cpp).
 /// - Any other engine failure poisons the shard: what the disk holds is unknown, so the writes of
 ///   that batch are in doubt and everything later is `storage_failed`, until a restart has read it anew.
+/// - A command that comes with an Attempt is parked if it would wait for a read, or overtake what it must not.
 /// - The new rows of all pages of a batch are written together, which takes half the time.
 /// - The index of a partition, its Merkle tree, is in memory while the shard is open. It follows each change of a
 ///   row; a batch that failed drops all of them.
@@ -56,10 +58,12 @@ class Shard {
   /// Takes what it needs out of the commands. One answer for each, in their order.
   std::vector<Result<Answer>> run(std::span<Command> commands);
   /// run() in two halves. The answers of the first one are final after the second one. Only reads come between them.
-  std::vector<Result<Answer>> write(std::span<Command> commands);
+  std::vector<Result<Answer>> write(std::span<Command> commands, std::span<Attempt> attempts = {});
   void sync(std::span<Result<Answer>> answers);
   /// One command for which is_read() holds, without a transaction.
-  Result<Answer> read(const Command& command);
+  Result<Answer> read(const Command& command, Attempt* attempt = nullptr);
+  /// Has the parked commands. The caller removes each before it runs it again.
+  CommandOrder& order() { return order_; }
   /// For a Get or a GetDigest, from the beginning of write() to the end of sync(): whether read() would answer as it
   /// did before the batch. True at all other times.
   bool may_read(const Command& command) const;
@@ -89,6 +93,7 @@ class Shard {
     bool touched{};
     bool going{};                         ///< it is being dropped: whatever rows there are, they are none of it
     bool damaged{};                       ///< a row could not be read
+    bool scrubs{};                        ///< its tree is built from the rows, not from their summaries
     std::uint64_t life{};                 ///< how often it was dropped or recovered, since the shard is open
     std::uint64_t gained_ms{};            ///< when it was last dropped, recovered or transferred here
     std::optional<PartitionIndex> index;  ///< none until a command needs it
@@ -100,6 +105,7 @@ class Shard {
   struct Stored {
     causal::Object object;
     bool exists{};
+    bool is_outline{};
   };
   /// Where a row is about to change, and what the one before it was to the index.
   struct Place {
@@ -124,6 +130,18 @@ class Shard {
         tree_rows_(options.tree_rows) {}
 
   void expect_rows();
+  /// Calls `execute` with its reads deferred, or parks the command.
+  Outcome<Answer> run_or_park(const Command& command, Attempt* attempt, const auto& execute);
+  void park(const Command& command, Attempt& attempt);
+  /// Comes before a command's first effect: from here on it is not parked, and its reads wait for the disk.
+  void stop_deferring() { engine_->defer_reads(awaited_ = nullptr); }
+  /// The same, unless the command is parked until these rows have been read.
+  Result<> prefetch(std::span<const ring::Key* const> keys);
+  Result<> prefetch_each(const auto& items, const auto& key_of) {
+    std::vector<const ring::Key*> keys;
+    for (const auto& item : items) keys.push_back(&std::invoke(key_of, item));
+    return prefetch(keys);
+  }
 
   /// `base`: in place of the one that the partition has now.
   Outcome<Answer> execute(const Get& get, const causal::VersionVector* base = nullptr);
@@ -153,6 +171,8 @@ class Shard {
   Outcome<Answer> execute(MergePage& page);
   Outcome<Answer> execute(const Reap& reap);
   Outcome<Answer> execute(const FindExpired& find);
+  Outcome<Answer> execute(const GetDigests& get);
+  Outcome<Answer> execute(RemoveExpired& remove);
   Outcome<Answer> execute(const MarkVerified& mark);
   Outcome<Answer> execute(const Recover& recover);
   Outcome<Answer> execute(const RefuseReads& refuse);
@@ -163,9 +183,11 @@ class Shard {
   Outcome<Answer> execute(const DropPartition& drop);
 
   /// In a transaction that has begun, up to its commit. One answer for each command, if all of it goes well.
-  Result<> transact(std::span<Command> commands, std::vector<Result<Answer>>& answers);
+  Result<> transact(std::span<Command> commands, std::vector<Result<Answer>>& answers,
+                    std::span<Attempt> attempts = {});
   void undo(const Error& failure);
-  std::vector<Result<Answer>> answer_failed(const Error& failure, std::span<Command> commands);
+  std::vector<Result<Answer>> answer_failed(const Error& failure, std::span<Command> commands,
+                                            std::span<Attempt> attempts);
   void retry_on_reserve(std::span<Command> commands, std::span<Result<Answer>> answers);
   bool begin_on_reserve();
   void poison(const Error& failure);
@@ -177,7 +199,9 @@ class Shard {
 
   Slot& slot(PartitionId partition);
   void touch(PartitionId partition);
-  Outcome<Stored> load(PartitionId partition, const ring::Key& key);
+  /// Leaves out the values of a large row if that outline `suffices`.
+  Outcome<Stored> load(PartitionId partition, const ring::Key& key,
+                       const std::function<bool(const causal::Object& outline)>& suffices = {});
   WriteMemory memory_of(PartitionId partition, const ring::Key& key, std::uint64_t write_id,
                         const causal::Object& stored);
   /// Returns whether an earlier attempt of the put has taken effect, so that this one must not be written.
@@ -195,7 +219,7 @@ class Shard {
   Result<> may_be_read(PartitionId partition) const;
   Place place_of(PartitionId partition, const ring::Key& key, const causal::Object& object, bool exists);
   Result<> keep(const Place& place, const causal::Object& stripped);
-  Result<std::vector<Found>> find_spent(PartitionIndex& index);
+  Result<std::vector<Found>> find_spent(const PartitionIndex& index, const Reap& reap, ring::Key& position);
   bool admits_hint() const { return hints_total_ < hints_max_ && engine_->index_usage().admits_put(); }
   Result<KeptHint> keep_hint(const Engine::Hint& hint);
   Result<> add_hint(const Engine::Hint& hint);
@@ -217,6 +241,8 @@ class Shard {
   std::map<PartitionId, std::vector<Engine::NewRow>> new_rows_;
   std::set<PartitionId> unread_;  ///< their reads are refused: see RefuseReads
   PendingChanges pending_;
+  CommandOrder order_;
+  AwaitedReads* awaited_{};  ///< of the running command, as long as it can be parked
   DigestCache digests_;
   ReplacedWrites replaced_;
   std::uint64_t reaped_ms_{};  ///< as in WriteMemory; durable

@@ -24,6 +24,7 @@ struct MayUseReserve {
   bool operator()(const MoveHints&) const { return true; }
   bool operator()(const DoubtActors&) const { return true; }
   bool operator()(const SaveRecord&) const { return true; }
+  bool operator()(const RemoveExpired&) const { return true; }
   bool operator()(const Reap&) const { return true; }
   bool operator()(const MarkVerified&) const { return true; }
   bool operator()(const Recover&) const { return true; }
@@ -35,11 +36,16 @@ bool may_use_reserve(const Command& command) { return std::visit(MayUseReserve{}
 
 }  // namespace
 
-std::vector<Result<Answer>> Shard::answer_failed(const Error& failure, std::span<Command> commands) {
+std::vector<Result<Answer>> Shard::answer_failed(const Error& failure, std::span<Command> commands,
+                                                 std::span<Attempt> attempts) {
   std::vector<Result<Answer>> answers(commands.size(), std::unexpected(failure));
+  for (std::size_t i = 0; i < attempts.size(); ++i) {
+    if (!attempts[i].parked && order_.blocks(attempts[i].number, commands[i])) park(commands[i], attempts[i]);
+    if (attempts[i].parked) answers[i] = Done{};
+  }
   if (!poison_ && failure.code == ErrorCode::disk_full) retry_on_reserve(commands, answers);
   for (std::size_t i = 0; i < commands.size(); ++i) {
-    if (is_read(commands[i]))
+    if (is_read(commands[i]) && !answers[i])
       answers[i] = read(commands[i]);
     else if (poison_ && !answers[i])
       answers[i] = std::unexpected(*poison_);
@@ -53,7 +59,7 @@ void Shard::retry_on_reserve(std::span<Command> commands, std::span<Result<Answe
   std::vector<Command> chosen;
   std::vector<std::size_t> places;
   for (std::size_t i = 0; i < commands.size(); ++i) {
-    if (!may_use_reserve(commands[i])) continue;
+    if (answers[i] || !may_use_reserve(commands[i])) continue;
     chosen.push_back(std::move(commands[i]));
     places.push_back(i);
   }

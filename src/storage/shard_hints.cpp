@@ -72,6 +72,7 @@ Result<> Shard::add_hint(const Engine::Hint& hint) {
 Shard::Outcome<Answer> Shard::add_payload(const Engine::Hint& hint, causal::Object payload) {
   Bytes before;
   if (auto got = engine_->get_payload(hint, before); !got) return std::unexpected(std::move(got.error()));
+  stop_deferring();
   if (auto kept = decode_payload(hint.key, before)) {
     if (auto can = check_join(*kept, {}, payload); !can) return Result<Answer>(std::unexpected(std::move(can.error())));
     payload = causal::join(*std::move(kept), std::move(payload));
@@ -120,6 +121,8 @@ Shard::Outcome<Answer> Shard::execute(const ListHints& list) {
     return Engine::Visit::go_on;
   });
   if (!scanned) return std::unexpected(std::move(scanned.error()));
+  if (auto fetched = prefetch_each(hints, [](const auto& one) -> auto& { return one.first.key; }); !fetched)
+    return std::unexpected(std::move(fetched.error()));
   bytes = 0;
   for (const auto& [hint, payload] : hints) {
     auto owed = hinted(hint, payload);
@@ -146,6 +149,8 @@ Shard::Outcome<HintedObject> Shard::hinted(const Engine::Hint& hint, BytesView p
 }
 
 Shard::Outcome<Answer> Shard::execute(const SettleHints& settle) {
+  if (auto fetched = prefetch_each(settle.delivered, &SettleHints::Delivered::key); !fetched)
+    return std::unexpected(std::move(fetched.error()));
   Bytes payload;
   for (const auto& [partition, key, fingerprint] : settle.delivered) {
     const Engine::Hint hint{settle.target, key, partition};

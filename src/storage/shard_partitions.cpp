@@ -51,16 +51,20 @@ Shard::Outcome<Answer> Shard::execute(const DropPartition& drop) {
   std::size_t bytes = 0;
   bool more = false;
   Token last = drop.first;
-  auto erased =
-      engine_->scan({.bytes = {}, .token = drop.first}, drop.last, [&](Token token, BytesView, BytesView row) {
-        more = rows == drop.rows_max || bytes >= erased_bytes_max;
-        if (more) return Engine::Visit::stop;
-        ++rows;
-        bytes += row.size();
-        last = token;
-        digests_.keep(token, 0);
-        return Engine::Visit::go_on;
-      });
+  const auto take = [&](Token token, BytesView, BytesView row) {
+    more = rows == drop.rows_max || bytes >= erased_bytes_max;
+    if (more) return Engine::Visit::stop;
+    ++rows;
+    bytes += row.size();
+    last = token;
+    digests_.keep(token, 0);
+    return Engine::Visit::go_on;
+  };
+  Result<> erased;
+  if (engine_->has_summaries())
+    engine_->scan_summaries(drop.first, drop.last, [&](Token token, const auto&...) { return take(token, {}, {}); });
+  else
+    erased = engine_->scan({.bytes = {}, .token = drop.first}, drop.last, take);
   if (erased && rows > 0) erased = engine_->erase_range(drop.first, last);
   if (!erased) return std::unexpected(std::move(erased.error()));
   touch(drop.partition);

@@ -7,6 +7,24 @@
 /// The commands of a shard that look something up.
 namespace starling::storage {
 
+namespace {
+
+bool any_outline(const causal::Object&) { return true; }
+
+/// Returns the digest of the token's only row if that is a single value, or 0. It may be another key's, which is as
+/// harmless as in the DigestCache.
+std::uint64_t digest_from_summary(const Engine& engine, Token token) {
+  std::optional<causal::Dot> dot;
+  int rows = 0;
+  engine.scan_summaries(token, token, [&](Token, BytesView, const RowSummary& row) {
+    dot = ++rows == 1 && !row.spent ? row.only_dot() : std::nullopt;
+    return Engine::Visit::go_on;
+  });
+  return dot ? causal::digest({.siblings = {{.dot = *dot}}}) : 0;
+}
+
+}  // namespace
+
 WriteMemory Shard::memory_of(PartitionId partition, const ring::Key& key, std::uint64_t write_id,
                              const causal::Object& stored) {
   if (write_id == 0) return {};
@@ -21,20 +39,21 @@ WriteMemory Shard::memory_of(PartitionId partition, const ring::Key& key, std::u
 
 Shard::Outcome<Answer> Shard::execute(const Get& get, const causal::VersionVector* base) {
   if (auto may = may_be_read(get.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
-  auto stored = load(get.partition, get.key);
+  auto stored = get.outline ? load(get.partition, get.key, any_outline) : load(get.partition, get.key);
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
   causal::Object& object = (*stored)->object;
   object.context.join(base != nullptr ? *base : slot(get.partition).state.seen().base());
   const WriteMemory write = memory_of(get.partition, get.key, get.write_id, object);
-  return GetAnswer{.object = std::move(object), .verified = verification_.stamp(get.partition) == 0, .write = write};
+  return GetAnswer{std::move(object), verification_.stamp(get.partition) == 0, write, (*stored)->is_outline};
 }
 
 Shard::Outcome<Answer> Shard::execute(const GetDigest& get) {
   if (auto may = may_be_read(get.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
-  if (const std::uint64_t known = digests_.find(get.key.token); known != 0)
-    return DigestAnswer{known, memory_of(get.partition, get.key, get.write_id, {})};
-  auto stored = load(get.partition, get.key);
+  std::uint64_t known = digests_.find(get.key.token);
+  if (known == 0) known = digest_from_summary(*engine_, get.key.token);
+  if (known != 0) return DigestAnswer{known, memory_of(get.partition, get.key, get.write_id, {})};
+  auto stored = load(get.partition, get.key, any_outline);
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
   const causal::Object& object = (*stored)->object;

@@ -33,8 +33,9 @@ Result<> Shard::load_reaped_ms() {
   return {};
 }
 
-/// They are read first: a visitor must not call the engine.
-Result<std::vector<Shard::Found>> Shard::find_spent(PartitionIndex& index) {
+/// Reads the next spent rows after `position`, and advances it. Changes nothing, so it may run again.
+Result<std::vector<Shard::Found>> Shard::find_spent(const PartitionIndex& index, const Reap& reap,
+                                                    ring::Key& position) {
   std::vector<Found> rows;
   std::size_t bytes = 0;
   const auto take = [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
@@ -44,22 +45,26 @@ Result<std::vector<Shard::Found>> Shard::find_spent(PartitionIndex& index) {
     rows.push_back({key, std::move(object)});
     return RowPage::Verdict::taken;
   };
-  while (const auto leaves = index.tree().next_spent(index.reaped_to().token)) {
+  const auto may_go = [&](Token, const RowSummary& summary) {
+    return summary.spent && (!summary.single || seen_by_all(*summary.only_dot(), reap.witnesses));
+  };
+  while (auto leaves = index.tree().next_spent(position.token)) {
+    if (engine_->has_summaries()) leaves->last = index.tree().partition().last;  // one scan reads its rows together
     const ring::Key start{.bytes = {}, .token = leaves->first};
     const RowPage page{.first = leaves->first,
                        .last = leaves->last,
-                       .after = std::max(index.reaped_to(), start),
+                       .after = std::max(position, start),
                        .rows_max = spent_rows_max - rows.size(),
-                       .damage = RowPage::Damage::passed_over};
+                       .damage = RowPage::Damage::passed_over,
+                       .needs = may_go};
     auto complete_to = page.read(*engine_, take);
     if (!complete_to) return std::unexpected(std::move(complete_to.error()));
     const bool to_the_end = (*complete_to)->bytes.empty();
     if (to_the_end && leaves->last == index.tree().partition().last) break;
-    index.reaped_up_to(to_the_end ? ring::Key{.bytes = {}, .token = Token{leaves->last.value + 1}}
-                                  : **std::move(complete_to));
+    position = to_the_end ? ring::Key{.bytes = {}, .token = Token{leaves->last.value + 1}} : **std::move(complete_to);
     if (!to_the_end || rows.size() == spent_rows_max) return rows;
   }
-  index.reaped_up_to(index.start());
+  position = index.start();
   return rows;
 }
 
@@ -67,8 +72,11 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
   Slot& slot = this->slot(reap.partition);
   ReapAnswer answer;
   if (!slot.index || !slot.index->built()) return answer;
-  auto rows = find_spent(*slot.index);
+  ring::Key position = slot.index->reaped_to();
+  auto rows = find_spent(*slot.index, reap, position);
   if (!rows) return std::unexpected(std::move(rows.error()));
+  if (auto fetched = prefetch({}); !fetched) return std::unexpected(std::move(fetched.error()));
+  slot.index->reaped_up_to(std::move(position));
   const std::uint64_t reaped_before = reaped_ms_;
   for (auto& [key, object] : *rows) {
     if (reap.excludes && !slot.state.seen().base().covers(object.context)) continue;

@@ -4,9 +4,27 @@
 #include "storage/row_page.hpp"
 #include "storage/shard.hpp"
 
-/// The commands of a shard about the Merkle trees of its partitions. Trees are kept in memory, built by
-/// reading all rows once, and dropped whenever a batch has failed: then their sums are not known any more.
+/// The commands of a shard about the Merkle trees of its partitions. Trees are kept in memory, built from the rows
+/// or their summaries, and dropped whenever a batch has failed: then their sums are not known any more.
 namespace starling::storage {
+
+namespace {
+
+/// Adds about so many further rows to the tree, without reading the disk.
+void add_summaries(const Engine& engine, PartitionIndex& index, std::size_t rows_max) {
+  ring::Key at = index.read_to();
+  std::size_t rows = 0;
+  bool more = false;
+  engine.scan_summaries(at.token, index.tree().partition().last, [&](Token token, BytesView, const RowSummary& row) {
+    more = ++rows > rows_max && token != at.token;
+    at.token = token;
+    if (!more) index.add(at, row.share(token));
+    return more ? Engine::Visit::stop : Engine::Visit::go_on;
+  });
+  more ? index.read_up_to(std::move(at)) : index.read_all();
+}
+
+}  // namespace
 
 /// One of a partition with damaged rows is to be built anew, so that the damage is met again.
 KeptTrees Shard::trees() const {
@@ -58,6 +76,11 @@ Shard::Outcome<Answer> Shard::execute(const BuildTree& build) {
   const TokenRange tokens{build.first, build.last};
   if (!index || index->tree().partition() != tokens || index->outgrown()) index.emplace(tokens);
   if (index->built()) return BuildTreeAnswer{true};
+  if (engine_->has_summaries() && !slot(build.partition).scrubs) {
+    constexpr std::size_t summaries_per_read = 16;  // in the same time
+    add_summaries(*engine_, *index, summaries_per_read * tree_rows_);
+    return BuildTreeAnswer{index->built()};
+  }
   const RowPage page{.first = build.first,
                      .last = build.last,
                      .after = index->read_to(),
@@ -66,12 +89,15 @@ Shard::Outcome<Answer> Shard::execute(const BuildTree& build) {
                      .damage_met = &slot(build.partition).damaged};
   constexpr std::size_t step_bytes = 1024 * 1024;  // requests wait for each step
   std::size_t bytes = 0;
+  std::vector<std::pair<Token, RowShare>> shares;  // the page may be deferred, and read again
   auto read_to = page.read(*engine_, [&](const ring::Key& key, const causal::Object& object, std::size_t row_bytes) {
     if (std::exchange(bytes, bytes + row_bytes) >= step_bytes) return RowPage::Verdict::no_room;
-    index->add(key, share_of(key.token, object));
+    shares.emplace_back(key.token, share_of(key.token, object));
     return RowPage::Verdict::taken;
   });
   if (!read_to) return std::unexpected(std::move(read_to.error()));
+  for (const auto& [token, share] : shares) index->add({.bytes = {}, .token = token}, share);
+  slot(build.partition).scrubs = !(*read_to)->bytes.empty();
   if ((*read_to)->bytes.empty())
     index->read_all();
   else
@@ -81,6 +107,7 @@ Shard::Outcome<Answer> Shard::execute(const BuildTree& build) {
 
 Shard::Outcome<Answer> Shard::execute(const DropTree& drop) {
   slot(drop.partition).index.reset();
+  slot(drop.partition).scrubs = true;
   return Done{};
 }
 

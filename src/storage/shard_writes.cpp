@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted.hpp"
+#include "base/ensure.hpp"
 #include "base/request_name.hpp"
 #include "causal/codec.hpp"
 #include "causal/retry.hpp"
@@ -58,6 +59,23 @@ bool replaces_unread(const Put& put, const causal::Object& stored) {
   return !delayed || !check_put(stored, put) || planted(Bug::late_overwrite_takes_unread);
 }
 
+/// Returns whether no stored value outlives the put, or has to be compared with its own.
+bool replaces_all(const Put& put, const causal::Object& stored) {
+  return put.base.empty() && std::ranges::all_of(stored.siblings, [&](const causal::Sibling& old) {
+           return old.tombstone ||
+                  (put.context.covers(old.dot) && (old.request == 0 || old.request != put.sibling.request));
+         });
+}
+
+/// Returns whether no stored value outlives the join. With a new sibling, guard_row() has no use for them either.
+bool replaces_all(const causal::Object& incoming, const causal::Object& stored, const causal::Seen& seen) {
+  const auto is_new = [&](const auto& one) { return !seen.base().covers(one.dot) && !stored.context.covers(one.dot); };
+  const auto goes = [&](const causal::Sibling& old) {
+    return old.tombstone || (incoming.context.covers(old.dot) && incoming.find(old.dot) == nullptr);
+  };
+  return std::ranges::any_of(incoming.siblings, is_new) && std::ranges::all_of(stored.siblings, goes);
+}
+
 }  // namespace
 
 bool Shard::is_late_attempt(const Put& put, const causal::Object& stored) {
@@ -106,10 +124,16 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object stored, causal::Object 
 
 Shard::Outcome<Answer> Shard::execute(Put& put) {
   if (auto may = may_be_used(put.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
-  auto stored = load(put.partition, put.key);
+  for (const NodeId target : put.hinted)  // keep_hint() reads it, when the put can no longer be parked
+    if (auto got = engine_->get_payload({target, put.key, put.partition}, row_); !got)
+      return std::unexpected(std::move(got.error()));
+  auto stored = load(put.partition, put.key, [&](const causal::Object& outline) {
+    return replaces_all(put, outline) && !is_late_attempt(put, outline);
+  });
+  stop_deferring();
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
-  auto& [object, exists] = **stored;
+  auto& [object, exists, is_outline] = **stored;
   if (!exists && !put.sibling.tombstone && !engine_->index_usage().admits_put())
     return Result<Answer>(fail(ErrorCode::disk_full, index_full_message));
   auto base = put.base.empty() ? Result<causal::Object>() : causal::decode_filled_object(put.base);
@@ -122,6 +146,7 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   const Place place = place_of(put.partition, put.key, object, exists);
   causal::PartitionState& state = slot(put.partition).state;
   auto outcome = apply(put, std::move(object), *std::move(base));
+  ensure(!is_outline || outcome.dot.n != 0, "a put over an outline is written");
   PutAnswer answer{.dot = outcome.dot,
                    .siblings = live_siblings(outcome.filled, outcome.dot, put.now),
                    .context = outcome.filled.context,
@@ -157,6 +182,7 @@ Shard::Outcome<Answer> Shard::execute(Merge& merge) {
 
 Shard::Outcome<Answer> Shard::execute(MergePage& page) {
   if (auto may = may_be_used(page.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
+  if (auto fetched = prefetch_each(page.rows, &ScannedRow::key); !fetched) return std::unexpected(fetched.error());
   const auto there = may_be_there(page.rows);
   if (!there) return std::unexpected(there.error());
   std::optional<Error> passed_over;
@@ -185,7 +211,12 @@ Result<std::vector<bool>> Shard::may_be_there(const std::vector<ScannedRow>& row
   const auto not_before = [](const ScannedRow& a, const ScannedRow& b) { return a.key >= b.key; };
   if (std::ranges::adjacent_find(rows, not_before) != rows.end()) return std::vector<bool>(rows.size(), true);
   std::vector<bool> there(rows.size());
-  if (rows.empty()) return there;
+  for (std::size_t i = 0; i < rows.size(); ++i)
+    engine_->scan_summaries(rows[i].key.token, rows[i].key.token, [&](Token, BytesView, const RowSummary&) {
+      there[i] = true;
+      return Engine::Visit::stop;
+    });
+  if (rows.empty() || engine_->has_summaries()) return there;
   std::size_t next = 0;
   std::size_t passed = 0;
   const ring::Key start{.bytes = {}, .token = rows.front().key.token};
@@ -206,10 +237,13 @@ Result<std::vector<bool>> Shard::may_be_there(const std::vector<ScannedRow>& row
 
 Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key& key, causal::Object object,
                                          Incoming incoming) {
-  auto found = incoming == Incoming::of_many_new ? Outcome<Stored>(Stored{}) : load(partition, key);
+  const auto suffices = [&](const auto& row) { return replaces_all(object, row, slot(partition).state.seen()); };
+  auto found =
+      incoming == Incoming::of_many_new ? Outcome<Stored>(Stored{}) : load(partition, key, std::cref(suffices));
+  stop_deferring();
   if (!found) return std::unexpected(std::move(found.error()));
   if (!*found) return Result<MergeAnswer>(std::unexpected(std::move(found->error())));
-  auto& [stored, exists] = **found;
+  auto& [stored, exists, is_outline] = **found;
   if (!exists && object.live() && !engine_->index_usage().admits_replication())
     return Result<MergeAnswer>(fail(ErrorCode::disk_full, index_full_message));
   if (auto can = check_join(stored, slot(partition).state.seen(), object); !can)

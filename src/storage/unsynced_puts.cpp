@@ -10,6 +10,8 @@ UnsyncedPuts unsynced_puts(std::span<const Command> commands, std::span<const Re
   UnsyncedPuts puts;
   std::bitset<ring::partitions_max> has_issued;
   for (std::size_t i = 0; i < commands.size(); ++i) {
+    if (const auto* remove = std::get_if<RemoveExpired>(&commands[i]))
+      for (const Put& removal : remove->puts) has_issued.set(removal.partition.value);
     const auto* put = std::get_if<Put>(&commands[i]);
     if (put == nullptr || !answers[i] || has_issued.test(put->partition.value)) continue;
     has_issued.set(put->partition.value);

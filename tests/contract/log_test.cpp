@@ -528,26 +528,6 @@ TEST_CASE("of a commit that is larger than its segment, memory has as much as fi
   CHECK(log.whole_rows(4000) == 4000);
 }
 
-TEST_CASE("a segment that is read often comes into memory piece by piece, also while it is written to") {
-  Logged log({.segment_bytes = 4 << 20, .cache_bytes = 8 << 20, .seed = 1});
-  log.write(0, 2000);
-  log.close();
-  REQUIRE(log.open());
-  const auto calls_for = [&](std::uint64_t rows) {
-    std::uint64_t calls = 0;
-    log.mount.on_call = [&] { ++calls; };
-    CHECK(log.whole_rows(rows) == rows);
-    log.mount.on_call = {};
-    return calls;
-  };
-  calls_for(1000);
-  log.write(2000, 2010);
-  CHECK(calls_for(2010) > 0);
-  for (int round = 0; round < 10; ++round) calls_for(2010);
-  log.write(2010, 2020);
-  CHECK(calls_for(2020) == 0);
-}
-
 TEST_CASE("small commits between large ones do not make the file grow") {
   Logged log({.segment_bytes = 16 << 20, .seed = 1});
   const auto file_bytes = [&] {

@@ -11,7 +11,7 @@ test('contract faults',
     link_whole: faults, dependencies: [storage, sim_vfs, fmt, optimised_test_main]),
   suite: 'contract', timeout: 900)
 test('contract faults of the log',
-  executable('contract_faults_log', 'log_space_test.cpp', 'log_test.cpp', 'log_under_test.cpp',
+  executable('contract_faults_log', 'cold_reads_test.cpp', 'log_space_test.cpp', 'log_test.cpp', 'log_under_test.cpp',
     link_whole: faults, dependencies: [storage, sim_vfs, fmt, optimised_test_main]),
   suite: 'contract', timeout: 900)
 test('contract conversion',

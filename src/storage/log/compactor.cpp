@@ -51,13 +51,20 @@ Result<> Compactor::resume() {
   return store_.log().remove_before(static_cast<std::uint32_t>(ByteReader(entry->row).varint()));
 }
 
-Result<bool> Compactor::compact(std::uint64_t bytes) {
+Result<bool> Compactor::compact(std::uint64_t bytes, bool may_defer) {
   Log& log = store_.log();
-  for (std::uint64_t left = bytes; left > 0;) {
+  may_defer &= owed_ < 4 * log.segment_bytes();  // beyond that, writes must wait for the disk
+  const std::uint64_t repaid = std::min(owed_, bytes);
+  owed_ -= repaid;
+  for (std::uint64_t left = bytes + repaid; left > 0;) {
     const std::uint32_t segment = log.oldest();
     if (segment == log.newest()) return false;
     if (std::exchange(segment_, segment) != segment) offset_ = head_bytes;
-    const auto reached = move_piece(segment, std::min(left, piece_bytes(log)));
+    const auto reached = move_piece(segment, std::min(left, piece_bytes(log)), may_defer);
+    if (is_deferred(reached)) {
+      owed_ += left;
+      break;
+    }
     if (!reached) return std::unexpected(reached.error());
     left -= std::min<std::uint64_t>(left, std::max<std::uint64_t>(*reached - offset_, head_bytes));
     offset_ = *reached;
@@ -71,13 +78,14 @@ Result<bool> Compactor::compact(std::uint64_t bytes) {
 }
 
 /// Copies the live entries of the next `bytes` in one transaction. Returns the offset reached.
-Result<std::uint32_t> Compactor::move_piece(std::uint32_t segment, std::uint64_t bytes) {
+Result<std::uint32_t> Compactor::move_piece(std::uint32_t segment, std::uint64_t bytes, bool may_defer) {
   Log& log = store_.log();
   std::uint32_t at = offset_;
   Bytes buffer;
   auto done = store_.begin();
   while (done && at < log.end_of(segment) && at - offset_ < bytes) {
-    const auto frame = log.read_frame(segment, at, buffer);
+    const auto frame = read_frame(at, buffer, may_defer);
+    if (is_deferred(frame) && at != offset_) break;
     // A large frame is copied on its own. Otherwise it would grow with every pass.
     if (frame && at != offset_ && frame->next - at > piece_bytes(log)) break;
     done = frame ? move(*frame, segment, at) : std::unexpected(frame.error());
@@ -89,6 +97,18 @@ Result<std::uint32_t> Compactor::move_piece(std::uint32_t segment, std::uint64_t
   if (!done) store_.rollback();
   if (!done) return std::unexpected(std::move(done.error()));
   return at;
+}
+
+Result<Log::FrameAt> Compactor::read_frame(std::uint32_t offset, Bytes& buffer, bool may_defer) {
+  constexpr std::uint32_t read_ahead_bytes = 4 * 1024 * 1024;
+  Log& log = store_.log();
+  AwaitedReads reads;
+  log.defer_reads(may_defer ? &reads : nullptr);
+  auto frame = log.read_frame(segment_, offset, buffer);
+  const Place ahead{segment_, offset, std::min(log.end_of(segment_) - offset, read_ahead_bytes)};
+  if (is_deferred(frame)) log.read_ahead({&ahead, 1}, Reader::bulk);
+  log.defer_reads(nullptr);
+  return frame;
 }
 
 Result<> Compactor::move(const Log::FrameAt& frame, std::uint32_t segment, std::uint32_t offset) {

@@ -18,17 +18,21 @@ class Compactor {
   Result<> resume();
   /// Scans about `bytes` of the log. Returns false if only the newest segment is left. May be retried after
   /// `disk_full`.
-  Result<bool> compact(std::uint64_t bytes);
+  ///
+  /// With `may_defer`, frames that are not in memory are read in the background, and left to the next call.
+  Result<bool> compact(std::uint64_t bytes, bool may_defer = false);
   /// Returns the scanned bytes of the oldest segment, which are freed when the segment is removed.
   std::uint64_t passed() const { return segment_ == store_.log().oldest() ? offset_ - head_bytes : 0; }
 
  private:
-  Result<std::uint32_t> move_piece(std::uint32_t segment, std::uint64_t bytes);
+  Result<std::uint32_t> move_piece(std::uint32_t segment, std::uint64_t bytes, bool may_defer);
+  Result<Log::FrameAt> read_frame(std::uint32_t offset, Bytes& buffer, bool may_defer);
   Result<> move(const Log::FrameAt& frame, std::uint32_t segment, std::uint32_t offset);
 
   Store& store_;
   std::uint32_t segment_{};  ///< with `offset_`, the next frame to scan
   std::uint32_t offset_{};
+  std::uint64_t owed_{};  ///< bytes that were deferred
 };
 
 }  // namespace starling::storage::log

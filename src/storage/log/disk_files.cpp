@@ -6,6 +6,10 @@
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
+#include <algorithm>
+#include <atomic>
+#include <mutex>
+#include <optional>
 
 #include <array>
 #include <cerrno>
@@ -57,6 +61,34 @@ class DiskFile final : public File {
     return {};
   }
 
+  /// Leaves all trouble to read(): not every file system has direct I/O.
+  Result<> read_uncached(std::uint64_t at, std::span<char> to) override {
+    std::call_once(direct_opened_, [&] { direct_.emplace(::open(path_.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC)); });
+    const std::size_t sector = sector_bytes_;
+    const std::size_t lead = at % sector;
+    const std::size_t size = (lead + to.size() + sector - 1) / sector * sector;
+    std::size_t space = size + sector;
+    const auto buffer = std::make_unique_for_overwrite<char[]>(space);
+    void* aligned = buffer.get();
+    std::align(sector, size, aligned, space);
+    const ssize_t got = pread(direct_->number(), aligned, size, static_cast<off_t>(at - lead));
+    if (got < 0 && errno == EINVAL) sector_bytes_ = 4096;
+    if (std::cmp_less(got, lead + to.size())) return read(at, to);
+    std::copy_n(static_cast<const char*>(aligned) + lead, to.size(), to.begin());
+    return {};
+  }
+
+  Result<bool> try_read(std::uint64_t at, std::span<char> to) override {
+    if (has_nowait_) {
+      const iovec all{.iov_base = to.data(), .iov_len = to.size()};
+      const ssize_t got = preadv2(file_.number(), &all, 1, static_cast<off_t>(at), RWF_NOWAIT);
+      if (got >= 0 || errno == EAGAIN) return std::cmp_equal(got, to.size());
+      has_nowait_ = errno != EOPNOTSUPP;
+    }
+    auto done = read(at, to);
+    return done ? Result<bool>(true) : std::unexpected(std::move(done.error()));
+  }
+
   bool fetch(std::uint64_t at, std::uint64_t size) override {
     char byte{};
     const iovec one{.iov_base = &byte, .iov_len = 1};
@@ -101,6 +133,10 @@ class DiskFile final : public File {
  private:
   Descriptor file_;
   fs::path path_;
+  std::once_flag direct_opened_;
+  std::optional<Descriptor> direct_;
+  std::atomic<std::size_t> sector_bytes_ = 512;
+  std::atomic<bool> has_nowait_ = true;
 };
 
 class DiskFiles final : public Files {

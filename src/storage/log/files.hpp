@@ -15,11 +15,15 @@
 
 namespace starling::storage::log {
 
-/// An open file of the log. Errors are `disk_full` or `storage_failed`.
+/// An open file of the log. Errors are `disk_full` or `storage_failed`. Any threads may read and evict at once.
 class File : public ResizableFile {
  public:
   /// Fills `to` completely, or fails.
   virtual Result<> read(std::uint64_t at, std::span<char> to) = 0;
+  /// The same, but leaves the page cache as it is, and reads sectors instead of pages.
+  virtual Result<> read_uncached(std::uint64_t at, std::span<char> to) { return read(at, to); }
+  /// Fills `to` from the page cache, or returns false. A file system that cannot tell waits for the disk.
+  virtual Result<bool> try_read(std::uint64_t at, std::span<char> to) = 0;
   /// Starts reading ahead without waiting. Returns false if the bytes are already cached.
   virtual bool fetch(std::uint64_t at, std::uint64_t size) = 0;
   /// Drops durable bytes from the page cache.

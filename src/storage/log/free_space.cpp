@@ -98,7 +98,7 @@ Result<> FreeSpace::keep_up(std::uint64_t written, Engine::Pace pace) {
 Result<> FreeSpace::compact(std::uint64_t bytes) {
   Log& log = store_.log();
   log.use_reserve(true);
-  const auto compacted = compactor_.compact(bytes);
+  const auto compacted = compactor_.compact(bytes, !full_ && headroom() > 8 * segment_bytes_);
   log.use_reserve(false);
   if (log.reserve().held() < reserve_bytes_ && !hold(reserve_bytes_)) log.reserve().refill(reserve_bytes_);
   progressed_ = compacted.value_or(false);

@@ -8,7 +8,9 @@
 namespace starling::storage::log {
 
 namespace {
-constexpr std::size_t slots_max = 128;
+constexpr std::size_t slots_max = 64;
+/// A leaf grows by so many slots. Doubling would leave a third of the memory unused.
+constexpr std::size_t slots_step = 8;
 constexpr std::size_t leaves_max = 512;
 
 /// Compares like `<`, which the compiler does not inline.
@@ -26,7 +28,7 @@ std::size_t guess_place(Token token, Token lowest, Token highest, std::size_t co
 
 template <class Child>
 void prefetch_around(const std::vector<Child>& children, std::size_t guess) {
-  constexpr std::size_t around = 6;  // covers the error of most estimates
+  constexpr std::size_t around = 4;  // covers the error of most estimates
   const std::size_t first = guess - std::min(guess, around);
   prefetch(children.data() + first, std::min(2 * around, children.size() - first) * sizeof(Child));
 }
@@ -123,13 +125,13 @@ void Index::find_all(std::span<const SlotId> ids, std::span<Place> places) const
 }
 
 Index::Slot Index::exchange(const Slot& next) {
-  const auto& [id, place, tag] = next;
+  const auto& [id, place, tag, payload] = next;
   const Position at = position_of(id);
   auto& leaves = branches_[at.branch].children;
   auto& slots = leaves[at.leaf].children;
   const auto slot = slots.begin() + static_cast<std::ptrdiff_t>(at.slot);
   const Slot before = slot != slots.end() && id_of(*slot) == id ? unpack(*slot) : Slot{};
-  const Packed packed{id.token, id.ordinal == 0 ? tag : Packed::has_ordinal | id.ordinal, place};
+  const Packed packed{id.token, id.ordinal == 0 ? tag : Packed::has_ordinal | id.ordinal, place, payload};
   if (id.ordinal != 0) {
     displaced_tags_.erase(id);
     if (place) displaced_tags_.emplace(id, tag);
@@ -143,7 +145,8 @@ Index::Slot Index::exchange(const Slot& next) {
   }
   if (!place) return {};
   ++size_;
-  slots.insert(slot, packed);
+  slots.reserve((slots.size() / slots_step + 1) * slots_step);
+  slots.insert(slots.begin() + static_cast<std::ptrdiff_t>(at.slot), packed);
   if (slots.size() < slots_max) return {};
   split(leaves, at.leaf);
   if (leaves.size() == leaves_max) split(branches_, at.branch);
@@ -155,6 +158,7 @@ void Index::erase(const Position& at) {
   auto& slots = leaves[at.leaf].children;
   slots.erase(slots.begin() + static_cast<std::ptrdiff_t>(at.slot));
   --size_;
+  if (slots.capacity() >= slots.size() + 2 * slots_step) slots.shrink_to_fit();
   if (!slots.empty() || at.leaf == 0) return;
   leaves.erase(leaves.begin() + static_cast<std::ptrdiff_t>(at.leaf));
 }
@@ -166,10 +170,11 @@ void Index::split(std::vector<Node<Child>>& nodes, std::size_t at) {
   const bool is_last = at + 1 == nodes.size();
   const auto middle = lower.begin() + static_cast<std::ptrdiff_t>(is_last ? lower.size() - 1 : lower.size() / 2);
   Node<Child> upper;
-  upper.children.reserve(lower.capacity());
+  if (is_last) upper.children.reserve(lower.capacity());
   upper.children.assign(std::make_move_iterator(middle), std::make_move_iterator(lower.end()));
   upper.id = id_of(upper.children.front());
   lower.erase(middle, lower.end());
+  if (!is_last) lower.shrink_to_fit();
   nodes.insert(nodes.begin() + static_cast<std::ptrdiff_t>(at) + 1, std::move(upper));
 }
 

@@ -12,14 +12,16 @@
 
 namespace starling::storage::log {
 
-/// Maps the ids of one table to places in the log, in token order. A three-level B-tree with 24-byte slots, whose
-/// leaves are between half full and full.
+/// Maps the ids of one table to places in the log, in token order. A three-level B-tree with 40-byte slots, whose
+/// leaves grow and shrink in small steps.
 class Index {
  public:
+  using Payload = std::array<std::uint64_t, 2>;
   struct Slot {
     SlotId id;
     Place place;
     std::uint32_t tag{};  ///< 31 bits for the caller
+    Payload payload{};    ///< for the caller too
   };
 
   Index();
@@ -52,8 +54,9 @@ class Index {
     Token token;
     std::uint32_t tag_or_ordinal{};
     Place place;
+    Payload payload{};
   };
-  static_assert(sizeof(Packed) == 24);
+  static_assert(sizeof(Packed) == 40);
   /// `id` is a lower bound of the children's ids.
   template <class Child>
   struct Node {
@@ -83,7 +86,7 @@ class Index {
   }
   Slot unpack(const Packed& slot) const {
     const SlotId id = id_of(slot);
-    return {id, slot.place, id.ordinal == 0 ? slot.tag_or_ordinal : displaced_tags_.at(id)};
+    return {id, slot.place, id.ordinal == 0 ? slot.tag_or_ordinal : displaced_tags_.at(id), slot.payload};
   }
 
   template <class Child>

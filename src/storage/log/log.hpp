@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "storage/engine.hpp"
+#include "storage/log/background_reads.hpp"
 #include "storage/log/entry.hpp"
 #include "storage/log/files.hpp"
 #include "storage/log/frame.hpp"
@@ -82,14 +83,17 @@ class Log {
   /// reads use.
   Result<> wait_for(const std::function<Result<>()>& call) { return wait_by_ ? wait_by_(call) : call(); }
 
-  /// Reads the bytes of an entry.
-  Result<> read(const Place& place, Bytes& to);
-  /// Reads an entry through wait_for(), without caching it. Other reads may use `to` meanwhile.
-  Result<> read_cold(const Place& place, Bytes& to);
-  /// Reads a part of an entry. Unlike read(), never loads its segment into the cache.
-  Result<> read_piece(const Place& piece, Bytes& to);
-  /// Prefetches entries that are about to be read.
-  void fetch(std::span<const Place> places);
+  BackgroundReads& background() { return background_; }
+  /// See Engine::defer_reads().
+  void defer_reads(AwaitedReads* awaited) { awaited_ = background_.enabled() ? awaited : nullptr; }
+  bool defers_reads() const { return awaited_ != nullptr; }
+
+  /// Reads an entry, or a part of one.
+  Result<> read(const Place& place, Bytes& to, Reader reader = Reader::request);
+  /// Defers the reads of all these places that are not in memory. Returns whether there are any.
+  bool read_ahead(std::span<const Place> places, Reader reader);
+  /// Prefetches entries that are about to be read, and `from_disk` also those that the cache lacks.
+  void fetch(std::span<const Place> places, bool from_disk);
   /// The entries of a frame, and the offset of the next one.
   struct FrameAt {
     BytesView entries;
@@ -133,8 +137,8 @@ class Log {
   Result<> check_file(const Segment& segment) const;
   void limit_open_files();
   Result<File*> open_file(Segment& segment);
-  Result<> read_file(const Place& place, Bytes& to);
-  Result<> load_into_cache(Place piece);
+  /// Returns whether background reads may keep the open files open.
+  bool may_lend_files() const { return open_files_ < options_.open_files_max; }
   Result<> open_reserve();
   /// Calls `act` until it finds disk space, releasing recycled files and then, if allowed, the reserve.
   template <class Act>
@@ -143,6 +147,8 @@ class Log {
   Files* files_;
   LogOptions options_;
   SegmentCache cache_;
+  BackgroundReads background_;
+  AwaitedReads* awaited_{};
   Engine::WaitForDisk wait_by_;
   std::map<std::uint32_t, Segment> segments_;
   LastFrame last_;

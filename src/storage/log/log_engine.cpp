@@ -33,13 +33,14 @@ constexpr std::uint64_t fill_bytes_of(std::uint64_t segment_bytes) {
 constexpr std::size_t slots_at_once = 10'000;
 
 /// Log bytes per index slot between two saves of the index.
-constexpr std::uint64_t written_for_a_slot = 100;
+constexpr std::uint64_t written_for_a_slot = 160;
 /// Log bytes per saved slot during a save under load. Saving at full speed would delay requests.
-constexpr std::uint64_t written_while_a_slot_is_saved = 20;
+constexpr std::uint64_t written_while_a_slot_is_saved = 32;
 
 /// Approximate size of a slot in the saved index.
-constexpr std::uint64_t saved_slot_bytes = 20;
-/// Memory budgeted per slot: 50 bytes with half-full leaves and Merkle trees, plus IndexUsage's margin for replicas.
+constexpr std::uint64_t saved_slot_bytes = 32;
+/// Memory budgeted per slot: 50 bytes with the leaves' spare capacity and Merkle trees, plus IndexUsage's margin for
+/// replicas.
 constexpr std::uint64_t slot_memory_bytes = 56;
 
 /// The row of a hint: its partition, then the payload.
@@ -154,13 +155,23 @@ void LogEngine::rollback() { state_->store->rollback(); }
 
 void LogEngine::wait_by(const WaitForDisk& wait) { state_->store->log().wait_by(wait); }
 
+void LogEngine::read_by(const StartReads& start) { state_->store->log().background().read_by(start); }
+
+void LogEngine::defer_reads(AwaitedReads* awaited) { state_->store->log().defer_reads(awaited); }
+
 // --- Rows -------------------------------------------------------------------------------------
 
 void LogEngine::expect(std::span<const Token> tokens) { state_->store->expect(rows, tokens); }
 
+Result<> LogEngine::prefetch(std::span<const Token> tokens) { return state_->store->prefetch(tokens); }
+
 Result<std::optional<BytesView>> LogEngine::view(const ring::Key& key, Bytes& buffer) {
-  using enum log::Store::Heat;
-  const auto found = state_->store->find(rows, key, buffer, key.kind == ring::KeyKind::chunk ? cold : warm);
+  return view_or_outline(key, buffer, {});
+}
+
+Result<std::optional<BytesView>> LogEngine::view_or_outline(const ring::Key& key, Bytes& buffer,
+                                                            const OutlineTest& suffices) {
+  const auto found = state_->store->find(rows, key, buffer, suffices);
   if (!found) return std::unexpected(found.error());
   return *found ? std::optional((*found)->row) : std::nullopt;
 }
@@ -200,6 +211,14 @@ Result<> LogEngine::scan_beginning(const RowFilter& filter, const ring::Key& aft
                                    const RowVisitor& visit) {
   return state_->store->scan_rows(filter, after, last, [&](const Entry& entry) {
     return visit(entry.id.token, entry.key, entry.row) == Visit::go_on;
+  });
+}
+
+void LogEngine::scan_summaries(Token first, Token last, const SummaryVisitor& visit) const {
+  const auto& spaces = state_->store->buckets().spaces();
+  state_->store->index(rows).visit_from({first}, [&](const log::Index::Slot& slot) {
+    return slot.id.token <= last && visit(slot.id.token, spaces[log::RowLabels::space_of(slot)].prefix,
+                                          log::RowLabels::summary_in(slot)) == Visit::go_on;
   });
 }
 
@@ -292,6 +311,7 @@ Result<> LogEngine::look_for_room() { return state_->space.check(); }
 Result<> LogEngine::maintain(Pace pace) {
   log::Store& store = *state_->store;
   state_->fit_cache();
+  if (pace == Pace::idle && !has_chores()) store.log().background().trim(0);
   auto kept = state_->space.is_full() ? store.give_up_saving() : Result<>{};
   if (kept) kept = state_->space.maintain(pace);
   if (kept) kept = pace == Pace::idle ? store.sync() : store.log().prepare_memory();

@@ -32,10 +32,15 @@ class LogEngine final : public Engine {
   Result<> sync() override;
   void rollback() override;
   void wait_by(const WaitForDisk& wait) override;
+  void read_by(const StartReads& start) override;
+  void defer_reads(AwaitedReads* awaited) override;
+  Result<> prefetch(std::span<const Token> tokens) override;
 
   void expect(std::span<const Token> tokens) override;
   Result<bool> get(const ring::Key& key, Bytes& row) override;
   Result<std::optional<BytesView>> view(const ring::Key& key, Bytes& buffer) override;
+  Result<std::optional<BytesView>> view_or_outline(const ring::Key& key, Bytes& buffer,
+                                                   const OutlineTest& suffices) override;
   Result<> insert(const ring::Key& key, BytesView row) override;
   Result<> update(const ring::Key& key, BytesView row) override;
   Result<> insert_all(std::span<const NewRow> rows) override;
@@ -44,6 +49,8 @@ class LogEngine final : public Engine {
   Result<> scan(const ring::Key& after, Token last, const RowVisitor& visit) override;
   Result<> scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
                           const RowVisitor& visit) override;
+  bool has_summaries() const override { return true; }
+  void scan_summaries(Token first, Token last, const SummaryVisitor& visit) const override;
   Result<const BucketIndex*> buckets() const override;
 
   Result<States> load_states() override;

@@ -10,44 +10,71 @@
 
 namespace starling::storage::log {
 
-Result<> Log::read(const Place& place, Bytes& to) {
+namespace {
+
+/// Returns whether the page cache seems to have the place. A miss makes the kernel read what was asked for, so a large
+/// place is judged by one byte.
+bool probe(File& file, const Place& place) {
+  const bool is_large = place.size >= large_bytes;
+  Bytes bytes(is_large ? 1 : place.size, '\0');
+  return file.try_read(place.offset + (is_large ? place.size / 2 : 0), bytes).value_or(false);
+}
+
+}  // namespace
+
+Result<> Log::read(const Place& place, Bytes& to, Reader reader) {
   if (const BytesView known = cache_.find(place); !known.empty()) {
     to = known;
     return {};
   }
+  if (const auto found = background_.find(place, awaited_); found && (defers_reads() || !is_deferred(*found))) {
+    if (!*found) return std::unexpected(found->error());
+    to = **found;
+    return {};
+  }
   // Compactor::resume() reads an entry before it has checked that all segments are there.
-  if (!segments_.contains(place.segment))
+  const auto segment = segments_.find(place.segment);
+  if (segment == segments_.end())
     return fail(ErrorCode::storage_failed, fmt::format("{} is missing", name_of(segment_prefix, place.segment)));
-  const Place piece = place.size < large_bytes ? cache_.on_missed(place.segment, end_of(place.segment)) : Place{};
-  if (piece)
-    if (auto loaded = load_into_cache(piece); !loaded) return loaded;
-  return read_file(place, to);
+  const auto file = open_file(segment->second);
+  if (!file) return std::unexpected(file.error());
+  resize_for_overwrite(to, place.size);
+  if (!defers_reads() || !may_lend_files()) return (*file)->read(place.offset, to);
+  const bool uncached = reader == Reader::bulk && place.size >= large_bytes && !probe(**file, place);
+  const auto got = uncached ? false : (*file)->try_read(place.offset, to);
+  if (!got) return std::unexpected(got.error());
+  if (*got) return {};
+  background_.start({{place, segment->second.file, uncached}}, reader, *awaited_);
+  return deferred();
 }
 
-Result<> Log::read_piece(const Place& piece, Bytes& to) {
-  to = cache_.find(piece);
-  return to.empty() ? read_file(piece, to) : Result<>{};
-}
-
-Result<> Log::read_cold(const Place& place, Bytes& to) {
-  if (place.size < large_bytes) return read(place, to);
-  Segment& segment = segments_.at(place.segment);
-  if (auto opened = open_file(segment); !opened) return std::unexpected(std::move(opened.error()));
-  const std::shared_ptr<File> file = segment.file;  // another read may close the segment meanwhile
-  Bytes bytes = std::exchange(to, {});
-  resize_for_overwrite(bytes, place.size);
-  auto done = wait_for([&] {
-    auto got = file->read(place.offset, bytes);
-    file->evict(place.offset, place.size);
-    return got;
-  });
-  to = std::move(bytes);
-  return done;
+bool Log::read_ahead(std::span<const Place> places, Reader reader) {
+  constexpr int probed_misses_max = 4;  // after so many in a row, the rest is taken to be on the disk
+  if (!defers_reads()) return false;
+  std::vector<BackgroundReads::Wanted> wanted;
+  bool waits = false;
+  int misses = 0;
+  for (const Place& place : places) {
+    if (!cache_.find(place).empty()) continue;
+    if (const auto found = background_.find(place, awaited_)) {
+      waits |= is_deferred(*found);
+      continue;
+    }
+    Segment& segment = segments_.at(place.segment);
+    if (!open_file(segment) || !may_lend_files()) break;
+    const bool is_probed = misses < probed_misses_max;
+    misses = is_probed && probe(*segment.file, place) ? 0 : misses + 1;
+    if (misses == 0) continue;
+    wanted.push_back({place, segment.file, reader == Reader::bulk && (!is_probed || place.size >= large_bytes)});
+    waits = true;
+  }
+  background_.start(std::move(wanted), reader, *awaited_);
+  return waits;
 }
 
 /// Prefetching a cached entry costs as much as reading it. So while recent entries were all in the page cache, only a
 /// sample is prefetched.
-void Log::fetch(std::span<const Place> places) {
+void Log::fetch(std::span<const Place> places, bool from_disk) {
   constexpr std::size_t prefetched_bytes_max = 512;
   constexpr std::uint64_t sample = 16;
   for (const Place& place : places) {
@@ -55,6 +82,7 @@ void Log::fetch(std::span<const Place> places) {
       prefetch(known.data(), std::min(known.size(), prefetched_bytes_max));
       continue;
     }
+    if (!from_disk) continue;
     ++found_in_a_row_;
     if (found_in_a_row_ > sample && found_in_a_row_ % sample != 0) continue;
     const auto file = open_file(segments_.at(place.segment));
@@ -63,27 +91,14 @@ void Log::fetch(std::span<const Place> places) {
   }
 }
 
-Result<> Log::read_file(const Place& place, Bytes& to) {
-  resize_for_overwrite(to, place.size);
-  const auto file = open_file(segments_.at(place.segment));
-  return file ? (*file)->read(place.offset, to) : std::unexpected(file.error());
-}
-
-Result<> Log::load_into_cache(Place piece) {
-  const std::uint32_t end = end_of(piece.segment);
-  piece.size = std::min(piece.size, end - piece.offset);
-  Bytes bytes;
-  auto got = read_file(piece, bytes);
-  if (got) cache_.on_loaded(bytes, end, piece.segment == newest());
-  return got;
-}
-
-/// At the limit of open files, all but the newest are closed.
+/// At the limit of open files, closes all but the newest and those that are being read.
 void Log::limit_open_files() {
-  if (open_files_ < options_.open_files_max) return;
-  for (auto& [number, other] : segments_)
-    if (number != newest()) other.file.reset();
-  open_files_ = 1;
+  if (open_files_ + 1 < options_.open_files_max) return;
+  open_files_ = 0;
+  for (auto& [number, other] : segments_) {
+    if (number != newest() && other.file.use_count() == 1) other.file.reset();
+    open_files_ += other.file ? 1 : 0;
+  }
 }
 
 Result<File*> Log::open_file(Segment& segment) {
@@ -110,6 +125,7 @@ Result<Log::FrameAt> Log::read_frame(std::uint32_t number, std::uint32_t offset,
 }
 
 Result<> Log::check() {
+  background_.trim(0);
   Bytes bytes;
   for (auto& [number, segment] : segments_) {
     cache_.forget(number);

@@ -22,6 +22,7 @@ struct Place {
   std::uint32_t size{};
 
   Position begin() const { return {segment, offset}; }
+  std::uint64_t end() const { return std::uint64_t{offset} + size; }
   explicit operator bool() const { return size != 0; }
   friend bool operator==(const Place&, const Place&) = default;
 };

@@ -7,22 +7,25 @@
 #include "storage/bucket_index.hpp"
 #include "storage/log/entry.hpp"
 #include "storage/log/index.hpp"
+#include "storage/row_summary.hpp"
 
 namespace starling::storage::log {
 
-/// Enough about a row to subtract it from its bucket without reading it.
+/// All that is known of a row without reading it.
 struct RowLabel {
   BucketIndex::Id space{};
   RowContent content{};
+  RowSummary summary{};
 };
 
-/// Keeps the rows' labels in the tags of their slots, and a BucketIndex in step with them.
+/// Keeps the rows' labels in their slots, and a BucketIndex in step with them.
 class RowLabels {
  public:
   /// Returns an empty label for an erasure, or an entry of another table.
   RowLabel label_of(const Entry& entry);
   RowLabel label_of(const Index::Slot& slot) const;
   static BucketIndex::Id space_of(const Index::Slot& slot) { return slot.tag >> flag_bits; }
+  static RowSummary summary_in(const Index::Slot& slot);
 
   /// Acts as Index::set() on the index of the rows. Returns the previous place and label.
   std::pair<Place, RowLabel> set(Index& rows, SlotId id, Place place, const RowLabel& label);
@@ -33,7 +36,7 @@ class RowLabels {
   std::uint64_t memory_bytes() const { return buckets_.memory_bytes() + chunk_bytes_.size() * map_node_bytes; }
 
  private:
-  static constexpr unsigned flag_bits = 2;
+  static constexpr unsigned flag_bits = 4;
   static constexpr std::uint64_t map_node_bytes = 64;
 
   BucketIndex buckets_;

@@ -15,8 +15,10 @@ namespace starling::storage::log {
 namespace {
 
 /// A fixed frame mark suffices, since an index is never searched for frames.
-constexpr std::uint64_t index_mark = 0x32'7865'646e'69ULL;       // "index2"
-constexpr std::uint64_t unlabelled_mark = 0x31'7865'646e'69ULL;  // "index1"
+constexpr std::uint64_t index_mark = 0x33'7865'646e'69ULL;  // "index3"
+/// The files of older releases still prove how far the log had come.
+constexpr std::uint64_t unsummarised_mark = 0x32'7865'646e'69ULL;  // "index2"
+constexpr std::uint64_t unlabelled_mark = 0x31'7865'646e'69ULL;    // "index1"
 /// A row's label is the id of its key space, followed by these bits.
 constexpr unsigned label_bits = 3;
 constexpr std::uint64_t label_is_live = 1;
@@ -24,7 +26,7 @@ constexpr std::uint64_t prefix_follows = 2;
 constexpr std::uint64_t chunk_bytes_follow = 4;
 /// Bytes synced or freed per step. Writes wait for each step.
 constexpr std::uint64_t step_bytes = 512 * 1024;
-constexpr std::size_t slot_bytes_max = 16 + 2 * varint_bytes_max;
+constexpr std::size_t slot_bytes_max = 24 + 3 * varint_bytes_max;
 
 /// Returns the numbers of the index files, newest first.
 Result<std::vector<std::uint32_t>> saved_numbers(Files& files) {
@@ -98,6 +100,10 @@ void IndexWriter::write_label(ByteWriter& out, const RowLabel& label, const Buck
              (named_[label.space] ? 0 : prefix_follows) | (chunk_bytes != 0 ? chunk_bytes_follow : 0));
   if (!named_[label.space]) out.sized_bytes(buckets.spaces()[label.space].prefix);
   if (chunk_bytes != 0) out.varint(chunk_bytes);
+  const auto [actor_or_sum, n_or_live, expiry_s, single, spent] = label.summary;
+  out.fixed64(actor_or_sum);
+  out.varint(n_or_live);
+  out.varint(std::uint64_t{expiry_s} << 2 | (single ? 2 : 0) | (spent ? 1 : 0));
   named_[label.space] = true;
 }
 
@@ -152,7 +158,7 @@ class IndexReader {
     SavedIndex saved;
     auto frame = next();
     if (!frame || !read_start(frame->entries, saved.start.emplace())) return std::nullopt;
-    saved.has_labels = mark_in(bytes_) == index_mark;
+    saved.has_summaries = mark_in(bytes_) == index_mark;
     saved.proven = {saved.start->segment, saved.start->offset};
     while ((frame = next())) {
       if (frame->entries.empty()) return saved;
@@ -165,7 +171,8 @@ class IndexReader {
   std::optional<Frame> next() {
     bytes_.resize(frame_header_bytes);
     if (!file_.read(offset_, bytes_) || offset_ + frame_size(bytes_) > size_) return std::nullopt;
-    const std::uint64_t mark = mark_in(bytes_) == unlabelled_mark ? unlabelled_mark : index_mark;
+    const std::uint64_t mark = mark_in(bytes_);
+    if (mark != index_mark && mark != unsummarised_mark && mark != unlabelled_mark) return std::nullopt;
     bytes_.resize(frame_size(bytes_));
     if (!file_.read(offset_, bytes_)) return std::nullopt;
     const auto frame = open_frame(bytes_, mark);
@@ -194,7 +201,16 @@ class IndexReader {
     const auto space = spaces_.find(label >> label_bits);
     in.require(space != spaces_.end());
     if (in.failed()) return {};
-    return {space->second, {(label & label_is_live) != 0, (label & chunk_bytes_follow) != 0 ? in.varint() : 0}};
+    return {space->second,
+            {(label & label_is_live) != 0, (label & chunk_bytes_follow) != 0 ? in.varint() : 0},
+            mark_in(bytes_) == index_mark ? read_summary(in) : RowSummary{}};
+  }
+
+  static RowSummary read_summary(ByteReader& in) {
+    const std::uint64_t actor_or_sum = in.fixed64();
+    const auto n_or_live = static_cast<std::uint32_t>(in.varint());
+    const std::uint64_t rest = in.varint();
+    return {actor_or_sum, n_or_live, static_cast<std::uint32_t>(rest >> 2), (rest & 2) != 0, (rest & 1) != 0};
   }
 
   bool read_slots(BytesView bytes, SavedIndex& saved) {
@@ -202,7 +218,7 @@ class IndexReader {
     TableId table{.kind = static_cast<TableId::Kind>(in.byte())};
     table.target = NodeId{in.fixed64()};
     Index& index = saved.indexes[table];
-    const bool labelled = saved.has_labels && table == rows_table;
+    const bool labelled = mark_in(bytes_) != unlabelled_mark && table == rows_table;
     while (!in.failed() && !in.finished()) {
       SlotId id{Token{in.fixed64()}};
       const std::uint64_t at = in.fixed64();

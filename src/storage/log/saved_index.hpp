@@ -56,7 +56,7 @@ class IndexWriter {
 struct SavedIndex {
   Indexes indexes;
   RowLabels labels;
-  bool has_labels{};              ///< false in the files of older releases
+  bool has_summaries{};           ///< false in the files of older releases
   std::uint64_t live_bytes{};     ///< of the entries in them
   std::optional<LogStart> start;  ///< where replay begins; nothing if there is no usable index
   Position proven;                ///< the log was durable up to here, even if it no longer matches the index

@@ -16,16 +16,18 @@ BytesView SegmentCache::find(const Place& place) const {
 }
 
 void SegmentCache::on_created(std::uint32_t segment, BytesView head) {
-  if (!evict_for(segment, head_bytes)) return;
-  const auto before = copies_.find(segment - 1);
-  if (before != copies_.end() && loading_ != before->first) recycle(before->second.shrink());
-  add(begin(segment, head_bytes), 0, head);
+  if (options_.segment_bytes > options_.cache_bytes) return;
+  while (bytes_ + options_.segment_bytes > options_.cache_bytes) forget(copies_.begin()->first);
+  if (const auto before = copies_.find(segment - 1); before != copies_.end()) recycle(before->second.shrink());
+  SegmentCopy& copy = copies_[segment];
+  copy.begin(std::exchange(free_, {}), options_.copy_bytes);
+  add(copy, 0, head);
 }
 
 /// Omits only large entries, because each gap adds a piece that reads must search.
 void SegmentCache::on_appended(std::uint32_t segment, std::uint32_t offset, BytesView frame) {
   const auto copy = copies_.find(segment);
-  if (copy == copies_.end() || loading_ == segment) return;
+  if (copy == copies_.end()) return;
   std::size_t from = 0;
   for (std::size_t at = frame_header_bytes; at + large_bytes <= frame.size();) {
     const std::size_t size = entry_size(frame.substr(at));
@@ -41,8 +43,6 @@ void SegmentCache::on_appended(std::uint32_t segment, std::uint32_t offset, Byte
 }
 
 void SegmentCache::forget(std::uint32_t segment) {
-  if (loading_ == segment) loading_.reset();
-  misses_.erase(segment);
   auto copy = copies_.extract(segment);
   if (!copy) return;
   bytes_ -= copy.mapped().bytes();
@@ -59,47 +59,6 @@ void SegmentCache::resize(std::uint64_t cache_bytes) {
 char* SegmentCache::next_huge_page(std::uint32_t segment) {
   const auto copy = copies_.find(segment);
   return copy == copies_.end() ? nullptr : copy->second.next_huge_page();
-}
-
-/// Loads one segment at a time, a piece every few misses, because requests wait for the load.
-Place SegmentCache::on_missed(std::uint32_t segment, std::uint32_t end) {
-  constexpr std::uint64_t often = 1000;
-  constexpr std::uint64_t misses_for_a_piece = 16;
-  constexpr std::uint32_t bytes_of_a_piece = 32 * 1024;
-  const std::uint64_t misses = ++misses_[segment];
-  if (loading_ && misses % misses_for_a_piece == 0)
-    return {*loading_, static_cast<std::uint32_t>(copies_.at(*loading_).bytes()), bytes_of_a_piece};
-  if (loading_ || misses % often != 0 || copies_.contains(segment) || !evict_for(segment, end)) return {};
-  begin(segment, end);
-  loading_ = segment;
-  return {};
-}
-
-void SegmentCache::on_loaded(BytesView piece, std::uint32_t end, bool is_newest) {
-  SegmentCopy& copy = copies_.at(loading_.value());
-  const std::uint64_t from = copy.bytes();
-  add(copy, from, piece);
-  if (copy.bytes() > from && copy.bytes() < end) return;
-  loading_.reset();
-  if (!is_newest) recycle(copy.shrink());
-}
-
-/// Evicts older segments until this one fits. Returns false if it cannot.
-bool SegmentCache::evict_for(std::uint32_t segment, std::uint32_t end) {
-  const std::uint64_t wanted = std::max<std::uint64_t>(end, options_.segment_bytes);
-  if (wanted > options_.cache_bytes) return false;
-  while (bytes_ + wanted > options_.cache_bytes) {
-    const std::uint32_t oldest = copies_.begin()->first;
-    if (oldest >= segment) return false;
-    forget(oldest);
-  }
-  return true;
-}
-
-SegmentCopy& SegmentCache::begin(std::uint32_t segment, std::uint32_t end) {
-  SegmentCopy& copy = copies_[segment];
-  copy.begin(std::exchange(free_, {}), std::max<std::uint64_t>(end, options_.copy_bytes));
-  return copy;
 }
 
 void SegmentCache::add(SegmentCopy& copy, std::uint64_t offset, BytesView bytes) {

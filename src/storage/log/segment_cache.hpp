@@ -2,8 +2,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
-#include <unordered_map>
 
 #include "storage/log/place.hpp"
 #include "storage/log/segment_copy.hpp"
@@ -13,7 +11,8 @@ namespace starling::storage::log {
 /// Entries of this size or more are not cached.
 inline constexpr std::uint64_t large_bytes = 64 * 1024;
 
-/// Decides which segments have a copy in memory: the newest ones, as they are written or once they are read often.
+/// Decides which segments have a copy in memory: the newest ones, as they are written. The page cache serves the
+/// others.
 class SegmentCache {
  public:
   struct Options {
@@ -35,24 +34,14 @@ class SegmentCache {
   /// Calls SegmentCopy::next_huge_page(). Returns null if the segment is not cached.
   char* next_huge_page(std::uint32_t segment);
 
-  /// Counts a miss in a segment that ends at `end`. Returns a range to read and pass to on_loaded(), or an empty place.
-  /// The range may be in another segment, and may extend past its end.
-  Place on_missed(std::uint32_t segment, std::uint32_t end);
-  /// Adds the range that on_missed() asked for. `end` and `is_newest` describe its segment.
-  void on_loaded(BytesView piece, std::uint32_t end, bool is_newest);
-
  private:
-  bool evict_for(std::uint32_t segment, std::uint32_t end);
-  SegmentCopy& begin(std::uint32_t segment, std::uint32_t end);
   void add(SegmentCopy& copy, std::uint64_t offset, BytesView bytes);
   void recycle(Bytes memory);
 
   Options options_;
   std::map<std::uint32_t, SegmentCopy> copies_;
-  std::unordered_map<std::uint32_t, std::uint64_t> misses_;
-  std::uint64_t bytes_{};                 ///< of all copies
-  std::optional<std::uint32_t> loading_;  ///< the segment whose copy has not reached its end yet
-  Bytes free_;                            ///< buffer of an evicted copy, for reuse
+  std::uint64_t bytes_{};  ///< of all copies
+  Bytes free_;             ///< buffer of an evicted copy, for reuse
 };
 
 }  // namespace starling::storage::log

@@ -8,6 +8,7 @@
 #include "base/ensure.hpp"
 #include "base/release.hpp"
 #include "ring/reserved_bucket.hpp"
+#include "storage/log/entry_pieces.hpp"
 #include "storage/log/file_names.hpp"
 #include "storage/log/manifest.hpp"
 #include "storage/log/recovery.hpp"
@@ -20,6 +21,8 @@ namespace {
 constexpr std::size_t frame_bytes_max = 3'000'000'000;
 /// A larger frame buffer is released between transactions.
 constexpr std::size_t frame_bytes_kept = 16 * 1024 * 1024;
+/// A smaller row costs little more to read than its outline.
+constexpr std::size_t outlined_bytes_min = 8 * 1024;
 
 Result<> check_no_salvage(Files& files) {
   for (const char* marker : {staging_marker, install_marker}) {
@@ -40,7 +43,7 @@ Result<std::unique_ptr<Store>> Store::open(std::unique_ptr<Files> files, const L
   if (!segments) return std::unexpected(segments.error());
   auto saved = load_index(*store->files_, segments->empty() ? 0 : segments->front());
   if (!saved) return std::unexpected(std::move(saved.error()));
-  if (!saved->has_labels) *saved = SavedIndex{.proven = saved->proven};
+  if (!saved->has_summaries) *saved = SavedIndex{.proven = saved->proven};
   store->labels_ = std::move(saved->labels);
   store->indexes_ = std::move(saved->indexes);
   store->live_bytes_ = saved->live_bytes;
@@ -222,21 +225,44 @@ bool Store::is_in_frame(const Place& place) const {
   return place.segment == frame.segment && place.offset >= frame.offset;
 }
 
-void Store::expect(TableId table, std::span<const Token> tokens) {
+std::span<const Place> Store::places_of(TableId table, std::span<const Token> tokens) {
   auto& [ids, places] = expected_;
   ids.clear();
   for (const Token token : tokens) ids.push_back({token});
   places.resize(ids.size());
   index(table).find_all(ids, places);
   std::erase_if(places, [&](const Place& place) { return !place || is_in_frame(place); });
-  if (places.size() > 1) log_->fetch(places);  // a single read has nothing to overlap with
+  return places;
 }
 
-Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, Bytes& bytes, Heat heat) {
+void Store::expect(TableId table, std::span<const Token> tokens) {
+  const auto places = places_of(table, tokens);
+  if (places.size() > 1) log_->fetch(places, false);  // a single read has nothing to overlap with
+}
+
+Result<> Store::prefetch(std::span<const Token> tokens) {
+  constexpr std::uint64_t bytes_max = 16 * 1024 * 1024;
+  const auto places = places_of(rows_table, tokens);
+  std::size_t count = 0;
+  for (std::uint64_t bytes = 0; count < places.size() && bytes < bytes_max; ++count) bytes += places[count].size;
+  return log_->read_ahead(places.first(count), Reader::bulk) ? deferred() : Result<>{};
+}
+
+Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, Bytes& bytes,
+                                         const Engine::OutlineTest& suffices) {
+  const auto read_slot = [&](const Index::Slot& slot) -> Result<Entry> {
+    if (suffices && slot.place.size >= outlined_bytes_min && !is_in_frame(slot.place)) {
+      EntryPieces pieces(*log_, slot, Reader::request);
+      if (pieces.key() == key.bytes && pieces.read_outline(bytes) && suffices(bytes))
+        return Entry{.table = table, .id = slot.id, .key = key.bytes, .row = bytes};
+      if (pieces.is_deferred()) return deferred();
+    }
+    return read(slot.place, bytes, key.kind == ring::KeyKind::chunk ? Reader::bulk : Reader::request);
+  };
   Result<std::optional<Entry>> found;
   index(table).visit_from({key.token}, [&](const Index::Slot& slot) {
     if (slot.id.token != key.token) return false;
-    auto entry = read(slot.place, bytes, heat);
+    auto entry = read_slot(slot);
     if (!entry)
       found = std::unexpected(std::move(entry.error()));
     else if (entry->key == key.bytes)
@@ -246,10 +272,10 @@ Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, By
   return found;
 }
 
-Result<Entry> Store::read(const Place& place, Bytes& bytes, Heat heat) {
+Result<Entry> Store::read(const Place& place, Bytes& bytes, Reader reader) {
   if (is_in_frame(place))
     bytes.assign(frame_, place.offset - frame_place().offset, place.size);
-  else if (auto got = heat == Heat::cold ? log_->read_cold(place, bytes) : log_->read(place, bytes); !got)
+  else if (auto got = log_->read(place, bytes, reader); !got)
     return std::unexpected(std::move(got.error()));
   BytesView rest = bytes;
   if (const auto entry = take_entry(rest)) return *entry;

@@ -40,12 +40,13 @@ class Store {
 
   /// Prefetches the entries of these tokens.
   void expect(TableId table, std::span<const Token> tokens);
-  /// A cold entry comes from the disk, and another thread may read meanwhile (Log::read_cold()).
-  enum class Heat : std::uint8_t { warm, cold };
-  /// Returns the entry of a key, as a view into `bytes`.
-  Result<std::optional<Entry>> find(TableId table, const ring::Key& key, Bytes& bytes, Heat heat = Heat::warm);
+  /// See Engine::prefetch().
+  Result<> prefetch(std::span<const Token> tokens);
+  /// Returns the entry of a key, as a view into `bytes`. For `suffices`, see Engine::view_or_outline().
+  Result<std::optional<Entry>> find(TableId table, const ring::Key& key, Bytes& bytes,
+                                    const Engine::OutlineTest& suffices = {});
   /// Returns the entry at `place`, as a view into `bytes`.
-  Result<Entry> read(const Place& place, Bytes& bytes, Heat heat = Heat::warm);
+  Result<Entry> read(const Place& place, Bytes& bytes, Reader reader = Reader::request);
   using EntryVisitor = std::function<bool(const Entry& entry)>;
   /// Visits a table in (token, key) order until `visit` returns false. `visit` must not write.
   Result<> scan(TableId table, const EntryVisitor& visit);
@@ -95,6 +96,8 @@ class Store {
   std::optional<SlotId> only_id(TableId table, Token token) const;
   SlotId free_id(TableId table, Token token) const;
   bool is_in_frame(const Place& place) const;
+  /// Returns where the log's files have these tokens. Valid until the next call.
+  std::span<const Place> places_of(TableId table, std::span<const Token> tokens);
   void set(TableId table, SlotId id, Place place, const RowLabel& label);
 
   std::unique_ptr<Files> files_;

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/hash.hpp"
+#include "storage/log/entry_pieces.hpp"
 #include "storage/log/store.hpp"
 
 namespace starling::storage::log {
@@ -17,8 +17,8 @@ struct Store::Scanner {
   const EntryVisitor& visit;
   std::optional<BucketIndex::Id> space{};
   std::vector<Index::Slot> batch{};
-  Bytes head{};
-  Bytes outline{};
+  std::optional<EntryPieces> pieces{};
+  std::size_t visited{};
 
   Result<> run() {
     if (const BytesView prefix = filter != nullptr ? ring::key_space_of(filter->prefix) : ""; !prefix.empty()) {
@@ -30,11 +30,13 @@ struct Store::Scanner {
     for (std::size_t count = 8; next; count = std::min<std::size_t>(2 * count, 128)) {
       batch.clear();
       while (next && batch.size() < count) next = collect(*next, count);
-      prefetch();
+      store.log_->fetch(places_in_batch(), !store.log_->defers_reads());
       if (auto sorted = sort_collisions(); !sorted) return sorted;
       for (const Index::Slot& slot : batch) {
         const auto entry = read(slot);
+        if (is_deferred(entry)) read_ahead(slot.id.token);
         if (!entry) return std::unexpected(entry.error());
+        ++visited;
         if (is_after_start(*entry) && !visit(*entry)) return {};
       }
     }
@@ -56,23 +58,48 @@ struct Store::Scanner {
         resume = next_token(token);
         return false;
       }
-      if (wanted) batch.push_back(slot);
+      if (wanted && is_needed(slot)) batch.push_back(slot);
       from = token;
       return true;
     });
     return resume;
   }
 
-  void prefetch() {
-    const bool skips_values =
-        filter != nullptr && (filter->names_only || filter->prefix != ring::key_space_of(filter->prefix));
+  bool is_needed(const Index::Slot& slot) const {
+    if (filter == nullptr) return true;
+    if (filter->skips != nullptr && !filter->matches_space(store.buckets().spaces()[RowLabels::space_of(slot)].prefix))
+      return false;
+    return !filter->needs || filter->needs(slot.id.token, RowLabels::summary_in(slot));
+  }
+  bool may_skip_values() const {
+    return filter != nullptr && (filter->names_only || filter->prefix != ring::key_space_of(filter->prefix));
+  }
+
+  /// Returns what will be read first of the batch's slots, up to a limit.
+  std::vector<Place> places_in_batch() const {
+    constexpr std::size_t bytes_max = 1024 * 1024;
+    const bool skips_values = may_skip_values();
     std::vector<Place> places;
     places.reserve(batch.size());
-    for (auto [id, place, tag] : batch) {
-      if (reads_in_pieces(place) && (skips_values || place.size >= large_bytes)) place.size = row_piece_bytes;
+    std::size_t bytes = 0;
+    for (auto slot = batch.begin(); slot != batch.end() && bytes < bytes_max; ++slot) {
+      Place place = slot->place;
+      if (skips_values && reads_in_pieces(place)) place.size = row_piece_bytes;
       if (!store.is_in_frame(place)) places.push_back(place);
+      bytes += place.size;
     }
-    store.log_->fetch(places);
+    return places;
+  }
+
+  /// Has the rows from this token on read together. The scan ends here, so the batch is free.
+  void read_ahead(Token from) {
+    constexpr std::size_t rows_max = 4096;
+    if (!store.log_->background().may_read_ahead()) return;
+    const std::size_t expected = filter != nullptr && filter->rows_expected != 0 ? filter->rows_expected : rows_max;
+    const std::size_t count = std::min(std::max(expected, 2 * visited), rows_max) + 2;  // and those around the page
+    batch.clear();
+    for (std::optional next = from; next && batch.size() < count;) next = collect(*next, count);
+    store.log_->read_ahead(places_in_batch(), Reader::bulk);
   }
 
   /// Puts the slots that share a token into key order.
@@ -94,40 +121,23 @@ struct Store::Scanner {
     return after == nullptr || entry.id.token != after->token || entry.key > after->bytes;
   }
   bool reads_in_pieces(const Place& place) const {
-    return filter != nullptr && place.size > small_row_bytes && !store.is_in_frame(place);
+    return place.size > small_row_bytes && !store.is_in_frame(place) &&
+           (may_skip_values() || (filter != nullptr && place.size >= large_bytes));
   }
 
+  /// Returns the entry with its row, with its outline, or with no row if the filter does not want it.
   Result<Entry> read(const Index::Slot& slot) {
-    if (reads_in_pieces(slot.place))
-      if (const auto entry = read_without_values(slot)) return *entry;
-    return store.read(slot.place, store.shown_);
-  }
-
-  /// Returns the entry with no row or with its outline. The token verifies the key, and a checksum the outline. Returns
-  /// nothing if the values are wanted or anything is wrong; the full read then reports any damage.
-  std::optional<Entry> read_without_values(const Index::Slot& slot) {
-    auto found = peek_entry(read_piece(slot.place, 0, row_piece_bytes, head));
-    if (!found) found = peek_entry(read_piece(slot.place, 0, row_piece_bytes + ring::key_bytes_max, head));
-    if (!found || found->id != slot.id || hash64(found->key) != slot.id.token.value) return std::nullopt;
-    const BytesView row_start = std::exchange(found->row, {});
-    const std::size_t row_offset = head.size() - row_start.size();
-    const std::size_t row_bytes = slot.place.size - row_offset;
-    if (!is_after_start(*found) || !filter->wants(found->key, row_bytes)) return found;
-    if (!filter->names_only || found->outline_checksum == 0) return std::nullopt;
-
-    auto made = outline_of(slot.id.token, found->key, row_bytes, [&](std::size_t offset, std::size_t size) {
-      return read_piece(slot.place, row_offset + offset, size, store.shown_);
-    });
-    if (!made || checksum_of_outline(*made) != found->outline_checksum) return std::nullopt;
-    outline = *std::move(made);
-    found->row = outline;
-    return found;
-  }
-
-  BytesView read_piece(Place place, std::size_t offset, std::size_t size, Bytes& to) {
-    place.offset += static_cast<std::uint32_t>(offset);
-    place.size = static_cast<std::uint32_t>(std::min(size, place.size - offset));
-    return store.log_->read_piece(place, to) ? BytesView(to) : BytesView();
+    if (!reads_in_pieces(slot.place)) return store.read(slot.place, store.shown_, Reader::bulk);
+    pieces.emplace(*store.log_, slot, Reader::bulk);
+    if (const auto key = pieces->key()) {
+      Entry entry{.table = rows_table, .id = slot.id, .key = *key};
+      if (!is_after_start(entry) || !filter->wants(*key, pieces->row_bytes())) return entry;
+      if (filter->names_only && pieces->read_outline(store.shown_)) {
+        entry.row = store.shown_;
+        return entry;
+      }
+    }
+    return pieces->is_deferred() ? deferred() : store.read(slot.place, store.shown_, Reader::bulk);
   }
 };
 

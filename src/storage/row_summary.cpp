@@ -1,0 +1,47 @@
+#include "storage/row_summary.hpp"
+
+#include <algorithm>
+
+#include "causal/codec.hpp"
+#include "causal/visibility.hpp"
+
+namespace starling::storage {
+
+namespace {
+
+static_assert(causal::counter_max <= UINT32_MAX);
+
+std::uint32_t expiry_in_seconds(std::uint64_t expiry_ms) {
+  return expiry_ms == 0 ? 0 : static_cast<std::uint32_t>(std::clamp<std::uint64_t>(expiry_ms / 1000, 1, UINT32_MAX));
+}
+
+}  // namespace
+
+RowShare RowSummary::share(Token token) const {
+  RowShare share{.sum = actor_or_sum, .live = n_or_live, .spent = spent ? 1U : 0U};
+  if (single) share = share_of(token, {.siblings = {{.dot = *only_dot(), .tombstone = spent}}});
+  share.expiry = expiry_s <= 1 ? expiry_s : std::uint64_t{expiry_s} * 1000;
+  return share;
+}
+
+RowSummary summary_of(Token token, BytesView row) {
+  ByteReader in(row);
+  const std::uint64_t count = causal::skip_to_siblings(in);
+  causal::Object object;
+  while (object.siblings.size() < count) {
+    BytesView value;
+    causal::Sibling sibling = causal::read_sibling(in, value);
+    if (in.failed()) break;
+    if (causal::is_touch(sibling))
+      sibling.value = value;
+    else if (count == 1)
+      return {sibling.dot.actor.value, static_cast<std::uint32_t>(sibling.dot.n), expiry_in_seconds(sibling.expires),
+              true, sibling.tombstone};
+    object.siblings.push_back(std::move(sibling));
+  }
+  if (in.failed()) return {};
+  const RowShare share = share_of(token, object);
+  return {share.sum, share.live, expiry_in_seconds(share.expiry), false, share.spent != 0};
+}
+
+}  // namespace starling::storage
