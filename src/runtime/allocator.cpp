@@ -9,8 +9,9 @@
 /// Of jemalloc, where the program is linked with it: its options, and the call that changes them. With huge pages
 /// a look at a random key misses the TLB less often. Debian's kernel gives them unasked, many others only on request.
 /// Threads cache blocks of up to 128 KiB, so that a value of that size reuses memory that the processor has cached.
+/// The threads that read the disk share a few arenas, since each takes several huge pages.
 extern "C" {
-const char* malloc_conf = "oversize_threshold:0,thp:always,lg_tcache_max:17";
+const char* malloc_conf = "oversize_threshold:0,thp:always,lg_tcache_max:17,narenas:4";
 [[gnu::weak]] int mallctl(const char* name, void* before, std::size_t* before_size, void* after,
                           std::size_t after_size);
 }

@@ -272,7 +272,7 @@ std::vector<Key> storage_keys() {
           ChoiceForm<EngineKind>{
               {"log", EngineKind::log}, {"sqlite", EngineKind::sqlite}, {"memory", EngineKind::memory}},
           [](auto& s) -> auto& { return s.storage.engine; },
-          "The engine for a new data directory; an existing one keeps its engine. \"log\" is faster and needs about 35 "
+          "The engine for a new data directory; an existing one keeps its engine. \"log\" is faster and needs about 50 "
           "bytes of memory per key, \"sqlite\" almost none. \"memory\" loses all data on exit and is for caches and "
           "tests."),
       key(
@@ -287,7 +287,8 @@ std::vector<Key> storage_keys() {
       key(
           "storage.cache", SizeOrAutoForm{{1 << 20}}, [](auto& s) -> auto& { return s.storage.cache_bytes; },
           "The maximum memory for cached log segments or SQLite pages, allocated as the data grows. \"auto\" is an "
-          "eighth of the machine's memory or of the node's cgroup limit."),
+          "eighth of the machine's memory or of the node's cgroup limit. For the log it is at most 64 MiB, and the "
+          "page cache holds the rest."),
       key(
           "storage.shards", OneShard{}, [](auto& s) -> auto& { return s; },
           "The number of storage shards. Only 1 is supported."),

@@ -16,6 +16,8 @@ constexpr std::size_t commit_bytes_alone = 4 * 1024 * 1024;
 constexpr std::size_t commit_bytes_beside = 512 * 1024;
 
 std::size_t rows_of(const storage::Command& command) {
+  if (const auto* remove = std::get_if<storage::RemoveExpired>(&command))
+    return std::max<std::size_t>(remove->puts.size() + remove->merges.size(), 1);
   const auto* page = std::get_if<storage::MergePage>(&command);
   return page == nullptr ? 1 : std::max<std::size_t>(page->rows.size(), 1);
 }

@@ -23,7 +23,6 @@ constexpr Duration patience_per_command = 32us;
 constexpr Duration patience_max = 1ms;
 
 /// A chunk is none: it is seldom in memory, and a download would keep the loop from its other sockets to its end.
-/// The log also leaves the lane to read a chunk, which only the disk thread may do.
 bool is_quick_read(const storage::Command& command) {
   const auto access = storage::access_of(command);
   return access && !access->writes() && access->key.kind != ring::KeyKind::chunk;
@@ -35,7 +34,11 @@ DiskThread::DiskThread(Loop& loop, EventSink& sink, ShardLane& lane, std::functi
         return uv_async_init(loop.get(), async, [](uv_async_t* ready) {
           if (ready->data != nullptr) static_cast<DiskThread*>(ready->data)->take_answers();
         });
+      }), readers_([this] {
+        reads_done_ = true;
+        uv_async_send(answers_ready_.get());
       }) {
+  lane_.read_by([this](std::shared_ptr<storage::DiskReads> reads) { readers_.start(std::move(reads)); });
   answers_ready_->data = this;
   lane_.before_waiting = [this] { read_for_loop(); };
   thread_ = std::thread([this] { work(); });
@@ -51,6 +54,7 @@ DiskThread::~DiskThread() {
   work_arrived_.notify_one();
   thread_.join();
   lane_.before_waiting = {};
+  lane_.read_by({});
 }
 
 void DiskThread::submit(port::Ticket ticket, storage::Command&& command) { submitted_.add(ticket, std::move(command)); }
@@ -68,10 +72,10 @@ bool DiskThread::read_here() {
   std::swap(reading_, submitted_);
   if (std::ranges::all_of(reading_.commands, is_quick_read)) lane_.expect(reading_.commands);
   for (std::size_t i = 0; i < reading_.commands.size(); ++i) {
-    if (is_quick_read(reading_.commands[i]) && lane_.may_read(reading_.commands[i]))
-      sink_.on_stored(reading_.tickets[i], lane_.read(reading_.commands[i]));
-    else
+    if (!is_quick_read(reading_.commands[i]) || !lane_.may_read(reading_.commands[i]))
       submitted_.add(reading_.tickets[i], std::move(reading_.commands[i]));
+    else if (auto answer = lane_.scheduler().read(reading_.tickets[i], reading_.commands[i]))
+      sink_.on_stored(reading_.tickets[i], *std::move(answer));
   }
   const bool has_read = submitted_.size() < reading_.size();
   reading_.clear();
@@ -97,20 +101,40 @@ void DiskThread::take_answers() {
     taken_.swap(answered_);
     failure = std::exchange(housekeeping_failure_, std::nullopt);
   }
+  if (reads_done_.exchange(false)) resume_here();
   for (auto& [ticket, answer] : taken_) sink_.on_stored(ticket, std::move(answer));
   taken_.clear();
   if (failure) broken_(std::move(*failure));
 }
 
+void DiskThread::resume_here() {
+  if (const auto inside = lane_.try_enter()) {
+    resume_reads(taken_);
+    if (!lane_.scheduler().has_ready()) return;
+  }
+  const std::lock_guard lock(queues_);
+  resumes_ = true;
+  if (wake_at_ != never && is_enough(wake_at_)) work_arrived_.notify_one();
+}
+
+void DiskThread::resume_reads(std::vector<port::StorageAnswered>& answers) {
+  lane_.scheduler().resume_reads(
+      [&](const storage::Command& one) { return is_quick_read(one) && lane_.may_read(one); },
+      [&](port::Ticket ticket, Result<storage::Answer> answer) { answers.emplace_back(ticket, std::move(answer)); });
+}
+
 void DiskThread::work() {
   DiskBatch batch;
   while (wait_for_work(batch)) {
-    answer(batch, lane_.run(batch.commands, [&](storage::UnsyncedPuts puts) { tell(batch, std::move(puts)); }));
+    answer(batch, lane_.run(batch, [&](storage::UnsyncedPuts puts) { tell(batch, std::move(puts)); }));
+    last_batch_ = batch.size();
     batch.clear();
     check_files();
     keep_house(storage::Engine::Pace::busy);
     read_for_loop();
   }
+  lane_.scheduler().drain();
+  lane_.run(batch);
 }
 
 /// What the loop would have read itself, had the lane been free: in the next batch these reads would wait for its sync.
@@ -122,19 +146,23 @@ void DiskThread::read_for_loop() {
 }
 
 bool DiskThread::read_what_waits() {
-  if (const std::lock_guard lock(queues_); std::ranges::none_of(waiting_.commands, is_quick_read)) return false;
+  if (const std::lock_guard lock(queues_); !resumes_ && std::ranges::none_of(waiting_.commands, is_quick_read))
+    return false;
   DiskBatch reads;
   auto inside = lane_.enter();
   {
     const std::lock_guard lock(queues_);
     split(waiting_, reads, [&](const storage::Command& one) { return is_quick_read(one) && lane_.may_read(one); });
   }
-  if (reads.empty()) return false;
+  std::vector<port::StorageAnswered> answers;
+  resume_reads(answers);
   lane_.expect(reads.commands);
-  std::vector<Result<storage::Answer>> answers;
-  for (const storage::Command& command : reads.commands) answers.push_back(lane_.read(command));
+  for (std::size_t i = 0; i < reads.size(); ++i)
+    if (auto answer = lane_.scheduler().read(reads.tickets[i], reads.commands[i]))
+      answers.emplace_back(reads.tickets[i], *std::move(answer));
   inside.unlock();  // before the loop is woken
-  answer(reads, std::move(answers));
+  if (answers.empty()) return false;
+  leave_for_loop([&] { std::ranges::move(answers, std::back_inserter(answered_)); });
   return true;
 }
 
@@ -152,14 +180,13 @@ bool DiskThread::wait_for_work(DiskBatch& batch) {
   if (last_batch_ > 1)
     sleep_until(lock, worth_a_commit, std::min(patience_max, patience_per_command * static_cast<int>(last_batch_)));
   take_next(waiting_, batch, small_before_);
-  last_batch_ = batch.size();
   small_before_ = batch.large < batch.size();
-  return !batch.empty();
+  return std::exchange(resumes_, false) || !batch.empty();
 }
 
 /// Large values make a commit worth its cost by themselves, and reads alone need none.
 bool DiskThread::is_enough(std::size_t rows) const {
-  return waiting_.rows >= rows || waiting_.large > 0 ||
+  return waiting_.rows + (resumes_ ? 1 : 0) >= rows || waiting_.large > 0 ||
          (!waiting_.empty() && std::ranges::all_of(waiting_.commands, storage::is_read));
 }
 
@@ -183,6 +210,7 @@ void DiskThread::leave_for_loop(const Leave& leave) {
 }
 
 void DiskThread::answer(const DiskBatch& batch, std::vector<Result<storage::Answer>> answers) {
+  if (answers.empty()) return;
   leave_for_loop([&] {
     for (std::size_t i = 0; i < answers.size(); ++i) answered_.emplace_back(batch.tickets[i], std::move(answers[i]));
   });

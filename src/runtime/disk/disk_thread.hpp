@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <functional>
@@ -10,6 +11,7 @@
 
 #include "port/event.hpp"
 #include "runtime/disk/disk_batch.hpp"
+#include "runtime/disk/read_pool.hpp"
 #include "runtime/disk/shard_lane.hpp"
 #include "runtime/event_sink.hpp"
 #include "runtime/loop.hpp"
@@ -22,6 +24,8 @@ namespace starling::runtime {
 /// runs it as one transaction with one commit (group commit), and answers all of it; of large values it
 /// takes a few at a time (DiskBatch). When commands come in numbers it waits a moment for more of them, since a
 /// commit costs as much as several writes. The two sides share two queues, and the shard's lane.
+///
+/// Rows that are not in memory are read by a pool of further threads, and their commands resume afterwards.
 class DiskThread {
  public:
   /// `broken` is called on the loop when housekeeping failed: the node must stop.
@@ -39,10 +43,13 @@ class DiskThread {
   static constexpr std::size_t never = SIZE_MAX;
 
   bool is_enough(std::size_t rows) const;
+  /// Inside the lane: runs the parked reads of keys that are ready, and appends their answers.
+  void resume_reads(std::vector<port::StorageAnswered>& answers);
   // On the loop:
   bool read_here();
   void pass_on();
   void take_answers();
+  void resume_here();
   // On the thread:
   void work();
   void read_for_loop();
@@ -73,11 +80,14 @@ class DiskThread {
   bool small_before_ = false;  ///< the last batch had other commands than writes of large values
   bool has_chores_ = false;    ///< housekeeping goes on as soon as there is a pause
   bool ending_ = false;
+  bool resumes_ = false;       ///< parked commands may be ready
+  std::atomic<bool> reads_done_ = false;  ///< since the loop last looked
   Clock::time_point next_file_check_;
   std::vector<port::StorageAnswered> answered_;
   std::optional<Error> housekeeping_failure_;
 
   Handle<uv_async_t> answers_ready_;
+  ReadPool readers_;
   std::thread thread_;
 };
 

@@ -13,11 +13,13 @@ ShardLane::ShardLane(storage::Engine& engine, storage::Shard& shard, storage::Se
 
 ShardLane::~ShardLane() { engine_.wait_by({}); }
 
-std::vector<Result<storage::Answer>> ShardLane::run(std::span<storage::Command> commands, const Unsynced& unsynced) {
+std::vector<Result<storage::Answer>> ShardLane::run(DiskBatch& batch, const Unsynced& unsynced) {
   const std::lock_guard inside(inside_);
   is_at_work_ = true;
+  auto& commands = batch.commands;
+  scheduler_.resume(batch.tickets, commands);
   running_ = commands;
-  auto answers = shard_.write(commands);
+  auto answers = scheduler_.write(batch.tickets, commands);
   if (unsynced && sending_ == storage::Sending::before_sync) unsynced(storage::unsynced_puts(commands, answers));
   running_ = {};
   shard_.sync(answers);

@@ -6,8 +6,10 @@
 #include <span>
 #include <vector>
 
+#include "runtime/disk/disk_batch.hpp"
 #include "storage/boot.hpp"
 #include "storage/engine.hpp"
+#include "storage/scheduler.hpp"
 #include "storage/shard.hpp"
 #include "storage/unsynced_puts.hpp"
 
@@ -20,7 +22,9 @@ namespace starling::runtime {
 /// read, if and only if the disk thread is not inside. It never waits for its turn.
 ///
 /// While a commit waits for the disk its thread steps out, if the engine lets it. What the commit has changed could
-/// still be lost, so those keys are not read then (storage::PendingChanges). The same holds while it reads a chunk.
+/// still be lost, so those keys are not read then (storage::PendingChanges).
+///
+/// Nobody waits inside for a read: its command is parked in the scheduler, while other threads read.
 class ShardLane {
  public:
   /// `sending`: as the shard's directory was booted.
@@ -33,18 +37,19 @@ class ShardLane {
   std::unique_lock<std::mutex> try_enter() { return {inside_, std::try_to_lock}; }
   /// For the disk thread. The loop is inside for microseconds only.
   std::unique_lock<std::mutex> enter() { return std::unique_lock(inside_); }
-  /// Only while holding what one of these two gave. For a Get or a GetDigest, of no chunk.
+  /// Only while holding what one of these two gave. For a Get or a GetDigest.
   bool may_read(const storage::Command& command) const { return shard_.may_read(command); }
   void expect(std::span<const storage::Command> commands) { shard_.expect(commands); }
-  Result<storage::Answer> read(const storage::Command& command) { return shard_.read(command); }
+  storage::Scheduler<port::Ticket>& scheduler() { return scheduler_; }
+  void read_by(const storage::Engine::StartReads& start) { engine_.read_by(start); }
 
   /// Called by the disk thread when it has stepped out to wait for the disk. It may enter() and read.
   std::function<void()> before_waiting;
 
   /// Is told of puts that may go to the other replicas before the sync.
   using Unsynced = std::function<void(storage::UnsyncedPuts)>;
-  /// One transaction, one commit.
-  std::vector<Result<storage::Answer>> run(std::span<storage::Command> commands, const Unsynced& unsynced = {});
+  /// One transaction, one commit. The batch gains the commands that resume, and loses those that are parked.
+  std::vector<Result<storage::Answer>> run(DiskBatch& batch, const Unsynced& unsynced = {});
   /// A step of housekeeping. True: there is more to do.
   Result<bool> maintain(storage::Engine::Pace pace);
   /// See Shard::check_files().
@@ -66,6 +71,7 @@ class ShardLane {
   std::mutex inside_;
   storage::Engine& engine_;
   storage::Shard& shard_;
+  storage::Scheduler<port::Ticket> scheduler_{shard_};
   storage::Sending sending_;
   std::uint64_t index_capacity_ = engine_.index_usage().capacity;
   std::atomic<std::uint64_t> index_entries_ = engine_.index_usage().entries;

@@ -55,7 +55,9 @@ storage::Sending sending_of(const Settings& settings) {
 
 Cache cache_of(const Settings& settings, std::uint64_t memory) {
   constexpr std::uint64_t mebibyte = 1 << 20;
-  return {settings.storage.cache_bytes.value_or(std::max(memory / 8 / mebibyte * mebibyte, mebibyte))};
+  // More would save the log a few µs per row, and hold each in memory twice (docs/performance.md).
+  const std::uint64_t most = engine_of(settings) == EngineKind::log ? 64 * mebibyte : UINT64_MAX;
+  return {settings.storage.cache_bytes.value_or(std::clamp(memory / 8 / mebibyte * mebibyte, mebibyte, most))};
 }
 
 Cache cache_of(const Settings& settings) { return cache_of(settings, memory_max(settings.node.per_machine)); }
@@ -79,7 +81,8 @@ storage::LogEngineOptions log_options(const Settings& settings, std::uint64_t se
   return {.durability = settings.storage.durability,
           .segment_bytes = reserve_bytes / segments_in_reserve,
           .cache_bytes = cache_of(settings).engine_bytes(),
-          .open_files_max = descriptors_for_log(descriptors_max(), ClientLimits{}.connections_max),
+          // A file has a second descriptor for direct reads.
+          .open_files_max = descriptors_for_log(descriptors_max(), ClientLimits{}.connections_max) / 2,
           .reserve_bytes = reserve_bytes,
           .seed = seed,
           .memory_bytes = log_memory_of(settings, memory_max(settings.node.per_machine))};

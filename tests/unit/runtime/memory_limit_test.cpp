@@ -94,6 +94,8 @@ TEST_CASE("a process may use no more memory than ulimit allows") {
 
 TEST_CASE("the cache has an eighth of the node's memory, unless it is given a size") {
   runtime::Settings settings;
+  CHECK(runtime::cache_of(settings, 8ULL << 30).bytes == 64ULL << 20);
+  settings.storage.engine = runtime::EngineKind::sqlite;
   CHECK(runtime::cache_of(settings, 8ULL << 30).bytes == 1ULL << 30);
   CHECK(runtime::cache_of(settings, 100'000'000).bytes == 11ULL << 20);
   CHECK(runtime::cache_of(settings, 0).bytes == 1ULL << 20);

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <future>
+#include <latch>
 #include <thread>
 #include <utility>
 
@@ -24,9 +25,9 @@ namespace {
 struct SlowDisk {
   std::atomic<bool> slow;
   std::promise<void> waits, go_on;
-  std::function<void()> before_next_write, before_next_read;
-  std::uint64_t evicted{};  ///< bytes
-  std::uint64_t fetched{};  ///< times
+  std::function<void()> before_next_write;
+  std::function<void()> before_read;   ///< if set, nothing is in the page cache
+  std::atomic<std::uint64_t> evicted;  ///< bytes
 };
 
 class SlowFile final : public storage::log::File {
@@ -34,14 +35,14 @@ class SlowFile final : public storage::log::File {
   SlowFile(std::unique_ptr<storage::log::File> file, SlowDisk& disk) : file_(std::move(file)), disk_(disk) {}
   Result<std::uint64_t> size() override { return file_->size(); }
   Result<> read(std::uint64_t at, std::span<char> to) override {
-    if (disk_.before_next_read) std::exchange(disk_.before_next_read, {})();
+    if (disk_.before_read && to.size() >= storage::log::large_bytes) disk_.before_read();
     return file_->read(at, to);
   }
-  void evict(std::uint64_t, std::uint64_t size) override { disk_.evicted += size; }
-  bool fetch(std::uint64_t at, std::uint64_t size) override {
-    ++disk_.fetched;
-    return file_->fetch(at, size);
+  Result<bool> try_read(std::uint64_t at, std::span<char> to) override {
+    return disk_.before_read ? false : file_->try_read(at, to);
   }
+  void evict(std::uint64_t, std::uint64_t size) override { disk_.evicted += size; }
+  bool fetch(std::uint64_t at, std::uint64_t size) override { return file_->fetch(at, size); }
   Result<> write(std::uint64_t at, BytesView bytes) override {
     if (disk_.before_next_write) std::exchange(disk_.before_next_write, {})();
     return file_->write(at, bytes);
@@ -81,7 +82,6 @@ class SlowFiles final : public storage::log::Files {
 
 ring::Key key_of_lane() { return ring::Key::make("", "k").value(); }
 ring::Key key_of_a_chunk() { return ring::Key::make(ring::reserved_bucket, ring::chunk_prefix).value(); }
-Bytes value_in(const storage::Answer& answer) { return std::get<storage::GetAnswer>(answer).object.siblings[0].value; }
 storage::Command write_to(PartitionId partition) {
   return storage::Put{.partition = partition, .key = key_of_lane(), .context = {}, .sibling = {}, .siblings_max = 100};
 }
@@ -96,7 +96,12 @@ struct SlowLane {
     REQUIRE(storage::boot(*opened, random, storage::Durability::full));
     return opened;
   }
-  storage::Answer run(storage::Command command) { return lane.run({&command, 1}).front().value(); }
+  std::vector<Result<storage::Answer>> run_all(std::span<storage::Command> commands) {
+    runtime::DiskBatch batch;
+    for (storage::Command& command : commands) batch.add({}, std::move(command));
+    return lane.run(batch);
+  }
+  storage::Answer run(storage::Command command) { return run_all({&command, 1}).front().value(); }
   void put(PartitionId partition, const ring::Key& key, const Bytes& value) {
     run(storage::Put{
         .partition = partition, .key = key, .context = {}, .sibling = {.value = value}, .siblings_max = 1});
@@ -121,14 +126,14 @@ TEST_CASE("while a commit to the log waits for the disk keys are read, but not t
   one.disk.slow = true;
   std::thread writer([&] {
     storage::Command command = write_to(PartitionId{0});
-    CHECK(one.lane.run({&command, 1}).front());
+    CHECK(one.run_all({&command, 1}).front());
   });
   one.disk.waits.get_future().wait();
   if (const auto inside = one.lane.try_enter(); inside) {
     CHECK_FALSE(one.lane.may_read(storage::Get{PartitionId{0}, key_of_lane()}));
     CHECK(one.lane.may_read(storage::GetDigest{PartitionId{1}, key_of_lane()}));
     CHECK(one.lane.may_read(storage::Get{PartitionId{0}, ring::Key::make("", "other").value()}));
-    CHECK(one.lane.read(storage::Get{PartitionId{1}, ring::Key::make("", "other").value()}));
+    CHECK(one.shard.read(storage::Get{PartitionId{1}, ring::Key::make("", "other").value()}));
   } else {
     FAIL_CHECK("the lane is taken");
   }
@@ -137,7 +142,7 @@ TEST_CASE("while a commit to the log waits for the disk keys are read, but not t
   const auto inside = one.lane.try_enter();
   REQUIRE(inside.owns_lock());
   REQUIRE(one.lane.may_read(storage::Get{PartitionId{0}, key_of_lane()}));
-  const auto read = one.lane.read(storage::Get{PartitionId{0}, key_of_lane()});
+  const auto read = one.shard.read(storage::Get{PartitionId{0}, key_of_lane()});
   CHECK(std::get<storage::GetAnswer>(*read).object.siblings.size() == 1);
 }
 
@@ -146,7 +151,7 @@ TEST_CASE("nothing is read while a commit waits that may have changed any partit
   one.disk.slow = true;
   std::thread writer([&] {
     storage::Command command = storage::SaveRecord{.name = "name", .bytes = "bytes"};
-    CHECK(one.lane.run({&command, 1}).front());
+    CHECK(one.run_all({&command, 1}).front());
   });
   one.disk.waits.get_future().wait();
   CHECK_FALSE(one.lane.try_enter().owns_lock());
@@ -160,7 +165,7 @@ TEST_CASE("keys are read while a commit waits that has a survey and a hint in it
   std::jthread writer([&] {
     std::vector<storage::Command> commands{write_to(PartitionId{0}), storage::Survey{{PartitionId{0}}},
                                            storage::KeepHint{NodeId{2}, PartitionId{0}, key_of_lane()}};
-    CHECK(one.lane.run(commands).back());
+    CHECK(one.run_all(commands).back());
   });
   one.disk.waits.get_future().wait();
   CHECK(one.lane.try_enter().owns_lock());
@@ -171,60 +176,74 @@ TEST_CASE("keys are read while housekeeping waits for the disk") {
   SlowLane one;
   for (int i = 0; i < 40; ++i) {
     storage::Command command = storage::SaveRecord{.name = "name", .bytes = Bytes(1024 * 1024, 'v')};
-    REQUIRE(one.lane.run({&command, 1}).front());
+    REQUIRE(one.run_all({&command, 1}).front());
   }
   one.disk.slow = true;
   std::thread cleaner([&] { CHECK(one.lane.maintain(storage::Engine::Pace::idle)); });
   one.disk.waits.get_future().wait();
   if (const auto inside = one.lane.try_enter(); inside)
-    CHECK(one.lane.read(storage::Get{PartitionId{0}, key_of_lane()}));
+    CHECK(one.shard.read(storage::Get{PartitionId{0}, key_of_lane()}));
   else
     FAIL_CHECK("the lane is taken");
   one.disk.go_on.set_value();
   cleaner.join();
 }
 
-TEST_CASE("keys are read while a chunk comes from the disk") {
-  SlowLane one;
-  const Bytes chunk(ring::chunk_bytes, 'c');
-  one.put(PartitionId{0}, key_of_a_chunk(), chunk);
-  one.put(PartitionId{1}, key_of_lane(), "small");
-  Bytes meanwhile;
-  one.disk.before_next_read = [&] {
-    std::jthread loop([&] {
-      if (const auto inside = one.lane.try_enter(); inside)
-        meanwhile = value_in(one.lane.read(storage::Get{PartitionId{1}, key_of_lane()}).value());
-    });
+TEST_CASE("cold reads wait for the disk together, and delay no commit and no cached read") {
+  constexpr std::uint64_t cold_reads = 16;
+  const auto cold_key = [](std::uint64_t i) {
+    return i == 0 ? key_of_a_chunk() : ring::Key::make("", std::to_string(i)).value();
   };
-  CHECK(value_in(one.run(storage::Get{PartitionId{0}, key_of_a_chunk()})) == chunk);
-  CHECK(meanwhile == "small");
+  SlowLane one;
+  for (std::uint64_t i = 0; i < cold_reads; ++i) one.put({}, cold_key(i), Bytes(storage::log::large_bytes, 'v'));
+  one.put({}, key_of_lane(), "small");
+  std::latch in_flight(cold_reads + 1);
+  one.disk.before_read = [&] { in_flight.arrive_and_wait(); };
+  Answers answers;
+  runtime::Loop loop;
+  runtime::DiskThread thread(loop, answers, one.lane, [](const Error&) {});
+  for (std::uint64_t i = 0; i < cold_reads; ++i) thread.submit({.number = i}, storage::Get{{}, cold_key(i)});
+  thread.submit({.number = 100}, storage::Get{{}, key_of_lane()});
+  thread.submit({.number = 101}, write_to({}));
+  thread.hand_over();
+  while (answers.numbers.size() < 2) uv_run(loop.get(), UV_RUN_ONCE);
+  CHECK(answers.numbers == std::vector<std::uint64_t>{100, 101});
+  in_flight.count_down();
+  while (answers.numbers.size() < 2 + cold_reads) uv_run(loop.get(), UV_RUN_ONCE);
 }
 
 TEST_CASE("a chunk leaves the system's memory when it is written and when it is read, and another value stays") {
   SlowLane one;
   const Bytes value(ring::chunk_bytes, 'c');
+  one.disk.before_read = [] {};
+  one.lane.read_by([](const auto& reads) { reads->run(0); });
+  const auto get = [&](const ring::Key& key) {
+    storage::Command command = storage::Get{{}, key};
+    REQUIRE(one.run_all({&command, 1}).empty());
+    CHECK(std::get<storage::GetAnswer>(one.run_all({}).at(0).value()).object.siblings.at(0).value == value);
+  };
   one.put(PartitionId{0}, key_of_a_chunk(), value);
   CHECK(one.disk.evicted / value.size() == 1);
-  one.run(storage::Get{PartitionId{0}, key_of_a_chunk()});
+  get(key_of_a_chunk());
   CHECK(one.disk.evicted / value.size() == 2);
   one.put(PartitionId{0}, key_of_lane(), value);
-  one.run(storage::Get{PartitionId{0}, key_of_lane()});
+  get(key_of_lane());
   CHECK(one.disk.evicted / value.size() == 2);
 }
 
-TEST_CASE("entries that the cache lacks are read ahead together, and a lone one is not") {
-  SlowLane one;
-  const Bytes value(storage::log::large_bytes, 'v');
-  std::vector<storage::Command> gets;
-  for (const char* name : {"a", "b"}) {
-    const ring::Key key = ring::Key::make("", name).value();
-    one.put(PartitionId{0}, key, value);
-    gets.emplace_back(storage::Get{PartitionId{0}, key});
-  }
-  one.lane.expect(std::span(gets).first(1));
-  CHECK(one.disk.fetched == 0);
-  one.lane.expect(gets);
-  CHECK(one.disk.fetched == 2);
+TEST_CASE("a read past the page cache returns any range of a file, synced or not, and nothing beyond its end") {
+  const test::TempDirectory place;
+  const auto file = storage::log::open_disk_files(place.path()).value()->open("file").value();
+  Bytes content;
+  while (content.size() < 10'000) content += std::to_string(content.size());
+  REQUIRE(file->write(0, content));
+  for (const std::size_t at : {0, 1, 511, 512, 4095, 9000})
+    for (const std::size_t size : {std::size_t{1}, std::size_t{512}, content.size() - at}) {
+      Bytes bytes(size, ' ');
+      REQUIRE(file->read_uncached(at, bytes));
+      CHECK(bytes == content.substr(at, size));
+    }
+  CHECK_FALSE(file->read_uncached(1, content));
 }
 
 TEST_CASE("a read that found the disk thread in the lane does not wait for its commit") {
