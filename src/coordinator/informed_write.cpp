@@ -36,7 +36,9 @@ InformedWrite::InformedWrite(Requester requester, Intent intent, port::QuorumLev
       write_id_(id_to_look_for(intent_, write)),
       read_(write.key, r, write_id_, write.retry_age_ms.has_value()),
       write_(std::move(write)),
-      ttl_ms_(ttl_ms) {}
+      ttl_ms_(ttl_ms) {
+  if (std::holds_alternative<Overwrite>(intent_) || std::holds_alternative<Deletion>(intent_)) read_.omit_values();
+}
 
 Progress InformedWrite::begin(Step& step) {
   if (!began_) began_ = step.view.now;

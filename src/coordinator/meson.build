@@ -1,4 +1,4 @@
 coordinator_sources = files(
   'asking.cpp', 'backup_requests.cpp', 'buckets_request.cpp', 'coordinator.cpp', 'in_flight.cpp', 'join_request.cpp', 'latency_estimate.cpp', 'peer_object.cpp',
-  'quorum.cpp', 'read_repair.cpp', 'retries.cpp', 'reachability.cpp', 'scan_cursor.cpp', 'scan_page.cpp', 'scan_request.cpp', 'stand_ins.cpp', 'trace.cpp', 'wake_queue.cpp', 'write_set.cpp')
-coordinator_planted = files('forwarded_write.cpp', 'get_request.cpp', 'informed_write.cpp', 'levels.cpp', 'put_request.cpp', 'read.cpp', 'replica_set.cpp', 'write.cpp')
+  'quorum.cpp', 'read_repair.cpp', 'retries.cpp', 'reachability.cpp', 'scan_cursor.cpp', 'scan_request.cpp', 'stand_ins.cpp', 'trace.cpp', 'wake_queue.cpp', 'write_set.cpp')
+coordinator_planted = files('forwarded_write.cpp', 'get_request.cpp', 'informed_write.cpp', 'levels.cpp', 'put_request.cpp', 'read.cpp', 'replica_set.cpp', 'scan_page.cpp', 'write.cpp')

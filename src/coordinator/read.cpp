@@ -48,6 +48,7 @@ Read::Outcome Read::on_storage(Result<storage::Answer>&& answer, Step& step) {
   if (!answer) return failed(*place, answer.error().code, step);
   auto* got = std::get_if<storage::GetAnswer>(&*answer);
   ensure(got != nullptr, "storage answered a get with something else");
+  attempt_->has_outline = got->is_outline;
   take_memory(got->write, &got->object);
   return take_object(*place, std::move(got->object), got->verified, step);
 }
@@ -109,7 +110,7 @@ void Read::ask(std::uint32_t place, bool full, Step& step) {
   }
   const NodeId node = attempt_->full.replicas()[place];
   if (node == step.self) {
-    step.out.store(step.ticket(), storage::Get{attempt_->partition, key_, write_id_});
+    step.out.store(step.ticket(), storage::Get{attempt_->partition, key_, write_id_, omits_values_});
     return;
   }
   step.out.send(node, wire::ReadRequest{.request = step.request(),
@@ -177,7 +178,12 @@ Read::Outcome Read::conclude(Step& step) {
   return compare_in_full(step);
 }
 
-causal::Object Read::everything_heard(Step& step) {
+Read::Outcome Read::everything_heard(Step& step) {
+  if (attempt_->has_outline && (attempt_->found_write || attempt_->answers.size() > 1)) {
+    omits_values_ = false;
+    outdated_ = true;
+    return std::nullopt;
+  }
   if (attempt_->answers.size() == 1) return std::move(attempt_->answers.front().object);
   return join_and_repair(key_, attempt_->partition, attempt_->full.replicas(), std::move(attempt_->answers), step);
 }
@@ -196,6 +202,7 @@ Read::Outcome Read::compare_in_full(Step& step) {
 bool Read::hedges_in_full() const {
   constexpr std::size_t small_bytes_max = 16 * 1024;
   if (attempt_->answers.empty() || !attempt_->agree || is_retry_) return true;
+  if (attempt_->has_outline) return false;
   std::size_t bytes = 0;
   for (const causal::Sibling& sibling : attempt_->answers.front().object.siblings) bytes += sibling.value.size();
   return bytes <= small_bytes_max && !attempt_->asked_remote;

@@ -31,6 +31,8 @@ class Read {
   Read(ring::Key key, port::QuorumLevel r, std::uint64_t write_id = 0, bool is_retry = false)
       : key_(std::move(key)), r_(r), write_id_(write_id), is_retry_(is_retry) {}
 
+  /// Lets the outcome lack its values, unless found_attempt(). This node then reads only the outline of a large row.
+  void omit_values() { omits_values_ = !is_retry_; }
   /// Asks whom the ring names now; may be called again, under a new number.
   Outcome begin(Step& step);
   Outcome on_storage(Result<storage::Answer>&& answer, Step& step);
@@ -63,7 +65,7 @@ class Read {
   void take_memory(const storage::WriteMemory& memory, const causal::Object* object);
   void compare(std::uint64_t digest);
   Outcome conclude(Step& step);
-  causal::Object everything_heard(Step& step);
+  Outcome everything_heard(Step& step);
   Outcome compare_in_full(Step& step);
   bool hedges_in_full() const;
   Duration hedge_delay(const Step& step) const;
@@ -85,6 +87,7 @@ class Read {
     bool agree{true};
     bool somebody_late{};
     bool found_write{};
+    bool has_outline{};  ///< among the answers, which must then not be joined or sent
     std::vector<Witness> witnesses;
     std::uint64_t reaped_ms{};
     bool stalled{};  ///< too few can answer until all go by the same ring
@@ -97,6 +100,7 @@ class Read {
   port::QuorumLevel r_;
   std::uint64_t write_id_;
   bool is_retry_;
+  bool omits_values_{};
   std::optional<Attempt> attempt_;
   bool outdated_{};
 };
