@@ -40,12 +40,17 @@ void admit_held_joiners(World& world, HostIndex host, const port::StatusReply& s
 
 std::optional<Violation> Settling::run() {
   moved_ = world_.now();
-  bool aborted = false, forced = false;
+  bool aborted = false, forced = false, identified = false;
   while (!look()) {
     world_.run_for(check_every);
     if (world_.now() < moved_ + patience_) continue;
     if (!newest_) return Violation{"liveness", "nobody has a ring", {}};
     if (!newest_->settled() && world_.now() < moved_ + patience_ + longest_transfer()) continue;
+    if (!identified && identify_joiners()) {
+      identified = true;
+      moved_ = world_.now();
+      continue;
+    }
     const std::string why = blocker();
     const std::string state = fmt::format("the ring of epoch {} is {} and gets no further: {}", newest_->epoch().value,
                                           newest_->settled() ? "settled" : "not settled", why);
@@ -169,6 +174,19 @@ std::string Settling::blocker() {
       if (problem.what.find("the ring") != std::string::npos) words.insert(problem.what);
   }
   return fmt::format("{}", fmt::join(words, "; "));
+}
+
+/// Follows the advice of the status if joiners may be a lost member, whose name no node has saved.
+bool Settling::identify_joiners() {
+  const auto advises_it = [](const port::Problem& problem) { return problem.what.contains("it may be member"); };
+  for (HostIndex host = 0; host < world_.hosts(); ++host) {
+    const auto status = status_of(host);
+    if (!status || std::ranges::none_of(status->problems, advises_it)) continue;
+    port::ChangeRequest join{.kind = port::ChangeRequest::Kind::join, .nodes = {}, .timeout = {}};
+    for (const auto& joiner : status->waiting) join.nodes.push_back({to_string(joiner.node), {}});
+    return world_.ask(host, join).has_value();
+  }
+  return false;
 }
 
 /// Follows the advice of the status if a member is lost for good, and another has had to give up its votes.

@@ -32,6 +32,7 @@ class Settling {
   std::string blocker();
   Duration longest_transfer();
   void note_fetched();
+  bool identify_joiners();
   bool remove_lost_by_force();
   void abort();
 
