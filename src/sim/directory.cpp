@@ -82,7 +82,7 @@ class FileDirectory final : public Directory {
   Result<storage::Engine*> open() override {
     Opened opened = kind_ == EngineKind::sqlite
                         ? open_sqlite(mount_)
-                        : Opened(storage::LogEngine::open(std::make_unique<vfs::LogFiles>(mount_), small_log));
+                        : Opened(storage::LogEngine::open(std::make_unique<vfs::LogFiles>(mount_), log_));
     if (!opened) return std::unexpected(std::move(opened.error()));
     engine_ = *std::move(opened);
     return engine_.get();
@@ -116,6 +116,10 @@ class FileDirectory final : public Directory {
     }
   }
   void turn_bit(std::uint64_t) override {}
+  void make_cold() override {
+    log_.cache_bytes = 0;
+    mount_.is_cached = [this] { return random_.chance(1, 3); };
+  }
   vfs::FileSystem* files() override { return &mount_.files(); }
   bool salvage() override {
     close();
@@ -138,6 +142,7 @@ class FileDirectory final : public Directory {
   EngineKind kind_;
   Random random_;
   vfs::Mount mount_;
+  storage::LogEngineOptions log_ = small_log;
   std::unique_ptr<storage::Engine> engine_;
   std::uint64_t machine_starts_ = 1;
 };

@@ -52,6 +52,8 @@ class Directory {
   /// A bit of a stored row turns: which one of which, `choice` says. Only in the model: what SQLite makes of damaged
   /// pages is for tests/contract to say.
   virtual void turn_bit(std::uint64_t choice) = 0;
+  /// From the next open() on, the log is far larger than the memory: most reads miss all caches.
+  virtual void make_cold() {}
   /// Returns null for the model, which has no files.
   virtual vfs::FileSystem* files() { return nullptr; }
   /// Closes the engine and salvages its files. Returns whether they are worth opening again.

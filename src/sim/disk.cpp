@@ -41,40 +41,64 @@ Result<storage::BootRecord> Disk::open() {
   auto shard = storage::Shard::open(*engine_, random_.fork(), options, std::move(record->trees));
   if (!shard) return std::unexpected(shard.error());
   shard_.emplace(std::move(*shard));
+  scheduler_.emplace(*shard_);
+  engine_->read_by([this](auto reads) { read_at(agenda_.now() + draw_duration(), std::move(reads)); });
   if (on_opened) on_opened(*this);
   return record;
 }
 
 void Disk::submit(port::Ticket ticket, storage::Command command) {
   if (passes_sync(command)) {
-    auto read = shard_->read(command);
-    if (on_committed) on_committed(command, read);
-    return answer({ticket}, {std::move(read)});
+    auto read = scheduler_->read(ticket, command);
+    if (read && on_committed) on_committed(command, *read);
+    if (read) answer({ticket}, {*std::move(read)});
+    return;
   }
   waiting_tickets_.push_back(ticket);
   waiting_.push_back(std::move(command));
-  if (running_.empty()) begin();
+  resume();
+}
+
+void Disk::resume() {
+  if (!is_running_ && (!waiting_.empty() || scheduler_->has_ready())) begin();
+}
+
+void Disk::read_at(Instant at, std::shared_ptr<storage::DiskReads> reads) {
+  static constexpr Duration stall_poll = 20ms;
+  agenda_.at(at, [this, life = life_, reads = std::move(reads)] {
+    if (life != life_) return;
+    if (stalled()) return read_at(agenda_.now() + stall_poll, reads);
+    for (std::size_t i = 0; i < reads->count(); ++i) reads->run(i);
+    resume();
+  });
 }
 
 bool Disk::passes_sync(const storage::Command& command) const {
   const auto access = storage::access_of(command);
-  return !unsynced_.empty() && !stalled() && access && !access->writes() && shard_->may_read(command);
+  return is_written_ && !stalled() && access && !access->writes() && shard_->may_read(command);
 }
 
 bool Disk::is_writing() const {
   const auto writes = [](const storage::Command& command) {
     return std::holds_alternative<storage::Put>(command) || std::holds_alternative<storage::Merge>(command);
   };
-  return std::ranges::any_of(running_, writes) || std::ranges::any_of(waiting_, writes);
+  return std::ranges::any_of(running_, writes) || std::ranges::any_of(waiting_, writes) ||
+         (scheduler_ && scheduler_->has_parked(writes));
 }
 
-void Disk::begin() {
-  running_ = std::exchange(waiting_, {});
-  running_tickets_ = std::exchange(waiting_tickets_, {});
+Duration Disk::draw_duration() {
   Duration takes =
       speed_.commit_min + Duration(random_.below(1 + static_cast<std::uint64_t>(speed_.commit_spread.count())));
   if (random_.chance(speed_.slow_per_mille, 1000))
     takes += Duration(random_.below(1 + static_cast<std::uint64_t>(speed_.slow_max.count())));
+  return takes;
+}
+
+void Disk::begin() {
+  is_running_ = true;
+  running_ = std::exchange(waiting_, {});
+  running_tickets_ = std::exchange(waiting_tickets_, {});
+  const Duration takes = draw_duration();
   if (sending_ == storage::Sending::before_sync) write_and_tell();
   agenda_.after(takes, [this, life = life_] {
     if (life == life_) run();
@@ -100,13 +124,21 @@ void Disk::go_on_when_stall_ends() {
   });
 }
 
+std::vector<Result<storage::Answer>> Disk::write(bool syncs) {
+  scheduler_->resume(running_tickets_, running_);
+  std::vector<storage::Command> asked = on_committed ? running_ : std::vector<storage::Command>{};
+  auto answers = scheduler_->write(running_tickets_, running_);
+  if (syncs) shard_->sync(answers);
+  scheduler_->erase_parked(asked);
+  for (std::size_t i = 0; i < asked.size(); ++i) on_committed(asked[i], answers[i]);
+  return answers;
+}
+
 /// All the time that the batch takes is then that of its sync.
 void Disk::write_and_tell() {
   if (std::ranges::none_of(running_, [](const auto& one) { return std::holds_alternative<storage::Put>(one); })) return;
-  const std::vector<storage::Command> asked = running_;
-  unsynced_ = shard_->write(running_);
-  if (on_committed)
-    for (std::size_t i = 0; i < asked.size(); ++i) on_committed(asked[i], unsynced_[i]);
+  unsynced_ = write(false);
+  is_written_ = true;
   for (auto& [place, put] : storage::unsynced_puts(running_, unsynced_))
     answer({running_tickets_[place]}, {storage::Answer(std::move(put))});
 }
@@ -119,20 +151,18 @@ void Disk::answer(std::vector<port::Ticket> tickets, std::vector<Result<storage:
 
 void Disk::commit() {
   std::vector<Result<storage::Answer>> answers = std::exchange(unsynced_, {});
-  if (answers.empty()) {
-    const std::vector<storage::Command> asked = on_committed ? running_ : std::vector<storage::Command>{};
-    answers = shard_->run(running_);
-    for (std::size_t i = 0; i < asked.size(); ++i) on_committed(asked[i], answers[i]);
-  } else {
+  if (std::exchange(is_written_, false))
     shard_->sync(answers);
-  }
+  else
+    answers = write(true);
+  is_running_ = false;
   answer(std::move(running_tickets_), std::move(answers));
   running_.clear();
   running_tickets_.clear();
   worked_at_ = agenda_.now();
   keep_house(storage::Engine::Pace::busy);
   keep_house_when_idle();
-  if (!waiting_.empty()) begin();
+  resume();
 }
 
 void Disk::keep_house(storage::Engine::Pace pace) {
@@ -151,7 +181,7 @@ void Disk::keep_house_when_idle() {
     if (life != life_) return;
     idle_awaited_ = false;
     if (agenda_.now() < worked_at_ + idle_after) return keep_house_when_idle();
-    if (running_.empty()) keep_house(storage::Engine::Pace::idle);
+    if (!is_running_) keep_house(storage::Engine::Pace::idle);
   });
 }
 
@@ -172,7 +202,8 @@ void Disk::leave() {
   if (shard_ && shard_->poisoned()) check_at_start();
   ++life_;
   idle_awaited_ = false;
-  held_ = false;
+  held_ = is_running_ = is_written_ = false;
+  scheduler_.reset();
   shard_.reset();
   engine_ = nullptr;
   waiting_.clear();

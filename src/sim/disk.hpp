@@ -11,7 +11,7 @@
 #include "sim/directory.hpp"
 #include "sim/vfs/damage.hpp"
 #include "storage/boot.hpp"
-#include "storage/shard.hpp"
+#include "storage/scheduler.hpp"
 
 namespace starling::sim {
 
@@ -30,6 +30,8 @@ struct DiskSpeed {
 ///
 /// A disk that sends before its syncs writes a batch with puts at once, and syncs it when its time is over. A crash
 /// between the two may lose what other nodes have heard of. Other keys are read meanwhile, as the loop reads them.
+///
+/// Background reads take as long as commits, and finish in any order.
 class Disk {
  public:
   using Answered = std::function<void(port::Ticket, Result<storage::Answer>)>;
@@ -45,6 +47,7 @@ class Disk {
   void use(EngineKind kind);
   /// Without a process.
   void send(storage::Sending sending) { sending_ = sending; }
+  void make_cold() { directory_->make_cold(); }
 
   /// A process starts, and opens the directory.
   Result<storage::BootRecord> boot();
@@ -100,6 +103,11 @@ class Disk {
   Result<storage::BootRecord> open();
   bool passes_sync(const storage::Command& command) const;
   void begin();
+  Duration draw_duration();
+  void read_at(Instant at, std::shared_ptr<storage::DiskReads> reads);
+  void resume();
+  /// Writes the running batch, and syncs it if `syncs`.
+  std::vector<Result<storage::Answer>> write(bool syncs);
   void run();
   void go_on_when_stall_ends();
   void write_and_tell();
@@ -121,6 +129,9 @@ class Disk {
   std::unique_ptr<Directory> directory_;
   storage::Engine* engine_{};
   std::optional<storage::Shard> shard_;
+  std::optional<storage::Scheduler<port::Ticket>> scheduler_;
+  bool is_running_{};
+  bool is_written_{};  ///< the running batch only lacks its sync
   std::vector<port::Ticket> waiting_tickets_;
   std::vector<storage::Command> waiting_;
   std::vector<port::Ticket> running_tickets_;

@@ -39,6 +39,7 @@ Setting::Setting(std::uint64_t seed, std::optional<std::size_t> founders, RingCh
   if (random.chance(1, 3) && !data_model) node.speaks = wire::oldest_version;
   if (!ring_changes && random.chance(1, 4)) goes_on = went_on;
   if (Random(~seed * 5).chance(1, 3)) sending = storage::Sending::before_sync;
+  cold = Random(~seed * 71).chance(1, 3);
   if (Random(~seed * 43).chance(1, 5)) node.read = {QuorumLevel::Kind::one};
   backups = always_backups || Random(~seed * 3).chance(1, 4);
   atomic = data_model || Random(~seed * 19).chance(1, 3);

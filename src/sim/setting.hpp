@@ -38,6 +38,7 @@ struct Setting {
   bool announces_restores{};  ///< a node starts from an old copy with `--restored`
   bool reclaims{};  ///< an operator reclaims garbage every few seconds, whoever is down
   storage::Sending sending{};
+  bool cold{};  ///< most reads of the log wait for the disk
   Duration goes_on{};  ///< for so long after the last fault clients do
   node::Config node;
   std::uint32_t loyal_percent = 0;  ///< of the clients

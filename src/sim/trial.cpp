@@ -58,6 +58,7 @@ class Trial {
                 .machines = Random(~config.seed * 37).chance(1, 4) ? 2 + config.seed % 3 : 0,
                 .engine = config.engine,
                 .sending = setting_.sending,
+                .cold = setting_.cold,
                 .node = setting_.node}),
         spare_(world_.add_host().index()),
         forgetful_(world_.random().below(setting_.hosts)),

@@ -33,6 +33,7 @@ Host& World::add_host(std::vector<Address> seeds) {
   hosts_.push_back(std::make_unique<Host>(agenda_, network_, trace_, std::move(node), random_.fork()));
   if (config_.engine != EngineKind::memory) hosts_.back()->disk().use(config_.engine);
   hosts_.back()->disk().send(config_.sending);
+  if (config_.cold) hosts_.back()->disk().make_cold();
   return *hosts_.back();
 }
 

@@ -19,6 +19,7 @@ struct WorldConfig {
   std::size_t machines = 0;  ///< if not 0, the nodes name the machines "m0", "m1", ... in turn
   EngineKind engine = EngineKind::log;
   storage::Sending sending{};
+  bool cold{};  ///< see Directory::make_cold()
   node::Config node;  ///< names and addresses are filled in
 };
 

@@ -29,6 +29,7 @@ class FileSystem {
   void sync_names();
 
   File& file(FileId id) { return files_.at(id); }
+  bool has(FileId id) const { return files_.contains(id); }
   const std::map<std::string, FileId>& names() const { return names_; }
   /// Of all files that have a name.
   std::uint64_t bytes() const;

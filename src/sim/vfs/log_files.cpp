@@ -23,10 +23,17 @@ class OpenLogFile final : public storage::log::File {
 
   /// Treats a short read as an error, since the log only reads bytes that exist.
   Result<> read(std::uint64_t at, std::span<char> to) override {
-    if (is_dead() || mount_.begin(Call::read) || at + to.size() > file().bytes().size()) return failed();
+    if (is_dead() || !mount_.files().has(id_)) return failed();  // a background read may outlive its segment
+    if (mount_.begin(Call::read) || at + to.size() > file().bytes().size()) return failed();
     if (!file().is_readable(at, to.size())) return failed();
+    mount_.bytes_read += to.size();
     file().bytes().copy(to.data(), to.size(), at);
     return {};
+  }
+
+  Result<bool> try_read(std::uint64_t at, std::span<char> to) override {
+    if (mount_.is_cached && !mount_.is_cached()) return false;
+    return read(at, to) ? Result<bool>(true) : failed();
   }
 
   bool fetch(std::uint64_t, std::uint64_t) override { return false; }
