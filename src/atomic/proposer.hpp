@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <vector>
 
@@ -46,6 +47,10 @@ class Proposer {
   std::uint64_t swept() const { return swept_; }
 
  private:
+  /// How long a phase still waits after it was outbid, for more than a majority, or for a sweep that delays clients.
+  static constexpr Duration short_timeout = 50ms;
+
+  using Selection = std::function<bool(const Job&)>;
   enum class Phase : std::uint8_t { backoff, prepare, prepared, accept, erase, held };
   struct Round {
     Ballot ballot{};  ///< round 0: a read
@@ -86,6 +91,9 @@ class Proposer {
   void retry(Instance& instance, Step& step);
   void give_up(Instance& instance, const Error& error, Step& step);
 
+  static bool holds_key(const Job& job) {
+    return job.operation.kind == Operation::Kind::get && job.operation.queue_ms != 0;
+  }
   BatchContext context_of(const Instance& instance, const Step& step) {
     return {instance.key, instance.round.promises, step.view, scripts_};
   }
@@ -94,7 +102,7 @@ class Proposer {
   void send_prepares(Instance& instance, bool to_all, Step& step);
   void send_accepts(Instance& instance, Bytes object, Step& step);
   /// Fails and removes the selected jobs, with their own error if they have one. One that was proposed is in doubt.
-  void reject(Batch& jobs, const Error& error, Step& step, const auto& selected);
+  void reject(Batch& jobs, const Error& error, Step& step, const Selection& selected);
   void answer(Job& job, Step& step);
   Instance* find(wire::RequestId request);
 

@@ -42,7 +42,8 @@ struct AtomicOperation {
   /// acknowledges the earlier ones, and its receipt replaces theirs.
   std::uint64_t session{};
   std::uint64_t sequence{};
-  /// A put if absent: while the key has another value, this one waits for so long to become its next.
+  /// A put if absent: while the key has another value, this one waits for so long to become its next. A get: the
+  /// key's other operations wait at most so long for a remove of the version that it returns, as RENAME sends one.
   std::uint64_t queue_ms{};
   bool if_value{};        ///< remove: applies only to `value`, and also takes that out of the queue
   bool wants_receipts{};  ///< get: fills AtomicResult::receipts

@@ -1,0 +1,127 @@
+// The functions of Proposer that queue, retry and answer jobs. The rounds are in proposer.cpp.
+#include <algorithm>
+#include <utility>
+
+#include "atomic/proposer.hpp"
+
+namespace starling::atomic {
+
+namespace {
+
+constexpr Duration hedge_delay = 10ms;
+
+}  // namespace
+
+void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose, Step& step) {
+  const std::size_t bytes = request.key.size() + request.operation.value.size() + request.operation.receipts.size();
+  const auto key = step.owned_key(std::move(request.key), request.epoch);
+  if (key && purpose == Purpose::sweep && instances_.contains(*key)) return;
+  if (auto taken = key ? budget_.take(bytes, step.out) : std::unexpected(key.error()); !taken)
+    return step.send(from, wire::AtomicOutcome{request.request, taken.error()});
+
+  const Instant now = step.view.now;
+  Job job{from,  request.request,   std::move(request.operation), purpose, now, now + request.ttl,
+          bytes, request.subscribes};
+  if (Operation& operation = job.operation; is_write(operation)) {
+    // 0.4.0 forwards writes without an id. They need a receipt too, since a rival may complete their proposal.
+    job.fingerprint = operation.request_id != 0 ? fingerprint_of(operation, key->token) : random_.nonzero();
+    if (operation.kind == Operation::Kind::remove || operation.expires != 0) operation.ttl_ms = 0;
+    if (!operation.ttl_ms) operation.ttl_ms = step.view.ring.policy().defaults_of(key->bucket()).ttl_ms;
+  } else if (operation.has_program()) {
+    job.fingerprint = random_.nonzero();  // the seed of its choices
+  }
+  sweeps_ += purpose == Purpose::sweep ? 1 : 0;
+  const auto [entry, is_new] = instances_.try_emplace(*key);
+  Instance& instance = entry->second;
+  if (instance.phase == Phase::held && job.operation.kind == Operation::Kind::remove && job.operation.if_version) {
+    instance.queue.push_front(std::move(job));
+    return begin(instance, step);
+  }
+  instance.queue.push_back(std::move(job));
+  if (instance.round.sweep) instance.timeout = std::min(instance.timeout, now + short_timeout);
+  if (instance.phase == Phase::prepared) return use_promises(instance, step);
+  if (!is_new) return;
+  instance.key = *key;
+  begin(instance, step);
+}
+
+void Proposer::reject(Batch& jobs, const Error& error, Step& step, const Selection& selected) {
+  jobs.remove_if([&](Job& job) {
+    if (!selected(job)) return false;
+    if (job.result) job.result = std::unexpected(error);
+    answer(job, step);
+    return true;
+  });
+}
+
+void Proposer::answer(Job& job, Step& step) {
+  budget_.release(job.bytes);
+  if (job.purpose == Purpose::sweep) return void(--sweeps_);
+  if (job.result) return step.send(job.from, wire::AtomicOutcome{job.request, std::nullopt, *std::move(job.result)});
+  if (job.proposals > 0) job.result.error().code = ErrorCode::in_doubt;
+  step.send(job.from, wire::AtomicOutcome{job.request, std::move(job.result.error())});
+}
+
+void Proposer::finish(Instance& instance, Step& step) {
+  std::uint64_t hold_ms = 0;
+  for (Job& job : std::exchange(instance.batch, {})) {
+    if (holds_key(job) && job.result && job.result->found()) hold_ms = job.operation.queue_ms;
+    answer(job, step);
+  }
+  instance.attempts = 0;
+  instance.needs_ballot = false;
+  if (hold_ms == 0) return begin(instance, step);
+  enter(instance, Phase::held, step);
+  instance.timeout = step.view.now + std::chrono::milliseconds(hold_ms);
+}
+
+/// Starts another round: at first at once, then after a random pause that lets a rival finish.
+void Proposer::retry(Instance& instance, Step& step) {
+  if (++instance.attempts <= 2) return begin(instance, step);
+  enter(instance, Phase::backoff, step);
+  instance.timeout = step.view.now + 1ms * static_cast<int>(random_.below(5 * std::min(instance.attempts, 20U)));
+}
+
+/// Returns the jobs to their routers, which try other replicas. Keeps those that the next round may complete.
+void Proposer::give_up(Instance& instance, const Error& error, Step& step) {
+  const auto stores = [](const Job& job) { return job.needs_space; };
+  instance.needs_ballot = false;
+  if (error.code == ErrorCode::disk_full && std::ranges::any_of(instance.batch, stores))
+    reject(instance.batch, error, step, stores);
+  else
+    reject(instance.batch, error, step,
+           [&](const Job& job) { return job.proposals == 0 || !is_transient(error.code); });
+  instance.batch.empty() ? finish(instance, step) : retry(instance, step);
+}
+
+void Proposer::on_peer_lost(NodeId peer, Step& step) {
+  for (auto next = instances_.begin(); next != instances_.end();) {
+    Instance& instance = (next++)->second;
+    if (instance.phase != Phase::prepared && instance.round.tally.awaits(peer))
+      on_refusal(instance, peer, std::nullopt, 0, step);
+  }
+}
+
+void Proposer::poll(Step& step) {
+  const Instant now = step.view.now;
+  const Error late{ErrorCode::timed_out, "too few replicas of the key answered in time"};
+  for (auto next = instances_.begin(); next != instances_.end();) {
+    Instance& instance = (next++)->second;
+    for (auto* jobs : {&instance.batch, &instance.queue})
+      reject(*jobs, late, step, [&](const Job& job) { return now >= job.deadline; });
+    const Tally& tally = instance.round.tally;
+    if (instance.phase == Phase::backoff || instance.phase == Phase::held) {
+      if (now >= instance.timeout) begin(instance, step);
+    } else if (instance.phase == Phase::prepared) {
+      if (now >= instance.timeout) finish(instance, step);
+    } else if (now >= instance.timeout || instance.round.ballot.epoch != step.version_of(instance.key)) {
+      retry(instance, step);
+    } else if (instance.phase == Phase::prepare && now >= instance.since + hedge_delay) {
+      for (const NodeId node : tally.voters())
+        if (node != step.self && tally.awaits(node) && !tally.awaits(slow_peer_)) slow_peer_ = node;
+      send_prepares(instance, true, step);
+    }
+  }
+}
+
+}  // namespace starling::atomic
