@@ -132,9 +132,29 @@ void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answ
     reply(work, std::nullopt, outranked ? ceiling_.highest_round() : 0, step);
     subscriptions_.notify(work.key.token, step);
   }
+  resume(work.key.token, key, step);
+}
+
+void Acceptor::resume(Token token, Open& key, Step& step) {
   if (key.writes == 0)
     for (Work& waiting : std::exchange(key.waiting, {})) begin(std::move(waiting), step);
-  close_if_done(work.key.token);
+  close_if_done(token);
+}
+
+bool Acceptor::promise_if_unused(Token key, std::uint64_t round) {
+  if (round <= promised(key)) return false;
+  Open& state = open(key);
+  if (state.reads + state.writes > 0 && !planted(Bug::batch_overtakes_accept)) return false;
+  state.promised = round;
+  return true;
+}
+
+void Acceptor::end_write(Token token, std::uint64_t stored, Step& step) {
+  Open& key = open_.at(token);
+  --key.writes;
+  key.stored = std::max(key.stored, stored);
+  subscriptions_.notify(token, step);
+  resume(token, key, step);
 }
 
 void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Step& step) {

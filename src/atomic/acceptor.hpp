@@ -34,6 +34,11 @@ class Acceptor {
   void on_ceiling(const Result<storage::Answer>& answer, Step& step);
   void poll(Instant now) { subscriptions_.expire(now); }
 
+  /// These serve Sweeper, whose caller reads and writes the rows.
+  bool promise_if_unused(Token key, std::uint64_t round);
+  void begin_write(Token key) { ++open(key).writes; }
+  void end_write(Token token, std::uint64_t stored, Step& step);
+
   /// Returns whether a proposal of the round may be accepted.
   bool may_accept(Token key, std::uint64_t round, bool reused) const;
   bool idle() const { return budget_.requests() == 0; }
@@ -67,6 +72,8 @@ class Acceptor {
   /// Returns an upper bound of the rounds promised for the key.
   std::uint64_t promised(Token key) const;
   Open& open(Token key);
+  /// Continues the prepares that have waited for the key's writes.
+  void resume(Token token, Open& key, Step& step);
   void close_if_done(Token key);
 
   Ceiling& ceiling_;

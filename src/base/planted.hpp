@@ -54,6 +54,7 @@ enum class Bug : std::uint8_t {
   read_by_one_fewer,
   write_by_one_fewer,
   mismatch_ignored,
+  scan_mismatch_ignored,
   forwarded_twice,
   doubt_called_refusal,
   newcomer_read,
@@ -140,6 +141,16 @@ enum class Bug : std::uint8_t {
   loser_shown,
   loser_uncovered,
   delete_beats_overwrite,
+
+  // batches of expired keys
+  batch_ignores_digests,
+  batch_by_majority,
+  batch_without_promise,
+  batch_overtakes_accept,
+  batch_above_ceiling,
+  batch_below_version,
+  batch_erases_value,
+  batch_erases_old_proposal,
 
   // retries
   retry_not_recorded,

@@ -75,7 +75,7 @@ struct Cluster {
   void on_connected(NodeId node, Instant now, port::Outbox& out);
   void on_peer_lost(NodeId node, Instant now, port::Outbox& out);
   void on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out);
-  void on_node_stored(port::Ticket ticket, const Result<storage::Answer>& answer, Instant now, port::Outbox& out);
+  void on_node_stored(port::Ticket ticket, Result<storage::Answer>& answer, Instant now, port::Outbox& out);
 
   /// Reacts to rollbacks, data loss and ring changes found during a step.
   void after_step(Instant now, port::Outbox& out);
@@ -115,7 +115,6 @@ struct Cluster {
   Reaches reaches{boot.node, recovering.partitions()};
   SlowDisks slow_disks{boot.node};
   ClusterClock clock{boot.node, boot.nonce};
-  ExpirySweep expiry;
   Exclusions exclusions;
   replica::Replica replica;
   handoff::Handoff handoff;
@@ -123,6 +122,7 @@ struct Cluster {
   repair::Repair repair;
   coordinator::Coordinator coordinator;
   atomic::Service atomic{boot, recovering.partitions(), started};
+  ExpirySweep expiry{atomic, boot.nonce};
   recovery::ActorCheck actor_check;
   recovery::ActorWitness actor_witness;
   Instant served_at;  ///< time of the last data request

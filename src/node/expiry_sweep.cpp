@@ -9,27 +9,32 @@ namespace starling::node {
 namespace {
 
 /// Longer than the disk thread waits before its idle work.
-constexpr Duration sweep_period = 5s;
-constexpr Duration batch_poll = 5ms;
-constexpr std::uint32_t batch_keys = 256;
+constexpr Duration sweep_period_max = 5s;
+constexpr Duration sweep_period_min = 1s;
+constexpr std::uint32_t batch_keys = 512;
+/// The period is chosen so that a pass finds about so many keys.
+constexpr std::int64_t pass_keys = 4 * batch_keys;
+constexpr Duration removal_poll = 5ms;
+
 /// Each replica sweeps this much later than the one before it.
-constexpr std::uint64_t replica_delay_ms = 10'000;
+constexpr Duration replica_delay = 10s;
+/// A node whose batches are so large may have a backlog. Other replicas would only compete for it, and so help rarely.
+constexpr std::size_t busy_batch_keys = batch_keys / 8;
+constexpr Duration help_period_max = 1min;
 
 constexpr Duration hastened_repair_period = 15s;
 constexpr std::uint64_t tombstones_worth_repair = 500;
-/// One round learns what the other replicas have seen, the next reaps, and a third follows slower replicas.
+/// The later rounds are for the last tombstones, and for slower replicas.
 constexpr int hastened_repair_rounds = 3;
+constexpr Duration repair_round_time = 500ms;
 
 bool reaches_majority_of(const ring::Key& key, const port::View& view) {
   const auto list = view.ring.preference_list(view.ring.partition_of(key.token));
   return 2 * std::ranges::count_if(list, [&](NodeId node) { return view.peers.reachable(node); }) > std::ssize(list);
 }
 
-std::uint64_t count_removed(const Cluster& cluster) {
-  return cluster.coordinator.removals().done + cluster.atomic.swept();
-}
-
-std::vector<storage::FindExpired::Partition> partitions_to_sweep(const port::View& view, NodeId self, Token from) {
+std::vector<storage::FindExpired::Partition> partitions_to_sweep(const port::View& view, NodeId self, Token from,
+                                                                 bool of_others) {
   std::vector<storage::FindExpired::Partition> partitions;
   if (!view.ring.policy().upgrade_finished) return partitions;
   const auto reachable = [&](NodeId node) { return view.peers.reachable(node); };
@@ -38,26 +43,32 @@ std::vector<storage::FindExpired::Partition> partitions_to_sweep(const port::Vie
     const auto place = std::ranges::find(list, self);
     if (place == list.end() || view.ring.last_token(partition) < from) continue;
     const auto rank = static_cast<std::uint64_t>(std::count_if(list.begin(), place, reachable));
-    partitions.push_back({partition, view.time.ago(coordinator::expiry_grace_ms + rank * replica_delay_ms)});
+    if ((rank > 0) == of_others)
+      partitions.push_back({partition, view.time.ago(coordinator::expiry_grace_ms + rank * (replica_delay / 1ms))});
   }
   return partitions;
 }
 
-}  // namespace
-
-void ExpirySweep::remove(Cluster& cluster, const ring::Key& key, Instant now, port::Outbox& out) {
-  if (!reaches_majority_of(key, cluster.view(now))) return;
-  if (key.kind == ring::KeyKind::atomic) return cluster.atomic.sweep(key, cluster.view(now), out);
-  cluster.coordinator.remove_expired(key, cluster.view(now), out);
+void remove_singly(Cluster& cluster, const ring::Key& key, const port::View& view, port::Outbox& out) {
+  if (!reaches_majority_of(key, view)) return;
+  if (key.kind == ring::KeyKind::atomic) return cluster.atomic.sweep(key, view, out);
+  cluster.coordinator.remove_expired(key, view, out);
 }
 
-bool ExpirySweep::busy(const Cluster& cluster) {
+bool removes_singly(const Cluster& cluster) {
   return cluster.coordinator.removals().in_flight > 0 || cluster.atomic.sweeps() > 0;
+}
+
+}  // namespace
+
+std::uint64_t ExpirySweep::count_removed(const Cluster& cluster) const {
+  return batch_.done() + cluster.coordinator.removals().done + cluster.atomic.swept();
 }
 
 void ExpirySweep::start(Cluster& cluster, Instant now, port::Outbox& out) {
   next_repair_ = now + hastened_repair_period;
-  wait_until(cluster, now + sweep_period, out);
+  last_pass_began_ = helped_ = now;
+  wait_until(cluster, now + sweep_period_max, out);
 }
 
 void ExpirySweep::wait_until(Cluster& cluster, Instant at, port::Outbox& out) {
@@ -65,57 +76,111 @@ void ExpirySweep::wait_until(Cluster& cluster, Instant at, port::Outbox& out) {
   out.arm(awaited_, at);
 }
 
+void ExpirySweep::run(Cluster& cluster, Instant now, port::Outbox& out, const auto& reaction) {
+  const port::View view = cluster.view(now);
+  port::Step step{view, cluster.boot.node, cluster.tickets, last_request_, out};
+  reaction(step);
+  if (!next_search_ || !batch_.idle()) return;
+  for (const ring::Key& key : batch_.take_rejected()) remove_singly(cluster, key, view, out);
+  const Instant next = *std::exchange(next_search_, std::nullopt);
+  next <= now || removes_singly(cluster) ? search(cluster, now, out) : wait_until(cluster, next, out);
+}
+
 void ExpirySweep::on_timer(Cluster& cluster, port::Ticket ticket, Instant now, port::Outbox& out) {
-  if (ticket != awaited_ || cluster.membership.self().state == wire::MemberState::left) return;
-  if (busy(cluster)) return wait_until(cluster, now + batch_poll, out);
-  if (!std::exchange(in_pass_, false)) {
-    const std::uint64_t removed = count_removed(cluster) - removed_before_pass_;
-    removed_before_pass_ += removed;
-    left_ = found_ - std::min(found_, removed);
-    found_ = 0;
+  if (ticket == awaited_) return search(cluster, now, out);
+  run(cluster, now, out, [&](port::Step& step) { batch_.on_timer(ticket, step); });
+}
+
+void ExpirySweep::search(Cluster& cluster, Instant now, port::Outbox& out) {
+  if (cluster.membership.self().state == wire::MemberState::left) return;
+  if (!ready_) return wait_until(cluster, now + sweep_period_max, out);
+  if (removes_singly(cluster)) return wait_until(cluster, now + removal_poll, out);
+  if (!pass_) pass_ = Pass{now, count_removed(cluster)};
+  if (!pass_->position) {
+    if (pass_->helps || now < std::min(peers_busy_until_, helped_ + help_period_max))
+      return end_pass(cluster, now, out);
+    pass_->helps = true;
+    pass_->position.emplace();
+    helped_ = now;
   }
-  auto partitions = partitions_to_sweep(cluster.view(now), cluster.boot.node, position_.token);
-  ring::Key after = std::exchange(position_, {});
-  if (partitions.empty()) return wait_until(cluster, now + sweep_period, out);
+  ring::Key after = *std::exchange(pass_->position, std::nullopt);
+  auto partitions = partitions_to_sweep(cluster.view(now), cluster.boot.node, after.token, pass_->helps);
+  if (partitions.empty()) return search(cluster, now, out);
   search_began_ = now;
   awaited_ = cluster.tickets.next();
   out.store(awaited_, storage::FindExpired{std::move(partitions), std::move(after), batch_keys});
 }
 
-void ExpirySweep::on_stored(Cluster& cluster, port::Ticket ticket, const Result<storage::Answer>& answer, Instant now,
+void ExpirySweep::end_pass(Cluster& cluster, Instant now, port::Outbox& out) {
+  const Pass pass = *std::exchange(pass_, std::nullopt);
+  const std::uint64_t removed = std::min(pass.found, count_removed(cluster) - pass.removed_before);
+  left_ = pass.found - removed;
+  const Duration since_last = pass.began - std::exchange(last_pass_began_, pass.began);
+  // Keys that cannot be removed are read in every pass.
+  const Duration period =
+      removed > left_ ? since_last / static_cast<std::int64_t>(removed) * pass_keys : sweep_period_max;
+  wait_until(cluster, now + std::clamp(period, sweep_period_min, sweep_period_max), out);
+}
+
+void ExpirySweep::on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>& answer, Instant now,
                             port::Outbox& out) {
-  if (ticket != awaited_) return;
-  const auto* found = answer ? std::get_if<storage::FindExpiredAnswer>(&*answer) : nullptr;
-  if (found == nullptr) return wait_until(cluster, now + sweep_period, out);
-  for (const ring::Key& key : found->keys) remove(cluster, key, now, out);
-  found_ += found->keys.size();
-  in_pass_ = found->resume_after.has_value();
-  hasten_repair(cluster, found->trees_missing, now, out);
-  if (!found->resume_after) return wait_until(cluster, now + sweep_period, out);
-  position_ = *found->resume_after;
-  // A full batch means a backlog, which must shrink even under load. Otherwise waiting makes the search cheaper.
-  const bool backlog = found->keys.size() == batch_keys && busy(cluster);
-  wait_until(cluster, now + (backlog ? batch_poll : port::rest_after(now - search_began_)), out);
+  if (const auto* removed = answer ? std::get_if<storage::RemoveExpiredAnswer>(&*answer) : nullptr)
+    for (const auto& merged : removed->merges)
+      if (merged && merged->to_show) cluster.replica.show_to_others(*merged, cluster.ring(), out);
+  if (ticket != awaited_)
+    return run(cluster, now, out, [&](port::Step& step) { batch_.on_stored(ticket, answer, step); });
+  if (!answer) return end_pass(cluster, now, out);
+  auto& found = port::expect<storage::FindExpiredAnswer>(*answer);
+  pass_->found += found.rows.size();
+  pass_->position = std::move(found.resume_after);
+  hasten_repair(cluster, found.trees_missing, now, out);
+  run(cluster, now, out, [&](port::Step& step) {
+    std::erase_if(found.rows, [&](const auto& row) { return !reaches_majority_of(row.key, step.view); });
+    batch_.begin(std::move(found.rows), step);
+    // A backlog must shrink even under load, so only a search that leads to nothing is followed by a pause.
+    next_search_ = batch_.idle() && pass_->position ? now + port::rest_after(now - search_began_) : now;
+  });
+}
+
+void ExpirySweep::on_message(Cluster& cluster, NodeId from, wire::ExpiryCheck check, Instant now, port::Outbox& out) {
+  cluster.book.on_epoch_seen(from, check.epoch, now, out);
+  run(cluster, now, out, [&](port::Step& step) { batch_.on_message(from, std::move(check), step); });
+}
+
+void ExpirySweep::on_message(Cluster& cluster, NodeId from, wire::ExpiryMerge merge, Instant now, port::Outbox& out) {
+  merged_ += merge.rows.size();
+  if (merge.rows.size() >= busy_batch_keys) peers_busy_until_ = now + replica_delay;
+  run(cluster, now, out, [&](port::Step& step) { batch_.on_message(from, std::move(merge), step); });
+}
+
+void ExpirySweep::on_message(Cluster& cluster, NodeId from, const wire::ExpiryReply& reply, Instant now,
+                             port::Outbox& out) {
+  run(cluster, now, out, [&](port::Step& step) { batch_.on_message(from, reply, step); });
 }
 
 void ExpirySweep::hasten_repair(Cluster& cluster, bool trees_missing, Instant now, port::Outbox& out) {
   if (now < next_repair_ || !cluster.ring().settled()) return;
-  if (const auto removed = count_removed(cluster); removed >= removed_at_repair_ + tombstones_worth_repair) {
+  if (const auto removed = count_removed(cluster) + merged_; removed >= removed_at_repair_ + tombstones_worth_repair) {
     removed_at_repair_ = removed;
     repair_rounds_left_ = hastened_repair_rounds;
   }
   if (repair_rounds_left_ == 0 && !trees_missing) return;
   next_repair_ = now + hastened_repair_period;
-  cluster.repair.survey_now(cluster.view(now), out);
-  if (repair_rounds_left_ == 0) return;
+  if (repair_rounds_left_ == 0) return cluster.repair.survey_now(cluster.view(now), out);
   --repair_rounds_left_;
+  compared_ = now;
   cluster.repair.repair_now({}, cluster.view(now), out);
 }
 
+/// A round of anti-entropy learns what the other replicas have seen, and the survey after it starts the reaper.
 void ExpirySweep::poll(Cluster& cluster, Instant now, port::Outbox& out) {
-  if (now >= hurry_until_) return;
-  compared_ = !compared_;
-  compared_ ? cluster.repair.repair_now({}, cluster.view(now), out) : cluster.repair.survey_now(cluster.view(now), out);
+  if (compared_ && now >= *compared_ + repair_round_time) {
+    compared_.reset();
+    cluster.repair.survey_now(cluster.view(now), out);
+  } else if (!compared_ && now < hurry_until_) {
+    compared_ = now;
+    cluster.repair.repair_now({}, cluster.view(now), out);
+  }
 }
 
 }  // namespace starling::node

@@ -130,6 +130,10 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::PullReply&& message);
   void operator()(wire::BarrierPassed&& message) { cluster.exclusions.on_message(cluster, from, message, now, out); }
   void operator()(wire::Reclaim&&) { cluster.expiry.hurry(now); }
+  template <port::OneOf<wire::ExpiryCheck, wire::ExpiryMerge, wire::ExpiryReply> Message>
+  void operator()(Message&& message) {
+    cluster.expiry.on_message(cluster, from, std::forward<Message>(message), now, out);
+  }
   void operator()(wire::SumsRequest&& message) { repair_with_ring_of(std::move(message)); }
   void operator()(wire::SumsReply&& message) { repair(std::move(message)); }
   void operator()(wire::DigestsRequest&& message) { repair_with_ring_of(std::move(message)); }

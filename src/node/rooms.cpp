@@ -148,7 +148,7 @@ void Rooms::on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
   if (cluster) cluster->on_node_timer(ticket, now, out);
 }
 
-void Rooms::on_node_stored(port::Ticket ticket, const Result<storage::Answer>& answer, Instant now, port::Outbox& out) {
+void Rooms::on_node_stored(port::Ticket ticket, Result<storage::Answer>& answer, Instant now, port::Outbox& out) {
   if (cluster)
     cluster->on_node_stored(ticket, answer, now, out);
   else

@@ -40,7 +40,7 @@ struct Rooms {
   void halt(std::string why, port::Outbox& out);
   void on_life_call(Address from, const wire::BootIdQuery& call, Instant now, port::Outbox& out);
   void on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out);
-  void on_node_stored(port::Ticket ticket, const Result<storage::Answer>& answer, Instant now, port::Outbox& out);
+  void on_node_stored(port::Ticket ticket, Result<storage::Answer>& answer, Instant now, port::Outbox& out);
   /// Why clients are not served, for them to read; empty when they are.
   std::string waiting() const;
 

@@ -37,6 +37,7 @@ void find_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
 void become_ready(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) {
   rooms.life = Life::ready;
   cluster.coordinator.confirm_actors();
+  cluster.expiry.on_ready();
   if (!cluster.votes.admitted()) cluster.votes.recover_votes(now, out);
   cluster.voters.poll(cluster.view(now), out);
   cluster.atomic.on_ready(cluster.view(now), out);

@@ -11,6 +11,9 @@ namespace starling::repair {
 
 namespace {
 
+/// So many partitions share a commit, which costs more than the rows of one.
+constexpr std::size_t partitions_reaped_together = 8;
+
 /// Another number whenever a further attempt may find more.
 std::uint64_t knowledge(const storage::PartitionSurvey& survey, const std::vector<causal::Seen>& witnesses,
                         const causal::Seen& aged) {
@@ -58,40 +61,38 @@ void Reaper::consider(const storage::PartitionSurvey& survey, const PeerViews& v
   if (!witnesses) return;
   const std::uint64_t known = knowledge(survey, *witnesses, aged);
   const auto vain = in_vain_.find(survey.partition);
-  if (vain == in_vain_.end() || vain->second != known) queue_.insert_or_assign(survey.partition, known);
+  if (vain == in_vain_.end() || vain->second != known) queue_[survey.partition].known = known;
 }
 
 void Reaper::go_on(const PeerViews& views, Step& step) {
-  while (!under_way_ && !queue_.empty()) {
-    const PartitionId partition = queue_.begin()->first;
+  if (!under_way_.empty()) return;
+  for (auto next = queue_.begin(); next != queue_.end() && under_way_.size() < partitions_reaped_together;) {
+    const PartitionId partition = (next++)->first;
     auto witnesses = views.witnesses(step.view.ring, step.self, partition);
     if (!witnesses) {  // a replica was lost meanwhile
       queue_.erase(partition);
       continue;
     }
-    if (reaping_ != partition) found_some_ = false;
-    reaping_ = partition;
     const bool excludes = witnesses->size() + 1 < step.view.ring.preference_list(partition).size();
-    under_way_ = step.store(storage::Reap{partition, *std::move(witnesses), ageing_[partition].aged, excludes});
+    const auto ticket = step.store(storage::Reap{partition, *std::move(witnesses), ageing_[partition].aged, excludes});
+    under_way_.emplace(ticket.number, partition);
   }
 }
 
 bool Reaper::on_storage(port::Ticket ticket, Result<storage::Answer>& answer, const PeerViews& views, Step& step) {
-  if (ticket != under_way_) return false;
-  under_way_.reset();
+  const auto asked = under_way_.extract(ticket.number);
+  if (!asked) return false;
+  const PartitionId partition = asked.mapped();
   if (!answer) {
-    queue_.erase(reaping_);
+    queue_.erase(partition);
   } else {
     const auto& done = expect<storage::ReapAnswer>(*answer);
+    Pass& pass = queue_.at(partition);
     reaped_ += done.reaped;
-    found_some_ = found_some_ || done.reaped + done.rows_gone > 0;
+    pass.found_some |= done.reaped + done.rows_gone > 0;
     step.out.count(port::NoticeKind::tombstone_reaped, done.reaped);
-    const auto pass = done.more ? queue_.end() : queue_.find(reaping_);
-    if (pass != queue_.end()) {
-      if (!found_some_) in_vain_[reaping_] = pass->second;
-      found_some_ = false;
-      queue_.erase(pass);
-    }
+    if (!done.more && !pass.found_some) in_vain_[partition] = pass.known;
+    if (!done.more) queue_.erase(partition);
   }
   go_on(views, step);
   return true;

@@ -38,15 +38,18 @@ class Reaper {
     std::optional<Instant> surveyed;  ///< unset if the cluster was not whole then
   };
 
+  struct Pass {
+    std::uint64_t known{};
+    bool found_some{};
+  };
+
   const causal::Seen& age(const storage::PartitionSurvey& survey, const Step& step);
 
   std::map<PartitionId, Ageing> ageing_;
   std::map<PartitionId, std::uint64_t> tombstones_;
   std::map<PartitionId, std::uint64_t> in_vain_;  ///< what was known when there was nothing to reap
-  std::map<PartitionId, std::uint64_t> queue_;    ///< with what is known
-  bool found_some_{};                             ///< in the pass that is under way
-  PartitionId reaping_;
-  std::optional<port::Ticket> under_way_;
+  std::map<PartitionId, Pass> queue_;
+  std::map<std::uint64_t, PartitionId> under_way_;  ///< by ticket
   std::uint64_t reaped_{};
 };
 

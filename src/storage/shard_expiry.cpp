@@ -18,6 +18,8 @@ constexpr std::size_t run_leaves_max = 256;
 constexpr std::size_t deferred_runs_max = 32;
 /// Passing the summaries of so many leaves costs less than another scan.
 constexpr std::uint64_t bridged_leaves_max = 8;
+/// So many writes wait for memory together.
+constexpr std::size_t prefetched_writes = 32;
 
 /// Leaves that are due, and so close together that one scan reads them. Collects their earliest deadlines.
 class DueLeaves {
@@ -176,6 +178,13 @@ Shard::Outcome<Answer> Shard::execute(RemoveExpired& remove) {
   const auto run_all = [this]<class T>(auto& writes, std::vector<Result<T>>& answers) -> Result<> {
     answers.reserve(writes.size());
     for (auto& write : writes) {
+      if (const std::size_t next = answers.size(); next % prefetched_writes == 0) {
+        for (const auto& soon : std::span(writes).subspan(next, std::min(prefetched_writes, writes.size() - next))) {
+          digests_.expect(soon.key.token);
+          expected_.push_back(soon.key.token);
+        }
+        expect_rows();
+      }
       auto outcome = execute(write);
       if (!outcome) return std::unexpected(std::move(outcome.error()));
       answers.push_back(*outcome ? Result<T>(std::get<T>(std::move(**outcome))) : std::unexpected(outcome->error()));

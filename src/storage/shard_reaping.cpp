@@ -80,7 +80,8 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
   const std::uint64_t reaped_before = reaped_ms_;
   for (auto& [key, object] : *rows) {
     if (reap.excludes && !slot.state.seen().base().covers(object.context)) continue;
-    const Place place = place_of(reap.partition, key, object, true);
+    Place place = place_of(reap.partition, key, object, true);
+    place.asked_for = object.live();  // otherwise no digest is cached
     const auto goes = [&](const causal::Sibling& sibling) {
       return sibling.tombstone && slot.state.seen().contains(sibling.dot) && seen_by_all(sibling.dot, reap.witnesses) &&
              (!causal::is_retry_record(sibling) || reap.aged.contains(sibling.dot));

@@ -139,6 +139,11 @@ struct ScanRequest {
   bool names_only{};  ///< an older replica sends the values all the same
   Bytes ranges{};     ///< encoded ring::ScanRanges; an older replica sends the other rows too
   bool summary{};     ///< as in storage::Scan; an older replica sends none
+
+  // As in storage::Scan. An older replica sends the rows that these exclude.
+  bool clients_only{};
+  Token last{UINT64_MAX};
+  std::vector<std::uint64_t> known{};
   friend bool operator==(const ScanRequest&, const ScanRequest&) = default;
 };
 struct ScanReply {
@@ -149,6 +154,7 @@ struct ScanReply {
   Bytes absent{};  ///< storage::ScanAnswer::absent, encoded
   bool verified{};  ///< as in GetReply
   Bytes summary{};
+  std::vector<std::uint32_t> confirmed{};
   friend bool operator==(const ScanReply&, const ScanReply&) = default;
 };
 
@@ -333,7 +339,7 @@ struct Message
                    LineageReply, Reach, CommitLatency, EpochReport, ClockProbe, ClockReply, AtomicForward,
                    AtomicOutcome, AtomicPrepare, AtomicPromise, AtomicAccept, AtomicAccepted, AtomicSync,
                    AtomicSyncReply, BucketSizesRequest, BucketSizesReply, VoterReport, AtomicChanged, BackupReport,
-                   BarrierPassed, Reclaim> {
+                   BarrierPassed, Reclaim, ExpiryCheck, ExpiryMerge, ExpiryReply> {
   using variant::variant;
   Message();
   Message(const Message&);

@@ -130,6 +130,29 @@ struct BarrierPassed {
   friend bool operator==(const BarrierPassed&, const BarrierPassed&) = default;
 };
 
+/// Asks a replica for its digests of keys that have expired at the sender (node/expiry_batch.hpp).
+struct ExpiryCheck {
+  RequestId request;
+  Epoch epoch;            ///< of the sender's ring
+  std::uint64_t round{};  ///< to be promised for the atomic keys
+  std::vector<Bytes> keys{};
+  friend bool operator==(const ExpiryCheck&, const ExpiryCheck&) = default;
+};
+/// The states of such keys after their removal, filled and encoded.
+struct ExpiryMerge {
+  RequestId request;
+  Epoch epoch;
+  std::uint64_t round{};
+  std::vector<Row> rows{};
+  friend bool operator==(const ExpiryMerge&, const ExpiryMerge&) = default;
+};
+/// Answers both.
+struct ExpiryReply {
+  RequestId request;
+  std::vector<std::uint64_t> digests{};  ///< one for each key of a check, 0 if it is refused; none if all are
+  friend bool operator==(const ExpiryReply&, const ExpiryReply&) = default;
+};
+
 /// An operator wants tombstones reaped now.
 struct Reclaim {
   friend bool operator==(const Reclaim&, const Reclaim&) = default;

@@ -272,6 +272,59 @@ TEST_CASE("everything that older releases would misread waits for the end of the
   CHECK(scene.values(1) == Values{"plain"});
 }
 
+TEST_CASE("a value that is written after a batch has compared its key stays") {
+  ExpiryScene scene;
+  scene.write(0, {.value = "old", .w = all_replicas, .ttl_ms = 1000});
+  const HostIndex first = scene.owners[0], last = scene.owners[2];
+  bool compared = false, removed = false;
+  scene.on_commit<storage::FindExpired>(first, [&](const auto&) { scene.world.host(last).disk().stall(500ms); });
+  scene.on_commit<storage::GetDigests>(first, [&](const auto&) { compared = true; });
+  scene.on_commit<storage::RemoveExpired>(first, [&](const auto&) { removed = true; });
+  REQUIRE(scene.world.run_until([&] { return compared; }, 20s));
+  scene.world.run_for(50ms);
+  scene.write(first, {.value = "new"});
+  REQUIRE_FALSE(removed);
+  scene.world.run_for(2s);
+  CHECK(removed);
+  CHECK(scene.values(0, all_replicas) == Values{"new"});
+}
+
+TEST_CASE("steadily written keys go in batches, and as fast as they come") {
+  constexpr std::size_t per_second = 20, seconds = 120;
+  for (const bool atomic : {false, true}) {
+    INFO("atomic " << atomic);
+    node::Config node;
+    node.partitions = 4;
+    ExpiryScene scene(3, node);
+    scene.world.run_for(70s);
+    std::size_t puts = 0, batches = 0;
+    for (HostIndex host = 0; host < 3; ++host) {
+      scene.on_commit<storage::Put>(host, [&](const auto&) { ++puts; });
+      scene.on_commit<storage::RemoveExpired>(host, [&](const auto& batch) { batches += !batch.puts.empty(); });
+    }
+    const auto rows = [&] {
+      const storage::Scan all{.last = Token{UINT64_MAX}, .rows_max = 5000, .bytes_max = UINT32_MAX};
+      return std::get<storage::ScanAnswer>(scene.world.host(0).disk().look(all).value()).rows;
+    };
+    for (std::size_t i = 0; i < per_second * seconds; ++i) {
+      const std::string name = std::to_string(i);
+      port::ClientRequest put = port::PutRequest{.key = *ring::Key::make("", name), .ttl_ms = 1000};
+      if (atomic)
+        put = port::AtomicRequest{*ring::Key::make_atomic("", name),
+                                  {.kind = wire::AtomicOperation::Kind::put, .ttl_ms = 1000}};
+      scene.world.host(i % 3).ask(put,
+                                  [](const auto& reply) { CHECK(!std::holds_alternative<port::Failure>(*reply)); });
+      if ((i + 1) % per_second == 0) scene.world.run_for(1s);
+    }
+    const auto live = std::ranges::count_if(rows(), [](const auto& row) { return row.object.live(); });
+    CHECK(live <= per_second * (atomic ? 70 : 11));
+    scene.world.run_for(11min);
+    CHECK(rows().empty());
+    CHECK(puts < per_second * seconds * 101 / 100);
+    CHECK(batches < per_second * seconds / 10);
+  }
+}
+
 TEST_CASE("expired rows leave both engines without a request, also after a crash and on full disks") {
   for (const EngineKind engine : {EngineKind::log, EngineKind::sqlite})
     for (const bool full : {false, true}) {

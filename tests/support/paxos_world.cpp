@@ -28,6 +28,7 @@ void PaxosWorld::restart(NodeId node, const std::set<NodeId>& reaches) {
   boot.node = node;
   one.shard.emplace(storage::Shard::open(one.disk, random_.fork(), {.digests = 16, .replaced = 16}).value());
   one.service.emplace(boot, one.recovering, now_);
+  one.batch.emplace(*one.service);
   one.reaches = reaches;
   act(node, [&](Service& service, auto& view, auto& out) {
     for (const NodeId peer : reaches)
@@ -99,6 +100,41 @@ void PaxosWorld::sweep(NodeId node, const std::set<NodeId>& reaches, Duration af
   run_for(100ms);
 }
 
+void PaxosWorld::sweep_batch(NodeId node, const std::set<NodeId>& reaches, Duration after) {
+  skip(after);
+  host(node).reaches = reaches;
+  act_on_batch(node, [&](auto& batch, auto& step) { batch.begin({{key, row(node)}}, step); });
+  run_for(100ms);
+}
+
+void PaxosWorld::act_on_batch(NodeId node, const std::function<void(node::ExpiryBatch&, port::Step&)>& action) {
+  act(node, [&](Service&, auto& view, auto& out) {
+    port::Step step{view, node, tickets_, last_request_, out};
+    action(*host(node).batch, step);
+  });
+}
+
+bool PaxosWorld::carry_out_for_batch(NodeId node, port::Effect& effect) {
+  if (auto* send = std::get_if<port::SendMessage>(&effect)) {
+    const auto deliver = [&](const auto* message) {
+      if (message) act_on_batch(send->to, [&](auto& batch, auto& step) { batch.on_message(node, *message, step); });
+      return message != nullptr;
+    };
+    const auto* merge = std::get_if<wire::ExpiryMerge>(&send->message);
+    return (merge && loses_batch_merges) || deliver(merge) || deliver(std::get_if<wire::ExpiryCheck>(&send->message)) ||
+           deliver(std::get_if<wire::ExpiryReply>(&send->message));
+  }
+  if (auto* store = std::get_if<port::Store>(&effect); store && store->ticket.room == port::Room::node) {
+    const auto answer = execute(node, store->command);
+    act_on_batch(node, [&](auto& batch, auto& step) { batch.on_stored(store->ticket, answer, step); });
+    return true;
+  }
+  const auto* timer = std::get_if<port::ArmTimer>(&effect);
+  if (timer == nullptr || timer->ticket.room != port::Room::node) return false;
+  act_on_batch(node, [&](auto& batch, auto& step) { batch.on_timer(timer->ticket, step); });
+  return true;
+}
+
 void PaxosWorld::pull(NodeId from, NodeId to) {
   wire::PullReply page{.rows = {{key.bytes, causal::encode(row(from))}}};
   bool held = false;
@@ -163,7 +199,7 @@ void PaxosWorld::settle() {
     if (next == effects_.end()) return;
     auto [node, effect] = std::move(*next);
     effects_.erase(next);
-    carry_out(node, effect);
+    if (!carry_out_for_batch(node, effect)) carry_out(node, effect);
   }
 }
 

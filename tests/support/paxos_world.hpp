@@ -7,6 +7,7 @@
 #include <set>
 
 #include "atomic/service.hpp"
+#include "node/expiry_batch.hpp"
 #include "storage/memory/memory_engine.hpp"
 #include "storage/shard.hpp"
 
@@ -52,6 +53,7 @@ class PaxosWorld {
     storage::MemoryEngine disk;
     std::optional<storage::Shard> shard;
     std::optional<Service> service;
+    std::optional<node::ExpiryBatch> batch;
   };
   using Filter = std::function<bool(NodeId from, const wire::Message&)>;
 
@@ -75,6 +77,8 @@ class PaxosWorld {
   /// Leaves a failed proposal that `peer` has promised and only `node` holds.
   void strand(NodeId node, NodeId peer, wire::AtomicOperation operation);
   void sweep(NodeId node, const std::set<NodeId>& reaches, Duration after = 61s);
+  /// The same in a batch. A key that it rejects stays.
+  void sweep_batch(NodeId node, const std::set<NodeId>& reaches, Duration after = 61s);
   /// Copies the key's row, as anti-entropy and hand-over do.
   void pull(NodeId from, NodeId to);
   causal::Object row(NodeId node);
@@ -100,15 +104,21 @@ class PaxosWorld {
   ring::Key key = *ring::Key::make_atomic("bucket", "key");
   ClusterTime time{.earliest = {}, .latest = WallTime{}};  ///< advances only in skip()
   ring::Policy policy{.upgrade_finished = true, .buckets = {{"sessions", {.ttl_ms = 700}}}, .incarnations = true};
+  bool loses_batch_merges{};
   std::size_t messages{};
   std::size_t writes{};  ///< of rows
 
  private:
+  void act_on_batch(NodeId node, const std::function<void(node::ExpiryBatch&, port::Step&)>& action);
+  /// Returns false unless the effect belongs to a batch.
+  bool carry_out_for_batch(NodeId node, port::Effect& effect);
   void carry_out(NodeId node, port::Effect& effect);
   bool is_delayed(NodeId node, const port::Effect& effect);
   void settle();
 
   Random random_{1};
+  port::Tickets tickets_{port::Room::node};
+  std::uint64_t last_request_{};
   Instant now_;
   std::optional<ring::Ring> ring_;
   std::array<Host, 4> hosts_;

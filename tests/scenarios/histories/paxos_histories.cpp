@@ -1,6 +1,7 @@
 // One history for each rule of per-key Paxos. Each returns whether the answers were linearizable.
 #include "../../support/paxos_world.hpp"
 #include "atomic/register.hpp"
+#include "atomic/sweeper.hpp"
 #include "histories.hpp"
 
 namespace starling::atomic::test {
@@ -152,6 +153,80 @@ bool swept_key_returns(PaxosWorld& world) {
   world.sweep(a, {b, c});
   for (const NodeId node : {b, c}) world.restart(node, {});
   return !world.row(c).live() && world.propose(c, b, put("x")).value().version > version;
+}
+
+bool batch_without_a_replica(PaxosWorld& world) {
+  delete_behind_a(world);
+  world.sweep_batch(b, {c});
+  return !world.propose(a, b).value().found();
+}
+
+bool batch_of_unequal_rows(PaxosWorld& world) {
+  delete_behind_a(world);
+  world.sweep_batch(b, {a, c});
+  return !world.propose(a, b).value().found();
+}
+
+bool write_during_a_batch(PaxosWorld& world) {
+  world.ask(a, {.kind = Kind::put, .value = "old", .ttl_ms = 1000});
+  world.delay<wire::ExpiryReply>(c);
+  world.sweep_batch(b, {a, c});
+  const Outcome& written = world.propose(a, c, put("new"));
+  world.release();
+  return applied(written) && world.propose(b, c).value().value == "new";
+}
+
+bool batch_beside_a_slow_disk(PaxosWorld& world) {
+  const std::uint64_t version = world.ask(a, put("old")).value().version;
+  world.act(a, [&](Service& service, auto& view, auto& out) {  // the batch must not wait for a's ceiling
+    service.with_sweeper(view, out, [&](Sweeper& sweeper) { sweeper.next_round(version - 1000); });
+  });
+  world.run_for(10ms);
+  world.host(a).disk_stalled = true;
+  world.propose(a, b, {.kind = Kind::put, .value = "x", .if_version = version});
+  world.propose(b, c, removal());
+  world.pull(b, a);
+  world.sweep_batch(b, {a, c});
+  world.release();
+  return !world.propose(a, b).value().found();
+}
+
+template <bool stalled>
+bool key_returns_after_a_batch(PaxosWorld& world) {
+  const std::uint64_t version = world.ask(a, {.kind = Kind::put, .version_min = 5'000'000'000}).value().version;
+  world.ask(a, removal());
+  world.host(b).disk_stalled = world.host(c).disk_stalled = stalled;
+  world.sweep_batch(a, {b, c});
+  for (const NodeId node : {b, c}) {
+    world.host(node).disk_stalled = false;
+    world.restart(node, {});
+    world.pull(a, node);
+  }
+  return (stalled || !world.row(c).live()) && world.propose(c, b, put("x")).value().version > version;
+}
+
+bool slow_clock_after_a_batch(PaxosWorld& world) {
+  const std::uint64_t written_ms = world.now_ms();
+  world.ask(a, {.kind = Kind::put, .value = "1", .ttl_ms = 1000});
+  world.loses_batch_merges = true;
+  world.sweep_batch(b, {a, c});
+  world.set_time(written_ms);
+  world.strand(a, c, increment());
+  world.pull(b, c);
+  return !world.propose(b, c).value().found() && world.propose(a, c).value().value != "2";
+}
+
+/// Stands for an exclusion: a's resync from c keeps its failed proposal if c has one from before the new version.
+bool resync_during_a_batch(PaxosWorld& world) {
+  delete_behind_a(world);
+  const Epoch before = top_of(world.row(c)).value().ballot.epoch;
+  world.set_replicas({b, c});
+  world.loses_batch_merges = true;
+  world.sweep_batch(b, {c});
+  if (top_of(world.row(c)).value().ballot.epoch != before) return true;
+  world.set_replicas({a, b, c});
+  world.pull(c, a);
+  return !world.propose(a, b).value().found();
 }
 
 bool adopted_increment(PaxosWorld& world) {
@@ -320,6 +395,14 @@ constexpr std::array histories{
     history<clocks_go_back>(Bug::expiry_not_written, "the time goes back between two reads"),
     history<sweep_without_a_replica>(Bug::swept_by_majority, "an unreachable replica holds a failed proposal"),
     history<late_handover>(Bug::former_owner_joined, "a former owner holds a failed proposal for a swept key"),
+    history<batch_without_a_replica>(Bug::batch_by_majority, "a batch cannot reach a failed proposal"),
+    history<batch_of_unequal_rows>(Bug::batch_ignores_digests, "a batch meets a failed proposal"),
+    history<write_during_a_batch>(Bug::batch_without_promise, "a key is written after a batch has compared it"),
+    history<batch_beside_a_slow_disk>(Bug::batch_overtakes_accept, "a failed proposal is stored after a batch"),
+    history<key_returns_after_a_batch<false>>(Bug::batch_below_version, "a key is created again after a batch"),
+    history<key_returns_after_a_batch<true>>(Bug::batch_above_ceiling, "replicas restart during a batch"),
+    history<slow_clock_after_a_batch>(Bug::batch_erases_value, "a replica misses a batch, and its clock goes back"),
+    history<resync_during_a_batch>(Bug::batch_erases_old_proposal, "a member resyncs from one that missed a batch"),
     history<swept_key_returns>(Bug::version_restarted, "a swept key is created again"),
     history<adopted_increment>(Bug::receipt_ignored, "a rival completes an outbid increment"),
     history<retry_before_finishing>(Bug::receipt_not_cached, "a retry follows many other writes during an upgrade"),
