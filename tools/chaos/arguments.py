@@ -25,6 +25,8 @@ Measuring recipes:
     kvchaos uploads    eight such values go in and out at once, beside small requests
     kvchaos peak       replicas are compared and a node joins, at 70 % of the highest rate
     kvchaos costs      what gets, puts, a scan, starts and a join take with --keys values of --bytes
+    kvchaos expiry     3,000 new keys a second expire after 10 s; memory, disk use and p99 must stay flat for 10 minutes
+    kvchaos atomic-expiry         the same with atomic keys
 
 Exit status: 0 if the run passed, 1 for a violation, 2 if it could not run, 3 if the checker could not decide."""
 
@@ -41,8 +43,9 @@ from collections.abc import Callable
 from chaos.programs import version
 from chaos.trial.plan import FAULTS, RECIPES, WORKLOADS, Plan
 
+EXPIRING = ("expiry", "atomic-expiry")
 MEASURING = ("storm", "kills", "changes", "outage", "transfer", "backup", "deletes", "upload", "uploads", "peak",
-             "costs")
+             "costs", *EXPIRING)
 MEASURING_DEFAULTS = {"keys": 100_000, "bytes": 100, "missed": 200_000, "time": 60, "size": 128, "seed": 1, "node": []}
 OF_EVERY_RUN = {"rate", "seed", "time", "dir", "keep"}
 OF_CHECKED_RUNS = OF_EVERY_RUN | {"workloads", "history", "report"}
@@ -52,6 +55,7 @@ FLAGS = {
     **dict.fromkeys(RECIPES, OF_CHECKED_RUNS | {"node", "secured", "faults", "cluster_size", "upgrade_from",
                                                 "zones", "zone_delay"}),
     **dict.fromkeys(MEASURING, OF_EVERY_RUN | {"secured", *MEASURING_DEFAULTS}),
+    **dict.fromkeys(EXPIRING, OF_EVERY_RUN - {"seed"} | {"bytes", "node"}),
 }
 
 
@@ -181,7 +185,8 @@ def parse() -> argparse.Namespace:
     if mode in RECIPES and (error := zones_error(arguments)):
         parser.error(error)
     if mode in MEASURING:
-        vars(arguments).update({name: value for name, value in MEASURING_DEFAULTS.items() if name not in given})
+        defaults = MEASURING_DEFAULTS | ({"time": 600} if mode in EXPIRING else {})
+        vars(arguments).update({name: value for name, value in defaults.items() if name not in given})
     elif arguments.time == 0 or (arguments.rate is not None and arguments.rate < 1):
         parser.error("--time and --rate must be positive")
     elif any(key.startswith("listen.") or key in ("node.name", "node.data_dir") for key, _ in arguments.node or ()):

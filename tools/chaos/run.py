@@ -5,7 +5,7 @@ import contextlib
 import sys
 import time
 
-from chaos import capacity, disaster, large, recipes
+from chaos import capacity, disaster, expiry, large, recipes
 from chaos.cluster import Cluster
 from chaos.load import Bench, Writers, load_keys
 from chaos.speedometer import Speedometer
@@ -103,6 +103,8 @@ def run(arguments: argparse.Namespace) -> int:
     try:
         cluster = Cluster(arguments.inside, arguments.keys, secured=arguments.secured, **settings)
         with contextlib.closing(cluster):
+            if arguments.recipe in expiry.WORKLOADS:
+                return expiry.run(cluster, arguments)
             load_keys(cluster, arguments.keys, arguments.bytes)
             if arguments.recipe not in WITHOUT_LOAD:
                 return run_under_load(arguments, cluster)

@@ -1,0 +1,78 @@
+"""Writes ever new keys with a short TTL, and judges whether memory, disk use and latency stay flat."""
+
+import argparse
+import contextlib
+import json
+import statistics
+from typing import NamedTuple
+
+from chaos.cluster import Cluster
+from chaos.load import bench
+from chaos.nodes import Node
+
+WORKLOADS = {"expiry": "load", "atomic-expiry": "atomic-load"}
+USUAL_RATE = 3000
+WINDOW_SECONDS = 10
+JUDGED_SECONDS_MIN = 360  # atomic keys keep their rows for over a minute, so the first third must be longer
+MIB = 1 << 20
+
+
+class Window(NamedTuple):
+    memory: float  # MiB, of the largest node
+    disk: float
+    p99: float  # ms
+    cpu: float  # µs per write, of all nodes
+    failed: int
+
+
+def disk_bytes(node: Node) -> int:
+    total = 0
+    for file in (node.directory / "data").rglob("*"):
+        with contextlib.suppress(FileNotFoundError):  # compaction has removed it
+            total += 0 if file.name.endswith("reserve") else file.stat().st_size
+    return total
+
+
+def measure(cluster: Cluster, plan: argparse.Namespace, bucket: str) -> Window:
+    rate = plan.rate or USUAL_RATE
+    processes = ",".join(str(node.process.pid) for node in cluster.members)
+    with bench(cluster, rate * WINDOW_SECONDS, "--workload", WORKLOADS[plan.recipe], "--rate", rate, "--ttl", "10s",
+               "--bucket", bucket, "--value-size", plan.bytes, "--cpu-of", processes) as running:
+        report = json.loads(running.stdout.read() or "{}")
+    if not report.get("done"):
+        raise AssertionError(f"kvbench wrote nothing: {report}")
+    return Window(memory=max(node.resident_bytes() for node in cluster.members) / MIB,
+                  disk=max(map(disk_bytes, cluster.members)) / MIB,
+                  p99=report["times"]["write"]["response"]["p99_us"] / 1000,
+                  cpu=report["cpu_us_per_operation"], failed=report["offered"] - report["done"])
+
+
+def is_flat(windows: list[Window]) -> bool:
+    """Compares the last third with the second. Steady growth from nothing would give a factor of 1.5."""
+    third = len(windows) // 3
+    parts = windows[-2 * third:-third], windows[-third:]
+    flat = True
+    for name, (before, after), factor in (
+            ("peak memory, MiB", [max(one.memory for one in part) for part in parts], 1.1),
+            ("peak disk use, MiB", [max(one.disk for one in part) for part in parts], 1.2),
+            ("median p99, ms", [statistics.median(one.p99 for one in part) for part in parts], 1.5)):
+        holds = after <= factor * before
+        print(f"{name}: {before:.1f} in the second third, {after:.1f} in the last: {'flat' if holds else 'GROWS'}")
+        flat &= holds
+    return flat
+
+
+def run(cluster: Cluster, plan: argparse.Namespace) -> int:
+    """Prints a line every ten seconds, and returns the exit status."""
+    print("| seconds | memory, MiB | disk, MiB | p99, ms | CPU, µs | failed |\n|---|---|---|---|---|---|")
+    windows: list[Window] = []
+    while len(windows) * WINDOW_SECONDS < plan.time:
+        windows.append(last := measure(cluster, plan, f"window-{len(windows)}"))
+        print(f"| {len(windows) * WINDOW_SECONDS} | {last.memory:.0f} | {last.disk:.0f} | {last.p99:.1f} | "
+              f"{last.cpu:.0f} | {last.failed} |", flush=True)
+    failed = sum(one.failed for one in windows)
+    print(f"\n{failed} writes failed")
+    if plan.time < JUDGED_SECONDS_MIN:
+        print(f"too short to judge growth: use --time {JUDGED_SECONDS_MIN // 60}m or more")
+        return 1 if failed else 3
+    return 0 if is_flat(windows) and not failed else 1
