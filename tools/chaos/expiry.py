@@ -14,6 +14,7 @@ WORKLOADS = {"expiry": "load", "atomic-expiry": "atomic-load"}
 USUAL_RATE = 3000
 WINDOW_SECONDS = 10
 JUDGED_SECONDS_MIN = 360  # atomic keys keep their rows for over a minute, so the first third must be longer
+OVERLOADED_P99_MS = 500
 MIB = 1 << 20
 
 
@@ -72,6 +73,9 @@ def run(cluster: Cluster, plan: argparse.Namespace) -> int:
               f"{last.cpu:.0f} | {last.failed} |", flush=True)
     failed = sum(one.failed for one in windows)
     print(f"\n{failed} writes failed")
+    if statistics.median([one.p99 for one in windows] or [0]) > OVERLOADED_P99_MS:
+        print(f"the median p99 exceeds {OVERLOADED_P99_MS} ms: the cluster does not keep up with this --rate")
+        return 1
     if plan.time < JUDGED_SECONDS_MIN:
         print(f"too short to judge growth: use --time {JUDGED_SECONDS_MIN // 60}m or more")
         return 1 if failed else 3
