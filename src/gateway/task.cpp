@@ -53,9 +53,10 @@ void Task::send(Purpose purpose, port::ClientRequest&& request, Then<port::Clien
   const std::size_t moved = std::min(held_, step.bytes);
   held_ -= moved;
   channel_.release(moved);
-  if (purpose == Purpose::client && moved > 0) budget.observe(moved);
   if (purpose == Purpose::chunk) step.bytes = gateway().chunk_bytes;
   step.reads = purpose == Purpose::client && returns_payload(request);
+  // A short Redis command says nothing about the size of its reply.
+  if (purpose == Purpose::client && moved > (step.reads ? budget.read_estimate : 0)) budget.observe(moved);
   if (const auto* put = std::get_if<port::PutRequest>(&request)) budget.note_size(put->key.token, put->value.size());
   if (const auto* get = std::get_if<port::GetRequest>(&request)) {
     step.key = get->key.token;

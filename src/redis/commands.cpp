@@ -115,12 +115,17 @@ Bytes combine_replies(const KeyCommand& command, std::span<const Bytes> replies,
   if (replies.size() == 1 || command.spread == refused || command.spread == ok) return replies.front();
   if (command.spread != sum && command.spread != array) return combine_sets(command.spread, replies, version);
   std::size_t total = 0;
-  Bytes items;
-  for (BytesView reply : replies) {
-    total += take_reply_header(reply);
-    items += reply;
+  std::size_t bytes = 0;
+  std::vector<BytesView> items(replies.begin(), replies.end());
+  for (BytesView& item : items) {
+    total += take_reply_header(item);
+    bytes += item.size();
   }
-  return command.spread == sum ? resp::integer(total) : resp::array(total) + std::move(items);
+  if (command.spread == sum) return resp::integer(total);
+  Bytes combined = resp::array(total);
+  combined.reserve(combined.size() + bytes);  // growing would take up to three times that
+  for (const BytesView item : items) combined += item;
+  return combined;
 }
 
 }  // namespace starling::redis

@@ -65,7 +65,8 @@ Driver::Driver(Loop& loop, Log& log, node::Node& node, ShardLane& lane, NodeSecu
         outbox_.notice(port::NoticeKind::storage_poisoned, port::Severity::error, {}, error.message);
         outbox_.add(port::Halt{true, std::move(error.message)});
       }) {
-  gateway_.budget.limit = std::min(gateway_.budget.limit, memory_max(nodes_per_machine) / 8 * 3);
+  // A value is copied on its way, so requests take up to three times what they are charged.
+  gateway_.budget.limit = std::min(gateway_.budget.limit, memory_max(nodes_per_machine) / 5);
   redis::set_script_clock(script_clock);
   ticking_->data = this;
   patience_->data = this;

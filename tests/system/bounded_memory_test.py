@@ -1,12 +1,15 @@
 """Requests within the stated limits whose answers would be gigabytes, against a node that has 512 MiB."""
 
 import concurrent.futures
+import contextlib
 import http.client
+import os
 import pathlib
 import re
 import unittest
 
 import harness
+import redis_harness
 
 
 class BoundedMemory(harness.SystemTest):
@@ -44,6 +47,29 @@ class BoundedMemory(harness.SystemTest):
             statuses = set(pool.map(lambda _: self.ask("GET", "/v1/kv/k?timeout=60s"), range(80)))
             self.assertEqual(statuses - {503}, {200})
             check_peak()
+
+    def test_readers_do_not_exhaust_a_limit_of_256_mib(self) -> None:
+        self.address, redis_port = f"127.0.0.1:{next(harness.PORTS)}", next(harness.PORTS)
+        node = self.node("small", listen__http=self.address, listen__redis=f"127.0.0.1:{redis_port}")
+        command = node.command()
+        if re.search(rb"__[at]san_init", pathlib.Path(command[0]).read_bytes()):
+            raise unittest.SkipTest("a sanitizer multiplies the memory")
+        node.command = lambda: ["prlimit", f"--data={256 << 20}", *command]
+        node.start("ready:")
+
+        def call(*words: object) -> object:
+            with contextlib.closing(redis_harness.RespClient(redis_port)) as client:
+                return client(*words)
+
+        value = os.urandom(1_000_000)
+        self.assertEqual(self.ask("PUT", "/v1/kv/k?timeout=60s", os.urandom(8 << 20)), 200)
+        for key in range(20):
+            self.assertEqual(call("SET", key, value), b"+OK")
+        with concurrent.futures.ThreadPoolExecutor(30) as pool:
+            statuses = set(pool.map(lambda _: self.ask("GET", "/v1/kv/k?timeout=60s"), range(30)))
+            self.assertEqual(statuses - {503}, {200})
+            for reply in pool.map(lambda _: call("MGET", *range(20)), range(16)):
+                self.assertTrue(reply == [b"$ " + value] * 20 or reply.startswith(b"-OVERLOADED"))
 
 
 if __name__ == "__main__":

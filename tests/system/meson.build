@@ -10,8 +10,8 @@ foreach name : ['moving', 'one_node', 'addresses', 'operator', 'reload', 'three_
   measuring = name == 'hostile_clients'
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
-    env: {'KVNODE': kvnode.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
-    depends: kvnode,
+    env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+    depends: [kvnode, kvcli],
     suite: measuring ? ['system', 'measuring', 'deep'] : ['system'],
     is_parallel: not measuring,
     priority: measuring ? -1 : 0,

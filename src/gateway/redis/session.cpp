@@ -66,7 +66,7 @@ class Session final : public Conversation {
   void exec();
   void end_multi(BytesView reply);
   void send(BytesView reply);
-  void write(BytesView reply);
+  void write(Bytes reply);
   /// Answers what is running with the error. Returns whether there was anything.
   bool abort(const Error& error);
   void close_with(BytesView reply);
@@ -99,7 +99,7 @@ void Session::parse(BytesView bytes) {
 }
 
 void Session::collect_replies() {
-  while (const auto reply = pipeline_.take_reply()) write(*reply);
+  while (auto reply = pipeline_.take_reply()) write(*std::move(reply));
   if (const auto reply = job_ ? job_->run() : std::nullopt) finish_job(*reply);
 }
 
@@ -187,11 +187,14 @@ Receiver::Buffers Session::buffers() const {
           job_ ? job_->held_bytes() : pipeline_.reply_bytes(), unread_bytes()};
 }
 
-void Session::send(BytesView reply) { pipeline_.empty() ? write(reply) : pipeline_.push_reply(reply); }
+void Session::send(BytesView reply) { pipeline_.empty() ? write(Bytes(reply)) : pipeline_.push_reply(reply); }
 
-void Session::write(BytesView reply) {
+void Session::write(Bytes reply) {
   server_.counters.output_bytes += reply.size();
-  output_ += reply;
+  if (output_.empty() && reply.size() > kept_bytes)
+    output_ = std::move(reply);
+  else
+    output_ += reply;
 }
 
 // --- Commands ---
@@ -337,7 +340,7 @@ bool Session::abort(const Error& error) {
   const std::size_t before = output_.size();
   closing_ = true;
   pipeline_.abort(error);
-  while (const auto reply = pipeline_.take_reply()) write(*reply);
+  while (auto reply = pipeline_.take_reply()) write(*std::move(reply));
   if (job_ || next_) write(next_ ? resp::error(error) : job_->error_reply(error));
   job_.reset();
   return output_.size() > before;

@@ -157,7 +157,11 @@ void LogEngine::wait_by(const WaitForDisk& wait) { state_->store->log().wait_by(
 
 void LogEngine::read_by(const StartReads& start) { state_->store->log().background().read_by(start); }
 
-void LogEngine::defer_reads(AwaitedReads* awaited) { state_->store->log().defer_reads(awaited); }
+void LogEngine::defer_reads(AwaitedReads* awaited) {
+  log::Log& log = state_->store->log();
+  if (awaited != nullptr) log.background().trim(UINT64_MAX);  // frees the rows of the commands that have run
+  log.defer_reads(awaited);
+}
 
 // --- Rows -------------------------------------------------------------------------------------
 
