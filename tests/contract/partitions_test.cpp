@@ -168,12 +168,15 @@ FOR_EACH_DISK("a write in the batch of the first piece is refused too") {
   CHECK(rows_of(store) == 7);
 }
 
-FOR_EACH_DISK("of large rows fewer go at a time") {
+FOR_EACH_DISK("of large rows fewer go at a time, where they have to be read") {
   Store<Disk> store;
   for (int i = 0; i < 4; ++i) REQUIRE(store.put(fmt::format("k{}", i), std::string(700'000, 'v')).has_value());
-  REQUIRE(ask<DropPartitionAnswer>(store, all_of_it).more);
-  CHECK(rows_of(store) == 2);
+  if (!store.disk().engine().has_summaries()) {
+    REQUIRE(ask<DropPartitionAnswer>(store, all_of_it).more);
+    CHECK(rows_of(store) == 2);
+  }
   CHECK_FALSE(ask<DropPartitionAnswer>(store, all_of_it).more);
+  CHECK(rows_of(store) == 0);
 }
 
 FOR_EACH_DISK("a partition that may lack something is not given whole, and otherwise as before") {

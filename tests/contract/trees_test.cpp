@@ -96,6 +96,7 @@ FOR_EACH_DISK("a clean stop keeps the trees, and they follow what is written aft
 FOR_EACH_DISK("a tree that is not built, or of damaged rows, is not kept") {
   Store<Disk> store;
   for (int i = 0; i < 9; ++i) REQUIRE(store.put(fmt::format("k{}", i), "v").has_value());
+  ask<Done>(store, DropTree{here});  // so that the rows are read
   build_on(store);
   REQUIRE_FALSE(survey(store).tree_built);
   store.stop_and_start();
@@ -277,6 +278,7 @@ FOR_EACH_DISK("a damaged row makes the tree another one, and fails the search fo
 FOR_EACH_DISK("a step of building a tree reads few rows where they are large") {
   Store<Disk> store;
   for (const char* name : {"a", "b"}) REQUIRE(store.put(name, Bytes(1024 * 1024, 'v')));
+  ask<Done>(store, DropTree{here});
   CHECK_FALSE(build_on(store));
   build(store);
   CHECK(survey(store).live == 2);

@@ -28,7 +28,7 @@ def reaped(node: harness.Node) -> int:
 class Expiry(harness.SystemTest):
     def fill(self, nodes: list[harness.Node], prefix: str, total_bytes: int) -> None:
         """Writes keys that outlive the writing, at 2,000 keys a second or more."""
-        value = bytes(max(total_bytes // KEYS, 200))
+        value = os.urandom(max(total_bytes // KEYS, 200))
         deadline = time.monotonic() + 3 + KEYS / 2000
 
         def write(number: int) -> None:

@@ -125,6 +125,16 @@ std::vector<Violation> winner_expires_before_loser() {
   return scene.demand("overwrite", 2, {});
 }
 
+std::vector<Violation> scan_of_a_stale_replica() {
+  HistoryScene scene(301, 3);
+  scene.put(0, 0);
+  scene.world.run_for(1s);
+  scene.clog(0, {2});
+  scene.put(0, 0);
+  scene.done(scene.clients.scan(0, 2, {0}, Op::Strength::majority));
+  return scene.verdict();
+}
+
 std::vector<Violation> delete_beside_overwrite() {
   ExpiryScene scene;
   const Bytes context = scene.write(0, {.value = "old", .replace = true}).context;

@@ -314,6 +314,9 @@ TEST_CASE("a read or scan asks again a replica that was learning the ring, if th
   world.reply(second, wire::ScanReply{scan.request, Error{ErrorCode::stale_ring, {}}});
   world.pass(300ms);
   CHECK(world.sent_to<wire::ReadRequest>(second).request != read.request);
+  for (const auto& store : std::vector(world.stored))  // the others are asked once the first page is here
+    if (std::holds_alternative<storage::Scan>(store.command))
+      world.storage_answers(store.ticket.number, storage::ScanAnswer{});
   CHECK(world.sent_to<wire::ScanRequest>(second).request != scan.request);
 }
 
