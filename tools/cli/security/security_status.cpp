@@ -88,7 +88,7 @@ std::vector<std::string> security_summary(const api::Status& status) {
     paragraphs.push_back(
         fmt::format("All members run the new release, and the upgrade is not finished: there can be no {} yet.\n"
                     "  → when you no longer need the way back, run 'kvcli cluster upgrade finish'",
-                    status.upgrade_finished ? "watches, lock queues, Redis scripts or collections"
+                    status.upgrade_finished ? "watches, lock queues, compression, Redis scripts or collections"
                                             : "users, expiry or atomic keys"));
   return paragraphs;
 }
