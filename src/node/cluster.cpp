@@ -110,8 +110,7 @@ void Cluster::on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out)
   if (ticket == poll_timer_) poll_members(now, out);
 }
 
-void Cluster::on_node_stored(port::Ticket ticket, Result<storage::Answer>& answer, Instant now,
-                             port::Outbox& out) {
+void Cluster::on_node_stored(port::Ticket ticket, Result<storage::Answer>& answer, Instant now, port::Outbox& out) {
   actor_witness.on_stored(ticket, answer, out);
   recovering.on_stored(ticket, answer, tickets, out);
   if (answer && std::holds_alternative<storage::RecoverAnswer>(*answer)) reviewed_.reset();

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "runtime/auth/credentials.hpp"
 #include "wire/stranger.hpp"
 
 namespace starling::runtime {
@@ -48,8 +49,7 @@ void ClientConnection::on_secured() {
 std::string ClientConnection::certified_user() {
   const auto context = tls_context();
   if (!context) return {};
-  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-  const Result<std::string> user = stream_.tls()->certified_user(*context, now);
+  const Result<std::string> user = stream_.tls()->certified_user(*context, seconds_now());
   if (!user) owner_.on_tls_refused(*this, user.error().message);
   return user.value_or("");
 }
