@@ -129,6 +129,11 @@ void DiskThread::work() {
     answer(batch, lane_.run(batch, [&](storage::UnsyncedPuts puts) { tell(batch, std::move(puts)); }));
     last_batch_ = batch.size();
     batch.clear();
+    // A read may have finished, and the loop have looked, before its command was parked.
+    if (const auto inside = lane_.enter(); lane_.scheduler().has_ready()) {
+      const std::lock_guard lock(queues_);
+      resumes_ = true;
+    }
     check_files();
     keep_house(storage::Engine::Pace::busy);
     read_for_loop();

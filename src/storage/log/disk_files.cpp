@@ -63,7 +63,9 @@ class DiskFile final : public File {
 
   /// Leaves all trouble to read(): not every file system has direct I/O.
   Result<> read_uncached(std::uint64_t at, std::span<char> to) override {
-    std::call_once(direct_opened_, [&] { direct_.emplace(::open(path_.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC)); });
+    std::call_once(direct_opened_, [&] {  // not by its path, since a recycled file has been renamed
+      direct_.emplace(::open(fmt::format("/proc/self/fd/{}", file_.number()).c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC));
+    });
     const std::size_t sector = sector_bytes_;
     const std::size_t lead = at % sector;
     const std::size_t size = (lead + to.size() + sector - 1) / sector * sector;

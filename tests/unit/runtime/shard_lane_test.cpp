@@ -212,6 +212,29 @@ TEST_CASE("cold reads wait for the disk together, and delay no commit and no cac
   while (answers.numbers.size() < 2 + cold_reads) uv_run(loop.get(), UV_RUN_ONCE);
 }
 
+TEST_CASE("a read that finishes while its batch is still being written is not forgotten") {
+  const Bytes large(storage::log::large_bytes, 'v');
+  SlowLane one;
+  one.put({}, key_of_lane(), large);
+  std::latch writing(1), noticed(1);
+  one.disk.before_read = [&] { writing.wait(); };
+  one.disk.before_next_write = [&] {
+    writing.count_down();
+    noticed.wait();
+  };
+  Answers answers;
+  runtime::Loop loop;
+  runtime::DiskThread thread(loop, answers, one.lane, [](const Error&) {});
+  thread.submit({.number = 1}, write_to({}));
+  thread.submit({.number = 2}, storage::Put{.key = key_of_a_chunk(), .sibling = {.value = large}});
+  thread.hand_over();
+  writing.wait();
+  uv_run(loop.get(), UV_RUN_ONCE);
+  noticed.count_down();
+  while (answers.numbers.size() < 2) uv_run(loop.get(), UV_RUN_ONCE);
+  CHECK(answers.numbers == std::vector<std::uint64_t>{2, 1});
+}
+
 TEST_CASE("a chunk leaves the system's memory when it is written and when it is read, and another value stays") {
   SlowLane one;
   const Bytes value(ring::chunk_bytes, 'c');
@@ -233,7 +256,10 @@ TEST_CASE("a chunk leaves the system's memory when it is written and when it is 
 
 TEST_CASE("a read past the page cache returns any range of a file, synced or not, and nothing beyond its end") {
   const test::TempDirectory place;
-  const auto file = storage::log::open_disk_files(place.path()).value()->open("file").value();
+  const auto files = storage::log::open_disk_files(place.path()).value();
+  const auto file = files->open("file").value();
+  REQUIRE(files->rename("file", "recycled"));
+  REQUIRE(files->open("file").value()->write(0, Bytes(20'000, 'x')));
   Bytes content;
   while (content.size() < 10'000) content += std::to_string(content.size());
   REQUIRE(file->write(0, content));
