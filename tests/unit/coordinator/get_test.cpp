@@ -158,6 +158,22 @@ TEST_CASE("a digest that differs is followed up in full, and the states are join
   CHECK(context(world, "k") == seen({a1, b1}));
 }
 
+TEST_CASE("a delete reads only an outline, and reads again if that would have to be joined") {
+  for (const bool differs : {false, true}) {
+    World world;
+    world.ask(port::PutRequest{.key = key_of("k"), .tombstone = true});
+    REQUIRE(std::get<storage::Get>(world.stored.front().command).outline);
+    causal::Object outline = old_value;
+    outline.siblings.front().value.clear();
+    world.storage_answers(storage::Answer(storage::GetAnswer{.object = outline, .is_outline = true}));
+    world.reply(second, digest(world.sent_to<wire::ReadRequest>(second), differs ? other_value : old_value));
+    if (differs) world.reply(second, full(world.sent_to<wire::ReadRequest>(second), other_value));
+    REQUIRE(world.stored.size() == 1);
+    const storage::Command& next = world.stored.front().command;
+    CHECK((differs ? !std::get<storage::Get>(next).outline : std::get<storage::Put>(next).context.covers(a1)));
+  }
+}
+
 TEST_CASE("a delete that one replica has seen hides the value that another still holds") {
   World world;
   world.get("k");
