@@ -160,6 +160,7 @@ void Dispatcher::finish_failed(std::uint32_t msgid, Call& call, api::Error error
 void Dispatcher::finish(std::uint32_t msgid, api::Result<wire::Reader> result) {
   // Out of the map first: who hears of it may start the next call.
   std::unique_ptr<Call> call = take_out(msgid);
+  router_.on_finished(*call);
   if (call->session) sessions_.keep(*call->session);
   if (call->watch_until) --watches_;
   if (options_.on_event) {

@@ -89,7 +89,11 @@ Endpoint* Router::choose_by_zone(const Call& call) {
 
 std::size_t Router::take_turn(const Call& call) {
   if (!call.request.method().has(protocol::cursor)) return next_endpoint_++;
-  return static_cast<std::uint32_t>(seed_);
+  return static_cast<std::uint32_t>(seed_) + failed_scans_;
+}
+
+void Router::on_finished(const Call& call) {
+  if (call.attempts > 0 && call.request.method().has(protocol::cursor)) failed_scans_ += call.attempts;
 }
 
 bool Router::dial(Endpoint& endpoint) {

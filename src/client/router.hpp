@@ -24,6 +24,8 @@ class Router {
   bool dial_for(const Call& call);
   /// Returns the node for the call's next attempt, or null if the call has to wait.
   Endpoint* choose(const Call& call);
+  /// Moves later scans past the nodes that have failed this one.
+  void on_finished(const Call& call);
 
   /// Opens and watches connections.
   void tick(Instant now);
@@ -82,9 +84,10 @@ class Router {
   std::vector<Endpoint*> candidates_;          ///< scratch of choose()
   std::uint64_t seed_;                         ///< spreads the clients of a zone over its nodes
   std::size_t next_endpoint_{};                ///< round robin among equally good nodes
-  bool out_of_nodes_{};                        ///< a call has tried all connected nodes
-  Instant next_dial_;                          ///< the earliest time to connect to another one for that reason
-  Instant wait_until_;  ///< until then, calls wait for the ring or a connection instead of leaving the zone
+  std::size_t failed_scans_{};
+  bool out_of_nodes_{};  ///< a call has tried all connected nodes
+  Instant next_dial_;    ///< the earliest time to connect to another one for that reason
+  Instant wait_until_;   ///< until then, calls wait for the ring or a connection instead of leaving the zone
 };
 
 }  // namespace starling::client
