@@ -77,6 +77,29 @@ struct ScanRequest {
   Token first{};      ///< without a cursor, starts at this token; only after the upgrade is finished
   bool names_only{};  ///< the items have no values
   bool receipts{};    ///< the items of atomic keys have their receipts
+  bool items{};       ///< lists the items of all collections instead of plain keys; `prefix` must be empty
+};
+/// A page of one collection, in the order of its sort keys. Answered by a ScanReply.
+struct QueryRequest {
+  enum class Shows : std::uint8_t { values, names, count };  ///< names come with contexts and deadlines
+  ring::ItemRange range;
+  Bytes cursor{};         ///< of the last page; empty: from the start
+  std::uint32_t limit{};  ///< 0: as many as a page holds. A count ignores it
+  Shows shows{};
+  QuorumLevel r{};
+  std::optional<Duration> timeout{};
+  std::optional<QuorumLevel> for_write{};  ///< as in GetRequest
+};
+/// Waits until items of a range have writes that `position` does not cover, and returns their present states in a
+/// ScanReply: a deleted item has no values, and the cursor is the next position. After the timeout there are no items.
+struct ItemWatchRequest {
+  ring::ItemRange range;  ///< forwards
+  Bytes position{};       ///< empty: covers nothing
+  bool from_now{};        ///< returns at once, with no items and a position that covers all done writes
+  std::uint32_t limit{};
+  bool names_only{};
+  QuorumLevel r{};
+  std::optional<Duration> timeout{};
 };
 struct MembersRequest {};
 struct RingRequest {};
@@ -92,11 +115,11 @@ struct InitRequest {
   std::optional<std::uint32_t> expected_nodes{};  ///< overrides the setting
 };
 
-using ClientRequest = std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest,
-                                   InfoRequest, StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest,
-                                   ChangeRequest, BackupScanRequest, BackupGetRequest, RestoreRequest, RewindRequest,
-                                   PolicyRequest, UsersRequest, TouchRequest, AtomicRequest, BucketsRequest,
-                                   CanStopRequest, BackupFinishedRequest>;
+using ClientRequest =
+    std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest, InfoRequest,
+                 StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest, BackupScanRequest,
+                 BackupGetRequest, RestoreRequest, RewindRequest, PolicyRequest, UsersRequest, TouchRequest,
+                 AtomicRequest, BucketsRequest, CanStopRequest, BackupFinishedRequest, QueryRequest, ItemWatchRequest>;
 
 /// One thing that was done for a request, for those who wonder why it is slow.
 struct TraceStep {
@@ -115,7 +138,7 @@ struct GetReply {
   std::vector<Origin> origins{};  ///< of these values, if a trace was asked for
   std::vector<TraceStep> trace{};
   std::vector<std::uint64_t> ttls_ms{};  ///< the time left of each value, 0 for never; empty if none expires
-  bool unanimous{};  ///< each replica that was read holds exactly these values
+  bool unanimous{};                      ///< each replica that was read holds exactly these values
 };
 struct PutReply {
   std::uint32_t siblings{};
@@ -133,11 +156,13 @@ struct ScanReply {
     std::uint64_t version{};               ///< of an atomic key, which has one value and no context
     /// Parallel to `ttls_ms`: the deadlines themselves, for exports and backups.
     std::vector<std::uint64_t> deadlines{};
-    Bytes receipts{};  ///< as in wire::AtomicResult
-    ValueType type{};  ///< of an atomic key, also in a scan of names
+    Bytes receipts{};    ///< as in wire::AtomicResult
+    ValueType type{};    ///< of an atomic key, also in a scan of names
+    Bytes collection{};  ///< with ScanRequest::items; `key` then has the sort key in place of a key
   };
   std::vector<Item> items;
-  Bytes cursor;  ///< empty: that was the last page
+  Bytes cursor;           ///< empty: that was the last page
+  std::uint64_t count{};  ///< of a QueryRequest that counts
 };
 struct MemberInfo {
   wire::MemberUpdate update;
@@ -183,7 +208,7 @@ struct StatusReply {
   bool upgrade_pending{};               ///< `cluster upgrade finish` would enable more
   /// So many more replicas of any key can fail before it loses its majority. Absent without a ring.
   std::optional<std::uint32_t> failures_tolerated{};
-  std::string unready{};  ///< why the readiness probe fails, although the node accepts requests
+  std::string unready{};                         ///< why the readiness probe fails, although the node accepts requests
   std::optional<std::uint64_t> backup_age_ms{};  ///< the time since the last complete backup began
   std::optional<std::uint64_t> users_age_ms{};   ///< of this node's list of users, if it has any
   std::vector<Garbage> garbage{};

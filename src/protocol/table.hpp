@@ -1,5 +1,6 @@
 #pragma once
 
+#include "protocol/items.hpp"
 #include "protocol/large.hpp"
 #include "protocol/policy.hpp"
 
@@ -16,13 +17,14 @@ consteval auto concatenate(const Method (&... families)[sizes]) {
 }
 
 /// Lists the busiest methods first, because it is searched in order.
-inline constexpr auto methods =
-    concatenate(plain_methods, atomic_methods, large_methods, backup_methods, cluster_methods, policy_methods);
+inline constexpr auto methods = concatenate(plain_methods, atomic_methods, item_methods, large_methods, backup_methods,
+                                            cluster_methods, policy_methods);
 
 /// What `hello` lists, so that clients can tell releases apart.
-inline constexpr std::string_view features[]{
-    "errors.map", "kv.scan",    "request_id", "cluster.init", "repair.status", "cluster.join", "kv.upload",
-    "kv.touch",   "atomic.get", "bucket.set", "kv.retry_age", "atomic.watch",  "clock",        "user.expires"};
+inline constexpr std::string_view features[]{"errors.map",    "kv.scan",      "request_id",   "cluster.init",
+                                             "repair.status", "cluster.join", "kv.upload",    "kv.touch",
+                                             "atomic.get",    "bucket.set",   "kv.retry_age", "atomic.watch",
+                                             "clock",         "user.expires", "item.query"};
 
 /// Returns null if there is no such method.
 constexpr const Method* find_method(std::string_view name) {

@@ -5,6 +5,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/ids.hpp"
+#include "ring/item.hpp"
 #include "ring/reserved_bucket.hpp"
 
 namespace starling::ring {
@@ -38,13 +39,12 @@ inline KeyNames split_names(BytesView joined) {
 }
 
 /// Returns the prefix that all keys of this key's space share. A key space holds a bucket's ordinary keys, its atomic
-/// keys, or one other kind of reserved key. Returns nothing for a prefix too short to name one.
+/// keys, its items, or one other kind of reserved key. Returns nothing for a prefix too short to name one.
 inline BytesView key_space_of(BytesView key) {
   constexpr std::size_t kind_end = reserved_bucket.size() + 2;
   const KeyKind kind = classify(key);
-  if (kind != KeyKind::client && kind != KeyKind::atomic)
-    return key.substr(0, key.size() < kind_end ? 0 : kind_end);
-  const std::size_t separator = key.find('\0', kind == KeyKind::atomic ? kind_end : 0);
+  if (!holds_plain_values(kind) && kind != KeyKind::atomic) return key.substr(0, key.size() < kind_end ? 0 : kind_end);
+  const std::size_t separator = key.find('\0', kind == KeyKind::client ? 0 : kind_end);
   return key.substr(0, separator == BytesView::npos ? 0 : separator + 1);
 }
 
@@ -59,12 +59,16 @@ struct Key {
   static Result<Key> make(BytesView bucket, BytesView key);
   /// Returns the key of that name in the bucket's atomic key space. Fails like make().
   static Result<Key> make_atomic(BytesView bucket, BytesView key);
+  /// Returns the key of an item. Fails like make(); the two names share the bytes of one key.
+  static Result<Key> make_item(BytesView bucket, BytesView collection, BytesView sort_key);
   /// From the joined form, as stored or received: `malformed` where make() would have refused.
   static Result<Key> from_bytes(Bytes bytes);
 
-  /// Both return the names that the client gave, also for an atomic key.
+  /// Both return the names that the client gave, also for an atomic key. An item's key() is its sort key.
   BytesView bucket() const;
   BytesView key() const;
+  /// Returns the name of an item's collection, and nothing for other keys.
+  BytesView collection() const;
 
   friend auto operator<=>(const Key& a, const Key& b) {
     if (auto order = a.token <=> b.token; order != 0) return order;

@@ -7,8 +7,8 @@
 
 namespace starling::ring {
 
-/// Holds atomic keys, the chunks of large values and the records of their uploads. Clients cannot name it, and scans
-/// over all buckets skip it.
+/// Holds atomic keys, the items of collections, the chunks of large values and the records of their uploads. Clients
+/// cannot name it, and scans over all buckets skip it.
 inline constexpr BytesView reserved_bucket{
     "\xff"
     "starling"};
@@ -16,6 +16,8 @@ inline constexpr BytesView chunk_prefix = "c";
 inline constexpr BytesView entry_prefix = "u";
 /// Precedes the bucket, a zero byte and the name of an atomic key.
 inline constexpr BytesView atomic_prefix = "a";
+/// Precedes the names of an item (item.hpp).
+inline constexpr BytesView item_prefix = "s";
 
 /// The size of every chunk of a value but the last.
 inline constexpr std::size_t chunk_bytes = 256 * 1024;
@@ -25,8 +27,12 @@ enum class KeyKind : std::uint8_t {
   chunk,
   upload_entry,
   atomic,
+  item,
   internal,  ///< any other key of the reserved bucket
 };
+
+/// Returns whether such a key holds a client's values with their siblings, deadlines and bucket defaults.
+constexpr bool holds_plain_values(KeyKind kind) { return kind == KeyKind::client || kind == KeyKind::item; }
 
 /// Classifies an encoded key (bucket, zero byte, key). A ring::Key carries the result.
 constexpr KeyKind classify(BytesView key) {
@@ -35,6 +41,7 @@ constexpr KeyKind classify(BytesView key) {
   key.remove_prefix(end + 1);
   if (key.starts_with(chunk_prefix)) return KeyKind::chunk;
   if (key.starts_with(atomic_prefix)) return KeyKind::atomic;
+  if (key.starts_with(item_prefix)) return KeyKind::item;
   return key.starts_with(entry_prefix) ? KeyKind::upload_entry : KeyKind::internal;
 }
 

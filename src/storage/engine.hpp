@@ -58,9 +58,7 @@ struct RowFilter {
   bool matches(BytesView key) const { return key.starts_with(prefix) && !(skips && skips(ring::classify(key))); }
   /// Returns whether any key of the key space can match.
   bool matches_space(BytesView space) const { return matches(space) || prefix.starts_with(space); }
-  bool wants(BytesView key, std::size_t row_bytes) const {
-    return matches(key) && (!fits || fits(row_bytes));
-  }
+  bool wants(BytesView key, std::size_t row_bytes) const { return matches(key) && (!fits || fits(row_bytes)); }
 };
 
 /// Ordered rows, partition states and small named records, with transactions: all that a shard
@@ -144,6 +142,10 @@ class Engine {
   /// prefix's key space.
   virtual Result<> scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
                                   const RowVisitor& visit) = 0;
+  /// Visits the rows of a range of items in its direction, those with only tombstones too, until the visitor says stop.
+  /// Takes time for the visited rows alone. A row that the filter does not need, or that does not fit, may come without
+  /// its bytes. The filter's `prefix` and `skips` are unused.
+  virtual Result<> scan_items(const ring::ItemRange& range, const RowFilter& filter, const RowVisitor& visit) = 0;
   /// Returns whether scan_summaries() works, which reads nothing from the disk.
   virtual bool has_summaries() const { return false; }
   using SummaryVisitor = std::function<Visit(Token token, BytesView key_space, const RowSummary& summary)>;

@@ -1,0 +1,67 @@
+#pragma once
+
+#include "protocol/plain.hpp"
+
+/// The methods of sorted collections.
+namespace starling::protocol {
+
+inline constexpr std::size_t item_value_bytes_max = std::size_t{1024} * 1024;
+
+// clang-format off
+inline constexpr Option collection{.name = "collection", .type = Type::bytes, .since = "0.5.0",
+    .help = "The name of the collection", .http = "collection", .never_ignored = true, .noun = "a collection"};
+inline constexpr Option range_start{.name = "start", .type = Type::bytes, .since = "0.5.0",
+    .help = "Only sort keys from this one on", .http = "start", .flag = "--start"};
+inline constexpr Option range_end{.name = "end", .type = Type::bytes, .since = "0.5.0",
+    .help = "Only sort keys below this one", .http = "end", .flag = "--end"};
+inline constexpr Option reverse{.name = "reverse", .type = Type::flag, .since = "0.5.0",
+    .help = "Begin with the highest sort key", .http = "reverse", .flag = "--reverse"};
+inline constexpr Option position{.name = "position", .type = Type::opaque, .since = "0.5.0",
+    .help = "Only changes after the watch that returned this", .http = "position", .flag = "--position"};
+inline constexpr Option from_now{.name = "from_now", .type = Type::flag, .since = "0.5.0",
+    .help = "Skip the items that exist already", .http = "from_now", .flag = "--from-now", .excludes = &position};
+
+inline constexpr Options range_options{&bucket, &prefix, &range_start, &range_end, &r, &timeout_ms};
+
+inline constexpr Method item_methods[]{
+  {.name = "item.query", .since = "0.5.0", .permission = Permission::read, .effect = Effect::reads,
+   .target = Target::replica, .help = "Read a range of a collection in order", .parameters = {&collection},
+   .options = {{&reverse, &cursor, &limit, &keys_only, &versions}, range_options},
+   .result = "{items: [{key, values, context} ...], cursor}", .strict = true},
+  {.name = "item.put", .since = "0.5.0", .permission = Permission::write, .effect = Effect::by_request_id,
+   .target = Target::replica, .help = "Write an item", .parameters = {&collection, &key, &value},
+   .options = {{&bucket}, put_options}, .result = write_result, .strict = true},
+  {.name = "item.get", .since = "0.5.0", .permission = Permission::read, .effect = Effect::reads,
+   .target = Target::replica, .help = "Read an item's values and context", .parameters = {&collection, &key},
+   .options = {&bucket, &r, &timeout_ms, &trace, &for_write},
+   .result = "{found, values, context, content_types?, ttl_ms?, ttls_ms?, origins?, trace?}", .strict = true},
+  {.name = "item.delete", .since = "0.5.0", .permission = Permission::write, .effect = Effect::by_request_id,
+   .target = Target::replica, .help = "Delete an item's values", .parameters = {&collection, &key},
+   .options = {{&bucket, &context}, write_options}, .result = write_result, .strict = true},
+  {.name = "item.touch", .since = "0.5.0", .permission = Permission::write, .effect = Effect::by_request_id,
+   .target = Target::replica, .help = "Change when an item expires", .parameters = {&collection, &key, &ttl_ms},
+   .options = {&bucket, &ttl_ms, &w, &timeout_ms, &request_id, &retry_age_ms}, .result = "{found}", .strict = true},
+  {.name = "item.mput", .since = "0.5.0", .permission = Permission::write, .effect = Effect::by_request_id,
+   .target = Target::replica, .help = "Write many items of a collection", .parameters = {&collection, &items},
+   .options = {{&bucket, &ttl_ms, &replace}, write_options}, .result = "[[error, result] ...]", .strict = true},
+  {.name = "item.count", .since = "0.5.0", .permission = Permission::read, .effect = Effect::reads,
+   .target = Target::replica, .help = "Count the items of a range", .parameters = {&collection},
+   .options = {{&cursor}, range_options}, .result = "{count, cursor}", .strict = true},
+  {.name = "item.delete_range", .since = "0.5.0", .permission = Permission::write, .effect = Effect::once,
+   .target = Target::replica, .help = "Delete the items of a range", .parameters = {&collection},
+   .options = {{&cursor, &w}, range_options}, .result = "{deleted, cursor}", .strict = true},
+  {.name = "item.watch", .since = "0.5.0", .permission = Permission::read, .effect = Effect::reads,
+   .target = Target::replica, .help = "Wait for changes to a range", .parameters = {&collection},
+   .options = {{&position, &from_now, &limit, &keys_only, &versions}, range_options},
+   .result = "{items: [{key, values, context, deleted?} ...], position}", .strict = true},
+  {.name = "item.scan", .since = "0.5.0", .permission = Permission::read, .effect = Effect::reads,
+   .target = Target::member, .help = "List the items of all collections of a bucket, in no order",
+   .options = {{&bucket}, page_options}, .result = "{items: [{collection, key, values, context} ...], cursor}",
+   .strict = true},
+  {.name = "item.scan_all", .since = "0.5.0", .permission = Permission::read, .effect = Effect::reads,
+   .target = Target::member, .help = "List the items of all buckets, which needs read_all", .options = page_options,
+   .result = "{items: [{bucket, collection, key, values, context} ...], cursor}", .strict = true},
+};
+// clang-format on
+
+}  // namespace starling::protocol
