@@ -161,6 +161,11 @@ enum class Bug : std::uint8_t {
   late_deadline_counts,
   late_overwrite_takes_unread,
 
+  // collections
+  query_past_short_page,
+  watch_skips_ahead,
+  watch_not_signalled,
+
   // exclusion
   excluded_before_barrier,
   returned_without_resync,
