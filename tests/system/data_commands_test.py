@@ -134,6 +134,27 @@ class AtomicKeys(CommandTest):
         bench("put", "--replace", "--ttl", "1h", keys=1)
         self.assertEqual(self.hours_left("get", "key-000000000000"), 1)
 
+    def test_kvbench_checks_the_items_of_collections(self) -> None:
+        def bench(workload: str, *flags: str, keys: int = 100, code: int = 0, **expected: int) -> None:
+            done = subprocess.run(
+                [KVBENCH, "--workload", workload, "--collections", "2", "--keys", str(keys), "--operations", str(keys),
+                 "--connections", "6", "--timeout", "60s", "--closed", "--json", *flags],
+                env=self.cli.environment, capture_output=True)
+            self.assertEqual(done.returncode, code, done.stderr)
+            wanted = {"done": keys, "missing": 0, "context_reads": 0} | expected
+            self.assertEqual({name: json.loads(done.stdout)[name] for name in wanted}, wanted, workload)
+
+        for workload in ("load", "e", "e", "get"):
+            bench(workload, siblings=0)
+        bench("put")
+        bench("last", items=2000)
+        bench("last", keys=102, code=1, wrong_ranges=102)
+        bench("clear")
+        bench("get", missing=100)
+        # These replies need several pages.
+        bench("load", "--bucket", "large", "--value-size", str(1 << 20), keys=6)
+        bench("last", "--bucket", "large", keys=6, items=18)
+
 
 def is_running(pid):
     try:

@@ -2,7 +2,7 @@
 
 #include "common_flags.hpp"
 #include "plain_help.hpp"
-#include "protocol/plain.hpp"
+#include "protocol/items.hpp"
 #include "version.hpp"
 
 namespace starling::bench {
@@ -12,6 +12,7 @@ const std::map<std::string, Workload> workloads{
     {"load", Workload::load}, {"put", Workload::put},     {"get", Workload::get},
     {"a", Workload::a},       {"b", Workload::b},         {"c", Workload::c},
     {"d", Workload::d},       {"clear", Workload::clear}, {"f", Workload::f},
+    {"e", Workload::e},       {"last", Workload::last},
     {"atomic-load", Workload::atomic_load}, {"atomic-get", Workload::atomic_get}, {"atomic-put", Workload::atomic_put},
     {"atomic-cas", Workload::atomic_cas},   {"atomic-add", Workload::atomic_add}};
 
@@ -25,6 +26,11 @@ Workloads:
 a, b, c and f choose keys by a Zipfian distribution, as YCSB does. put, a, b and clear first scan the
 keys to learn their contexts, so that what they do replaces what is there. Load before you run the others.
 
+With --collections N, key k is an item of collection k mod N in all of these, and there are two more:
+  e     95 % queries for 1 to --limit items from a Zipfian start, 5 % inserts between the loaded items
+  last  queries for the last --limit items of a uniformly chosen collection
+A range is wrong if its items are out of order or bounds, or if it lacks a loaded item or an acknowledged insert.
+
 Workloads of atomic keys:
   atomic-load, atomic-put, atomic-get   like load, put and get
   atomic-cas   compare-and-set of one key after the other; a failed comparison is the error NOT_APPLIED
@@ -37,7 +43,7 @@ with --ttl or --replace, reads are not checked.
 
 Ctrl-C ends a run before its time, and reports it.
 
-Exits with 1 if less than 95 % of what was offered was done, or if a read was stale.
+Exits with 1 if less than 95 % of what was offered was done, if a read was stale, or if a range was wrong.
 
 Examples:
   kvbench --nodes 127.0.0.1:4701,127.0.0.1:4711 --workload load --keys 100000 --closed
@@ -45,6 +51,8 @@ Examples:
   kvbench --workload a --operations 500000 --connections 16 --pipeline 4 --closed --json
   kvbench --workload put --replace --ttl 10m --time 10s --closed
   kvbench --workload atomic-add --keys 1 --time 10s --closed
+  kvbench --workload load --collections 1 --keys 5000000 --connections 24 --pipeline 64 --closed
+  kvbench --workload last --collections 1 --keys 5000000 --time 10s --closed
   kvbench floor --dir /var/tmp --keys 1000000)";
 
 void add_what(CLI::App& app, Plan& plan) {
@@ -61,6 +69,10 @@ void add_what(CLI::App& app, Plan& plan) {
                  "Stop after this many; --workload load and clear default to each key once");
   tools::add_duration(app, "--time", plan.time, "Stop after this time, like 30s")->option_text("TIME");
   app.add_option("--keys", plan.keys, "How many keys there are")->check(CLI::PositiveNumber)->capture_default_str();
+  app.add_option("--collections", plan.collections, "Make the keys items of this many sorted collections")
+      ->check(CLI::PositiveNumber);
+  app.add_option("--limit", plan.limit, "The most items of a query: by default 100 for workload e, and 20 for last")
+      ->check(CLI::Range(1, int{protocol::batch_items_max}));
   app.add_option("--value-size", plan.value_bytes, "Value size in bytes; detecting stale reads needs at least 8")
       ->check(CLI::Range(0, int{protocol::value_bytes_max}))
       ->capture_default_str();
@@ -98,17 +110,31 @@ void add_how(CLI::App& app, Plan& plan) {
   app.add_flag("--json", plan.json, "One JSON document instead of a table");
 }
 
+void check_collections(const Plan& plan) {
+  if (plan.limit > 0 && !plan.queries()) throw CLI::ValidationError("--limit needs the workload e or last");
+  if (plan.collections == 0) {
+    if (plan.queries()) throw CLI::ValidationError("the workloads e and last need --collections N");
+    return;
+  }
+  if (plan.atomic()) throw CLI::ValidationError("atomic keys take no --collections");
+  if (plan.collections > plan.keys) throw CLI::ValidationError("--collections is at most --keys");
+  if (plan.value_bytes > protocol::item_value_bytes_max)
+    throw CLI::ValidationError("with --collections, --value-size is at most 1 MiB");
+}
+
 /// What CLI11 cannot say of single flags.
 void check_plan(Plan& plan) {
   if (plan.workload_name.empty()) throw CLI::RequiredError("--workload");
   plan.workload = workloads.at(plan.workload_name);
   if (!plan.closed && !plan.open_loop()) throw CLI::RequiredError("--rate R or --closed");
   if (plan.in_flight_max() > 65'000) throw CLI::ValidationError("--connections times --pipeline is at most 65000");
+  check_collections(plan);
   const bool has_level = plan.r.kind != api::Level::Kind::standard || plan.w.kind != api::Level::Kind::standard;
   if (plan.atomic() && (plan.replace || has_level))
     throw CLI::ValidationError("atomic keys take no --replace, -r or -w");
   const auto is = [&](auto... any) { return (... || (plan.workload == any)); };
-  if ((plan.ttl || plan.replace) && is(Workload::get, Workload::c, Workload::clear, Workload::atomic_get))
+  if ((plan.ttl || plan.replace) &&
+      is(Workload::get, Workload::c, Workload::clear, Workload::last, Workload::atomic_get))
     throw CLI::ValidationError("--ttl and --replace need a workload that writes values");
   const bool takes_each_key_once = is(Workload::load, Workload::clear, Workload::atomic_load);
   if (plan.operations == 0 && takes_each_key_once) plan.operations = plan.keys;

@@ -61,8 +61,8 @@ Result<Tally> run(const Plan& plan, api::Client& client, api::RingInfo ring) {
   std::vector<client::HostPort> nodes = nodes_to_use(plan, ring);
   Result<client::Credentials> credentials = client::Credentials::load(client_options(plan), nodes);
   if (!credentials) return std::unexpected(credentials.error());
-  Ledger ledger(plan.keys, plan.value_bytes, plan.values == "json");
-  if (plan.atomic() || plan.ttl || plan.replace) {
+  Ledger ledger(plan.tracks_keys() ? plan.keys : 0, plan.value_bytes, plan.values == "json");
+  if (plan.atomic() || plan.ttl || plan.replace || plan.collections > 0) {
     // Older nodes would ignore the options. A user without the role monitor may not ask, but implies a newer cluster.
     if (const auto status = client.status(); status && !status->upgrade_finished)
       return fail(ErrorCode::unsupported, "this workload needs 'kvcli cluster upgrade finish'");
@@ -104,6 +104,8 @@ int run_and_report(const Asked& asked) {
   }
   print_report(asked.plan, *tally, floor);
   if (!kept_up(*tally)) return complain("less than 95 % of what was offered was done");
+  if (tally->wrong_ranges > 0)
+    return complain("queries returned wrong items; check that the load had the same --keys and --collections");
   return tally->stale > 0 ? complain("there were stale reads") : 0;
 }
 

@@ -2,9 +2,9 @@
 
 namespace starling::bench {
 
-Mix::Mix(const Plan& plan) : workload_(plan.workload), random_(plan.seed), keys_(plan.keys) {
+Mix::Mix(const Plan& plan) : workload_(plan.workload), random_(plan.seed), keys_(plan.keys), limit_(plan.query_limit()) {
   using enum Workload;
-  const bool of_ycsb = workload_ == a || workload_ == b || workload_ == c || workload_ == d || workload_ == f;
+  const bool of_ycsb = workload_ >= a && workload_ <= f;
   if (of_ycsb && !plan.uniform) zipfian_.emplace(keys_);
 }
 
@@ -28,6 +28,10 @@ Mix::Drawn Mix::draw() {
     case Workload::d:
       if (!chance(95)) return {Kind::insert, keys_++};
       return {Kind::read, zipfian_ ? keys_ - 1 - zipfian_->rank(random_) : any_key()};
+    case Workload::e:
+      if (!chance(95)) return {Kind::insert, random_.below(keys_)};  // the new item follows this key
+      return {Kind::query, any_key(), static_cast<std::uint32_t>(1 + random_.below(limit_))};
+    case Workload::last: return {Kind::query, any_key(), limit_};
     case Workload::f: return {chance(50) ? Kind::read : Kind::read_modify_write, any_key()};
   }
   return {};

@@ -15,6 +15,7 @@ enum class Kind : std::uint8_t {
   insert,             ///< of a key that is not there
   read_modify_write,  ///< counted as one
   removal,            ///< of what is there
+  query,              ///< of a range of items
 };
 
 /// Draws the operations of a workload.
@@ -25,6 +26,7 @@ class Mix {
   struct Drawn {
     Kind kind{};
     std::uint64_t key{};
+    std::uint32_t limit{};  ///< of a query
   };
   Drawn draw();
   /// One past the highest key that may be drawn.
@@ -36,6 +38,7 @@ class Mix {
   Workload workload_;
   Random random_;
   std::uint64_t keys_;
+  std::uint32_t limit_;
   std::uint64_t passed_{};  ///< of those that take each key once
   std::optional<Zipfian> zipfian_;
 };

@@ -21,8 +21,10 @@ enum class Workload {
   b,      ///< 95 % reads, 5 % updates, zipfian
   c,      ///< reads, zipfian
   d,      ///< 95 % reads of the latest, 5 % inserts
+  e,      ///< 95 % range queries from a zipfian start, 5 % inserts at uniform places
   f,      ///< half reads, half read-modify-writes, zipfian
   clear,  ///< deletes every key once, in order
+  last,   ///< queries for the last items of a collection
   atomic_load,  ///< every atomic key once, in order
   atomic_get,   ///< uniform
   atomic_put,   ///< uniform, without a condition
@@ -39,6 +41,8 @@ struct Plan {
   std::uint64_t operations{};        ///< 0: as many as `time` holds
   std::chrono::milliseconds time{};  ///< 0: until `operations` are done
   std::uint64_t keys = 1'000'000;
+  std::uint64_t collections{};  ///< the keys are items of so many collections; 0: they are plain keys
+  std::uint32_t limit{};        ///< the most items of a query; 0: the workload's default
   bool uniform{};  ///< all keys are equally likely, also where the workload is zipfian
   std::size_t value_bytes = 100;
   std::string values = "random";  ///< or "json"
@@ -58,6 +62,10 @@ struct Plan {
   std::string floor_directory;  ///< where to measure the floor too; empty: not
 
   bool atomic() const { return workload >= Workload::atomic_load; }
+  bool queries() const { return workload == Workload::e || workload == Workload::last; }
+  std::uint32_t query_limit() const { return limit > 0 ? limit : workload == Workload::e ? 100 : 20; }
+  /// Returns whether the run needs a ledger entry for each key.
+  bool tracks_keys() const { return workload == Workload::load ? operations > keys : !queries(); }
   bool open_loop() const { return rate > 0; }
   std::uint32_t in_flight_max() const { return connections * pipeline; }
   /// R + W > N by default and for "quorum" or "all": then no read may miss an acknowledged write, unless

@@ -1,6 +1,7 @@
 #include "bench/prepare.hpp"
 
 #include "bench/keys.hpp"
+#include "bench/ranges.hpp"
 #include "starling/atomic.hpp"
 
 namespace starling::bench {
@@ -13,6 +14,7 @@ bool needs_contexts(Workload workload) {
 api::Result<std::uint64_t> learn_contexts(api::Client& client, const Plan& plan, Ledger& ledger) {
   api::ScanOptions options;
   options.bucket = plan.bucket;
+  options.items = plan.collections > 0;
   options.timeout = std::chrono::seconds(60);
   api::Pager pager(client, options);
   std::uint64_t found = 0;
@@ -22,6 +24,7 @@ api::Result<std::uint64_t> learn_contexts(api::Client& client, const Plan& plan,
     for (api::ScanItem& item : page->items) {
       std::uint64_t key = key_number(item.key);
       if (key >= plan.keys) continue;
+      if (options.items && item.collection != collection_name(key % plan.collections)) continue;
       ledger.keep_context(key, item.context);
       ++found;
     }

@@ -21,7 +21,8 @@ constexpr std::array shares{Share{"p50", 0.5}, Share{"p99", 0.99}, Share{"p99.9"
 template <class Visit>
 void each_kind(const Tally& tally, Visit visit) {
   for (auto [name, times] : {std::pair{"read", &tally.reads}, std::pair{"write", &tally.writes},
-                             std::pair{"read-modify-write", &tally.read_modify_writes}})
+                             std::pair{"read-modify-write", &tally.read_modify_writes},
+                             std::pair{"query", &tally.queries}})
     if (times->response.count() > 0) visit(name, *times);
 }
 
@@ -79,6 +80,11 @@ Json json_report(const Plan& plan, const Tally& tally, const std::optional<Floor
             {"siblings_most", tally.siblings_most},
             {"stale_reads", tally.stale},
             {"context_reads", tally.context_reads}};
+  if (plan.collections > 0) json["collections"] = plan.collections;
+  if (plan.queries()) {
+    json["items"] = tally.items;
+    json["wrong_ranges"] = tally.wrong_ranges;
+  }
   each_kind(tally, [&](const std::string& name, const Times& times) {
     json["times"][name] = {{"count", times.response.count()},
                            {"response", json_times(times.response)},
@@ -116,6 +122,9 @@ void print_findings(const Tally& tally) {
   for (const auto& [name, count] : tally.errors) fmt::print("  {} {}", name, count);
   fmt::print("\nstale reads       {}\n", tally.stale);
   fmt::print("siblings          {} answers had some, at most {} values\n", tally.siblings, tally.siblings_most);
+  if (const auto queries = tally.queries.service.count(); queries > 0)
+    fmt::print("wrong ranges      {} of {} queries, which returned {} items\n", tally.wrong_ranges, queries,
+               tally.items);
   if (tally.missing > 0) fmt::print("missing           {} reads of keys that are not there\n", tally.missing);
   if (tally.context_reads > 0) fmt::print("context reads     {} that an update needed first\n", tally.context_reads);
 }
@@ -149,6 +158,8 @@ void print_report(const Plan& plan, const Tally& tally, const std::optional<Floo
   fmt::print("workload {}, {} keys of 16 bytes, values of {}, {} connections × {}, {}\n", plan.workload_name, plan.keys,
              plan.value_bytes, plan.connections, plan.pipeline,
              plan.open_loop() ? fmt::format("open loop at {:.0f}/s", plan.rate) : "closed loop");
+  if (plan.collections > 0)
+    fmt::print("the keys are items of {} collection{}\n", plan.collections, plan.collections > 1 ? "s" : "");
   fmt::print("done {} of {} offered in {:.1f} s: {:.0f} per second\n", tally.done, tally.offered,
              us(tally.elapsed) / 1e6, tally.per_second());
   print_times(tally);

@@ -6,6 +6,7 @@
 #include "client/answer.hpp"
 #include "client/error.hpp"
 #include "client/request.hpp"
+#include "ring/item.hpp"
 
 namespace starling::bench {
 namespace {
@@ -120,6 +121,11 @@ void Run::start(std::size_t slot, Instant intended, Instant now) {
   ledger_.expect(next_.key, after_next_.key);
   operation.intended = intended;
   operation.sent = operation.last_sent = now;
+  if (operation.what.kind == Kind::query) {
+    operation.inserts = inserts_.count();
+    operation.found.clear();
+    return send_query(slot, {});
+  }
   std::string key = key_name(operation.what.key);
   if (plan_.atomic()) return send_atomic(slot, std::move(key));
   bool replaces = operation.what.kind == Kind::update || operation.what.kind == Kind::removal;
@@ -133,17 +139,29 @@ void Run::send_read(std::size_t slot, const std::string& key) {
   Operation& operation = operations_[slot];
   operation.stage = Stage::reading;
   operation.must_show = plan_.reads_see_writes() ? ledger_.must_show(operation.what.key) : 0;
-  send(slot, key, {protocol::method("kv.get"), {key}, api::ReadOptions{plan_.bucket, plan_.r}, {plan_.timeout}});
+  const api::ReadOptions options{plan_.bucket, plan_.r};
+  if (plan_.collections > 0)
+    return send(slot, key, {protocol::method("item.get"), {collection_of(slot), key}, options, {plan_.timeout}});
+  send(slot, key, {protocol::method("kv.get"), {key}, options, {plan_.timeout}});
 }
 
 void Run::send_write(std::size_t slot, const std::string& key) {
   Operation& operation = operations_[slot];
   operation.stage = Stage::writing;
   operation.version = ledger_.next_version();
-  api::WriteOptions options{plan_.bucket, plan_.replace ? "" : ledger_.context(operation.what.key), plan_.w, {}};
+  const bool blind = plan_.replace || !plan_.tracks_keys();
+  api::WriteOptions options{plan_.bucket, blind ? "" : ledger_.context(operation.what.key), plan_.w, {}};
   options.ttl = plan_.ttl;
   if (plan_.replace) options.replace = true;
   client::RequestTerms terms{plan_.timeout, (request_ids_.next() >> 11) | 1};
+  if (plan_.collections > 0) {
+    const std::string collection = collection_of(slot);
+    if (operation.what.kind == Kind::removal)
+      return send(slot, key, {protocol::method("item.delete"), {collection, key}, options, terms});
+    const std::string name = plan_.queries() ? inserted_name(operation.what.key, operation.version) : key;
+    const std::string& value = ledger_.value_of(operation.version);
+    return send(slot, name, {protocol::method("item.put"), {collection, name, value}, options, terms});
+  }
   if (operation.what.kind == Kind::removal)
     return send(slot, key, {protocol::method("kv.delete"), {key}, options, terms});
   send(slot, key, {protocol::method("kv.put"), {key, ledger_.value_of(operation.version)}, options, terms});
@@ -164,10 +182,33 @@ void Run::send_atomic(std::size_t slot, std::string key) {
   send(slot, key, {protocol::method("atomic.put"), {key, ledger_.value_of(ledger_.next_version())}, options, terms});
 }
 
+void Run::send_query(std::size_t slot, std::string_view cursor) {
+  Operation& operation = operations_[slot];
+  operation.stage = Stage::reading;
+  const RangeQuery query = query_of(operation);
+  client::Request request(protocol::method("item.query"), {collection_of(slot)},
+                          api::ReadOptions{plan_.bucket, plan_.r}, {plan_.timeout});
+  if (!query.reverse) request.add(protocol::range_start, key_name(query.key));
+  request.add(protocol::reverse, query.reverse);
+  request.add(protocol::limit, std::uint64_t{query.limit - operation.found.size()});
+  request.add(protocol::cursor, cursor);
+  send(slot, {}, request);
+}
+
+RangeQuery Run::query_of(const Operation& operation) const {
+  return {operation.what.key, operation.what.limit, plan_.workload == Workload::last, plan_.keys, plan_.collections};
+}
+
+std::string Run::collection_of(std::size_t slot) const {
+  return collection_name(operations_[slot].what.key % plan_.collections);
+}
+
 void Run::send(std::size_t slot, std::string_view key, const client::Request& request) {
   Operation& operation = operations_[slot];
   const bool atomic = request.method().target == protocol::Target::proposer;
-  Lane* lane = lanes_.choose((atomic ? client::atomic_token_of : client::token_of)(plan_.bucket, key));
+  Lane* lane = lanes_.choose(plan_.collections > 0
+                                 ? ring::token_of(ring::collection_prefix(plan_.bucket, collection_of(slot)))
+                                 : (atomic ? client::atomic_token_of : client::token_of)(plan_.bucket, key));
   if (!lane) return fail_with(slot, "CONNECTION_LOST");
   operation.lane = lane;
   ++lane->in_flight;
@@ -187,6 +228,8 @@ void Run::on_answer(client::Endpoint&, const client::Connection::Answer& answer)
     fail_with(slot, api::name_of(client::decode_error(answer.content).code));
   else if (plan_.atomic())
     on_atomic(slot, answer.content);
+  else if (operation.what.kind == Kind::query)
+    on_page(slot, answer.content);
   else if (operation.stage == Stage::reading)
     on_read(slot, answer.content);
   else
@@ -211,8 +254,12 @@ void Run::on_written(std::size_t slot, wire::Reader result) {
   Operation& operation = operations_[slot];
   api::Result<api::Written> written = client::decode<api::Written>(result);
   if (!written) return fail_with(slot, api::name_of(written.error().code));
-  ledger_.acknowledged(operation.what.key, operation.version);
-  ledger_.keep_context(operation.what.key, written->context);
+  if (plan_.tracks_keys()) {
+    ledger_.acknowledged(operation.what.key, operation.version);
+    ledger_.keep_context(operation.what.key, written->context);
+  } else if (plan_.queries()) {
+    inserts_.add(operation.what.key % plan_.collections, inserted_name(operation.what.key, operation.version));
+  }
   note_siblings(written->siblings);
   finish(slot);
 }
@@ -228,6 +275,31 @@ void Run::on_atomic(std::size_t slot, wire::Reader result) {
   finish(slot);
 }
 
+void Run::on_page(std::size_t slot, wire::Reader result) {
+  Operation& operation = operations_[slot];
+  auto page = client::decode<api::ScanPage>(result);
+  if (!page) return fail_with(slot, api::name_of(page.error().code));
+  std::size_t siblings = 0;
+  bool has_values = true;
+  for (api::ScanItem& item : page->items) {
+    has_values = has_values && !item.values.empty();
+    siblings = std::max(siblings, item.values.size());
+    operation.found.push_back(std::move(item.key));
+  }
+  note_siblings(siblings);
+  const RangeQuery query = query_of(operation);
+  if (has_values && operation.found.size() < query.limit && !page->cursor.empty()) {
+    operation.last_sent = client::Loop::now();
+    return send_query(slot, page->cursor);
+  }
+  tally_.items += operation.found.size();
+  if (!has_values || !query.allows(operation.found))
+    ++tally_.wrong_ranges;
+  else if (!query.has_loaded(operation.found) || !inserts_.shown(query, operation.found, operation.inserts))
+    ++(plan_.reads_see_writes() ? tally_.wrong_ranges : tally_.missing);
+  finish(slot);
+}
+
 void Run::note_siblings(std::size_t count) {
   if (count > 1) ++tally_.siblings;
   tally_.siblings_most = std::max<std::uint64_t>(tally_.siblings_most, count);
@@ -237,10 +309,11 @@ void Run::finish(std::size_t slot) {
   const Operation& operation = operations_[slot];
   Instant now = client::Loop::now();
   Times& times = operation.what.kind == Kind::read                ? tally_.reads
+                 : operation.what.kind == Kind::query             ? tally_.queries
                  : operation.what.kind == Kind::read_modify_write ? tally_.read_modify_writes
                                                                   : tally_.writes;
   times.response.add(now - operation.intended);
-  stretches_.add(operation.what.kind == Kind::read, now - operation.intended);
+  stretches_.add(operation.stage == Stage::reading, now - operation.intended);
   times.service.add(now - operation.sent);
   ++tally_.done;
   release(slot);
@@ -249,7 +322,8 @@ void Run::finish(std::size_t slot) {
 void Run::fail_with(std::size_t slot, std::string_view error) {
   ++tally_.errors[std::string(error)];
   // What the write left behind is not known: the next one of this key looks first.
-  if (operations_[slot].stage == Stage::writing) ledger_.keep_context(operations_[slot].what.key, {});
+  if (operations_[slot].stage == Stage::writing && plan_.tracks_keys())
+    ledger_.keep_context(operations_[slot].what.key, {});
   release(slot);
 }
 

@@ -9,6 +9,7 @@
 #include "bench/mix.hpp"
 #include "bench/pace.hpp"
 #include "bench/plan.hpp"
+#include "bench/ranges.hpp"
 #include "bench/rate_timer.hpp"
 #include "bench/stretches.hpp"
 #include "bench/tally.hpp"
@@ -37,6 +38,8 @@ class Run final : private client::Endpoint::Listener {
     Instant intended, sent, last_sent;
     std::uint64_t version{};    ///< that it writes
     std::uint64_t must_show{};  ///< that its read may not miss
+    std::size_t inserts{};      ///< acknowledged before its query began
+    std::vector<std::string> found;  ///< the sort keys of its query's pages so far
   };
 
   void on_usable(client::Endpoint& endpoint) override;
@@ -52,10 +55,14 @@ class Run final : private client::Endpoint::Listener {
   void send_read(std::size_t slot, const std::string& key);
   void send_write(std::size_t slot, const std::string& key);
   void send_atomic(std::size_t slot, std::string key);
+  void send_query(std::size_t slot, std::string_view cursor);
+  RangeQuery query_of(const Operation& operation) const;
+  std::string collection_of(std::size_t slot) const;
   void send(std::size_t slot, std::string_view key, const client::Request& request);
   void on_read(std::size_t slot, wire::Reader result);
   void on_written(std::size_t slot, wire::Reader result);
   void on_atomic(std::size_t slot, wire::Reader result);
+  void on_page(std::size_t slot, wire::Reader result);
   void note_siblings(std::size_t count);
   void finish(std::size_t slot);
   void fail_with(std::size_t slot, std::string_view error);
@@ -64,6 +71,7 @@ class Run final : private client::Endpoint::Listener {
 
   const Plan& plan_;
   Ledger& ledger_;
+  Inserts inserts_;
   Mix mix_;
   Mix::Drawn next_, after_next_;  ///< drawn ahead, so that the ledger can expect them
   Random request_ids_;            ///< never those of another run: the nodes would know its writes again

@@ -17,7 +17,7 @@ struct Times {
 
 /// What a run came to.
 struct Tally {
-  Times reads, writes, read_modify_writes;
+  Times reads, writes, read_modify_writes, queries;
   std::uint64_t done{};
   std::uint64_t offered{};
   std::map<std::string, std::uint64_t> errors;  ///< by the protocol's words
@@ -26,6 +26,8 @@ struct Tally {
   std::uint64_t siblings_most{};
   std::uint64_t stale{};          ///< reads older than a write acknowledged before they began
   std::uint64_t context_reads{};  ///< reads that an update needed first
+  std::uint64_t items{};          ///< returned by queries
+  std::uint64_t wrong_ranges{};   ///< queries that returned other items than they must
   Duration elapsed{};
   Duration nodes_cpu{};  ///< of the named processes
   Duration own_cpu{};

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "bench/keys.hpp"
+
 namespace starling::otherbench {
 namespace {
 
@@ -52,13 +54,60 @@ std::string request_headers(std::string_view path) {
          + "\0"s + plain("te") + plain("trailers");
 }
 
+void add_varint(std::string& out, std::size_t number) {
+  for (; number >= 0x80; number >>= 7) out += static_cast<char>(number | 0x80U);
+  out += static_cast<char>(number);
+}
+
+std::size_t take_varint(std::string_view& in) {
+  std::size_t number = 0;
+  for (int shift = 0; shift < 64 && !in.empty(); shift += 7) {
+    const std::size_t byte = number_at(in, 0, 1);
+    in.remove_prefix(1);
+    number |= (byte & 0x7fU) << shift;
+    if (byte < 0x80) break;
+  }
+  return number;
+}
+
 /// Appends a length-delimited protobuf field.
 void add_field(std::string& out, int number, std::string_view value) {
   out += static_cast<char>(number << 3 | 2);
-  std::size_t length = value.size();
-  for (; length >= 0x80; length >>= 7) out += static_cast<char>(length | 0x80U);
-  out += static_cast<char>(length);
+  add_varint(out, value.size());
   out += value;
+}
+
+/// Returns the next length-delimited field with this number, and consumes `in` up to its end. etcd's other fields
+/// are varints.
+std::optional<std::string_view> take_field(std::string_view& in, std::size_t number) {
+  while (!in.empty()) {
+    const std::size_t tag = take_varint(in), length = take_varint(in);
+    if ((tag & 7U) != 2) continue;
+    const std::string_view value = in.substr(0, length);
+    in.remove_prefix(value.size());
+    if (tag >> 3 == number) return value;
+  }
+  return std::nullopt;
+}
+
+/// Appends the end and the limit to a RangeRequest, which is linearizable by default. etcd counts all keys up to the
+/// end whatever the limit, so it gets the nearest end that leaves the result unchanged.
+void add_bounds(std::string& request, const bench::RangeQuery& query) {
+  add_field(request, 2, bench::key_name(query.key + query.limit));
+  request += '\x18';  // limit
+  add_varint(request, query.limit);
+}
+
+/// Returns whether a RangeResponse has the right keys, with values of this size.
+bool has_range(std::string_view message, const bench::RangeQuery& query, std::size_t value_bytes) {
+  constexpr std::size_t grpc_prefix_bytes = 5;
+  message.remove_prefix(std::min(message.size(), grpc_prefix_bytes));
+  std::vector<std::string> found;
+  while (auto pair = take_field(message, 2)) {
+    found.emplace_back(take_field(*pair, 1).value_or(""));
+    if (take_field(*pair, 5).value_or("").size() != value_bytes) return false;
+  }
+  return query.allows(found) && query.has_loaded(found);
 }
 
 /// Returns a TxnRequest that runs the PutRequest `put` if the key has this value.
@@ -97,22 +146,25 @@ std::string Etcd::greeting() const {
   return out;
 }
 
-void Etcd::ask(std::span<const std::string> keys, std::string& out) {
+void Etcd::ask(std::span<const Request> requests, std::string& out) {
   begin_batch();
   static const std::string put = request_headers("/etcdserverpb.KV/Put");
   static const std::string range = request_headers("/etcdserverpb.KV/Range");
   static const std::string txn = request_headers("/etcdserverpb.KV/Txn");
-  awaited_ = static_cast<std::uint32_t>(keys.size());
-  answer_bytes_.assign(keys.size(), 0);
-  for (const std::string& key : keys) {
+  awaited_ = static_cast<std::uint32_t>(requests.size());
+  streams_.clear();
+  for (const auto& [key, query] : requests) {
+    streams_.push_back({query});
+    const bool reads = spec_.reads || query;
     std::string request;
     add_field(request, 1, key);
-    if (!spec_.reads) add_field(request, 2, spec_.value);
+    if (query) add_bounds(request, *query);
+    if (!reads) add_field(request, 2, spec_.value);
     if (spec_.compares) request = transaction(key, spec_.value, request);
     std::string message(1, '\0');  // not compressed
     add_number(message, request.size(), 4);
     message += request;
-    add_frame(out, headers, end_headers, next_stream_, spec_.reads ? range : spec_.compares ? txn : put);
+    add_frame(out, headers, end_headers, next_stream_, reads ? range : spec_.compares ? txn : put);
     add_frame(out, data, end_stream, next_stream_, message);
     next_stream_ += 2;
   }
@@ -139,10 +191,13 @@ void Etcd::take(const Frame& frame, std::string& out) {
   if (ends || frame.type == reset) end(frame);
 }
 
+Etcd::Stream* Etcd::stream_of(const Frame& frame) {
+  const std::size_t place = streams_.size() - (next_stream_ - frame.stream) / 2;
+  return place < streams_.size() ? &streams_[place] : nullptr;
+}
+
 void Etcd::take_data(const Frame& frame, std::string& out) {
-  const std::size_t place = answer_bytes_.size() - (next_stream_ - frame.stream) / 2;
-  if (place < answer_bytes_.size() && (!spec_.compares || succeeded(frame.content)))
-    answer_bytes_[place] += frame.content.size();
+  if (Stream* stream = stream_of(frame)) stream->answer += frame.content;
   unacknowledged_ += frame.content.size();
   if (unacknowledged_ < window / 2) return;
   add_frame(out, window_update, 0, 0, window_of(unacknowledged_));
@@ -153,9 +208,12 @@ void Etcd::take_data(const Frame& frame, std::string& out) {
 void Etcd::end(const Frame& frame) {
   if (awaited_ == 0) return;
   --awaited_;
-  const std::size_t place = answer_bytes_.size() - (next_stream_ - frame.stream) / 2;
+  const Stream* stream = stream_of(frame);
   const std::size_t least = spec_.reads ? spec_.value.size() : 1;
-  if (place >= answer_bytes_.size() || answer_bytes_[place] < least) fail("etcd refused it, or has no such key");
+  if (stream == nullptr || stream->answer.size() < least || (spec_.compares && !succeeded(stream->answer)))
+    return fail("etcd refused it, or has no such key");
+  if (stream->range && !has_range(stream->answer, *stream->range, spec_.value.size()))
+    fail("etcd returned a wrong range; check that the load had the same --keys and --value-size");
 }
 
 }  // namespace starling::otherbench

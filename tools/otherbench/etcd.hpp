@@ -12,7 +12,7 @@ class Etcd final : public Protocol {
   explicit Etcd(RequestSpec spec) : spec_(std::move(spec)) {}
 
   std::string greeting() const override;
-  void ask(std::span<const std::string> keys, std::string& out) override;
+  void ask(std::span<const Request> requests, std::string& out) override;
   std::size_t parse(std::string_view in, std::string& out) override;
   bool answered() const override { return awaited_ == 0; }
 
@@ -21,15 +21,21 @@ class Etcd final : public Protocol {
 
  private:
   struct Frame;
+  struct Stream {
+    std::optional<bench::RangeQuery> range;
+    std::string answer{};
+  };
+  /// Returns null if the frame belongs to no request of the batch.
+  Stream* stream_of(const Frame& frame);
   void take(const Frame& frame, std::string& out);
   void take_data(const Frame& frame, std::string& out);
   void end(const Frame& frame);
 
   RequestSpec spec_;
   std::uint32_t next_stream_ = 1;
-  std::uint32_t awaited_{};                ///< streams
-  std::vector<std::size_t> answer_bytes_;  ///< of each stream of the batch
-  std::size_t unacknowledged_{};           ///< bytes received since the last window update
+  std::uint32_t awaited_{};       ///< streams
+  std::vector<Stream> streams_;   ///< of the batch
+  std::size_t unacknowledged_{};  ///< bytes received since the last window update
 };
 
 }  // namespace starling::otherbench

@@ -2,11 +2,12 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "base/random.hpp"
+#include "bench/mix.hpp"
 #include "otherbench/plan.hpp"
+#include "otherbench/protocol.hpp"
 
 namespace starling::otherbench {
 
@@ -15,14 +16,15 @@ class Keys {
  public:
   Keys(const Plan& plan, const Target& target, std::uint64_t seed);
 
-  /// Returns a random key, or when loading, each key once.
-  std::optional<std::string> draw();
+  /// Returns a request for a random key, or when loading, for each key once.
+  std::optional<Request> draw();
 
  private:
   bool each_once_;
   std::vector<std::uint32_t> numbers_;
   std::size_t next_{};
   Random random_;
+  std::optional<bench::Mix> mix_;  ///< of workload e
 };
 
 }  // namespace starling::otherbench

@@ -111,16 +111,14 @@ void Load::pump(Instant now) {
 }
 
 bool Load::begin(Line& line, Instant intended) {
-  std::vector<std::string> keys;
-  while (keys.size() < plan_.pipeline) {
-    std::optional<std::string> key = line.keys.draw();
-    if (!key) break;
-    keys.push_back(*std::move(key));
+  while (line.asked.size() < plan_.pipeline) {
+    std::optional<Request> request = line.keys.draw();
+    if (!request) break;
+    line.asked.push_back(*std::move(request));
   }
-  if (keys.empty()) return false;
-  line.asked = static_cast<std::uint32_t>(keys.size());
+  if (line.asked.empty()) return false;
   line.intended = intended;
-  line.protocol->ask(keys, line.socket.out);
+  line.protocol->ask(line.asked, line.socket.out);
   send(line);
   return true;
 }
@@ -129,16 +127,18 @@ void Load::parse(Line& line) {
   if (!line.socket.receive()) return;
   line.socket.in.erase(0, line.protocol->parse(line.socket.in, line.socket.out));
   send(line);
-  if (line.asked > 0 && line.protocol->answered()) finish(line);
+  if (!line.asked.empty() && line.protocol->answered()) finish(line);
 }
 
 void Load::finish(Line& line) {
   const Duration taken = now() - line.intended;
   const std::uint32_t failed = line.protocol->failed();
   if (failed > 0) tally_.errors[line.protocol->last_error()] += failed;
-  for (std::uint32_t i = failed; i < line.asked; ++i) stretches_.add(plan_.workload == Workload::get, taken);
-  tally_.done += line.asked - failed;
-  line.asked = 0;
+  for (std::size_t i = failed; i < line.asked.size(); ++i) {
+    stretches_.add(plan_.workload == Workload::get || line.asked[i].range, taken);
+    ++tally_.done;
+  }
+  line.asked.clear();
   free_.push_back(&line);
 }
 

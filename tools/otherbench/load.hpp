@@ -35,8 +35,8 @@ class Load {
     Socket socket;
     std::unique_ptr<Protocol> protocol;
     Keys& keys;
-    std::uint32_t asked{};  ///< requests in flight
-    Instant intended;       ///< their scheduled start
+    std::vector<Request> asked;  ///< in flight
+    Instant intended;            ///< their scheduled start
     bool waits_to_send{};
   };
 

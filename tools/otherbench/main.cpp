@@ -34,8 +34,11 @@ Target parse_target(const std::string& text) {
 
 void add_flags(CLI::App& app, Plan& plan) {
   static const std::map<std::string, Store> stores{{"redis", Store::redis}, {"etcd", Store::etcd}};
-  static const std::map<std::string, Workload> workloads{
-      {"load", Workload::load}, {"put", Workload::put}, {"get", Workload::get}, {"atomic-cas", Workload::cas}};
+  static const std::map<std::string, Workload> workloads{{"load", Workload::load},
+                                                         {"put", Workload::put},
+                                                         {"get", Workload::get},
+                                                         {"atomic-cas", Workload::cas},
+                                                         {"e", Workload::e}};
   app.add_option("store", plan.store, "redis or etcd")->required()->transform(CLI::CheckedTransformer(stores));
   app.add_option_function<std::vector<std::string>>(
          "--nodes",
@@ -49,7 +52,7 @@ void add_flags(CLI::App& app, Plan& plan) {
   app.add_option("--workload", plan.workload, "What to do")
       ->required()
       ->transform(CLI::CheckedTransformer(workloads))
-      ->option_text("load|put|get|atomic-cas");
+      ->option_text("load|put|get|atomic-cas|e");
   app.add_option("--keys", plan.keys, "The number of keys")->check(CLI::PositiveNumber)->capture_default_str();
   app.add_option("--value-size", plan.value_bytes, "Bytes of a value")->capture_default_str();
   app.add_option("--connections", plan.connections, "Over all servers")
@@ -68,7 +71,8 @@ void add_flags(CLI::App& app, Plan& plan) {
 void check(const Plan& plan) {
   if (plan.workload != Workload::load && plan.time.count() == 0) throw CLI::RequiredError("--time");
   const bool compares = plan.workload == Workload::cas;
-  if (compares && plan.store != Store::etcd) throw CLI::ValidationError("--workload", "atomic-cas is only for etcd");
+  if ((compares || plan.workload == Workload::e) && plan.store != Store::etcd)
+    throw CLI::ValidationError("--workload", "atomic-cas and e are only for etcd");
   if (plan.open_loop() && plan.pipeline > 1) throw CLI::ValidationError("--rate", "is for a --pipeline of 1");
   if (plan.store == Store::etcd &&
       plan.pipeline * (plan.value_bytes * (compares ? 2 : 1) + 200) > Etcd::batch_bytes_max)

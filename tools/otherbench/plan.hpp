@@ -14,6 +14,7 @@ enum class Workload {
   put,   ///< uniform overwrites
   get,   ///< uniform reads
   cas,   ///< uniform transactions that compare the loaded value and write it again; only etcd
+  e,     ///< kvbench's range queries and inserts; only etcd
 };
 
 /// A server and its key range.

@@ -1,11 +1,19 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "bench/ranges.hpp"
+
 namespace starling::otherbench {
+
+struct Request {
+  std::string key;
+  std::optional<bench::RangeQuery> range{};  ///< starts at the key; without it, the RequestSpec applies
+};
 
 /// Another store's wire protocol, for one connection. Each batch is fully answered before the next is sent.
 class Protocol {
@@ -17,8 +25,8 @@ class Protocol {
 
   /// Returns the connection preface.
   virtual std::string greeting() const = 0;
-  /// Appends the requests for these keys to `out`.
-  virtual void ask(std::span<const std::string> keys, std::string& out) = 0;
+  /// Appends the requests to `out`.
+  virtual void ask(std::span<const Request> requests, std::string& out) = 0;
   /// Parses responses and appends any immediate replies to `out`. Returns the bytes consumed.
   virtual std::size_t parse(std::string_view in, std::string& out) = 0;
   /// Returns whether the whole batch is answered.
@@ -41,7 +49,7 @@ class Protocol {
   std::string last_error_;
 };
 
-/// Requests of one connection: all are reads, or all write this value.
+/// The single-key requests of one connection: all are reads, or all write this value.
 struct RequestSpec {
   bool reads{};
   std::string value;  ///< reads must return this length

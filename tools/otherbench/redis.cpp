@@ -25,11 +25,12 @@ std::uint16_t slot_of(std::string_view key) {
   return static_cast<std::uint16_t>(crc % slots);
 }
 
-void Redis::ask(std::span<const std::string> keys, std::string& out) {
+void Redis::ask(std::span<const Request> requests, std::string& out) {
   begin_batch();
-  batch_ = static_cast<std::uint32_t>(keys.size());
+  batch_ = static_cast<std::uint32_t>(requests.size());
   awaited_ = batch_ + (spec_.reads ? 0 : 1);
-  for (const std::string& key : keys) {
+  for (const Request& request : requests) {
+    const std::string& key = request.key;
     if (spec_.reads)
       fmt::format_to(std::back_inserter(out), "*2\r\n$3\r\nGET\r\n${}\r\n{}\r\n", key.size(), key);
     else

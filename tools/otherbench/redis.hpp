@@ -10,7 +10,7 @@ class Redis final : public Protocol {
   explicit Redis(RequestSpec spec) : spec_(std::move(spec)) {}
 
   std::string greeting() const override { return {}; }
-  void ask(std::span<const std::string> keys, std::string& out) override;
+  void ask(std::span<const Request> requests, std::string& out) override;
   std::size_t parse(std::string_view in, std::string& out) override;
   bool answered() const override { return awaited_ == 0; }
 

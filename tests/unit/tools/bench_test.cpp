@@ -13,6 +13,7 @@
 #include "bench/ledger.hpp"
 #include "bench/mix.hpp"
 #include "bench/pace.hpp"
+#include "bench/ranges.hpp"
 #include "bench/rate_timer.hpp"
 
 namespace starling::bench {
@@ -136,7 +137,7 @@ TEST_CASE("a load inserts every key once") {
 }
 
 TEST_CASE("a workload of YCSB has hot keys, unless its keys are to be uniform") {
-  for (const Workload workload : {Workload::a, Workload::b, Workload::c, Workload::f}) {
+  for (const Workload workload : {Workload::a, Workload::b, Workload::c, Workload::e, Workload::f}) {
     for (const bool uniform : {false, true}) {
       Mix mix({.workload = workload, .keys = 1000, .uniform = uniform});
       std::vector<int> draws(1000);
@@ -165,6 +166,45 @@ TEST_CASE("the latest keys are read most, and inserts make new ones") {
   }
   CHECK(mix.keys() > 1020);
   CHECK(recent > reads / 5);
+}
+
+TEST_CASE("workload e queries 1 to 100 items, and inserts one time in twenty") {
+  Mix mix({.workload = Workload::e, .keys = 1000});
+  std::multiset<std::uint32_t> limits;
+  for (int i = 0; i < 10'000; ++i)
+    if (const Mix::Drawn drawn = mix.draw(); drawn.kind == Kind::query) limits.insert(drawn.limit);
+  CHECK(static_cast<double>(limits.size()) == doctest::Approx(9500).epsilon(0.01));
+  CHECK(*limits.begin() == 1);
+  CHECK(*limits.rbegin() == 100);
+}
+
+TEST_CASE("of all replies with up to four keys, a query accepts only the right one") {
+  using Numbers = std::vector<std::uint64_t>;
+  const auto accepts_only = [](std::uint64_t start, std::uint32_t limit, bool reverse, const Numbers& right) {
+    const RangeQuery query{start, limit, reverse, 7, 2};
+    for (std::uint64_t code = 0; code <= 7 + 49 + 343 + 2401; ++code) {
+      Numbers numbers;
+      std::vector<std::string> found;
+      for (std::uint64_t rest = code; rest-- > 0; rest /= 7) found.push_back(key_name(numbers.emplace_back(rest % 7)));
+      if ((query.allows(found) && query.has_loaded(found)) != (numbers == right)) return false;
+    }
+    return true;
+  };
+  CHECK(accepts_only(0, 3, false, {0, 2, 4}));
+  CHECK(accepts_only(3, 3, false, {3, 5}));
+  CHECK(accepts_only(2, 2, true, {6, 4}));
+  CHECK(accepts_only(3, 4, true, {5, 3, 1}));
+}
+
+TEST_CASE("a query must return the inserts in its range that were acknowledged before it began") {
+  const RangeQuery query{.key = 2, .limit = 2, .loaded = 10, .collections = 2};
+  const std::array with{key_name(2), inserted_name(2, 7)}, without{key_name(2), key_name(4)};
+  Inserts inserts;
+  for (const std::uint64_t key : {0U, 3U, 4U, 2U}) inserts.add(key % 2, inserted_name(key, 7));
+  CHECK((query.allows(with) && query.has_loaded(with) && inserts.shown(query, with, 4)));
+  CHECK(inserts.shown(query, without, 3));
+  CHECK_FALSE(inserts.shown(query, without, 4));
+  CHECK_FALSE(query.has_loaded(std::array{key_name(2), inserted_name(4, 7)}));
 }
 
 TEST_CASE("a read is stale when it shows only versions below the acknowledged one") {
