@@ -19,12 +19,14 @@ sys.path.insert(0, os.path.dirname(COMPARE))
 from chaos.counters import Device, descendants  # noqa: E402
 from chaos.nodes import wait_until  # noqa: E402
 from chaos.programs import SOURCE  # noqa: E402
-from comparison import cold, cold_tables  # noqa: E402
+from comparison import cold, cold_tables, sorted_collections  # noqa: E402
 from comparison.docs import BLOCK, PAGES  # noqa: E402
 from comparison.loads import LOADS  # noqa: E402
+from comparison.starling import Starling  # noqa: E402
 
 COLD_BLOCKS = {"cold-run", *cold_tables.BLOCKS}
 REDIS_PORT_BLOCKS = {"redis-port-run", "redis-port"}
+COLLECTIONS_BLOCKS = {"collections-run", *sorted_collections.BLOCKS}
 
 
 class Compare(unittest.TestCase):
@@ -111,6 +113,21 @@ class Cold(unittest.TestCase):
         self.assertEqual(list(directory.iterdir()), [])
 
 
+class Collections(unittest.TestCase):
+    def test_every_row_is_measured_and_wrong_replies_end_the_run(self) -> None:
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        starling = Starling(directory, 1000, True, False)
+        self.addCleanup(starling.cluster.close)
+        rows = sorted_collections.rows_of(1000)
+        stores = {load: starling for row in rows for load in row}  # also in place of etcd, which needs a download
+        arguments = argparse.Namespace(rounds=1, time=0.5)
+        with (unittest.mock.patch("comparison.sorted_collections.fill"),
+              self.assertRaisesRegex(AssertionError, "wrong items")):
+            sorted_collections.run_turns(stores, arguments, Device(directory))
+        table = sorted_collections.table_of(rows, sorted_collections.run_turns(stores, arguments, Device(directory)))
+        self.assertEqual([float(ratio) > 0 for ratio in re.findall(r"([\d.]+)×", table)], [True] * 6, table)
+
+
 class WriteDocs(unittest.TestCase):
     def setUp(self):
         self.tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -136,7 +153,7 @@ class WriteDocs(unittest.TestCase):
         self.compare("--only", "write, 64", "--against", os.environ["KVNODE"], status=0)
         after = self.pages()
         self.assertEqual(BLOCK.sub("", after), BLOCK.sub("", self.before))
-        self.assertEqual(self.stale_blocks(), COLD_BLOCKS | REDIS_PORT_BLOCKS)
+        self.assertEqual(self.stale_blocks(), COLD_BLOCKS | REDIS_PORT_BLOCKS | COLLECTIONS_BLOCKS)
         self.assertNotIn(os.environ["KVNODE"], after)
         self.assertRegex(after, r"watcher, p50 and p99: \d")
         for row in ("CPU with 64 connections, µs", "write, 64 connections", "atomic write, 64 connections"):

@@ -49,7 +49,7 @@ class Etcd(OtherStore):
         wait_until(lambda: any(server.leads() for server in self.servers), "etcd has a leader")
 
     def supports(self, load: Load) -> bool:
-        return load.is_plain() or load.workload == "atomic-cas"
+        return load.is_plain() or load.workload in ("atomic-cas", "e")
 
     def bench(self, workload: str, load: Load) -> list[str]:
         nodes = ",".join(f"127.0.0.1:{server.port}" for server in self.servers)

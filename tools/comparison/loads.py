@@ -17,6 +17,8 @@ class Load(NamedTuple):
     flags: tuple[str, ...] = ()  # for kvbench
     keys_max: int = 0
     one_node: bool = False
+    collections: int = 0  # in Starling, the keys are items of so many
+    bucket: str = ""
 
     def is_plain(self) -> bool:
         return self.workload in ("put", "get") and not self.flags

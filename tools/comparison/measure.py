@@ -7,11 +7,12 @@ import time
 from typing import NamedTuple
 
 from chaos.capacity import SHARE_OF_HIGHEST
-from chaos.counters import TICKS, Background, Device, cpu_seconds, thread_ticks
+from chaos.counters import TICKS, Background, Device, cpu_seconds, thread_ticks, watch_background
 from chaos.load import Times
 from comparison.loads import Load
 from comparison.store import Store
 
+AT_REST = 0.06  # fraction of total CPU time
 EVERY = 0.5  # seconds between the load generator's reports
 
 
@@ -73,12 +74,21 @@ class Meter:
                         for name, ticks in last.threads.items()}, tuple(self.words))
 
 
-def fill(store: Store, workload: str, load: Load, keys: int) -> None:
+def wait_for_rest(device: Device, seconds: float) -> Background:
+    """Waits for the previous turn's background work to end, for a time in proportion to a turn's `seconds`."""
+    for _ in range(round(4 * seconds)):
+        background = watch_background(device, min(0.5, seconds / 4))
+        if background.busy < AT_REST:
+            break
+    return background
+
+
+def fill(store: Store, workload: str, load: Load, keys: int, pipeline: int = 16) -> None:
     """Writes all keys that the load needs."""
     words = [*store.bench(workload, load._replace(paced_by="")), "--keys", str(load.keys(keys)),
              "--value-size", str(load.value_bytes), "--connections", "16"]
     if load.value_bytes <= 1000:
-        words += ["--pipeline", "16"]
+        words += ["--pipeline", str(pipeline)]
     done = subprocess.run(words, capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise AssertionError(f"the keys could not be written: {done.stdout} {done.stderr}")

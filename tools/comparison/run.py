@@ -13,13 +13,13 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 
-from chaos.counters import Background, Device, descendants, resident_bytes, watch_background
+from chaos.counters import Background, Device, descendants, resident_bytes
 from chaos.nodes import RpcError
 from chaos.programs import has_flag, program
-from comparison import cold, cold_tables, debian, docs, redis_benchmark, redis_port, table
+from comparison import cold, cold_tables, debian, docs, redis_benchmark, redis_port, sorted_collections, table
 from comparison.etcd import Etcd
 from comparison.loads import ATOMIC, CAS, LOADS, PUT, VALUES, Load, select
-from comparison.measure import fill, measure
+from comparison.measure import fill, measure, wait_for_rest
 from comparison.outage import longest_pause
 from comparison.redis import Redis
 from comparison.starling import Starling
@@ -28,7 +28,8 @@ from comparison.table import say
 from comparison.watch import watch_delays
 
 Start = Callable[[pathlib.Path], Store]
-AT_REST = 0.06  # fraction of total CPU time
+MODES = {"cold": (cold_tables.BLOCKS, cold.measure), "redis-port": (redis_port.BLOCKS, redis_port.measure),
+         "collections": (sorted_collections.BLOCKS, sorted_collections.measure)}
 CACHE_FOR_A_KEY = 512  # bytes for the entry, garbage awaiting compaction, and the digest
 
 
@@ -143,11 +144,7 @@ class Comparison:
             fill(store, "atomic-load" if atomic else "load", load, self.arguments.keys)
 
     def wait_for_rest(self) -> Background:
-        """Waits a bounded time for the previous store's background work to end."""
-        for _ in range(round(4 * self.arguments.time)):
-            background = watch_background(self.device, min(0.5, self.arguments.time / 4))
-            if background.busy < AT_REST:
-                break
+        background = wait_for_rest(self.device, self.arguments.time)
         self.backgrounds.append(background)
         return background
 
@@ -192,9 +189,8 @@ class Comparison:
 
 
 def run_separate(arguments: argparse.Namespace, directory: pathlib.Path) -> None:
-    """Runs --cold or --redis-port. Each has blocks of its own in the manual."""
-    names, measure_blocks = ((cold_tables.BLOCKS, cold.measure) if arguments.mode == "cold" else
-                             (redis_port.BLOCKS, redis_port.measure))
+    """Runs one of the MODES. Each has blocks of its own in the manual."""
+    names, measure_blocks = MODES[arguments.mode]
     heading = f"{arguments.mode}-run"
     pages = docs.Pages(arguments, [heading, *names]) if arguments.write_docs else None
     conditions = f"medians of {arguments.rounds} for each load. On {table.machine(synced_append(directory))}."

@@ -12,6 +12,8 @@ from comparison.store import Store
 
 def bucket_of(load: Load) -> str:
     """Returns the load's bucket. Each value size has its own keys, and so has each kind of write."""
+    if load.bucket:
+        return load.bucket
     if load.flags:
         return load.flags[0].lstrip("-")
     return "" if load.value_bytes == VALUE_BYTES else f"values-{load.value_bytes}"
@@ -45,6 +47,8 @@ class Starling(Store):
         words = [KVBENCH, "--nodes", nodes, "--workload", workload, "--json", *load.flags, *self.cluster.user_flags()]
         if bucket := bucket_of(load):
             words += ["--bucket", bucket]
+        if load.collections:
+            words += ["--collections", str(load.collections)]
         return words if load.paced_by else [*words, "--closed"]
 
     def write(self, key: str) -> None:
