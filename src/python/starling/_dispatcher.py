@@ -215,6 +215,8 @@ class Dispatcher:
             call.in_doubt = error  # before `node` is cleared: Call.restarted() must see one of the two
         call.node.write_latency.end(msgid, now)
         call.tried.append(call.node)
+        if call.request.is_scan:
+            call.node.scan_failed_at = now
         call.node, call.error, call.retry_at = None, error, now + _backoff(error, len(call.tried))
         if error.name in _RING_MAY_HAVE_CHANGED:
             self._refresh_ring_soon(now)

@@ -59,6 +59,7 @@ class Node:
         self.dialed_at = 0.0
         self.closed_at = 0.0
         self.dial_failed_at = 0.0
+        self.scan_failed_at = 0.0
         self.reconnect_at = 0.0
         self.connect_deadline = 0.0
         self.head_start_until = 0.0  # no alternative to this node is dialed earlier

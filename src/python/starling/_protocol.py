@@ -106,6 +106,10 @@ class Request(NamedTuple):
         """Whether the result may depend on the node, so that a configured one is asked if possible."""
         return self.target in ("cluster", "node")
 
+    @property
+    def is_scan(self) -> bool:
+        return ".scan" in self.method
+
     def message(self, msgid: int) -> bytes:
         return b"\x94" + pack((0, msgid, self.method))[1:] + self.params  # 0x94 begins an array of four
 

@@ -104,13 +104,15 @@ class Router:
             return self._seeds
         connected = [node for node in self.nodes.values() if node.usable]
         self._round_robin += 1
-        # Scans stay at one node, because its disk has read ahead.
-        turn = os.getpid() if ".scan" in request.method else self._round_robin
+        # Scans stay at one node until it fails one, because its disk has read ahead.
+        turn = os.getpid() if request.is_scan else self._round_robin
         first = turn % max(len(connected), 1)
         # Behind NAT a replica is reachable only as a seed, and is recognized when that seed says its id.
         seeds_first = self._seeds if request.prefers_seed else [n for n in self._seeds if replicas and not n.id]
         members = self._cluster.ring.members
         others = [*connected[first:], *connected[:first], *self._seeds, *self._nodes_of(members)]
+        if request.is_scan:
+            others.sort(key=lambda node: node.scan_failed_at)
         if self._cluster.prefers_zone(request):
             near = set(self._nodes_of(filter(self._is_near, members)))
             # Every second attempt leaves the zone, which may be cut off from the others.

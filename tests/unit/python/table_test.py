@@ -1,5 +1,6 @@
 """Retries, routing and options follow from the method table."""
 
+import contextlib
 import unittest
 from unittest import mock
 
@@ -35,6 +36,26 @@ class Table(unittest.TestCase):
         cluster = FakeCluster(lambda address, *_: error("NOT_READY") if address == "a:1" else {"buckets": []},
                               members=("b:1",))
         self.assertEqual(cluster.run(cluster.ops.buckets()), {})
+
+    def test_scans_leave_a_node_that_has_failed_one(self):
+        for fault in "UNSUPPORTED", "UNAVAILABLE":
+            replies = {}
+            cluster = FakeCluster(lambda address, *_: replies.get(address, {"items": [], "cursor": b""}),
+                                  members=("b:1", "a:1"))
+
+            def scan():
+                cluster.requests.clear()
+                with contextlib.suppress(starling.Refused):
+                    cluster.run(cluster.ops.page("kv.scan"))
+                return [address for address, _, _ in cluster.requests]
+
+            for _ in range(3):  # connects to both nodes
+                cluster.run(cluster.ops.request("kv.get", b"k"))
+            [first] = scan()
+            [other] = set(cluster.members) - {first}
+            replies[first] = error(fault)
+            self.assertEqual(scan()[0], first)
+            self.assertEqual([scan(), scan()], [[other]] * 2)
 
     def test_a_new_option_is_checked_and_needs_its_feature(self):
         self.enterContext(mock.patch.dict(METHODS["atomic.put"].options, new="flag"))
