@@ -86,7 +86,8 @@ void Acceptor::begin(Work work, Step& step) {
   } else if (Open& key = open(work.key.token); key.writes > 0 && !planted(Bug::prepare_overtakes_accept)) {
     return key.waiting.push_back(std::move(work));
   } else {
-    subscriptions_.add(work.key.token, std::get<wire::AtomicPrepare>(work.request).subscribers);
+    for (const NodeId node : std::get<wire::AtomicPrepare>(work.request).subscribers)
+      subscriptions_.add(work.key.token, node);
     command = storage::Get{partition, work.key};
   }
   submit(step.next_request(), std::move(work), std::move(command), step);
@@ -130,7 +131,7 @@ void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answ
     const bool outranked = std::get<wire::AtomicAccept>(work.request).reused &&
                            !port::expect<storage::MergeAnswer>(*answer).sole && !planted(Bug::reused_ballot_unguarded);
     reply(work, std::nullopt, outranked ? ceiling_.highest_round() : 0, step);
-    subscriptions_.notify(work.key.token, step);
+    notify(work.key.token, step);
   }
   resume(work.key.token, key, step);
 }
@@ -153,7 +154,7 @@ void Acceptor::end_write(Token token, std::uint64_t stored, Step& step) {
   Open& key = open_.at(token);
   --key.writes;
   key.stored = std::max(key.stored, stored);
-  subscriptions_.notify(token, step);
+  notify(token, step);
   resume(token, key, step);
 }
 
@@ -227,6 +228,10 @@ void Acceptor::close_if_done(Token key) {
   std::uint64_t& slot = closed_[key.value % closed_slots];
   slot = std::max(slot, state.promised);
   open_.erase(found);
+}
+
+void Acceptor::notify(Token key, Step& step) {
+  subscriptions_.notify(key, [&](NodeId node) { step.send(node, wire::AtomicChanged{key}); });
 }
 
 }  // namespace starling::atomic

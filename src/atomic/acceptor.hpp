@@ -8,8 +8,8 @@
 #include "atomic/ceiling.hpp"
 #include "atomic/retired_receipts.hpp"
 #include "atomic/step.hpp"
-#include "atomic/subscriptions.hpp"
 #include "atomic/sync.hpp"
+#include "port/subscriptions.hpp"
 
 namespace starling::atomic {
 
@@ -74,6 +74,7 @@ class Acceptor {
   Open& open(Token key);
   /// Continues the prepares that have waited for the key's writes.
   void resume(Token token, Open& key, Step& step);
+  void notify(Token key, Step& step);
   void close_if_done(Token key);
 
   Ceiling& ceiling_;
@@ -85,7 +86,7 @@ class Acceptor {
   std::vector<std::uint64_t> closed_;
   std::uint64_t abandoned_{};  ///< the highest open promise that was dropped to bound `open_`
   std::map<wire::RequestId, Work> stored_;
-  Subscriptions subscriptions_;
+  port::Subscriptions subscriptions_;
   std::vector<Work> above_ceiling_;
 };
 

@@ -35,6 +35,13 @@ void DotSet::join(const DotSet& other) {
   fold();
 }
 
+DotSet DotSet::intersection(const DotSet& other) const {
+  if (other.base_ < base_) return other.intersection(*this);
+  Bitmap theirs = other.above_;
+  if (base_ < other.base_) theirs.addRange(base_ + 1, other.base_ + 1);
+  return {base_, above_ & theirs};
+}
+
 bool DotSet::contains(std::uint64_t n) const {
   if (n <= base_) return n != 0;
   return n <= counter_max && above_.contains(static_cast<std::uint32_t>(n));

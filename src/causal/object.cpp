@@ -95,6 +95,10 @@ std::uint64_t hash_with(std::uint64_t hash, Dot dot) {
 
 }  // namespace
 
+bool holds_unseen(const Object& object, const Seen& seen) {
+  return std::ranges::any_of(object.siblings, [&](const Sibling& sibling) { return !seen.contains(sibling.dot); });
+}
+
 std::vector<Dot> live_dots(const Object& object) {
   std::vector<Dot> dots;
   for (const Sibling& sibling : object.siblings)

@@ -53,6 +53,9 @@ Object join(Object x, Object y);
 /// goes, everything else stays beside it.
 Object put(Object object, const VersionVector& client_context, Sibling sibling);
 
+/// Returns whether a sibling, tombstones included, is not in `seen`.
+bool holds_unseen(const Object& object, const Seen& seen);
+
 /// Those of its values, sorted.
 std::vector<Dot> live_dots(const Object& object);
 

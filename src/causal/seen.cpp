@@ -22,6 +22,14 @@ void Seen::join(ActorId actor, const DotSet& dots) {
   base_.advance({actor, mine.base()});
 }
 
+Seen Seen::intersection(const Seen& other) const {
+  Seen both;
+  for (const auto& [actor, dots] : actors_)
+    if (const auto theirs = other.actors_.find(actor); theirs != other.actors_.end())
+      both.join(actor, dots.intersection(theirs->second));
+  return both;
+}
+
 bool Seen::contains(Dot dot) const {
   const auto it = actors_.find(dot.actor);
   return it != actors_.end() && it->second.contains(dot.n);

@@ -17,6 +17,7 @@ class Seen {
   void join(const Seen& other);
   /// Replaces the set of one actor by its union with `dots`.
   void join(ActorId actor, const DotSet& dots);
+  Seen intersection(const Seen& other) const;
   bool contains(Dot dot) const;
   bool covers(const Seen& other) const;
   /// The highest counter seen of an actor, 0 for none.

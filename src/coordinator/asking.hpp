@@ -17,6 +17,7 @@ class Asking {
   Asking(const ReplicaSet& replicas, std::uint32_t needed) : replicas_(replicas), quorum_(replicas.size(), needed) {}
 
   const ReplicaSet& replicas() const { return replicas_; }
+  std::uint32_t needed() const { return quorum_.needed(); }
   /// Which replica to ask next, if one is left.
   std::optional<std::uint32_t> next(const Step& step);
   /// Returns the place that next() would return now.

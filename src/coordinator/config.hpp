@@ -42,7 +42,7 @@ struct Removals {
 
 inline ring::BucketDefaults defaults_for(const ring::Key& key, const View& view) {
   const ring::Policy& policy = view.ring.policy();
-  if (policy.buckets.empty() || key.kind != ring::KeyKind::client) return {};
+  if (policy.buckets.empty() || !ring::holds_plain_values(key.kind)) return {};
   return policy.defaults_of(key.bucket());
 }
 

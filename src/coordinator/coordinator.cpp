@@ -249,11 +249,16 @@ void Coordinator::on_storage(std::uint64_t number, Result<storage::Answer>&& ans
   }
   state_->requests.on_storage(number, std::move(answer), view, out);
 }
-void Coordinator::on_ring(const View& view, port::Outbox& out) { state_->requests.on_ring(view, out); }
+void Coordinator::on_ring(const View& view, port::Outbox& out) {
+  state_->watches.read_again({}, view, out);
+  state_->requests.on_ring(view, out);
+}
 void Coordinator::on_timer(std::uint64_t number, const View& view, port::Outbox& out) {
+  if (number == ItemWatches::timer) return state_->read_for_watches(view, out);
   state_->requests.on_timer(number, view, out);
 }
 void Coordinator::on_peer_lost(NodeId peer, const View& view, port::Outbox& out) {
+  state_->watches.read_again(peer, view, out);
   state_->requests.on_peer_lost(peer, view, out);
 }
 

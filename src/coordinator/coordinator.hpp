@@ -38,6 +38,8 @@ class Coordinator {
                  port::Outbox& out);
   void on_client(port::ClientToken client, port::TouchRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::ScanRequest request, const View& view, port::Outbox& out);
+  void on_client(port::ClientToken client, port::QueryRequest request, const View& view, port::Outbox& out);
+  void on_client(port::ClientToken client, port::ItemWatchRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::BucketsRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::BackupScanRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::BackupGetRequest request, const View& view, port::Outbox& out);
@@ -66,6 +68,10 @@ class Coordinator {
   void on_ring(const View& view, port::Outbox& out);
   /// Its connection broke, or membership gave it up: whatever waits for it moves on at once.
   void on_peer_lost(NodeId peer, const View& view, port::Outbox& out);
+  /// A replica, perhaps this node, has written an item of the collection.
+  void on_items_changed(Token collection, Instant now, port::Outbox& out);
+  /// Ends the watches, so that their clients move to other nodes.
+  void on_stop(port::Outbox& out);
 
   /// Nodes that are owed something for which no hint had room, since this was asked last.
   std::vector<NodeId> take_unhinted();

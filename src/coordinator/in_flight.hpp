@@ -10,11 +10,13 @@
 #include "base/random.hpp"
 #include "base/slot_table.hpp"
 #include "coordinator/buckets_request.hpp"
+#include "coordinator/changes_request.hpp"
 #include "coordinator/forwarded_write.hpp"
 #include "coordinator/get_request.hpp"
 #include "coordinator/informed_write.hpp"
 #include "coordinator/join_request.hpp"
 #include "coordinator/put_request.hpp"
+#include "coordinator/query_request.hpp"
 #include "coordinator/scan_request.hpp"
 #include "coordinator/step.hpp"
 #include "coordinator/trace.hpp"
@@ -22,8 +24,8 @@
 
 namespace starling::coordinator {
 
-using Request =
-    std::variant<GetRequest, PutRequest, InformedWrite, ForwardedWrite, JoinRequest, ScanRequest, BucketsRequest>;
+using Request = std::variant<GetRequest, PutRequest, InformedWrite, ForwardedWrite, JoinRequest, ScanRequest,
+                             BucketsRequest, QueryRequest, ChangesRequest>;
 
 /// The requests under way: finds the one that an event is for, lets it react, and takes it away
 /// once it is done. Sees to it that each is woken when it wants to be and answers by its

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "base/planted.hpp"
+#include "causal/codec.hpp"
 #include "causal/lost_row.hpp"
 #include "coordinator/peer_object.hpp"
 #include "storage/known_rows.hpp"
@@ -15,12 +17,16 @@ namespace {
 
 bool to_the_end(const storage::ScanAnswer& page) { return page.complete_to.bytes.empty(); }
 
+bool speaks_for(const storage::ScanAnswer& page, const ring::Key& key, RowOrder before) {
+  return to_the_end(page) || !before(page.complete_to, key);
+}
+
 /// Drops the siblings that another replica has seen, and whose tombstone it has reaped. A replica that was rolled back
 /// can still have them.
-void drop_reaped(storage::ScanAnswer& page, const storage::ScanAnswer& other) {
+void drop_reaped(storage::ScanAnswer& page, const storage::ScanAnswer& other, RowOrder before) {
   auto theirs = other.rows.begin();
   for (auto& [key, object] : page.rows) {
-    while (theirs != other.rows.end() && theirs->key < key) ++theirs;
+    while (theirs != other.rows.end() && before(theirs->key, key)) ++theirs;
     if (theirs != other.rows.end() && theirs->key == key) continue;
     if (!page.verified || causal::check_for_lost_row(object, other.absent) != causal::JoinCheck::row_lost)
       object = causal::join(std::move(object), other.absent);
@@ -42,6 +48,9 @@ Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply) {
   auto absent = reply.absent.empty() ? causal::Object() : decode_peer_object(reply.absent);
   if (!absent) return std::unexpected(std::move(absent.error()));
   page.absent.context = std::move(absent->context);
+  auto seen = reply.seen.empty() ? causal::Seen() : causal::decode_seen(reply.seen);
+  if (!seen) return std::unexpected(std::move(seen.error()));
+  page.seen = *std::move(seen);
   if (reply.complete_to.empty()) return page;
   auto complete_to = ring::Key::from_bytes(reply.complete_to);
   if (!complete_to) return std::unexpected(std::move(complete_to.error()));
@@ -49,15 +58,18 @@ Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply) {
   return page;
 }
 
-Result<void> check_page(const storage::ScanAnswer& page, const ScanCursor& from, const ring::Ring& ring) {
+Result<void> check_page(const storage::ScanAnswer& page, const ScanCursor& from, const ring::Ring& ring,
+                        RowOrder before) {
   const ring::Key* last = from.after.bytes.empty() ? nullptr : &from.after;
   const auto follows = [&](const ring::Key& key) {
-    return ring.partition_of(key.token) == from.partition && (last == nullptr || *last < key);
+    const ring::ItemRange* items = before.items;
+    if (items != nullptr && !(key.bytes.starts_with(items->collection) && items->contains(key.key()))) return false;
+    return ring.partition_of(key.token) == from.partition && (last == nullptr || before(*last, key));
   };
   if (!to_the_end(page) && !follows(page.complete_to))
     return fail(ErrorCode::malformed, "a scan page does not advance");
   for (const auto& row : page.rows) {
-    if (!follows(row.key) || (!to_the_end(page) && page.complete_to < row.key))
+    if (!follows(row.key) || !speaks_for(page, row.key, before))
       return fail(ErrorCode::malformed, "a scan page has misplaced rows");
     last = &row.key;
   }
@@ -72,7 +84,7 @@ std::vector<std::uint64_t> digests_of(const storage::ScanAnswer& page) {
   return digests;
 }
 
-Result<void> add_confirmed(storage::ScanAnswer& page, std::span<const storage::ScannedRow> first) {
+Result<void> add_confirmed(storage::ScanAnswer& page, std::span<const storage::ScannedRow> first, RowOrder before) {
   if (planted(Bug::scan_mismatch_ignored) && !first.empty()) page = {.rows = {first.begin(), first.end()}};
   const auto sent = std::ssize(page.rows);
   std::size_t next = 0;
@@ -83,24 +95,35 @@ Result<void> add_confirmed(storage::ScanAnswer& page, std::span<const storage::S
     // Equal siblings have replaced the same writes. The replica adds only what it has seen of the partition.
     page.rows.emplace_back(first[position]).object.context.join(page.absent.context);
   }
-  std::ranges::inplace_merge(page.rows, page.rows.begin() + sent, {}, &storage::ScannedRow::key);
+  std::ranges::inplace_merge(page.rows, page.rows.begin() + sent, before, &storage::ScannedRow::key);
   return {};
 }
 
-storage::ScanAnswer join_pages(std::vector<storage::ScanAnswer> pages) {
+bool absorb_confirmation(storage::ScanAnswer& first, const storage::ScanAnswer& page) {
+  const auto all = std::views::iota(std::size_t{0}, first.rows.size());
+  if (!page.rows.empty() || !to_the_end(page) || !std::ranges::equal(page.confirmed, all)) return false;
+  if (!first.absent.context.covers(page.absent.context))
+    for (storage::ScannedRow& row : first.rows) row.object.context.join(page.absent.context);
+  first.seen.join(page.seen);
+  return true;
+}
+
+storage::ScanAnswer join_pages(std::vector<storage::ScanAnswer> pages, RowOrder before) {
+  if (pages.size() == 1) return std::move(pages.front());
   for (auto& page : pages)
     for (const auto& other : pages)
-      if (&other != &page) drop_reaped(page, other);
+      if (&other != &page) drop_reaped(page, other, before);
   storage::ScanAnswer joined;
   std::vector<storage::ScannedRow> rows;
   for (auto& page : pages) {
-    if (!to_the_end(page) && (to_the_end(joined) || page.complete_to < joined.complete_to))
-      joined.complete_to = page.complete_to;
+    if (!to_the_end(page) && speaks_for(joined, page.complete_to, before)) joined.complete_to = page.complete_to;
+    joined.seen.join(page.seen);
     std::move(page.rows.begin(), page.rows.end(), std::back_inserter(rows));
   }
-  std::sort(rows.begin(), rows.end(), [](const auto& a, const auto& b) { return a.key < b.key; });
+  if (planted(Bug::query_past_short_page) && before.items != nullptr) joined.complete_to = pages.front().complete_to;
+  std::ranges::sort(rows, before, &storage::ScannedRow::key);
   for (auto& row : rows) {
-    if (!to_the_end(joined) && joined.complete_to < row.key) break;
+    if (!speaks_for(joined, row.key, before)) break;
     if (!joined.rows.empty() && joined.rows.back().key == row.key)
       joined.rows.back().object = causal::join(std::move(joined.rows.back().object), std::move(row.object));
     else
@@ -109,16 +132,20 @@ storage::ScanAnswer join_pages(std::vector<storage::ScanAnswer> pages) {
   return joined;
 }
 
-std::set<ring::Key> disputed_keys(const std::vector<storage::ScanAnswer>& pages) {
-  const auto digest_in = [](const storage::ScanAnswer& page, const ring::Key& key) {
-    const auto row = std::ranges::lower_bound(page.rows, key, {}, &storage::ScannedRow::key);
-    return row != page.rows.end() && row->key == key ? causal::digest(row->object) : 0;
-  };
+const causal::Object& state_in(const storage::ScanAnswer& page, const ring::Key& key, RowOrder before) {
+  const auto row = std::ranges::lower_bound(page.rows, key, before, &storage::ScannedRow::key);
+  return row != page.rows.end() && row->key == key ? row->object : page.absent;
+}
+
+std::set<ring::Key> disputed_keys(const std::vector<storage::ScanAnswer>& pages, ring::KeyKind kind, RowOrder before) {
   std::set<ring::Key> disputed;
-  for (std::size_t i = 0; i < pages.size(); ++i)
-    for (const auto& [key, object] : pages[i].rows)
-      if (key.kind == ring::KeyKind::atomic && causal::digest(object) != digest_in(pages[(i + 1) % pages.size()], key))
-        disputed.insert(key);
+  for (std::size_t i = 0; pages.size() > 1 && i < pages.size(); ++i)
+    for (const storage::ScannedRow& row : pages[i].rows) {
+      const auto covers = [&](const storage::ScanAnswer& page) { return speaks_for(page, row.key, before); };
+      if (row.key.kind != kind || !std::ranges::all_of(pages, covers)) continue;
+      const causal::Object& next = state_in(pages[(i + 1) % pages.size()], row.key, before);
+      if (causal::digest(row.object) != causal::digest(next)) disputed.insert(row.key);
+    }
   return disputed;
 }
 

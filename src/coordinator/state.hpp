@@ -36,7 +36,7 @@ inline Result<> check_new_features(const View& view, std::uint64_t ttl_ms = 0) {
 /// Excludes the records of uploads, and manifests, whose sizes storage adds up.
 inline bool may_compress(const ring::Key& key, BytesView value, const View& view) {
   if (key.kind == ring::KeyKind::chunk) return view.ring.policy().incarnations;
-  if (key.kind != ring::KeyKind::client || !view.ring.policy().compresses(key.bucket())) return false;
+  if (!ring::holds_plain_values(key.kind) || !view.ring.policy().compresses(key.bucket())) return false;
   const auto envelope = ring::open_envelope(value);
   return !envelope || !envelope->manifest;
 }
@@ -69,11 +69,15 @@ class Coordinator::State {
     written.add(original_bytes, write.value.size());
   }
 
+  /// Begins the reads of the watches that are due.
+  void read_for_watches(const View& view, port::Outbox& out);
+
   Config config;
   NodeId self;
   HybridClock clock;
   CompressionTotals written;
   Removals removals;
+  ItemWatches watches;
   InFlight requests;
   std::vector<NodeId> unhinted;
 };

@@ -14,12 +14,26 @@ bool is_atomic_round(const wire::Message& message) {
       message);
 }
 
+/// Calls `visit` with the collection of each item that a command has written.
+void for_each_collection(const storage::Answer& answer, const auto& visit) {
+  const auto visit_one = [&](const auto& write) {
+    if (write && write->collection) visit(*write->collection);
+  };
+  visit_one(std::get_if<storage::PutAnswer>(&answer));
+  visit_one(std::get_if<storage::MergeAnswer>(&answer));
+  if (const auto* removed = std::get_if<storage::RemoveExpiredAnswer>(&answer)) {
+    std::ranges::for_each(removed->puts, visit_one);
+    std::ranges::for_each(removed->merges, visit_one);
+  }
+}
+
 }  // namespace
 
 bool is_routine(const port::Event& event) {
   using port::Room;
   if (const auto* asked = std::get_if<port::ClientAsked>(&event))
-    return std::visit([](const auto& request) { return requires { request.key; }; }, asked->request);
+    return std::holds_alternative<port::QueryRequest>(asked->request) ||
+           std::visit([](const auto& request) { return requires { request.key; }; }, asked->request);
   if (const auto* stored = std::get_if<port::StorageAnswered>(&event))
     return stored->answer && (stored->ticket.room == Room::coordinator || stored->ticket.room == Room::replica ||
                               (stored->ticket.room == Room::atomic &&
@@ -31,6 +45,8 @@ bool is_routine(const port::Event& event) {
   };
   const wire::Message& message = arrived->message;
   return std::holds_alternative<wire::ReadRequest>(message) || std::holds_alternative<wire::MergeRequest>(message) ||
+         std::holds_alternative<wire::ScanRequest>(message) ||
+         is_for_coordinator(std::get_if<wire::ScanReply>(&message)) ||
          is_for_coordinator(std::get_if<wire::ReadReply>(&message)) ||
          is_for_coordinator(std::get_if<wire::MergeReply>(&message)) || is_atomic_round(message);
 }
@@ -111,6 +127,11 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
     if (merged->row_restored) out.notice(port::NoticeKind::row_restored);
     if (merged->row_lost) cluster.reaches.on_row_lost(now, out);
   }
+  if (answer)
+    for_each_collection(*answer, [&](Token collection) {
+      cluster.replica.on_items_changed(collection, out);
+      cluster.coordinator.on_items_changed(collection, now, out);
+    });
   switch (ticket.room) {
     case port::Room::topology: return cluster.changes.on_saved(cluster, answer, now, out);
     case port::Room::coordinator:

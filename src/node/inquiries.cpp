@@ -42,9 +42,12 @@ bool InquiryDispatch::refused() const {
 }
 
 bool InquiryDispatch::refused(const ring::Key& key) const {
-  if (key.kind != ring::KeyKind::atomic) return false;
-  out.answer(client, port::Failure{.error = {ErrorCode::invalid, "the key is atomic: use the atomic methods"}});
-  return true;
+  Result<> allowed;
+  if (key.kind == ring::KeyKind::atomic)
+    allowed = fail(ErrorCode::invalid, "the key is atomic: use the atomic methods");
+  if (key.kind == ring::KeyKind::item && rooms.cluster) allowed = ring::check_collections(rooms.cluster->ring());
+  if (!allowed) out.answer(client, port::Failure{.error = allowed.error()});
+  return !allowed;
 }
 
 bool InquiryDispatch::in_no_cluster() const {

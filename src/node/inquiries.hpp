@@ -48,7 +48,7 @@ struct InquiryDispatch {
   bool refused() const;
   /// Also while its actors are confirmed: then other replicas issue the writes.
   bool serves() const { return rooms.life == Rooms::Life::confirming || !refused(); }
-  /// Refuses an atomic key, whose row only Paxos may change.
+  /// Refuses an atomic key, whose row only Paxos may change, and an item that the cluster cannot hold.
   bool refused(const ring::Key& key) const;
   bool in_no_cluster() const;
   std::vector<port::MemberInfo> members() const;

@@ -111,6 +111,7 @@ void Rooms::stop(Instant now, port::Outbox& out) {
   out.notice(port::NoticeKind::leaving, port::Severity::info, {}, "is stopping: finishing requests in flight");
   membership.leave(now, out);
   if (cluster) cluster->atomic.on_stop(cluster->view(now), out);
+  if (cluster) cluster->coordinator.on_stop(out);
   stop_deadline_ = now + stop_patience;
   stop_timer_ = tickets.next();
   out.arm(stop_timer_, stop_deadline_);

@@ -88,14 +88,15 @@ struct QueryRequest {
   Shows shows{};
   QuorumLevel r{};
   std::optional<Duration> timeout{};
-  std::optional<QuorumLevel> for_write{};  ///< as in GetRequest
+  /// As in GetRequest. The reply then also has the `deleted` items whose delete is in doubt, which need another.
+  std::optional<QuorumLevel> for_write{};
 };
 /// Waits until items of a range have writes that `position` does not cover, and returns their present states in a
 /// ScanReply: a deleted item has no values, and the cursor is the next position. After the timeout there are no items.
 struct ItemWatchRequest {
   ring::ItemRange range;  ///< forwards
   Bytes position{};       ///< empty: covers nothing
-  bool from_now{};        ///< returns at once, with no items and a position that covers all done writes
+  bool from_now{};        ///< returns at once, with no items and a position that covers what a query would find
   std::uint32_t limit{};
   bool names_only{};
   QuorumLevel r{};
@@ -138,7 +139,7 @@ struct GetReply {
   std::vector<Origin> origins{};  ///< of these values, if a trace was asked for
   std::vector<TraceStep> trace{};
   std::vector<std::uint64_t> ttls_ms{};  ///< the time left of each value, 0 for never; empty if none expires
-  bool unanimous{};                      ///< each replica that was read holds exactly these values
+  bool unanimous{};  ///< each replica that was read holds exactly these values
 };
 struct PutReply {
   std::uint32_t siblings{};
@@ -159,6 +160,7 @@ struct ScanReply {
     Bytes receipts{};    ///< as in wire::AtomicResult
     ValueType type{};    ///< of an atomic key, also in a scan of names
     Bytes collection{};  ///< with ScanRequest::items; `key` then has the sort key in place of a key
+    bool deleted{};      ///< it has no visible value
   };
   std::vector<Item> items;
   Bytes cursor;           ///< empty: that was the last page
@@ -208,7 +210,7 @@ struct StatusReply {
   bool upgrade_pending{};               ///< `cluster upgrade finish` would enable more
   /// So many more replicas of any key can fail before it loses its majority. Absent without a ring.
   std::optional<std::uint32_t> failures_tolerated{};
-  std::string unready{};                         ///< why the readiness probe fails, although the node accepts requests
+  std::string unready{};  ///< why the readiness probe fails, although the node accepts requests
   std::optional<std::uint64_t> backup_age_ms{};  ///< the time since the last complete backup began
   std::optional<std::uint64_t> users_age_ms{};   ///< of this node's list of users, if it has any
   std::vector<Garbage> garbage{};

@@ -119,7 +119,8 @@ SenderRing Replica::on_message(NodeId from, wire::StandInRequest request, const 
 SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const ring::Ring& ring, Instant now,
                                port::Outbox& out) {
   if (expired(request, out)) return SenderRing::known;
-  const auto bytes = request.after.size() + request.prefix.size() + request.ranges.size() + 8 * request.known.size();
+  const auto bytes = request.after.size() + request.prefix.size() + request.ranges.size() + 8 * request.known.size() +
+                     request.items.size();
   if (auto admitted = admit(request.epoch, request.partition, bytes, ring, out); !admitted)
     return refuse(from, request, std::move(admitted.error()), ring, out);
   auto ranges = ring::decode_ranges(request.ranges);
@@ -141,6 +142,17 @@ SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const rin
     if (!after) return refuse(from, request, std::move(after.error()), ring, out);
     scan.after = std::move(*after);
   }
+  if (!request.items.empty()) {
+    auto items = storage::decode_item_scan(request.items);
+    if (!items) return refuse(from, request, std::move(items.error()), ring, out);
+    const Token collection = ring::token_of(items->range.collection);
+    if (ring.partition_of(collection) != request.partition || !scan.ranges.empty())
+      return refuse(from, request, {ErrorCode::malformed, "a scan of items names other tokens"}, ring, out);
+    watchers_.expire(now);
+    // Before the read: each write is then either found or signalled.
+    if (items->changed_since) watchers_.add(collection, from);
+    scan.items = std::make_shared<storage::ItemScan>(*std::move(items));
+  }
   out.store(wait_for_storage({Kind::scan, from, request.request, now + request.ttl, bytes}), std::move(scan));
   return SenderRing::known;
 }
@@ -152,6 +164,10 @@ void Replica::on_message(NodeId from, wire::BucketSizesRequest request, const ri
     return out.send(from, wire::BucketSizesReply{request.request, std::move(admitted.error())});
   out.store(wait_for_storage({Kind::bucket_sizes, from, request.request, now + request.ttl}),
             port::measure_buckets(ring, self_));
+}
+
+void Replica::on_items_changed(Token collection, port::Outbox& out) {
+  watchers_.notify(collection, [&](NodeId node) { out.send(node, wire::ItemsChanged{collection}); });
 }
 
 port::Ticket Replica::wait_for_storage(const Waiting& waiting) {

@@ -64,6 +64,7 @@ wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer>&& an
   reply.verified = page.verified;
   reply.summary = std::move(page.summary);
   reply.confirmed = std::move(page.confirmed);
+  if (!page.seen.actors().empty()) reply.seen = causal::encode(page.seen);
   reply.rows.reserve(page.rows.size());
   std::size_t bytes = 0;
   for (auto& row : page.rows) {

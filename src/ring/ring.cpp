@@ -4,9 +4,11 @@
 #include <limits>
 #include <utility>
 
+#include <bit>
 #include <fmt/format.h>
 
 #include "base/ensure.hpp"
+#include "ring/item.hpp"
 #include "ring/lineage.hpp"
 
 namespace starling::ring {
@@ -278,6 +280,19 @@ std::vector<NodeId> Ring::neighbours_of(NodeId node) const {
   neighbours.erase(repeated.begin(), repeated.end());
   std::erase(neighbours, node);
   return neighbours;
+}
+
+Result<> check_collections(const Ring& ring) {
+  static_assert(partitions_max <= 1U << collection_token_bits, "no partition boundary may split a collection");
+  if (!std::has_single_bit(ring.partitions()))
+    return fail(ErrorCode::unsupported,
+                fmt::format("collections need a partition count that is a power of two, and this cluster has {}. "
+                            "Restore a backup into a new cluster with such a count",
+                            ring.partitions()));
+  if (ring.policy().incarnations) return {};
+  return fail(ErrorCode::unsupported,
+              "this cluster cannot have collections yet, because older releases cannot read them. Upgrade all nodes, "
+              "then run 'kvcli cluster upgrade finish'");
 }
 
 }  // namespace starling::ring

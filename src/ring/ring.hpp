@@ -163,4 +163,7 @@ Bytes encode(const Ring& ring);
 Result<Ring> decode_ring(BytesView bytes);
 inline std::uint64_t hash_of(const Ring& ring) { return hash64(encode(ring)); }
 
+/// Fails with `unsupported`, and says why, if the cluster cannot hold sorted collections.
+Result<> check_collections(const Ring& ring);
+
 }  // namespace starling::ring

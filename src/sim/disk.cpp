@@ -75,7 +75,8 @@ void Disk::read_at(Instant at, std::shared_ptr<storage::DiskReads> reads) {
 
 bool Disk::passes_sync(const storage::Command& command) const {
   const auto access = storage::access_of(command);
-  return is_written_ && !stalled() && access && !access->writes() && shard_->may_read(command);
+  return is_written_ && !stalled() && (access ? !access->writes() : storage::is_short_query(command)) &&
+         shard_->may_read(command);
 }
 
 bool Disk::is_writing() const {

@@ -19,6 +19,12 @@ inline bool is_read(const Command& command) {
                    MeasureBuckets, GetDigests>(command);
 }
 
+/// Returns whether the command reads so few items that it may pass a batch, like a Get.
+inline bool is_short_query(const Command& command) {
+  const auto* scan = std::get_if<Scan>(&command);
+  return scan != nullptr && scan->items && !scan->items->changed_since && scan->rows_max <= 128;
+}
+
 /// How a single-key command accesses its key. Refers into the command.
 struct Access {
   enum class Kind { row, digest, write };

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -15,6 +16,7 @@
 #include "storage/actor_claim.hpp"
 #include "storage/bucket_size.hpp"
 #include "storage/healing_commands.hpp"
+#include "storage/item_scan.hpp"
 #include "storage/write_memory.hpp"
 
 /// What the core asks of storage and what comes back: plain values. The core sends a command as
@@ -76,6 +78,7 @@ struct PutAnswer {
   causal::Dot record{};           ///< of the retry record, if one was added
   std::uint32_t expired{};        ///< further values, whose deadlines have passed here
   bool complete{};                ///< this replica has lost no writes of the partition
+  std::optional<Token> collection{};  ///< of an item, for its watches
 };
 /// May come before the answer to a put, with the same ticket: the put is written, and its sync is under way.
 struct UnsyncedPut {
@@ -102,6 +105,7 @@ struct MergeAnswer {
   bool row_restored{};  ///< we had lost it
   bool sole{};          ///< the object had one sibling, which is now the only one of the row
   bool confirms_deadlines{};  ///< this replica is complete, and has no touch that the sender lacks
+  std::optional<Token> collection{};  ///< as in PutAnswer
 };
 
 /// Runs many GetDigest. Counts as a read.
@@ -143,6 +147,7 @@ struct Scan {
   /// The digests of rows that the reader has from another replica (known_rows.hpp). Matching rows are confirmed instead
   /// of returned, and do not count towards the bounds.
   std::vector<std::uint64_t> known{};
+  std::shared_ptr<const ItemScan> items{};  ///< if set, replaces the tokens, `after`, `prefix` and `ranges`
 };
 struct ScannedRow {
   ring::Key key;
@@ -158,6 +163,7 @@ struct ScanAnswer {
   Bytes summary{};          ///< an encoded ring::PartitionSummary; empty while the Merkle tree is incomplete
   /// Ascending positions in Scan::known: this replica has those rows with the same siblings.
   std::vector<std::uint32_t> confirmed{};
+  causal::Seen seen{};  ///< of the partition, if ItemScan::reports_seen()
 };
 
 /// Returns the sizes of the clients' buckets from counters, without reading rows. Counts as a read.

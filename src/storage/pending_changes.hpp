@@ -24,6 +24,7 @@ class PendingChanges {
 
   bool hides_all() const { return hides_all_; }
   bool hides(PartitionId partition, Token token) const;
+  bool hides_any(PartitionId partition) const { return hides(partition, {}) || base_before(partition) != nullptr; }
   /// Returns the base from before the batch, or null if the partition is unchanged. Valid until the next change.
   const causal::VersionVector* base_before(PartitionId partition) const;
 

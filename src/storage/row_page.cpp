@@ -41,7 +41,7 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
   bool ended_early = false;
   std::optional<Error> broken;
   std::size_t declined = 0;
-  Token last_declined = last;
+  Token last_declined = items != nullptr ? Token{UINT64_MAX} : last;
   const auto ends = [&] {
     ended_early = true;
     return Engine::Visit::stop;
@@ -55,7 +55,9 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
     return !is_full();
   };
   RowFilter filter{.prefix = prefix, .names_only = names_only, .fits = fits, .rows_expected = rows_max, .skips = skips};
-  if (needs)
+  if (items != nullptr)
+    filter.needs = needs;
+  else if (needs)
     filter.needs = [&](Token token, const RowSummary& summary) {
       if (token > last_declined || needs(token, summary)) return true;
       if (++declined == declined_max) last_declined = token;
@@ -67,7 +69,7 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
     key.bytes.assign(bytes);
     key.token = token;
     key.kind = ring::classify(bytes);
-    if (filter.matches(bytes)) {
+    if (items != nullptr ? !row.empty() : filter.matches(bytes)) {
       auto verdict = visit(key, row);
       if (!verdict && damage == Damage::fails) {
         // To pass over it would be to say that there is no such key.
@@ -86,7 +88,9 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
     return Engine::Visit::go_on;
   };
   const bool filters = engine.has_summaries() || !prefix.empty() || names_only || skips != nullptr;
-  auto scanned = filters ? engine.scan_beginning(filter, start, last, each) : engine.scan(start, last, each);
+  auto scanned = items != nullptr ? engine.scan_items(*items, filter, each)
+                 : filters        ? engine.scan_beginning(filter, start, last, each)
+                                  : engine.scan(start, last, each);
   if (is_deferred(scanned) && (is_full() || visited >= short_page_rows_min || visited_bytes >= short_page_bytes_min))
     return looked_at;
   if (!scanned) return std::unexpected(std::move(scanned.error()));

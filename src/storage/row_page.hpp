@@ -31,6 +31,7 @@ struct RowPage {
   std::size_t bytes_max = SIZE_MAX;
   RowPredicate needs{};  ///< the engine may pass over other rows unread
   KindPredicate skips{};  ///< keys of these kinds are passed over unread
+  const ring::ItemRange* items{};  ///< if set, these rows in their order, instead of a range of tokens
 
   enum class Verdict { taken, passed_over, no_room };
   /// `no_room`: the page ends before this row. Must not call the engine.

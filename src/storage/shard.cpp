@@ -134,6 +134,7 @@ Result<Answer> Shard::read(const Command& command, Attempt* attempt) {
 }
 
 bool Shard::may_read(const Command& command) const {
+  if (const auto* scan = std::get_if<Scan>(&command)) return !pending_.hides_any(scan->partition);
   const auto access = access_of(command);
   ensure(access && !access->writes(), "only reads of single keys pass a batch");
   return !pending_.hides(access->partition, access->key.token);
@@ -211,6 +212,7 @@ void Shard::undo(const Error& failure) {
   pending_.clear();
   new_rows_.clear();
   digests_.clear();
+  item_changes_ = ItemChanges();
   replaced_.clear();
   const bool full = failure.code == ErrorCode::disk_full;
   if (!full || (!planted(Bug::batch_not_undone) && !load_states()) || !count_hints()) poison(failure);
@@ -301,6 +303,7 @@ Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
   const auto& [partition, key, exists, share, asked_for, can_wait] = place;
   if (asked_for && !planted(Bug::digest_outdated)) keep_digest(key.token, stripped);
   if (!stripped.context.empty()) slot(partition).unreceived.on_stored(stripped.context, replaced_.now_ms());
+  if (!item_changes_.empty()) item_changes_.record(key, stripped, slot(partition).state.seen(), replaced_.now_ms());
   const bool says_nothing = stripped.siblings.empty() && stripped.context.empty();
   const bool stays = !says_nothing && !(planted(Bug::tombstone_dropped) && !stripped.live());
   if (share) {

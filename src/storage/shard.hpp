@@ -16,6 +16,7 @@
 #include "storage/commands.hpp"
 #include "storage/digest_cache.hpp"
 #include "storage/engine.hpp"
+#include "storage/item_changes.hpp"
 #include "storage/kept_trees.hpp"
 #include "storage/partition_index.hpp"
 #include "storage/pending_changes.hpp"
@@ -64,8 +65,8 @@ class Shard {
   Result<Answer> read(const Command& command, Attempt* attempt = nullptr);
   /// Has the parked commands. The caller removes each before it runs it again.
   CommandOrder& order() { return order_; }
-  /// For a Get or a GetDigest, from the beginning of write() to the end of sync(): whether read() would answer as it
-  /// did before the batch. True at all other times.
+  /// For a Get, GetDigest or Scan, from the beginning of write() to the end of sync(): whether read() would answer as
+  /// it did before the batch. True at all other times.
   bool may_read(const Command& command) const;
   /// False while that is so for no key.
   bool may_read_any() const { return !pending_.hides_all(); }
@@ -150,6 +151,8 @@ class Shard {
   Outcome<Answer> execute(Merge& merge);
   Result<> drop_replaced(PartitionId partition, const Inventory& inventory);
   Outcome<Answer> execute(const Scan& scan);
+  /// Runs a scan with ItemScan::changed_since.
+  Outcome<Answer> find_changes(const Scan& scan, const causal::Seen& since, ScanAnswer answer);
   /// Returns ScanAnswer::summary.
   Bytes summarize(PartitionId partition);
   Outcome<Answer> execute(const KeepHint& hint);
@@ -244,6 +247,7 @@ class Shard {
   CommandOrder order_;
   AwaitedReads* awaited_{};  ///< of the running command, as long as it can be parked
   DigestCache digests_;
+  ItemChanges item_changes_;
   ReplacedWrites replaced_;
   std::uint64_t reaped_ms_{};  ///< as in WriteMemory; durable
   Verification verification_;

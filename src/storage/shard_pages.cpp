@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "causal/codec.hpp"
@@ -38,6 +39,12 @@ std::size_t saved_by_compression(const ring::Key& key, const causal::Object& obj
   return bytes;
 }
 
+ring::Key item_key(const ring::ItemRange& range, BytesView sort_key) {
+  Bytes bytes = range.collection + Bytes(sort_key);
+  const Token token = ring::token_of(bytes);
+  return {std::move(bytes), token};
+}
+
 /// Collects the rows of a Scan. A returned key says how far it has looked, as in RowPage::read().
 struct ScanReader {
   Engine& engine;
@@ -45,6 +52,7 @@ struct ScanReader {
   const causal::Seen& seen;
   KnownRows& known;
   std::vector<ScannedRow>& rows;
+  std::span<const Bytes> names{};  ///< ItemScan::names
 
   /// Appends the page's rows that are in the ranges and not known.
   Result<Result<ring::Key>> read(RowPage page) const {
@@ -60,6 +68,7 @@ struct ScanReader {
       ++taken;
       return Verdict::taken;
     };
+    if (!names.empty()) return read_named(page, take);
     if (ranges.empty()) return page.read(engine, take);
     const ring::ScanRange whole{page.first, page.last};
     for (const ring::ScanRange& range : ranges) {
@@ -72,6 +81,33 @@ struct ScanReader {
       if (!complete_to || !*complete_to) return complete_to;
       if (full) return rows.back().key;  // which may be of an earlier range
       if (!(*complete_to)->bytes.empty()) return complete_to;
+    }
+    return ring::Key{};
+  }
+
+  /// Reads the named items of the page's range. The page ends early rather than wait for the disk twice.
+  Result<Result<ring::Key>> read_named(RowPage page, const RowPage::Visitor& take) const {
+    constexpr std::size_t fetched_at_once = 32;
+    const ring::ItemRange& range = *page.items;
+    ring::ItemRange one{range.collection};
+    page.items = &one;
+    for (std::size_t i = 0; i < names.size() && range.contains(names[i]); ++i) {
+      one.start = names[i];
+      one.end = names[i] + '\0';
+      bool has_space = true;
+      auto read = page.read(engine, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
+        const Verdict verdict = take(key, object, row_bytes);
+        has_space = verdict != Verdict::no_room;
+        return verdict;
+      });
+      if (!has_space || (is_deferred(read) && i >= fetched_at_once)) return item_key(range, names[i - 1]);
+      if (is_deferred(read)) {
+        std::vector<Token> next;
+        for (const Bytes& name : names.subspan(i + 1) | std::views::take(fetched_at_once))
+          next.push_back(item_key(range, name).token);
+        (void)engine.prefetch(next);
+      }
+      if (!read || !*read) return read;
     }
     return ring::Key{};
   }
@@ -117,6 +153,8 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
     answer.summary = summarize(scan.partition);
     return answer;
   }
+  if (scan.items && scan.items->reports_seen()) answer.seen = seen;
+  if (scan.items && scan.items->changed_since) return find_changes(scan, *scan.items->changed_since, std::move(answer));
   KnownRows known(scan.known);
   RowPage page{.first = scan.first,
                .last = scan.last,
@@ -133,10 +171,36 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
     page.prefix = {};  // the index knows a key's kind, whereas a prefix of several key spaces needs its name
     page.skips = [](ring::KeyKind kind) { return kind != ring::KeyKind::atomic; };
   }
-  const ScanReader reader{*engine_, scan.ranges, seen, known, answer.rows};
+  if (scan.prefix == ring::join_names(ring::reserved_bucket, ring::item_prefix)) {
+    page.prefix = {};
+    page.skips = [](ring::KeyKind kind) { return kind != ring::KeyKind::item; };
+  }
+  ScanReader reader{*engine_, scan.ranges, seen, known, answer.rows};
+  if (scan.items) {
+    page.items = &scan.items->range;
+    reader.names = scan.items->names;
+  }
   auto complete_to = reader.read(page);
   if (outlines_chunks && complete_to && *complete_to) complete_to = reader.add_chunks(page, **complete_to);
   answer.confirmed = known.confirmed();
+  return ending(std::move(complete_to), std::move(answer));
+}
+
+Shard::Outcome<Answer> Shard::find_changes(const Scan& scan, const causal::Seen& since, ScanAnswer answer) {
+  const ring::ItemRange& range = scan.items->range;
+  const ItemChanges::Partition partition{answer.seen, slot(scan.partition).life};
+  if (const auto names = item_changes_.find(range, since, scan.rows_max, partition, replaced_.now_ms())) {
+    for (const BytesView name : *names) answer.rows.push_back({item_key(range, name), {}});
+    if (answer.rows.size() == scan.rows_max) answer.complete_to = answer.rows.back().key;
+    return answer;
+  }
+  RowPage page{.rows_max = scan.rows_max, .names_only = true, .items = &range};
+  page.needs = [&](Token, const RowSummary& row) { return !row.single || !since.contains(*row.only_dot()); };
+  auto complete_to = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t) {
+    if (!causal::holds_unseen(object, since)) return Verdict::passed_over;
+    answer.rows.push_back({key, {}});
+    return Verdict::taken;
+  });
   return ending(std::move(complete_to), std::move(answer));
 }
 

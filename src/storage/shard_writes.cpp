@@ -153,7 +153,8 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
                    .object = causal::encode(outcome.filled),
                    .dropped = outcome.filled.find(outcome.dot) == nullptr,
                    .record = outcome.record,
-                   .complete = !unread_.contains(put.partition)};
+                   .complete = !unread_.contains(put.partition),
+                   .collection = collection_of(put.key)};
   answer.expired = live_siblings(outcome.filled, outcome.dot, 0) - answer.siblings;
   for (const NodeId target : put.hinted) {
     const auto kept = keep_hint({target, put.key, put.partition});
@@ -177,6 +178,7 @@ Shard::Outcome<Answer> Shard::execute(Merge& merge) {
                             merge.authoritative ? Incoming::authoritative : plain);
   if (!merged) return std::unexpected(std::move(merged.error()));
   if (!*merged) return Result<Answer>(std::unexpected(std::move(merged->error())));
+  (*merged)->collection = collection_of(merge.key);
   return **std::move(merged);
 }
 

@@ -95,14 +95,16 @@ constexpr MessageKind kind(Type<ScanRequest>) { return {6, "scan_request"}; }
 auto fields(Of<ScanRequest> auto& m) {
   return list(m.request, m.epoch, m.partition, m.after, m.prefix, m.rows_max, m.bytes_max, m.ttl, since(4, m.first),
               since(4, m.names_only), since(5, m.ranges), since(5, m.summary), since(5, m.clients_only),
-              since(5, m.last), since(5, m.known));
+              since(5, m.last), since(5, m.known), since(5, m.items));
 }
 auto fields(Of<Row> auto& m) { return std::tie(m.key, m.object); }
 constexpr MessageKind kind(Type<ScanReply>) { return {7, "scan_reply"}; }
 auto fields(Of<ScanReply> auto& m) {
   return list(m.request, m.error, m.rows, m.complete_to, since(5, m.absent), since(5, m.verified), since(5, m.summary),
-              since(5, m.confirmed));
+              since(5, m.confirmed), since(5, m.seen));
 }
+constexpr MessageKind kind(Type<ItemsChanged>) { return {67, "items_changed", 5}; }
+auto fields(Of<ItemsChanged> auto& m) { return std::tie(m.collection); }
 
 auto fields(Of<ActorCheck::Claim> auto& m) { return std::tie(m.partition, m.actor, m.counter); }
 constexpr MessageKind kind(Type<ActorCheck>) { return {8, "actor_check"}; }

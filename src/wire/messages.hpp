@@ -144,6 +144,7 @@ struct ScanRequest {
   bool clients_only{};
   Token last{UINT64_MAX};
   std::vector<std::uint64_t> known{};
+  Bytes items{};  ///< an encoded storage::ItemScan. One for changes subscribes the sender to an ItemsChanged
   friend bool operator==(const ScanRequest&, const ScanRequest&) = default;
 };
 struct ScanReply {
@@ -155,7 +156,13 @@ struct ScanReply {
   bool verified{};  ///< as in GetReply
   Bytes summary{};
   std::vector<std::uint32_t> confirmed{};
+  Bytes seen{};  ///< encoded; empty: no dots
   friend bool operator==(const ScanReply&, const ScanReply&) = default;
+};
+/// An item of the collection has been written since the receiver's last scan for changes.
+struct ItemsChanged {
+  Token collection;
+  friend bool operator==(const ItemsChanged&, const ItemsChanged&) = default;
 };
 
 // --- Actors ------------------------------------------------------------------------------------
@@ -339,7 +346,7 @@ struct Message
                    LineageReply, Reach, CommitLatency, EpochReport, ClockProbe, ClockReply, AtomicForward,
                    AtomicOutcome, AtomicPrepare, AtomicPromise, AtomicAccept, AtomicAccepted, AtomicSync,
                    AtomicSyncReply, BucketSizesRequest, BucketSizesReply, VoterReport, AtomicChanged, BackupReport,
-                   BarrierPassed, Reclaim, ExpiryCheck, ExpiryMerge, ExpiryReply> {
+                   BarrierPassed, Reclaim, ExpiryCheck, ExpiryMerge, ExpiryReply, ItemsChanged> {
   using variant::variant;
   Message();
   Message(const Message&);

@@ -25,7 +25,7 @@ constexpr Duration patience_max = 1ms;
 /// A chunk is none: it is seldom in memory, and a download would keep the loop from its other sockets to its end.
 bool is_quick_read(const storage::Command& command) {
   const auto access = storage::access_of(command);
-  return access && !access->writes() && access->key.kind != ring::KeyKind::chunk;
+  return access ? !access->writes() && access->key.kind != ring::KeyKind::chunk : storage::is_short_query(command);
 }
 }  // namespace
 

@@ -1,0 +1,64 @@
+// The coordinator's handlers of the queries and watches of collections.
+#include <utility>
+
+#include "coordinator/levels.hpp"
+#include "coordinator/state.hpp"
+
+namespace starling::coordinator {
+namespace {
+
+constexpr Duration item_watch_timeout = 30s;
+
+/// Returns a key that has the collection's partition and bucket, if the cluster can hold the collection.
+Result<ring::Key> any_item_of(const ring::ItemRange& range, const View& view) {
+  if (auto supported = ring::check_collections(view.ring); !supported) return std::unexpected(supported.error());
+  const ring::ItemNames names = ring::split_item(range.collection).value_or(ring::ItemNames{});
+  return ring::Key::make_item(names.bucket, names.collection, "0");
+}
+
+}  // namespace
+
+void Coordinator::on_client(port::ClientToken client, port::QueryRequest request, const View& view, port::Outbox& out) {
+  const auto deadline = state_->admit(client, 0, request.timeout, view.now, out);
+  if (!deadline) return;
+  const auto item = any_item_of(request.range, view);
+  if (!item) return refuse(client, item.error(), out);
+  if (auto applied = apply_cursor(request.range, request.cursor); !applied) return refuse(client, applied.error(), out);
+  const auto standard = request.for_write
+                            ? level_for_write(*item, *request.for_write, state_->config, view, state_->self)
+                            : defaults_for(*item, view).r;
+  request.r = level_or(request.r, standard);
+  QueryRequest query(client, std::move(request), state_->requests.step_at(*deadline, view, out));
+  state_->requests.start(std::move(query), 0, *deadline, view, out);
+}
+
+void Coordinator::on_client(port::ClientToken client, port::ItemWatchRequest request, const View& view,
+                            port::Outbox& out) {
+  const auto deadline = deadline_of(request.timeout.value_or(item_watch_timeout), state_->config, view.now);
+  if (!deadline) return refuse(client, deadline.error(), out);
+  const auto item = any_item_of(request.range, view);
+  if (!item) return refuse(client, item.error(), out);
+  const Secret& secret = state_->requests.step_at(*deadline, view, out).founders_secret;
+  auto position = decode_position(std::exchange(request.position, {}), request.range, secret);
+  if (!position) return refuse(client, position.error(), out);
+  request.r = level_or(request.r, defaults_for(*item, view).r);
+  if (auto added = state_->watches.add({client, std::move(request), *std::move(position), *deadline}, view.now, out);
+      !added)
+    refuse(client, added.error(), out);
+}
+
+void Coordinator::on_items_changed(Token collection, Instant now, port::Outbox& out) {
+  state_->watches.on_changed(collection, now, out);
+}
+
+void Coordinator::on_stop(port::Outbox& out) {
+  state_->watches.refuse_all({ErrorCode::not_ready, "this node is stopping; ask another node"}, out);
+}
+
+void Coordinator::State::read_for_watches(const View& view, port::Outbox& out) {
+  const Instant deadline = view.now + config.timeout;
+  while (ItemWatches::Watch* watch = watches.next_due(view.now, out))
+    requests.start(ChangesRequest(watches, *watch, requests.step_at(deadline, view, out)), 0, deadline, view, out);
+}
+
+}  // namespace starling::coordinator

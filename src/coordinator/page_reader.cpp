@@ -1,0 +1,203 @@
+#include "coordinator/page_reader.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "causal/context_token.hpp"
+#include "causal/parts.hpp"
+#include "coordinator/get_request.hpp"
+#include "coordinator/own_zone.hpp"
+#include "coordinator/reachability.hpp"
+
+namespace starling::coordinator {
+
+namespace {
+
+/// Narrows a scan to the rows that `first` speaks for, and adds their digests.
+void make_confirming(storage::Scan& scan, const storage::ScanAnswer& first) {
+  scan.known = digests_of(first);
+  if (first.complete_to.bytes.empty()) return;
+  if (!scan.items) {
+    scan.last = first.complete_to.token;
+    return;
+  }
+  auto items = std::make_shared<storage::ItemScan>(*scan.items);
+  items->range.keep_through(first.complete_to.key());
+  scan.items = std::move(items);
+}
+
+}  // namespace
+
+Progress PageReader::begin_round(storage::Scan scan, Method method, Step& step) {
+  const auto replicas = ReplicaSet::of_reads(step.view, scan.partition, step.self);
+  const auto needed = resolve(level_, step.config.read, replicas.size());
+  if (!needed) return give_up(needed.error(), step);
+  if (auto enough = enough_reachable(replicas, Quorum(replicas.size(), *needed), step); !enough)
+    return give_up(enough.error(), step);
+  const Epoch version = step.view.ring.version(scan.partition);
+  round_ = std::make_unique<Round>(std::move(scan), Asking(replicas, *needed), version);
+  if (method == Method::confirm) round_->confirmers = *needed - 1;
+  step.wake_after(step.config.hedge_ceiling);
+  return ask_more(step);
+}
+
+Progress PageReader::ask_more(Step& step) {
+  Asking& asking = round_->asking;
+  while (!asking.enough_asked()) {
+    const auto place = asking.next(step);
+    if (!place) return asking.rings_differ() ? retry_later(step) : give_up(asking.unavailable(), step);
+    ask(*place, step);
+    if (round_->confirmers > 0) break;
+  }
+  return Progress::waiting;
+}
+
+/// Does not count on the replicas that are still reading a whole page, since they are slower than the first.
+Progress PageReader::ask_to_confirm(Step& step) {
+  for (; round_->confirmers > 0; --round_->confirmers)
+    if (const auto place = round_->asking.next(step)) ask(*place, step);
+  step.wake_after(step.config.hedge_ceiling);
+  return ask_more(step);
+}
+
+Progress PageReader::retry_later(Step& step) {
+  round_->stalled = true;
+  step.wake_after(step.config.ring_retry);
+  return Progress::waiting;
+}
+
+void PageReader::ask(std::uint32_t place, Step& step) {
+  const NodeId node = round_->asking.replicas()[place];
+  storage::Scan scan = round_->scan;
+  if (!round_->pages.empty() && !scan.summary) make_confirming(scan, round_->pages.front());
+  if (node == step.self) return step.out.store(step.ticket(), std::move(scan));
+  if (round_->pages.empty() && OwnZone(step.view.ring, step.self).is_remote(node))
+    step.out.notice(port::NoticeKind::read_left_zone);
+  step.out.send(node, wire::ScanRequest{.request = step.request(),
+                                        .epoch = round_->version,
+                                        .partition = scan.partition,
+                                        .after = std::move(scan.after.bytes),
+                                        .prefix = std::move(scan.prefix),
+                                        .rows_max = scan.rows_max,
+                                        .bytes_max = scan.bytes_max,
+                                        .ttl = step.ttl(),
+                                        .first = scan.first,
+                                        .names_only = scan.names_only,
+                                        .ranges = ring::encode_ranges(scan.ranges),
+                                        .summary = scan.summary,
+                                        .clients_only = scan.clients_only,
+                                        .last = scan.last,
+                                        .known = std::move(scan.known),
+                                        .items = scan.items ? storage::encode(*scan.items) : Bytes()});
+}
+
+Progress PageReader::on_storage(Result<storage::Answer> answer, Step& step) {
+  const auto place = round_->asking.awaited(step.self);
+  if (!place) return Progress::waiting;
+  if (!answer) return failed(*place, answer.error().code, step);
+  auto* page = std::get_if<storage::ScanAnswer>(&*answer);
+  ensure(page != nullptr, "storage answered a scan with something else");
+  return take(*place, std::move(*page), step);
+}
+
+Progress PageReader::on_message(NodeId from, const wire::ScanReply& reply, Step& step) {
+  const auto place = round_->asking.awaited(from);
+  if (!place) return Progress::waiting;
+  if (reply.error) return failed(*place, reply.error->code, step);
+  return take(*place, decode_page(reply), step);
+}
+
+Result<> PageReader::add_page(storage::ScanAnswer page, const ring::Ring& ring) {
+  const storage::Scan& scan = round_->scan;
+  auto& pages = round_->pages;
+  if (auto sound = check_page(page, {scan.partition, scan.after}, ring, round_->order()); !sound) return sound;
+  const bool confirms_last = round_->asking.needed() == 2 && !pages.empty() && !page.confirmed.empty();
+  if (confirms_last && absorb_confirmation(pages.front(), page)) return {};
+  auto sound = pages.empty() ? add_confirmed(page, {}) : add_confirmed(page, pages.front().rows, round_->order());
+  if (!sound) return sound;
+  if (!scan.ranges.empty())
+    std::erase_if(page.rows, [&](const auto& row) { return !ring::contains(scan.ranges, row.key.token); });
+  pages.push_back(std::move(page));
+  return {};
+}
+
+Progress PageReader::take(std::uint32_t place, Result<storage::ScanAnswer> page, Step& step) {
+  Asking& asking = round_->asking;
+  if (asking.won()) return Progress::waiting;
+  if (const auto added = page ? add_page(*std::move(page), step.view.ring) : std::unexpected(page.error()); !added) {
+    step.out.notice(port::NoticeKind::message_malformed, port::Severity::warning, asking.replicas()[place],
+                    added.error().message);
+    return failed(place, ErrorCode::malformed, step);
+  }
+  asking.answered(place);
+  round_->places.push_back(place);
+  if (asking.won()) return on_pages(std::exchange(round_->pages, {}), step);
+  return round_->confirmers > 0 ? ask_to_confirm(step) : Progress::waiting;
+}
+
+Progress PageReader::on_late(Step& step) {
+  Asking& asking = round_->asking;
+  if (round_->stalled) return Progress::next_stage;
+  if (asking.won()) return Progress::waiting;
+  if (asking.should_restart()) return Progress::next_stage;
+  if (const auto place = asking.next(step)) ask(*place, step);
+  if (asking.anybody_left() || asking.rings_differ()) step.wake_after(step.config.hedge_ceiling);
+  return Progress::waiting;
+}
+
+Progress PageReader::on_peer_lost(NodeId peer, Step& step) {
+  const auto place = round_->asking.awaited(peer);
+  return place ? failed(*place, ErrorCode::connection_lost, step) : Progress::waiting;
+}
+
+Progress PageReader::on_ring(Step& step) {
+  return step.view.ring.version(round_->scan.partition) == round_->version ? Progress::waiting : Progress::next_stage;
+}
+
+Progress PageReader::failed(std::uint32_t place, ErrorCode why, Step& step) {
+  round_->asking.failed(place, why);
+  if (round_->asking.rings_differ()) step.wake_after(step.config.hedge_ceiling);
+  return ask_more(step);
+}
+
+void PageReader::on_deadline(Step& step) { give_up({ErrorCode::timed_out, "too few replicas answered in time"}, step); }
+
+PageBudget::PageBudget(std::uint32_t limit, const Step& step)
+    : rows(limit != 0 ? std::min(limit, step.config.scan_rows_max) : step.config.scan_rows_max),
+      bytes(step.config.scan_bytes_max),
+      half_time(step.view.now + step.ttl() / 2) {}
+
+void PageBudget::spend(std::size_t other_bytes, const std::vector<Bytes>& values) {
+  ensure(!full(), "a full page takes no more rows");
+  for (const Bytes& value : values) other_bytes += value.size();
+  bytes -= static_cast<std::uint32_t>(std::min<std::size_t>(other_bytes, bytes));
+  --rows;
+}
+
+void PageBudget::spend(const port::ScanReply::Item& item) {
+  spend(item.key.size() + item.collection.size() + item.context.size() + item.receipts.size(), item.values);
+}
+
+Result<port::ScanReply::Item> show_row(storage::ScannedRow& row, bool names_only, const Step& step) {
+  if (!names_only) row.object = causal::first_part(std::move(row.object), shown_bytes_max);
+  auto shown = show_values(row.object, row.key, step.view);
+  if (!shown) return std::unexpected(std::move(shown.error()));
+  const bool deleted = shown->values.empty();
+  if (names_only) shown->values.clear();
+  return port::ScanReply::Item{
+      .key = Bytes(row.key.key()),
+      .values = std::move(shown->values),
+      .context = causal::seal_context(step.signing_secret(), row.key.token, row.object.context),
+      .ttls_ms = shown->ttls_ms(step.view.time),
+      .deadlines = shown->deadlines,
+      .deleted = deleted};
+}
+
+Progress fail_page(port::ClientToken client, Error error, Step& step) {
+  if (error.code == ErrorCode::timed_out) step.out.notice(port::NoticeKind::request_timed_out);
+  step.out.answer(client, port::Failure{std::move(error), {}});
+  return Progress::finished;
+}
+
+}  // namespace starling::coordinator

@@ -1,0 +1,80 @@
+#include "coordinator/query_request.hpp"
+
+#include <utility>
+
+#include "base/byte_stream.hpp"
+
+namespace starling::coordinator {
+
+namespace {
+
+constexpr std::size_t query_cursor_check_bytes = 8;
+
+/// Returns a checksum, followed by the sort key.
+Bytes query_cursor(const ring::ItemRange& range, BytesView sort_key) {
+  Bytes cursor(query_cursor_check_bytes, '\0');
+  store_fixed64(cursor.data(), hash_words(hash64(range.collection), hash64(sort_key), std::uint64_t{range.reverse}));
+  return cursor.append(sort_key);
+}
+
+}  // namespace
+
+Result<> apply_cursor(ring::ItemRange& range, BytesView cursor) {
+  if (cursor.empty()) return {};
+  const BytesView sort_key = cursor.substr(std::min(cursor.size(), query_cursor_check_bytes));
+  if (sort_key.empty() || cursor != query_cursor(range, sort_key))
+    return fail(ErrorCode::invalid, "the cursor is not from a page of this collection in this direction");
+  range.keep_after(sort_key);
+  return {};
+}
+
+QueryRequest::QueryRequest(port::ClientToken client, port::QueryRequest request, const Step& step)
+    : ItemReader(request.r, request.shows == Shows::count ? 0 : request.limit, step),
+      client_(client),
+      shows_(request.shows),
+      for_write_(request.for_write.has_value()),
+      range_(std::move(request.range)) {}
+
+Progress QueryRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& step) {
+  for (std::size_t i = 0; for_write_ && i < pages.size(); ++i)
+    for (const storage::ScannedRow& row : pages[i].rows)
+      for (const storage::ScanAnswer& other : pages)
+        for (const causal::Sibling& sibling : row.object.siblings)
+          if (!state_in(other, row.key, round().order()).context.covers(sibling.dot)) unreplicated_.insert(row.key);
+  return ItemReader::on_pages(std::move(pages), step);
+}
+
+Progress QueryRequest::on_items(storage::ScanAnswer joined, Step& step) {
+  if (shows_ != Shows::count) reply_.items.reserve(std::min<std::size_t>(budget_.rows, joined.rows.size()));
+  for (storage::ScannedRow& row : joined.rows) {
+    const bool needs_delete = unreplicated_.contains(row.key);
+    if (!row.object.live() && !needs_delete) continue;
+    if (budget_.full()) return finish(step);
+    auto item = show_row(row, shows_ != Shows::values, step);
+    if (!item) return give_up(std::move(item.error()), step);
+    reached_ = item->key;
+    if (item->deleted && !needs_delete) continue;
+    if (shows_ == Shows::count)
+      ++reply_.count;
+    else
+      budget_.spend(reply_.items.emplace_back(*std::move(item)));
+  }
+  reached_ = joined.complete_to.key();
+  if (reached_.empty() || budget_.full() || budget_.is_late(step)) return finish(step);
+  unreplicated_.clear();
+  range_.keep_after(reached_);
+  widen(step);
+  return Progress::next_stage;
+}
+
+Progress QueryRequest::give_up(Error error, Step& step) {
+  return reached_.empty() ? fail_page(client_, std::move(error), step) : finish(step);
+}
+
+Progress QueryRequest::finish(Step& step) {
+  if (!reached_.empty()) reply_.cursor = query_cursor(range_, reached_);
+  step.out.answer(client_, std::move(reply_));
+  return Progress::finished;
+}
+
+}  // namespace starling::coordinator

@@ -1,0 +1,41 @@
+#include "storage/item_scan.hpp"
+
+#include <algorithm>
+#include <functional>
+
+#include "base/byte_stream.hpp"
+#include "causal/codec.hpp"
+
+namespace starling::storage {
+
+Bytes encode(const ItemScan& scan) {
+  const ring::ItemRange& range = scan.range;
+  ByteWriter out(range.collection.size() + range.start.size() + range.end.size() + 16);
+  out.sized_bytes(range.collection);
+  out.sized_bytes(range.start);
+  out.sized_bytes(range.end);
+  out.byte(range.reverse ? 1 : 0);
+  out.varint(scan.names.size());
+  for (const Bytes& name : scan.names) out.sized_bytes(name);
+  out.sized_bytes(scan.changed_since ? causal::encode(*scan.changed_since) : Bytes());
+  return std::move(out).take();
+}
+
+Result<ItemScan> decode_item_scan(BytesView bytes) {
+  ByteReader in(bytes);
+  ItemScan scan{{Bytes(in.sized_bytes()), Bytes(in.sized_bytes()), Bytes(in.sized_bytes()), in.byte() != 0}};
+  scan.names.resize(in.count(2));
+  for (Bytes& name : scan.names) name = in.sized_bytes();
+  if (const BytesView dots = in.sized_bytes(); !dots.empty()) {
+    auto seen = causal::decode_seen(dots);
+    if (!seen) return std::unexpected(std::move(seen.error()));
+    scan.changed_since = *std::move(seen);
+  }
+  const auto collection = ring::split_item(scan.range.collection);
+  in.require(collection && collection->sort_key.empty() && !(scan.range.reverse && scan.reports_seen()));
+  in.require(std::ranges::adjacent_find(scan.names, std::greater_equal()) == scan.names.end());
+  if (!in.finished()) return fail(ErrorCode::malformed, "a scan names no valid range of items");
+  return scan;
+}
+
+}  // namespace starling::storage

@@ -1,0 +1,39 @@
+#include <doctest/doctest.h>
+
+#include "coordinator/query_request.hpp"
+#include "coordinator/watch_position.hpp"
+
+using namespace starling;
+using namespace starling::coordinator;
+
+namespace {
+
+causal::Seen counters(std::initializer_list<std::uint64_t> all) {
+  causal::Seen dots;
+  for (const std::uint64_t n : all) dots.add({{1}, n});
+  return dots;
+}
+
+}  // namespace
+
+TEST_CASE("a pass covers only the dots that each of its pages has delivered") {
+  WatchPosition position{counters({9})};
+  position.advance("m", counters({1, 3, 4, 6, 7}));
+  CHECK(position.covered == counters({9}));
+  position.advance("", counters({1, 2, 3, 5, 6}));
+  CHECK(position == WatchPosition{.covered = counters({1, 3, 6, 9}), .first_pass = false});
+}
+
+TEST_CASE("a position is valid only unchanged, for its range and its cluster") {
+  const ring::ItemRange range{ring::collection_prefix("", "chat"), "a", "z"};
+  const WatchPosition position{counters({1, 5}), "m", counters({1, 2}), false};
+  const Bytes bytes = encode(position, range, {1});
+  CHECK(decode_position(bytes, range, {1}) == position);
+  CHECK(decode_position("", range, {1}) == WatchPosition{});
+  CHECK_FALSE(decode_position(bytes, range, {2}));
+  CHECK_FALSE(decode_position(bytes, {range.collection, "a"}, {1}));
+  for (std::size_t size = 1; size < bytes.size(); ++size)
+    CHECK_FALSE(decode_position(bytes.substr(0, size), range, {1}));
+  ring::ItemRange queried = range;
+  CHECK_FALSE(apply_cursor(queried, bytes));
+}
