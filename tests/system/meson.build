@@ -19,7 +19,7 @@ foreach name : ['moving', 'one_node', 'addresses', 'operator', 'reload', 'three_
 endforeach
 
 foreach name : ['data_model', 'other_kind', 'placement', 'python', 'python_interruption', 'python_security', 'python_watch',
-                 'certificates', 'gunicorn', 'local_cluster']
+                 'certificates', 'gunicorn', 'local_cluster', 'python_collections']
   test('system ' + name.replace('_', ' '), python,
     args: files(name + '_test.py'),
     env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
@@ -48,7 +48,7 @@ test('system cli', python,
   timeout: patience)
 
 foreach name : ['backup', 'completion', 'credentials', 'expiry', 'export', 'install_guide', 'large_values', 'log_engine', 'manual', 'page',
-                 'access', 'backup_encryption', 'file_access', 'redis_import', 'redis_types',
+                 'access', 'backup_encryption', 'backup_items', 'file_access', 'redis_import', 'redis_types',
                  'backup_data_model', 'backup_quorum', 'backup_repair', 'lost_state', 'watch', 'openapi', 'recipes',
                  'peer_security', 'redis', 'redis_differential', 'security', 'terminal', 'traffic', 'users']
   browser = name == 'page'
@@ -139,6 +139,14 @@ test('system data commands', python,
   env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'KVBENCH': kvbench.full_path(),
         'EXAMPLE': example.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
   depends: [kvnode, kvcli, kvbench],
+  suite: 'system',
+  timeout: patience)
+
+test('system item commands', python,
+  args: files('item_commands_test.py'),
+  env: {'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(), 'KVBENCH': kvbench.full_path(),
+        'EXAMPLE': example.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
+  depends: [kvnode, kvcli],
   suite: 'system',
   timeout: patience)
 

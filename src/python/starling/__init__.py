@@ -7,17 +7,21 @@
     b'hello'
 """
 
-from ._async_client import AsyncBucket, AsyncClient
-from ._client import Bucket, Client
+from . import sort_key
+from ._async_client import AsyncBucket, AsyncClient, AsyncCollection
+from ._client import Bucket, Client, Collection
 from ._errors import BatchFailed, Error, InDoubt, LockError, Refused, Unauthenticated
 from ._files import AsyncFile, File
+from ._item_watch import AsyncItemWatch, ItemWatch
 from ._large import Reached
 from ._lock import AsyncLock, Lock
 from ._login import Login
-from ._values import Atomic, BucketSize, BucketSizes, Counter, Large, Reading, Siblings, Value, Written
+from ._values import (Atomic, BucketSize, BucketSizes, Counter, ItemChange, Large, Page, Reading, Siblings, Value,
+                      Written)
 from ._watch import AsyncWatch, Watch
 
 __version__ = "0.5.0"
-__all__ = ["AsyncBucket", "AsyncClient", "AsyncFile", "AsyncLock", "AsyncWatch", "Atomic", "BatchFailed", "Bucket",
-           "BucketSize", "BucketSizes", "Client", "Counter", "Error", "File", "InDoubt", "Large", "Lock", "LockError",
-           "Login", "Reached", "Reading", "Refused", "Siblings", "Unauthenticated", "Value", "Watch", "Written"]
+__all__ = ["AsyncBucket", "AsyncClient", "AsyncCollection", "AsyncFile", "AsyncItemWatch", "AsyncLock", "AsyncWatch",
+           "Atomic", "BatchFailed", "Bucket", "BucketSize", "BucketSizes", "Client", "Collection", "Counter", "Error",
+           "File", "InDoubt", "ItemChange", "ItemWatch", "Large", "Lock", "LockError", "Login", "Page", "Reached",
+           "Reading", "Refused", "Siblings", "Unauthenticated", "Value", "Watch", "Written", "sort_key"]

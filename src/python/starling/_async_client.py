@@ -8,8 +8,10 @@ from typing import (Any, Dict, Generic, Iterable, Mapping, Optional, Tuple, Type
                     overload)
 
 from . import _atomic as atomic
-from ._arguments import Ttl, check_timeout, to_bytes
+from . import _items as items
+from ._arguments import Ttl, check_options, check_timeout, to_bytes
 from ._files import AsyncFile
+from ._item_watch import AsyncItemWatch, current_position
 from ._large import TRANSFER_TIMEOUT, Progress, Upload, open_value
 from ._lock import LEASE, AsyncLock
 from ._login import LoginOption, login_source
@@ -19,14 +21,14 @@ from ._protocol import Level, Options
 from ._router import Addresses, Cluster
 from ._sessions import Sessions, LoopSession
 from ._sources import AsyncSource, async_upload_from
-from ._values import Atomic, BucketSizes, Counter, Found, Large, MaybeSeen, Replace, Reading, Value, Written
+from ._values import Atomic, BucketSizes, Counter, Found, Large, MaybeSeen, Page, Replace, Reading, Value, Written
 from ._watch import AsyncWatch
 
 T = TypeVar("T")
 
 
-class AsyncBucket:
-    """The keys of a bucket. docs/python.md is the guide."""
+class _Keys:
+    """The calls that plain keys and the items of a collection share."""
 
     def __init__(self, sessions: Sessions[LoopSession], operations: Operations) -> None:
         self._sessions = sessions
@@ -47,14 +49,6 @@ class AsyncBucket:
         except StopIteration as end:
             return cast(T, end.value)
 
-    def bucket(self, name: Text = b"", *, r: Optional[Level] = None, w: Optional[Level] = None,
-               timeout: Optional[float] = None, sloppy: Optional[bool] = None, ttl: Optional[Ttl] = None,
-               replace: Optional[bool] = None) -> AsyncBucket:
-        """Returns a separate key space, or the default one, with default options for its calls."""
-        options = self._ops.with_options(bucket=to_bytes(name, "name"), r=r, w=w, timeout=timeout, sloppy=sloppy,
-                                         ttl=ttl, replace=replace)
-        return AsyncBucket(self._sessions, options)
-
     @overload
     async def get(self, key: Text, default: None = None, *, r: Optional[Level] = None,
                   timeout: Optional[float] = None) -> Optional[Found]: ...
@@ -72,7 +66,7 @@ class AsyncBucket:
         return await self._run(self._ops.with_options(r=r, timeout=timeout).read(key))
 
     async def exists(self, key: Text, *, r: Optional[Level] = None, timeout: Optional[float] = None) -> bool:
-        """Returns whether the key has a value, without fetching it."""
+        """Returns whether the key has a value. The value of a plain key is not fetched."""
         return await self._run(self._ops.with_options(r=r, timeout=timeout).exists(key))
 
     async def put(self, key: Text, value: Text, *, seen: MaybeSeen = Replace.CURRENT, request_id: int = 0,
@@ -81,22 +75,6 @@ class AsyncBucket:
         """Replaces the current values, or only those that `seen` covers. With seen=None it replaces nothing."""
         ops = self._ops.for_write(seen, w=w, timeout=timeout, sloppy=sloppy, ttl=ttl, replace=replace)
         return await self._run(ops.put(key, value, seen, request_id))
-
-    async def upload(self, key: Text, source: AsyncSource, *, seen: MaybeSeen = Replace.CURRENT, go_on: bytes = b"",
-                     progress: Optional[Progress] = None, w: Optional[Level] = None, timeout: float = TRANSFER_TIMEOUT,
-                     ttl: Optional[Ttl] = None, replace: Optional[bool] = None) -> Written:
-        """Stores a value of any size atomically, from a binary file or an iterable of bytes.
-
-        `timeout` limits the time without progress. `progress` receives each Reached; `go_on` resumes from its token.
-        """
-        upload = Upload(self._ops.for_write(seen, w=w, timeout=timeout, ttl=ttl, replace=replace), key, seen, progress)
-        return await async_upload_from(source, upload, go_on, self._run)
-
-    async def open(self, key: Union[Text, Value, Large], *, r: Optional[Level] = None,
-                   timeout: float = TRANSFER_TIMEOUT) -> AsyncFile:
-        """Opens the value of a key, or a Large, for reading. Raises KeyError if the key is missing."""
-        ops = self._ops.with_options(r=r, timeout=timeout)
-        return AsyncFile(self._run, await self._run(open_value(ops, key)))
 
     async def delete(self, key: Text, *, seen: MaybeSeen = Replace.CURRENT, request_id: int = 0, w: Optional[Level] = None,
                      timeout: Optional[float] = None, sloppy: Optional[bool] = None) -> Written:
@@ -130,9 +108,44 @@ class AsyncBucket:
         """Deletes many keys independently. Raises BatchFailed if some fail."""
         return await self._run(self._ops.with_options(w=w, timeout=timeout, sloppy=sloppy).mdelete(keys))
 
+
+class AsyncBucket(_Keys):
+    """The keys of a bucket. docs/python.md is the guide."""
+
+    def bucket(self, name: Text = b"", *, r: Optional[Level] = None, w: Optional[Level] = None,
+               timeout: Optional[float] = None, sloppy: Optional[bool] = None, ttl: Optional[Ttl] = None,
+               replace: Optional[bool] = None) -> AsyncBucket:
+        """Returns a separate key space, or the default one, with default options for its calls."""
+        options = self._ops.with_options(bucket=to_bytes(name, "name"), r=r, w=w, timeout=timeout, sloppy=sloppy,
+                                         ttl=ttl, replace=replace)
+        return AsyncBucket(self._sessions, options)
+
+    def collection(self, name: Text) -> AsyncCollection:
+        """Returns a sorted collection of this bucket, with the bucket's options. It need not be created."""
+        return AsyncCollection(self._sessions, items.operations(self._ops, name))
+
+    async def upload(self, key: Text, source: AsyncSource, *, seen: MaybeSeen = Replace.CURRENT, go_on: bytes = b"",
+                     progress: Optional[Progress] = None, w: Optional[Level] = None, timeout: float = TRANSFER_TIMEOUT,
+                     ttl: Optional[Ttl] = None, replace: Optional[bool] = None) -> Written:
+        """Stores a value of any size atomically, from a binary file or an iterable of bytes.
+
+        `timeout` limits the time without progress. `progress` receives each Reached; `go_on` resumes from its token.
+        """
+        upload = Upload(self._ops.for_write(seen, w=w, timeout=timeout, ttl=ttl, replace=replace), key, seen, progress)
+        return await async_upload_from(source, upload, go_on, self._run)
+
+    async def open(self, key: Union[Text, Value, Large], *, r: Optional[Level] = None,
+                   timeout: float = TRANSFER_TIMEOUT) -> AsyncFile:
+        """Opens the value of a key, or a Large, for reading. Raises KeyError if the key is missing."""
+        ops = self._ops.with_options(r=r, timeout=timeout)
+        return AsyncFile(self._run, await self._run(open_value(ops, key)))
+
     def keys(self, prefix: Text = b"", *, cursor: bytes = b"", r: Optional[Level] = None,
              timeout: Optional[float] = None) -> AsyncScanIterator[bytes]:
-        """Iterates over the plain keys with a prefix, in hash order. `cursor` resumes an earlier scan."""
+        """Iterates over the plain keys with a prefix, in hash order. `cursor` resumes an earlier scan.
+
+        atomic_scan() and collection_scan() list the rest of the bucket.
+        """
         ops = self._ops.with_options(r=r, timeout=timeout)
         return AsyncScanIterator(self, Scan(ops, prefix, cursor, key_of, keys_only=True))
 
@@ -140,6 +153,13 @@ class AsyncBucket:
               timeout: Optional[float] = None) -> AsyncScanIterator[Tuple[bytes, Found]]:
         """Like keys(), but yields each key with its value or Siblings."""
         return AsyncScanIterator(self, Scan(self._ops.with_options(r=r, timeout=timeout), prefix, cursor, pair_of))
+
+    def collection_scan(self, *, keys_only: bool = False, cursor: bytes = b"", r: Optional[Level] = None,
+                        timeout: Optional[float] = None) -> AsyncScanIterator[Tuple[bytes, bytes, Any]]:
+        """Yields the collection, sort key and value of every item of the bucket, in hash order."""
+        ops = self._ops.with_options(r=r, timeout=timeout)
+        options = check_options("item.scan", {"keys_only": keys_only})
+        return AsyncScanIterator(self, Scan(ops, b"", cursor, items.triple_of, "item.scan", **options))
 
     async def atomic_get(self, key: Text, *, timeout: Optional[float] = None) -> Atomic:
         """Reads an atomic key. Atomic keys are linearizable, and separate from the bucket's other keys."""
@@ -181,11 +201,67 @@ class AsyncBucket:
         return AsyncLock(self._run, self._ops.with_options(ttl=ttl), name, wait, min_hold)
 
 
-class AsyncScanIterator(Generic[T]):
-    """Iterates in hash order. After an exception it continues with the same item."""
+class AsyncCollection(_Keys):
+    """Items in the order of their sort keys. docs/collections.md is the guide.
 
-    def __init__(self, bucket: AsyncBucket, scan: Scan[T]) -> None:
-        self._bucket = bucket
+    A range holds the sort keys that have `prefix`, from `start` up to but excluding `end`, also with `reverse`.
+    """
+
+    def query(self, prefix: Text = b"", *, start: Optional[Text] = None, end: Optional[Text] = None,
+              reverse: bool = False, limit: Optional[int] = None, keys_only: bool = False, cursor: bytes = b"",
+              r: Optional[Level] = None, timeout: Optional[float] = None) -> AsyncScanIterator[Tuple[bytes, Any]]:
+        """Yields up to `limit` sort keys of a range, each with its value or Siblings; with None if `keys_only`."""
+        ops = self._ops.with_options(r=r, timeout=timeout)
+        selection = items.select(prefix, start, end, reverse=reverse, keys_only=keys_only)
+        scan = Scan(ops, cursor=cursor, convert=pair_of, method="item.query", limit=limit, **selection)
+        return AsyncScanIterator(self, scan)
+
+    async def page(self, prefix: Text = b"", *, start: Optional[Text] = None, end: Optional[Text] = None,
+                   reverse: bool = False, limit: int = 100, keys_only: bool = False, cursor: Optional[bytes] = None,
+                   r: Optional[Level] = None, timeout: Optional[float] = None) -> Page:
+        """Like query(), but makes one request, for at most 1,000 items. Without a cursor it returns the first page."""
+        selection = items.select(prefix, start, end, reverse=reverse, keys_only=keys_only)
+        return await self._run(items.page(self._ops.with_options(r=r, timeout=timeout), selection, limit, cursor))
+
+    async def count(self, prefix: Text = b"", *, start: Optional[Text] = None, end: Optional[Text] = None,
+                    r: Optional[Level] = None, timeout: Optional[float] = None) -> int:
+        """Counts the items of a range, by visiting them. `timeout` applies to each request."""
+        return await self._run(items.count(self._ops.with_options(r=r, timeout=timeout), items.select(prefix, start, end)))
+
+    async def delete_range(self, prefix: Text = b"", *, start: Optional[Text] = None, end: Optional[Text] = None,
+                           r: Optional[Level] = None, w: Optional[Level] = None, timeout: Optional[float] = None) -> int:
+        """Deletes the items of a range one by one, and returns their number. After InDoubt some may be left."""
+        selection = items.select(prefix, start, end)
+        if not any(selection.values()):
+            raise ValueError("delete_range() needs a prefix, start or end; clear() deletes all items")
+        return await self._run(items.delete_range(self._ops.with_options(r=r, w=w, timeout=timeout), selection))
+
+    async def clear(self, *, r: Optional[Level] = None, w: Optional[Level] = None, timeout: Optional[float] = None) -> int:
+        """Like delete_range(), but for all items."""
+        return await self._run(items.delete_range(self._ops.with_options(r=r, w=w, timeout=timeout), {}))
+
+    def watch(self, prefix: Text = b"", *, start: Optional[Text] = None, end: Optional[Text] = None,
+              position: Optional[bytes] = None, keys_only: bool = False, wait: Optional[float] = None,
+              r: Optional[Level] = None) -> AsyncItemWatch:
+        """Yields the items of a range that change after `position`, at least once. Without one, all items come first.
+
+        Ends after `wait` seconds without a change.
+        """
+        selection = items.select(prefix, start, end, keys_only=keys_only)
+        return AsyncItemWatch(self._run, self._ops.with_options(r=r), selection, position, wait)
+
+    async def position(self, prefix: Text = b"", *, start: Optional[Text] = None, end: Optional[Text] = None,
+                       r: Optional[Level] = None, timeout: Optional[float] = None) -> bytes:
+        """Returns the position from which a watch of the same range yields the changes after this call."""
+        ops = self._ops.with_options(r=r, timeout=timeout)
+        return await self._run(current_position(ops, items.select(prefix, start, end)))
+
+
+class AsyncScanIterator(Generic[T]):
+    """Iterates over a scan or query. After an exception it continues with the same item."""
+
+    def __init__(self, keys: _Keys, scan: Scan[T]) -> None:
+        self._keys = keys
         self._scan = scan
 
     @property
@@ -197,7 +273,7 @@ class AsyncScanIterator(Generic[T]):
         return self
 
     async def __anext__(self) -> T:
-        if not await self._bucket._run(self._scan.fill()):
+        if not await self._keys._run(self._scan.fill()):
             raise StopAsyncIteration
         return self._scan.items.pop()
 

@@ -14,7 +14,7 @@ from ._call import Call
 from ._errors import ERROR_KINDS, Error, InDoubt, Refused, Unauthenticated, decode_error
 from ._node import Node, State
 from ._parked import Parked
-from ._protocol import Response, Retry
+from ._protocol import Request, Response, Retry
 from ._router import Cluster, Router
 
 TICK = 0.02  # the longest interval between calls of tick() while a call is active
@@ -160,9 +160,8 @@ class Dispatcher:
             self._calls.pop(msgid).finish(now, error=self._final_error(call))
         elif now >= call.retry_at and (node := self._choose(call, now)):
             if call.request.features and not set(call.request.features).issubset(node.features):
-                message = (f"{node} runs a release that would ignore an option of this call, such as ttl or replace: "
-                           "upgrade all nodes, then run 'kvcli cluster upgrade finish'")
-                return self._calls.pop(msgid).finish(now, error=Refused("UNSUPPORTED", message))
+                call.node = node
+                return self._attempt_failed(msgid, call, _too_old(node, call.request), now)
             if failure := call.error or call.in_doubt:
                 _log_retry(call.request.method, node, failure)
             call.node, call.attempt_started = node, now
@@ -222,7 +221,8 @@ class Dispatcher:
             self._refresh_ring_soon(now)
         if error.name in ("UNAVAILABLE", "TIMED_OUT") and call.request.fallback_params:
             call.request = call.request._replace(params=call.request.fallback_params)
-        if not _is_worth_retrying(error) or call.request.retry is Retry.NEVER or call.retry_at >= call.deadline:
+        may_repeat = call.request.retry is not Retry.NEVER or call.request.retries_refusals and not call.in_doubt
+        if not _is_worth_retrying(error) or not may_repeat or call.retry_at >= call.deadline:
             self._calls.pop(msgid).finish(now, error=error)
         elif call.request.waits:
             self._parked.postpone(msgid, call.retry_at)
@@ -323,6 +323,13 @@ class Dispatcher:
             self._cluster.refresh_at = call.started + _RING_REFRESH
             self._cluster.check_zone()
             self._advance_waiting(call.started + call.elapsed)
+
+
+def _too_old(node: Node, request: Request) -> Refused:
+    fault = ("has no collections" if protocol.COLLECTIONS in request.features
+             else "would ignore an option of this call, such as ttl or replace")
+    return Refused("UNSUPPORTED", f"{node} runs a release that {fault}: "
+                                  "upgrade all nodes, then run 'kvcli cluster upgrade finish'")
 
 
 def _log_retry(method: str, node: Node, error: Error) -> None:

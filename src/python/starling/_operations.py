@@ -13,8 +13,8 @@ import time
 from typing import Any, Callable, Dict, Generator, Generic, Iterable, List, Mapping, Optional, Tuple, TypeVar, Union
 
 from . import _protocol as protocol
-from ._arguments import (Ttl, check_default, check_function, check_keys, check_request_id, check_token, check_ttl,
-                         to_bytes, wrong_type)
+from ._arguments import (Ttl, check_default, check_function, check_integer, check_keys, check_request_id, check_token,
+                         check_ttl, to_bytes, wrong_type)
 from ._call import Call
 from ._errors import BatchFailed, Error, Refused
 from ._protocol import Item, Options, Request
@@ -34,7 +34,7 @@ SeenAll = Union[Replace, None, Mapping[K, Optional[Seen]]]
 TIMEOUT, ATTEMPT_TIMEOUT = 5.0, 1.5
 _BATCH_WINDOW = 256  # items in flight, so that none spends its timeout in a queue
 _IDLE_READS = 3  # of unchanged siblings, after which update() no longer expects another writer to merge them
-_PAGE_ITEMS = 1000
+PAGE_ITEMS = 1000
 _LEVELS = (None, "one", "quorum", "all", *range(1, 17), b"one", b"quorum", b"all")
 
 
@@ -73,12 +73,12 @@ class Operations:
 
     def __init__(self, options: Options, attempt_timeout: float) -> None:
         self.options = options
-        self._attempt_timeout = attempt_timeout
+        self.attempt_timeout = attempt_timeout
 
     def with_options(self, **changed: Any) -> Operations:
         """Returns a copy with other options. None keeps an option as it is."""
         given = {name: check_default(name, value) for name, value in changed.items() if value is not None}
-        return Operations(self.options._replace(**given), self._attempt_timeout) if given else self
+        return type(self)(self.options._replace(**given), self.attempt_timeout) if given else self
 
     def for_write(self, seen: object, **changed: Any) -> Operations:
         """Like with_options(), but raises ValueError if one call gives both `seen` and replace=True."""
@@ -87,8 +87,11 @@ class Operations:
             raise ValueError("replace=True overwrites every value, and seen= only some: give one of them")
         return self.with_options(**changed)
 
+    def build(self, method: str, node_ms: int, /, *params: object, **options: object) -> Request:
+        return protocol.request(method, self.options, node_ms, *params, **options)
+
     def _budget(self) -> _Budget:
-        return _Budget(self.options, self._attempt_timeout)
+        return _Budget(self.options, self.attempt_timeout)
 
     @staticmethod
     def _request(request: Request, budget: _Budget) -> Steps[Any]:
@@ -100,11 +103,11 @@ class Operations:
     def request(self, method: str, /, *params: object, **options: object) -> Steps[Any]:
         """Runs a method of the table, and returns its result."""
         budget = self._budget()
-        return self._request(protocol.request(method, self.options, budget.node_ms, *params, **options), budget)
+        return self._request(self.build(method, budget.node_ms, *params, **options), budget)
 
     def wait(self, request: Request, seconds: float) -> Steps[Any]:
         """Runs a request that waits at its node. Returns its result, or None after `seconds`."""
-        calls = [Call(request._replace(waits=True), seconds, self._attempt_timeout)]
+        calls = [Call(request._replace(waits=True), seconds, self.attempt_timeout)]
         yield calls
         return calls[0].outcome()
 
@@ -120,11 +123,11 @@ class Operations:
             level = None  # the write refuses it, under the name that the caller used
         falls_back = for_write and options.r is None and level not in (None, "quorum", "all")
         node_ms = protocol.node_timeout_ms(min(budget.attempt, budget.left / 3)) if falls_back else budget.node_ms
-        request = protocol.request("kv.get", options, node_ms, key, large=True, other_kind=other_kind or None,
-                                   for_write=(level or True) if for_write else None)
+        request = self.build("kv.get", node_ms, key, large=True, other_kind=other_kind or None,
+                             for_write=(level or True) if for_write else None)
         if not falls_back:
             return request
-        fallback = protocol.request("kv.get", options, node_ms, key, large=True, r=level)
+        fallback = self.build("kv.get", node_ms, key, large=True, r=level)
         return request._replace(fallback_params=fallback.params)
 
     def _write(self, key: bytes, value: Optional[bytes], context: bytes, budget: _Budget,
@@ -135,8 +138,8 @@ class Operations:
     def _write_request(self, key: bytes, value: Optional[bytes], context: bytes, budget: _Budget,
                        request_id: int = 0) -> Request:
         method, params = ("kv.delete", [key]) if value is None else ("kv.put", [key, value])
-        return protocol.request(method, self.options, budget.node_ms, *params, context=context,
-                                request_id=request_id or protocol.new_request_id())
+        return self.build(method, budget.node_ms, *params, context=context,
+                          request_id=request_id or protocol.new_request_id())
 
     # One key.
 
@@ -304,11 +307,17 @@ class Operations:
         done.update(deleted)
         return _batch_result(failed, {key: written for key, written in done.items() if key not in failed})
 
-    def page(self, method: str, **options: object) -> Steps[protocol.Page]:
+    def page(self, method: str, limit: int = PAGE_ITEMS, **options: object) -> Steps[protocol.Page]:
         budget = self._budget()
-        budget = _Budget(self.options, budget.left / 2)  # a frozen node leaves half for another
-        request = protocol.request(method, self.options, budget.node_ms, limit=_PAGE_ITEMS, **options)
+        if method != "item.query":  # a scan may pass many rows for one page
+            budget = _Budget(self.options, budget.left / 2)  # a frozen node leaves half for another
+        request = self.build(method, budget.node_ms, limit=limit, **options)
         return protocol.page_of((yield from self._request(request, budget)))
+
+    def request_once(self, method: str, /, **options: object) -> Steps[Any]:
+        """Runs a write that replicas cannot recognize again. Only refusals are retried."""
+        budget = _Budget(self.options, self._budget().left)
+        return self._request(self.build(method, budget.node_ms, **options)._replace(retries_refusals=True), budget)
 
     # Other methods.
 
@@ -324,11 +333,17 @@ class Operations:
 
 
 class Scan(Generic[T]):
-    """Walks a bucket page by page. After an exception it continues with the same item."""
+    """Walks a bucket or a range page by page. After an exception it continues with the same item."""
 
     def __init__(self, operations: Operations, prefix: Text, cursor: Optional[bytes],
-                 convert: Callable[[Item], T], method: str = "kv.scan", **options: object) -> None:
-        self._page = functools.partial(operations.page, method, prefix=to_bytes(prefix, "prefix"), **options)
+                 convert: Callable[[Item], T], method: str = "kv.scan", limit: Optional[int] = None,
+                 **options: object) -> None:
+        self._left = math.inf if limit is None else check_integer("limit", limit)  # items still to fetch
+        if self._left < 0:
+            raise ValueError("limit must not be negative; None means no limit")
+        if prefix := to_bytes(prefix, "prefix"):
+            options["prefix"] = prefix
+        self._page = functools.partial(operations.page, method, **options)
         self._convert = convert
         self.items: List[T] = []  # the rest of the current page, reversed
         self._current = self._next = None if cursor is None else check_token("cursor", cursor)
@@ -338,12 +353,13 @@ class Scan(Generic[T]):
         return self._current if self.items else self._next
 
     def fill(self) -> Steps[bool]:
-        """Fetches pages until `items` is not empty. Returns False at the end of the bucket."""
-        while not self.items and (cursor := self._next) is not None:
-            page = yield from self._page(cursor=cursor)
+        """Fetches pages until `items` is not empty. Returns False at the end, or at the limit."""
+        while not self.items and (left := self._left) > 0 and (cursor := self._next) is not None:
+            page = yield from self._page(cursor=cursor, limit=min(left, PAGE_ITEMS))
             items = [self._convert(item) for item in reversed(page.items)]
+            left -= len(items)
             if self._next == cursor:  # else another task has fetched this page meanwhile
-                self.items, self._current, self._next = items, cursor, page.cursor or None
+                self.items, self._current, self._next, self._left = items, cursor, page.cursor or None, left
         return bool(self.items)
 
 

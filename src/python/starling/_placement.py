@@ -15,6 +15,11 @@ def atomic_token_of(bucket: bytes, key: bytes) -> int:
     return token_of(b"\xffstarling\0a" + bucket, key)
 
 
+def collection_token_of(bucket: bytes, collection: bytes) -> int:
+    """Returns a token in the partition that holds all items of the collection."""
+    return token_of(b"\xffstarling\0s" + bucket, len(collection).to_bytes(2, "big") + collection)
+
+
 def partition_of(token: int, partitions: int) -> int:
     return (token * partitions) >> 64
 

@@ -10,7 +10,7 @@ import msgpack  # type: ignore[import]
 
 from ._arguments import to_bytes
 from ._errors import malformed
-from ._placement import atomic_token_of, token_of
+from ._placement import atomic_token_of, collection_token_of, token_of
 from ._table import FEATURES, METHODS
 from ._values import Atomic, BucketSize, BucketSizes, Counter, Large, Reading, Written, found_of
 from ._xxh3 import xxh3_64
@@ -20,6 +20,7 @@ T = TypeVar("T")
 
 HELLO = 0  # the msgid of hello; requests begin at 1
 PING = 0xFFFFFFFF  # the msgid of every ping; requests end below it
+COLLECTIONS = "item.query"  # the feature in hello
 REQUEST_BYTES_MAX = 9 * 1024 * 1024
 _RESPONSE_BYTES_MAX = 1024 * 1024 * 1024
 _UNIQUE_ID = 0xABC << 52  # the prefix of request ids that are sent with one context and one value only
@@ -35,6 +36,7 @@ class Options(NamedTuple):
     sloppy: bool = False
     ttl: Optional[int] = None  # milliseconds; 0: never
     replace: Optional[bool] = None
+    collection: bytes = b""
 
 
 class Retry(enum.Enum):
@@ -100,6 +102,7 @@ class Request(NamedTuple):
     ignores_zone: bool = False  # the clients of all zones ask the same replica
     fallback_params: bytes = b""  # replace `params` after an attempt found too few replicas
     waits: bool = False  # the node may stay silent until the call's deadline; its result is None then
+    retries_refusals: bool = False  # despite Retry.NEVER, an attempt that had no effect may be repeated
 
     @property
     def prefers_seed(self) -> bool:
@@ -152,7 +155,8 @@ def request(name: str, defaults: Options, node_ms: Optional[int], /, *params: An
                "timeout_ms": node_ms, "request_id": None, "ttl_ms": defaults.ttl,
                "replace": None if context and defaults.replace else defaults.replace, **own}
     options: Dict[str, Any] = {}
-    features: Tuple[str, ...] = ()
+    is_item = name.startswith("item.")
+    features: Tuple[str, ...] = (COLLECTIONS,) if is_item else ()
     for option, value in offered.items():
         if value is not None and value != b"" and option in method.options:
             options[option] = value
@@ -164,7 +168,7 @@ def request(name: str, defaults: Options, node_ms: Optional[int], /, *params: An
         if isinstance(request_id, SentId) and request_id.session_id:
             options["request_id"] = request_id.session_id
     elif method.target == "replica":
-        token = token_of(bucket, params[0])
+        token = (collection_token_of if is_item else token_of)(bucket, params[0])
     may_apply_late = is_atomic and not own.get("if_version")
     return Request(name, pack([*params, options]), _RETRIES[method.effect], token, method.target, request_id, context,
                    features, may_apply_late, ignores_zone=is_atomic)
@@ -298,6 +302,7 @@ class Item(NamedTuple):
 
     key: bytes
     found: Any
+    collection: bytes = b""
 
 
 class Page(NamedTuple):
@@ -305,12 +310,13 @@ class Page(NamedTuple):
     cursor: bytes  # for the next page; empty after the last
 
 
+def item_of(item: Mapping[str, Any]) -> Item:
+    key = to_bytes(item["key"])
+    if "version" in item:
+        return Item(key, atomic_of(item))
+    return Item(key, found_of(reading_of({"values": (), "context": b"", **item})), to_bytes(item.get("collection", "")))
+
+
 @checked
 def page_of(result: Dict[str, Any]) -> Page:
-    def item_of(item: Mapping[str, Any]) -> Item:
-        key = to_bytes(item["key"])
-        if "version" in item:
-            return Item(key, atomic_of(item))
-        return Item(key, found_of(reading_of({"values": (), "context": b"", **item})))
-
     return Page([item_of(item) for item in result["items"]], to_bytes(result["cursor"]))

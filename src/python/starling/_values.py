@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from typing import Any, Dict, Iterable, NamedTuple, Optional, Tuple, Union, cast
+from typing import Any, Dict, Iterable, List, NamedTuple, Optional, Tuple, Union, cast
 
 from ._arguments import BINARY, wrong_type
 
@@ -114,7 +114,7 @@ class Counter(NamedTuple):
 
 
 class BucketSize(NamedTuple):
-    """Approximate, with atomic keys, and counted once for all replicas."""
+    """Approximate, with atomic keys and the items of collections, and counted once for all replicas."""
 
     keys: int
     bytes: int
@@ -129,6 +129,21 @@ class BucketSizes(Dict[bytes, BucketSize]):
 Found = Union[Value, Siblings, Large]
 #: The result of an earlier read or write of the same key, or its context.
 Seen = Union[Value, Siblings, Large, Reading, Written, bytes]
+
+
+class Page(NamedTuple):
+    """A part of a range. It may be short or empty although more follows."""
+
+    items: List[Tuple[bytes, Any]]  #: sort keys, each with its Value or Siblings; with None if keys_only
+    cursor: Optional[bytes]  #: for the next page; None after the last
+
+
+class ItemChange(NamedTuple):
+    """The present state of an item that has changed."""
+
+    key: bytes
+    value: Any  #: its Value or Siblings; None if it is deleted, or with keys_only
+    deleted: bool  #: or expired
 
 
 class Replace(enum.Enum):

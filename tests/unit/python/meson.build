@@ -32,7 +32,7 @@ test('unit python watch', find_program('/usr/bin/python3', 'python3'),
   args: files('watch_test.py'),
   env: {'PYTHONDONTWRITEBYTECODE': '1'},
   suite: 'unit')
-foreach name : ['clock', 'package', 'table']
+foreach name : ['clock', 'collections', 'package', 'table']
   test('unit python ' + name, find_program('/usr/bin/python3', 'python3'),
     args: files(name + '_test.py'),
     env: {'PYTHONDONTWRITEBYTECODE': '1'},
