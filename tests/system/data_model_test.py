@@ -25,6 +25,8 @@ EXAMPLES = {
     "rate_limiter": "100 of 400 requests admitted\n",
     "unique_names": "1 of 16 accounts got the name\n",
     "lock": "50 of 50 deposits counted\n",
+    "chat": "history: message 29 and message 30\nlive: hello\nlive: my clock is slow\n",
+    "secondary_index": "York: ann\nOslo: ben\n",
 }
 
 

@@ -71,7 +71,8 @@ class Manual(harness.SystemTest):
     @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
     def test_data_model_commands_succeed(self) -> None:
         http = f"127.0.0.1:{next(harness.PORTS)}"
-        blocks = self.blocks("docs/data-model.md", "sh") + self.blocks("docs/locks.md", "sh")
+        pages = ("docs/data-model.md", "docs/collections.md", "docs/locks.md")
+        blocks = [block for page in pages for block in self.blocks(page, "sh")]
         script = "".join(blocks).replace("localhost:4703", http)
         output = self.shell(self.lone_node(listen__http=http), "set -e\n" + script)
         self.assertIn("ann", output)
