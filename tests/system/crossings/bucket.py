@@ -5,7 +5,7 @@ import itertools
 import secrets
 
 from chaos.nodes import RpcError
-from crossings.truth import Value, deadline_of, expect, now_ms
+from crossings.truth import Value, deadline_of, expect, item_kind, now_ms
 
 Seen = collections.namedtuple("Seen", "context labels")
 SERIALS = itertools.count()
@@ -14,11 +14,13 @@ SERIALS = itertools.count()
 class Bucket:
     """The keys of one bucket that start with the cluster's `prefix`."""
 
+    kind = "plain"
+
     def __init__(self, cluster, name):
         self.cluster, self.truth, self.name = cluster, cluster.truth, name
 
-    def full_name(self, key, kind="plain"):
-        return self.name, kind, self.cluster.prefix + key
+    def full_name(self, key, kind=None):
+        return self.name, kind or self.kind, self.cluster.prefix + key
 
     def call(self, method, key, *params, node=None, **options):
         options["bucket"] = self.name
@@ -27,14 +29,14 @@ class Bucket:
     def write(self, method, key, *params, **options):
         return self.call(method, key, *params, **{"request_id": secrets.token_bytes(16), **options})
 
-    def values(self, key, kind="plain"):
+    def values(self, key, kind=None):
         return self.truth.keys.get(self.full_name(key, kind), [])
 
-    def keys(self, start, kind="plain"):
+    def keys(self, start, kind=None):
         """Returns the existing keys that start like this."""
         prefix = self.cluster.prefix
         return sorted(key.removeprefix(prefix) for bucket, its_kind, key in self.truth.keys
-                      if (bucket, its_kind) == (self.name, kind) and key.startswith(prefix + start))
+                      if (bucket, its_kind) == (self.name, kind or self.kind) and key.startswith(prefix + start))
 
     def fresh(self, key):
         """Returns a value that no other write has."""
@@ -47,7 +49,7 @@ class Bucket:
         self.cluster.change_policy("bucket.set", self.name, defaults)
         self.truth.defaults.setdefault(self.name, {}).update(defaults)
 
-    def record(self, key, values, kind="plain"):
+    def record(self, key, values, kind=None):
         self.truth.keys[self.full_name(key, kind)] = values
         if not values:
             del self.truth.keys[self.full_name(key, kind)]
@@ -125,3 +127,35 @@ class Bucket:
     def atomic_delete(self, key):
         expect(self.write("atomic.delete", key)[b"applied"], bool(self.register(key)), f"atomic.delete finds {key}")
         self.record(key, [], "atomic")
+
+
+class Collection(Bucket):
+    """The items of one collection, which take the writes of plain keys."""
+
+    def __init__(self, cluster, bucket, collection):
+        super().__init__(cluster, bucket)
+        self.collection, self.kind = collection, item_kind(collection)
+
+    def request(self, method, *params, node=None, **options):
+        return self.cluster.call(method, self.collection, *params, {"bucket": self.name, **options}, node=node)
+
+    def call(self, method, key, *params, large=None, **options):
+        return self.request(method.replace("kv.", "item."), self.cluster.prefix + key, *params, **options)
+
+    def pages(self, method, **options):
+        pages = [self.request(method, **options)]
+        while cursor := pages[-1][b"cursor"]:
+            pages.append(self.request(method, cursor=cursor, **options))
+        return pages
+
+    def delete_range(self, start, end):
+        keys, prefix = [key for key in self.keys("") if start <= key < end], self.cluster.prefix
+        pages = self.pages("item.delete_range", start=prefix + start, end=prefix + end)
+        for key in keys:
+            self.record(key, [])
+        expect(sum(page[b"deleted"] for page in pages), len(keys), f"items deleted from {start} to {end}")
+
+    def expected(self):
+        """Returns the sorted values of each item, whatever its prefix."""
+        return {key: sorted(value.content for value in values)
+                for (bucket, kind, key), values in self.truth.keys.items() if (bucket, kind) == (self.name, self.kind)}

@@ -15,7 +15,7 @@ from chaos.ports import PORTS
 from chaos.programs import program
 from chaos.security import ClusterKey, Login
 from crossings.bucket import Bucket
-from crossings.truth import Truth, atomic_rows, expect, plain_rows
+from crossings.truth import Truth, atomic_rows, expect, item_kind, plain_rows
 from harness import wait_until
 
 HINTS_MAX = 150  # more than one round leaves
@@ -114,6 +114,7 @@ class Cluster:
         self.full = []  # members whose disk is full
         self.coordinators = None  # the members that get requests, if not all
         self.prefix = ""  # of the keys that features write
+        self.consumers = []  # of a collection's changes; unlike contexts, they outlast restores
         self.login = None
         self.numbers, self.turns = itertools.count(1), itertools.count()
 
@@ -224,12 +225,16 @@ class Cluster:
     def listing(self, node, r):
         """Returns all keys, in the form that Truth.compare takes."""
         found = {}
-        for kind, method, rows in (("plain", "kv.scan_all", plain_rows), ("atomic", "atomic.scan_all", atomic_rows)):
+        scans = [("plain", "kv.scan_all", plain_rows), ("atomic", "atomic.scan_all", atomic_rows)]
+        if self.column.upgraded:
+            scans.append((None, "item.scan_all", plain_rows))
+        for kind, method, rows in scans:
             cursor = None
             while cursor != b"":
                 page = self.call(method, {"cursor": cursor, "limit": 1000, "r": r}, node=node)
                 for item in page[b"items"]:
-                    name = item[b"bucket"].decode(), kind, item[b"key"].decode()
+                    its_kind = kind or item_kind(item[b"collection"].decode())
+                    name = item[b"bucket"].decode(), its_kind, item[b"key"].decode()
                     found[name] = found.get(name, []) + rows(item)
                 cursor = page[b"cursor"]
         return {name: rows for name, rows in found.items() if name[0] != BALLAST}

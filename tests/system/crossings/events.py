@@ -11,6 +11,7 @@ from chaos.nodes import KVNODE, RpcError
 from chaos.programs import execute, succeeds
 from crossings.cluster import BALLAST, Cluster, Column, Node, eventually
 from crossings.features import error_of
+from crossings.items import Items
 from crossings.truth import Range, Truth, expect
 from harness import wait_until
 
@@ -167,11 +168,11 @@ def fork(column):
         node.kill()
     truth = staging.truth
     changed = [name for name, values in saved.keys.items()
-               if name not in truth.keys or name[1] == "plain" and truth.differs(name, values)]
+               if name not in truth.keys or name[1] != "atomic" and truth.differs(name, values)]
     for name in at_fork.keys.keys() | saved.keys.keys():
-        if name[1] == "plain" and name not in saved.keys:
+        if name[1] != "atomic" and name not in saved.keys:
             del truth.keys[name]
-        elif name[1] == "plain" or name not in truth.keys:
+        elif name[1] != "atomic" or name not in truth.keys:
             truth.write_back(name, saved.keys[name])
         elif name in saved.keys:  # an atomic key keeps its value, and gets at least the saved version
             truth.keys[name][0].version = Range(saved.keys[name][0].version.low)
@@ -455,6 +456,10 @@ def full_disk(column):
     for node in cluster.members:
         fill_disk(cluster, node)
     column.each_feature(refuses_writes)
+    with column.cell(Items.name):
+        inbox = Items.inbox(cluster)
+        expect(error_of(lambda: inbox.put("refused")), "DISK_FULL", "a put of an item")
+        inbox.delete_range("queue", "queuf")
     cluster.verify()
     back_up(cluster)
     for node in cluster.members:

@@ -62,7 +62,7 @@ class Value:
 
 @dataclasses.dataclass
 class Truth:
-    keys: dict = dataclasses.field(default_factory=dict)  # (bucket, "plain" or "atomic", key): [Value]
+    keys: dict = dataclasses.field(default_factory=dict)  # (bucket, "plain", "atomic" or item_kind(), key): [Value]
     versions: dict = dataclasses.field(default_factory=dict)  # the highest seen, also of deleted keys
     defaults: dict = dataclasses.field(default_factory=dict)  # bucket: the options of bucket.set
     users: dict = dataclasses.field(default_factory=dict)  # name: {"token", "read", "write"}
@@ -102,6 +102,10 @@ class Truth:
             if name[1] == "atomic":
                 self.versions[name] = max(self.versions.get(name, 0), found[name][0][3])
         expect(found, wanted, f"keys {where}")
+
+
+def item_kind(collection):
+    return f"item of {collection}"
 
 
 def plain_rows(item):
