@@ -28,7 +28,7 @@ enum class Target : std::uint8_t {
 /// The form of a route's request and response. Selects a codec of gateway/http.
 enum class Format : std::uint8_t {
   value,    ///< a value as raw bytes
-  listing,  ///< a page of keys
+  listing,  ///< a page of keys or items, or their number
   atomic,
   upload,
   batch,         ///< JSON items with keys, and with values if the method writes
@@ -44,7 +44,7 @@ enum class Format : std::uint8_t {
 
 struct Route {
   List<std::string_view, 3> verbs;
-  std::string_view path;  ///< a final "{...}" matches the rest, and is the method's first parameter
+  std::string_view path;  ///< a final "{...}" matches the rest, and is Method::path_parameter()
   Format format{};
   const Option* extra{};  ///< is in this route's query under its own name, although it has no Option::http
   bool smaller_store{};   ///< subject to http.smaller_stores; a put replaces the key's values
@@ -74,6 +74,10 @@ struct Method {
            (permission == Permission::backup && !manages_users);
   }
   bool has(const Option& option) const { return parameters.contains(&option) || options.contains(&option); }
+  /// Returns the parameter that ends a route's path: the key, or else the first.
+  constexpr const Option* path_parameter() const {
+    return parameters[parameters.size() > 1 && parameters[1]->name == "key" ? 1 : 0];
+  }
   /// Returns null if the method has no such option.
   constexpr const Option* find_option(std::string_view option) const {
     for (const Option* own : options)
@@ -97,8 +101,9 @@ void for_each_in_query(const Method& method, const Route& route, const auto& vis
     for (const Option* option : method.options) visit(named(option));
     return;
   }
-  for (const Option* parameter : method.parameters) {
-    const bool in_path_or_body = route.path.ends_with('}') && parameter->type == Type::bytes;
+  for (bool reached_path = false; const Option* parameter : method.parameters) {
+    reached_path |= route.path.ends_with('}') && parameter == method.path_parameter();
+    const bool in_path_or_body = reached_path && parameter->type == Type::bytes;
     if (!parameter->http.empty() && !in_path_or_body) visit(QueryParameter{parameter->http, parameter});
   }
   for (const Option* option : method.options)

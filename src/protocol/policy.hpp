@@ -59,7 +59,7 @@ inline constexpr Method policy_methods[]{
   {.name = "bucket.list", .since = "0.4.0", .permission = Permission::login, .effect = Effect::reads,
    .target = Target::cluster, .help = "List the buckets with their sizes and defaults",
    .options = {&defaults_only, &timeout_ms},
-   .result = "{buckets: [{name, keys?, bytes?, conflicts, ttl_ms?, r?, w?, compression?} ...], warning?}",
+   .result = "{buckets: [{name, keys?, bytes?, items?, conflicts, ttl_ms?, r?, w?, compression?} ...], warning?}",
    .routes = {json_get("/v1/bucket/list")}, .strict = true},
   {.name = "bucket.set", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Change a bucket's defaults", .parameters = {&bucket_name},

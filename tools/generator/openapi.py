@@ -101,6 +101,7 @@ def path_parameter(parameters: Json, path: str, option: Row) -> Json:
 
 def operation(parameters: Json, method: Row, route: Row, verb: str) -> Json:
     first = SOURCE["operations"].get(f"{route.verbs[0]} {route.path}", {"200": {"json": "object"}})
+    first = SOURCE["operations"].get(first.get("like"), {}) | first
     name = first.get("id", method.name.replace(".", "_")) + ("" if verb == route.verbs[0] else f"_{verb.lower()}")
     entry = first | {"id": name} | SOURCE["operations"].get(f"{verb} {route.path}", {})
     query = [query_parameter(parameters, one.name, one.option, one.option in method.parameters) for one in route.query]
@@ -135,7 +136,7 @@ def description(methods: list[Row]) -> str:
         for route in method.routes:
             path = paths.setdefault(route.path, {})
             if route.path.endswith("}"):
-                path["parameters"] = [path_parameter(parameters, route.path, method.parameters[0])]
+                path["parameters"] = [path_parameter(parameters, route.path, route.path_parameter)]
             path |= {verb.lower(): operation(parameters, method, route, verb) for verb in route.verbs}
     if unknown := SOURCE["operations"].keys() - {f"{verb.upper()} {path}" for path in paths for verb in paths[path]}:
         raise SystemExit(f"docs/openapi.toml has routes that the table lacks: remove {', '.join(sorted(unknown))}")
