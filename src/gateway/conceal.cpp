@@ -16,7 +16,8 @@ constexpr char encrypted_cursor_mark = '\xec';
 void conceal(const Gateway& gateway, Guard& guard, const Method& method, Outcome& outcome) {
   if (gateway.access.mode() == SecurityMode::open) return;
   if (auto* page = std::get_if<port::ScanReply>(&outcome)) {
-    if (page->cursor.empty() || guard.may_read(std::nullopt)) return;
+    // The cursor of one collection names no key outside it.
+    if (page->cursor.empty() || method.has(protocol::collection) || guard.may_read(std::nullopt)) return;
     if (const auto& secret = gateway.access.secret())
       page->cursor = encrypted_cursor_mark + encrypt_with(*secret, page->cursor, gateway.random);
     else
@@ -31,6 +32,9 @@ void conceal(const Gateway& gateway, Guard& guard, const Method& method, Outcome
   } else if (method.permission == Permission::none && gateway.access.mode() == SecurityMode::secured) {
     if (auto* status = std::get_if<port::StatusReply>(&outcome)) status->problems.clear();
     if (auto* failure = std::get_if<port::Failure>(&outcome)) failure->error.message = "not ready";
+  } else if (auto* status = std::get_if<port::StatusReply>(&outcome)) {
+    for (auto& collection : status->collections)
+      if (!guard.may_read(collection.bucket)) collection.name.clear();
   }
 }
 

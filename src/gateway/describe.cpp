@@ -126,7 +126,10 @@ void pack_members(Packer& packer, const std::vector<port::MemberInfo>& members) 
 }
 
 void pack_status(Packer& packer, const port::StatusReply& status) {
-  Fields fields(packer, 16 + !status.warnings.empty() + status.failures_tolerated.has_value() +
+  std::vector<std::string> warnings = status.warnings;
+  for (const auto& collection : status.collections)
+    if (std::string warning = collection.warning(); !warning.empty()) warnings.push_back(std::move(warning));
+  Fields fields(packer, 16 + !warnings.empty() + !status.collections.empty() + status.failures_tolerated.has_value() +
                             status.backup_age_ms.has_value() + status.users_age_ms.has_value());
   fields.boolean("ready", status.ready);
   fields.id("cluster_id", status.cluster.value);
@@ -177,7 +180,15 @@ void pack_status(Packer& packer, const port::StatusReply& status) {
   fields.boolean("upgrade_finished", status.upgrade_finished);
   fields.boolean("upgrade_pending", status.upgrade_pending);
   pack_security(packer, status.security);
-  pack_texts(fields, packer, "warnings", status.warnings);
+  pack_texts(fields, packer, "warnings", warnings);
+  if (!status.collections.empty()) fields.array("collections", status.collections.size());
+  for (const auto& collection : status.collections) {
+    Fields entry(packer, 3 + !collection.name.empty());
+    entry.bytes("bucket", collection.bucket);
+    if (!collection.name.empty()) entry.bytes("name", collection.name);
+    entry.natural("items", collection.items);
+    entry.natural("bytes", collection.bytes);
+  }
 }
 
 void pack_stats(Packer& packer, const port::StatsReply& stats) {

@@ -64,6 +64,14 @@ class Page(harness.SystemTest):
                 client.call("kv.put", "k", os.urandom(2 << 20), {"bucket": bucket})
         self.wait_for_text("#buckets", "default", "<b>carts</b>\t1\t2 MiB", "/w==")
 
+    def test_it_lists_the_largest_collections(self) -> None:
+        self.start(1)
+        with self.first.connect() as client:
+            for batch in range(8):
+                client.call("item.mput", "<b>chat</b>", [[f"{batch}/{number}", "v"] for number in range(1000)])
+        self.wait_for_text("#collections", "default / <b>chat</b>")
+        self.wait_for_text("#buckets", "Items")
+
     def test_it_counts_every_request_for_data(self):
         self.start(1)
         with self.first.connect() as client:

@@ -84,11 +84,12 @@ void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply) {
   for (const auto& [name, bucket] : buckets) {
     const auto& [defaults, size] = bucket;
     Fields fields(packer, (reply.sizes ? 4 : 2) + (defaults.ttl_ms != 0) + (defaults.r != QuorumLevel()) +
-                              (defaults.w != QuorumLevel()) + !defaults.compress);
+                              (defaults.w != QuorumLevel()) + !defaults.compress + (size.items != 0));
     fields.bytes("name", name);
     if (reply.sizes) {
       fields.natural("keys", size.keys);
       fields.natural("bytes", size.bytes);
+      if (size.items != 0) fields.natural("items", size.items);
     }
     fields.text("conflicts", conflicts_name(defaults.replace));
     if (defaults.ttl_ms != 0) fields.natural("ttl_ms", defaults.ttl_ms);

@@ -59,12 +59,20 @@ ShardLane::Counts ShardLane::counts() {
     count_rows();
   else
     keys_wanted_ = true;
-  return {.keys = keys_, .index_entries = index_entries_, .index_capacity = index_capacity_, .tombstones = tombstones_};
+  const std::lock_guard lock(collections_mutex_);
+  return {.keys = keys_,
+          .index_entries = index_entries_,
+          .index_capacity = index_capacity_,
+          .tombstones = tombstones_,
+          .collections = collections_};
 }
 
 void ShardLane::count_rows() {
   keys_ = shard_.count_keys();
   tombstones_ = shard_.count_tombstones();
+  auto largest = shard_.largest_collections();
+  const std::lock_guard lock(collections_mutex_);
+  collections_.swap(largest);
 }
 
 }  // namespace starling::runtime

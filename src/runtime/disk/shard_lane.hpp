@@ -60,6 +60,7 @@ class ShardLane {
     std::uint64_t index_entries{};
     std::uint64_t index_capacity{};
     std::uint64_t tombstones{};
+    std::vector<storage::CollectionSize> collections{};  ///< the largest
   };
   /// Never waits. While the disk thread is inside, `keys` dates from the previous call.
   Counts counts();
@@ -78,6 +79,8 @@ class ShardLane {
   std::atomic<std::uint64_t> keys_{};
   std::atomic<std::uint64_t> tombstones_{};
   std::atomic<bool> keys_wanted_{};
+  std::mutex collections_mutex_;
+  std::vector<storage::CollectionSize> collections_;
   bool is_at_work_{};                          ///< the disk thread is; a start and a stop commit without the lane
   std::span<const storage::Command> running_;  ///< while they are executed and written
 };

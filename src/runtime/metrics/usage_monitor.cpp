@@ -67,6 +67,7 @@ const wire::Usage& UsageMonitor::update(Instant now) {
   const ShardLane::Counts counts = count_();
   usage_.keys = counts.keys;
   usage_.tombstones = counts.tombstones;
+  usage_.collections = counts.collections;
   usage_.index_entries = counts.index_entries;
   usage_.index_capacity = counts.index_capacity;
   usage_.uptime_seconds = static_cast<std::uint64_t>((now - started_) / 1s);

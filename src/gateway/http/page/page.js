@@ -64,6 +64,7 @@ function showAll() {
   showChange(status.change, nodes);
   showRingOfNodes();
   showMembers(known);
+  showCollections(status.collections);
   show("backup", status.backup_age_ms === undefined ? "No complete backup is recorded." :
     `The last complete backup began ${lasting(status.backup_age_ms)} ago.`);
   showRequests(measures.points);
