@@ -57,7 +57,7 @@ struct AuditEvent {
   std::string_view method{};   ///< empty if none is concerned
   std::string_view subject{};  ///< the bucket, user or nodes concerned, if any
   std::optional<ErrorCode> error{};
-  std::string_view prefix{};  ///< of the keys that are cleared
+  std::string_view prefix{};  ///< of the keys that are cleared, or the collection of a range delete
 };
 
 /// Returns the event's name in the log.

@@ -159,7 +159,7 @@ class ResultPacker {
     Fields fields = result_fields(2);
     fields.array("items", reply.items.size());
     for (const auto& item : reply.items) pack_scanned(item);
-    fields.bytes("cursor", reply.cursor);
+    fields.bytes(call_.method->has(protocol::position) ? "position" : "cursor", reply.cursor);
   }
 
   void operator()(const port::MembersReply& reply) { pack_members(packer_, reply.members); }
@@ -255,12 +255,15 @@ class ResultPacker {
   Fields result_fields(std::uint32_t count) { return fields_with_other_kind(packer_, count, call_.other_kind); }
 
   /// Starts the map of a scanned key that has so many further fields.
-  Fields pack_scanned_key(BytesView key, std::uint32_t further) {
+  Fields pack_scanned_key(const port::ScanReply::Item& item, std::uint32_t further) {
+    const BytesView key = item.key;
     const bool all_buckets = !call_.method->has(protocol::bucket);
-    Fields fields(packer_, all_buckets + 1 + further);
+    Fields fields(packer_, all_buckets + !item.collection.empty() + 1 + item.deleted + further);
     const auto names = all_buckets ? ring::split_names(key) : ring::KeyNames{{}, key};  // see port::every_bucket
     if (all_buckets) fields.bytes("bucket", names.bucket);
+    if (!item.collection.empty()) fields.bytes("collection", item.collection);
     fields.bytes("key", names.key);
+    if (item.deleted) fields.boolean("deleted", true);
     return fields;
   }
 
@@ -268,7 +271,7 @@ class ResultPacker {
     const Expiry expiry(item, 0);
     const bool collection = item.type != ValueType::string;
     Fields fields = pack_scanned_key(
-        item.key, (call_.options.keys_only ? 1 : 2) + collection + expiry.field_count() + !item.receipts.empty());
+        item, (call_.options.keys_only ? 1 : 2) + collection + expiry.field_count() + !item.receipts.empty());
     if (!call_.options.keys_only) fields.bytes("value", item.values.front());
     if (collection) fields.text("type", name_of(item.type));
     fields.natural("version", item.version);
@@ -277,16 +280,16 @@ class ResultPacker {
   }
 
   void pack_scanned(const port::ScanReply::Item& item) {
-    if (call_.options.keys_only && !call_.options.versions) return void(pack_scanned_key(item.key, 0));
+    if (call_.options.keys_only && !call_.options.versions) return void(pack_scanned_key(item, 0));
     if (item.version != 0) return pack_scanned_atomic(item);
-    if (call_.options.keys_only) return pack_scanned_key(item.key, 1).bytes("context", item.context);
+    if (call_.options.keys_only) return pack_scanned_key(item, 1).bytes("context", item.context);
     std::vector<std::size_t> large;
     for (std::size_t i = 0; i < item.values.size(); ++i)
       if (large::manifest_in(item.values[i])) large.push_back(i);
     const bool typed = any_typed(item.values);
     const bool expires = !item.ttls_ms.empty();
     const std::uint64_t ttl_ms = ttl_of_key(item.ttls_ms);
-    Fields fields = pack_scanned_key(item.key, 2 + typed + 2 * expires + (ttl_ms != 0) + !large.empty());
+    Fields fields = pack_scanned_key(item, 2 + typed + 2 * expires + (ttl_ms != 0) + !large.empty());
     const auto per_small_value = [&](std::string_view name, auto pack) {
       fields.array(name, item.values.size() - large.size());
       for (std::size_t i = 0; i < item.values.size(); ++i)

@@ -25,9 +25,9 @@ QuorumLevel::Kind level_named(BytesView word) {
 }
 
 bool is_never_ignored(BytesView name) {
+  const auto matches = [&](const Option* one) { return one->never_ignored && one->name == name; };
   return std::ranges::any_of(protocol::methods, [&](const Method& method) {
-    return std::ranges::any_of(method.options,
-                               [&](const Option* one) { return one->never_ignored && one->name == name; });
+    return std::ranges::any_of(method.options, matches) || std::ranges::any_of(method.parameters, matches);
   });
 }
 
@@ -220,6 +220,8 @@ std::vector<BytesView> Arguments::items(const Option& option) {
 }
 
 ring::Key Arguments::key(BytesView name, Result<ring::Key> (*make)(BytesView, BytesView)) {
+  if (has(protocol::collection))
+    return value_or_fail(ring::Key::make_item(bytes(protocol::bucket), bytes(protocol::collection), name));
   return value_or_fail(make(bytes(protocol::bucket), name));
 }
 

@@ -40,7 +40,7 @@ class Arguments {
   }
   /// Returns the encoded items of a list.
   std::vector<BytesView> items(const Option& option);
-  /// Returns the key in the bucket that the options name.
+  /// Returns the key in the bucket that the options name: an item's if there is a collection.
   ring::Key key(BytesView name, Result<ring::Key> (*make)(BytesView, BytesView) = ring::Key::make);
   ring::Key key() { return key(bytes(protocol::key)); }
 

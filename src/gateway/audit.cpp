@@ -44,6 +44,9 @@ void audit_bulk_access(const Guard& guard, const Call& call, const Action& actio
   } else if (const auto* named = std::get_if<op::Audit>(&action)) {
     guard.audit(named->clears ? Kind::clear : Kind::import, {}, named->bucket, {},
                 BytesView(named->prefix).substr(0, audit_subject_bytes_max));
+  } else if (const auto* deletion = std::get_if<op::DeleteRange>(&action)) {
+    const ring::ItemNames names = ring::split_item(deletion->range.collection).value();
+    guard.audit(Kind::clear, method.name, names.bucket, {}, names.collection.substr(0, audit_subject_bytes_max));
   } else if (method.permission == Permission::backup) {
     const auto* direct = std::get_if<op::Direct>(&action);
     const bool ends_backup = direct != nullptr && std::holds_alternative<port::BackupFinishedRequest>(direct->request);

@@ -13,6 +13,7 @@ template <class T>
 std::size_t carried_by(const T& one) {
   if constexpr (requires { one.value.size(); }) return one.value.size();
   if constexpr (requires { one.state.size(); }) return one.state.size();
+  if constexpr (requires { one.position.size(); }) return one.position.size();
   if constexpr (requires { one.operation; }) return one.operation.value.size() + one.operation.receipts.size();
   if constexpr (std::same_as<T, op::Direct>) return payload_of(one.request);
   std::size_t size = 0;
@@ -37,7 +38,8 @@ std::size_t payload_of(const port::ClientReply& reply) {
   if (const auto* atomic = std::get_if<port::AtomicReply>(&reply)) return atomic->applied ? 0 : atomic->value.size();
   std::size_t size = 0;
   if (const auto* scan = std::get_if<port::ScanReply>(&reply))
-    for (const auto& item : scan->items) size += item.key.size() + total_size(item.values) + item.receipts.size();
+    for (const auto& item : scan->items)
+      size += item.collection.size() + item.key.size() + total_size(item.values) + item.receipts.size();
   if (const auto* backup = std::get_if<port::BackupReply>(&reply)) {
     for (const auto& item : backup->items) size += total_size(item.states);
     size += total_size(backup->summaries);

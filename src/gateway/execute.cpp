@@ -10,6 +10,7 @@
 
 #include "gateway/batch.hpp"
 #include "gateway/conceal.hpp"
+#include "gateway/delete_range.hpp"
 #include "gateway/large/cleanup.hpp"
 #include "gateway/large/commit.hpp"
 #include "gateway/large/download.hpp"
@@ -68,7 +69,9 @@ class Write final : public Task::State {
   }
 
   void store_body() {
-    if (task_.body_ended() && task_.body_bytes() <= task_.gateway().inline_bytes_max) {
+    const bool is_item = put_.key.kind == ring::KeyKind::item;
+    ensure(!is_item || task_.body_ended(), "an item is never streamed");
+    if (is_item || (task_.body_ended() && task_.body_bytes() <= task_.gateway().inline_bytes_max)) {
       put_.value = task_.take_body(task_.body_bytes());
       return store(nullptr);
     }
@@ -185,10 +188,10 @@ void add_delay(wire::AtomicOperation& operation, std::uint64_t delay_ms) {
 
 /// Withholds the reply from a caller who has lost access while waiting. One write can end thousands of watches, which
 /// nothing paces, so their values leave half of the budget to other requests.
-void watch_key(Task& task, port::AtomicRequest&& request) {
+void send_watch(Task& task, auto request) {
   constexpr Duration timeout_default = 30s;
   constexpr std::size_t guaranteed_bytes = 1024;
-  auto on_change = [&task, bucket = Bytes(request.key.bucket())](port::ClientReply&& reply) {
+  auto on_change = [&task, bucket = Bytes(named_bucket(request).value())](port::ClientReply&& reply) {
     if (auto allowed = task.guard().check_again(*task.call().method, bucket); !allowed)
       return task.fail(allowed.error());
     const Budget& budget = task.gateway().budget;
@@ -246,7 +249,7 @@ struct Start {
     const bool checked = checks(atomic);
     port::AtomicRequest request{std::move(atomic.key), std::move(atomic.operation), options.timeout,
                                 atomic.watched_version};
-    atomic.watched_version ? watch_key(task, std::move(request)) : send(checked, std::move(request));
+    atomic.watched_version ? send_watch(task, std::move(request)) : send(checked, std::move(request));
   }
 
   void operator()(op::Batch& batch) const {
@@ -258,8 +261,12 @@ struct Start {
     if (auto revealed = reveal_cursor(task.gateway(), scan.cursor); !revealed) return task.fail(revealed.error());
     sign(scan.bucket == port::every_bucket ? Bytes() : ring::join_names(scan.bucket, {}));
     if (scan.all_pages) return scan_pages(task, std::move(scan));
-    options.legacy_backup ? scan_for_older_export(task, scan) : send(checks(scan), scan_request(scan, options));
+    options.omits_items ? scan_for_older_export(task, scan) : send(checks(scan), scan_request(scan, options));
   }
+
+  void operator()(op::Query& query) const { task.forward(query_request(std::move(query), options)); }
+  void operator()(op::WatchItems& watch) const { send_watch(task, watch_request(std::move(watch), options)); }
+  void operator()(op::DeleteRange& range) const { delete_range(task, std::move(range)); }
 
   void operator()(op::Hello&) const {
     task.call().subject = task.guard().user();
@@ -267,7 +274,7 @@ struct Start {
   }
 
   void operator()(op::Direct& direct) const {
-    if (options.legacy_backup) return read_for_older_backup(task, std::move(direct.request));
+    if (options.omits_items) return read_for_older_backup(task, std::move(direct.request));
     if (std::holds_alternative<port::InfoRequest>(direct.request))
       std::tie(task.call().options.r, task.call().options.w) = task.gateway().levels();  // for the result
     std::visit(

@@ -31,6 +31,8 @@ struct Gateway {
   std::function<std::string(wire::Version)> older_member = [](wire::Version) { return std::string(); };
   /// Returns the node's `quorum.read` and `quorum.write`.
   std::function<std::pair<QuorumLevel, QuorumLevel>()> levels = [] { return std::pair<QuorumLevel, QuorumLevel>(); };
+  /// Returns its `quorum.timeout`.
+  std::function<Duration()> timeout = [] { return Duration(2s); };
   /// Fails while the node's list of users is too old to serve them.
   std::function<Result<>()> check_users = [] { return Result<>(); };
   /// Is called at most once per second and connection.

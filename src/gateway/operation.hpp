@@ -39,6 +39,7 @@ struct Options {
   std::optional<QuorumLevel> for_write{};       ///< as in port::GetRequest
   std::uint64_t delay_ms{};                     ///< as in port::PutRequest
   bool knows_types{};                           ///< the client does not take a Redis collection for a string
+  bool omits_items{};                           ///< the client is an older backup or export, which knows no collections
 };
 
 /// What clients can ask for, independent of any protocol. Each comment names the result.
@@ -100,6 +101,29 @@ struct Scan {
   bool atomic{};
   Token first{};    ///< as in port::ScanRequest
   bool receipts{};  ///< likewise
+  bool items{};     ///< likewise
+};
+
+/// ScanReply: a page of a collection, or the number of items up to the cursor.
+struct Query {
+  ring::ItemRange range;
+  Bytes cursor{};
+  std::uint32_t limit{};
+  bool counts{};
+};
+
+/// ScanReply, as for port::ItemWatchRequest.
+struct WatchItems {
+  ring::ItemRange range;
+  Bytes position{};
+  bool from_now{};
+  std::uint32_t limit{};
+};
+
+/// ScanReply, with the count of deleted items, and a cursor if a part of the range remains (delete_range.hpp).
+struct DeleteRange {
+  ring::ItemRange range;
+  Bytes cursor{};
 };
 
 /// Data: a range of a large value. With `streamed` the bytes come as parts, and the result is empty.
@@ -179,15 +203,16 @@ struct Direct {
 
 }  // namespace op
 
-using Action =
-    std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin, op::UploadWrite,
-                 op::UploadFind, op::UploadCommit, op::UploadAbort, op::UploadsList, op::UploadsAbort, op::Sweep,
-                 op::Reclaim, op::Metrics, op::Direct, op::Hello, op::Touch, op::Atomic, op::Audit>;
+using Action = std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin, op::UploadWrite,
+                            op::UploadFind, op::UploadCommit, op::UploadAbort, op::UploadsList, op::UploadsAbort,
+                            op::Sweep, op::Reclaim, op::Metrics, op::Direct, op::Hello, op::Touch, op::Atomic,
+                            op::Audit, op::Query, op::WatchItems, op::DeleteRange>;
 
 /// Returns the one bucket that an action names, if any.
 inline constexpr auto named_bucket = [](const auto& action) -> std::optional<BytesView> {
   if constexpr (requires { action.key; }) return action.key.bucket();
   if constexpr (requires { action.token; }) return action.token.key.bucket();
+  if constexpr (requires { action.range; }) return ring::split_item(action.range.collection).value().bucket;
   if constexpr (requires { action.bucket; })
     if (action.bucket != port::every_bucket) return action.bucket;
   return std::nullopt;

@@ -15,11 +15,14 @@ namespace starling::gateway {
 template <class Op>
 bool checks_other_kind(const Gateway& gateway, const Op& action, const Options& options) {
   if (!options.reports_other_kind || !gateway.access.upgrade_finished()) return false;
+  if constexpr (requires { action.key; })
+    if (action.key.kind == ring::KeyKind::item) return false;
   if constexpr (std::same_as<Op, op::Get>) return options.other_kind || is_redis_bucket(action.key.bucket());
   if constexpr (std::same_as<Op, op::Put>)
     return action.tombstone && (!action.context || is_redis_bucket(action.key.bucket()));
   if constexpr (std::same_as<Op, op::Scan>)
-    return !action.atomic && !action.all_pages && action.cursor.empty() && is_redis_bucket(action.bucket);
+    return !action.atomic && !action.items && !action.all_pages && action.cursor.empty() &&
+           is_redis_bucket(action.bucket);
   if constexpr (std::same_as<Op, op::Atomic>)
     return options.other_kind || action.operation.kind == wire::AtomicOperation::Kind::remove;
   return true;

@@ -35,8 +35,29 @@ port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Option
 }
 
 port::ScanRequest scan_request(const op::Scan& scan, const Options& options) {
-  return {scan.bucket,     scan.prefix, scan.cursor, scan.limit,        options.r,
-          options.timeout, scan.atomic, scan.first,  options.keys_only, scan.receipts};
+  return {scan.bucket, scan.prefix, scan.cursor,       scan.limit,    options.r, options.timeout,
+          scan.atomic, scan.first,  options.keys_only, scan.receipts, scan.items};
+}
+
+port::QueryRequest query_request(op::Query&& query, const Options& options) {
+  using Shows = port::QueryRequest::Shows;
+  const Shows of_items = options.keys_only ? Shows::names : Shows::values;
+  return {.range = std::move(query.range),
+          .cursor = std::move(query.cursor),
+          .limit = query.limit,
+          .shows = query.counts ? Shows::count : of_items,
+          .r = options.r,
+          .timeout = options.timeout};
+}
+
+port::ItemWatchRequest watch_request(op::WatchItems&& watch, const Options& options) {
+  return {.range = std::move(watch.range),
+          .position = std::move(watch.position),
+          .from_now = watch.from_now,
+          .limit = watch.limit,
+          .names_only = options.keys_only,
+          .r = options.r,
+          .timeout = options.timeout};
 }
 
 void read_for_write(Task& task, const op::Put& put, Then<port::ClientReply&&> then) {

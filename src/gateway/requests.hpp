@@ -11,6 +11,8 @@ port::GetRequest get_request(op::Get&& get, const Options& options);
 port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Options& options,
                              const large::Manifest* manifest = nullptr);
 port::ScanRequest scan_request(const op::Scan& scan, const Options& options);
+port::QueryRequest query_request(op::Query&& query, const Options& options);
+port::ItemWatchRequest watch_request(op::WatchItems&& watch, const Options& options);
 
 inline bool reads_first(const op::Put& put) { return put.precondition || (put.read_first && !put.context); }
 

@@ -97,7 +97,8 @@ class Driver final : public EventSink {
                             .now = [this] { return loop_.now(); },
                             .random = system_random,
                             .older_member = [this](wire::Version version) { return node_.older_member(version); },
-                            .levels = [this] { return std::pair(node_.config().read, node_.config().write); }};
+                            .levels = [this] { return std::pair(node_.config().read, node_.config().write); },
+                            .timeout = [this] { return node_.config().timeout; }};
   UserAccess users_{loop_, log_, node_, gateway_};
   gateway::redis::Server redis_{gateway_};
   FreedMemory freed_memory_;

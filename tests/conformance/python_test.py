@@ -51,6 +51,9 @@ class Bytes(unittest.TestCase):
             token = _placement.token_of(bytes_of(row["bucket"]), bytes_of(row["key"]))
             self.assertEqual(f"{token:016x}", row["token"])
             self.assertEqual(_placement.partition_of(token, 256), row["partition_of_256"])
+        for row in data["collections"]:
+            token = _placement.collection_token_of(bytes_of(row["bucket"]), bytes_of(row["collection"]))
+            self.assertEqual(f"{token:016x}", row["token"])
         for row in data["partitions"]:
             self.assertEqual(_placement.partition_of(int(row["token"], 16), row["partitions"]), row["partition"])
         [response] = _protocol.Responses().feed(b"\x94\x01\x01\xc0" + bytes.fromhex(data["ring"]))

@@ -123,6 +123,19 @@ class Access(redis_harness.RedisTest):
         self.assertEqual([user for event, user in seen if event == "restore"], ["restore"])
         self.assertNotRegex(audit.read_text(), "secret-|stl_")
 
+    def test_collections_have_the_permissions_of_their_bucket(self):
+        audit, chats = self.root / "audit.log", {"bucket": "chats"}
+        node = self.node("alone", True).configure(audit_log=audit).start("ready:")
+        writer = self.enterContext(node.log_in(self.add_user(node, "writer", "--write", "chats")))
+        reader = self.enterContext(node.log_in(self.add_user(node, "reader", "--read", "chats")))
+        writer.call("item.mput", "lobby", [["a", "1"], ["b", "2"]], chats)
+        cursor = reader.call("item.query", "lobby", {"limit": 1, **chats})["cursor"]
+        self.assertEqual(reader.call("item.query", "lobby", {"cursor": cursor, **chats})["items"][0]["key"], b"b")
+        for call in ("item.query", "lobby"), ("item.scan_all",), ("item.delete_range", "lobby", chats):
+            self.assertRaisesRegex(harness.RpcError, "DENIED", reader.call, *call)
+        self.assertEqual(writer.call("item.delete_range", "lobby", chats)["deleted"], 2)
+        self.assertRegex(audit.read_text(), '"clear","user":"writer".*"subject":"chats","prefix":"lobby"')
+
     def test_an_import_adapts_to_a_rate_limit(self):
         node = self.node("alone", True, limits__user_rate=50).start("ready:")
         login = self.add_user(node, "loader", "--write-all")

@@ -58,6 +58,42 @@ class DataModel(harness.SystemTest):
         self.curl(upload + "?replace=1&ttl=3h", "-X", "POST")
         self.assertEqual(self.hours_left("kv/cart"), 3)
 
+    def test_a_collection_is_paged_watched_and_deleted(self):
+        def pages(path, *flags):
+            found = [json.loads(self.curl(path, *flags)[0])]
+            while after := found[-1]["after"]:
+                found.append(json.loads(self.curl(f"{path}&after={after}", *flags)[0]))
+            return found
+
+        chat, keys = "collection=%FF%00/", [f"{number:03}" for number in range(300)]
+        self.curl(f"batch/items?{chat}&ttl=2h", "-d", json.dumps([{"key": key, "value": key} for key in keys]))
+        self.assertEqual(self.hours_left(f"items/007?{chat}"), 2)
+        self.curl("kv/007", status=404)
+        self.assertEqual([item["key"] for page in pages(f"items?{chat}&reverse&end=250") for item in page["items"]],
+                         keys[249::-1])
+
+        watch = f"collections/watch?{chat}&start=299"
+        changes = json.loads(self.curl(f"{watch}&from_now")[0])
+        self.assertEqual(sum(page["deleted"] for page in pages(f"items?{chat}&start=010", "-X", "DELETE")), 290)
+        self.assertEqual(sum(page["count"] for page in pages(f"collections/count?{chat}")), 10)
+
+        def next_changes():
+            changes.update(json.loads(self.curl(f"{watch}&keys&position={changes['position']}")[0]))
+            return changes["items"]
+
+        self.wait_until(next_changes)
+        self.assertEqual(changes["items"], [{"key": "299", "deleted": True}])
+
+        file = self.root / "file"
+        for size, status in ((1 << 20) + 1, 413), (1 << 20, 200):
+            file.write_bytes(os.urandom(size))
+            self.curl(f"items/%FE?{chat}&bucket=b", "-T", file, "-H", "Transfer-Encoding: chunked",
+                      "-H", "Content-Type: image/png", status=status)
+        value, headers = self.curl(f"items/%FE?{chat}&bucket=b")
+        self.assertTrue((value, headers["content-type"]) == (file.read_bytes(), "image/png"))
+        self.assertEqual([item for page in pages("collections/scan?bucket=b&keys") for item in page["items"]],
+                         [{"collection": {"base64": "/wAv"}, "key": {"base64": "/g=="}}])
+
     def test_400_connections_overwrite_one_key(self):
         self.curl("bucket/set", "-d", '{"name": "cache", "conflicts": "latest"}')
         connections = [http.client.HTTPConnection(next(self.addresses), timeout=harness.PATIENCE) for _ in range(400)]

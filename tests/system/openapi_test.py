@@ -105,7 +105,8 @@ class OpenApi(secured.SecuredTest):
         second.wait_for("ready:")
         # Every value expires, so that reads have the header for that.
         self.tries(first, 200, "POST", "/v1/bucket/set", {"name": "", "ttl_ms": 3_600_000})
-        self.keys(first)
+        self.keys(first, "/v1/kv")
+        self.collections(first)
         self.atomic_keys(first)
         self.batches(first)
         self.smaller_stores(first)
@@ -119,39 +120,50 @@ class OpenApi(secured.SecuredTest):
         self.writes_that_fail(first)
         self.assertEqual(set(named()) - self.seen, set())
 
-    def keys(self, node):
-        key = {"route": "/v1/kv/{key}"}
+    def keys(self, node, base, collection=""):
+        def at(path, query=""):
+            return f"{base}{path}?{collection}&{query}"
+
+        key = {"route": base + "/{key}"}
         for verb in ("PUT", "POST"):
-            self.tries(node, 200, verb, f"/v1/kv/a/{verb}", b"text", **key)
-            self.tries(node, 412, verb, f"/v1/kv/a/{verb}", b"text", If_None_Match="*", **key)
-        self.tries(node, 200, "PUT", "/v1/kv/bytes", b"\xff", **key)
-        self.tries(node, 200, "GET", "/v1/kv/bytes", **key)
-        self.tries(node, 206, "GET", "/v1/kv/bytes", Range="bytes=0-", **key)
-        etag = self.tries(node, 200, "GET", "/v1/kv/a/PUT", **key)[0].headers["ETag"]
-        self.tries(node, 200, "GET", "/v1/kv/a/PUT", Accept="application/json", **key)
+            self.tries(node, 200, verb, at(f"/a/{verb}"), b"text", **key)
+            self.tries(node, 412, verb, at(f"/a/{verb}"), b"text", If_None_Match="*", **key)
+        self.tries(node, 200, "PUT", at("/bytes"), b"\xff", **key)
+        self.tries(node, 200, "GET", at("/bytes"), **key)
+        self.tries(node, 206, "GET", at("/bytes"), Range="bytes=0-", **key)
+        etag = self.tries(node, 200, "GET", at("/a/PUT"), **key)[0].headers["ETag"]
+        self.tries(node, 200, "GET", at("/a/PUT"), Accept="application/json", **key)
         for verb in ("GET", "HEAD"):
-            self.tries(node, 206, verb, "/v1/kv/a/PUT", Range="bytes=1-2", **key)
-            self.tries(node, 304, verb, "/v1/kv/a/PUT", If_None_Match=etag, **key)
-            self.tries(node, 412, verb, "/v1/kv/a/PUT", If_Match='"other"', **key)
-            self.tries(node, 416, verb, "/v1/kv/a/PUT", Range="bytes=9-", **key)
-        self.tries(node, 200, "PUT", "/v1/kv/typed", b"a,b", Content_Type="text/csv", **key)
-        self.tries(node, 200, "GET", "/v1/kv/typed", **key)
-        self.tries(node, 206, "GET", "/v1/kv/typed", Range="bytes=0-0", **key)
-        self.tries(node, 200, "HEAD", "/v1/kv/a/PUT", **key)
+            self.tries(node, 206, verb, at("/a/PUT"), Range="bytes=1-2", **key)
+            self.tries(node, 304, verb, at("/a/PUT"), If_None_Match=etag, **key)
+            self.tries(node, 412, verb, at("/a/PUT"), If_Match='"other"', **key)
+            self.tries(node, 416, verb, at("/a/PUT"), Range="bytes=9-", **key)
+        self.tries(node, 200, "PUT", at("/typed"), b"a,b", Content_Type="text/csv", **key)
+        self.tries(node, 200, "GET", at("/typed"), **key)
+        self.tries(node, 206, "GET", at("/typed"), Range="bytes=0-0", **key)
+        self.tries(node, 200, "HEAD", at("/a/PUT"), **key)
         for value in (b"milk", b"eggs"):
-            self.tries(node, 200, "PUT", "/v1/kv/cart", value, **key)
-        self.tries(node, 300, "GET", "/v1/kv/cart", **key)
-        self.tries(node, 300, "GET", "/v1/kv/cart", Accept="multipart/mixed", **key)
-        self.tries(node, 300, "HEAD", "/v1/kv/cart", **key)
-        self.tries(node, 412, "DELETE", "/v1/kv/a/PUT", If_Match='"other"', **key)
-        self.tries(node, 200, "DELETE", "/v1/kv/a/PUT", **key)
-        self.tries(node, 404, "GET", "/v1/kv/a/PUT", **key)
-        self.tries(node, 404, "PATCH", "/v1/kv/a/PUT?ttl=1h", **key)
-        self.tries(node, 200, "PATCH", "/v1/kv/cart?ttl=1h", **key)
-        self.tries(node, 404, "HEAD", "/v1/kv/a/PUT", **key)
-        self.tries(node, 200, "GET", "/v1/kv?prefix=a&limit=1&keys=1")
-        self.tries(node, 200, "GET", "/v1/kv")
-        self.tries(node, 200, "HEAD", "/v1/kv")
+            self.tries(node, 200, "PUT", at("/cart"), value, **key)
+        self.tries(node, 300, "GET", at("/cart"), **key)
+        self.tries(node, 300, "GET", at("/cart"), Accept="multipart/mixed", **key)
+        self.tries(node, 300, "HEAD", at("/cart"), **key)
+        self.tries(node, 412, "DELETE", at("/a/PUT"), If_Match='"other"', **key)
+        self.tries(node, 200, "DELETE", at("/a/PUT"), **key)
+        self.tries(node, 404, "GET", at("/a/PUT"), **key)
+        self.tries(node, 404, "PATCH", at("/a/PUT", "ttl=1h"), **key)
+        self.tries(node, 200, "PATCH", at("/cart", "ttl=1h"), **key)
+        self.tries(node, 404, "HEAD", at("/a/PUT"), **key)
+        self.tries(node, 200, "GET", at("", "prefix=a&limit=1&keys=1"))
+        self.tries(node, 200, "GET", at(""))
+        self.tries(node, 200, "HEAD", at(""))
+
+    def collections(self, node):
+        self.keys(node, "/v1/items", "collection=c")
+        for form in ("application/json", "application/x-ndjson"):
+            self.tries(node, 200, "POST", "/v1/batch/items?collection=c", [{"key": "x", "value": "1"}], Accept=form)
+        for path in ("count?collection=c", "watch?collection=c", "scan"):
+            self.tries(node, 200, "GET", f"/v1/collections/{path}")
+        self.tries(node, 200, "DELETE", "/v1/items?collection=c")
 
     def atomic_keys(self, node):
         key, watch = {"route": "/v1/atomic/{key}"}, {"route": "/v1/watch/{key}"}

@@ -6,6 +6,10 @@
 namespace starling::gateway {
 namespace {
 
+const Option& value_option(const Arguments& arguments) {
+  return arguments.has(protocol::collection) ? protocol::item_value : protocol::value;
+}
+
 Action decode_get(Arguments& arguments, Options&) { return op::Get{arguments.key()}; }
 
 Action decode_put(Arguments& arguments, Options&) { return read_put(arguments, arguments.key()); }
@@ -44,11 +48,12 @@ Action decode_mput(Arguments& arguments, Options& options) {
   for (const BytesView item : arguments.items(protocol::items)) {
     const auto parts = arguments.read_items(item, {.max = 3, .noun = "an item [key, value, context?]"});
     if (parts.size() < 2) {
-      arguments.fail(ErrorCode::malformed, "an item of kv.mput is [key, value, context?]");
+      const std::string method = arguments.has(protocol::collection) ? "item.mput" : "kv.mput";
+      arguments.fail(ErrorCode::malformed, "an item of " + method + " is [key, value, context?]");
       break;
     }
     op::Put put{.key = arguments.key(arguments.read_bytes(parts[0], protocol::key)),
-                .value = Bytes(arguments.read_bytes(parts[1], protocol::value))};
+                .value = Bytes(arguments.read_bytes(parts[1], value_option(arguments)))};
     if (parts.size() == 3 && !wire::Reader(parts[2]).nil())
       put.context = arguments.read_bytes(parts[2], protocol::context);
     if (put.context && options.replace == true) arguments.fail(ErrorCode::invalid, std::string(replace_with_context));
@@ -64,7 +69,7 @@ op::Put read_put(Arguments& arguments, ring::Key key) {
   if (!large::is_valid_type(type))
     arguments.fail(ErrorCode::invalid, "content_type must have at most 32 KiB and no control characters");
   return {.key = std::move(key),
-          .value = Bytes(arguments.bytes(protocol::value)),
+          .value = Bytes(arguments.bytes(value_option(arguments))),
           .context = arguments.optional<Bytes>(protocol::context),
           .content_type = Bytes(type),
           .expires = arguments.number(protocol::expires_ms)};
@@ -82,6 +87,11 @@ std::span<const Handler> plain_handlers() {
       {protocol::method("kv.mdelete"), decode_as<op::Batch>},
       {protocol::method("kv.scan"), decode_scan<false, false>},
       {protocol::method("kv.scan_all"), decode_scan<false, true>},
+      {protocol::method("item.get"), decode_get},
+      {protocol::method("item.put"), decode_put},
+      {protocol::method("item.delete"), decode_delete},
+      {protocol::method("item.touch"), decode_touch, pack_touched},
+      {protocol::method("item.mput"), decode_mput},
   };
   return handlers;
 }

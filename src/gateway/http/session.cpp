@@ -135,6 +135,9 @@ void Session::on_body() {
       size > wire::atomic_value_bytes_max)
     return respond(
         error_response(413, {ErrorCode::invalid, "an atomic value has at most 1 MiB: store larger ones at /v1/kv"}));
+  if (size > protocol::item_value.max && now_.endpoint.method->has(protocol::item_value))
+    return respond(
+        error_response(413, {ErrorCode::invalid, "an item's value has at most 1 MiB: store larger ones at /v1/kv"}));
   if (now_.body == Codec::Body::document && size > value_bytes_max)
     return respond(error_response(
         413, {ErrorCode::invalid, fmt::format("the body has more than {} bytes: split the request", value_bytes_max)}));

@@ -37,7 +37,8 @@ Result<UploadToken> decode_upload_token(BytesView bytes) {
   const BytesView upload = reader.bytes();
   auto key = ring::Key::from_bytes(Bytes(reader.bytes()));
   const std::uint64_t written = reader.natural();
-  if (!reader.ok() || fields < 3 || upload.size() != UploadId::bytes || !key || key->kind == ring::KeyKind::atomic)
+  if (!reader.ok() || fields < 3 || upload.size() != UploadId::bytes || !key || key->kind == ring::KeyKind::atomic ||
+      key->kind == ring::KeyKind::item)
     return fail(ErrorCode::invalid, std::string(no_token));
   UploadToken token{.upload = decode_upload_id(upload), .key = *std::move(key), .bytes = written};
   if (const BytesView mac = reader.bytes(); mac.size() == sizeof(Mac))

@@ -18,13 +18,17 @@ enum class RequestMetrics::Kind : std::uint8_t {
   atomic_get,
   atomic_write,
   atomic_watch,
+  item_query,
+  item_count,
+  item_watch,
   other
 };
 
 namespace {
 
-constexpr std::array<std::string_view, 9> kind_names{"get",        "put",          "delete",       "scan", "touch",
-                                                     "atomic_get", "atomic_write", "atomic_watch", "other"};
+constexpr std::array<std::string_view, 12> kind_names{"get",        "put",        "delete",       "scan",
+                                                      "touch",      "atomic_get", "atomic_write", "atomic_watch",
+                                                      "item_query", "item_count", "item_watch",   "other"};
 constexpr std::array<double, 8> sibling_bounds{0, 1, 2, 3, 5, 10, 30, 100};
 
 std::string name_of_outcome(std::size_t outcome) {
@@ -35,7 +39,7 @@ std::string name_of_outcome(std::size_t outcome) {
 
 RequestMetrics::RequestMetrics() : kinds_(kind_names.size()), siblings_(sibling_bounds) {}
 
-bool RequestMetrics::is_watch(Kind kind) { return kind == Kind::atomic_watch; }
+bool RequestMetrics::is_watch(Kind kind) { return kind == Kind::atomic_watch || kind == Kind::item_watch; }
 
 RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request) {
   if (std::holds_alternative<port::GetRequest>(request)) return Kind::get;
@@ -44,6 +48,9 @@ RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request)
     if (atomic->watched_version) return Kind::atomic_watch;
     return atomic->operation.may_write() ? Kind::atomic_write : Kind::atomic_get;
   }
+  if (const auto* query = std::get_if<port::QueryRequest>(&request))
+    return query->shows == port::QueryRequest::Shows::count ? Kind::item_count : Kind::item_query;
+  if (std::holds_alternative<port::ItemWatchRequest>(request)) return Kind::item_watch;
   if (std::holds_alternative<port::TouchRequest>(request)) return Kind::touch;
   return std::holds_alternative<port::ScanRequest>(request) ? Kind::scan : Kind::other;
 }
@@ -73,7 +80,7 @@ void RequestMetrics::append_to(std::vector<port::Metric>& metrics) const {
       if (const std::uint64_t times = kinds_[kind].outcomes[outcome]; times > 0 || outcome == 0)
         requests.samples.push_back(
             {{{"kind", name}, {"outcome", name_of_outcome(outcome)}}, static_cast<double>(times)});
-    if (static_cast<Kind>(kind) != Kind::atomic_watch) kinds_[kind].seconds.append_to(seconds, {{"kind", name}});
+    if (!is_watch(static_cast<Kind>(kind))) kinds_[kind].seconds.append_to(seconds, {{"kind", name}});
   }
   siblings_.append_to(siblings, {});
   metrics.push_back(std::move(requests));

@@ -33,8 +33,10 @@ TEST_CASE("every method works over every protocol, also byte by byte and with a 
     if (sample.method->manages_users) sample.bytes = with_token(sample.via, sample.bytes, "stl_admin");
     CAPTURE(sample.bytes);
     CHECK(succeeded(sample, SampleStore(prepared).exchange(sample.via, sample.bytes, 1)));
+    const bool takes_slash = sample.method->name != "item.delete_range";  // there it is an empty sort key
     if (sample.route != nullptr && !sample.route->path.ends_with('}'))
-      CHECK(succeeded(sample, SampleStore(prepared).exchange(sample.via, inserted(sample.bytes, "?", "/"))));
+      CHECK(succeeded(sample, SampleStore(prepared).exchange(sample.via, inserted(sample.bytes, "?", "/"))) ==
+            takes_slash);
   }
 }
 
@@ -54,11 +56,11 @@ TEST_CASE("every method that has the options of a write passes them to the core"
   }
 }
 
-TEST_CASE("no method ignores a deadline or a condition") {
+TEST_CASE("no method ignores a deadline, a condition or a collection") {
   SampleStore store;
   for (const Method& method : protocol::methods) {
     for (const std::string& option :
-         Names("ttl_ms expires_ms keep_ttl replace if_version if_absent if_value queue_ms")) {
+         Names("ttl_ms expires_ms keep_ttl replace if_version if_absent if_value queue_ms collection")) {
       if (!method.rpc || method.find_option(option) != nullptr) continue;
       CAPTURE(method.name);
       CHECK(store.exchange(Caller::Via::msgpack, store.rpc_request(method, map(option, 1))).contains("has no option"));

@@ -28,13 +28,14 @@ struct Sample {
   const Route* route{};
 };
 
-/// Generates requests from the method table, and serves them. It holds a large value and an open upload.
+/// Generates requests from the method table, and serves them. It holds a large value, an item and an open upload.
 struct SampleStore : TinyStore {
   SampleStore() {
     const large::UploadToken stored = upload(noise(inline_max + 1));
     commit(stored).value();
     manifest = {stored.upload, stored.bytes, chunk};
     open = upload("");
+    run<port::PutReply>("item.put", op::Put{*ring::Key::make_item("", "film", "film"), "1"}).value();
   }
 
   /// Adds a user for each kind of grant, whose token is "stl_" and its name. The cluster key's token is "stl_key".
@@ -141,7 +142,8 @@ struct SampleStore : TinyStore {
       if (method.parameters.contains(one.option)) target += fmt::format("{}={}&", one.name, text);
     });
 
-    const bool has_value = method.has(protocol::value) || method.has(protocol::atomic_value);
+    const bool has_value =
+        method.has(protocol::value) || method.has(protocol::atomic_value) || method.has(protocol::item_value);
     Bytes body = route.path.ends_with('}') && has_value ? "film" : "";
     if (route.format == Format::batch || route.format == Format::batch_delete) body = R"([{"key":"film","value":"1"}])";
     if (route.format == Format::pairs && verb != "GET")

@@ -41,6 +41,7 @@ struct StoreNode {
       if (auto error = trouble(request)) return port::Failure{*std::move(error), {}};
     if (auto* get = std::get_if<port::GetRequest>(&request)) return read(get->key);
     if (auto* put = std::get_if<port::PutRequest>(&request)) return write(std::move(*put));
+    if (auto* query = std::get_if<port::QueryRequest>(&request)) return read_range(std::move(*query));
     return std::visit([](const auto& other) -> port::ClientReply { return canned(other); }, request);
   }
 
@@ -54,6 +55,7 @@ struct StoreNode {
 
  private:
   static port::ScanReply canned(const port::ScanRequest&) { return {{{"k", {"v"}, "c"}}, ""}; }
+  static port::ScanReply canned(const port::ItemWatchRequest&) { return {{}, "position"}; }
   static port::StatusReply canned(const port::StatusRequest&) { return {.ready = true}; }
   static port::MembersReply canned(const port::MembersRequest&) { return {}; }
   static port::RingReply canned(const port::RingRequest&) { return {}; }
@@ -78,6 +80,23 @@ struct StoreNode {
     return {operation.kind != wire::AtomicOperation::Kind::get && operation.if_version.value_or(7) == 7, 7, "1"};
   }
   static port::PutReply canned(const port::ClientRequest&) { return {}; }
+
+  /// Always reads forwards. A cursor is a sort key.
+  port::ScanReply read_range(port::QueryRequest query) {
+    if (!query.cursor.empty()) query.range.keep_after(query.cursor);
+    port::ScanReply page;
+    for (const auto& [bytes, siblings] : keys) {
+      const auto names = ring::split_item(bytes);
+      if (siblings.empty() || !names || names->prefix != query.range.collection ||
+          !query.range.contains(names->sort_key))
+        continue;
+      page.items.push_back({Bytes(names->sort_key), {siblings.front().value}, std::to_string(writes)});
+      if (++page.count < query.limit) continue;
+      page.cursor = names->sort_key;
+      break;
+    }
+    return page;
+  }
 
   port::PutReply write(port::PutRequest put) {
     auto& siblings = keys[put.key.bytes];

@@ -46,7 +46,7 @@ TEST_CASE("the values of watches leave half of the budget to other requests") {
 
 TEST_CASE("a watch withholds the value from a user who lost the login or the grant while it waited") {
   for (const Sample& sample : SampleStore().samples()) {
-    if (sample.method != &method_named("atomic.watch") || sample.bytes.starts_with("HEAD")) continue;
+    if (!sample.method->name.ends_with(".watch") || sample.bytes.starts_with("HEAD")) continue;
     for (const bool removed : {false, true}) {
       SampleStore store;
       store.secure();
@@ -57,8 +57,11 @@ TEST_CASE("a watch withholds the value from a user who lost the login or the gra
       if (removed) store.policy.users.clear();
       store.gateway.access.set_policy(store.policy);
       int denials = 0;
-      store.gateway.access.audit = [&](const AuditEvent& event) { denials += event.method == "atomic.watch"; };
-      session->reply(asked.back().id, port::AtomicReply{false, 8, "secret"});
+      store.gateway.access.audit = [&](const AuditEvent& event) { denials += event.method == sample.method->name; };
+      if (sample.method->has(protocol::collection))
+        session->reply(asked.back().id, port::ScanReply{{{"secret", {"secret"}, "c"}}, "p"});
+      else
+        session->reply(asked.back().id, port::AtomicReply{false, 8, "secret"});
       Bytes output;
       session->take_output(output);
       CHECK(output.contains(removed ? "UNAUTHENTICATED" : "DENIED"));

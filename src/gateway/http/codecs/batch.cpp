@@ -120,8 +120,19 @@ class BatchCodec final : public Codec {
     Bytes text{};
   };
 
+  /// Returns the key, unless its names are invalid or a value is too large for its kind.
+  Result<ring::Key> checked_key(const BatchItem& item) const {
+    const BytesView bucket = item.bucket ? *item.bucket : bucket_;
+    if (!endpoint_.method->has(protocol::collection)) return ring::Key::make(bucket, item.key);
+    for (const Bytes& value : item.values)
+      if (value.size() > protocol::item_value.max)
+        return fail(ErrorCode::invalid, fmt::format("the value has {} bytes; at most {} are allowed", value.size(),
+                                                    protocol::item_value.max));
+    return ring::Key::make_item(bucket, endpoint_.target.query.at("collection"), item.key);
+  }
+
   Result<> add_item(op::Batch& batch, BatchItem& item) {
-    const auto key = ring::Key::make(item.bucket.value_or(bucket_), item.key);
+    const auto key = checked_key(item);
     if (!key) return std::unexpected(key.error());
     context_bytes_ += item.values.size() * item.context.value_or("").size();
     if (!endpoint_.method->writes())

@@ -55,6 +55,7 @@ class WriteCodec final : public Codec {
     put.read_first = endpoint_.route->smaller_store;
     if (put.read_first || put.tombstone) return Body::none;
     put.content_type = read_content_type(request_);
+    if (put.key.kind == ring::KeyKind::item) return Body::document;
     return commit != nullptr ? Body::none : Body::value;
   }
 
@@ -85,9 +86,15 @@ class ListingCodec final : public Codec {
 
   Response encode(const Call& call, Outcome&& outcome) override {
     const auto& page = std::get<port::ScanReply>(outcome);
+    if (!call.method->has(protocol::limit))
+      return json_response(
+          200, {{call.method->writes() ? "deleted" : "count", page.count}, {"after", to_base64(page.cursor)}});
     Json items = Json::array();
     for (const auto& item : page.items) {
-      Json one{{"key", json_of_bytes(item.key)}};
+      Json one = Json::object();
+      if (!item.collection.empty()) one["collection"] = json_of_bytes(item.collection);
+      one["key"] = json_of_bytes(item.key);
+      if (item.deleted) one["deleted"] = true;
       if (!call.options.keys_only) add_scanned(one, item, call.signer(item.key));
       items.push_back(std::move(one));
     }
@@ -95,7 +102,7 @@ class ListingCodec final : public Codec {
     if (const auto& query = endpoint_.target.query; query.contains("bucket"))
       json["bucket"] = json_of_bytes(query.at("bucket"));
     json["items"] = Json::array();
-    json["after"] = to_base64(page.cursor);
+    json[call.method->has(protocol::position) ? "position" : "after"] = to_base64(page.cursor);
     json["items"] = std::move(items);  // last: adding a member copies the others
     return json_response(200, json);
   }

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <algorithm>
 
 #include "base/base64.hpp"
 #include "base/request_name.hpp"
@@ -34,6 +35,12 @@ std::optional<std::uint64_t> read_duration(std::string_view text, std::uint64_t 
     if (number && *number <= ms_max / ms) return *number * ms;
   }
   return std::nullopt;
+}
+
+/// Decodes base64. A plus that was pasted into a query without encoding arrives as a space.
+std::optional<Bytes> read_opaque(std::string text) {
+  std::ranges::replace(text, ' ', '+');
+  return from_base64(text);
 }
 
 /// Returns a single-use id in decimal or hexadecimal. Any other id stays text, and so does one of an atomic write,
@@ -64,7 +71,7 @@ Result<> pack_text(wire::Packer& packer, const protocol::QueryParameter& paramet
                   "'never' or a time of at most 100 years, as in 500ms, 30s, 10m, 12h or 7d");
     case checksum: return pack(read_integer<std::uint32_t>(text, 16), "a CRC-32 in 8 hex digits");
     case integer: return pack(read_integer<std::int64_t>(text, 10), "an integer of at most 64 bits");
-    case opaque: return pack(from_base64(text), "as an earlier response had it");
+    case opaque: return pack(read_opaque(std::string(text)), "as an earlier response had it");
     case list:
     case one_or_list: {
       auto items = std::views::split(text, ',');
@@ -90,7 +97,7 @@ std::optional<protocol::QueryParameter> find_in_query(const Endpoint& endpoint, 
 
 Result<> pack_positional(wire::Packer& packer, const Option* option, const Endpoint& endpoint) {
   const auto& [method, route, target] = endpoint;
-  if (route->path.ends_with('}') && option == method->parameters[0]) {
+  if (route->path.ends_with('}') && option == method->path_parameter()) {
     const auto rest = decode_percent(std::string_view(target.path).substr(route->path.find('{')));
     if (!rest) return std::unexpected(rest.error());
     wire::pack_bin(packer, option->type == protocol::Type::opaque ? handle_in_path(*rest) : *rest);

@@ -34,6 +34,10 @@ std::optional<Response> find_route(const Request& request, const Settings& setti
             {ErrorCode::not_found,
              fmt::format("{} is switched off: http.smaller_stores is false in this node's configuration", route.path)});
       if (route.verbs.contains(request.verb)) {
+        // An empty variable in a script must not turn the delete of one item into that of all.
+        if (route.format == Format::listing && method.writes() && endpoint.target.path != route.path)
+          return error_response(
+              {ErrorCode::invalid, "the sort key is empty: name one, or omit the last slash to delete a range"});
         endpoint.method = &method;
         endpoint.route = &route;
         return std::nullopt;

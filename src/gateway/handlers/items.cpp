@@ -1,0 +1,79 @@
+// The methods of collections that cover many items. Those that name sort keys share the handlers of plain keys.
+
+#include <fmt/format.h>
+
+#include "gateway/describe.hpp"
+#include "gateway/handlers/handler.hpp"
+
+namespace starling::gateway {
+namespace {
+
+ring::ItemRange read_item_range(Arguments& arguments) {
+  arguments.key("k");  // bucket and collection are valid if some item could have them
+  for (const Option* bound : {&protocol::prefix, &protocol::range_start, &protocol::range_end})
+    if (const std::size_t bytes = arguments.bytes(*bound).size(); bytes > ring::key_bytes_max)
+      arguments.fail(ErrorCode::invalid,
+                     fmt::format("{} has {} bytes; at most {} are allowed", bound->name, bytes, ring::key_bytes_max));
+  const BytesView start = arguments.bytes(protocol::range_start);
+  const BytesView end = arguments.bytes(protocol::range_end);
+  if (arguments.has(protocol::range_end) && end.empty())
+    arguments.fail(ErrorCode::invalid, "end is empty: give a sort key, or omit it for no upper bound");
+  if (!end.empty() && start > end)
+    arguments.fail(ErrorCode::invalid,
+                   fmt::format("start {} is above end {}: start is the lower bound, also with reverse",
+                               gateway::quoted(start), gateway::quoted(end)));
+  if (arguments.error()) return {};
+
+  ring::ItemRange range{
+      ring::collection_prefix(arguments.bytes(protocol::bucket), arguments.bytes(protocol::collection)), Bytes(start),
+      Bytes(end), arguments.flag(protocol::reverse)};
+  range.keep_prefix(arguments.bytes(protocol::prefix));
+  if (range.empty()) range.start = range.end;  // a prefix outside the bounds would cross them
+  return range;
+}
+
+template <bool counts>
+Action decode_query(Arguments& arguments, Options&) {
+  return op::Query{read_item_range(arguments), Bytes(arguments.bytes(protocol::cursor)),
+                   static_cast<std::uint32_t>(arguments.number(protocol::limit)), counts};
+}
+
+Action decode_delete_range(Arguments& arguments, Options&) {
+  return op::DeleteRange{read_item_range(arguments), Bytes(arguments.bytes(protocol::cursor))};
+}
+
+void pack_item_count(wire::Packer& packer, const Call& call, const Outcome& outcome) {
+  const auto& part = std::get<port::ScanReply>(outcome);
+  Fields fields(packer, 2);
+  fields.natural(call.method->writes() ? "deleted" : "count", part.count);
+  fields.bytes("cursor", part.cursor);
+}
+
+Action decode_item_watch(Arguments& arguments, Options&) {
+  return op::WatchItems{read_item_range(arguments), Bytes(arguments.bytes(protocol::position)),
+                        arguments.flag(protocol::from_now),
+                        static_cast<std::uint32_t>(arguments.number(protocol::limit))};
+}
+
+template <bool every_bucket>
+Action decode_item_scan(Arguments& arguments, Options& options) {
+  Action scan = decode_scan<false, every_bucket>(arguments, options);
+  std::get<op::Scan>(scan).items = true;
+  return scan;
+}
+
+}  // namespace
+
+std::span<const Handler> item_handlers() {
+  static constexpr Handler handlers[]{
+      {protocol::method("item.query"), decode_query<false>},
+      {protocol::method("item.count"), decode_query<true>, pack_item_count},
+      {protocol::method("item.delete_range"), decode_delete_range, pack_item_count},
+      {protocol::method("item.watch"), decode_item_watch},
+      {protocol::method("item.scan"), decode_item_scan<false>},
+      {protocol::method("item.scan_all"), decode_item_scan<true>},
+  };
+  return handlers;
+}
+
+}  // namespace starling::gateway
