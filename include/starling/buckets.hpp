@@ -21,12 +21,13 @@ struct BucketDefaults {
   std::optional<bool> compress{};  ///< whether new values are compressed; lists omit the default, true
 };
 
-/// Sizes are approximate, include atomic keys, and count each key once for all its replicas.
+/// Sizes are approximate, include atomic keys and items, and count each key once for all its replicas.
 struct BucketInfo {
   std::string name{};
   std::uint64_t keys{};
   std::uint64_t bytes{};
   BucketDefaults defaults{};
+  std::uint64_t items{};  ///< how many of `keys` are items of collections
 };
 
 struct BucketList {

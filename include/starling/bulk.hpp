@@ -17,6 +17,8 @@ class Client;
 
 namespace of_client {
 
+class Collection;
+
 /// Writes many keys, many at once, in bounded memory:
 ///
 ///     Client::BulkWriter bulk(client);
@@ -54,6 +56,9 @@ class BulkWriter {
   /// Write like Client::set() and Client::put(). put() saves the read, for keys that cannot exist yet.
   void set(std::string_view key, std::string_view value);
   void put(std::string_view key, std::string_view value);
+  /// The same for items. The report names them by their sort keys.
+  void set(const Collection& collection, std::string_view key, std::string_view value);
+  void put(const Collection& collection, std::string_view key, std::string_view value);
   /// Runs a write of several asynchronous calls within the same bounds: waits until `bytes` fit, then calls `start`.
   /// The write must call its Completion exactly once.
   using Completion = std::function<void(Result<void>)>;

@@ -203,6 +203,9 @@ class Client {
     return Later<ScanPage>(later, [&](Callback<ScanPage> then) { scan(options, std::move(then)); });
   }
 
+  /// Returns a sorted collection, without asking a node. Include starling/collection.hpp to use it.
+  of_client::Collection collection(std::string_view name);
+
   /// The following are answered by one of `ClientOptions::nodes`, the first that is connected, about
   /// itself or as it sees the cluster.
   Result<std::vector<Member>> members();
@@ -240,6 +243,7 @@ class Client {
   friend class Backup;
   friend class Buckets;
   friend of_client::BulkWriter;
+  friend of_client::Collection;
   friend class Lock;
   friend class Upload;
   friend class Users;

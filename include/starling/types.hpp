@@ -151,6 +151,9 @@ struct ScanOptions {
   bool versions{};
   /// With `all_buckets`, in a scan of atomic keys: returns AtomicItem::receipts. Release 0.4.0 answers `invalid`.
   bool receipts{};
+  /// Lists the items of all collections instead of keys, and takes no `prefix`. Releases before 0.5.0 answer
+  /// `unsupported`.
+  bool items{};
 };
 
 struct ScanItem {
@@ -163,9 +166,11 @@ struct ScanItem {
   std::chrono::milliseconds ttl{};           ///< as in a Reading
   std::vector<std::chrono::milliseconds> ttls{};
   std::vector<std::uint64_t> expires_ms{};  ///< the deadlines that belong to `ttls`, in ms since 1970; zero: never
+  std::string collection{};                 ///< with ScanOptions::items; `key` is then the sort key
+  bool deleted{};                           ///< in a watch: the item was deleted or has expired, and has no values
 };
 
-/// Items come in the order of their place in the hash space: every key once, in no order that
+/// The items of a scan come in the order of their place in the hash space: every key once, in no order that
 /// people would know.
 struct ScanPage {
   std::vector<ScanItem> items{};
@@ -286,6 +291,15 @@ struct Status {
   std::optional<std::chrono::milliseconds> backup_age{};  ///< the time since the last complete backup began
   std::optional<std::chrono::milliseconds> users_age{};   ///< since a majority confirmed the node's list of users
   std::vector<Garbage> garbage{};  ///< only the kinds of which there is some
+
+  /// The size of a collection, estimated from a sample.
+  struct CollectionSize {
+    std::optional<std::string> bucket{};
+    std::optional<std::string> name{};  ///< absent if the user may not read the bucket
+    std::uint64_t items{};
+    std::uint64_t bytes{};
+  };
+  std::vector<CollectionSize> collections{};  ///< only large ones, the largest first
 };
 
 struct NodeInfo {

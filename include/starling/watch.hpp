@@ -12,6 +12,35 @@
 
 namespace starling::api {
 
+namespace of_client {
+
+/// Yields the results of a watch's next(). It ends when the watch is stopped, or after it has yielded an error.
+template <class AnyWatch, class State>
+class WatchIterator {
+ public:
+  using value_type = Result<State>;
+  using difference_type = std::ptrdiff_t;
+
+  explicit WatchIterator(AnyWatch& watch) : watch_(&watch) { ++*this; }
+  const value_type& operator*() const { return state_; }
+  WatchIterator& operator++() {
+    ended_ = !state_;
+    if (ended_) return *this;
+    state_ = watch_->next();
+    ended_ = !state_ && state_.error().code == ErrorCode::timed_out;
+    return *this;
+  }
+  void operator++(int) { ++*this; }
+  bool operator==(std::default_sentinel_t) const { return ended_; }
+
+ private:
+  AnyWatch* watch_;
+  value_type state_{State{}};
+  bool ended_{};
+};
+
+}  // namespace of_client
+
 struct WatchOptions {
   std::string bucket{};                    ///< empty: the default bucket
   std::optional<std::uint64_t> version{};  ///< the version that the caller knows; unset: begin with the present state
@@ -32,23 +61,7 @@ class Watch {
   /// Waits for the next state. Fails with `timed_out` once stopped, or with an error that no retry cures.
   Result<AtomicValue> next();
 
-  /// Yields the results of next(). It ends when the watch is stopped, or after it has yielded an error.
-  class Iterator {
-   public:
-    using value_type = Result<AtomicValue>;
-    using difference_type = std::ptrdiff_t;
-
-    explicit Iterator(Watch& watch) : watch_(&watch) { ++*this; }
-    const value_type& operator*() const { return state_; }
-    Iterator& operator++();
-    void operator++(int) { ++*this; }
-    bool operator==(std::default_sentinel_t) const { return ended_; }
-
-   private:
-    Watch* watch_;
-    value_type state_{AtomicValue{}};
-    bool ended_{};
-  };
+  using Iterator = of_client::WatchIterator<Watch, AtomicValue>;
   Iterator begin() { return Iterator(*this); }
   static std::default_sentinel_t end() { return {}; }
 

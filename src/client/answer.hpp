@@ -3,6 +3,7 @@
 #include "client/atomic_type.hpp"
 #include "client/fields.hpp"
 #include "starling/backup.hpp"
+#include "starling/collection.hpp"
 
 /// The fields of the results about keys and values.
 namespace starling::client {
@@ -81,6 +82,8 @@ void name_fields(auto& field, api::ScanItem& item) {
   field("values", item.values);
   field("context", item.context);
   field("bucket", item.bucket);
+  field("collection", item.collection);
+  field("deleted", item.deleted);
   field("large", item.large);
   field("content_types", item.content_types);
   field("ttl_ms", item.ttl);
@@ -97,6 +100,23 @@ void name_fields(auto& field, Page& page) {
   field("cursor", page.cursor);
   if constexpr (requires { page.sums; }) field("sums", page.sums);
   if constexpr (requires { page.compressed; }) field("compressed", page.compressed);
+}
+
+void name_fields(auto& field, api::ItemChanges& changes) {
+  field("items", changes.items);
+  field("position", changes.position);
+}
+
+/// The result of one item.count or item.delete_range.
+struct RangePart {
+  std::uint64_t items{};
+  std::string next;  ///< the cursor
+};
+
+void name_fields(auto& field, RangePart& part) {
+  field("count", part.items);
+  field("deleted", part.items);
+  field("cursor", part.next);
 }
 
 inline void read_whole(Field& whole, api::AtomicType& type) {

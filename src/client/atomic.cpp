@@ -5,8 +5,6 @@
 namespace starling::api {
 namespace {
 
-constexpr milliseconds watch_timeout_default{30'000};
-
 /// Turns "not applied" into an error if an earlier attempt is in doubt: that one may be delayed, and find its condition
 /// true later. A condition on a version does not need this, because a version never returns.
 Callback<AtomicWritten> keeping_doubt(const Call& call, Callback<AtomicWritten> then) {
@@ -45,17 +43,11 @@ Result<AtomicValue> AtomicKeys::get(std::string_view key, const AtomicOptions& o
 
 void AtomicKeys::watch(std::string_view key, std::uint64_t version, const AtomicOptions& options,
                        Callback<AtomicValue> then) {
-  if (options.timeout < 0ms || options.timeout > Client::Impl::server_timeout_max)
-    return then(
-        refuse(ErrorCode::invalid, "the timeout of a watch must be from 0 to 60 s: the class Watch waits longer"));
-  const milliseconds wait = options.timeout == 0ms ? watch_timeout_default : options.timeout;
   Client::Impl& impl = *client_.impl_;
   auto call = impl.begin_on_key(protocol::method("atomic.watch"), {key, version}, options);
   call->request.add_all(options, {.request_id = options.request_id});
   call->request.add(protocol::retry_age_ms, options.retry_age);
-  call->watch_until = call->began + wait;
-  call->deadline = *call->watch_until + impl.timeout_of({});
-  impl.submit(std::move(call), std::move(then));
+  impl.submit_watch(std::move(call), options.timeout, "Watch", std::move(then));
 }
 Result<AtomicValue> AtomicKeys::watch(std::string_view key, std::uint64_t version, const AtomicOptions& options) {
   return client_.impl_->wait<AtomicValue>([&](auto then) { watch(key, version, options, then); });
@@ -85,6 +77,8 @@ Result<AtomicCount> AtomicKeys::add(std::string_view key, std::int64_t amount, c
 }
 
 void AtomicKeys::scan(const ScanOptions& options, Callback<AtomicPage> then) {
+  if (options.items)
+    return then(refuse(ErrorCode::invalid, "items are not atomic keys: list them with Client::scan()"));
   const auto& method = options.all_buckets ? protocol::method("atomic.scan_all") : protocol::method("atomic.scan");
   auto call = client_.impl_->new_call(method, {}, options, options.timeout);
   call->stop = options.stop;

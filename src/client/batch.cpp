@@ -27,6 +27,19 @@ std::vector<Result<T>> gather(const Background& background, const Items& items, 
   return results;
 }
 
+/// Writes to a Client or a Collection.
+std::vector<Result<Written>> put_each(const Background& background, auto& keys, std::span<const PutItem> items,
+                                      const WriteOptions& options) {
+  return gather<Written>(
+      background, items, [](const PutItem& item) { return item.key.size() + item.value.size(); },
+      [&](const PutItem& item, Callback<Written> then) {
+        WriteOptions one = options;
+        one.context = item.context;
+        if (item.ttl) one.ttl = item.ttl;
+        keys.put(item.key, item.value, one, std::move(then));
+      });
+}
+
 }  // namespace
 
 std::vector<Result<Reading>> Client::mget(std::span<const std::string> keys, const ReadOptions& options) {
@@ -36,14 +49,11 @@ std::vector<Result<Reading>> Client::mget(std::span<const std::string> keys, con
 }
 
 std::vector<Result<Written>> Client::mput(std::span<const PutItem> items, const WriteOptions& options) {
-  return gather<Written>(
-      impl_->background, items, [](const PutItem& item) { return item.key.size() + item.value.size(); },
-      [&](const PutItem& item, Callback<Written> then) {
-        WriteOptions one = options;
-        one.context = item.context;
-        if (item.ttl) one.ttl = item.ttl;
-        put(item.key, item.value, one, std::move(then));
-      });
+  return put_each(impl_->background, *this, items, options);
+}
+
+std::vector<Result<Written>> Collection::mput(std::span<const PutItem> batch, const WriteOptions& options) const {
+  return put_each(impl_->background, *this, batch, options);
 }
 
 }  // namespace starling::api

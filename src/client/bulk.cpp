@@ -65,6 +65,14 @@ BulkWriter::~BulkWriter() { state_->window.wait_until_empty(); }
 
 void BulkWriter::set(std::string_view key, std::string_view value) { state_->write(&Client::set, key, value); }
 void BulkWriter::put(std::string_view key, std::string_view value) { state_->write(&Client::put, key, value); }
+void BulkWriter::set(const Collection& collection, std::string_view key, std::string_view value) {
+  state_->run(key, key.size() + value.size(),
+              [&](auto done) { collection.set(key, value, state_->options, std::move(done)); });
+}
+void BulkWriter::put(const Collection& collection, std::string_view key, std::string_view value) {
+  state_->run(key, key.size() + value.size(),
+              [&](auto done) { collection.put(key, value, state_->options, std::move(done)); });
+}
 void BulkWriter::run(std::string_view key, std::size_t bytes, const std::function<void(Completion)>& start) {
   state_->run(key, bytes, start);
 }

@@ -42,8 +42,8 @@ void fill_in(ClientOptions& options) {
 
 /// Reads the key and calls `write` with its context, under one deadline. A node could read for a delete itself, but a
 /// delayed attempt would then remove values written after the delete was acknowledged.
-void read_first(auto& impl, std::string_view key, WriteOptions options, Callback<Written> then, auto write,
-                bool other_kind = false) {
+void read_first(auto& impl, CollectionName collection, std::string_view key, WriteOptions options,
+                Callback<Written> then, auto write, bool other_kind = false) {
   const Instant deadline = Loop::now() + impl.timeout_of(options.timeout);
   ReadOptions reading = read_before(options);
   reading.other_kind = other_kind;
@@ -54,7 +54,7 @@ void read_first(auto& impl, std::string_view key, WriteOptions options, Callback
     options.timeout = std::max(milliseconds(1), std::chrono::ceil<milliseconds>(deadline - Loop::now()));
     write(*current, options, std::move(then));
   };
-  impl.submit(impl.new_read(protocol::method("kv.get"), key, reading, true), std::move(on_read));
+  impl.submit(impl.new_get(collection, key, reading, true), std::move(on_read));
 }
 
 }  // namespace
@@ -108,27 +108,35 @@ Result<Written> Client::put(std::string_view key, std::string_view value, const 
   return impl_->wait<Written>([&](auto then) { put(key, value, options, then); });
 }
 
-void Client::set(std::string_view key, std::string_view value, const WriteOptions& options, Callback<Written> then) {
-  if (!options.context.empty() || options.replace.value_or(false)) return put(key, value, options, std::move(then));
-  auto write = [&impl = *impl_, key = std::string(key), value = std::string(value)](
-                   const Holding&, const WriteOptions& seen, Callback<Written> done) {
-    impl.submit(impl.new_write(protocol::method("kv.put"), {key, value}, seen), std::move(done));
+void Client::Impl::set(CollectionName collection, std::string_view key, std::string_view value,
+                       const WriteOptions& options, Callback<Written> then) {
+  if (!options.context.empty() || options.replace.value_or(false))
+    return submit(new_put(collection, key, value, options), std::move(then));
+  auto write = [this, collection = std::optional<std::string>(collection), key = std::string(key),
+                value = std::string(value)](const Holding&, const WriteOptions& seen, Callback<Written> done) {
+    submit(new_put(collection, key, value, seen), std::move(done));
   };
-  read_first(*impl_, key, options, std::move(then), std::move(write));
+  read_first(*this, collection, key, options, std::move(then), std::move(write));
+}
+void Client::set(std::string_view key, std::string_view value, const WriteOptions& options, Callback<Written> then) {
+  impl_->set(std::nullopt, key, value, options, std::move(then));
 }
 Result<Written> Client::set(std::string_view key, std::string_view value, const WriteOptions& options) {
   return impl_->wait<Written>([&](auto then) { set(key, value, options, then); });
 }
 
-void Client::remove(std::string_view key, const WriteOptions& options, Callback<Written> then) {
-  if (!options.context.empty())
-    return impl_->submit(impl_->new_write(protocol::method("kv.delete"), {key}, options), std::move(then));
-  auto write = [&impl = *impl_, key = std::string(key)](const Holding& held, const WriteOptions& seen,
-                                                        Callback<Written> done) {
+void Client::Impl::remove(CollectionName collection, std::string_view key, const WriteOptions& options,
+                          Callback<Written> then) {
+  if (!options.context.empty()) return submit(new_delete(collection, key, options), std::move(then));
+  auto write = [this, collection = std::optional<std::string>(collection), key = std::string(key)](
+                   const Holding& held, const WriteOptions& seen, Callback<Written> done) {
     if (!held.found()) return done(Written{.context = seen.context, .other_kind = held.other_kind});
-    impl.submit(impl.new_write(protocol::method("kv.delete"), {key}, seen), std::move(done));
+    submit(new_delete(collection, key, seen), std::move(done));
   };
-  read_first(*impl_, key, options, std::move(then), std::move(write), true);
+  read_first(*this, collection, key, options, std::move(then), std::move(write), !collection);
+}
+void Client::remove(std::string_view key, const WriteOptions& options, Callback<Written> then) {
+  impl_->remove(std::nullopt, key, options, std::move(then));
 }
 Result<Written> Client::remove(std::string_view key, const WriteOptions& options) {
   return impl_->wait<Written>([&](auto then) { remove(key, options, then); });
@@ -143,7 +151,9 @@ Result<bool> Client::touch(std::string_view key, milliseconds ttl, const WriteOp
 
 void Client::scan(const ScanOptions& options, Callback<ScanPage> then) {
   const auto& method = options.all_buckets ? protocol::method("kv.scan_all") : protocol::method("kv.scan");
-  auto call = impl_->new_call(method, {}, options, options.timeout);
+  const auto& of_items = options.all_buckets ? protocol::method("item.scan_all") : protocol::method("item.scan");
+  auto call = impl_->new_call(options.items ? of_items : method, {}, options, options.timeout);
+  if (options.items) call->request.require(collections_feature);
   call->stop = options.stop;
   impl_->submit(std::move(call), std::move(then));
 }

@@ -100,6 +100,13 @@ void name_fields(auto& field, api::WaitingJoiner& joiner) {
   field("peer", joiner.peer_address);
 }
 
+void name_fields(auto& field, api::Status::CollectionSize& collection) {
+  field("bucket", collection.bucket);
+  field("name", collection.name);
+  field("items", collection.items);
+  field("bytes", collection.bytes);
+}
+
 void name_fields(auto& field, api::Status& status) {
   field("ready", status.ready);
   field("cluster_id", status.cluster_id);
@@ -111,6 +118,7 @@ void name_fields(auto& field, api::Status& status) {
   field("failures_tolerated", status.failures_tolerated);
   field("members", status.members);
   field("warnings", status.warnings);
+  field("collections", status.collections);
   field("backup_age_ms", status.backup_age);
   field("users_age_ms", status.users_age);
   field("upgrade_finished", status.upgrade_finished);
@@ -222,6 +230,7 @@ void name_fields(auto& field, api::BucketInfo& bucket) {
   field("name", bucket.name);
   field("keys", bucket.keys);
   field("bytes", bucket.bytes);
+  field("items", bucket.items);
   if (field.name == "conflicts") bucket.defaults.replace = field.value.bytes() == "latest";
   field("ttl_ms", bucket.defaults.ttl);
   field("r", bucket.defaults.r);

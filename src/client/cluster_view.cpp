@@ -61,11 +61,15 @@ std::string ClusterView::zone_warning() const {
 Token token_of(std::string_view bucket, std::string_view key) {
   thread_local Bytes joined;  // for every request: its memory is taken once
   joined.assign(bucket).append(1, '\0').append(key);
-  return {hash64(joined)};
+  return ring::token_of(joined);
 }
 
 Token atomic_token_of(std::string_view bucket, std::string_view key) {
   return {hash64(ring::join_atomic_names(bucket, key))};
+}
+
+Token collection_token_of(std::string_view bucket, std::string_view collection) {
+  return ring::token_of(ring::collection_prefix(bucket, collection));
 }
 
 std::size_t partition_of(Token token, std::size_t partitions) {

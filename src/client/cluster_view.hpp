@@ -48,6 +48,8 @@ class ClusterView {
 Token token_of(std::string_view bucket, std::string_view key);
 /// The same for the atomic key of that name.
 Token atomic_token_of(std::string_view bucket, std::string_view key);
+/// Returns a token in the partition that holds the collection.
+Token collection_token_of(std::string_view bucket, std::string_view collection);
 
 /// token · Q / 2⁶⁴
 std::size_t partition_of(Token token, std::size_t partitions);

@@ -20,6 +20,9 @@ namespace starling::client {
 /// Stands for no timeout, and can be added to an Instant without overflow.
 constexpr std::chrono::milliseconds longest_wait = std::chrono::hours(24 * 365);
 
+/// The collection of an item, or nothing for a plain key.
+using CollectionName = std::optional<std::string_view>;
+
 /// Returns the caller's request id, or a new random one.
 std::uint64_t request_id_of(const api::WriteOptions& options);
 
@@ -49,6 +52,7 @@ struct Client::Impl {
   Background background;
 
   static constexpr milliseconds server_timeout_max{protocol::timeout_ms.max};
+  static constexpr milliseconds watch_timeout_default{30'000};
   milliseconds timeout_of(milliseconds requested) const {
     return requested.count() > 0 ? std::min(requested, longest_wait) : background.options().timeout;
   }
@@ -82,23 +86,28 @@ struct Client::Impl {
     return call;
   }
 
-  /// Creates a call on the key in its first parameter. It has no options yet.
+  /// Creates a call on the key or collection in its first parameter. It has no options yet.
   std::unique_ptr<Call> begin_on_key(const protocol::Method& method, Parameters parameters, const auto& options) const {
     auto call = begin(method, parameters, options.timeout);
     const auto first = std::get<std::string_view>(*parameters.begin());
     const bool joined = method.parameters.contains(&protocol::stored_key);
     const auto [bucket, key] = joined ? ring::split_names(first) : ring::KeyNames{options.bucket, first};
-    call->token = method.target == Target::proposer ? atomic_token_of(bucket, key) : token_of(bucket, key);
-    // Leaves time for a failover.
-    call->attempt_timeout = std::min(call->attempt_timeout, Duration(background.options().attempt_timeout));
+    if (method.parameters.contains(&protocol::collection)) {
+      call->token = collection_token_of(bucket, key);
+      call->request.require(collections_feature);
+    } else {
+      call->token = method.target == Target::proposer ? atomic_token_of(bucket, key) : token_of(bucket, key);
+    }
+    if (method.effect != Effect::once)  // leaves time for a failover
+      call->attempt_timeout = std::min(call->attempt_timeout, Duration(background.options().attempt_timeout));
     call->stop = options.stop;
     return call;
   }
 
   /// Creates a read of a key. With `large`, a handle stands for a value of several pieces, which is otherwise refused.
   std::unique_ptr<Call> new_read(const protocol::Method& method, std::string_view key, const ReadOptions& options,
-                                 bool large = false) const {
-    auto call = begin_on_key(method, {key}, options);
+                                 bool large = false, CollectionName collection = {}) const {
+    auto call = collection ? begin_on_key(method, {*collection, key}, options) : begin_on_key(method, {key}, options);
     call->request.add(protocol::large, large);
     if (options.fallback_r.kind == Level::Kind::one || options.fallback_r.kind == Level::Kind::number) {
       ReadOptions fallback = options;
@@ -118,6 +127,26 @@ struct Client::Impl {
     return call;
   }
 
+  std::unique_ptr<Call> new_get(CollectionName collection, std::string_view key, const ReadOptions& options,
+                                bool large = false) const {
+    return collection ? new_read(protocol::method("item.get"), key, options, false, collection)
+                      : new_read(protocol::method("kv.get"), key, options, large);
+  }
+  std::unique_ptr<Call> new_put(CollectionName collection, std::string_view key, std::string_view value,
+                                const WriteOptions& options) const {
+    return collection ? new_write(protocol::method("item.put"), {*collection, key, value}, options)
+                      : new_write(protocol::method("kv.put"), {key, value}, options);
+  }
+  std::unique_ptr<Call> new_delete(CollectionName collection, std::string_view key, const WriteOptions& options) const {
+    return collection ? new_write(protocol::method("item.delete"), {*collection, key}, options)
+                      : new_write(protocol::method("kv.delete"), {key}, options);
+  }
+
+  /// These read the context first, unless the options make that unnecessary.
+  void set(CollectionName collection, std::string_view key, std::string_view value, const WriteOptions& options,
+           Callback<Written> then);
+  void remove(CollectionName collection, std::string_view key, const WriteOptions& options, Callback<Written> then);
+
   /// Starts a call. `then` gets its result, or the field of its result that a literal names.
   template <class T>
   void submit(std::unique_ptr<Call> call, Callback<T> then, std::string_view field = {}) {
@@ -128,6 +157,17 @@ struct Client::Impl {
       then(result ? decode<T>(*result, field) : std::unexpected(std::move(result).error()));
     };
     background.submit(std::move(call));
+  }
+
+  /// Starts a call that a node holds for up to `timeout`. `repeater` names the class that repeats it.
+  template <class T>
+  void submit_watch(std::unique_ptr<Call> call, milliseconds timeout, const std::string& repeater, Callback<T> then) {
+    if (timeout < 0ms || timeout > server_timeout_max)
+      return then(refuse(ErrorCode::invalid,
+                         "the timeout of a watch must be from 0 to 60 s: the class " + repeater + " waits longer"));
+    call->watch_until = call->began + (timeout == 0ms ? watch_timeout_default : timeout);
+    call->deadline = *call->watch_until + timeout_of({});
+    submit(std::move(call), std::move(then));
   }
 
   /// Has `start` make an asynchronous call with the callback that it is given, and waits for the result.

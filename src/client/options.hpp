@@ -6,6 +6,7 @@
 #include "protocol/table.hpp"
 #include "starling/atomic.hpp"
 #include "starling/buckets.hpp"
+#include "starling/collection.hpp"
 #include "starling/users.hpp"
 
 /// Binds the members of the public option structs to the options of the method table: for_each_option() calls
@@ -69,6 +70,40 @@ void for_each_option(const api::ScanOptions& options, const auto& visit) {
   visit(protocol::keys_only, options.keys_only);
   visit(protocol::versions, options.versions);
   visit(protocol::with_receipts, options.receipts);
+}
+
+void for_each_range_option(auto& options, const auto& visit) {
+  visit(protocol::bucket, options.bucket);
+  visit(protocol::prefix, options.prefix);
+  visit(protocol::range_start, options.start);
+  visit(protocol::range_end, options.end);
+  visit(protocol::r, options.r);
+}
+
+void for_each_item_page_option(auto& options, const auto& visit) {
+  static_assert(protocol::limit.flag.empty(), "a flag would be bound to the local variable");
+  std::optional limit = std::min<std::uint64_t>(options.limit.value_or(UINT64_MAX), protocol::limit.max);
+  for_each_range_option(options, visit);
+  visit(protocol::limit, limit);
+  visit(protocol::keys_only, options.keys_only);
+  visit(protocol::versions, options.versions);
+}
+
+void for_each_option(MaybeConst<api::QueryOptions> auto& options, const auto& visit) {
+  for_each_item_page_option(options, visit);
+  visit(protocol::reverse, options.reverse);
+  visit(protocol::cursor, options.cursor);
+}
+
+void for_each_option(MaybeConst<api::ItemWatchOptions> auto& options, const auto& visit) {
+  for_each_item_page_option(options, visit);
+  visit(protocol::position, options.position);
+  visit(protocol::from_now, options.from_now);
+}
+
+void for_each_option(MaybeConst<api::RangeOptions> auto& options, const auto& visit) {
+  for_each_range_option(options, visit);
+  visit(protocol::w, options.w);
 }
 
 void for_each_option(MaybeConst<api::UploadListOptions> auto& options, const auto& visit) {

@@ -24,6 +24,8 @@ constexpr Features feature_named(std::string_view name) {
   return 0;
 }
 
+constexpr Features collections_feature = feature_named("item.query");
+
 /// What a request says of itself beyond its key and value.
 struct RequestTerms {
   std::chrono::milliseconds timeout{};
@@ -83,6 +85,7 @@ class Request {
   const protocol::Option* refused() const { return refused_; }
   /// Returns the features without which a node would ignore some of the options.
   Features needs() const { return needs_; }
+  void require(Features features) { needs_ |= features; }
 
  private:
   static bool is_set(const api::Level& level) { return level.kind != api::Level::Kind::standard; }

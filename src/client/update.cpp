@@ -15,13 +15,19 @@ class Update {
  public:
   enum class Next : std::uint8_t { read, write, end };  ///< a read follows a pause()
 
-  Update(std::string_view key, const Client::Merge& merge, const Client::Edit& change, const WriteOptions& options,
-         milliseconds timeout)
-      : key_(key), merge_(merge), change_(change), options_(options), deadline_(Loop::now() + timeout) {
+  Update(CollectionName collection, std::string_view key, const Client::Merge& merge, const Client::Edit& change,
+         const WriteOptions& options, milliseconds timeout)
+      : collection_(collection),
+        key_(key),
+        merge_(merge),
+        change_(change),
+        options_(options),
+        deadline_(Loop::now() + timeout) {
     // Where the last write wins by default, a concurrent update would be lost.
     options_.replace = options.replace.value_or(false);
   }
 
+  CollectionName collection() const { return collection_; }
   const std::string& key() const { return key_; }
   const std::string& value() const { return value_; }
   const WriteOptions& write_options() {
@@ -129,6 +135,7 @@ class Update {
     return std::max(milliseconds(1), std::chrono::ceil<milliseconds>(deadline_ - Loop::now()));
   }
 
+  std::optional<std::string> collection_;
   std::string key_;
   Client::Merge merge_;
   Client::Edit change_;
@@ -168,7 +175,7 @@ struct AsyncUpdate {
 /// Creates a write through the key's first replica in whichever zone, so that concurrent updates report each other as
 /// siblings.
 std::unique_ptr<Call> new_update_write(const auto& impl, Update& update) {
-  auto call = impl.new_write(protocol::method("kv.put"), {update.key(), update.value()}, update.write_options());
+  auto call = impl.new_put(update.collection(), update.key(), update.value(), update.write_options());
   call->routing = Routing::ring_order;
   return call;
 }
@@ -178,7 +185,7 @@ void advance_update(Impl& impl, std::unique_ptr<AsyncUpdate> pending, Update::Ne
   if (next == Update::Next::end) return pending->end();
   Update& update = pending->update;
   if (next == Update::Next::read) {
-    auto call = impl.new_read(protocol::method("kv.get"), update.key(), update.read_options());
+    auto call = impl.new_get(update.collection(), update.key(), update.read_options());
     call->retry_at = call->began + update.pause();
     auto on_read = [&impl, pending = std::move(pending)](Result<Reading> current) mutable {
       const Update::Next then = pending->on_read(std::move(current));
@@ -193,26 +200,42 @@ void advance_update(Impl& impl, std::unique_ptr<AsyncUpdate> pending, Update::Ne
   impl.submit(new_update_write(impl, update), Callback<Written>(std::move(on_written)));
 }
 
-}  // namespace
-
-Result<std::string> Client::update(std::string_view key, const Merge& merge, const Edit& change,
-                                   const WriteOptions& options) {
-  Update update(key, merge, change, options, impl_->timeout_of(options.timeout));
+/// Runs an update on the caller's thread.
+Result<std::string> run_update(auto& impl, Update update) {
   for (Update::Next next = Update::Next::read; next != Update::Next::end;) {
     if (next == Update::Next::write) {
-      const Result<Written> written = impl_->run<Written>(new_update_write(*impl_, update));
-      next = update.on_written(written, impl_->background.was_disturbed());
+      const Result<Written> written = impl.template run<Written>(new_update_write(impl, update));
+      next = update.on_written(written, impl.background.was_disturbed());
     } else {
       std::this_thread::sleep_for(update.pause());
-      next = update.on_read(get(update.key(), update.read_options()));
+      auto call = impl.new_get(update.collection(), update.key(), update.read_options());
+      next = update.on_read(impl.template run<Reading>(std::move(call)));
     }
   }
   return std::move(update).result();
 }
 
+}  // namespace
+
+Result<std::string> Client::update(std::string_view key, const Merge& merge, const Edit& change,
+                                   const WriteOptions& options) {
+  return run_update(*impl_, {std::nullopt, key, merge, change, options, impl_->timeout_of(options.timeout)});
+}
+
 void Client::update(std::string_view key, const Merge& merge, const Edit& change, const WriteOptions& options,
                     Callback<std::string> then) {
-  Update update(key, merge, change, options, impl_->timeout_of(options.timeout));
+  Update update(std::nullopt, key, merge, change, options, impl_->timeout_of(options.timeout));
+  advance_update(*impl_, std::make_unique<AsyncUpdate>(std::move(update), std::move(then)), Update::Next::read);
+}
+
+Result<std::string> Collection::update(std::string_view key, const Merge& merge, const Client::Edit& change,
+                                       const WriteOptions& options) const {
+  return run_update(*impl_, {name_, key, merge, change, options, impl_->timeout_of(options.timeout)});
+}
+
+void Collection::update(std::string_view key, const Merge& merge, const Client::Edit& change,
+                        const WriteOptions& options, Callback<std::string> then) const {
+  Update update(name_, key, merge, change, options, impl_->timeout_of(options.timeout));
   advance_update(*impl_, std::make_unique<AsyncUpdate>(std::move(update), std::move(then)), Update::Next::read);
 }
 

@@ -116,7 +116,8 @@ bool FakeNode::answer(BytesView request, std::string& token, Bytes& out) {
     reply = result([&](wire::Packer& packer) {
       packer.pack_map(3);
       wire::pack_str(packer, "features");
-      packer.pack_array(3);
+      packer.pack_array(4);
+      wire::pack_str(packer, has_expiry_ ? "item.query" : "errors.map");
       wire::pack_str(packer, takes_clock_ ? "clock" : "kv.scan");
       wire::pack_str(packer, takes_retry_age_ ? "kv.retry_age" : "request_id");
       wire::pack_str(packer, has_expiry_ ? "kv.touch" : "kv.upload");
