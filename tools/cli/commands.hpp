@@ -36,6 +36,7 @@ struct ListArguments {
 };
 struct RingArguments {
   std::string key;    ///< only where this one lives
+  std::string collection;
   bool partitions{};  ///< the whole assignment
 };
 

@@ -30,7 +30,8 @@ std::string_view advice(const api::Error& error) {
     case Code::timed_out:
       return "Try again, or allow more time with --timeout 10s. 'kvcli status' tells if nodes are missing.";
     case Code::too_many_siblings:
-      return "List them with 'kvcli siblings KEY', then merge them with 'kvcli resolve KEY'.";
+      return "List them with 'kvcli siblings KEY', then merge them with 'kvcli resolve KEY'.\n"
+             "For an item, use 'kvcli item get' and 'kvcli item put'.";
     case Code::bad_context: return "Take the context from a fresh read of the same key: kvcli --format json get KEY";
     case Code::overloaded: return "Nothing was changed. Try again in a moment.";
     case Code::unauthenticated:

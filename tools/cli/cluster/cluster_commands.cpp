@@ -27,15 +27,18 @@ std::string replica_names(const api::RingInfo& ring, const std::vector<std::uint
   return names;
 }
 
-ExitCode show_place_of_key(const Session& session, const api::RingInfo& ring, const std::string& key) {
-  Token token = client::token_of(session.settings.bucket, key);
+ExitCode show_place_of_key(const Session& session, const api::RingInfo& ring, const std::string& key,
+                           bool is_collection = false) {
+  Token token = (is_collection ? client::collection_token_of : client::token_of)(session.settings.bucket, key);
   std::size_t partition = client::partition_of(token, ring.assignment.size());
   const std::vector<std::uint32_t>& list = ring.assignment[partition];
   if (session.settings.format == Format::json) {
     Json replicas = Json::array();
     for (std::uint32_t member : list) replicas.push_back(member_name(ring, member));
-    print_json(
-        {{"key", json_bytes(key)}, {"token", to_string(token)}, {"partition", partition}, {"replicas", replicas}});
+    print_json({{is_collection ? "collection" : "key", json_bytes(key)},
+                {"token", to_string(token)},
+                {"partition", partition},
+                {"replicas", replicas}});
   } else {
     print_line(fmt::format("token {}  partition {}  replicas {}", to_string(token), partition, replica_names(ring, list)));
   }
@@ -81,6 +84,7 @@ ExitCode ring(Session& session, api::Client& client, const RingArguments& argume
   if (ring->epoch == 0 || ring->assignment.empty())
     return report({api::ErrorCode::not_ready, {}, "this node is in no cluster yet", {}});
   if (!arguments.key.empty()) return show_place_of_key(session, *ring, arguments.key);
+  if (!arguments.collection.empty()) return show_place_of_key(session, *ring, arguments.collection, true);
   if (session.settings.format == Format::json) {
     print_json({{"cluster_id", ring->cluster_id},
                 {"epoch", ring->epoch},

@@ -145,6 +145,9 @@ void add_cluster_commands(const Builder& build) {
   auto shown = std::make_shared<RingArguments>();
   CLI::App* add_ring = build.command<RingArguments>(build.app, "ring", "Show partition ownership", shown, ring);
   add_ring->add_option("--key", shown->key, "Only where this key lives")->type_name("KEY");
+  add_ring->add_option("--collection", shown->collection, "Only where this collection lives")
+      ->type_name("COLLECTION")
+      ->excludes("--key");
   add_ring->add_flag("--partitions", shown->partitions, "Every partition with its replicas");
 
   CLI::App* cluster = add_group(build.app, "cluster", "Create a cluster, inspect it, change its members");

@@ -86,6 +86,26 @@ void print_compression(const std::vector<api::Member>& members) {
                          bytes_in_words(stored)));
 }
 
+void print_collections(const api::Status& status) {
+  if (status.collections.empty()) return;
+  Table table({"LARGEST COLLECTIONS", "BUCKET", "ITEMS", "SIZE"});
+  for (const auto& [bucket, name, items, bytes] : status.collections)
+    table.add({name.value_or("(no read permission)"), bucket == "" ? "''" : bucket.value_or("-"),
+               fmt::format("about {}", items), "about " + bytes_in_words(bytes)});
+  print_line("");
+  table.print();
+}
+
+Json json_collections(const api::Status& status) {
+  Json array = Json::array();
+  for (const auto& [bucket, name, items, bytes] : status.collections)
+    array.push_back({{"bucket", bucket ? json_bytes(*bucket) : Json()},
+                     {"name", name ? json_bytes(*name) : Json()},
+                     {"items", items},
+                     {"bytes", bytes}});
+  return array;
+}
+
 /// Asks again for up to 0.3 s while a live member's usage is missing: the first request makes the node poll the others.
 api::Result<api::Status> status_with_usage(api::Client& client) {
   const auto is_missing = [](const api::Member& one) { return one.in_ring && one.state == "alive" && !one.usage; };
@@ -114,6 +134,7 @@ void print_json_status(const api::Status& status, const std::vector<api::UploadI
               {"backup_age_ms", status.backup_age ? Json(status.backup_age->count()) : Json()},
               {"users_age_ms", status.users_age ? Json(status.users_age->count()) : Json()},
               {"garbage", json_of(status.garbage)},
+              {"collections", json_collections(status)},
               {"upgrade_finished", status.upgrade_finished},
               {"upgrade_pending", status.upgrade_pending},
               {"security", json_of(status.security)},
@@ -178,6 +199,7 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   print_line("");
   print_members(status.members, Places(ring));
   print_usage(status.members);
+  print_collections(status);
   print_compression(status.members);
   print_backup(status);
   print_garbage(status);

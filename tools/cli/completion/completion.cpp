@@ -47,6 +47,10 @@ void add_values(Candidates& found, const Place& place, Session& session, const s
     found.words = client_addresses(session);
   } else if (form == "USER") {
     found.words = user_names(session);
+  } else if (form == "COLLECTION") {
+    found.words = collection_names(session, begun);
+  } else if (form == "KEY" && place.command->get_parent()->get_name() == "item") {
+    found.words = sort_keys(session, place.first_argument, begun);
   } else if (form == "KEY") {
     const bool atomic = place.command->get_parent()->get_name() == "atomic";
     found.words = atomic ? atomic_keys(session, begun) : keys(session, begun);

@@ -1,11 +1,13 @@
 #include "cli/completion/known_names.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "cli/cluster/member_words.hpp"
 #include "cli/security/grant_words.hpp"
 #include "starling/atomic.hpp"
 #include "starling/buckets.hpp"
+#include "starling/collection.hpp"
 
 namespace starling::cli {
 namespace {
@@ -88,6 +90,34 @@ std::vector<Candidate> keys(Session& session, const std::string& begun) {
 
 std::vector<Candidate> atomic_keys(Session& session, const std::string& begun) {
   return scanned_keys<api::AtomicKeys>(session, begun);
+}
+
+std::vector<Candidate> collection_names(Session& session, const std::string& begun) {
+  api::Client* client = client_of(session);
+  if (client == nullptr) return {};
+  std::vector<Candidate> found;
+  std::set<std::string> seen;
+  api::Pager pager(*client, {.bucket = session.settings.bucket, .keys_only = true, .items = true});
+  for (const auto end = Clock::now() + wait_max; !pager.done() && Clock::now() < end;) {
+    const auto page = pager.next();
+    if (!page) break;
+    for (const api::ScanItem& item : page->items)
+      if (found.size() < offered_max && item.collection.starts_with(begun) && seen.insert(item.collection).second)
+        found.push_back({item.collection, ""});
+  }
+  std::ranges::sort(found, {}, &Candidate::word);
+  return found;
+}
+
+std::vector<Candidate> sort_keys(Session& session, const std::string& collection, const std::string& begun) {
+  api::Client* client = client_of(session);
+  if (client == nullptr) return {};
+  const api::QueryOptions options{
+      .bucket = session.settings.bucket, .prefix = begun, .limit = offered_max, .keys_only = true};
+  std::vector<Candidate> found;
+  if (const auto page = client->collection(collection).query(options))
+    for (const api::ScanItem& item : page->items) found.push_back({item.key, ""});
+  return found;
 }
 
 std::vector<Candidate> bucket_names(Session& session) {

@@ -18,6 +18,8 @@ std::vector<Candidate> user_names(Session& session);
 /// Returns some of the bucket's keys with this prefix.
 std::vector<Candidate> keys(Session& session, const std::string& begun);
 std::vector<Candidate> atomic_keys(Session& session, const std::string& begun);
+std::vector<Candidate> collection_names(Session& session, const std::string& begun);
+std::vector<Candidate> sort_keys(Session& session, const std::string& collection, const std::string& begun);
 /// Returns the buckets that have defaults.
 std::vector<Candidate> bucket_names(Session& session);
 

@@ -20,8 +20,8 @@ class PlaceFinder {
       read_flag(word);
     } else if (CLI::App* command = arguments_ == 0 ? find_command(word) : nullptr) {
       command_ = command;
-    } else {
-      ++arguments_;
+    } else if (++arguments_ == 1) {
+      first_argument_ = word;
     }
   }
 
@@ -30,7 +30,8 @@ class PlaceFinder {
     return {.command = command_,
             .value_of = lacking_ > 0 ? flag_ : argument(),
             .may_be_flag = free && !only_arguments_,
-            .may_be_command = free && !only_arguments_ && arguments_ == 0};
+            .may_be_command = free && !only_arguments_ && arguments_ == 0,
+            .first_argument = first_argument_};
   }
 
  private:
@@ -87,6 +88,7 @@ class PlaceFinder {
   bool may_end_{};         // flag_ has its minimum of values
   bool only_arguments_{};  // after "--"
   std::size_t arguments_{};
+  std::string first_argument_;
 };
 
 }  // namespace

@@ -13,6 +13,7 @@ struct Place {
   const CLI::Option* value_of{};  ///< the flag or argument that takes the next word
   bool may_be_flag{};             ///< a flag or subcommand may follow
   bool may_be_command{};
+  std::string first_argument;  ///< of the command
 };
 
 /// Returns the position after `words`. Applies global flags such as --node on the way, ignoring invalid values.

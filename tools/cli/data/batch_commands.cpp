@@ -8,6 +8,7 @@
 #include <unordered_set>
 
 #include "cli/data/expiry.hpp"
+#include "cli/data/key_scope.hpp"
 #include "cli/data/large_values.hpp"
 #include "cli/data/other_kind.hpp"
 #include "cli/output.hpp"
@@ -23,7 +24,7 @@ struct LineFormat {
   std::string encoding;  ///< an iconv name, or "bytes". Empty: by byte-order mark, else UTF-8
   bool is_set() const { return quoted || !encoding.empty(); }
 };
-struct BatchArguments : WriteMode {
+struct BatchArguments : WriteMode, KeyScope {
   std::vector<std::string> words;  ///< only "-": lines of standard input
   LineFormat saved;
 };
@@ -109,11 +110,11 @@ void keep_last_of_each_key(std::vector<api::PutItem>& items) {
   items = std::move(kept);
 }
 
-std::vector<api::Result<api::Holding>> look_at_all(const api::ReadOptions& options, api::Client& client,
+std::vector<api::Result<api::Holding>> look_at_all(const api::ReadOptions& options, auto& space,
                                                    const std::vector<std::string>& keys) {
   std::vector<api::Client::Later<api::Holding>> asked;
   for (const std::string& key : keys)
-    asked.emplace_back(api::Client::later, [&](auto then) { client.look(key, options, std::move(then)); });
+    asked.emplace_back(api::Client::later, [&](auto then) { space.look(key, options, std::move(then)); });
   std::vector<api::Result<api::Holding>> found;
   for (auto& each : asked) found.push_back(each.get());
   return found;
@@ -143,10 +144,11 @@ ExitCode mget(Session& session, api::Client& client, const BatchArguments& argum
 }
 
 /// Has each item replace what a read finds there now.
-ExitCode add_contexts(Session& session, api::Client& client, std::vector<api::PutItem>& items) {
+ExitCode add_contexts(Session& session, api::Client& client, const KeyScope& scope, std::vector<api::PutItem>& items) {
   std::vector<std::string> keys;
   for (const api::PutItem& item : items) keys.push_back(item.key);
-  std::vector<api::Result<api::Holding>> readings = look_at_all(session.read_before_write(), client, keys);
+  std::vector<api::Result<api::Holding>> readings =
+      scope.with_keys(client, [&](auto&& space) { return look_at_all(session.read_before_write(), space, keys); });
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (!readings[i]) return report(keys[i], readings[i].error());
     items[i].context = readings[i]->context;
@@ -159,10 +161,11 @@ ExitCode mput(Session& session, api::Client& client, const BatchArguments& argum
   if (!items) return report_usage(items.error());
   if (!arguments.blind) keep_last_of_each_key(*items);
   if (arguments.reads_first()) {
-    if (ExitCode read = add_contexts(session, client, *items); read != ExitCode::ok) return read;
+    if (ExitCode read = add_contexts(session, client, arguments, *items); read != ExitCode::ok) return read;
   }
   ExitCode all = ExitCode::ok;
-  std::vector<api::Result<api::Written>> written = client.mput(*items, arguments.options_in(session));
+  std::vector<api::Result<api::Written>> written =
+      arguments.with_keys(client, [&](auto&& keys) { return keys.mput(*items, arguments.options_in(session)); });
   std::vector<std::string> stored;
   for (std::size_t i = 0; i < written.size(); ++i) {
     if (written[i]) stored.push_back((*items)[i].key);
@@ -171,8 +174,30 @@ ExitCode mput(Session& session, api::Client& client, const BatchArguments& argum
     else if (session.settings.format == Format::json)
       print_json({{"key", json_bytes((*items)[i].key)}, {"siblings", written[i]->siblings}});
   }
-  mention_atomic_keys(session, client, stored, "put");
+  if (!arguments.collection) mention_atomic_keys(session, client, stored, "put");
   return all;
+}
+
+void add_line_flags(CLI::App* command, LineFormat& saved) {
+  command->add_flag("--quoted", saved.quoted, "Parse double quotes in standard input as a spreadsheet writes them");
+  command
+      ->add_option("--encoding", saved.encoding,
+                   "The encoding of standard input, like windows-1252, or 'bytes' for binary data")
+      ->option_text("NAME [utf-8]");
+}
+
+void add_mput_command(const Builder& build, CLI::App& parent, const protocol::Method& method) {
+  auto arguments = std::make_shared<BatchArguments>();
+  CLI::App* add_mput = build.command(parent, "mput", std::string(method.help), arguments, mput);
+  if (method.has(protocol::collection)) add_collection_argument(add_mput, arguments->collection.emplace());
+  add_mput
+      ->add_option("key_value", arguments->words,
+                   "KEY VALUE ...; '-' reads lines of KEY, tab, VALUE from standard input")
+      ->required();
+  tools::add_flag(*add_mput, protocol::ttl_ms, arguments->options.ttl);
+  tools::add_flag(*add_mput, protocol::replace, arguments->options.replace);
+  add_blind_flag(add_mput, *arguments);
+  add_line_flags(add_mput, arguments->saved);
 }
 
 }  // namespace
@@ -181,22 +206,12 @@ void add_batch_commands(const Builder& build) {
   auto arguments = std::make_shared<BatchArguments>();
   CLI::App* add_mget = build.command(build.app, "mget", "Print many keys' values", arguments, mget);
   add_mget->add_option("key", arguments->words, "Keys; '-' reads one from each line of standard input")->required();
-  CLI::App* add_mput = build.command(build.app, "mput", "Write many keys", arguments, mput);
-  add_mput
-      ->add_option("key_value", arguments->words,
-                   "KEY VALUE ...; '-' reads lines of KEY, tab, VALUE from standard input")
-      ->required();
-  tools::add_flag(*add_mput, protocol::ttl_ms, arguments->options.ttl);
-  tools::add_flag(*add_mput, protocol::replace, arguments->options.replace);
-  add_blind_flag(add_mput, *arguments);
-  LineFormat& saved = arguments->saved;
-  for (CLI::App* command : {add_mget, add_mput}) {
-    command->add_flag("--quoted", saved.quoted, "Parse double quotes in standard input as a spreadsheet writes them");
-    command
-        ->add_option("--encoding", saved.encoding,
-                     "The encoding of standard input, like windows-1252, or 'bytes' for binary data")
-        ->option_text("NAME [utf-8]");
-  }
+  add_line_flags(add_mget, arguments->saved);
+  add_mput_command(build, build.app, protocol::method("kv.mput"));
+}
+
+void add_item_batch_command(const Builder& build, CLI::App& item) {
+  add_mput_command(build, item, protocol::method("item.mput"));
 }
 
 }  // namespace starling::cli

@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/words.hpp"
 #include "cli/data/expiry.hpp"
 #include "cli/data/prefix_commands.hpp"
@@ -36,25 +38,23 @@ ExitCode set_bucket(Session& session, api::Client& client, const BucketArguments
 ExitCode list_buckets(Session& session, api::Client& client) {
   const auto listed = api::Buckets(client).sizes();
   if (!listed) return report(listed.error());
-  Table table({"BUCKET", "KEYS", "SIZE", "CONFLICTS", "TTL", "R", "W", "COMPRESSION"});
-  for (const auto& [name, keys, bytes, defaults] : listed->buckets) {
+  const bool has_items = std::ranges::any_of(listed->buckets, [](const auto& bucket) { return bucket.items > 0; });
+  Table table({"BUCKET", "KEYS", "SIZE", "CONFLICTS", "TTL", "R", "W", "COMPRESSION", has_items ? "ITEMS" : ""});
+  for (const auto& [name, keys, bytes, defaults, items] : listed->buckets) {
     const std::string conflicts = defaults.replace.value_or(false) ? "latest" : "siblings";
     const std::string r = client::level_name(defaults.r.value_or(api::Level()));
     const std::string w = client::level_name(defaults.w.value_or(api::Level()));
     const std::string compression = defaults.compress.value_or(true) ? "zstd" : "none";
     const auto ttl = defaults.ttl.value_or(std::chrono::milliseconds());
+    Json line = {{"name", json_bytes(name)},  {"keys", keys}, {"bytes", bytes},
+                 {"conflicts", conflicts},    {"r", r},       {"w", w},
+                 {"compression", compression}};
+    if (items > 0) line["items"] = items;
     if (session.settings.format == Format::json)
-      print_json(with_ttl({{"name", json_bytes(name)},
-                           {"keys", keys},
-                           {"bytes", bytes},
-                           {"conflicts", conflicts},
-                           {"r", r},
-                           {"w", w},
-                           {"compression", compression}},
-                          ttl));
+      print_json(with_ttl(std::move(line), ttl));
     else
       table.add({name.empty() ? "''" : name, fmt::to_string(keys), bytes_in_words(bytes), conflicts, ttl_text(ttl), r,
-                 w, compression});
+                 w, compression, has_items ? fmt::to_string(items) : ""});
   }
   if (listed->buckets.empty())
     say("no bucket with data or defaults was found");
@@ -74,9 +74,9 @@ void add_bucket_commands(const Builder& build) {
   add_method_flags(set, protocol::method("bucket.set"), arguments->defaults);
   build.command(*bucket, "list", "List the buckets with their approximate sizes and defaults", list_buckets);
   auto cleared = std::make_shared<PrefixArguments>();
-  cleared->atomic = true;
-  CLI::App* clear =
-      build.command(*bucket, "clear", "Delete all keys of a bucket, atomic ones too", cleared, delete_matching);
+  cleared->atomic = cleared->items = true;
+  CLI::App* clear = build.command(*bucket, "clear", "Delete all keys, atomic keys and collections of a bucket", cleared,
+                                  delete_matching);
   clear->add_option("bucket", cleared->bucket.emplace(), "The bucket; '' is the default bucket")->required();
   add_confirmation_flags(clear, *cleared);
 }

@@ -6,7 +6,9 @@
 #include "base/base64.hpp"
 #include "base/words.hpp"
 #include "cli/data/expiry.hpp"
+#include "cli/data/key_scope.hpp"
 #include "cli/data/large_values.hpp"
+#include "cli/data/listing.hpp"
 #include "cli/data/other_kind.hpp"
 #include "cli/data/prefix_commands.hpp"
 #include "cli/data/trace_format.hpp"
@@ -16,17 +18,23 @@
 namespace starling::cli {
 namespace {
 
-struct GetArguments {
+struct GetArguments : KeyScope {
   std::string key;
   std::string file;      ///< where the value goes; empty, or "-": standard output
   std::uint32_t pick{};  ///< only this one of the siblings, from 1; 0: all
   api::ReadOptions options;
 };
-struct WriteArguments : WriteMode {
+struct WriteArguments : WriteMode, KeyScope {
   std::string key;
   std::string value;  ///< "-": standard input, to its end
   std::string file;   ///< whose bytes are the value
 };
+
+void say_item_siblings(std::size_t siblings) {
+  say(fmt::format("the item has {} siblings: 'kvcli item get' prints them, its --pick N takes one of them, and "
+                  "'kvcli item put' replaces them",
+                  siblings));
+}
 
 Json json_reading(const GetArguments& arguments, const api::Holding& there) {
   Json reading = {{"key", json_bytes(arguments.key)},
@@ -49,13 +57,15 @@ api::Result<std::string> context_for(Session& session, api::Client& client, cons
   }
   api::ReadOptions options = session.read_before_write();
   if (arguments.options.sloppy) options.fallback_r = api::Level::one();  // fallback nodes serve no reads
-  api::Result<api::Holding> reading = client.look(arguments.key, options);
+  api::Result<api::Holding> reading =
+      arguments.with_keys(client, [&](auto&& keys) { return keys.look(arguments.key, options); });
   if (!reading) return std::unexpected(std::move(reading).error());
   if (reading->values.size() > 1) say(fmt::format("this replaces {} siblings", reading->values.size()));
   return std::move(reading->context);
 }
 
-ExitCode show_written(Session& session, const api::Result<api::Written>& written, bool other_kind = false) {
+ExitCode show_written(Session& session, const KeyScope& scope, const api::Result<api::Written>& written,
+                      bool other_kind = false) {
   if (!written) return report(written.error());
   if (session.settings.format == Format::json) {
     Json line = {
@@ -70,13 +80,19 @@ ExitCode show_written(Session& session, const api::Result<api::Written>& written
         fmt::format("too few replicas of this key can be reached: {} other node{} it for them. Until they are back and "
                     "have it, a read may not find it",
                     written->stand_ins.size(), written->stand_ins.size() == 1 ? " keeps" : "s keep"));
-  if (written->siblings > 1)
+  if (written->siblings > 1 && scope.collection)
+    say_item_siblings(written->siblings);
+  else if (written->siblings > 1)
     say(fmt::format("the key has {} siblings now; 'kvcli siblings KEY' shows them", written->siblings));
   return ExitCode::ok;
 }
 
 /// Nothing would tell where one value ends and the next begins.
-ExitCode refuse_raw(std::size_t siblings) {
+ExitCode refuse_raw(const KeyScope& scope, std::size_t siblings) {
+  if (scope.collection) {
+    say_item_siblings(siblings);
+    return ExitCode::siblings;
+  }
   say(
       fmt::format("the key has {} siblings, which bare values cannot tell apart: 'kvcli -f json get KEY' prints them, "
                   "'kvcli get KEY --pick N' takes one of them, 'kvcli resolve KEY --pick N' keeps one",
@@ -84,16 +100,9 @@ ExitCode refuse_raw(std::size_t siblings) {
   return ExitCode::siblings;
 }
 
-/// Whether lines of KEY, tab, VALUE would be read back as something else.
-bool breaks_lines(const api::ScanItem& item) {
-  return item.key.find_first_of("\t\r\n") != item.key.npos || std::ranges::any_of(item.values, [](const auto& value) {
-           return value.find('\n') != value.npos || value.ends_with('\r');
-         });
-}
-
 /// Each on a line of its own; but one that is too large for a request comes as it is, for a file behind a pipe.
-ExitCode print_values(Session& session, api::Client& client, const api::Holding& there) {
-  if (session.settings.format == Format::raw && there.values.size() > 1) return refuse_raw(there.values.size());
+ExitCode print_values(Session& session, api::Client& client, const KeyScope& scope, const api::Holding& there) {
+  if (session.settings.format == Format::raw && there.values.size() > 1) return refuse_raw(scope, there.values.size());
   for (const api::AnyValue& value : there.values) {
     const bool bare = session.settings.format == Format::raw || (value.is_large() && there.values.size() == 1);
     if (ExitCode code = print_value(session, client, value); code != ExitCode::ok) return code;
@@ -103,7 +112,8 @@ ExitCode print_values(Session& session, api::Client& client, const api::Holding&
 }
 
 ExitCode get(Session& session, api::Client& client, const GetArguments& arguments) {
-  api::Result<api::Holding> there = client.look(arguments.key, session.read_options(arguments.options));
+  api::Result<api::Holding> there = arguments.with_keys(
+      client, [&](auto&& keys) { return keys.look(arguments.key, session.read_options(arguments.options)); });
   if (!there) return report(there.error());
   if (arguments.pick > there->values.size() && there->found())
     return report_usage(
@@ -113,17 +123,19 @@ ExitCode get(Session& session, api::Client& client, const GetArguments& argument
     there->ttl = there->values.front().ttl;
     if (arguments.pick <= there->origins.size()) there->origins = {there->origins[arguments.pick - 1]};
   }
-  if (!there->found()) say("there is no such key");
-  const bool other_kind = !there->found() && mention_atomic_key(session, client, arguments.key, "get");
+  if (!there->found()) say(fmt::format("there is no such {}", arguments.noun()));
+  const bool no_key = !there->found() && !arguments.collection;
+  if (no_key) mention_items(session, client, arguments.key, "list");
+  const bool other_kind = no_key && mention_atomic_key(session, client, arguments.key, "get");
   ExitCode code = ExitCode::ok;
   const bool to_file = !arguments.file.empty() && arguments.file != "-";
   if (to_file && there->found())
-    code = there->values.size() > 1 ? refuse_raw(there->values.size())
+    code = there->values.size() > 1 ? refuse_raw(arguments, there->values.size())
                                     : save_value(session, client, there->values.front(), arguments.file);
   else if (session.settings.format == Format::json && !to_file)
     print_json(with_other_kind(json_reading(arguments, *there), other_kind));
   else
-    code = print_values(session, client, *there);
+    code = print_values(session, client, arguments, *there);
   if (arguments.options.trace && (to_file || session.settings.format != Format::json)) {
     std::fflush(stdout);
     say_origins(there->origins);
@@ -133,6 +145,10 @@ ExitCode get(Session& session, api::Client& client, const GetArguments& argument
   if (!there->found()) return ExitCode::not_found;
   if (session.settings.format == Format::table) say_expiry(there->ttl);
   if (there->values.size() == 1) return ExitCode::ok;
+  if (arguments.collection) {
+    say_item_siblings(there->values.size());
+    return ExitCode::siblings;
+  }
   say(fmt::format(
       "the key has {} siblings: concurrent writes that nobody has resolved. 'kvcli resolve KEY VALUE' settles it",
       there->values.size()));
@@ -144,12 +160,18 @@ ExitCode put(Session& session, api::Client& client, const WriteArguments& argume
   if (!context) return report(context.error());
   api::WriteOptions options = arguments.options_in(session, *std::move(context));
   const auto finish = [&](const api::Result<api::Written>& written) {
-    if (written) mention_atomic_key(session, client, arguments.key, "put");
-    return show_written(session, written);
+    if (written && !arguments.collection) mention_atomic_key(session, client, arguments.key, "put");
+    return show_written(session, arguments, written);
   };
-  if (arguments.file.empty() && arguments.value != "-")
-    return finish(client.put(arguments.key, arguments.value, options));
+  const auto put_value = [&](const std::string& value) {
+    return finish(arguments.with_keys(client, [&](auto&& keys) { return keys.put(arguments.key, value, options); }));
+  };
+  if (arguments.file.empty() && arguments.value != "-") return put_value(arguments.value);
   const std::string file = arguments.file.empty() ? "-" : arguments.file;
+  if (arguments.collection) {
+    const TransferResult<std::string> value = read_item_value(file);
+    return value ? put_value(*value) : value.error();
+  }
   TransferResult<api::Written> written = write_file(session, client, arguments.key, file, std::move(options));
   return written ? finish(*std::move(written)) : written.error();
 }
@@ -157,15 +179,20 @@ ExitCode put(Session& session, api::Client& client, const WriteArguments& argume
 ExitCode remove(Session& session, api::Client& client, const WriteArguments& arguments) {
   api::Result<std::string> context = context_for(session, client, arguments);
   if (!context) return report(context.error());
-  const auto written = client.remove(arguments.key, arguments.options_in(session, *std::move(context)));
-  return show_written(session, written, written && mention_atomic_key(session, client, arguments.key, "delete"));
+  const api::WriteOptions options = arguments.options_in(session, *std::move(context));
+  const auto written = arguments.with_keys(client, [&](auto&& keys) { return keys.remove(arguments.key, options); });
+  if (!written || arguments.collection) return show_written(session, arguments, written);
+  mention_items(session, client, arguments.key, "clear");
+  return show_written(session, arguments, written, mention_atomic_key(session, client, arguments.key, "delete"));
 }
 
 ExitCode touch(Session& session, api::Client& client, const WriteArguments& arguments) {
-  api::Result<bool> found = client.touch(arguments.key, *arguments.options.ttl, arguments.options_in(session));
+  api::Result<bool> found = arguments.with_keys(client, [&](auto&& keys) {
+    return keys.touch(arguments.key, *arguments.options.ttl, arguments.options_in(session));
+  });
   if (!found) return report(found.error());
-  if (!*found) say("there is no such key");
-  const bool other_kind = mention_atomic_key(session, client, arguments.key, "put --ttl");
+  if (!*found) say(fmt::format("there is no such {}", arguments.noun()));
+  const bool other_kind = !arguments.collection && mention_atomic_key(session, client, arguments.key, "put --ttl");
   if (session.settings.format == Format::json) print_json(with_other_kind({{"found", *found}}, other_kind));
   return *found ? ExitCode::ok : ExitCode::not_found;
 }
@@ -190,33 +217,19 @@ ExitCode list(Session& session, api::Client& client, const ListArguments& argume
   api::Pager pager(client, options);
   const std::uint64_t most = arguments.limit > 0 ? arguments.limit : UINT64_MAX;
   std::uint64_t shown = 0;
-  bool broken = false;
+  Listing listing(session.settings.format, arguments.values);
   while (!pager.done() && shown < most) {
     api::Result<api::ScanPage> page = pager.next();
     if (!page) return report(page.error());
     for (const api::ScanItem& item : page->items) {
       if (shown == most) break;
       ++shown;
-      broken |= breaks_lines(item);
-      if (session.settings.format == Format::json) {
-        Json line = {{"key", json_bytes(item.key)}};
-        if (arguments.values) {
-          line["values"] = json_values(item.values);
-          for (const Json& large : json_values(item.large)) line["values"].push_back(large);
-        }
-        print_json(with_ttl(std::move(line), item));
-      } else if (!arguments.values) {
-        print_fields({item.key}, session.settings.format == Format::raw);
-      }
-      for (const std::string& value : item.values)
-        if (session.settings.format != Format::json)
-          print_fields({item.key, value}, session.settings.format == Format::raw);
-      if (session.settings.format != Format::json) report_large_values(item.key, item.large);
+      listing.print(item);
     }
   }
-  if (broken && session.settings.format != Format::json)
-    say("some keys or values contain tabs or line ends, so this output is ambiguous: use 'kvcli export' to save them");
+  listing.finish();
   if (shown < most) mention_unlisted_atomic_keys(session, client, arguments.prefix);
+  if (shown < most) mention_collections(session, client, session.settings.bucket);
   return ExitCode::ok;
 }
 
@@ -225,18 +238,33 @@ CLI::App* add_on_key(const Builder& build, const std::string& name, const std::s
                      const protocol::Method& method, const std::shared_ptr<Arguments>& arguments,
                      ExitCode (*run)(Session&, api::Client&, const Arguments&)) {
   CLI::App* command = build.command(build.app, name, help, arguments, run);
-  command->add_option("key", arguments->key, "The key")->required();
+  if (method.has(protocol::collection)) add_collection_argument(command, arguments->collection.emplace());
+  command->add_option("key", arguments->key, arguments->collection ? "The sort key" : "The key")->required();
   add_method_flags(command, method, arguments->options);
   return command;
 }
 
-void add_put_command(const Builder& build) {
+void add_get_command(const Builder& build, const std::string& help, const protocol::Method& method) {
+  auto got = std::make_shared<GetArguments>();
+  CLI::App* add_get = add_on_key(build, "get", help, method, got, get);
+  add_get->add_option("-o,--output", got->file, "Save the value to a file. Repeat the command to resume")
+      ->type_name("FILE");
+  add_get->add_option("--pick", got->pick, "Only the N-th sibling")->check(tools::whole_number(1))->type_name("N");
+}
+
+void add_touch_command(const Builder& build, const protocol::Method& method) {
+  CLI::App* add_touch =
+      add_on_key(build, "touch", std::string(method.help), method, std::make_shared<WriteArguments>(), touch);
+  flag_of(add_touch, protocol::ttl_ms)->required()->description("Expire after this time, like 10m");
+}
+
+void add_put_command(const Builder& build, const std::string& help, const protocol::Method& method) {
   auto written = std::make_shared<WriteArguments>();
-  CLI::App* command =
-      add_on_key(build, "put", "Write a key, replacing its current values", protocol::method("kv.put"), written, put);
+  CLI::App* command = add_on_key(build, "put", help, method, written, put);
   CLI::Option* text = command->add_option("value", written->value, "The value; '-' reads it from standard input");
   CLI::Option* file = command->add_option("--file", written->file,
                                           "Read the value from a file of any size. Repeat the command to resume");
+  if (written->collection) file->description("Read the value from a file of up to 1 MiB");
   file->type_name("FILE")->excludes(text);
   command->parse_complete_callback([text, file] {
     if (text->count() + file->count() == 0) throw CLI::RequiredError("value");
@@ -278,25 +306,28 @@ CLI::Option* add_blind_flag(CLI::App* command, WriteMode& mode) {
 }
 
 void add_list_flags(CLI::App* command, ListArguments& arguments) {
-  tools::add_flag(*command, protocol::prefix, arguments.prefix);
+  if (!flag_of(command, protocol::prefix)) tools::add_flag(*command, protocol::prefix, arguments.prefix);
   command->add_option("--limit", arguments.limit, "At most so many")->check(tools::whole_number(0));
   command->add_flag("--values", arguments.values, "Print the values too");
 }
 
+void add_single_item_commands(const Builder& build, CLI::App& item) {
+  const Builder group{item, build.session, build.exit_code};
+  add_get_command(group, "Print an item's value, or save it", protocol::method("item.get"));
+  add_put_command(group, "Write an item, replacing its current values", protocol::method("item.put"));
+  CLI::App* add_delete = add_on_key(group, "delete", "Delete an item", protocol::method("item.delete"),
+                                    std::make_shared<WriteArguments>(), remove);
+  flag_of(add_delete, protocol::context)->description("Delete only the values that this context covers");
+  add_touch_command(group, protocol::method("item.touch"));
+}
+
 void add_key_commands(const Builder& build) {
-  auto got = std::make_shared<GetArguments>();
-  CLI::App* add_get = add_on_key(build, "get", "Print a key's value, or save it", protocol::method("kv.get"), got, get);
-  add_get->add_option("-o,--output", got->file, "Save the value to a file. Repeat the command to resume")
-      ->type_name("FILE");
-  add_get->add_option("--pick", got->pick, "Only the N-th of 'siblings'")
-      ->check(tools::whole_number(1))
-      ->type_name("N");
-  add_on_key(build, "exists", "Check whether a key exists", protocol::method("kv.exists"), got, exists);
-  add_put_command(build);
+  add_get_command(build, "Print a key's value, or save it", protocol::method("kv.get"));
+  add_on_key(build, "exists", "Check whether a key exists", protocol::method("kv.exists"),
+             std::make_shared<GetArguments>(), exists);
+  add_put_command(build, "Write a key, replacing its current values", protocol::method("kv.put"));
   add_delete_command(build);
-  CLI::App* add_touch = add_on_key(build, "touch", "Change when a key expires", protocol::method("kv.touch"),
-                                   std::make_shared<WriteArguments>(), touch);
-  flag_of(add_touch, protocol::ttl_ms)->required()->description("Expire after this time, like 10m");
+  add_touch_command(build, protocol::method("kv.touch"));
   auto listed = std::make_shared<ListArguments>();
   add_list_flags(build.command(build.app, "list", "List the keys of a bucket", listed, list), *listed);
 }

@@ -18,7 +18,7 @@
 #include "cli/data/upload_checkpoint.hpp"
 #include "cli/output.hpp"
 #include "interrupt.hpp"
-#include "protocol/plain.hpp"
+#include "protocol/items.hpp"
 
 namespace starling::cli {
 namespace {
@@ -153,6 +153,19 @@ TransferResult<api::Written> write_file(Session& session, api::Client& client, c
   if (input.file < 0) return std::unexpected(refuse_file(file, "read"));
   options.timeout = stall_timeout(session);
   return FileUpload(client, key, file, input, std::move(options)).run();
+}
+
+TransferResult<std::string> read_item_value(const std::string& file) {
+  const Input input(file);
+  std::string value(protocol::item_value_bytes_max + 1, '\0');
+  for (std::size_t size = 0; size < value.size();) {
+    const ssize_t got = input.file < 0 ? -1 : read(input.file, value.data() + size, value.size() - size);
+    if (got < 0) return std::unexpected(refuse_file(file, "read"));
+    if (got == 0) return value.substr(0, size);
+    size += static_cast<std::size_t>(got);
+  }
+  return std::unexpected(
+      report({api::ErrorCode::invalid, {}, "an item's value has at most 1 MiB: store more with 'kvcli put'"}));
 }
 
 ExitCode save_value(Session& session, api::Client& client, const api::AnyValue& value, const std::string& file) {

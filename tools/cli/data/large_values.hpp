@@ -19,6 +19,9 @@ using TransferResult = std::expected<T, ExitCode>;
 TransferResult<api::Written> write_file(Session& session, api::Client& client, const std::string& key,
                                         const std::string& file, api::WriteOptions options);
 
+/// Returns the bytes of a file, or of standard input for "-". Refuses more than an item holds.
+TransferResult<std::string> read_item_value(const std::string& file);
+
 /// Downloads a value into a file, which appears when complete. An interrupted download resumes.
 ExitCode save_value(Session& session, api::Client& client, const api::AnyValue& value, const std::string& file);
 

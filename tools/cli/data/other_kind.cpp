@@ -8,6 +8,7 @@
 
 #include "cli/output.hpp"
 #include "starling/atomic.hpp"
+#include "starling/collection.hpp"
 
 namespace starling::cli {
 namespace {
@@ -22,9 +23,9 @@ void mention(std::string_view note) {
   say(note);
 }
 
-/// Returns whether a Client or AtomicKeys has a key with the prefix.
-bool has_key_with_prefix(const Session& session, auto&& keys, const std::string& prefix) {
-  api::ScanOptions options{.bucket = session.settings.bucket, .prefix = prefix, .keys_only = true};
+/// Returns whether a scan of a Client or AtomicKeys finds anything.
+bool finds_any(const Session& session, auto&& keys, api::ScanOptions options) {
+  options.keys_only = true;
   options.limit = 1;
   options.timeout = lookup_timeout(session);
   do {
@@ -33,6 +34,10 @@ bool has_key_with_prefix(const Session& session, auto&& keys, const std::string&
     options.cursor = page->cursor;
   } while (!options.cursor.empty());
   return false;
+}
+
+bool has_key_with_prefix(const Session& session, auto&& keys, const std::string& prefix) {
+  return finds_any(session, keys, {.bucket = session.settings.bucket, .prefix = prefix});
 }
 
 std::string atomic_key_note(std::string_view command) {
@@ -79,6 +84,17 @@ bool mention_plain_key(const Session& session, api::Client& client, const std::s
   return true;
 }
 
+void mention_items(const Session& session, api::Client& client, const std::string& name, std::string_view command) {
+  const auto page = client.collection(name).query({.bucket = session.settings.bucket,
+                                                   .limit = 1,
+                                                   .keys_only = true,
+                                                   .r = api::Level::one(),
+                                                   .timeout = lookup_timeout(session)});
+  if (page && !page->items.empty())
+    mention(
+        fmt::format("a collection has that name, and this command does not apply to it: use 'kvcli item {}'", command));
+}
+
 Json with_other_kind(Json object, bool exists, std::string_view kind) {
   if (exists) object["other_kind"] = kind;
   return object;
@@ -91,6 +107,11 @@ void mention_unlisted_atomic_keys(const Session& session, api::Client& client, c
 
 void mention_unlisted_plain_keys(const Session& session, api::Client& client, const std::string& prefix) {
   if (has_key_with_prefix(session, client, prefix)) mention("there are also plain keys: 'kvcli list' shows them");
+}
+
+void mention_collections(const Session& session, api::Client& client, const std::string& bucket) {
+  if (finds_any(session, client, {.bucket = bucket, .r = session.settings.r, .items = true}))
+    mention("the bucket also has collections, which this command leaves out: 'kvcli item collections' shows them");
 }
 
 }  // namespace starling::cli

@@ -8,8 +8,9 @@
 #include "cli/output.hpp"
 #include "cli/session.hpp"
 
-/// Plain and atomic keys of one name are separate. These functions say on standard error that the kind which a command
-/// does not address exists, and return the keys or whether there is one. They are silent if the lookup fails.
+/// Plain keys, atomic keys and collections of one name are separate. These functions say on standard error that a kind
+/// which a command does not address exists, and return the keys or whether there is one. They are silent if the lookup
+/// fails.
 namespace starling::cli {
 
 /// `command`: the one under `kvcli atomic` that does the same to an atomic key.
@@ -18,11 +19,14 @@ std::set<std::string> mention_atomic_keys(const Session& session, api::Client& c
                                           const std::vector<std::string>& keys, std::string_view command);
 /// `command`: the one of `kvcli` that does the same to a plain key.
 bool mention_plain_key(const Session& session, api::Client& client, const std::string& key, std::string_view command);
+/// `command`: the one under `kvcli item` that does the same to a collection.
+void mention_items(const Session& session, api::Client& client, const std::string& name, std::string_view command);
 
 /// Adds the member `other_kind`, as in HTTP, if a key of that kind `exists`.
 Json with_other_kind(Json object, bool exists, std::string_view kind = "atomic");
 
 void mention_unlisted_atomic_keys(const Session& session, api::Client& client, const std::string& prefix);
 void mention_unlisted_plain_keys(const Session& session, api::Client& client, const std::string& prefix);
+void mention_collections(const Session& session, api::Client& client, const std::string& bucket);
 
 }  // namespace starling::cli

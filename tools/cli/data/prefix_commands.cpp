@@ -11,6 +11,7 @@
 #include "backup/environment.hpp"
 #include "cli/agreement.hpp"
 #include "cli/backup/console.hpp"
+#include "cli/data/other_kind.hpp"
 #include "cli/output.hpp"
 #include "cli/progress.hpp"
 #include "interrupt.hpp"
@@ -30,8 +31,12 @@ constexpr std::chrono::milliseconds all_replicas_timeout{1500};
 struct KeyCounts {
   std::uint64_t plain{};
   std::uint64_t atomic{};
+  std::uint64_t items{};
   std::vector<std::string> examples;  ///< quoted
 };
+
+/// Stands for the items of all collections of a bucket.
+struct AllItems {};
 
 /// Walks over the matching keys, with progress. A walk ends at the first error or at Ctrl-C.
 class KeyWalk {
@@ -49,19 +54,24 @@ class KeyWalk {
   void prefer_all_replicas() { all_replicas_ = settings_.r.kind == api::Level::Kind::standard; }
 
   ExitCode count(KeyCounts& found) {
-    if (const auto chosen = choose_level(); !chosen) return report(chosen.error());
+    const auto level = complete_read_level(session_, client_, bucket_);
+    if (!level) return report(level.error());
+    plain_r_ = *level;
     interrupt_.emplace();
     const auto add_to = [&](std::uint64_t& counter, bool selected) {
       return [&, selected](const auto& items) {
         counter += items.size();
         for (const auto& item : items)
-          if (selected && found.examples.size() < examples_max) found.examples.push_back(quote_key(item.key));
-        progress_.show_share(std::nullopt, count_keys(found.plain + found.atomic) + " counted");
+          if (selected && found.examples.size() < examples_max) found.examples.push_back(example_of(item));
+        progress_.show_share(std::nullopt, count_keys(found.plain + found.atomic + found.items) + " counted");
       };
     };
     for_each_page(client_, false, add_to(found.plain, true));
     for_each_page(atomic_, false, add_to(found.atomic, arguments_.atomic));
-    return finish();
+    if (arguments_.items) for_each_page(AllItems(), false, add_to(found.items, true));
+    const ExitCode code = finish();
+    if (code == ExitCode::ok && !arguments_.items) mention_collections(session_, client_, bucket_);
+    return code;
   }
 
   /// Deletes the keys. `changed` counts those that another client wrote after they were listed.
@@ -84,25 +94,17 @@ class KeyWalk {
     };
     for_each_page(client_, true, remove_page);
     if (arguments_.atomic) for_each_page(atomic_, true, remove_page);
+    if (arguments_.items) for_each_page(AllItems(), true, remove_page);
     return finish();
   }
 
  private:
-  /// Lists plain keys from as many replicas as a backup does, unless -r is given: the default for reads may miss some.
-  api::Result<void> choose_level() {
-    if (plain_r_.kind != api::Level::Kind::standard) return {};
-    const auto ring = client_.ring();
-    if (!ring) return ring.error();
-    const auto quorums = find_quorums(session_, client_, *ring, std::vector{bucket_});
-    if (!quorums) return quorums.error();
-    plain_r_ = quorums->level(quorums->complete());
-    if (quorums->before_write() < quorums->complete())
-      say(fmt::format("The default quorums need {} replicas of each key, and a node is down: '-r quorum' omits it.",
-                      quorums->complete()));
-    return {};
+  static std::string example_of(const api::AtomicItem& item) { return quote_key(item.key); }
+  static std::string example_of(const api::ScanItem& item) {
+    return quote_key(item.key) + (item.collection.empty() ? "" : " of " + quote_key(item.collection));
   }
 
-  void for_each_page(auto& space, bool versions, const auto& visit) {
+  void for_each_page(auto&& space, bool versions, const auto& visit) {
     api::ScanOptions options{
         .bucket = bucket_, .prefix = arguments_.prefix, .keys_only = true, .r = settings_.r, .versions = versions};
     while (!stopped()) {
@@ -123,10 +125,17 @@ class KeyWalk {
       api::ScanOptions from_all = options;
       from_all.r = api::Level::all();
       from_all.timeout = std::min(settings_.timeout, all_replicas_timeout);
-      if (auto page = client.scan(from_all)) return page;
+      if (auto page = client.scan(from_all); page || page.error().code == api::ErrorCode::unsupported) return page;
       all_replicas_ = false;
     }
     return client.scan(options);
+  }
+  /// A cluster with a node of an older release has no items.
+  api::Result<api::ScanPage> next_page(AllItems /*space*/, api::ScanOptions options) {
+    options.items = true;
+    auto page = next_page(client_, options);
+    if (!page && options.cursor.empty() && page.error().code == api::ErrorCode::unsupported) return api::ScanPage();
+    return page;
   }
   /// A cluster has no atomic keys until its upgrade is finished.
   static api::Result<api::AtomicPage> next_page(api::AtomicKeys& atomic, const api::ScanOptions& options) {
@@ -137,9 +146,10 @@ class KeyWalk {
 
   /// A node of an older release lists no context, and the client then reads the key first.
   api::Client::Later<api::Written> start_delete(const api::ScanItem& item) {
-    return client_.remove(item.key,
-                          {.bucket = bucket_, .context = item.context, .w = settings_.w, .sloppy = arguments_.sloppy},
-                          api::Client::later);
+    const api::WriteOptions options{
+        .bucket = bucket_, .context = item.context, .w = settings_.w, .sloppy = arguments_.sloppy};
+    return item.collection.empty() ? client_.remove(item.key, options, api::Client::later)
+                                   : client_.collection(item.collection).remove(item.key, options, api::Client::later);
   }
   api::Client::Later<api::AtomicWritten> start_delete(const api::AtomicItem& item) {
     return atomic_.remove(item.key, {.bucket = bucket_, .if_version = item.version}, api::Client::later);
@@ -162,7 +172,7 @@ class KeyWalk {
 
   const Session& session_;
   const Settings& settings_;
-  api::Level plain_r_ = settings_.r;
+  api::Level plain_r_;
   const PrefixArguments& arguments_;
   std::string bucket_;
   api::Client& client_;
@@ -176,16 +186,10 @@ class KeyWalk {
 
 /// Returns how many keys the arguments select, and reports the atomic keys that they leave out.
 std::uint64_t selected_of(const KeyCounts& found, const PrefixArguments& arguments) {
-  if (arguments.atomic) return found.plain + found.atomic;
+  if (arguments.atomic) return found.plain + found.items + found.atomic;
   if (found.atomic > 0)
     say(fmt::format("Matching atomic keys are left out ({}): --atomic includes them.", found.atomic));
-  return found.plain;
-}
-
-std::string describe_selection(const Session& session, const PrefixArguments& arguments) {
-  const std::string bucket = arguments.bucket.value_or(session.settings.bucket);
-  return (arguments.prefix.empty() ? "in " : "with prefix " + quote_key(arguments.prefix) + " in ") +
-         (bucket.empty() ? "the default bucket" : "bucket " + quote_key(bucket));
+  return found.plain + found.items;
 }
 
 ExitCode count_matching(Session& session, api::Client& client, const PrefixArguments& arguments) {
@@ -201,6 +205,23 @@ ExitCode count_matching(Session& session, api::Client& client, const PrefixArgum
 
 }  // namespace
 
+api::Result<api::Level> complete_read_level(const Session& session, api::Client& client, const std::string& bucket) {
+  if (session.settings.r.kind != api::Level::Kind::standard) return session.settings.r;
+  const auto ring = client.ring();
+  if (!ring) return ring.error();
+  const auto quorums = find_quorums(session, client, *ring, std::vector{bucket});
+  if (!quorums) return quorums.error();
+  if (quorums->before_write() < quorums->complete())
+    say(fmt::format("The default quorums need {} replicas of each key, and a node is down: '-r quorum' omits it.",
+                    quorums->complete()));
+  return quorums->level(quorums->complete());
+}
+
+std::string describe_selection(const std::string& bucket, const std::string& prefix) {
+  return (prefix.empty() ? "in " : "with prefix " + quote_key(prefix) + " in ") +
+         (bucket.empty() ? "the default bucket" : "bucket " + quote_key(bucket));
+}
+
 void add_count_command(const Builder& build) {
   auto counted = std::make_shared<PrefixArguments>();
   CLI::App* count = build.command(build.app, "count", "Count the keys of a bucket", counted, count_matching);
@@ -208,11 +229,12 @@ void add_count_command(const Builder& build) {
       "bucket", [counted](const std::string& name) { counted->bucket = name; }, "The bucket, instead of --bucket");
   tools::add_flag(*count, protocol::prefix, counted->prefix);
   count->add_flag("--atomic", counted->atomic, "Count atomic keys too");
+  count->add_flag("--items", counted->items, "Count the items of collections too")
+      ->excludes(flag_of(count, protocol::prefix));
 }
 
 ExitCode delete_matching(Session& session, api::Client& client, const PrefixArguments& arguments) {
-  const bool asks = !arguments.yes && !arguments.dry_run;
-  if (asks && isatty(STDIN_FILENO) == 0) return ask_to_go_on();  // refuses, before a long count
+  if (arguments.asks() && isatty(STDIN_FILENO) == 0) return ask_to_go_on();  // refuses, before a long count
   KeyCounts found;
   KeyWalk walk(session, client, arguments);
   walk.prefer_all_replicas();
@@ -220,13 +242,15 @@ ExitCode delete_matching(Session& session, api::Client& client, const PrefixArgu
   if (code != ExitCode::ok) return code;
 
   const std::uint64_t keys = selected_of(found, arguments);
-  const std::string selection = describe_selection(session, arguments);
+  const std::string selection =
+      describe_selection(arguments.bucket.value_or(session.settings.bucket), arguments.prefix);
   std::string plan = fmt::format("{} {}", count_keys(keys), selection);
-  if (keys > found.plain) plan += fmt::format(", {} of them atomic", found.atomic);
+  if (found.items > 0) plan += fmt::format(", {} of them items of collections", found.items);
+  if (arguments.atomic && found.atomic > 0) plan += fmt::format(", {} of them atomic", found.atomic);
   if (keys > 0) plan += fmt::format(": {}{}", fmt::join(found.examples, ", "), keys > examples_max ? ", ..." : "");
   std::uint64_t deleted = 0, changed = 0;
   if (keys > 0 && !arguments.dry_run) {
-    if (asks) {
+    if (arguments.asks()) {
       say("This permanently deletes " + plan);
       if (code = ask_to_go_on(); code != ExitCode::ok) return code;
     }
@@ -247,7 +271,7 @@ ExitCode delete_matching(Session& session, api::Client& client, const PrefixArgu
   return code;
 }
 
-void add_confirmation_flags(CLI::App* command, PrefixArguments& arguments) {
+void add_confirmation_flags(CLI::App* command, Confirmation& arguments) {
   command->add_flag("--dry-run", arguments.dry_run, "Only show what would be deleted");
   command->add_flag("--yes", arguments.yes, "Do not ask for confirmation");
 }

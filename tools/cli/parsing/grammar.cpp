@@ -57,6 +57,7 @@ void add_commands(const Builder& build) {
   add_sibling_commands(build);
   add_count_command(build);
   add_batch_commands(build);
+  add_item_commands(build);
   add_atomic_commands(build);
   add_bucket_commands(build);
   add_export_commands(build);
@@ -86,6 +87,8 @@ Examples:
   kvcli delete --prefix tmp: --dry-run
   kvcli put session:7 ann --ttl 30m --replace
   kvcli bucket set cache --conflicts latest --ttl 1h
+  kvcli item put chat:7 2026-05-01T09:30 hello
+  kvcli item list chat:7 --reverse --limit 20 --values
   kvcli atomic put name:ann 7 --if-absent
   kvcli atomic add visits 1
   kvcli lock report --wait 0s -- ./nightly-report

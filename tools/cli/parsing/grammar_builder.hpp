@@ -83,6 +83,8 @@ void add_sibling_commands(const Builder& build);
 void add_batch_commands(const Builder& build);
 /// lock, and the commands of `atomic`.
 void add_atomic_commands(const Builder& build);
+/// The commands of `item`.
+void add_item_commands(const Builder& build);
 /// The commands of `bucket`.
 void add_bucket_commands(const Builder& build);
 /// status, ring, and the commands of `cluster`.

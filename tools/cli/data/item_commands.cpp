@@ -1,0 +1,238 @@
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <fstream>
+#include <map>
+
+#include "backup/private_file.hpp"
+#include "base/base64.hpp"
+#include "cli/agreement.hpp"
+#include "cli/data/key_scope.hpp"
+#include "cli/data/listing.hpp"
+#include "cli/data/prefix_commands.hpp"
+#include "cli/output.hpp"
+#include "cli/progress.hpp"
+
+/// The commands of `item` on ranges. The others share their handlers with plain keys.
+namespace starling::cli {
+namespace {
+
+constexpr const char* item_watch_footer = R"(
+Each line has a sort key, a tab and a value; a deleted item has only its key. With -f json, a line with the position
+follows each batch. Items may repeat, and intermediate values may be skipped. The watch continues through outages.)";
+
+template <class Options>
+struct RangeArguments {
+  std::string collection;
+  Options options;  ///< without the session's
+
+  Options options_in(const Session& session) const {
+    Options all = options;
+    all.bucket = session.settings.bucket;
+    all.r = session.settings.r;
+    return all;
+  }
+};
+struct ItemListArguments : RangeArguments<api::QueryOptions> {
+  ListArguments shown;
+};
+using ItemCountArguments = RangeArguments<api::RangeOptions>;
+struct ItemClearArguments : ItemCountArguments, Confirmation {};
+struct ItemWatchArguments : RangeArguments<api::ItemWatchOptions> {
+  std::string position_file;
+  std::uint64_t count{UINT64_MAX};
+};
+
+std::string items_text(std::uint64_t count) { return fmt::format("{} item{}", count, count == 1 ? "" : "s"); }
+
+ExitCode list_items(Session& session, api::Client& client, const ItemListArguments& arguments) {
+  api::QueryOptions options = arguments.options_in(session);
+  options.keys_only = !arguments.shown.values;
+  if (arguments.shown.limit > 0) options.limit = arguments.shown.limit;
+  Listing listing(session.settings.format, arguments.shown.values);
+  for (const auto& item : client.collection(arguments.collection).items(options)) {
+    if (!item) return report(item.error());
+    listing.print(*item);
+  }
+  listing.finish();
+  return ExitCode::ok;
+}
+
+ExitCode list_collections(Session& session, api::Client& client) {
+  const Settings& settings = session.settings;
+  std::map<std::string, std::uint64_t> sizes;
+  for (api::Pager pager(client, {.bucket = settings.bucket, .keys_only = true, .r = settings.r, .items = true});
+       !pager.done();) {
+    const auto page = pager.next();
+    if (!page) return report(page.error());
+    for (const api::ScanItem& item : page->items) ++sizes[item.collection];
+  }
+  for (const auto& [name, items] : sizes) {
+    if (settings.format == Format::json)
+      print_json({{"collection", json_bytes(name)}, {"items", items}});
+    else
+      print_fields({name, fmt::to_string(items)}, settings.format == Format::raw);
+  }
+  return ExitCode::ok;
+}
+
+enum class RangeAction : std::uint8_t { count, remove };
+
+/// Counts or deletes a range with a display of its progress, and returns the number of items.
+api::Result<std::uint64_t> run_on_range(const Session& session, api::Client& client,
+                                        const ItemCountArguments& arguments, RangeAction action) {
+  const bool removes = action == RangeAction::remove;
+  api::RangeOptions options = arguments.options_in(session);
+  const auto level = complete_read_level(session, client, options.bucket);
+  if (!level) return level.error();
+  options.r = *level;
+  if (removes) options.w = session.settings.w;
+  Progress progress("items", std::chrono::seconds(1));
+  options.on_progress = [&](std::uint64_t items) {
+    progress.show_share(std::nullopt, items_text(items) + (removes ? " deleted" : " counted"));
+  };
+  const api::Collection collection = client.collection(arguments.collection);
+  auto total = removes ? collection.remove_range(options) : collection.count(options);
+  progress.clear();
+  return total;
+}
+
+ExitCode count_items(Session& session, api::Client& client, const ItemCountArguments& arguments) {
+  const auto items = run_on_range(session, client, arguments, RangeAction::count);
+  if (!items) return report(items.error());
+  session.settings.format == Format::json ? print_json({{"items", *items}}) : print_line(fmt::to_string(*items));
+  return ExitCode::ok;
+}
+
+std::string describe_range(const Session& session, const ItemCountArguments& arguments, std::uint64_t items) {
+  const api::RangeOptions& range = arguments.options;
+  std::string text = items_text(items) + " of collection " + backup::quote_key(arguments.collection);
+  if (!range.start.empty()) text += " from " + backup::quote_key(range.start);
+  if (range.end) text += " below " + backup::quote_key(*range.end);
+  return text + ' ' + describe_selection(session.settings.bucket, range.prefix);
+}
+
+ExitCode clear_items(Session& session, api::Client& client, const ItemClearArguments& arguments) {
+  const bool json = session.settings.format == Format::json;
+  if (arguments.asks() && isatty(STDIN_FILENO) == 0) return ask_to_go_on();  // refuses, before a long count
+  if (arguments.asks() || arguments.dry_run) {
+    const auto items = run_on_range(session, client, arguments, RangeAction::count);
+    if (!items) return report(items.error());
+    const std::string plan = describe_range(session, arguments, *items);
+    if (arguments.dry_run || *items == 0) {
+      json ? print_json({{"items", *items}, {"deleted", 0}})
+           : print_line((arguments.dry_run ? "Would delete " : "Deleted ") + plan);
+      return ExitCode::ok;
+    }
+    say("This permanently deletes " + plan);
+    if (const ExitCode code = ask_to_go_on(); code != ExitCode::ok) return code;
+  }
+  const auto deleted = run_on_range(session, client, arguments, RangeAction::remove);
+  if (!deleted) {
+    const api::Error& error = deleted.error();
+    if (error.outcome == api::Outcome::refused) return report(error);
+    say(fmt::format("kvcli: {} ({})", error.message, api::name_of(error.code)));
+    say("The deletion may be incomplete: remove the cause, and repeat the command.");
+    return exit_code_of(error);
+  }
+  json ? print_json({{"deleted", *deleted}}) : print_line("Deleted " + describe_range(session, arguments, *deleted));
+  return ExitCode::ok;
+}
+
+/// Returns the position that --position or --position-file gives; empty if there is none yet.
+api::Result<std::string> first_position(const ItemWatchArguments& arguments) {
+  const std::string& path = arguments.position_file;
+  std::string text = arguments.options.position;
+  if (!path.empty()) {
+    std::ifstream file(path);
+    std::string more;
+    // Another kind of file must not pass for an empty one, and be overwritten.
+    if (file ? file >> text >> more || file.bad() : errno != ENOENT)
+      return api::Error{api::ErrorCode::invalid, {}, path + " cannot be read as a position: name another file"};
+  }
+  if (auto position = from_base64(text)) return *std::move(position);
+  return api::Error{api::ErrorCode::invalid, {}, "the position is not base64: take it from an earlier 'item watch'"};
+}
+
+/// Prints a batch, and then saves its position, so that an interrupted watch misses nothing.
+ExitCode deliver_changes(Format format, const api::ItemChanges& changes, const std::string& position_file) {
+  Listing listing(format, true);
+  for (const api::ScanItem& item : changes.items) listing.print(item);
+  const std::string position = to_base64(changes.position);
+  if (format == Format::json) print_json({{"position", position}});
+  if (!flush_output()) return report({api::ErrorCode::invalid, {}, "standard output cannot be written"});
+  if (position_file.empty()) return ExitCode::ok;
+  const auto saved = backup::rewrite_file(position_file, position + '\n');
+  return saved ? ExitCode::ok : report({api::ErrorCode::invalid, {}, saved.error().error.message});
+}
+
+ExitCode watch_items(Session& session, api::Client& client, const ItemWatchArguments& arguments) {
+  const auto position = first_position(arguments);
+  if (!position) return report(position.error());
+  api::ItemWatchOptions options = arguments.options_in(session);
+  options.position = *position;
+  if (!position->empty()) options.from_now = false;  // it applies until the file has a position
+  // A watch would take a wrong address for an outage, and wait silently.
+  if (const auto probe = client.ring(); !probe && probe.error().code == api::ErrorCode::connection_lost)
+    return report(probe.error());
+  for (std::uint64_t printed = 0; printed < arguments.count || options.from_now; options.from_now = false) {
+    options.limit = std::max<std::uint64_t>(1, arguments.count - printed);
+    const auto changes = client.collection(arguments.collection).watch(options).next();
+    if (!changes) return report(changes.error());
+    const ExitCode code = deliver_changes(session.settings.format, *changes, arguments.position_file);
+    if (code != ExitCode::ok) return code;
+    options.position = changes->position;
+    printed += changes->items.size();
+  }
+  return ExitCode::ok;
+}
+
+/// Refuses an empty value, which an unset shell variable gives, where it would mean the same as no flag.
+void refuse_empty_value(CLI::Option* flag) {
+  flag->check(
+      [](const std::string& word) { return word.empty() ? "it is empty: give a value, or omit the flag" : ""; });
+}
+
+}  // namespace
+
+void add_item_commands(const Builder& build) {
+  CLI::App* item = add_group(build.app, "item", "Read and write sorted collections");
+  add_single_item_commands(build, *item);
+  add_item_batch_command(build, *item);
+  const auto on_range = [&](const char* name, const char* help, const protocol::Method& method, const auto& arguments,
+                            auto run) {
+    CLI::App* command = build.command(*item, name, help, arguments, run);
+    add_collection_argument(command, arguments->collection);
+    add_method_flags(command, method, arguments->options);
+    return command;
+  };
+
+  auto listed = std::make_shared<ItemListArguments>();
+  add_list_flags(on_range("list", "List a range in order", protocol::method("item.query"), listed, list_items),
+                 listed->shown);
+  on_range("count", "Count the items of a range", protocol::method("item.count"),
+           std::make_shared<ItemCountArguments>(), count_items);
+
+  auto cleared = std::make_shared<ItemClearArguments>();
+  CLI::App* clear = on_range("clear", "Delete a range or a whole collection", protocol::method("item.delete_range"),
+                             cleared, clear_items);
+  add_confirmation_flags(clear, *cleared);
+  for (const auto* bound : {&protocol::prefix, &protocol::range_start, &protocol::range_end})
+    refuse_empty_value(flag_of(clear, *bound));
+
+  auto watched = std::make_shared<ItemWatchArguments>();
+  CLI::App* watch = on_range("watch", "Print the items of a range, and then each change",
+                             protocol::method("item.watch"), watched, watch_items);
+  CLI::Option* file = watch->add_option("--position-file", watched->position_file,
+                                        "Save the position here, and resume from it, even with --from-now");
+  refuse_empty_value(file->type_name("FILE")->excludes(flag_of(watch, protocol::position)));
+  watch->add_option("--count", watched->count, "Exit after this many items")
+      ->check(tools::whole_number(0))
+      ->type_name("N");
+  watch->footer(item_watch_footer);
+
+  build.command(*item, "collections", "List the bucket's collections, by counting all their items", list_collections);
+}
+
+}  // namespace starling::cli
