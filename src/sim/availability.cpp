@@ -176,12 +176,12 @@ void Availability::judge(const Needs& needs, const std::vector<Attempt>& attempt
   auto exemption = find_obstacle(needs, attempt);
   if (!exemption && attempt.outcome != Outcome::done) exemption = excuse_failure(needs, attempts);
   const Duration took = attempt.ended - attempt.began;
-  const bool has_waited = needs.upgrade && attempt.outcome == Outcome::done && took > Grace::answer;
+  const bool has_waited = needs.upgrade && attempt.outcome == Outcome::done && took > Grace::answer + needs.wait;
   if (!exemption && has_waited && conditions_.lacks_clocks(attempt.began)) exemption = Exemption::unknown_time;
   if (exemption) return verdict_.coverage.excuse("availability", *exemption);
   verdict_.coverage.judge("availability");
   const std::uint32_t requests = needs.token ? 1 : conditions_.ring_of(attempt.host)->partitions();
-  if (attempt.outcome == Outcome::done && took <= requests * Grace::answer) return;
+  if (attempt.outcome == Outcome::done && took <= requests * Grace::answer + needs.wait) return;
   verdict_.report("availability", key,
                   fmt::format("#{} at n{} was possible at {} ms, and {} after {} ms {}", id, attempt.host,
                               attempt.began.since_start / 1ms,
@@ -192,7 +192,9 @@ void Availability::judge(const Needs& needs, const std::vector<Attempt>& attempt
 void Availability::judge(const Op& op, OpId id) {
   if (op.patience && *op.patience < Grace::answer)
     return verdict_.coverage.excuse("availability", Exemption::short_timeout);
-  Needs needs{.upgrade = op.replace || op.ttl || op.kind == Op::Kind::touch};
+  Needs needs{.upgrade = op.replace || op.ttl || op.kind == Op::Kind::touch || is_item(op.key)};
+  if (op.ranged == Op::Ranged::watch) needs.wait = 2 * op.patience.value();  // the node's timer may be slow
+  if (op.ranged == Op::Ranged::remove) needs.write = op.strength;
   if (!op.scanned) needs.token = plain_key(op.key).token;
   (op.is_write() ? needs.write : needs.read) = op.strength;
   const bool is_retry = std::any_of(op.attempts.begin(), op.attempts.end() - 1,
@@ -200,6 +202,10 @@ void Availability::judge(const Op& op, OpId id) {
   if (is_retry && op.kind == Op::Kind::put) needs.read = std::min(op.strength, Op::Strength::majority);
   if (op.replaces_all() || op.kind == Op::Kind::touch) needs.read = Op::Strength::majority;
   judge(needs, op.attempts, op.key, id);
+}
+
+std::optional<Exemption> Availability::find_disturbance(const Op& op) const {
+  return find_obstacle({.token = plain_key(op.key).token, .read = Op::Strength::all}, op.attempts.back());
 }
 
 /// Any atomic operation may have to read and write at one majority.

@@ -34,6 +34,8 @@ class Availability {
   /// Checks the last attempt of an operation.
   void judge(const Op& op, OpId id);
   void judge(const AtomicOp& op, OpId id, Token token);
+  /// Returns why the last attempt may not have been in touch with every replica of its key.
+  std::optional<Exemption> find_disturbance(const Op& op) const;
   /// Checks for unexpected exits. Call periodically and after faults.
   void poll(World& world);
 
@@ -45,6 +47,7 @@ class Availability {
     std::optional<Op::Strength> write{};
     bool chooses_replica{};  ///< it depends on the node's belief of which replicas are up
     bool upgrade{};
+    Duration wait{};  ///< it may take so much longer
   };
 
   void judge(const Needs& needs, const std::vector<Attempt>& attempts, std::size_t key, OpId id);

@@ -32,6 +32,11 @@ port::QuorumLevel level(Op::Strength strength) {
   return {};
 }
 
+/// Returns the method with this verb for the key's kind.
+const gateway::Method* method_for(std::size_t key, const char* verb) {
+  return &gateway::method_named(std::string(is_item(key) ? "item." : "kv.") + verb);
+}
+
 /// Of the kind that the client libraries make.
 std::uint64_t library_request_id(std::uint64_t random) { return single_write | random >> 12; }
 
@@ -112,7 +117,7 @@ Habits Clients::habits(std::size_t client) const { return client < habits_.size(
 OpId Clients::get(std::size_t client, HostIndex host, std::size_t key, Strength strength) {
   const OpId id = note({.kind = Op::Kind::get, .client = client, .key = key, .strength = strength});
   return pursue(id, host,
-                {&gateway::method_named("kv.get"),
+                {method_for(key, "get"),
                  {.r = level(strength), .timeout = habits(client).patience},
                  gateway::op::Get{plain_key(key)}});
 }
@@ -145,9 +150,28 @@ OpId Clients::scan(std::size_t client, HostIndex host, const std::set<std::size_
     note({.kind = Op::Kind::get, .client = client, .key = key, .strength = strength, .scanned = true});
   pursuits_[first].scanned_keys = keys.size();
   return pursue(first, host,
-                {&gateway::method_named("kv.scan"),
+                {method_for(*keys.begin(), "scan"),
                  {.r = level(strength), .timeout = habits(client).patience},
-                 gateway::op::Scan{.bucket = Bytes(plain_key(*keys.begin()).bucket()), .limit = 3, .all_pages = true}});
+                 gateway::op::Scan{.bucket = Bytes(plain_key(*keys.begin()).bucket()),
+                                   .limit = 3,
+                                   .all_pages = true,
+                                   .items = is_item(*keys.begin())}});
+}
+
+OpId Clients::submit_ranged(Op op, HostIndex host, gateway::Operation request,
+                            std::function<void(OpId, const gateway::Outcome&)> on_result, ReplyObserver observer) {
+  request.options.r = request.options.w = level(op.strength);
+  const OpId id = note(std::move(op));
+  history_.ops[id].patience = request.options.timeout;
+  pursuits_[id].on_result = std::move(on_result);
+  pursuits_[id].observer = std::move(observer);
+  return pursue(id, host, std::move(request));
+}
+
+void Clients::learn_listed(std::size_t client, std::size_t key, const port::ScanReply::Item& item) {
+  Op read{.client = client, .key = key};
+  for (const Bytes& value : item.values) history_.record_value(read, value);
+  learn(read, {.context = item.context, .covers = read.values});
 }
 
 void Clients::again(OpId write, HostIndex host) {
@@ -174,14 +198,14 @@ OpId Clients::write(Op op, HostIndex host, const Known& over) {
   }
   if (op.ttl) options.ttl_ms = *op.ttl / 1ms;
   if (op.kind == Op::Kind::touch)
-    return pursue(note(std::move(op)), host,
-                  {&gateway::method_named("kv.touch"), options, gateway::op::Touch{request.key, options.ttl_ms.value_or(0)}});
+    return pursue(note(op), host,
+                  {method_for(op.key, "touch"), options, gateway::op::Touch{request.key, options.ttl_ms.value_or(0)}});
   const bool counts = op.kind == Op::Kind::put && op.key < workload_.counters;
   if (counts) op.adds = over.adds;
   const OpId id = note(std::move(op));
   if (counts) history_.ops[id].adds.join(Adds(id));
   if (!request.tombstone) request.value = history_.value_of(id);
-  const gateway::Method& method = gateway::method_named(request.tombstone ? "kv.delete" : "kv.put");
+  const gateway::Method& method = *method_for(history_.ops[id].key, request.tombstone ? "delete" : "put");
   return pursue(id, host, {&method, options, std::move(request)});
 }
 
@@ -212,9 +236,10 @@ void Clients::attempt(OpId id, HostIndex host) {
   if (request.options.request_id != 0 && std::ranges::count(op.attempts, Outcome::in_doubt, &Attempt::outcome) > 0)
     request.options.retry_age_ms = std::chrono::ceil<std::chrono::milliseconds>(world_.now() - op.began).count();
   const Duration waits = world_.host(host).frozen() && random_.chance(1, 2) ? hangs_up_early : hangs_up;
-  call(world_.host(host), std::move(request), [=, this](const std::optional<Results>& reply) {
+  const auto on_reply = [=, this](const std::optional<Results>& reply) {
     reply ? on_answer(id, number, *reply) : on_outcome(id, number, unknown, "the connection broke");
-  });
+  };
+  call(world_.host(host), std::move(request), on_reply, {}, pursuits_[id].observer);
   world_.agenda().after(waits, [=, this] { on_outcome(id, number, unknown, "there was no answer"); });
 }
 
@@ -224,6 +249,7 @@ void Clients::on_answer(OpId id, std::size_t number, const Results& results) {
   for (const auto& [index, page] : results.parts)
     if (std::holds_alternative<port::Failure>(page)) last = &page;
   const gateway::Outcome& reply = *last;
+  if (pursuits_[id].on_result) pursuits_[id].on_result(id, reply);
   if (const auto* failure = std::get_if<port::Failure>(&reply)) {
     history_.ops[id].attempts[number].error = failure->error.code;
     return on_outcome(id, number, failure->error.code == ErrorCode::in_doubt ? Outcome::in_doubt : Outcome::refused,
@@ -239,7 +265,7 @@ void Clients::on_scanned(OpId first, const Results& results) {
   for (const auto& [index, page] : results.parts)
     for (const auto& item : std::get<port::ScanReply>(page).items)
       for (Op& read : std::span(history_.ops).subspan(first, pursuits_[first].scanned_keys))
-        if (History::key_of(item.key) == read.key)
+        if (const ring::Key key = plain_key(read.key); key.key() == item.key && key.collection() == item.collection)
           for (const Bytes& value : item.values) history_.record_value(read, value);
 }
 

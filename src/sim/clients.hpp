@@ -43,6 +43,11 @@ class Clients {
   OpId submit(Op op, HostIndex host, bool blind = true);
   /// Scans the bucket of these keys, which counts as a read of each. Returns the first of those reads.
   OpId scan(std::size_t client, HostIndex host, const std::set<std::size_t>& keys, Strength strength);
+  /// Sends a request on a range, with the quorums of `op`. Calls `on_result` if it is answered in time.
+  OpId submit_ranged(Op op, HostIndex host, gateway::Operation request,
+                     std::function<void(OpId, const gateway::Outcome&)> on_result, ReplyObserver observer = {});
+  /// Gives a client the context of an item that it has listed with its values.
+  void learn_listed(std::size_t client, std::size_t key, const port::ScanReply::Item& item);
   /// Retries a write that was just submitted as its client's habits say, and calls `next` when the operation is over.
   void then(OpId id, std::function<void()> next);
   HostIndex draw_host(std::size_t client);
@@ -66,6 +71,8 @@ class Clients {
     std::uint32_t attempts_left{};
     std::function<void()> then;
     std::size_t scanned_keys{};  ///< of a scan: its reads follow each other in the history
+    std::function<void(OpId, const gateway::Outcome&)> on_result;
+    ReplyObserver observer;
   };
 
   void act(std::size_t client, Instant until);

@@ -31,7 +31,8 @@ class GatewayConnection final : public gateway::Receiver, public std::enable_sha
     return channel_.has_work();
   }
 
-  void start(gateway::Operation operation) {
+  void start(gateway::Operation operation, ReplyObserver observer = {}) {
+    observer_ = std::move(observer);
     channel_.submit(std::move(operation));
     poll();
     if (finished_) host_.agenda().after(50us, [self = shared_from_this()] { self->report(); });
@@ -65,6 +66,7 @@ class GatewayConnection final : public gateway::Receiver, public std::enable_sha
   void on_reply(std::uint64_t id, std::optional<port::ClientReply> reply) {
     if (!done_) return;
     if (!reply) return std::exchange(done_, nullptr)(std::nullopt);
+    if (observer_) observer_(*reply);
     channel_.reply(id, *std::move(reply));
     poll();
     if (finished_) report();
@@ -76,6 +78,7 @@ class GatewayConnection final : public gateway::Receiver, public std::enable_sha
   std::shared_ptr<gateway::Gateway> gateway_;  ///< the agenda may keep a connection longer than its host lives
   gateway::Channel channel_;
   std::function<void(std::optional<Results>)> done_;
+  ReplyObserver observer_;
   Bytes body_;
   std::size_t sent_ = 0;
   Results results_;
@@ -94,9 +97,10 @@ std::shared_ptr<gateway::Gateway> secured_gateway(const Host& host) {
 
 }  // namespace
 
-void call(Host& host, gateway::Operation operation, std::function<void(std::optional<Results>)> done, Bytes body) {
+void call(Host& host, gateway::Operation operation, std::function<void(std::optional<Results>)> done, Bytes body,
+          ReplyObserver observer) {
   std::make_shared<GatewayConnection>(host, host.gateway(), std::move(done), std::move(body))
-      ->start(std::move(operation));
+      ->start(std::move(operation), std::move(observer));
 }
 
 void administer(Host& host, std::string_view method, port::ClientRequest request,

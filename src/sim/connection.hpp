@@ -13,9 +13,13 @@ struct Results {
   std::multimap<std::size_t, gateway::Outcome> parts{};  ///< by index, then in order of arrival
 };
 
+/// Sees each reply that the gateway gets from its node during an operation.
+using ReplyObserver = std::function<void(const port::ClientReply&)>;
+
 /// Submits an operation at the entry point of a host's gateway, on a connection of its own. `body` is the value of a
 /// streamed operation. Calls `done` later, with nothing if the process is down or dies first.
-void call(Host& host, gateway::Operation operation, std::function<void(std::optional<Results>)> done, Bytes body = {});
+void call(Host& host, gateway::Operation operation, std::function<void(std::optional<Results>)> done, Bytes body = {},
+          ReplyObserver observer = {});
 
 /// Submits an administrative request at the same entry point, as the holder of the cluster key or of `token`.
 void administer(

@@ -75,11 +75,11 @@ class Dumping {
         // Tombstones must add nothing.
         std::erase_if(row.object.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
         root += storage::share_of(row.key.token, row.object).sum;
-        if (row.key.bucket() == FileClients::bucket || row.key.kind != ring::KeyKind::client) {
+        if (row.key.bucket() == FileClients::bucket || !ring::holds_plain_values(row.key.kind)) {
           files += storage::share_of(row.key.token, row.object).sum;
           continue;
         }
-        const auto number = History::key_of(row.key.key());
+        const auto number = number_of(row.key);
         if (!number || !keys.contains(*number)) report(0, fmt::format("n{} has a key that nobody wrote", host));
       }
       if (page.complete_to.bytes.empty()) break;

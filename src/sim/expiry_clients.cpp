@@ -10,8 +10,6 @@ namespace starling::sim {
 namespace {
 
 constexpr std::size_t expiry_clients = 3;
-/// A run has this many sets of keys, which are written one after the other.
-constexpr std::int64_t key_sets = 8;
 constexpr std::int64_t turns_per_set = 12;
 
 }  // namespace
@@ -38,8 +36,8 @@ void ExpiryClients::schedule(std::size_t client) {
 
 void ExpiryClients::act(std::size_t client) {
   const auto set = static_cast<std::size_t>((world_.now() - began_) * key_sets / (until_ - began_));
-  while (keys_.size() < (set + 1) * key_uses) keys_.insert(first_expiry_key + keys_.size());
-  const std::size_t key = first_expiry_key + set * key_uses + random_.below(key_uses);
+  while (keys_.size() < (set + 1) * key_uses) keys_.insert(first_key_ + keys_.size());
+  const std::size_t key = first_key_ + set * key_uses + random_.below(key_uses);
   const auto next = [this, client] { schedule(client); };
   Op read{.kind = Op::Kind::get, .client = client, .key = key, .strength = draw_strength()};
   if (random_.chance(1, 40)) {
@@ -48,7 +46,8 @@ void ExpiryClients::act(std::size_t client) {
     return clients_.then(clients_.scan(client, clients_.draw_host(client), of_bucket, read.strength), next);
   }
   if (random_.chance(1, 2)) {
-    if (random_.chance(2, 3)) read.key = first_expiry_key + random_.below(keys_.size());
+    if (is_item(key) && random_.chance(3, 4)) return next();  // queries read them
+    if (random_.chance(2, 3)) read.key = first_key_ + random_.below(keys_.size());
     return clients_.then(clients_.submit(read, clients_.draw_host(client)), next);
   }
   Op write = draw_write(client, key);

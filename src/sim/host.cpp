@@ -49,6 +49,7 @@ Host::Host(Agenda& agenda, Network& network, Trace& trace, node::Config config, 
       disk_(agenda, random_.fork()),
       clock_(agenda) {
   gateway_->wall_time = [this] { return clock_.wall(); };
+  gateway_->now = [&agenda] { return agenda.now(); };
   gateway_->random = [ids = Random(index_ + 1)]() mutable { return ids.next(); };
   gateway_->older_member = [this](wire::Version version) { return up() ? node_->older_member(version) : ""; };
   disk_.on_answered = [this](port::Ticket ticket, Result<storage::Answer> answer) {

@@ -7,7 +7,7 @@
 #include "causal/codec.hpp"
 #include "causal/compressed.hpp"
 #include "ring/ring.hpp"
-#include "sim/check/history.hpp"
+#include "sim/keys.hpp"
 #include "topology/cluster_record.hpp"
 
 namespace starling::sim {
@@ -109,7 +109,7 @@ void Ledger::on_saved(const storage::SaveRecord& save) {
 }
 
 void Ledger::report(std::string rule, std::string what, const ring::Key& key) {
-  violations_.push_back({std::move(rule), std::move(what), History::key_of(key.key()).value_or(0)});
+  violations_.push_back({std::move(rule), std::move(what), number_of(key).value_or(0)});
 }
 
 void Ledger::on_merged(PartitionId partition, const causal::Object& object) {

@@ -21,7 +21,7 @@ planted_core_lib = static_library('planted_core',
 
 sim_lib = static_library('sim',
   'agenda.cpp', 'archivist.cpp', 'apart.cpp', 'availability.cpp', 'clients.cpp', 'clock.cpp', 'conditions.cpp', 'directory.cpp', 'disk.cpp',
-  'atomic_clients.cpp', 'atomic_workload.cpp', 'backup_client.cpp', 'connection.cpp', 'damage_faults.cpp', 'deliveries.cpp', 'expiry_clients.cpp', 'file_clients.cpp',
+  'atomic_clients.cpp', 'atomic_workload.cpp', 'backup_client.cpp', 'collection_clients.cpp', 'connection.cpp', 'damage_faults.cpp', 'deliveries.cpp', 'expiry_clients.cpp', 'file_clients.cpp',
   'dump.cpp', 'fault.cpp', 'fault_kinds.cpp', 'faults.cpp', 'host.cpp',
   'ledger.cpp', 'lost_votes.cpp', 'machine_faults.cpp', 'maintenance.cpp', 'moves.cpp', 'mutants.cpp', 'network.cpp', 'network_faults.cpp', 'orders.cpp',
   'pipeline_clients.cpp', 'recovery.cpp', 'redis_client.cpp', 'removed_users.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'user_admins.cpp', 'workload.cpp', 'world.cpp',

@@ -47,6 +47,7 @@ Setting::Setting(std::uint64_t seed, std::optional<std::size_t> founders, RingCh
   reclaims = Random(~seed * 53).chance(1, 3);
   if (Random(~seed * 61).chance(1, 3)) node.users_stale_after = 5s;
   expiry = data_model || (Random(~seed * 23).chance(1, 2) && node.speaks == wire::newest_version);
+  collections = Random(~seed * 73).chance(1, node.speaks == wire::newest_version ? 2 : 4);
   // Throttled transfers are made for a few small keys.
   files = (always_backups || Random(~seed * 13).chance(1, 3)) && node.transfer.rate == node::Config{}.transfer.rate;
 }

@@ -35,6 +35,7 @@ struct Setting {
   bool files{};  ///< FileClients work too
   bool atomic{};  ///< clients use atomic keys too
   bool expiry{};  ///< clients use TTLs and overwrite too
+  bool collections{};  ///< CollectionClients work too
   bool announces_restores{};  ///< a node starts from an old copy with `--restored`
   bool reclaims{};  ///< an operator reclaims garbage every few seconds, whoever is down
   storage::Sending sending{};

@@ -9,8 +9,10 @@
 #include "sim/archivist.hpp"
 #include "sim/atomic_workload.hpp"
 #include "sim/availability.hpp"
+#include "sim/check/query_rules.hpp"
 #include "sim/check/story.hpp"
 #include "sim/clients.hpp"
+#include "sim/collection_clients.hpp"
 #include "sim/conditions.hpp"
 #include "sim/connection.hpp"
 #include "sim/deliveries.hpp"
@@ -39,6 +41,7 @@ Setting setting_of(const TrialConfig& config) {
                   config.backups, config.data_model || config.maintenance);
   if (config.maintenance) setting.keep_to_majorities();
   setting.node.replicas = config.replicas;
+  setting.collections = config.collections.value_or(setting.collections);
   return setting;
 }
 
@@ -122,6 +125,7 @@ class Trial {
       const AtomicOp& op = atomics_.history()[id];
       atomic_availability_.judge(op, id, atomics_.token_of(op.key));
     };
+    collections_.find_disturbance = [this](const Op& op) { return availability_.find_disturbance(op); };
     files_.was_prompt = [this](Instant since) { return conditions_.prompt(since); };
     if (setting_.announces_restores) world_.host(forgetful_).disk().announce_restores();
     world_.retire(spare_);
@@ -161,6 +165,7 @@ class Trial {
     if (setting_.atomic) atomics_.start(world_.now() + lasting() + setting_.goes_on);
     if (setting_.atomic && config_.seed % 2 == 0) pipelines_.start(world_.now() + lasting());
     if (setting_.expiry) expiring_.start(world_.now() + lasting(), config_.maintenance);
+    if (setting_.collections) collections_.start(world_.now() + lasting(), config_.maintenance);
     admins_.start(world_.now() + lasting());
     watch();
     if (setting_.supervised) supervise();
@@ -254,6 +259,7 @@ class Trial {
     files_.verify();
     expiring_.verify(config_.recovery, plain_);
     admins_.verify(config_.recovery);
+    collections_.verify(config_.recovery, plain_);
     atomics_.verify(config_.recovery);
   }
 
@@ -265,20 +271,19 @@ class Trial {
 
   void conclude() {
     for (const auto& [key, value] : ledger_.reissued())
-      if (const auto put = history_.writer_of(History::key_of(key.key()).value_or(0), value))
+      if (const auto put = history_.writer_of(number_of(key).value_or(0), value))
         history_.ops[*put].reissued = true;
     deliveries_.annotate(history_);
     const std::size_t replicas = config_.replicas;
     Verdict of_history;
-    check(history_,
-          {.replicas = setting_.ring_changes ? replicas : std::min(replicas, setting_.hosts),
-           .losses = world_.losses(),
-           .moves = moves_.moves(history_.keys(), world_.losses()),
-           .holdings = std::move(end_.holdings),
-           .owings = std::move(end_.owings),
-           .at = end_.at,
-           .clocks = conditions_.clocks()},
-          of_history);
+    const Ending ending{.replicas = setting_.ring_changes ? replicas : std::min(replicas, setting_.hosts),
+                        .losses = world_.losses(),
+                        .moves = moves_.moves(history_.keys(), world_.losses()),
+                        .holdings = std::move(end_.holdings),
+                        .owings = std::move(end_.owings),
+                        .at = end_.at,
+                        .clocks = conditions_.clocks()};
+    check_with_queries(history_, collections_.queries(), ending, of_history);
     atomics_.check({conditions_.clocks(), lost_votes_.atomic_keys()});
     std::vector<Violation> of_disks = ledger_.violations(), plain = of_history.take(), atomic = atomic_.take();
     std::vector<Violation> of_clients = plain_.take();
@@ -348,6 +353,7 @@ class Trial {
   FileClients files_{world_, config_.seed, plain_};
   Archivist archivist_{world_, files_, history_, config_.seed};
   ExpiryClients expiring_{world_, clients_, config_.seed};
+  CollectionClients collections_{world_, clients_, history_, config_.seed};
   UserAdmins admins_{world_, config_.seed, plain_};
   AtomicWorkload atomics_{world_, config_.seed, atomic_};
   gateway::redis::Settings redis_{.pipeline_per_key = config_.seed % 8 == 0};

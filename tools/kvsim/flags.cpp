@@ -51,6 +51,9 @@ void add_what(CLI::App& app, Plan& plan) {
       ->option_text("by-seed|never|always");
   app.add_flag("--backups", plan.backups, "Take and restore backups in every seed, not only in some");
   app.add_flag("--data-model", plan.data_model, "Use atomic keys, expiry and overwrite in every seed");
+  app.add_flag_callback("--collections", [&plan] { plan.collections = true; }, "Use sorted collections in every seed");
+  app.add_flag_callback("--no-collections", [&plan] { plan.collections = false; }, "Use them in no seed")
+      ->excludes("--collections");
   app.add_flag("--maintenance", plan.maintenance, "No faults, but an operator who does all that the cluster allows");
   app.add_flag("--lost-state", plan.lost_state, "Roll back or damage a node in every seed with three or more");
   app.add_option("--replicas", plan.replicas, "Replicas of each key")->check(CLI::Range(3, 7))->capture_default_str();

@@ -16,6 +16,7 @@ std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   if (trial.data_model) command += " --data-model";
   if (trial.lost_state) command += " --lost-state";
   if (trial.maintenance) command += " --maintenance";
+  if (trial.collections) command += *trial.collections ? " --collections" : " --no-collections";
   if (trial.replicas != sim::TrialConfig{}.replicas) command += " --replicas " + std::to_string(trial.replicas);
   if (plan.mutant) command += fmt::format(" --mutant {}", plan.mutant->name);
   if (trial.only)

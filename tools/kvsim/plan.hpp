@@ -27,6 +27,7 @@ struct Plan {
   bool data_model{};
   bool lost_state{};
   bool maintenance{};
+  std::optional<bool> collections;  ///< without it each seed draws
   std::uint32_t replicas = 3;
   bool minimize{};
   bool list_mutants{};
@@ -41,6 +42,7 @@ struct Plan {
             .data_model = data_model,
             .lost_state = lost_state,
             .maintenance = maintenance,
+            .collections = collections,
             .replicas = replicas,
             .only = only,
             .stop_after = stop_after};

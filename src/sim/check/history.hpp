@@ -48,6 +48,8 @@ struct Op {
   enum class Strength : std::uint8_t { one, majority, all };
   /// A backup and a healed replica also hold the values that have expired or lost to an overwrite.
   enum class Reader : std::uint8_t { client, backup, replica };
+  /// The requests on a range of a collection (query.hpp).
+  enum class Ranged : std::uint8_t { none, query, count, watch, remove };
   using Outcome = sim::Outcome;
 
   Kind kind{};
@@ -78,6 +80,7 @@ struct Op {
   bool scanned{};               ///< of a get: it is one key of a scan
   std::optional<Instant> delivered{};       ///< of a write with stand-ins: none of them kept the key then
   std::optional<Exemption> unrecognised{};  ///< of a write: why replicas may take a late attempt for a new write
+  Ranged ranged{};  ///< of a get: it only records the times and outcome of a request on the collection of `key`
 
   bool is_write() const { return kind != Kind::get; }
   /// Returns whether it replaces all that the node finds: an overwrite, or a delete without a context.

@@ -13,6 +13,7 @@ KeyHistory::KeyHistory(const History& history, std::vector<OpId> ids, const Endi
   for (const OpId id : ids_) {
     const Op& one = op(id);
     known_[id];
+    if (one.ranged != Op::Ranged::none) continue;
     if (one.is_write() ? one.outcome == Outcome::refused : one.outcome != Outcome::done) continue;
     (!one.is_write() ? reads_ : one.kind == Op::Kind::touch ? touches_ : writes_).push_back(id);
     if (one.replaces_all()) replacing_all_.push_back(id);

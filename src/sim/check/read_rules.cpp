@@ -130,4 +130,13 @@ void check_reads(const KeyHistory& key, Verdict& verdict) {
   }
 }
 
+bool may_exist(const KeyHistory& key, const Op& read, Exemptions allowed) {
+  return std::ranges::any_of(key.writes(), [&](OpId id) {
+    const Op& put = key.op(id);
+    if (put.kind != Op::Kind::put || put.began > read.ended) return false;
+    if (key.may_repeat(id, allowed) || (allowed.has(Exemption::late_attempt) && put.may_be_twice())) return true;
+    return !find_replacement(key, id, read, allowed) && !has_expired(key, id, read, allowed);
+  });
+}
+
 }  // namespace starling::sim

@@ -9,4 +9,7 @@ namespace starling::sim {
 /// before it.
 void check_reads(const KeyHistory& key, Verdict& verdict);
 
+/// Returns whether a read that shows no values, only whether there are any, may find some.
+bool may_exist(const KeyHistory& key, const Op& read, Exemptions allowed);
+
 }  // namespace starling::sim

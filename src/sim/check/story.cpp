@@ -29,6 +29,9 @@ std::string_view word(Op::Strength strength) {
 }
 
 std::string wish(const Op& op, OpId id) {
+  constexpr std::string_view ranged[]{"", "query", "count", "watch", "range delete"};
+  if (op.ranged != Op::Ranged::none)
+    return fmt::format("{}, r={}", ranged[static_cast<std::size_t>(op.ranged)], word(op.strength));
   const std::string ttl = op.ttl ? fmt::format(", TTL {} ms", *op.ttl / 1ms) : "";
   switch (op.kind) {
     case Op::Kind::get:
@@ -48,6 +51,7 @@ std::string wish(const Op& op, OpId id) {
 
 std::string answer(const Op& op, const Attempt& attempt) {
   if (attempt.outcome != Outcome::done) return fmt::format("{}: {}", word(attempt.outcome), attempt.words);
+  if (op.ranged != Op::Ranged::none) return "a page";
   if (op.is_write()) return op.kind == Op::Kind::touch && !op.found ? "not found" : "done";
   return fmt::format("{}{}", op.values, op.phantoms.empty() ? "" : " and what nobody wrote");
 }
