@@ -7,10 +7,11 @@ test('scenarios', executable('scenarios',
 # Prints how each bug was caught: by which seed, or by a history of its own.
 histories = files('histories/agreement_histories.cpp', 'histories/availability_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/ring_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/retry_histories.cpp', 'histories/unsynced_histories.cpp',
-  'histories/exclusion_histories.cpp')
+  'histories/exclusion_histories.cpp', 'histories/collection_histories.cpp')
 test('mutants', executable('mutants', 'mutants_test.cpp', histories, link_with: paxos_histories, dependencies: [sim, fmt, optimised_test_main]), suite: ['scenarios', 'deep'], priority: 1, timeout: 1800)
 
 test('expiry', executable('expiry_scenarios', 'expiry_scenario_test.cpp', 'listing_scenario_test.cpp', 'histories/expiry_histories.cpp',
+  'collection_scenario_test.cpp', 'falsified_pages_test.cpp', 'histories/collection_histories.cpp',
   dependencies: [sim, fmt, test_main]), suite: 'scenarios', timeout: 600)
 
 test('retries', executable('retry_scenarios', 'retry_scenario_test.cpp', 'histories/retry_histories.cpp',
@@ -56,4 +57,4 @@ test('damaged files', executable('damaged_files', 'file_damage_scenario_test.cpp
   suite: 'scenarios', timeout: 600)
 
 # The saved index points into a missing segment for the number of the oldest one.
-test('a missing segment is no crash', kvsim, args: ['--seed', '41268'], suite: 'scenarios', timeout: 300)
+test('a missing segment is no crash', kvsim, args: ['--seed', '41268', '--no-collections'], suite: 'scenarios', timeout: 300)

@@ -57,7 +57,7 @@ void hunt_by_seeds(const Mutant& mutant) {
   // The model is twice as fast, but has no files to damage.
   const EngineKind engine = mutant.bug == Bug::uncovered_row_current ? EngineKind::log : EngineKind::memory;
   for (std::uint64_t tried = 0; tried < seeds; ++tried) {
-    const TrialConfig trial{.seed = (first - 1 + tried) % seeds + 1, .engine = engine};
+    const TrialConfig trial{.seed = (first - 1 + tried) % seeds + 1, .engine = engine, .collections = false};
     const Finding finding = run_with(mutant.bug, trial);
     if (finding.clean()) continue;
     CHECK_MESSAGE(run_apart(trial).clean(), "seed " << trial.seed << " without a bug");

@@ -149,7 +149,7 @@ TEST_CASE("a node starts on a full disk, reads and deletes there, and writes by 
 }
 
 TEST_CASE("a node is not blamed for a first start on a disk without a free byte") {
-  CHECK(run_trial({.seed = 540, .hosts = 5, .engine = EngineKind::log}).violations.empty());
+  CHECK(run_trial({.seed = 540, .hosts = 5, .engine = EngineKind::log, .collections = false}).violations.empty());
 }
 
 TEST_CASE("a node whose directory was wiped is a new node, and what the others hold is not lost") {

@@ -12,7 +12,7 @@ namespace {
 std::vector<Violation> maintenance_seeds() {
   std::vector<Violation> found;
   for (std::uint64_t seed = 1; seed <= 20 && found.empty(); ++seed)
-    found = run_trial({.seed = seed, .engine = EngineKind::memory, .maintenance = true}).violations;
+    found = run_trial({.seed = seed, .engine = EngineKind::memory, .maintenance = true, .collections = false}).violations;
   return found;
 }
 
@@ -66,7 +66,8 @@ constexpr std::array all = std::to_array<PlantedHistory>({
 }  // namespace
 
 std::optional<PlantedHistory> history_of(Bug bug) {
-  for (const auto histories : {paxos_histories(), agreement_histories(), exclusion_histories(), std::span<const PlantedHistory>(all)})
+  for (const auto histories : {paxos_histories(), agreement_histories(), exclusion_histories(), collection_histories(),
+                               std::span<const PlantedHistory>(all)})
     for (const PlantedHistory& history : histories)
       if (history.bug == bug) return history;
   return std::nullopt;

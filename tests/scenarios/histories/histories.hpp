@@ -26,6 +26,7 @@ std::optional<PlantedHistory> history_of(Bug bug);
 std::span<const PlantedHistory> paxos_histories();
 std::span<const PlantedHistory> agreement_histories();
 std::span<const PlantedHistory> exclusion_histories();
+std::span<const PlantedHistory> collection_histories();
 
 // Of each kind.
 std::vector<Violation> read_behind_the_seal();

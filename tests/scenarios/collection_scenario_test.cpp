@@ -1,0 +1,183 @@
+#include <fmt/format.h>
+
+#include "histories/collection_scene.hpp"
+#include "histories/histories.hpp"
+#include "sim/mutants.hpp"
+#include "storage/row_page.hpp"
+
+namespace starling::sim {
+namespace {
+
+using Items = CollectionScene::Items;
+
+/// Records the receiver of each message, but for the kinds that an idle cluster sends.
+struct RequestTraffic {
+  explicit RequestTraffic(World& world) {
+    for (HostIndex host = 0; host < world.hosts(); ++host)
+      world.host(host).misses = [this, host, until = world.now() + 1min, &world](const wire::Message& message) {
+        if (world.now() < until) idle_kinds.insert(message.index());
+        if (!idle_kinds.contains(message.index())) receivers.insert(host);
+        return false;
+      };
+    world.run_for(1min);
+  }
+
+  std::set<std::size_t> idle_kinds;
+  std::multiset<HostIndex> receivers;
+};
+
+TEST_CASE("collections: short reads, paging watches and waiting watches are right, and their planted bugs are found") {
+  for (const PlantedHistory& history : collection_histories()) {
+    INFO(std::string(history.what));
+    for (const Violation& violation : history.live()) FAIL_CHECK(violation.rule << ": " << violation.what);
+    plant(history.bug);
+    const std::vector<Violation> found = history.live();
+    plant(Bug::none);
+    CHECK(std::ranges::count(found, history.rule, &Violation::rule) > 0);
+  }
+}
+
+TEST_CASE("collections: a query asks only the collection's replicas") {
+  node::Config node = HistoryScene::unhealing_node();
+  node.partitions = 16;
+  CollectionScene scene(7, node);
+  RequestTraffic traffic(scene.world);
+  scene.write(0, {0, 1, 2, 3, 4});
+  scene.world.run_for(1s);
+  const std::vector<NodeId> replicas = replicas_of(scene.world, scene.keys[0]);
+  for (HostIndex asked = 0; asked < 7; ++asked) {
+    traffic.receivers.clear();
+    CHECK(scene.list({.reverse = true}, asked) == Items{4, 3, 2, 1, 0});
+    CHECK(!traffic.receivers.empty());
+    for (HostIndex host = 0; host < 7; ++host)
+      if (host != asked)
+        CHECK(std::ranges::count(traffic.receivers, host) <= std::ranges::count(replicas, scene.world.host(host).id()));
+  }
+}
+
+TEST_CASE("collections: a query repairs the differences that it finds, also if it reads only names") {
+  for (int variant = 0; variant < 4; ++variant) {
+    CAPTURE(variant);
+    CollectionScene scene;
+    scene.write(2, {0, 1});
+    scene.without(0, [&] {
+      scene.erase(2, {0});
+      scene.write(2, {1, 2});
+    });
+    scene.without(1, [&] { scene.write(2, {1, 3}); });
+    scene.world.host(2).kill();
+    scene.world.run_for(1s);
+    REQUIRE_FALSE(converged(dump(scene.world, scene.history.keys())));
+    CHECK(scene.list({.names_only = variant >= 2}, variant % 2 == 0 ? 0U : 1U) == Items{1, 2, 3});
+    scene.world.run_for(1s);
+    scene.check_with({.holdings = dump(scene.world, scene.history.keys()).holdings});
+  }
+}
+
+TEST_CASE("collections: tombstones at a queue's head take few round trips, and a slow query returns a cursor") {
+  constexpr std::size_t tombstones = storage::RowPage::visits_max + 500;
+  World world({.engine = EngineKind::memory, .node = HistoryScene::unhealing_node()});
+  world.start_all();
+  REQUIRE(world.found());
+  const auto name = [](std::size_t item) { return fmt::format("{:06}", item); };
+  for (std::size_t item = 0; item <= tombstones; ++item) {
+    world.host(0).ask(port::PutRequest{.key = *ring::Key::make_item("", "queue", name(item))}, [](auto) {});
+    world.run_for(200us);
+  }
+  const Bytes queue = ring::collection_prefix("", "queue");
+  std::optional<Results> cleared;
+  call(world.host(0),
+       {&gateway::method_named("item.delete_range"),
+        {.timeout = 20s},
+        gateway::op::DeleteRange{{queue, "", name(tombstones)}}},
+       [&](std::optional<Results> results) { cleared = std::move(results); });
+  world.run_for(20s);
+  REQUIRE(std::get<port::ScanReply>(cleared.value().outcome).count == tombstones);
+
+  RequestTraffic traffic(world);
+  const auto head = [&](const Bytes& cursor) {
+    return std::get<port::ScanReply>(world.ask(0, port::QueryRequest{{queue}, cursor, 1}).value());
+  };
+  CHECK(head("").items.at(0).key == name(tombstones));
+  CHECK(traffic.receivers.count(0) <= 15);
+
+  for (HostIndex host = 0; host < 3; ++host) world.host(host).disk().stall(1500ms);
+  const port::ScanReply part = head("");
+  CHECK(part.items.empty());
+  REQUIRE(!part.cursor.empty());
+  CHECK(head(part.cursor).items.at(0).key == name(tombstones));
+}
+
+void check_collections_refused(CollectionScene& scene, std::string_view reason) {
+  const auto check_refused = [&](OpId id) {
+    const Op& op = scene.done(id);
+    CHECK((op.attempts.back().error == ErrorCode::unsupported));
+    CHECK_MESSAGE(op.words.contains(reason), op.words);
+  };
+  for (const Op::Kind kind : {Op::Kind::get, Op::Kind::put, Op::Kind::remove, Op::Kind::touch})
+    check_refused(scene.clients.submit({.kind = kind, .key = scene.keys[0], .unread = kind == Op::Kind::remove}, 0));
+  for (const Op::Ranged kind : {Op::Ranged::query, Op::Ranged::count, Op::Ranged::watch, Op::Ranged::remove})
+    check_refused(scene.collections.advance(scene.collections.open({.kind = kind}), 1));
+  CHECK(scene.done(scene.clients.scan(0, 2, {scene.keys[0]}, Op::Strength::majority)).outcome == Outcome::done);
+}
+
+TEST_CASE("collections: they are refused until the upgrade is finished") {
+  node::Config node = HistoryScene::unhealing_node();
+  node.speaks = wire::oldest_version;
+  CollectionScene scene(3, node);
+  for (HostIndex host = 0; host < 3; ++host) {
+    check_collections_refused(scene, "upgrade");
+    scene.world.host(host).pin_newest_release();
+    scene.forget_acknowledgements(host);
+    scene.world.run_for(5s);
+  }
+  check_collections_refused(scene, "upgrade finish");
+  scene.world.ask(0, port::PolicyRequest{{.kind = ring::PolicyChange::Kind::finish_upgrade}});
+  scene.world.run_for(5s);
+  scene.write(1, {0});
+  CHECK(scene.list({}, 2) == Items{0});
+}
+
+TEST_CASE("collections: they are refused if the partition count is no power of two") {
+  node::Config node = HistoryScene::unhealing_node();
+  node.partitions = 12;
+  CollectionScene scene(3, node);
+  check_collections_refused(scene, "power of two");
+}
+
+TEST_CASE("collections: a watch delivers a late write that sorts first, and a delete, once through any node") {
+  CollectionScene scene(5);
+  Query& watch = scene.collections.open({.kind = Op::Ranged::watch});
+  scene.write(0, {8, 9});
+  CHECK(scene.page(watch, 0) == Items{8, 9});
+  for (HostIndex host = 0; host < 5; ++host) {
+    scene.write(host, {7 - host});
+    CHECK(scene.page(watch, (host + 1) % 5) == Items{7 - host});
+  }
+  scene.erase(0, {8});
+  REQUIRE(scene.page(watch, 3) == Items{8});
+  CHECK(watch.pages.back().items[0].deleted);
+  for (HostIndex host = 0; host < 5; ++host) CHECK(scene.page(watch, host).empty());
+  CHECK(scene.conclude().empty());
+}
+
+TEST_CASE("collections: an idle watch sends nothing") {
+  CollectionScene scene(5);
+  RequestTraffic traffic(scene.world);
+  const ring::Key key = plain_key(scene.keys[0]);
+  const port::ItemWatchRequest watch{.range = {ring::collection_prefix(key.bucket(), key.collection())},
+                                     .timeout = 30s};
+  std::size_t delivered = 0;
+  for (HostIndex host = 0; host < 5; ++host)
+    scene.world.host(host).ask(watch, [&](auto reply) { delivered += std::get<port::ScanReply>(*reply).items.size(); });
+  scene.world.run_for(1s);
+  traffic.receivers.clear();
+  scene.world.run_for(25s);
+  CHECK(traffic.receivers.size() == 0);
+  scene.write(0, {0});
+  scene.world.run_for(100ms);
+  CHECK(delivered == 5);
+}
+
+}  // namespace
+}  // namespace starling::sim

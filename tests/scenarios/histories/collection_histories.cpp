@@ -1,0 +1,52 @@
+#include "collection_scene.hpp"
+#include "histories.hpp"
+
+namespace starling::sim {
+namespace {
+
+/// One replica fills its page with deleted items, and the other lacks the first that remains.
+std::vector<Violation> short_read(bool reverse) {
+  CollectionScene scene;
+  const CollectionScene::Items deleted{0, 1, 2, 3, 7, 8, 9, 10};
+  scene.write(2, deleted);
+  scene.write(2, {5});
+  scene.without(0, [&] { scene.erase(2, deleted); });
+  scene.without(1, [&] { scene.write(2, {4, 6}); });
+  scene.world.host(2).kill();
+  scene.list({.reverse = reverse, .limit = 1}, 0);
+  return scene.conclude();
+}
+
+std::vector<Violation> short_reads() {
+  const auto forwards = short_read(false);
+  return forwards.empty() ? short_read(true) : forwards;
+}
+
+std::vector<Violation> write_behind_a_paging_watch() {
+  CollectionScene scene;
+  scene.write(0, {1, 2, 3, 4});
+  scene.page(scene.collections.open({.kind = Op::Ranged::watch, .limit = 2}), 1);
+  scene.write(2, {0});
+  return scene.conclude();
+}
+
+std::vector<Violation> write_during_waiting_watches() {
+  CollectionScene scene(5);
+  for (HostIndex host = 0; host < 5; ++host)
+    scene.collections.advance(scene.collections.open({.kind = Op::Ranged::watch}), host, 4s);
+  scene.world.run_for(500ms);
+  scene.write(0, {0});
+  return scene.conclude();
+}
+
+constexpr PlantedHistory of_collections[] = {
+    {Bug::query_past_short_page, "reads", "one replica has missed deletes, and another a put", short_reads},
+    {Bug::watch_skips_ahead, "watches", "an item is written before a watch's next page", write_behind_a_paging_watch},
+    {Bug::watch_not_signalled, "watches", "an item is written while watches wait", write_during_waiting_watches},
+};
+
+}  // namespace
+
+std::span<const PlantedHistory> collection_histories() { return of_collections; }
+
+}  // namespace starling::sim
