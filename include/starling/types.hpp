@@ -294,7 +294,7 @@ struct Status {
 
   /// The size of a collection, estimated from a sample.
   struct CollectionSize {
-    std::optional<std::string> bucket{};
+    std::string bucket{};
     std::optional<std::string> name{};  ///< absent if the user may not read the bucket
     std::uint64_t items{};
     std::uint64_t bytes{};

@@ -141,6 +141,8 @@ TEST_CASE("conformance: where keys are placed") {
       replicas.push_back(view.members()[member].id);
     CHECK(replicas == all_of(row["replicas"]));
   }
+  for (const Json& row : data["collections"])
+    CHECK(collection_token_of(bytes_of(row["bucket"]), bytes_of(row["collection"])).value == token_in(row));
 }
 
 TEST_CASE("conformance: the bytes of requests") {

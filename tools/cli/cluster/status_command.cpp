@@ -90,7 +90,7 @@ void print_collections(const api::Status& status) {
   if (status.collections.empty()) return;
   Table table({"LARGEST COLLECTIONS", "BUCKET", "ITEMS", "SIZE"});
   for (const auto& [bucket, name, items, bytes] : status.collections)
-    table.add({name.value_or("(no read permission)"), bucket == "" ? "''" : bucket.value_or("-"),
+    table.add({name.value_or("(no read permission)"), bucket.empty() ? "''" : bucket,
                fmt::format("about {}", items), "about " + bytes_in_words(bytes)});
   print_line("");
   table.print();
@@ -99,7 +99,7 @@ void print_collections(const api::Status& status) {
 Json json_collections(const api::Status& status) {
   Json array = Json::array();
   for (const auto& [bucket, name, items, bytes] : status.collections)
-    array.push_back({{"bucket", bucket ? json_bytes(*bucket) : Json()},
+    array.push_back({{"bucket", json_bytes(bucket)},
                      {"name", name ? json_bytes(*name) : Json()},
                      {"items", items},
                      {"bytes", bytes}});
