@@ -6,6 +6,7 @@
 #include "gateway/requests.hpp"
 #include "gateway/task.hpp"
 #include "port/complete_read.hpp"
+#include "protocol/plain.hpp"
 
 namespace starling::gateway {
 namespace {
@@ -32,7 +33,26 @@ void scan_plain_keys(Task& task, const op::Scan& scan) {
   });
 }
 
-/// Continues with the plain keys if there is no atomic one from `cursor` on.
+void refuse_items(Task& task) {
+  task.fail({ErrorCode::invalid, "the data has sorted collections, which this program would omit: use a newer kvcli"});
+}
+
+/// Continues with the client's scan if there is no item from `cursor` on.
+void check_items(Task& task, const op::Scan& scan, const Bytes& cursor) {
+  const Options& options = task.options();
+  auto request = scan_request({.bucket = scan.bucket, .cursor = cursor},
+                              {.r = options.r, .timeout = options.timeout, .keys_only = true});
+  request.items = true;
+  task.send(Purpose::client, std::move(request), [&task, scan](port::ClientReply&& reply) {
+    const auto* page = std::get_if<port::ScanReply>(&reply);
+    if (page == nullptr) return task.finish_with(std::move(reply));
+    if (!page->items.empty()) return refuse_items(task);
+    if (!page->cursor.empty()) return check_items(task, scan, page->cursor);
+    task.options().legacy_backup ? scan_plain_keys(task, scan) : task.forward(scan_request(scan, task.options()));
+  });
+}
+
+/// Continues with the items if there is no atomic key from `cursor` on.
 void check_atomic_keys(Task& task, const op::Scan& scan, const Bytes& cursor) {
   const Options& options = task.options();
   const port::QuorumLevel r = options.r == port::complete_read ? port::QuorumLevel() : options.r;
@@ -44,8 +64,14 @@ void check_atomic_keys(Task& task, const op::Scan& scan, const Bytes& cursor) {
       return task.finish_with(std::move(reply));
     if (page == nullptr) return scan_plain_keys(task, scan);  // the upgrade is not finished
     if (!page->items.empty()) return refuse_export(task);
-    page->cursor.empty() ? scan_plain_keys(task, scan) : check_atomic_keys(task, scan, page->cursor);
+    page->cursor.empty() ? check_items(task, scan, {}) : check_atomic_keys(task, scan, page->cursor);
   });
+}
+
+/// Returns whether this is the first page of the values of all buckets, or of all atomic keys of one.
+bool may_begin_export(const op::Scan& scan, const Options& options) {
+  if (options.keys_only || !scan.cursor.empty() || !scan.prefix.empty()) return false;
+  return scan.bucket == port::every_bucket || (scan.atomic && scan.limit == protocol::limit.max && !options.versions);
 }
 
 template <class Request>
@@ -66,28 +92,35 @@ void OlderExport::on_request(Operation& operation) {
   const bool marked = scan != nullptr && scan->cursor.starts_with(export_cursor_mark);
   if (marked) scan->cursor.erase(0, 1);  // also for a newer kvcli, which may resume that export
   if (!older_kvcli_ || asks_for<port::RingRequest>(operation)) return;
+  Options& options = operation.options;
+  if (scan != nullptr) options.omits_items = may_begin_export(*scan, options);
   if (scan == nullptr || scan->atomic || !scan->prefix.empty()) {
     stage_ = stage_ == Stage::greeted && asks_for<port::InfoRequest>(operation) ? Stage::informed : Stage::other;
     return;
   }
   stage_ = stage_ == Stage::informed || stage_ == Stage::exporting || marked ? Stage::exporting : Stage::other;
-  Options& options = operation.options;
   if (options.keys_only) return;
   options.legacy_backup = stage_ == Stage::exporting;
+  options.omits_items |= options.legacy_backup;
   // No other command reads the values of all buckets.
   const bool exports = options.legacy_backup || scan->bucket == port::every_bucket;
   if (exports && options.r == QuorumLevel()) options.r = port::complete_read;
 }
 
 void scan_for_older_export(Task& task, const op::Scan& scan) {
+  if (!task.options().legacy_backup) return check_items(task, scan, {});
   scan.cursor.empty() ? check_atomic_keys(task, scan, {}) : scan_plain_keys(task, scan);
 }
 
 void read_for_older_backup(Task& task, port::ClientRequest&& request) {
   task.send(Purpose::client, std::move(request), [&task](port::ClientReply&& reply) {
     const auto* page = std::get_if<port::BackupReply>(&reply);
-    const auto is_atomic = [](const auto& item) { return ring::classify(item.key) == ring::KeyKind::atomic; };
-    if (page == nullptr || (task.gateway().access.buckets().empty() && std::ranges::none_of(page->items, is_atomic)))
+    if (page == nullptr) return task.finish_with(std::move(reply));
+    const auto has = [page](ring::KeyKind kind) {
+      return std::ranges::any_of(page->items, [kind](const auto& item) { return ring::classify(item.key) == kind; });
+    };
+    if (has(ring::KeyKind::item)) return refuse_items(task);
+    if (!task.options().legacy_backup || (task.gateway().access.buckets().empty() && !has(ring::KeyKind::atomic)))
       return task.finish_with(std::move(reply));
     task.fail({ErrorCode::invalid,
                "the cluster has atomic keys or bucket defaults, which this program cannot save: take the backup with a "

@@ -9,14 +9,15 @@ namespace starling::gateway {
 class Task;
 
 /// Recognises the exports of kvcli before release 0.5.0 on one connection. They name no read level, and would inherit
-/// one that misses acknowledged writes. Before 0.4.0 they also omit deadlines and atomic keys.
+/// one that misses acknowledged writes. They omit items, and before 0.4.0 also deadlines and atomic keys.
 ///
 /// Their scans equal those of a listing. But only an export before 0.4.0 opens a connection with node.info and then
-/// scans. It sends later pages to any node, so its cursors get a mark.
+/// scans. It sends later pages to any node, so its cursors get a mark. An export of 0.4.0 ends by scanning the values
+/// of all atomic keys in each bucket, which otherwise only `atomic list --values` does.
 class OlderExport {
  public:
   /// Takes each request of the connection. Sets the level of an export's scans, and Options::legacy_backup on those of
-  /// one before 0.4.0.
+  /// one before 0.4.0. Sets Options::omits_items on all that need a check.
   void on_request(Operation& operation);
 
  private:
@@ -26,9 +27,9 @@ class OlderExport {
   Stage stage_{Stage::other};
 };
 
-/// Scans a page with Options::legacy_backup. Fails if the export would lack deadlines or atomic keys.
+/// Scans a page with Options::omits_items. Fails if the export would lack items, deadlines or atomic keys.
 void scan_for_older_export(Task& task, const op::Scan& scan);
-/// Reads a page of a backup with Options::legacy_backup. Fails if the backup would lack atomic keys or bucket defaults.
+/// Reads a page with Options::omits_items. Fails if the backup would lack items, atomic keys or bucket defaults.
 void read_for_older_backup(Task& task, port::ClientRequest&& request);
 
 }  // namespace starling::gateway

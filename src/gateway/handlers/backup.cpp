@@ -6,7 +6,7 @@ namespace {
 
 /// The first format of backups that has atomic keys and bucket defaults.
 constexpr std::uint64_t atomic_backup_format = 3;
-/// The first that has compressed values.
+/// The first that has compressed values and items.
 constexpr std::uint64_t compressed_backup_format = 4;
 
 ring::Key stored_key_of(Arguments& arguments) {
@@ -26,6 +26,7 @@ Action decode_backup_read(Arguments& arguments, Options& options) {
   options.legacy_backup = arguments.number(protocol::backup_format) < atomic_backup_format;
   port::BackupScanRequest scan = backup_scan_of(arguments, options);
   scan.compressed = arguments.number(protocol::backup_format) >= compressed_backup_format;
+  options.omits_items = !scan.compressed;
   return op::Direct{std::move(scan)};
 }
 

@@ -54,6 +54,10 @@ TEST_CASE("the export of an older kvcli reads as many replicas as a backup") {
     client.call(1, "hello", array(map("client", program)));
     client.answer_with(port::InfoReply{});
     client.call(2, "kv.scan_all", array(options));
+    if (client.newest<port::ScanRequest>().items) {
+      client.answer_with(port::ScanReply{});
+      client.send("");
+    }
     return client.newest<port::ScanRequest>().r;
   };
   CHECK(level_of_scan("kvcli", map("limit", 1000)) == port::complete_read);
@@ -94,18 +98,44 @@ TEST_CASE("the export of a kvcli before 0.4.0 is refused where it would omit ato
     client.answer_with(port::ScanReply{.cursor = "more"});
     CHECK(client.answer_with(port::ScanReply{.items = {{.key = "lock", .version = 1}}}).contains("a newer kvcli"));
   }
+  SUBCASE("an item") {
+    client.answer_with(port::ScanReply{});
+    CHECK(client.newest<port::ScanRequest>().items);
+    CHECK(client.answer_with(port::ScanReply{.items = {{.key = "1"}}}).contains("sorted collections"));
+  }
   SUBCASE("a deadline") {
     client.answer_with(port::ScanReply{});
+    client.answer_with(port::ScanReply{});  // nor items
     CHECK(client.newest<port::ScanRequest>().r == port::complete_read);
     CHECK(client.answer_with(client.expiring).contains("a newer kvcli"));
   }
   SUBCASE("a deadline on a later page, at another node") {
     client.answer_with(port::ScanReply{});
+    client.answer_with(port::ScanReply{});  // nor items
     CHECK(client.answer_with(port::ScanReply{.cursor = "more"}).contains("\xebmore"));
     OlderKvcli other(false);
     other.scan("\xebmore");
     CHECK(other.newest<port::ScanRequest>().cursor == "more");
     CHECK(other.answer_with(other.expiring).contains("a newer kvcli"));
+  }
+}
+
+TEST_CASE("the backup and the export of 0.4.0 are refused where they would omit items") {
+  OlderKvcli client(false);
+  const port::BackupReply page{.items = {{.key = ring::Key::make_item("b", "chat", "1")->bytes}}};
+  for (const int format : {3, 4}) {
+    client.call(2, "backup.read", array(7, map("format", format)));
+    CHECK(client.answer_with(page).contains("sorted collections") == (format == 3));
+  }
+  for (const char* method : {"kv.scan_all", "atomic.scan"}) {
+    client.call(3, method, array(map("limit", 1000)));
+    client.answer_with(port::ScanReply{.cursor = "more"});
+    CHECK(client.newest<port::ScanRequest>().items);
+    CHECK(client.answer_with(port::ScanReply{.items = {{.key = "1"}}}).contains("sorted collections"));
+    client.call(4, method, array(map("limit", 1000)));
+    client.answer_with(port::ScanReply{});
+    CHECK_FALSE(client.newest<port::ScanRequest>().items);
+    CHECK(client.answer_with(port::ScanReply{}).starts_with("[1,4,null,"));
   }
 }
 
