@@ -60,7 +60,7 @@ class CheckedFile {
       : options_(options),
         metadata_(metadata),
         partition_(partition),
-        checker_({{options.directory, metadata}}, observer, {}, {},
+        checker_({{options.directory, metadata}}, observer, {},
                  {std::bind_front(&CheckedFile::add_to_digest, this), {}}) {}
   CheckedFile(const CheckedFile&) = delete;
 
@@ -81,7 +81,8 @@ class CheckedFile {
 
   Outcome<> finish() {
     const Counts& counts = checker_.counts();
-    auto finished = file_.value().finish({counts.keys, counts.deleted, counts.atomic, checker_.faults(), digest_});
+    auto finished =
+        file_.value().finish({counts.keys, counts.deleted, counts.atomic, checker_.faults(), digest_, counts.items});
     if (finished && !options_.share.empty()) share_file(options_.share, options_.directory, metadata_, partition_);
     return finished;
   }
@@ -155,6 +156,14 @@ bool needs_receipts_format(const Record& record) {
   return saved && (!saved->receipts.empty() || saved->type != ValueType::string);
 }
 
+/// Raises the format before the first item is saved. Older programs would skip items, even when they resume a backup.
+Outcome<> mark_collections(const PartitionBackup::Block& block, const std::string& directory, Metadata& metadata) {
+  if (metadata.collections || std::ranges::none_of(block, is_item)) return {};
+  metadata.collections = true;
+  metadata.format = std::max(metadata.format, receipts_format);
+  return save_metadata(directory, metadata);
+}
+
 }  // namespace
 
 Outcome<> back_up_keys(const Environment& environment, const BackupOptions& options, const Chain& base,
@@ -177,16 +186,21 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
   for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) {
     if (!read_index(partition_path(options.directory, partition), metadata) ||
         !is_undamaged(options.directory, metadata, partition)) {
-      auto index = load_index(base, partition);
-      if (!index) return local_error(index.error().error.message + ". Put that file back, or take a full backup");
-      PartitionBackup source(cluster, partition, base.empty() ? std::nullopt : std::optional(*std::move(index)),
+      Outcome<> indexed;  // the client's thread may set it while blocks are copied
+      IndexCursor index = open_index(base, partition, [&](const Failure& damage) {
+        indexed = local_error(damage.error.message + ". Put that file back, or take a full backup");
+      });
+      if (!indexed) return indexed;
+      PartitionBackup source(cluster, partition, base.empty() ? std::nullopt : std::optional(std::move(index)),
                              uncompressed, single_pass);
       CheckedFile file(observer, options, metadata, partition);
       auto saved = copy_blocks(source, observer, options.rate, [&](PartitionBackup::Block& block) {
+        if (auto marked = mark_collections(block, options.directory, metadata); !marked) return marked;
         const auto atomic = single_pass ? extract_atomic_keys(block, environment) : PartitionBackup::Block();
         const auto written = file.write(block);
         return written && !lists_atomic_keys ? write_atomic(atomic) : written;
       });
+      if (saved) saved = indexed;
       if (saved) saved = file.finish();
       if (!saved) return saved;
       lists_atomic_keys |= !single_pass && source.met_atomic_keys();

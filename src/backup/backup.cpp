@@ -127,7 +127,7 @@ Outcome<Metadata> resume_backup(const BackupOptions& options, const api::RingInf
   observer.note("resuming the backup of " + found->begun);
   found->keys = options.keys;
   found->checksums.clear();
-  if (!found->base && !found->encrypted()) found->format = backup_format;  // files of an older format are taken again
+  found->format = std::max(found->format, backup_format);  // files of an older format are taken again
   return found;
 }
 

@@ -2,6 +2,7 @@
 
 #include "backup/chain.hpp"
 #include "backup/core/fate.hpp"
+#include "backup/selection.hpp"
 
 namespace starling::backup {
 
@@ -20,10 +21,8 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
 /// Of a locked backup it checks only the checksums, and counts only the bytes.
 Outcome<Counts> verify_backup(const Chain& chain, Observer& observer);
 
-struct RestoreOptions {
+struct RestoreOptions : Selection {
   std::string directory;
-  Buckets buckets;
-  std::string prefix;
   RestoreMode mode{};
   bool dry_run{};
   /// Values with a deadline live at least this long, even if it has passed. Zero: for ever.
@@ -33,7 +32,7 @@ struct RestoreOptions {
   /// no users, so that a removed user never returns by accident.
   std::optional<bool> users;
 };
-/// Counts the keys of a restore by their Fate. A key that failed is in no count.
+/// Counts the keys and items of a restore by their Fate. A key that failed is in no count.
 struct RestoreCounts {
   std::uint64_t created{}, changed{}, unchanged{}, kept{}, atomic_kept{}, deleted{}, expired{}, removed{};
   std::uint64_t restored() const { return created + changed; }

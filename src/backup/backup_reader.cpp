@@ -4,17 +4,13 @@
 
 #include "backup/partition_file.hpp"
 #include "backup/saved_atomic.hpp"
-#include "base/hash.hpp"
+#include "client/cluster_view.hpp"
 #include "ring/key.hpp"
 
 namespace starling::backup {
 
-BackupReader::BackupReader(Chain chain, Observer& observer, Buckets buckets, std::string prefix, Visitor visitor)
-    : chain_(std::move(chain)),
-      observer_(observer),
-      buckets_(std::move(buckets)),
-      prefix_(std::move(prefix)),
-      visitor_(std::move(visitor)) {
+BackupReader::BackupReader(Chain chain, Observer& observer, Selection selection, Visitor visitor)
+    : chain_(std::move(chain)), observer_(observer), selection_(std::move(selection)), visitor_(std::move(visitor)) {
   const auto& [directory, metadata] = chain_.front();
   if (metadata.format > 1) return;
   // Format 1 spreads the chunks of a value over all files. Damage is reported by read().
@@ -34,7 +30,12 @@ void BackupReader::read_all(const std::function<bool()>& continues) {
 
 void BackupReader::read(std::uint32_t partition) {
   for (std::size_t depth = 0; depth < chain_.size(); ++depth) read_file(depth, partition);
-  observer_.progress((partition + 1.0) / chain_.front().metadata.partitions, counts_.keys, counts_.bytes);
+  show_progress(partition + 1);
+}
+
+void BackupReader::show_progress(std::uint32_t partitions_done) const {
+  observer_.progress(1.0 * partitions_done / chain_.front().metadata.partitions, counts_.keys + counts_.items,
+                     counts_.bytes);
 }
 
 void BackupReader::read_atomic() { read_file(chain_.size() - 1, atomic_file); }
@@ -54,21 +55,25 @@ void BackupReader::read_file(std::size_t depth, std::uint32_t partition) {
   const ChainLink& link = chain_[depth];
   if (link.metadata.format > 1) catalog_ = {};
   if (reject_foreign(link, partition)) return;
+  constexpr std::uint64_t records_per_progress = 10'000;
+  std::uint64_t records = 0;
   const auto bytes =
       read_partition(link.directory, link.metadata, partition, [&](const Record& record, Location location) {
         location.depth = depth;
+        if (++records % records_per_progress == 0 && partition != atomic_file) show_progress(partition);
         return visit_record(record, std::move(location));
       });
   if (!bytes) return report(bytes.error());
   counts_.bytes += *bytes;
   if (!link.metadata.keys.encrypts()) return;
   const std::string path = partition_path(link.directory, partition);
-  const auto note = read_last_note(path, link.metadata);
+  const auto note = read_note(path, link.metadata);
   if (!note) return report(note.error());
   const auto summary = FileSummary::decode(*note);
   counts_.keys += summary.keys;
   counts_.deleted += summary.deleted;
   counts_.atomic += summary.atomic;
+  counts_.items += summary.items;
   if (summary.unreadable > 0)
     report(
         local_error(fmt::format("{} has {} with an unreadable value", path, count_keys(summary.unreadable))).error());
@@ -76,22 +81,19 @@ void BackupReader::read_file(std::size_t depth, std::uint32_t partition) {
 
 bool BackupReader::is_current(BytesView key, std::size_t depth) {
   if (depth == 0) return true;
-  const auto partition = static_cast<std::uint32_t>(
-      (static_cast<unsigned __int128>(hash64(key)) * chain_.front().metadata.partitions) >> 64);
-  if (std::exchange(indexed_, partition) != partition) {
-    auto index = load_index(chain_, partition);
-    // Without it no older record counts, because its key may have been deleted.
-    if (!index) report(index.error());
-    index_ = std::move(index).value_or(RowIndex());
-  }
-  return index_.is_current(key, depth);
+  const Token token = ring::token_of(key);
+  const auto partition = static_cast<std::uint32_t>(client::partition_of(token, chain_.front().metadata.partitions));
+  // With a damaged index no older record counts, because its key may have been deleted.
+  if (std::exchange(indexed_, partition) != partition)
+    index_ = open_index(chain_, partition, std::bind_front(&BackupReader::report, this));
+  return index_.seek(token).index.is_current(key, depth);
 }
 
 bool BackupReader::visit_atomic(const Record& record, std::size_t depth) {
   has_compressed_ = has_compressed_ || has_compressed_value(record, true);
   auto item = atomic_in(record);
   if (!item) report(local_error(fmt::format("atomic key {} is unreadable", quote_key(record.key))).error());
-  if (!item || !selects(buckets_, item->bucket) || !item->key.starts_with(prefix_) ||
+  if (!item || !selection_.contains(item->bucket, item->key) ||
       !is_current(ring::join_atomic_names(item->bucket, item->key), depth))
     return true;
   ++counts_.atomic;
@@ -110,7 +112,7 @@ bool BackupReader::reject_foreign(const ChainLink& link, std::uint32_t partition
 }
 
 bool BackupReader::matches_metadata() const {
-  if (chain_.size() == 1 && !buckets_ && prefix_.empty() && !chain_.front().metadata.locked())
+  if (chain_.size() == 1 && selection_.has_everything() && !chain_.front().metadata.locked())
     return counts_ == chain_.front().metadata.counts;
   std::uint64_t bytes = 0;
   for (const ChainLink& link : chain_) bytes += link.metadata.counts.bytes;
@@ -123,16 +125,17 @@ void BackupReader::report(const Failure& damage) {
 }
 
 bool BackupReader::visit_plain(const Record& record, std::size_t depth) {
-  const auto [bucket, key] = ring::split_names(record.key);
-  if (!selects(buckets_, bucket) || !key.starts_with(prefix_) || !is_current(record.key, depth)) return true;
-  ++(record.values > 0 ? counts_.keys : counts_.deleted);
+  const auto [bucket, key, collection] = client_names(record.key);
+  if (!selection_.contains(bucket, key, collection) || !is_current(record.key, depth)) return true;
+  ++(record.values == 0 ? counts_.deleted : collection.empty() ? counts_.keys : counts_.items);
   auto saved = catalog_.resolve(record);
   if (saved) {
     for (const causal::Sibling& sibling : saved->state.siblings) has_deadlines_ |= sibling.expires != 0;
     saved->latest = last_write_wins(chain_.front().metadata.buckets, bucket);
     return !visitor_.plain || visitor_.plain(*std::move(saved));
   }
-  const std::string name = quote_key(key) + (bucket.empty() ? "" : " in bucket " + quote_key(bucket));
+  const std::string name = quote_key(key) + (collection.empty() ? "" : " of collection " + quote_key(collection)) +
+                           (bucket.empty() ? "" : " in bucket " + quote_key(bucket));
   report(local_error(fmt::format("key {} is unreadable: the backup lacks part of its value", name)).error());
   return true;
 }

@@ -4,6 +4,7 @@
 
 #include "backup/chain.hpp"
 #include "backup/core/catalog.hpp"
+#include "backup/selection.hpp"
 
 namespace starling::backup {
 
@@ -14,11 +15,12 @@ class BackupReader {
  public:
   /// Takes the selected keys. Returning false skips the rest of a file.
   struct Visitor {
-    std::function<bool(SavedKey)> plain;
+    std::function<bool(SavedKey)> plain;  ///< also takes the items
     std::function<bool(api::AtomicItem)> atomic;
   };
 
-  BackupReader(Chain chain, Observer& observer, Buckets buckets = {}, std::string prefix = {}, Visitor visitor = {});
+  BackupReader(Chain chain, Observer& observer, Selection selection = {}, Visitor visitor = {});
+  BackupReader(const BackupReader&) = delete;
 
   /// Reads all files, for as long as `continues` returns true.
   void read_all(const std::function<bool()>& continues);
@@ -48,13 +50,13 @@ class BackupReader {
   /// Reports an undamaged file that is not the one which backup.json names, and returns whether it did.
   bool reject_foreign(const ChainLink& link, std::uint32_t partition);
   void report(const Failure& damage);
+  void show_progress(std::uint32_t partitions_done) const;
 
   Chain chain_;
   Observer& observer_;
-  Buckets buckets_;
-  std::string prefix_;
+  Selection selection_;
   Visitor visitor_;
-  RowIndex index_;
+  IndexCursor index_{RowIndex()};
   std::optional<std::uint32_t> indexed_;  ///< the partition of `index_`
   Catalog catalog_;
   Counts counts_;

@@ -72,12 +72,13 @@ Outcome<std::uint64_t> read_block_file(const std::filesystem::path& path, const 
   return input->size;
 }
 
-Outcome<std::string> read_last_note(const std::filesystem::path& path, const Metadata& metadata) {
+Outcome<std::string> read_note(const std::filesystem::path& path, const Metadata& metadata,
+                               std::optional<std::uint64_t> note_end) {
   auto input = BlockFile::open(path, metadata);
   if (!input) return std::unexpected(input.error());
   BlockReader blocks = input->blocks(metadata);
   if (const auto start = blocks.next(); !start) return std::unexpected(start.error());
-  const std::uint64_t end = input->size - block_header_bytes;
+  const std::uint64_t end = note_end.value_or(input->size - block_header_bytes);
   const auto word = input->file.read(end - sizeof(std::uint64_t), sizeof(std::uint64_t));
   if (!word) return word;
   const std::uint64_t length = ByteReader(*word).fixed64();

@@ -12,8 +12,9 @@ Outcome<BlockWriter> create_block_file(const std::filesystem::path& path, const 
 /// Calls `visit` with each data block and its offset, until it returns false. Returns the size of the file.
 Outcome<std::uint64_t> read_block_file(const std::filesystem::path& path, const Metadata& metadata,
                                        const std::function<bool(const BlockReader::Block&, std::uint64_t)>& visit);
-/// Reads only the note at the end of an encrypted file.
-Outcome<std::string> read_last_note(const std::filesystem::path& path, const Metadata& metadata);
+/// Reads only one note of an encrypted file: the last, or the one before the offset `note_end`.
+Outcome<std::string> read_note(const std::filesystem::path& path, const Metadata& metadata,
+                               std::optional<std::uint64_t> note_end = {});
 /// Returns the checksum with which a file ends, which covers all of it; empty if the file cannot be read.
 std::string last_checksum(const std::filesystem::path& path);
 

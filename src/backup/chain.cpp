@@ -6,6 +6,51 @@
 #include "backup/partition_file.hpp"
 
 namespace starling::backup {
+namespace {
+
+/// Holds one part of the index of one file.
+struct FileIndex {
+  std::filesystem::path path;
+  const Metadata& metadata;
+  std::vector<RowIndex::Part> parts{};  ///< known once the last part has been read
+  std::optional<IndexCursor::Window> loaded{};
+
+  Outcome<> seek(Token token) {
+    if (loaded && loaded->tokens.first <= token && token <= loaded->tokens.last) return {};
+    const auto find = [&] { return std::ranges::lower_bound(parts, token.value, {}, &RowIndex::Part::last); };
+    Outcome<RowIndex> index;
+    if (find() == parts.end()) {
+      index = read_index(path, metadata);
+      if (index) parts = std::move(index->parts);
+    }
+    const auto part = find();
+    if (part != parts.end()) index = read_index_part(path, metadata, *part);
+    if (!index) return std::unexpected(index.error());
+    const Token first{part == parts.begin() ? 0 : std::prev(part)->last + 1};
+    loaded = {{first, {part == parts.end() ? UINT64_MAX : part->last}}, *std::move(index)};
+    return {};
+  }
+
+  /// Returns the entries of a range within the loaded part. Keeps no copy of a whole part.
+  RowIndex take(ring::ScanRange tokens) {
+    return tokens == loaded->tokens ? (*std::exchange(loaded, std::nullopt)).index : loaded->index.slice(tokens);
+  }
+};
+
+/// Merges the files' indexes where their parts with this token overlap.
+Outcome<IndexCursor::Window> load_window(std::vector<FileIndex>& files, Token token) {
+  IndexCursor::Window window;
+  for (FileIndex& file : files) {
+    if (auto found = file.seek(token); !found) return std::unexpected(found.error());
+    const auto [first, last] = file.loaded->tokens;
+    window.tokens = {std::max(window.tokens.first, first), std::min(window.tokens.last, last)};
+  }
+  for (std::size_t depth = 0; depth < files.size(); ++depth)
+    window.index.inherit(files[depth].take(window.tokens), depth);
+  return window;
+}
+
+}  // namespace
 
 Outcome<Chain> load_chain(const std::filesystem::path& directory, const FileKeys& keys) {
   auto newest = load_metadata(directory);
@@ -36,14 +81,14 @@ Outcome<Chain> load_chain(const std::filesystem::path& directory, const FileKeys
   return chain;
 }
 
-Outcome<RowIndex> load_index(const Chain& chain, std::uint32_t partition) {
-  RowIndex index;
-  for (std::size_t depth = 0; depth < chain.size(); ++depth) {
-    auto older = read_index(partition_path(chain[depth].directory, partition), chain[depth].metadata);
-    if (!older) return older;
-    index.inherit(*std::move(older), depth);
-  }
-  return index;
+IndexCursor open_index(const Chain& chain, std::uint32_t partition, std::function<void(const Failure&)> damaged) {
+  std::vector<FileIndex> files;
+  for (const auto& [directory, metadata] : chain) files.push_back({partition_path(directory, partition), metadata});
+  return IndexCursor([files = std::move(files), damaged = std::move(damaged)](Token token) mutable {
+    auto window = load_window(files, token);
+    if (!window) damaged(window.error());
+    return std::move(window).value_or(IndexCursor::Window());
+  });
 }
 
 }  // namespace starling::backup

@@ -17,7 +17,8 @@ using Chain = std::vector<ChainLink>;
 /// Returns the chain of a backup, or an error that names the backup which is missing from it.
 /// Fails if `keys` has private keys, and none that opens it.
 Outcome<Chain> load_chain(const std::filesystem::path& directory, const FileKeys& keys);
-/// Returns the index of a partition over the whole chain.
-Outcome<RowIndex> load_index(const Chain& chain, std::uint32_t partition);
+/// Returns the index of a partition over the whole chain, which must outlive it. If a part is damaged, the cursor calls
+/// `damaged` once, and is empty from then on.
+IndexCursor open_index(const Chain& chain, std::uint32_t partition, std::function<void(const Failure&)> damaged);
 
 }  // namespace starling::backup

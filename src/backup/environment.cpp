@@ -92,4 +92,6 @@ std::string quote_key(std::string_view key) {
 
 std::string count_keys(std::uint64_t count) { return fmt::format("{} {}", count, count == 1 ? "key" : "keys"); }
 
+std::string count_items(std::uint64_t count) { return fmt::format("{} {}", count, count == 1 ? "item" : "items"); }
+
 }  // namespace starling::backup

@@ -89,6 +89,7 @@ bool lacks_method(const api::Error& error);
 std::string quote_key(std::string_view key);
 /// Returns "1 key" or "2 keys".
 std::string count_keys(std::uint64_t count);
+std::string count_items(std::uint64_t count);
 
 /// Fetches the next page while the caller writes the previous one, and retries through an outage.
 template <class Page>

@@ -6,11 +6,13 @@
 
 #include <filesystem>
 
+#include "backup/collections.hpp"
 #include "backup/export_file.hpp"
 #include "backup/export_lines.hpp"
 #include "backup/saved_atomic.hpp"
 #include "client/atomic_type.hpp"
 #include "client/cluster_view.hpp"
+#include "ring/item.hpp"
 
 namespace starling::backup {
 namespace {
@@ -81,6 +83,18 @@ Outcome<> check_lists_all_buckets(api::Client& client) {
       "the nodes");
 }
 
+/// Decides whether the export has items. Those that are written after this need not be in it.
+Outcome<> plan_items(const Environment& environment, const std::string& path, ExportState& state) {
+  if (state.header.items) return {};
+  const auto found = has_items(environment, state.header.buckets);
+  if (!found) return std::unexpected(found.error());
+  // An older kvcli may have begun the file.
+  if (*found && state.offset.bytes > 0)
+    return usage_error(path + " was begun without the cluster's collections: remove it, and export again");
+  state.header.items = *found;
+  return {};
+}
+
 std::vector<api::AnyValue> take_values(api::ScanItem& item) {
   std::vector<api::AnyValue> values;
   item.content_types.resize(item.values.size());
@@ -98,18 +112,23 @@ bool has_large(const api::ScanPage& page) {
   return std::ranges::any_of(page.items, [](const api::ScanItem& item) { return !item.large.empty(); });
 }
 
-/// Scans the selected buckets one after the other, or all at once: first for plain keys, then for atomic ones.
+/// Scans the selected buckets one after the other, or all at once: for items, then plain keys, then atomic ones.
+/// Items come first, so that an import into a cluster without collections fails before it writes anything.
 class Export {
  public:
   Export(const Environment& environment, ExportWriter file, const ExportState& state)
-      : environment_(environment), file_(std::move(file)), buckets_(state.header.buckets), written_(state.checkpoint) {
+      : environment_(environment),
+        file_(std::move(file)),
+        buckets_(state.header.buckets),
+        item_scans_(state.header.items ? bucket_count() : 0),
+        written_(state.checkpoint) {
     if (state.offset.bytes == 0) file_.write_marker(line_of(state.header));
     if (file_.encrypts()) resumed_after_ = written_.cursor;
   }
 
   Outcome<> run() {
-    if (auto written = write_scans<api::ScanPage>(bucket_count()); !written) return written;
-    if (auto written = write_scans<api::AtomicPage>(2 * bucket_count()); !written) return written;
+    if (auto written = write_scans<api::ScanPage>(item_scans_ + bucket_count()); !written) return written;
+    if (auto written = write_scans<api::AtomicPage>(item_scans_ + 2 * bucket_count()); !written) return written;
     file_.write_marker(line_of(ExportTrailer{written_.keys}), true);
     return file_.file().sync();
   }
@@ -153,10 +172,13 @@ class Export {
   /// export have this instead of the cursor, which contains a key's name.
   template <class Item>
   Bytes position_of(const Item& item) const {
-    const auto token_of = std::is_same_v<Item, api::AtomicItem> ? client::atomic_token_of : client::token_of;
     const std::string bucket = buckets_ ? bucket_at(written_) : item.bucket;
-    return fmt::format("{:016x}{:02x}", token_of(bucket, item.key).value,
-                       fmt::join(mac_of({}, bucket + '\0' + item.key), ""));
+    ClientNames names{bucket, item.key};
+    constexpr bool atomic = std::is_same_v<Item, api::AtomicItem>;
+    if constexpr (!atomic) names.collection = item.collection;
+    const Bytes name = stored_name(names);
+    const Token token = atomic ? client::atomic_token_of(bucket, item.key) : ring::token_of(name);
+    return fmt::format("{:016x}{:02x}", token.value, fmt::join(mac_of({}, name), ""));
   }
 
   /// Returns whether the interrupted run has exported a key. Keys arrive in token order.
@@ -188,7 +210,8 @@ class Export {
                                    .keys_only = keys_only,
                                    .timeout = environment_.timeout,
                                    .r = atomic ? environment_.r : environment_.save_level(),
-                                   .all_buckets = !buckets_};
+                                   .all_buckets = !buckets_,
+                                   .items = from.bucket < item_scans_};
     if constexpr (atomic)
       scan_atomic(environment_.client, options, std::move(then));
     else
@@ -210,19 +233,22 @@ class Export {
   Outcome<> write_page(api::ScanPage& page) {
     for (api::ScanItem& item : page.items) {
       if (buckets_) item.bucket = bucket_at(written_);
-      // Keys arrive in token order.
-      const double position = static_cast<double>(client::token_of(item.bucket, item.key).value) / 0x1p64;
-      share_ = (static_cast<double>(written_.bucket) + position) / static_cast<double>(bucket_count());
-      if (auto written = write_key(item.bucket, item.key, take_values(item)); !written) return written;
+      if (item.collection.empty()) {  // keys arrive in token order, and only those of plain keys are uniform
+        const double position = static_cast<double>(client::token_of(item.bucket, item.key).value) / 0x1p64;
+        share_ = (static_cast<double>(written_.bucket - item_scans_) + position) / static_cast<double>(bucket_count());
+      }
+      if (auto written = write_key(item.bucket, item.key, take_values(item), item.collection); !written) return written;
     }
     return flush();
   }
 
   /// Writes a key and the pieces of its large values. Retracts and rereads it if one is replaced meanwhile.
-  Outcome<> write_key(const std::string& bucket, const std::string& key, std::vector<api::AnyValue> values) {
+  Outcome<> write_key(const std::string& bucket, const std::string& key, std::vector<api::AnyValue> values,
+                      std::string_view collection = {}) {
     if (values.empty()) return {};
     const auto large_values = std::ranges::partition(values, std::not_fn(&api::AnyValue::is_large));
     ExportedKey exported{bucket, key, {}};
+    exported.collection = collection;
     for (api::AnyValue& value : values) {
       if (value.is_large())
         exported.large.push_back(value.size);
@@ -284,11 +310,12 @@ class Export {
   const Environment& environment_;
   ExportWriter file_;
   Buckets buckets_;
+  std::size_t item_scans_;
   ExportCheckpoint written_;
   Bytes resumed_after_;  ///< a position_of() in the current scan, or empty
   std::uint64_t bytes_{};
   std::uint64_t checkpointed_{};
-  double share_{};
+  std::optional<double> share_;
 };
 
 }  // namespace
@@ -296,7 +323,7 @@ class Export {
 Outcome<> export_keys(const Environment& environment, const ExportOptions& options) {
   const auto ring = environment.client.ring();
   if (!ring) return cluster_error(ring.error());
-  const auto state = starting_state(options, ring->cluster_id);
+  auto state = starting_state(options, ring->cluster_id);
   if (!state) return std::unexpected(state.error());
   if (state->trailer) {
     environment.observer.note(fmt::format("{} is already complete: {} keys", options.file, state->trailer->keys));
@@ -304,9 +331,10 @@ Outcome<> export_keys(const Environment& environment, const ExportOptions& optio
   }
   if (!state->header.buckets)
     if (auto possible = check_lists_all_buckets(environment.client); !possible) return possible;
+  environment.note_save_level();
+  if (auto planned = plan_items(environment, options.file, *state); !planned) return planned;
   auto file = ExportWriter::open(options.file, options.keys, state->offset);
   if (!file) return std::unexpected(file.error());
-  environment.note_save_level();
   Export job(environment, *std::move(file), *state);
   auto outcome = job.run();
   std::string summary = fmt::format("{} keys exported{}", job.keys(), outcome ? "" : ", but not all");

@@ -10,8 +10,8 @@ struct ExportOptions {
   bool resume{};  ///< continues an interrupted export in this file
   FileKeys keys;  ///< the public keys to encrypt to, if any
 };
-/// Writes plain and atomic keys with their siblings, content types and deadlines as JSON lines. Never overwrites a
-/// file.
+/// Writes items, plain and atomic keys with their siblings, content types and deadlines as JSON lines. Never overwrites
+/// a file.
 Outcome<> export_keys(const Environment& environment, const ExportOptions& options);
 
 }  // namespace starling::backup

@@ -20,6 +20,7 @@ template <class T>
 using Read = std::expected<T, std::string>;
 
 constexpr int version = 1;
+constexpr int items_version = 3;  ///< 2 is an encrypted export
 constexpr std::string_view header_field = "starling_export";
 constexpr std::string_view checkpoint_field = "reached";
 constexpr std::string_view trailer_field = "end";
@@ -91,10 +92,11 @@ std::uint64_t number_of(const Json& json, std::string_view name) {
 }
 
 Read<ExportLine> read_header(const Json& json) {
-  if (number_of(json, header_field) != version)
-    return wrong(fmt::format("begins an export of version {}, and this kvcli reads version {}: use a newer one",
-                             json[header_field].dump(), version));
   ExportHeader header;
+  header.items = number_of(json, header_field) == items_version;
+  if (number_of(json, header_field) != version && !header.items)
+    return wrong(fmt::format("begins an export of version {}, and this kvcli reads {} and {}: use a newer one",
+                             json[header_field].dump(), version, items_version));
   if (const auto cluster = json.find("cluster"); cluster != json.end() && cluster->is_string())
     header.cluster = cluster->get<std::string>();
   if (!json.contains("buckets")) return header;
@@ -159,8 +161,8 @@ Read<std::vector<std::string>> collection_of(const Json& json, ValueType& type) 
 
 Read<ExportLine> read_key(const Json& json) {
   if (!json.contains("key")) return wrong("has no 'key'");
-  if (Read<void> known = only(
-          json, {"bucket", "key", "values", "large", "content_types", "expires_ms", "atomic_version", "redis_type"});
+  if (Read<void> known = only(json, {"bucket", "collection", "key", "values", "large", "content_types", "expires_ms",
+                                     "atomic_version", "redis_type"});
       !known)
     return std::unexpected(known.error());
   if (!json.contains("values")) return wrong("has no 'values'");
@@ -169,6 +171,14 @@ Read<ExportLine> read_key(const Json& json) {
     auto bucket = bytes_of(json["bucket"], "bucket");
     if (!bucket) return std::unexpected(std::move(bucket).error());
     exported.bucket = *std::move(bucket);
+  }
+  if (json.contains("collection")) {
+    auto collection = bytes_of(json["collection"], "collection");
+    if (!collection) return std::unexpected(std::move(collection).error());
+    if (collection->empty()) return wrong("has an empty 'collection': omit it for a plain key");
+    if (json.contains("large") || json.contains("atomic_version"))
+      return wrong("is an item, which can be neither large nor atomic");
+    exported.collection = *std::move(collection);
   }
   auto key = bytes_of(json["key"], "key");
   if (!key) return std::unexpected(std::move(key).error());
@@ -202,7 +212,8 @@ std::string describe(const Json::parse_error& error, std::string_view text) {
 }  // namespace
 
 std::string line_of(const ExportHeader& header) {
-  std::string line = fmt::format(R"({{"{}":{},"cluster":"{}")", header_field, version, header.cluster);
+  std::string line =
+      fmt::format(R"({{"{}":{},"cluster":"{}")", header_field, header.items ? items_version : version, header.cluster);
   if (header.buckets) {
     line += R"(,"buckets":)";
     append_array(line, *header.buckets);
@@ -215,6 +226,11 @@ std::string line_of(const ExportedKey& key) {
   if (!key.bucket.empty()) {
     line += R"("bucket":)";
     append_bytes(line, key.bucket);
+    line += ',';
+  }
+  if (!key.collection.empty()) {
+    line += R"("collection":)";
+    append_bytes(line, key.collection);
     line += ',';
   }
   line += R"("key":)";

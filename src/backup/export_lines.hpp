@@ -18,6 +18,7 @@ namespace starling::backup {
 struct ExportHeader {
   std::string cluster;                              ///< its id
   std::optional<std::vector<std::string>> buckets;  ///< none: all
+  bool items{};                                     ///< they come first, and older programs refuse the export
   friend bool operator==(const ExportHeader&, const ExportHeader&) = default;
 };
 
@@ -30,6 +31,7 @@ struct ExportedKey {
   std::vector<std::uint64_t> expires_ms{};   ///< likewise, their deadlines; 0: never
   std::uint64_t atomic_version{};            ///< not 0: an atomic key, with one value
   ValueType type{};                          ///< of that value, which is in its stored form
+  std::string collection{};                  ///< not empty: an item, whose sort key is `key`
 
   std::string_view content_type(std::size_t index) const {
     return index < content_types.size() ? content_types[index] : std::string_view();
@@ -48,7 +50,7 @@ struct ExportedPiece {
 /// Vouches for all lines before it. An interrupted export resumes from the last one.
 struct ExportCheckpoint {
   std::uint64_t keys{};  ///< so far
-  std::size_t bucket{};  ///< counts through ExportHeader::buckets twice: for plain keys, then for atomic ones
+  std::size_t bucket{};  ///< counts through ExportHeader::buckets for items if any, plain keys and atomic ones
   std::string cursor;    ///< of the scan of this bucket; empty: from its start
   friend bool operator==(const ExportCheckpoint&, const ExportCheckpoint&) = default;
 };

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
 
 #include "backup/private_file.hpp"
 
@@ -25,6 +26,17 @@ Outcome<File> File::stage(const std::string& path, const std::string& model) {
   if (copied) return file;
   unlink(temporary.c_str());
   return std::unexpected(copied.error());
+}
+
+Outcome<File> File::temporary() {
+  const char* directory = std::getenv("TMPDIR");
+  std::string path = std::string(directory != nullptr && *directory != 0 ? directory : "/var/tmp") + "/starling-XXXXXX";
+  const int descriptor = mkostemp(path.data(), O_CLOEXEC);
+  std::FILE* file = descriptor < 0 ? nullptr : fdopen(descriptor, "w+");
+  if (file == nullptr) return file_error(path, "written");
+  unlink(path.c_str());
+  std::setbuf(file, nullptr);
+  return File(path, file);
 }
 
 Outcome<std::string> File::read(std::uint64_t offset, std::size_t bytes) {

@@ -16,6 +16,8 @@ class File {
   static Outcome<File> open(const std::string& path, const char* mode);
   /// Creates `path`.part for commit_as(), with the owner and mode of `model` if that exists.
   static Outcome<File> stage(const std::string& path, const std::string& model);
+  /// Creates an unbuffered file without a name in $TMPDIR or /var/tmp, for writing and then reading.
+  static Outcome<File> temporary();
 
   Outcome<std::string> read(std::uint64_t offset, std::size_t bytes);
   /// Appends bytes. After a failure it writes nothing more, and flush() and sync() fail.
@@ -26,6 +28,8 @@ class File {
   /// Syncs the file and then gives it its final name.
   Outcome<> commit_as(const std::string& path);
   int descriptor() const { return fileno(file_.get()); }
+  /// Returns the offset of the next write.
+  std::uint64_t position() const { return static_cast<std::uint64_t>(ftello(file_.get())); }
 
  private:
   struct Close {

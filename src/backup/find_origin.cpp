@@ -6,11 +6,15 @@
 namespace starling::backup {
 namespace {
 
-/// Damage is left to the restore, which reports it.
+/// Damage is left to the restore, which reports it. Takes only a sample of the items: clusters with collections run
+/// release 0.5.0 or later, in which a fork marks its data.
 SavedDots saved_dots(const Chain& chain, std::uint32_t partition) {
+  constexpr std::uint64_t items_max = 50'000;
+  std::uint64_t items = 0;
   SavedDots dots;
   for (const auto& [directory, metadata] : chain) {
     (void)read_partition(directory, metadata, partition, [&](const Record& record, Location) {
+      if (is_item(record) && ++items > items_max) return true;
       if (is_client_key(record)) dots.add(record.key, join_parts(record.states).value_or(causal::Object()));
       return true;
     });

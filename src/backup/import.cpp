@@ -6,10 +6,11 @@
 #include <mutex>
 #include <unordered_set>
 
+#include "backup/collections.hpp"
+#include "backup/core/records.hpp"
 #include "backup/core/steps.hpp"
 #include "backup/export_file.hpp"
 #include "backup/key_import.hpp"
-#include "ring/key.hpp"
 #include "starling/buckets.hpp"
 
 namespace starling::backup {
@@ -39,7 +40,7 @@ class Import {
       const std::size_t next = counts_.failed.count > 0 ? counts_.failed.first : line_ + 1;
       observer_.skipped(
           local_error(fmt::format("stopped: the same command with --from-line {} continues", next)).error());
-    } else if (awaits_trailer_ && !lines_.encrypted()) {
+    } else if (awaits_trailer_ && !refused_ && !lines_.encrypted()) {
       report_truncated(line_);
     }
     if (unselected_ > 0)
@@ -77,6 +78,8 @@ class Import {
     auto parsed = read_export_line(line);
     if (parsed) {
       recognised_ = true;
+      if (const auto* item = std::get_if<ExportedKey>(&*parsed))
+        if (auto possible = check_collections(*item); !possible) return possible;
       std::visit([this](auto& content) { take(content); }, *parsed);
       return {};
     }
@@ -85,6 +88,17 @@ class Import {
     report(local_error(std::move(message)).error());
     abandon_large();  // the line may have been one of its pieces
     return {};
+  }
+
+  /// Fails at the first selected item if the cluster cannot hold it. Other errors show again in the item's own
+  /// requests.
+  Outcome<> check_collections(const ExportedKey& item) {
+    if (item.collection.empty() || !selects(options_.buckets, item.bucket) || std::exchange(met_item_, true)) return {};
+    const auto reason = why_no_collections(environment_, item.bucket).value_or(std::nullopt);
+    if (!reason) return {};
+    refused_ = true;
+    return usage_error(fmt::format("stopped at line {}, because the cluster cannot hold collection {}: {}", line_,
+                                   quote_key(item.collection), *reason));
   }
 
   void take(const ExportHeader&) {
@@ -134,7 +148,7 @@ class Import {
   }
 
   void submit(ExportedKey& item) {
-    const std::string id = ring::join_names(item.bucket, item.key);
+    const std::string id = stored_name({item.bucket, item.key, item.collection});
     while (!claim(id)) writer_.finish();
     std::size_t bytes = id.size();
     for (const std::string& value : item.values) bytes += value.size();
@@ -207,6 +221,8 @@ class Import {
   std::size_t line_{};  ///< the number of the last line read
   bool recognised_{};   ///< some line was valid
   bool awaits_trailer_{};
+  bool met_item_{};
+  bool refused_{};        ///< the cluster cannot hold that item
   std::uint64_t keys_{};  ///< since the last header
   std::uint64_t unselected_{};
   std::unordered_set<std::string> audited_;  ///< buckets

@@ -6,6 +6,7 @@
 #include "backup/atomic_restore.hpp"
 #include "backup/core/steps.hpp"
 #include "client/atomic_type.hpp"
+#include "starling/collection.hpp"
 
 namespace starling::backup {
 namespace {
@@ -40,6 +41,11 @@ api::WriteOptions options_for(const Environment& environment, const ExportedKey&
   api::WriteOptions options = environment.write_options(item.bucket, std::move(context), item.deadline(index));
   options.content_type = item.content_type(index);
   return options;
+}
+
+/// Calls `request` with the item's collection, or with the client for a plain key.
+void in_space_of(const Environment& environment, const ExportedKey& item, const auto& request) {
+  item.collection.empty() ? request(environment.client) : request(environment.client.collection(item.collection));
 }
 
 void import_atomic(const Environment& environment, Existing existing, ExportedKey item,
@@ -94,14 +100,17 @@ void import_key(const Environment& environment, Existing existing, ExportedKey i
     const auto put = [&environment, shared, missing, context = current->context](std::size_t i,
                                                                                  const Completion& next) {
       const auto options = options_for(environment, *shared, missing[i], context);
-      environment.client.put(shared->key, shared->values[missing[i]], options, completes(next));
+      in_space_of(environment, *shared,
+                  [&](auto&& space) { space.put(shared->key, shared->values[missing[i]], options, completes(next)); });
     };
     run_steps(missing.size(), 1, put, [done](const api::Result<void>& written) {
       if (!written) return done(written.error());
       done(Imported::written);
     });
   };
-  environment.client.look(shared->key, environment.read_options(shared->bucket), std::move(on_read));
+  in_space_of(environment, *shared, [&](auto&& space) {
+    space.look(shared->key, environment.read_options(shared->bucket), std::move(on_read));
+  });
 }
 
 LargeImport::LargeImport(const Environment& environment, Existing existing, ExportedKey item)

@@ -20,7 +20,7 @@ inline constexpr int backup_format = 2;
 /// format 2.
 inline constexpr int extended_format = 3;
 /// Likewise marks a backup in which atomic keys have receipts or hold Redis collections, or that has compressed values
-/// or a compression setting.
+/// or a compression setting, or items.
 inline constexpr int receipts_format = 4;
 /// Likewise marks an incremental backup.
 inline constexpr int incremental_format = 5;
@@ -28,10 +28,11 @@ inline constexpr int incremental_format = 5;
 inline constexpr int encrypted_format = 6;
 
 struct Counts {
-  std::uint64_t keys{};  ///< client keys with a value
+  std::uint64_t keys{};  ///< plain keys with a value
   std::uint64_t deleted{};
   std::uint64_t bytes{};   ///< of the files
   std::uint64_t atomic{};  ///< keys; a full backup has a file for them, unless there are none
+  std::uint64_t items{};   ///< with a value; deleted ones are in `deleted`
   friend bool operator==(const Counts&, const Counts&) = default;
 };
 
@@ -63,6 +64,7 @@ struct Metadata {
   std::optional<Base> base{};
   security::Fingerprints recipients{};  ///< of the public keys that the files are encrypted to
   FileKeys keys{};                      ///< that this run was given; never saved
+  bool collections{};                   ///< some file has an item, live or deleted; saved before that file is
 
   /// Returns a hash that identifies a finished backup with its chain.
   std::string id() const;

@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "base/byte_stream.hpp"
+#include "base/ensure.hpp"
 #include "ring/key.hpp"
 
 namespace starling::backup {
@@ -48,30 +49,32 @@ bool same_content(const std::filesystem::path& one, const std::filesystem::path&
 bool same_writes(const std::filesystem::path& one, const std::filesystem::path& other, const Metadata& metadata) {
   std::error_code ignored;
   if (std::filesystem::file_size(one, ignored) != std::filesystem::file_size(other, ignored)) return false;
-  const auto first = read_last_note(one, metadata);
-  const auto second = read_last_note(other, metadata);
+  const auto first = read_note(one, metadata);
+  const auto second = read_note(other, metadata);
   if (!first || !second || *first != *second) return false;
   const auto summary = FileSummary::decode(*first);
   return summary.atomic == 0 && summary.unreadable == 0;  // the digest covers neither
 }
 
-Outcome<std::string> read_index_state(const std::filesystem::path& path, const Metadata& metadata) {
+/// Reads the encoding of the index's last part, or of the part that ends at `part_end`.
+Outcome<std::string> read_index_state(const std::filesystem::path& path, const Metadata& metadata,
+                                      std::optional<std::uint64_t> part_end = {}) {
   if (metadata.encrypted()) {
-    auto note = read_last_note(path, metadata);
-    if (note) note->erase(0, FileSummary::bytes);
+    auto note = read_note(path, metadata, part_end);
+    if (note && !part_end) note->erase(0, FileSummary::bytes_in(*note));
     return note;
   }
-  constexpr std::size_t tail_bytes = index_trailer_bytes + block_header_bytes;
   auto file = File::open(path, "re");
   if (!file) return std::unexpected(file.error());
   std::error_code error;
   const std::uint64_t size = std::filesystem::file_size(path, error);
-  if (error || size < tail_bytes) return local_error(path.string() + " is truncated");
-  const auto tail = file->read(size - tail_bytes, tail_bytes);
+  const std::uint64_t trailer = part_end.value_or(size - block_header_bytes) - index_trailer_bytes;
+  if (error || trailer > size) return local_error(path.string() + " is truncated");
+  const auto tail = file->read(trailer, index_trailer_bytes);
   if (!tail) return tail;
   const std::uint64_t length = ByteReader(*tail).fixed64();
-  if (length > size - tail_bytes) return local_error(path.string() + " is damaged: invalid index");
-  return file->read(size - tail_bytes - length, length + index_trailer_bytes);
+  if (length > trailer) return local_error(path.string() + " is damaged: invalid index");
+  return file->read(trailer - length, length + index_trailer_bytes);
 }
 
 }  // namespace
@@ -93,13 +96,35 @@ Outcome<> PartitionWriter::write(const std::vector<Record>& records) {
     // Chunks come first. Each gets its own block, which read_record() can decrypt alone.
     for (; !rest.empty() && ring::classify(rest.front().key) == ring::KeyKind::chunk; rest = rest.subspan(1))
       blocks_.write(encode_block(rest.first(1)));
-    if (!rest.empty() && is_index(rest.back())) {
-      index_ = rest.back().states.front();
-      rest = rest.first(rest.size() - 1);
-    }
   }
-  blocks_.write(encode_block(rest));
+  const bool part = !rest.empty() && is_index_part(rest.back());
+  const bool last = !rest.empty() && is_index(rest.back()) && (blocks_.encrypts() || !parts_.empty());
+  blocks_.write(encode_block(rest.first(rest.size() - (part || last ? 1 : 0))));
+  if (part) write_index_part(rest.back());
+  if (last) write_index(rest.back());
   return blocks_.file().flush();
+}
+
+void PartitionWriter::write_index_part(const Record& record) {
+  const Bytes& state = record.states.front();
+  blocks_.encrypts() ? blocks_.write_note(state) : blocks_.write(encode_block({&record, 1}));
+  const RowIndex part = decode_index(state).value();
+  const std::uint64_t last =
+      std::max(part.rows.empty() ? 0 : part.rows.back().token, part.dropped.empty() ? 0 : part.dropped.back());
+  ensure(parts_.empty() || parts_.back().last < last, "the parts of an index ascend");
+  parts_.push_back({last, blocks_.file().position(), hash64(state)});
+}
+
+void PartitionWriter::write_index(Record record) {
+  if (!parts_.empty()) {
+    RowIndex index = decode_index(record.states.front()).value();
+    index.parts = std::move(parts_);
+    record = index_record(index);
+  }
+  if (blocks_.encrypts())
+    index_ = std::move(record.states.front());
+  else
+    blocks_.write(encode_block({&record, 1}));
 }
 
 Outcome<> PartitionWriter::finish(const FileSummary& summary) {
@@ -143,6 +168,15 @@ Outcome<RowIndex> read_index(const std::filesystem::path& path, const Metadata& 
   if (expected != metadata.checksums.end() && expected->second != last_checksum(path))
     return local_error(path.string() + " is damaged, or belongs to another backup");
   auto index = decode_index(*state);
+  if (!index) return local_error(path.string() + " is damaged: invalid index");
+  return *std::move(index);
+}
+
+Outcome<RowIndex> read_index_part(const std::filesystem::path& path, const Metadata& metadata,
+                                  const RowIndex::Part& part) {
+  const auto state = read_index_state(path, metadata, part.end);
+  if (!state) return std::unexpected(state.error());
+  auto index = hash64(*state) == part.hash ? decode_index(*state) : std::nullopt;
   if (!index) return local_error(path.string() + " is damaged: invalid index");
   return *std::move(index);
 }

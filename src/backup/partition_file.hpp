@@ -29,9 +29,14 @@ class PartitionWriter {
   PartitionWriter(std::filesystem::path path, BlockWriter blocks)
       : path_(std::move(path)), blocks_(std::move(blocks)) {}
 
+  void write_index_part(const Record& record);
+  /// Writes the last part, with the list of the others.
+  void write_index(Record record);
+
   std::filesystem::path path_;
   BlockWriter blocks_;
   Bytes index_;
+  std::vector<RowIndex::Part> parts_;
 };
 
 /// Calls `visit` for each record whose checksum matches, until it returns false. Returns the size of the file.
@@ -43,6 +48,9 @@ Outcome<std::uint64_t> read_partition(const std::filesystem::path& directory, co
 bool is_undamaged(const std::filesystem::path& directory, const Metadata& metadata, std::uint32_t partition);
 /// Reads only the index at the end of a file. Fails unless the file ends with its recorded checksum, if it has one.
 Outcome<RowIndex> read_index(const std::filesystem::path& path, const Metadata& metadata);
+/// Reads one of the earlier parts that such an index lists.
+Outcome<RowIndex> read_index_part(const std::filesystem::path& path, const Metadata& metadata,
+                                  const RowIndex::Part& part);
 /// Reads a chunk's record again that read_partition() has visited.
 Outcome<Record> read_record(const std::filesystem::path& directory, const Location& location);
 

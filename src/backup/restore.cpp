@@ -7,6 +7,7 @@
 #include "backup/backup.hpp"
 #include "backup/backup_reader.hpp"
 #include "backup/client_cluster.hpp"
+#include "backup/collections.hpp"
 #include "backup/core/key_restore.hpp"
 #include "backup/extra_keys.hpp"
 #include "backup/find_origin.hpp"
@@ -44,16 +45,37 @@ RestoreRule rule_of(const RestoreOptions& options, std::uint64_t now_ms) {
   return rule;
 }
 
+/// Returns whether items are restored. Fails if the selection has live ones that the cluster cannot hold.
+Outcome<bool> takes_items(const Environment& environment, const Chain& chain, const Selection& selection) {
+  if (std::ranges::none_of(chain, &Metadata::collections, &ChainLink::metadata)) return true;
+  const auto reason = why_no_collections(environment, "");
+  if (!reason) return std::unexpected(reason.error());
+  if (!*reason) return true;
+  Bytes found;
+  const auto search = [&](const SavedKey& saved) {
+    if (ring::split_item(saved.key) && saved.state.live()) found = saved.key;
+    return found.empty();
+  };
+  BackupReader(chain, environment.observer, selection, {search, {}}).read_all([&] {
+    return found.empty() && !environment.observer.cancelled();
+  });
+  if (found.empty()) return false;
+  const ClientNames names = client_names(found);
+  return usage_error(fmt::format("the cluster cannot hold collection {} of bucket {}, so nothing was restored: {}",
+                                 quote_key(names.collection), quote_key(names.bucket), **reason));
+}
+
 /// Restores many keys at a time, and counts their fates.
 class KeyWriter {
  public:
   KeyWriter(const Environment& environment, const Chain& chain, RestoreRule rule, Origin origin,
-            DefaultsByBucket defaults, RestoreCounts& counts)
+            DefaultsByBucket defaults, bool items, RestoreCounts& counts)
       : environment_(environment),
         chain_(chain),
         rule_(rule),
         origin_(origin),
         defaults_(std::move(defaults)),
+        items_(items),
         counts_(counts) {
     uncompressed_.merge(uncompressed_buckets(chain_.front().metadata.buckets));
   }
@@ -97,7 +119,8 @@ class KeyWriter {
 
   bool add_plain(SavedKey saved) {
     if (!continues()) return false;
-    const BytesView bucket = ring::split_names(saved.key).bucket;
+    if (!items_ && ring::split_item(saved.key)) return true;
+    const BytesView bucket = client_names(saved.key).bucket;
     saved.latest_now = last_write_wins(defaults_, bucket);
     Cluster& cluster = uncompressed_.contains(bucket) ? uncompressed_cluster_ : cluster_;
     writer_.run(saved.key, weight_of(saved), [&](const Completion& done) {
@@ -128,6 +151,7 @@ class KeyWriter {
   RestoreRule rule_;
   Origin origin_;
   DefaultsByBucket defaults_;  ///< of the cluster
+  bool items_;                 ///< false: the cluster has no collections, and the backup only deleted items
   RestoreCounts& counts_;
   std::mutex counting_;  ///< a key that needs no request ends on the job's thread
   std::atomic<bool> receipts_refused_ = false;
@@ -146,19 +170,21 @@ Outcome<> restore_backup(const Environment& environment, const Chain& chain, con
                          const std::string& cluster_id, RestoreCounts& counts) {
   ensure(!chain.front().metadata.locked(), "a backup that cannot be decrypted would look empty");
   const bool exact = options.mode == RestoreMode::exact;
+  const auto items = takes_items(environment, chain, options);
+  if (!items) return std::unexpected(items.error());
   const auto origin = find_origin(environment, chain, cluster_id);
   if (!origin) return std::unexpected(origin.error());
   auto defaults = api::Buckets(environment.client).list(outage_timeout);
   if (!defaults && !exact && defaults.error().code == api::ErrorCode::unsupported) defaults = DefaultsByBucket();
   if (!defaults) return cluster_error(defaults.error());
   const RestoreRule rule = rule_of(options, environment.now_ms());  // asks a node, which callbacks cannot
-  KeyWriter writer(environment, chain, rule, *origin, *std::move(defaults), counts);
+  KeyWriter writer(environment, chain, rule, *origin, *std::move(defaults), *items, counts);
   // Deletes come first, because a wrong import may have filled the disks.
   if (exact) {
     if (auto listed = visit_extra_keys(environment, chain, options, writer.visitor()); !listed) return listed;
     if (auto removed = writer.finish(); !removed) return removed;
   }
-  BackupReader reader(chain, environment.observer, options.buckets, options.prefix, writer.visitor());
+  BackupReader reader(chain, environment.observer, options, writer.visitor());
   reader.read_all([&] { return writer.continues(); });
   if (auto written = writer.finish(); !written || !reader.damaged()) return written;
   return local_error(fmt::format("{} keys {}restored, but not all: the backup is {}", counts.restored(),

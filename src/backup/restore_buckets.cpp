@@ -26,8 +26,8 @@ Outcome<> restore_buckets(const Environment& environment, const Metadata& metada
     std::string fate = metadata.buckets.contains(name) ? "restored" : "removed: the backup has none";
     if (options.keep_defaults) {
       fate = "not restored, because of --keep-defaults";
-    } else if (!options.prefix.empty()) {
-      fate = "not restored, because of --prefix";
+    } else if (!options.has_whole_buckets()) {
+      fate = fmt::format("not restored, because of {}", options.collection.empty() ? "--prefix" : "--collection");
     } else if (!RestoreRule{options.mode}.overwrites() && (found != present->end() || metadata.cluster == cluster)) {
       fate = "differ from the saved ones, and stay: --replace restores them";
     } else if (options.dry_run) {

@@ -12,7 +12,7 @@ std::string_view reason_to_skip_users(const RestoreOptions& options, bool same_c
   if (options.users) return "";
   if (same_cluster) return "they were removed from this cluster since the backup";
   if (has_users) return "this cluster has users of its own";
-  if (options.buckets || !options.prefix.empty()) return "only a part of the backup was selected";
+  if (!options.has_everything()) return "only a part of the backup was selected";
   return "";
 }
 

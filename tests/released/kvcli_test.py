@@ -189,6 +189,28 @@ class Kvcli(two_releases.TwoReleases):
             self.kvcli(TODAY, empty, load, self.root / f"old-{save}", "--decrypt-with", key)
             self.assertEqual(self.kvcli(TODAY, empty, "get", "k"), "v\n")
 
+    @only_in((0, 2), (0, 3), (0, 4))
+    def test_the_released_programs_neither_save_nor_load_without_the_items(self) -> None:
+        node, empty, older = self.lone_node(), self.lone_node("empty"), self.lone_node("older", release=RELEASED)
+        with node.connect() as client:
+            client.call("item.put", "chat", "1", "hello", {"bucket": "chats"})
+        for bucket in ("chats", "plain"):
+            self.kvcli(TODAY, node, "-b", bucket, "put", "k", "v")
+        begun = self.root / "begun"
+        for words in ["backup", self.root / "old"], ["export", begun], ["export", "-b", "plain", "-b", "chats"]:
+            self.assertIn("sorted collections", self.run_kvcli(RELEASED, node, *words, code=ERROR).stderr)
+        self.assertIn("export again", self.run_kvcli(TODAY, node, "export", "--resume", begun, code=USAGE).stderr)
+        self.assertIn('"key":"k"', self.kvcli(RELEASED, node, "export", "-b", "plain"))
+        self.assertEqual(self.kvcli(RELEASED, node, "-b", "chats", "list", "--values"), "k\tv\n")
+        for save, load in ("backup", "restore"), ("export", "import"):
+            self.kvcli(TODAY, node, save, self.root / save)
+            self.assertIn("a newer", self.run_kvcli(RELEASED, empty, load, self.root / save, code=USAGE).stderr)
+            self.assertIn("cannot hold", self.run_kvcli(TODAY, older, load, self.root / save, code=USAGE).stderr)
+        begun.write_text((self.root / "export").read_text().splitlines()[1])
+        self.assertIn("field 'collection'", self.run_kvcli(RELEASED, empty, "import", begun, code=USAGE).stderr)
+        for target in (empty, older):
+            self.assertNotIn('"key"', self.kvcli(TODAY, target, "export"))
+
     def test_the_released_one_at_todays_nodes(self):
         self.use(RELEASED, TODAY)
 

@@ -38,7 +38,7 @@ ring::ScanRanges without(const ring::ScanRanges& ranges, const ring::ScanRanges&
 
 }  // namespace
 
-ChangeSearch::ChangeSearch(RowIndex base, const std::vector<Bytes>& summaries) : base_(std::move(base)) {
+ChangeSearch::ChangeSearch(IndexCursor base, const std::vector<Bytes>& summaries) : base_(std::move(base)) {
   for (const Bytes& bytes : summaries) {
     auto summary = ring::decode_summary(bytes);
     if (!summary) {
@@ -52,8 +52,10 @@ ChangeSearch::ChangeSearch(RowIndex base, const std::vector<Bytes>& summaries) :
     else
       equal->recent.insert(equal->recent.end(), summary->recent.begin(), summary->recent.end());
   }
-  subtract(base_.rows);
-  pass_ = replicas_.empty() ? ring::ScanRanges{{{0}, {UINT64_MAX}}} : recent_changes();
+  subtract(base_.seek({0}).index.rows);
+  while (base_.window().tokens.last != all_tokens.last)
+    subtract(base_.seek({base_.window().tokens.last.value + 1}).index.rows);
+  pass_ = replicas_.empty() ? ring::ScanRanges{all_tokens} : recent_changes();
   next_batch();
 }
 
@@ -67,14 +69,15 @@ void ChangeSearch::subtract(std::span<const RowIndex::Row> rows) {
   }
 }
 
-ring::ScanRanges ChangeSearch::recent_changes() const {
+ring::ScanRanges ChangeSearch::recent_changes() {
   ring::ScanRanges ranges;
-  for (const ring::PartitionSummary& replica : replicas_) {
+  for (ring::PartitionSummary& replica : replicas_) {
+    std::ranges::sort(replica.recent, {}, &ring::RecentChange::bits);
     const int bits = replica.leaf_bits();
     for (const ring::RecentChange change : replica.recent) {
       const auto leaf = (change.bits - replica.tokens.first.value) >> bits;
       if (leaf >= replica.leaves.size() || replica.leaves[leaf] == 0) continue;
-      const auto saved = base_.within(change.tokens());
+      const auto saved = base_.seek(change.tokens().first).index.within(change.tokens());
       if (!change.has_sum(saved.empty() ? 0 : saved.front().sum)) ranges.push_back(change.tokens());
     }
   }
@@ -102,42 +105,62 @@ void ChangeSearch::next_batch() {
     replicas_.clear();
   }
   batch_.clear();
-  while (next_ < pass_.size() && batch_.size() < ring::scan_ranges_max) batch_.push_back(pass_[next_++]);
+  if (next_ == pass_.size()) return;
+  reached_ = settled_ = pass_[next_].first;
+  const Token last = base_.seek(reached_).tokens.last;
+  while (next_ < pass_.size() && pass_[next_].first <= last && batch_.size() < ring::scan_ranges_max)
+    batch_.push_back(pass_[next_++]);
+  if (batch_.back().last <= last) return;
+  const ring::ScanRange rest{{last.value + 1}, batch_.back().last};
+  batch_.back().last = pass_[next_ - 1].last = last;
+  pass_.insert(pass_.begin() + static_cast<std::ptrdiff_t>(next_), rest);
 }
 
 bool ChangeSearch::is_changed(const RowIndex::Row& row) const {
-  const auto saved = base_.within({{row.token}, {row.token}});
+  const auto saved = base_.window().index.within({{row.token}, {row.token}});
   if (saved.empty()) return row.sum != 0;
   // Keys that share a token can only be dropped together, so all are saved again.
   return saved.size() > 1 || row.sum != saved.front().sum || row.sum == ring::unknown_sum;
 }
 
 void ChangeSearch::add(const RowIndex::Row& row) {
+  reached_ = {row.token};
   if (row.sum == 0) return;
   if (!is_changed(row)) return unchanged_.push_back(row.token);
   index_.rows.push_back(row);
   subtract({&row, 1});
 }
 
-void ChangeSearch::finish_batch() {
-  ensure(std::ranges::is_sorted(unchanged_), "the rows of a batch come in order");
+void ChangeSearch::drop_missing(Token last) {
   std::vector<RowIndex::Row> negated;
   for (const ring::ScanRange& range : batch_) {
-    for (const RowIndex::Row& row : base_.within(range)) {
+    const ring::ScanRange tokens{std::max(range.first, settled_), std::min(range.last, last)};
+    for (const RowIndex::Row& row : base_.window().index.within(tokens)) {
       if (std::ranges::binary_search(unchanged_, row.token)) continue;
       index_.dropped.push_back(row.token);
       negated.push_back({row.token, 0 - row.sum});
     }
   }
   subtract(negated);
+}
+
+void ChangeSearch::finish_batch() {
+  ensure(std::ranges::is_sorted(unchanged_), "the rows of a batch come in order");
+  drop_missing(all_tokens.last);
   unchanged_.clear();
   next_batch();
 }
 
+std::optional<RowIndex> ChangeSearch::take_part(std::size_t entries_min) {
+  if (!replicas_.empty()) return std::nullopt;  // the summaries bound the results of the first pass
+  if (settled_ < reached_) drop_missing({reached_.value - 1});
+  settled_ = reached_;
+  return index_.take_part(reached_, entries_min);
+}
+
 RowIndex ChangeSearch::take_index() {
   ensure(batch_.empty(), "the search has ended");
-  std::ranges::sort(index_.rows, {}, &RowIndex::Row::token);
-  std::ranges::sort(index_.dropped);
+  index_.sort();
   return std::move(index_);
 }
 

@@ -13,10 +13,11 @@ namespace starling::backup {
 /// of the earlier backup.
 ///
 /// The first pass reads the rows that replicas remember as changed, and the second the leaves that still differ.
+/// Each batch lies in one window of the base.
 class ChangeSearch {
  public:
   /// `base`: the index of the whole chain. If a replica has no summary, the whole partition is read.
-  ChangeSearch(RowIndex base, const std::vector<Bytes>& summaries);
+  ChangeSearch(IndexCursor base, const std::vector<Bytes>& summaries);
 
   /// Returns the ranges to read next; none at the end. No token is in two of them.
   const ring::ScanRanges& batch() const { return batch_; }
@@ -26,23 +27,29 @@ class ChangeSearch {
   void add(const RowIndex::Row& row);
   /// Drops the base's rows in the batch that were not found unchanged, and moves to the next batch.
   void finish_batch();
-  /// Returns the differences from the base, at the end.
+  /// Returns the differences that no later row can precede, if there are at least `entries_min`.
+  std::optional<RowIndex> take_part(std::size_t entries_min);
+  /// Returns the remaining differences from the base, at the end.
   RowIndex take_index();
 
  private:
   /// Subtracts saved rows from each replica's leaves.
   void subtract(std::span<const RowIndex::Row> rows);
-  ring::ScanRanges recent_changes() const;
+  ring::ScanRanges recent_changes();
   ring::ScanRanges differing_leaves() const;
   void next_batch();
+  /// Drops the base's rows in the batch from `settled_` through this token, unless they were found unchanged.
+  void drop_missing(Token last);
 
-  RowIndex base_;
+  IndexCursor base_;
   RowIndex index_;
   std::vector<ring::PartitionSummary> replicas_;  ///< with the saved rows subtracted; none in the last pass
   ring::ScanRanges pass_;
   std::size_t next_{};  ///< in `pass_`
   ring::ScanRanges batch_;
   std::vector<std::uint64_t> unchanged_;  ///< tokens of the batch
+  Token reached_{};                       ///< this pass has no more rows below it
+  Token settled_{};                       ///< the base's rows below it are kept or dropped
 };
 
 }  // namespace starling::backup

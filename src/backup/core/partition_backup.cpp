@@ -4,7 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "base/hash.hpp"
 #include "ring/key.hpp"
 
 namespace starling::backup {
@@ -12,6 +11,7 @@ namespace {
 
 constexpr std::uint64_t chunks_per_read = 4;
 constexpr int read_failures_max = 2;
+constexpr std::size_t index_part_entries = 8192;
 
 }  // namespace
 
@@ -26,7 +26,7 @@ void PartitionBackup::next(api::Callback<Block> then) {
   }
   if (pending_.empty()) {
     ring::ScanRanges ranges = search_ ? search_->batch() : ring::ScanRanges();
-    if (single_pass_ && !search_) ranges.push_back({{0}, {UINT64_MAX}});
+    if (single_pass_ && !search_) ranges.push_back(all_tokens);
     cluster_.scan(partition_, ranges, cursor_,
                   [this, then = std::move(then)](api::Result<api::StoredPage> page) mutable {
                     if (!page) return then(std::move(page).error());
@@ -49,7 +49,8 @@ PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
   page.sums.resize(page.items.size(), ring::unknown_sum);  // an older node sends none
   for (std::size_t i = 0; i < page.items.size(); ++i) {
     Record& record = page.items[i];
-    rows_.push_back({hash64(record.key), page.sums[i]});
+    rows_.push_back({ring::token_of(record.key).value, page.sums[i]});
+    splits_index_ |= is_item(record);
     if (search_ && !search_->is_changed(rows_.back())) continue;
     if (ring::classify(record.key) == ring::KeyKind::atomic) {
       met_atomic_keys_ = true;
@@ -99,14 +100,25 @@ PartitionBackup::Block PartitionBackup::finish_page(Block block) {
     else if (row.sum != 0)
       index_.rows.push_back(row);
   }
-  if (!cursor_.empty()) return block;
+  if (!cursor_.empty()) return with_index_part(std::move(block));
   if (search_) search_->finish_batch();
   return finish_partition(std::move(block));
 }
 
 PartitionBackup::Block PartitionBackup::finish_partition(Block block) {
   done_ = !search_ || search_->batch().empty();
-  if (done_) block.push_back(index_record(search_ ? search_->take_index() : std::move(index_)));
+  if (!done_) return with_index_part(std::move(block));
+  index_.sort();
+  block.push_back(index_record(search_ ? search_->take_index() : std::move(index_)));
+  return block;
+}
+
+PartitionBackup::Block PartitionBackup::with_index_part(Block block) {
+  if (!splits_index_) return block;
+  // The next page may have further rows with the last token.
+  const Token reached{rows_.empty() ? 0 : rows_.back().token};
+  const auto part = search_ ? search_->take_part(index_part_entries) : index_.take_part(reached, index_part_entries);
+  if (part) block.push_back(index_part_record(*part));
   return block;
 }
 

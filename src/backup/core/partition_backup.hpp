@@ -14,7 +14,8 @@ namespace starling::backup {
 using UncompressedBuckets = std::set<Bytes, std::less<>>;
 
 /// Produces the records of one partition: its client keys, each after the chunks of its large values, and
-/// then its index. An incremental backup has only the changed keys, atomic ones among them.
+/// then its index. An incremental backup has only the changed keys, atomic ones among them. Items count as client keys;
+/// with many of them, blocks end with parts of the index.
 ///
 /// Chunks are read through the manifest, whichever partitions hold them. If they are gone, the value was replaced, and
 /// the page is read again. A value that is still there then is damaged in the cluster: its key is saved without the
@@ -27,7 +28,7 @@ class PartitionBackup {
 
   /// `base`: of an incremental backup, the index of the chain that it continues.
   /// `single_pass`: a full backup's pages come with the atomic keys and without chunks. Needs nodes of release 0.5.0.
-  PartitionBackup(Cluster& cluster, std::uint32_t partition, std::optional<RowIndex> base = {},
+  PartitionBackup(Cluster& cluster, std::uint32_t partition, std::optional<IndexCursor> base = {},
                   UncompressedBuckets uncompressed = {}, bool single_pass = false)
       : cluster_(cluster),
         partition_(partition),
@@ -48,6 +49,8 @@ class PartitionBackup {
   Block finish_page(Block block);
   /// Appends the index to `block` if nothing is left to read.
   Block finish_partition(Block block);
+  /// Appends a part of the index to `block` if one is full.
+  Block with_index_part(Block block);
 
   struct Progress {
     std::uint64_t bytes{};
@@ -58,7 +61,7 @@ class PartitionBackup {
   Cluster& cluster_;
   std::uint32_t partition_;
   bool single_pass_;
-  std::optional<RowIndex> base_;        ///< until the summaries have arrived
+  std::optional<IndexCursor> base_;     ///< until the summaries have arrived
   std::optional<ChangeSearch> search_;  ///< from then on
   RowIndex index_;                      ///< of a full backup
   std::vector<RowIndex::Row> rows_;     ///< of `page_`, also those that are not saved
@@ -69,6 +72,7 @@ class PartitionBackup {
   UncompressedBuckets uncompressed_;
   bool done_{};
   bool met_atomic_keys_{};
+  bool splits_index_ = base_ && base_->window().tokens != all_tokens;  ///< the partition has or had items
 };
 
 }  // namespace starling::backup

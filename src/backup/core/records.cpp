@@ -11,7 +11,20 @@
 
 namespace starling::backup {
 
-bool is_client_key(const Record& record) { return ring::classify(record.key) == ring::KeyKind::client; }
+bool is_client_key(const Record& record) { return ring::holds_plain_values(ring::classify(record.key)); }
+
+bool is_item(const Record& record) { return ring::classify(record.key) == ring::KeyKind::item; }
+
+ClientNames client_names(BytesView stored) {
+  if (const auto item = ring::split_item(stored)) return {item->bucket, item->sort_key, item->collection};
+  const auto [bucket, key] = ring::split_names(stored);
+  return {bucket, key};
+}
+
+Bytes stored_name(const ClientNames& names) {
+  if (names.collection.empty()) return ring::join_names(names.bucket, names.key);
+  return ring::collection_prefix(names.bucket, names.collection).append(names.key);
+}
 
 std::size_t size_of(const Record& record) {
   std::size_t bytes = record.key.size();

@@ -11,7 +11,17 @@ namespace starling::backup {
 /// One key with its state. A backup is a sequence of records.
 using Record = api::StoredKey;
 
+/// Returns whether the record is a plain key or an item.
 bool is_client_key(const Record& record);
+bool is_item(const Record& record);
+struct ClientNames {
+  BytesView bucket, key;
+  BytesView collection{};  ///< of an item, whose sort key is `key`
+};
+/// Splits the stored form of a plain key or an item.
+ClientNames client_names(BytesView stored);
+/// Undoes client_names().
+Bytes stored_name(const ClientNames& names);
 /// Returns the bytes of the key and its state.
 std::size_t size_of(const Record& record);
 

@@ -18,6 +18,7 @@ struct SearchScene {
   storage::Shard shard = storage::Shard::open(engine, Random(1)).value();
   std::vector<RowIndex> chain;
   std::size_t rows_read{};
+  bool items{};  ///< the keys are of one collection, and indexes are read and written in small parts
 
   template <class Answer>
   Answer run(storage::Command command) {
@@ -28,7 +29,8 @@ struct SearchScene {
   }
   void restart() { shard = storage::Shard::open(engine, Random(2)).value(); }
   void write(std::uint64_t number, bool tombstone = false) {
-    const ring::Key key = ring::Key::make("", std::to_string(number)).value();
+    const Bytes name = std::to_string(number);
+    const ring::Key key = (items ? ring::Key::make_item("", "chat", name) : ring::Key::make("", name)).value();
     const auto context = run<storage::GetAnswer>(storage::Get{{0}, key}).object.context;
     run<storage::PutAnswer>(storage::Put{.key = key, .context = context, .sibling = {.tombstone = tombstone}});
   }
@@ -53,17 +55,42 @@ struct SearchScene {
     return index;
   }
 
+  IndexCursor base() const {
+    if (!items) return whole_index();
+    return IndexCursor([whole = whole_index()](Token token) {
+      ring::ScanRange tokens = all_tokens;
+      for (std::size_t i = 0; i < whole.rows.size(); i += 30) {
+        const Token bound{whole.rows[i].token};
+        if (bound < token) tokens.first = {bound.value + 1};
+        if (bound >= token) tokens.last = std::min(tokens.last, bound);
+      }
+      return IndexCursor::Window{tokens, whole.slice(tokens)};
+    });
+  }
+
   /// Takes a backup, checks that the chain has exactly the live rows, and returns the number of rows saved.
   std::size_t back_up(std::vector<Bytes> summaries = {}) {
     summaries.push_back(summary());
-    ChangeSearch search(whole_index(), summaries);
+    ChangeSearch search(base(), summaries);
+    RowIndex saved;
+    const auto append = [&](const RowIndex& part) {
+      const std::uint64_t first = std::min(part.rows.empty() ? UINT64_MAX : part.rows.front().token,
+                                           part.dropped.empty() ? UINT64_MAX : part.dropped.front());
+      const RowIndex overlap = saved.slice({{first}, highest_token});
+      CHECK(overlap.rows.size() + overlap.dropped.size() == 0);
+      if (items) CHECK(part.rows.size() + part.dropped.size() < 100);
+      saved.rows.insert(saved.rows.end(), part.rows.begin(), part.rows.end());
+      saved.dropped.insert(saved.dropped.end(), part.dropped.begin(), part.dropped.end());
+    };
     for (rows_read = 0; !search.batch().empty(); search.finish_batch()) {
       for (const RowIndex::Row& row : scan(ring::decode_ranges(ring::encode_ranges(search.batch())).value())) {
         search.add(row);
         ++rows_read;
+        if (const auto part = items ? search.take_part(10) : std::nullopt) append(*part);
       }
     }
-    chain.insert(chain.begin(), decode_index(index_record(search.take_index()).states.at(0)).value());
+    append(search.take_index());
+    chain.insert(chain.begin(), decode_index(index_record(saved).states.at(0)).value());
     auto live = scan({});
     std::erase_if(live, [](const RowIndex::Row& row) { return row.sum == 0; });
     CHECK(std::ranges::equal(whole_index().rows, live, {}, &RowIndex::Row::sum, &RowIndex::Row::sum));
@@ -100,6 +127,8 @@ TEST_CASE_FIXTURE(SearchScene, "an incremental backup reads the changed rows, an
 }
 
 TEST_CASE_FIXTURE(SearchScene, "a chain follows writes, reaped deletes and restarts") {
+  SUBCASE("of plain keys") {}
+  SUBCASE("of a collection") { items = true; }
   Random random(7);
   for (int round = 0; round < 60; ++round) {
     for (auto left = random.below(random.chance(1, 4) ? 500 : 20); left > 0; --left)
@@ -112,7 +141,7 @@ TEST_CASE_FIXTURE(SearchScene, "a chain follows writes, reaped deletes and resta
 }
 
 TEST_CASE("a key that shares its token with a deleted one is saved again") {
-  ChangeSearch search({{{5, 10}, {5, 20}, {6, ring::unknown_sum}, {7, 30}}, {}}, {});
+  ChangeSearch search(RowIndex{{{5, 10}, {5, 20}, {6, ring::unknown_sum}, {7, 30}}, {}}, {});
   for (const RowIndex::Row row : {RowIndex::Row{5, 20}, {6, ring::unknown_sum}, {7, 30}}) search.add(row);
   search.finish_batch();
   const RowIndex index = search.take_index();
@@ -121,7 +150,8 @@ TEST_CASE("a key that shares its token with a deleted one is saved again") {
 }
 
 TEST_CASE("a damaged index and invalid ranges are refused") {
-  const Bytes sound = index_record({{{5, 10}}, {6}}).states.at(0);
+  const Bytes sound = index_record({{{5, 10}}, {6}, {{4, 100, 9}}}).states.at(0);
+  CHECK(decode_index(sound).value().parts.at(0).end == 100);
   for (std::size_t at = 0; at < sound.size(); ++at) {
     Bytes damaged = sound;
     damaged[at] ^= 1;

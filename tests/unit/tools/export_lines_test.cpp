@@ -43,6 +43,14 @@ TEST_CASE("deadlines and atomic versions come back, and must fit the values") {
   CHECK(refusal(R"({"key":"k","values":["a","b"],"atomic_version":7})").contains("one small value"));
 }
 
+TEST_CASE("an item comes back with its collection, and is never read as another kind of key") {
+  comes_back(ExportHeader{"880bec0acac8a7dd", {}, true});
+  comes_back(ExportedKey{.bucket = "b", .key = "1", .values = {"a", "b"}, .collection = "\0\xFF"s});
+  CHECK(refusal(R"({"collection":"","key":"k","values":["a"]})").contains("empty 'collection'"));
+  CHECK(refusal(R"({"collection":"c","key":"k","values":["a"],"atomic_version":7})").contains("is an item"));
+  CHECK(refusal(R"({"collection":"c","key":"k","values":[],"large":[7]})").contains("is an item"));
+}
+
 TEST_CASE("every line comes back as it was") {
   comes_back(ExportHeader{"880bec0acac8a7dd", {}});
   comes_back(ExportHeader{"880bec0acac8a7dd", std::vector{""s, "users"s, "\xFE"s}});

@@ -1,6 +1,6 @@
 test('unit tools',
   executable('unit_tools', 'as_typed_test.cpp', 'bench_test.cpp', 'export_lines_test.cpp', 'meant_test.cpp',
-    'member_words_test.cpp', 'otherbench_test.cpp', 'saved_lines_test.cpp', 'saved_text_test.cpp',
+    'member_words_test.cpp', 'name_set_test.cpp', 'otherbench_test.cpp', 'saved_lines_test.cpp', 'saved_text_test.cpp',
     'shell_words_test.cpp', 'smallest_test.cpp', 'users_test.cpp',
     meson.project_source_root() / 'tools/cli/security/grant_words.cpp',
     meson.project_source_root() / 'tools/cli/security/security_status.cpp',

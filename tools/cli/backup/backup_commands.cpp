@@ -13,9 +13,10 @@ namespace starling::cli {
 namespace {
 
 std::string format_counts(const backup::Metadata& metadata) {
-  const std::uint64_t atomic = metadata.counts.atomic;
-  return fmt::format("{} keys{}, {}{}", metadata.counts.keys + atomic,
-                     atomic > 0 ? fmt::format(" ({} atomic)", atomic) : "", bytes_in_words(metadata.counts.bytes),
+  const backup::Counts& counts = metadata.counts;
+  return fmt::format("{} keys{}, {}{}{}", counts.keys + counts.atomic,
+                     counts.atomic > 0 ? fmt::format(" ({} atomic)", counts.atomic) : "",
+                     counts.items > 0 ? backup::count_items(counts.items) + ", " : "", bytes_in_words(counts.bytes),
                      metadata.users > 0 ? " and " + backup::count_users(metadata.users) : "");
 }
 

@@ -32,6 +32,7 @@ std::string selection_text(const backup::RestoreOptions& options) {
   std::string text = options.buckets ? "" : "ALL buckets";
   for (const std::string& bucket : options.buckets.value_or(std::vector<std::string>()))
     text += (text.empty() ? "bucket " : ", ") + backup::quote_key(bucket);
+  if (!options.collection.empty()) text = "collection " + backup::quote_key(options.collection) + " of " + text;
   return options.prefix.empty() ? text : text + " under the prefix " + backup::quote_key(options.prefix);
 }
 
@@ -39,8 +40,9 @@ std::string selection_text(const backup::RestoreOptions& options) {
 ExitCode announce_restore(const backup::Metadata& metadata, const std::string& cluster,
                           const RestoreArguments& arguments) {
   const bool same = metadata.cluster == cluster;
-  say(fmt::format("the backup of {} with {} {}keys, of {} cluster, {}", metadata.begun,
+  say(fmt::format("the backup of {} with {} {}keys{}, of {} cluster, {}", metadata.begun,
                   metadata.counts.keys + metadata.counts.atomic, metadata.base ? "changed " : "",
+                  metadata.counts.items > 0 ? " and " + backup::count_items(metadata.counts.items) : "",
                   same ? "this" : "another", metadata.cluster));
   if (metadata.may_lack_writes())
     say(fmt::format("Acknowledged writes may be missing: it read {} of the {} replicas needed to find all.", metadata.r,
@@ -57,7 +59,7 @@ ExitCode announce_restore(const backup::Metadata& metadata, const std::string& c
                           "origin, saved values replace inherited ones, but keys deleted before the backup usually "
                           "stay: it has only the deletes whose tombstones still existed.",
                           cluster));
-    if (metadata.counts.atomic > 0)
+    if (metadata.counts.atomic > 0 && arguments.options.collection.empty())
       say(same
               ? "Atomic keys keep their newer values, but deleted ones return."
               : "Atomic keys that exist in this cluster keep their values, even older ones; absent ones are restored.");
@@ -108,7 +110,7 @@ backup::Outcome<> restore_all(const backup::Environment& environment, const back
                 {"still_deleted", counts.deleted},
                 {"removed", counts.removed},
                 {"expired", counts.expired}});
-  if (!keys && (observer.cancelled() || keys.error().kind == backup::Failure::Kind::cluster ||
+  if (!keys && (observer.cancelled() || keys.error().kind != backup::Failure::Kind::local ||
                 options.mode == RestoreMode::exact)) {
     if (metadata.users > 0) observer.note(backup::count_users(metadata.users) + " not restored: they come last");
     return std::unexpected(keys.error());
@@ -118,8 +120,9 @@ backup::Outcome<> restore_all(const backup::Environment& environment, const back
   else
     observer.note(options.dry_run ? dry_run_text(counts) : backup::count_keys(counts.restored()) + " restored");
   summarise_others(counts, options.dry_run, observer);
-  if (keys && (options.buckets || !options.prefix.empty()) && counts == backup::RestoreCounts{})
-    observer.note("the backup has no key with that bucket and prefix");
+  if (keys && !options.has_everything() && counts == backup::RestoreCounts{})
+    observer.note(options.collection.empty() ? "the backup has no key with that bucket and prefix"
+                                             : "the backup has no item in " + selection_text(options));
   if (const auto buckets = backup::restore_buckets(environment, metadata, options, cluster); !buckets)
     observer.skipped(buckets.error());
   return backup::restore_users(environment, metadata, options, cluster);
@@ -169,6 +172,9 @@ void add_restore_command(const Builder& build) {
                                              });
   restore->add_option("directory", in->options.directory, "The backup")->required()->type_name("DIRECTORY");
   tools::add_flag(*restore, protocol::prefix, in->options.prefix);
+  restore->add_option("--collection", in->options.collection, "Only this collection; --prefix then selects sort keys")
+      ->type_name("NAME")
+      ->check([](const std::string& name) { return name.empty() ? "a collection's name must not be empty" : ""; });
   const auto add_mode = [&](const std::string& flag, RestoreMode mode, const std::string& help) {
     const auto choose = [in, mode] { in->options.mode = mode; };
     return restore->add_flag_callback(flag, choose, help);
