@@ -16,4 +16,22 @@ std::uint32_t end_of_run(const Bitmap& bitmap, std::uint32_t first) {
   return static_cast<std::uint32_t>(last);
 }
 
+std::vector<Run> runs_of(const Bitmap& bitmap) {
+  constexpr std::uint64_t stepped_max = 32;  // a longer run is searched for its end
+  std::vector<Run> runs;
+  if (bitmap.isEmpty()) return runs;
+  for (auto it = bitmap.begin(); it != bitmap.end();) {
+    if (runs.empty() || runs.back().last + 1 != *it) runs.push_back({*it, *it});
+    Run& run = runs.back();
+    run.last = *it;
+    if (run.last - run.first < stepped_max) {
+      ++it;
+    } else {
+      run.last = end_of_run(bitmap, *it);
+      skip_to(it, static_cast<std::uint32_t>(run.last + 1));  // counter_max leaves room for the one.
+    }
+  }
+  return runs;
+}
+
 }  // namespace starling::causal

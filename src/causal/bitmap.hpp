@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include <roaring/roaring.hh>
 
@@ -25,5 +26,11 @@ void skip_to(Iterator& it, std::uint32_t n) {
 /// The last n such that all of first..n are in the bitmap; `first` is. Its cost grows with the
 /// logarithm of the run.
 std::uint32_t end_of_run(const Bitmap& bitmap, std::uint32_t first);
+
+struct Run {
+  std::uint64_t first{}, last{};
+};
+/// Returns the runs of consecutive members, in ascending order.
+std::vector<Run> runs_of(const Bitmap& bitmap);
 
 }  // namespace starling::causal

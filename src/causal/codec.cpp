@@ -69,22 +69,6 @@ VersionVector read_version_vector(ByteReader& in) {
 // The base, then the runs above it, each as (how far beyond the nearest place where it could begin,
 // its length - 1). Every pair of numbers is then a valid run, and no set has two encodings.
 
-struct Run {
-  std::uint64_t first{}, last{};
-};
-
-std::vector<Run> runs_of(const Bitmap& bitmap) {
-  std::vector<Run> runs;
-  if (bitmap.isEmpty()) return runs;
-  for (auto it = bitmap.begin(); it != bitmap.end();) {
-    const std::uint32_t first = *it;
-    const std::uint32_t last = end_of_run(bitmap, first);
-    runs.push_back({first, last});
-    skip_to(it, last + 1);  // counter_max leaves room for the one.
-  }
-  return runs;
-}
-
 void write(ByteWriter& out, const DotSet& dots) {
   const std::vector<Run> runs = runs_of(dots.above());
   out.varint(dots.base());

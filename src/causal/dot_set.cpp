@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/hash.hpp"
 #include "causal/dot.hpp"
 
 namespace starling::causal {
@@ -23,6 +24,7 @@ DotSet::DotSet(std::uint64_t base, Bitmap above) : base_(base), above_(std::move
 bool DotSet::add(std::uint64_t n) {
   ensure(n != 0 && n <= counter_max, "a dot's counter is 1..counter_max");
   if (n <= base_) return false;
+  if (gaps_.count != 0 && !contains(n)) gaps_ = {};
   if (n > base_ + 1) return above_.addChecked(static_cast<std::uint32_t>(n));
   base_ = n;
   if (!above_.isEmpty()) fold();
@@ -31,6 +33,7 @@ bool DotSet::add(std::uint64_t n) {
 
 void DotSet::join(const DotSet& other) {
   base_ = std::max(base_, other.base_);
+  gaps_ = {};
   above_ |= other.above_;
   fold();
 }
@@ -55,6 +58,12 @@ bool DotSet::covers(const DotSet& other) const {
 }
 
 std::uint64_t DotSet::max() const { return above_.isEmpty() ? base_ : above_.maximum(); }
+
+DotSet::Gaps DotSet::gaps() const {
+  if (gaps_.count == 0)
+    for (const Run& run : runs_of(above_)) gaps_ = {gaps_.count + 1, hash_words(gaps_.hash, run.first, run.last)};
+  return gaps_;
+}
 
 void DotSet::fold() {
   if (above_.isEmpty()) return;

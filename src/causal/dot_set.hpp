@@ -27,6 +27,13 @@ class DotSet {
   std::uint64_t max() const;
   const Bitmap& above() const { return above_; }
 
+  struct Gaps {
+    std::size_t count{};
+    std::uint64_t hash{};  ///< of `above`
+  };
+  /// Takes a pass over the set, unless it is unchanged since the last call.
+  Gaps gaps() const;
+
   friend bool operator==(const DotSet& a, const DotSet& b) { return a.base_ == b.base_ && a.above_ == b.above_; }
 
  private:
@@ -34,6 +41,7 @@ class DotSet {
 
   std::uint64_t base_{};
   Bitmap above_;
+  mutable Gaps gaps_;  ///< zero if unknown
 };
 
 }  // namespace starling::causal

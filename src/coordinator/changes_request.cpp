@@ -25,7 +25,7 @@ Progress ChangesRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& 
   }
   if (!common.covers(found_.seen) && ++rounds_ < rounds_max && !budget_.is_late(step)) return Progress::next_stage;
   watch_->position.advance({}, common);
-  return answer({}, step);
+  return answer({}, false, step);
 }
 
 Progress ChangesRequest::on_items(storage::ScanAnswer joined, Step& step) {
@@ -50,7 +50,8 @@ Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
     }
     auto item = show_row(row, watch_->request.names_only, step);
     if (!item) return give_up(std::move(item.error()), step);
-    for (const causal::Sibling& sibling : row.object.siblings) found_.seen.add(sibling.dot);
+    for (const causal::Sibling& sibling : row.object.siblings)
+      if (joined.seen.contains(sibling.dot)) found_.seen.add(sibling.dot);  // perhaps written since the first round
     if (!item->deleted || !position.first_pass) budget_.spend(items.emplace_back(*std::move(item)));
   }
   widen(step);
@@ -60,19 +61,20 @@ Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
 Progress ChangesRequest::end_page(std::vector<port::ScanReply::Item> items, Step& step) {
   const Found page = std::exchange(found_, {});
   watch_->position.advance(page.reached, page.seen);
-  if (!items.empty()) return answer(std::move(items), step);
+  if (!items.empty()) return answer(std::move(items), !page.reached.empty(), step);
   const bool is_unchanged = page.reached.empty() && std::exchange(is_quiet_, true);
   if (!is_unchanged && !budget_.is_late(step)) return Progress::next_stage;
-  if (step.view.now >= watch_->deadline) return answer({}, step);
+  if (step.view.now >= watch_->deadline) return answer({}, !is_unchanged, step);
   if (!is_unchanged) watch_->next_read = step.view.now;  // a long walk gives the other watches a turn
   watches_->on_unchanged(*watch_, step.out);
   return Progress::finished;
 }
 
-Progress ChangesRequest::answer(std::vector<port::ScanReply::Item> items, Step& step) {
+Progress ChangesRequest::answer(std::vector<port::ScanReply::Item> items, bool more, Step& step) {
   // The founders' secret never changes, so a position outlasts a rollover. It grants no access.
   Bytes position = encode(watch_->position, watch_->request.range, step.founders_secret);
-  step.out.answer(watch_->client, port::ScanReply{std::move(items), std::move(position)});
+  step.out.answer(watch_->client,
+                  port::ScanReply{.items = std::move(items), .cursor = std::move(position), .more = more});
   watches_->on_answered(*watch_, step.out);
   return Progress::finished;
 }

@@ -33,7 +33,7 @@ class ChangesRequest final : public ItemReader {
   Progress on_items(storage::ScanAnswer joined, Step& step) override;
   Progress deliver(storage::ScanAnswer joined, Step& step);
   Progress end_page(std::vector<port::ScanReply::Item> items, Step& step);
-  Progress answer(std::vector<port::ScanReply::Item> items, Step& step);
+  Progress answer(std::vector<port::ScanReply::Item> items, bool more, Step& step);
   Progress give_up(Error error, Step& step) override;
 
   ItemWatches* watches_;

@@ -4,6 +4,7 @@
 
 #include "base/byte_stream.hpp"
 #include "base/planted.hpp"
+#include "causal/abbreviation.hpp"
 #include "causal/codec.hpp"
 
 namespace starling::coordinator {
@@ -23,7 +24,10 @@ void WatchPosition::advance(BytesView sort_key, const causal::Seen& delivered) {
   passed = reached.empty() || planted(Bug::watch_skips_ahead) ? delivered : passed.intersection(delivered);
   reached = sort_key;
   if (!reached.empty()) return;
-  covered.join(std::exchange(passed, {}));
+  // References that no replica has repeated are outdated, and would pile up.
+  for (const auto& [actor, dots] : covered.actors())
+    if (!causal::may_be_reference(dots)) passed.join(actor, dots);
+  covered = std::exchange(passed, {});
   first_pass = false;
 }
 

@@ -15,6 +15,7 @@
 #include "causal/dot.hpp"
 #include "port/atomic.hpp"
 #include "port/backup.hpp"
+#include "port/large_collection.hpp"
 #include "port/metric.hpp"
 #include "port/policy.hpp"
 #include "port/repair.hpp"
@@ -165,6 +166,7 @@ struct ScanReply {
   std::vector<Item> items;
   Bytes cursor;           ///< empty: that was the last page
   std::uint64_t count{};  ///< of a QueryRequest that counts
+  bool more{};            ///< a watch has not looked at all of its range yet
 };
 struct MemberInfo {
   wire::MemberUpdate update;
@@ -214,6 +216,7 @@ struct StatusReply {
   std::optional<std::uint64_t> backup_age_ms{};  ///< the time since the last complete backup began
   std::optional<std::uint64_t> users_age_ms{};   ///< of this node's list of users, if it has any
   std::vector<Garbage> garbage{};
+  std::vector<LargeCollection> collections{};  ///< by falling bytes; their warnings are not among `warnings`
 
   bool passes_probe() const { return ready && unready.empty(); }
 };

@@ -14,6 +14,7 @@
 #include "storage/kept_state.hpp"
 #include "storage/records.hpp"
 #include "storage/salvage.hpp"
+#include "storage/transient_records.hpp"
 #include "storage/verification.hpp"
 
 namespace starling::storage {
@@ -86,6 +87,7 @@ class Booting {
     }
     boot_.records.erase(Verification::record_name);
     boot_.records.erase(reaped_record);
+    std::erase_if(boot_.records, [](const auto& record) { return record.first.starts_with(seen_record_prefix); });
     find_identity();
     find_unsynced_dots();
     find_place();

@@ -163,7 +163,7 @@ struct ScanAnswer {
   Bytes summary{};          ///< an encoded ring::PartitionSummary; empty while the Merkle tree is incomplete
   /// Ascending positions in Scan::known: this replica has those rows with the same siblings.
   std::vector<std::uint32_t> confirmed{};
-  causal::Seen seen{};  ///< of the partition, if ItemScan::reports_seen()
+  causal::Seen seen{};  ///< of the partition, abbreviated, if ItemScan::reports_seen()
 };
 
 /// Returns the sizes of the clients' buckets from counters, without reading rows. Counts as a read.

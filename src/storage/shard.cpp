@@ -232,12 +232,13 @@ void Shard::poison(const Error& failure) { poison_ = Error{ErrorCode::storage_fa
 Result<> Shard::load_states() {
   auto states = engine_->load_states();  // Where they are not complete, boot() has drawn the conclusions.
   if (!states) return std::unexpected(std::move(states.error()));
+  if (auto loaded = snapshots_.load(*engine_); !loaded) return loaded;
   slots_.clear();
   touched_.clear();
   for (const auto& [partition, sealed] : states->rows) {
     auto kept = decode_kept(partition, sealed);
     if (!kept) return fail(ErrorCode::storage_failed, std::move(kept.error().message));
-    slot(partition).state = std::move(kept->state);
+    slot(partition).state = snapshots_.resolve(partition, std::move(kept->state));
     slot(partition).going = kept->going;
   }
   if (auto loaded = load_reaped_ms(); !loaded) return loaded;
@@ -249,7 +250,9 @@ Result<> Shard::save_touched_states() {
   for (const PartitionId partition : touched_) {
     Slot& slot = slots_[partition.value];
     slot.touched = false;
-    saving_.emplace_back(partition, slot.going ? encode_going(partition) : encode_kept(partition, slot.state));
+    auto state = snapshots_.encode(*engine_, partition, slot.state);
+    if (!state) return std::unexpected(std::move(state.error()));
+    saving_.emplace_back(partition, slot.going ? encode_going(partition) : *std::move(state));
   }
   touched_.clear();
   return saving_.empty() ? Result<>{} : engine_->save_states(saving_);
@@ -288,7 +291,7 @@ Shard::Outcome<Shard::Stored> Shard::load(PartitionId partition, const ring::Key
 
 Shard::Place Shard::place_of(PartitionId partition, const ring::Key& key, const causal::Object& object, bool exists) {
   Place place{.partition = partition, .key = key, .exists = exists, .share = {}};
-  place.asked_for = exists || key.kind == ring::KeyKind::client;  // chunks are read from one replica
+  place.asked_for = exists || ring::holds_plain_values(key.kind);  // chunks are read from one replica
   if (slot(partition).index) place.share = exists ? share_of(key.token, object) : RowShare{};
   return place;
 }

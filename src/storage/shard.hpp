@@ -22,6 +22,7 @@
 #include "storage/pending_changes.hpp"
 #include "storage/recent_changes.hpp"
 #include "storage/replaced_writes.hpp"
+#include "storage/seen_snapshot.hpp"
 #include "storage/unreceived_writes.hpp"
 #include "storage/verification.hpp"
 
@@ -81,6 +82,8 @@ class Shard {
   KeptTrees trees() const;
   /// Estimates the live keys, chunks included, without reading the disk. Lags while Merkle trees are being built.
   std::uint64_t count_keys() const;
+  /// Returns the few collections with the most items or bytes, from counters.
+  std::vector<CollectionSize> largest_collections() const;
   /// Counts the rows that wait to be reaped, in the same way.
   std::uint64_t count_tombstones() const;
 
@@ -152,7 +155,7 @@ class Shard {
   Result<> drop_replaced(PartitionId partition, const Inventory& inventory);
   Outcome<Answer> execute(const Scan& scan);
   /// Runs a scan with ItemScan::changed_since.
-  Outcome<Answer> find_changes(const Scan& scan, const causal::Seen& since, ScanAnswer answer);
+  Outcome<Answer> find_changes(const Scan& scan, const causal::Seen& position, ScanAnswer answer);
   /// Returns ScanAnswer::summary.
   Bytes summarize(PartitionId partition);
   Outcome<Answer> execute(const KeepHint& hint);
@@ -240,6 +243,7 @@ class Shard {
   Random random_;
   std::vector<Slot> slots_;  ///< by partition
   std::vector<PartitionId> touched_;
+  SeenSnapshots snapshots_;
   /// Of the pages of the batch under way, in the order of their keys, which live in its commands.
   std::map<PartitionId, std::vector<Engine::NewRow>> new_rows_;
   std::set<PartitionId> unread_;  ///< their reads are refused: see RefuseReads

@@ -2,6 +2,7 @@
 #include <ranges>
 #include <utility>
 
+#include "causal/abbreviation.hpp"
 #include "causal/codec.hpp"
 #include "causal/compressed.hpp"
 #include "ring/register_head.hpp"
@@ -17,6 +18,9 @@ namespace starling::storage {
 namespace {
 
 using Verdict = RowPage::Verdict;
+
+/// Bounds the size of the `seen` in a page, and so of a watch's position.
+constexpr std::size_t reported_gaps_max = 128;
 
 /// The answer, once it is known how far it speaks.
 template <class Pages>
@@ -43,6 +47,15 @@ ring::Key item_key(const ring::ItemRange& range, BytesView sort_key) {
   Bytes bytes = range.collection + Bytes(sort_key);
   const Token token = ring::token_of(bytes);
   return {std::move(bytes), token};
+}
+
+/// Returns the bytes of a pulled page. With each page the receiver saves its `seen`, which takes a bit per row until
+/// the last one. Smaller pages than that would make the transfer of a large collection quadratic.
+std::size_t pulled_bytes_max(std::size_t wanted, const std::optional<PartitionIndex>& index) {
+  constexpr std::uint64_t negligible_bytes = 64 * 1024;
+  constexpr std::uint64_t bytes_max = 1024 * 1024;
+  const std::uint64_t seen_bytes = index ? (index->tree().live() + index->tree().spent()) / 8 : 0;
+  return seen_bytes < negligible_bytes ? wanted : std::max<std::size_t>(wanted, std::min(seen_bytes, bytes_max));
 }
 
 /// Collects the rows of a Scan. A returned key says how far it has looked, as in RowPage::read().
@@ -153,7 +166,7 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
     answer.summary = summarize(scan.partition);
     return answer;
   }
-  if (scan.items && scan.items->reports_seen()) answer.seen = seen;
+  if (scan.items && scan.items->reports_seen()) answer.seen = causal::abbreviate(seen, reported_gaps_max);
   if (scan.items && scan.items->changed_since) return find_changes(scan, *scan.items->changed_since, std::move(answer));
   KnownRows known(scan.known);
   RowPage page{.first = scan.first,
@@ -186,9 +199,10 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
   return ending(std::move(complete_to), std::move(answer));
 }
 
-Shard::Outcome<Answer> Shard::find_changes(const Scan& scan, const causal::Seen& since, ScanAnswer answer) {
+Shard::Outcome<Answer> Shard::find_changes(const Scan& scan, const causal::Seen& position, ScanAnswer answer) {
   const ring::ItemRange& range = scan.items->range;
-  const ItemChanges::Partition partition{answer.seen, slot(scan.partition).life};
+  const ItemChanges::Partition partition{slot(scan.partition).state.seen(), slot(scan.partition).life};
+  const causal::Seen since = causal::resolve(position, partition.seen);
   if (const auto names = item_changes_.find(range, since, scan.rows_max, partition, replaced_.now_ms())) {
     for (const BytesView name : *names) answer.rows.push_back({item_key(range, name), {}});
     if (answer.rows.size() == scan.rows_max) answer.complete_to = answer.rows.back().key;
@@ -216,11 +230,16 @@ Shard::Outcome<Answer> Shard::execute(const ScanUnseen& scan) {
   if (auto may = scan.whole ? may_be_read(scan.partition) : may_be_used(scan.partition); !may)
     return Result<Answer>(std::unexpected(std::move(may.error())));
   if (scan.rows_max == 0) return Result<Answer>(fail(ErrorCode::invalid, "a scan returns at least one row"));
-  ScanUnseenAnswer answer{.seen = slot(scan.partition).state.seen(), .rows = {}, .complete_to = {}};
+  const causal::Seen& ours = slot(scan.partition).state.seen();
+  const causal::Seen theirs = causal::resolve(scan.seen, ours);
+  // The receiver adopts the dots of the first page. Later ones only fill their rows.
+  const bool needs_all = scan.after.bytes.empty() || scan.lists_held;
+  ScanUnseenAnswer answer{.seen = needs_all ? ours : causal::abbreviate(ours, reported_gaps_max)};
+  const std::size_t bytes_max = pulled_bytes_max(scan.bytes_max, slot(scan.partition).index);
   std::size_t bytes = 0;
   RowPage page{.first = scan.first, .last = scan.last, .after = scan.after, .rows_max = scan.rows_max};
   if (!scan.lists_held)
-    page.needs = [&](Token, const RowSummary& row) { return !row.single || !scan.seen.contains(*row.only_dot()); };
+    page.needs = [&](Token, const RowSummary& row) { return !row.single || !theirs.contains(*row.only_dot()); };
   auto complete_to = page.read_rows(*engine_, [&](const ring::Key& key, BytesView row) -> Result<Verdict> {
     const auto object = open_row(key.token, key.bytes, row);
     if (!object) return std::unexpected(object.error());
@@ -231,11 +250,11 @@ Shard::Outcome<Answer> Shard::execute(const ScanUnseen& scan) {
       const auto is_old = [&](const causal::Sibling& one) { return is_proposal_before(scan.stale_before, key, one); };
       if (std::ranges::any_of(decoded->siblings, is_old)) answer.old_keys.push_back(key.token);
     }
-    const auto lacks = causal::holds_unseen(*object, scan.seen);
+    const auto lacks = causal::holds_unseen(*object, theirs);
     if (!lacks) return std::unexpected(lacks.error());
     if (!*lacks) return Verdict::passed_over;
     bytes += object->size();
-    if (bytes > scan.bytes_max && !answer.rows.empty()) return Verdict::no_room;
+    if (bytes > bytes_max && !answer.rows.empty()) return Verdict::no_room;
     answer.rows.push_back({key, Bytes(*object)});
     return Verdict::taken;
   });

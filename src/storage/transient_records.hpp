@@ -8,11 +8,14 @@ namespace starling::storage {
 inline constexpr const char* receipt_record_prefix = "atomic_receipts.";
 /// Holds the last vote on an atomic key that this node has seen of each peer.
 inline constexpr const char* witnessed_votes_record = "atomic_witnessed";
+/// Followed by a partition's number (seen_snapshot.hpp).
+inline constexpr std::string_view seen_record_prefix = "storage.seen.";
 
 /// Returns whether the record changes with ordinary requests and is not needed after a salvage. The log does not copy
 /// such records into its manifest.
 inline bool is_transient_record(std::string_view name) {
-  return name.starts_with(receipt_record_prefix) || name == witnessed_votes_record;
+  return name.starts_with(receipt_record_prefix) || name.starts_with(seen_record_prefix) ||
+         name == witnessed_votes_record;
 }
 
 }  // namespace starling::storage

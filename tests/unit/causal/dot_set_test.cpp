@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "causal/abbreviation.hpp"
 #include "causal/dot.hpp"
 #include "causal/seen.hpp"
 
@@ -128,4 +129,27 @@ TEST_CASE("an actor of whom nothing was seen leaves no trace") {
   Seen one;
   one.add({{1}, 1});
   CHECK_FALSE(seen.covers(one));
+}
+
+TEST_CASE("an abbreviated set is resolved only by the same dots") {
+  CHECK(rc::check([] {
+    Seen ours, other;
+    ours.join({1}, set_of(arbitrary_numbers()));
+    other.join({1}, set_of(arbitrary_numbers()));
+    const Seen abbreviated = abbreviate(ours, 1);
+    RC_ASSERT(abbreviated.base() == ours.base());
+    RC_ASSERT(resolve(abbreviated, ours).covers(ours));
+    RC_ASSERT(other == ours || resolve(abbreviated, other) == abbreviated);
+    ours.add({{1}, 200'000});
+    RC_ASSERT(resolve(abbreviated, ours) == abbreviated);
+  }));
+}
+
+TEST_CASE("an intersection has the counters of both sets") {
+  CHECK(rc::check([] {
+    const Numbers a = arbitrary_numbers(), b = arbitrary_numbers();
+    const DotSet both = set_of(a).intersection(set_of(b));
+    for (const std::uint64_t near : {0U, 65'520U, 131'060U})
+      for (std::uint64_t n = near; n < near + 60; ++n) RC_ASSERT(both.contains(n) == (a.contains(n) && b.contains(n)));
+  }));
 }

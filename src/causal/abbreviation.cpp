@@ -1,0 +1,38 @@
+#include "causal/abbreviation.hpp"
+
+#include <algorithm>
+
+#include "base/hash.hpp"
+
+namespace starling::causal {
+
+namespace {
+
+Dot reference_to_set(ActorId actor, const DotSet& dots) {
+  return reference_to(hash_words(actor.value, dots.base(), dots.gaps().hash));
+}
+
+}  // namespace
+
+Seen abbreviate(const Seen& seen, std::size_t gaps_max) {
+  Seen abbreviated;
+  for (const auto& [actor, dots] : seen.actors()) {
+    if (dots.gaps().count <= gaps_max) {
+      abbreviated.join(actor, dots);
+    } else {
+      abbreviated.join(actor, {dots.base(), {}});
+      abbreviated.add(reference_to_set(actor, dots));
+    }
+  }
+  return abbreviated;
+}
+
+Seen resolve(Seen abbreviated, const Seen& own) {
+  if (std::ranges::none_of(abbreviated.actors(), [](const auto& entry) { return may_be_reference(entry.second); }))
+    return abbreviated;
+  for (const auto& [actor, dots] : own.actors())
+    if (abbreviated.contains(reference_to_set(actor, dots))) abbreviated.join(actor, dots);
+  return abbreviated;
+}
+
+}  // namespace starling::causal
