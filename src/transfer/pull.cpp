@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted.hpp"
+#include "causal/abbreviation.hpp"
 #include "causal/codec.hpp"
 
 namespace starling::transfer {
@@ -67,8 +68,8 @@ void Pull::ask(Pace& pace, port::Step& step) {
 }
 
 std::uint32_t Pull::next_page_bytes(const port::Step& step) {
-  gives_way_ = !step.view.quiet();
-  return gives_way_ ? manner_.page_bytes : manner_.quiet_page_bytes;
+  gives_way_ = !step.view.quiet() || source_is_busy_;
+  return step.view.quiet() ? manner_.quiet_page_bytes : manner_.page_bytes;
 }
 
 Pull::Progress Pull::on_reply(NodeId from, wire::PullReply& reply, Pace& pace, port::Step& step) {
@@ -80,6 +81,7 @@ Pull::Progress Pull::on_reply(NodeId from, wire::PullReply& reply, Pace& pace, p
     begin(share_, *std::move(theirs), step);
     return Progress::under_way;
   }
+  source_is_busy_ = reply.busy;
   old_keys_listed_ &= reply.old_keys.has_value();
   const std::uint64_t bytes = bytes_of(reply);
   pace.spend(bytes, step.view.now);
@@ -163,7 +165,9 @@ Pull::Progress Pull::on_storage(port::Ticket ticket, Result<storage::Answer>& an
     stage_ = Stage::idle;
     return Progress::done;
   }
-  ours_ = causal::encode(ours);
+  // Each request has it. Beyond so many gaps, receiving some rows again costs less.
+  constexpr std::size_t gaps_max = 8192;
+  ours_ = causal::encode(causal::abbreviate(ours, gaps_max));
   ask(pace, step);
   return Progress::under_way;
 }

@@ -83,7 +83,8 @@ class Pull {
   bool old_keys_listed_{};
   wire::RequestId request_;
   port::Ticket waiting_;
-  bool gives_way_{};  ///< to those who asked something of this node when the page was asked for
+  bool gives_way_{};  ///< to those who asked something of this node or the source when the page was asked for
+  bool source_is_busy_{};
   Instant merging_since_;
   Instant deadline_;
   std::uint64_t rows_{};

@@ -74,7 +74,8 @@ void Source::answer(NodeId from, const wire::PullRequest& pull, storage::ScanUns
                         .seen = causal::encode(page.seen),
                         .rows = {},
                         .complete_to = std::move(page.complete_to.bytes),
-                        .held = pull.lists_held ? causal::encode(page.held) : Bytes()};
+                        .held = pull.lists_held ? causal::encode(page.held) : Bytes(),
+                        .busy = !step.view.quiet()};
   if (pull.lists_held && pull.stale_before) reply.old_keys = std::move(page.old_keys);
   reply.rows.reserve(page.rows.size());
   std::uint64_t bytes = 0;

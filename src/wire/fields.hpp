@@ -193,11 +193,12 @@ auto fields(Of<PushPull> auto& m) { return std::tie(m.reply_wanted, m.epoch, m.m
 
 auto fields(Of<Security> auto& m) { return std::tie(m.mode, m.key_fingerprints, m.plain_clients, m.plain_peers, m.problems); }
 auto fields(Of<UnreferencedChunks> auto& m) { return std::tie(m.replaced_bytes, m.other_bytes, m.counted_ms); }
+auto fields(Of<storage::CollectionSize> auto& m) { return std::tie(m.bucket, m.name, m.token, m.items, m.bytes); }
 auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
               m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security),
               since(5, m.tombstones), since(5, m.expired), since(5, m.hints), since(5, m.chunks), since(5, m.warnings),
-              since(5, m.written_bytes), since(5, m.written_stored_bytes));
+              since(5, m.written_bytes), since(5, m.written_stored_bytes), since(5, m.collections));
 }
 auto fields(Of<Settings> auto& m) {
   return std::tie(m.replicas, m.partitions, m.expected_nodes, m.read, m.write, m.probe_period, m.durable);
@@ -237,7 +238,7 @@ auto fields(Of<PullRequest> auto& m) {
 constexpr MessageKind kind(Type<PullReply>) { return {26, "pull_reply"}; }
 auto fields(Of<PullReply> auto& m) {
   return list(m.request, m.error, m.seen, m.rows, m.complete_to, since(5, m.held), since(5, m.old_keys),
-              since(5, m.stale));
+              since(5, m.stale), since(5, m.busy));
 }
 constexpr MessageKind kind(Type<BarrierPassed>) { return {62, "barrier_passed", 5}; }
 auto fields(Of<BarrierPassed> auto& m) { return std::tie(m.epoch); }
@@ -309,7 +310,7 @@ auto fields(Of<AtomicSyncReply> auto& m) {
 
 constexpr MessageKind kind(Type<BucketSizesRequest>) { return {57, "bucket_sizes_request", 4}; }
 auto fields(Of<BucketSizesRequest> auto& m) { return std::tie(m.request, m.ttl); }
-auto fields(Of<BucketSize> auto& m) { return std::tie(m.name, m.keys, m.bytes); }
+auto fields(Of<BucketSize> auto& m) { return list(m.name, m.keys, m.bytes, since(5, m.items)); }
 constexpr MessageKind kind(Type<BucketSizesReply>) { return {58, "bucket_sizes_reply", 4}; }
 auto fields(Of<BucketSizesReply> auto& m) { return std::tie(m.request, m.error, m.buckets, m.truncated); }
 

@@ -64,6 +64,7 @@ struct PullReply {
   /// storage::ScanUnseenAnswer::old_keys; absent unless asked for, or if the replier may have lost rows.
   std::optional<std::vector<Token>> old_keys{};
   bool stale{};  ///< with an error: the replier has to resync itself
+  bool busy{};   ///< the replier serves clients. A pending replica cannot tell, because it is not asked to read
   friend bool operator==(const PullReply&, const PullReply&) = default;
 };
 
