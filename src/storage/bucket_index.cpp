@@ -17,6 +17,11 @@ std::uint64_t memory_of(const BucketIndex::Space& space) {
          std::min<std::uint64_t>(3 * rows, 16 * 8192);
 }
 
+/// Returns sum * part / whole, rounded up.
+std::uint64_t part_of(std::uint64_t sum, std::uint64_t part, std::uint64_t whole) {
+  return whole == 0 ? 0 : static_cast<std::uint64_t>((static_cast<__uint128_t>(sum) * part + whole - 1) / whole);
+}
+
 }  // namespace
 
 BucketIndex::Id BucketIndex::add(BytesView prefix) {
@@ -93,14 +98,26 @@ std::vector<BucketSize> BucketIndex::sizes(std::span<const std::pair<Token, Toke
   for (const auto& [prefix, totals, cells] : spaces_) {
     const ring::Key start{.bytes = prefix, .token = {}};
     const bool atomic = start.kind == ring::KeyKind::atomic;
-    if (totals.keys == 0 || (!atomic && start.kind != ring::KeyKind::client)) continue;
+    const bool items = start.kind == ring::KeyKind::item;
+    if (totals.keys == 0 || (!atomic && !ring::holds_plain_values(start.kind))) continue;
     const std::uint64_t all = cells.cardinality();
     const std::uint64_t included = all - cells.and_cardinality(excluded_cells);
     if (included == 0) continue;
-    const auto share = [&](std::uint64_t sum) { return sum / all * included + (sum % all * included + all - 1) / all; };
-    sizes.push_back({Bytes(start.bucket()), atomic, share(totals.keys), share(totals.bytes)});
+    // A large collection has no more cells than a small one, so only the other rows are divided by cells.
+    RowTotals large, large_included;
+    collections_.visit_large(prefix, [&](BytesView collection, const RowTotals& size) {
+      large = large + size;
+      if (!excluded_cells.contains(Cell::of(ring::token_of(collection)).number)) large_included = large_included + size;
+    });
+    const auto share = [&](std::uint64_t sum, std::uint64_t RowTotals::*field) {
+      const std::uint64_t rest = sum - std::min(sum, large.*field);
+      return part_of(rest, included, all) + part_of(sum - rest, large_included.*field, large.*field);
+    };
+    const Bytes bucket = items ? Bytes(ring::split_item(prefix + Bytes(2, '\0'))->bucket) : Bytes(start.bucket());
+    sizes.push_back(
+        {bucket, atomic, share(totals.keys, &RowTotals::keys), share(totals.bytes, &RowTotals::bytes), items});
   }
-  std::ranges::sort(sizes, {}, [](const BucketSize& size) { return std::tie(size.bucket, size.atomic); });
+  std::ranges::sort(sizes, {}, [](const BucketSize& size) { return std::tie(size.bucket, size.atomic, size.items); });
   return sizes;
 }
 

@@ -12,8 +12,9 @@
 #include "causal/bitmap.hpp"
 #include "ring/key.hpp"
 #include "storage/bucket_size.hpp"
+#include "storage/collection_sizes.hpp"
 #include "storage/engine.hpp"
-#include "storage/outline.hpp"
+#include "storage/row_totals.hpp"
 
 namespace starling::storage {
 
@@ -25,23 +26,6 @@ struct Cell {
   static Cell of(Token token) { return {static_cast<std::uint32_t>(token.value >> shift)}; }
   Token first() const { return {std::uint64_t{number} << shift}; }
   Token last() const { return {first().value + ((std::uint64_t{1} << shift) - 1)}; }
-};
-
-/// Sums over rows, or the difference of two such sums modulo 2^64.
-struct RowTotals {
-  std::uint64_t rows{};
-  std::uint64_t keys{};   ///< live rows
-  std::uint64_t bytes{};  ///< of live rows and their chunks
-
-  static RowTotals of(const RowContent& content, std::uint64_t stored_bytes) {
-    return content.live ? RowTotals{1, 1, stored_bytes + content.chunk_bytes} : RowTotals{1, 0, 0};
-  }
-  static RowTotals of(BytesView key, BytesView row) { return of(content_of(key, row), key.size() + row.size()); }
-  RowTotals operator+(const RowTotals& other) const {
-    return {rows + other.rows, keys + other.keys, bytes + other.bytes};
-  }
-  RowTotals operator-() const { return {-rows, -keys, -bytes}; }
-  friend bool operator==(const RowTotals&, const RowTotals&) = default;
 };
 
 /// Knows the size of each key space and the cells that hold its rows, so that a scan can skip all other cells. Every
@@ -62,6 +46,11 @@ class BucketIndex {
   void prune();
 
   void count(Id id, const RowTotals& change);
+  /// Counts the change of a row towards its collection, if it is an item.
+  void count_item(BytesView key, Token token, const RowTotals& before, const RowTotals& after) {
+    if (const auto sample = CollectionSizes::sample(key, token, before, after))
+      collections_.count(sample->collection, sample->change);
+  }
   void mark(Id id, Cell cell) { spaces_[id].cells.add(cell.number); }
   void unmark(Id id, Cell cell) { spaces_[id].cells.remove(cell.number); }
 
@@ -75,14 +64,17 @@ class BucketIndex {
   std::vector<BucketSize> sizes(std::span<const std::pair<Token, Token>> excluded) const;
   /// Returns the spaces by id. Unused ones have no rows.
   const std::vector<Space>& spaces() const { return spaces_; }
+  CollectionSizes& collections() { return collections_; }
+  const CollectionSizes& collections() const { return collections_; }
   /// Estimates the memory in use.
-  std::uint64_t memory_bytes() const { return memory_bytes_; }
+  std::uint64_t memory_bytes() const { return memory_bytes_ + collections_.memory_bytes(); }
 
  private:
   std::vector<Space> spaces_;
   std::map<Bytes, Id, std::less<>> ids_;
   std::vector<Id> maybe_empty_;
   std::vector<Id> unused_;
+  CollectionSizes collections_;
   std::uint64_t memory_bytes_{};
 };
 

@@ -54,12 +54,22 @@ struct RowFilter {
   RowPredicate needs{};         ///< other rows may be left out. Unset: all are needed
   std::size_t rows_expected{};  ///< about so many are read; 0: unknown
   KindPredicate skips{};        ///< keys of these kinds count as lacking the prefix
+  /// Asked before an item of another key space is left out, because millions may be adjacent. Unset: always.
+  std::function<bool(Token token)> may_skip_item{};
 
   bool matches(BytesView key) const { return key.starts_with(prefix) && !(skips && skips(ring::classify(key))); }
   /// Returns whether any key of the key space can match.
   bool matches_space(BytesView space) const { return matches(space) || prefix.starts_with(space); }
   bool wants(BytesView key, std::size_t row_bytes) const { return matches(key) && (!fits || fits(row_bytes)); }
 };
+
+/// Returns the range with whole keys as its bounds, in place of sort keys.
+inline ring::ItemRange key_bounds(const ring::ItemRange& range) {
+  const auto& [collection, start, end, reverse] = range;
+  ring::ItemRange keys{{}, collection + start, end.empty() ? Bytes() : collection + end, reverse};
+  if (end.empty()) keys.keep_prefix(collection);
+  return keys;
+}
 
 /// Ordered rows, partition states and small named records, with transactions: all that a shard
 /// needs of a disk. An engine keeps bytes, and looks into rows only through outline.hpp.

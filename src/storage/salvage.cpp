@@ -23,7 +23,7 @@ class Salvaging {
     if (done) done = copy_rows();
     if (done) done = copy_states();
     if (done) done = copy_hints();
-    if (done && salvage_.lost.empty() && damaged_.buckets() && damaged_.load_records())
+    if (done && salvage_.lost.empty() && damaged_.buckets() && damaged_.load_records() && damaged_.check())
       done = fail(ErrorCode::invalid, "everything could be read: nothing is damaged");
     if (done)
       done = write([&] { return save_sealed_record(fresh_, lost_ranges_record, encode_ranges(salvage_.lost)); });

@@ -44,6 +44,11 @@ Shard::Outcome<Answer> Shard::execute(const MeasureBuckets& measure) {
   return MeasureBucketsAnswer{(*buckets)->sizes(measure.excluded)};
 }
 
+std::vector<CollectionSize> Shard::largest_collections() const {
+  const auto buckets = engine_->buckets();
+  return buckets ? (*buckets)->collections().largest() : std::vector<CollectionSize>();
+}
+
 /// Rows that are gone while `seen` still covers them would count as deleted, so `seen` goes with the first of them.
 Shard::Outcome<Answer> Shard::execute(const DropPartition& drop) {
   if (drop.rows_max == 0) return Result<Answer>(fail(ErrorCode::invalid, "at least one row is erased at a time"));

@@ -120,6 +120,43 @@ TEST_CASE("a failed or damaged background read stops the shard, and all parked c
   }
 }
 
+TEST_CASE("a page of items waits once, as a request, and reads only what it needs") {
+  constexpr std::size_t value_bytes = 10'000;
+  ColdShard cold(0);
+  std::vector<Command> puts;
+  for (int i = 100; i < 400; ++i)
+    puts.emplace_back(Put{.key = ring::Key::make_item("", "c", std::to_string(i)).value(),
+                          .sibling = {.value = Bytes(value_bytes, 'v')}});
+  for (const auto& answer : cold.shard->run(puts)) REQUIRE(answer);
+  cold.restart();
+  RowFilter filter{.rows_expected = 20};
+  std::size_t row_bytes_max = value_bytes + 100;
+  SUBCASE("values") {}
+  SUBCASE("some rows") {
+    filter.needs = [](Token, const RowSummary& row) { return row.only_dot()->n % 5 == 0; };
+  }
+  SUBCASE("names") {
+    filter.names_only = true;
+    row_bytes_max = 512;
+  }
+  AwaitedReads awaited;
+  cold.engine->defer_reads(&awaited);
+  std::size_t rows = 0;
+  const auto scan = [&] {
+    return cold.engine->scan_items({.collection = ring::collection_prefix("", "c"), .reverse = true}, filter,
+                                   [&](Token, BytesView, BytesView row) {
+                                     return !row.empty() && ++rows == 20 ? Engine::Visit::stop : Engine::Visit::go_on;
+                                   });
+  };
+  CHECK(is_deferred(scan()));
+  for (const auto& reads : cold.started) CHECK_FALSE(reads->is_bulk());
+  cold.finish_reads();
+  CHECK(scan());
+  CHECK(rows == 20);
+  CHECK(cold.mount.bytes_read <= 20 * row_bytes_max);
+  cold.engine->defer_reads(nullptr);
+}
+
 TEST_CASE("a scan reads each byte about once, in few batches") {
   for (const std::size_t value_bytes : {1000, 100'000}) {
     const int keys = static_cast<int>(4'000'000 / value_bytes);

@@ -62,6 +62,26 @@ void check_copy(Engine& from, Engine& to) {
   CHECK(from.load_records().value() == to.load_records().value());
 }
 
+TEST_CASE("a copy has a name index") {
+  Mount one, other, third;
+  const Opened engines[] = {open_in_log(one), open_in_sqlite(other), open_in_log(third)};
+  Engine& first = *engines[0].value();
+  fill(first, 3);
+  REQUIRE(first.begin());
+  for (const char* name : {"b", "c", "a"}) REQUIRE(first.insert(ring::Key::make_item("", "c", name).value(), name));
+  REQUIRE(first.commit());
+  for (const int to : {1, 2}) {
+    REQUIRE(copy_engine(*engines[to - 1].value(), *engines[to].value(), {}));
+    Bytes rows;
+    REQUIRE(
+        engines[to].value()->scan_items({ring::collection_prefix("", "c")}, {}, [&](Token, BytesView, BytesView row) {
+          rows += row;
+          return Engine::Visit::go_on;
+        }));
+    CHECK(rows == "abc");
+  }
+}
+
 TEST_CASE("a copy has all that was copied, in either direction") {
   for (const auto& [open_from, open_to] :
        {std::pair{&open_in_sqlite, &open_in_log}, std::pair{&open_in_log, &open_in_sqlite}}) {

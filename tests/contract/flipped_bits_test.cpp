@@ -60,6 +60,8 @@ class Whole {
     for (std::uint16_t i = 0; i < script_partitions; ++i) rows_.merge(scan(machine, PartitionId{i}).value());
     for (const auto& [key, siblings] : rows_)
       for (const auto& sibling : siblings) dots_.insert(sibling.dot);
+    items_ = script_items(machine.engine()).value();
+    REQUIRE_FALSE(items_.empty());
     machine.close();
     files = machine.mount().files();
     REQUIRE(files.names().size() == data_files(files).size());
@@ -77,6 +79,7 @@ class Whole {
       const auto found = scan(machine, PartitionId{i});
       if (found && !std::ranges::equal(*found, rows_of(PartitionId{i}))) return "a scan finds other rows";
     }
+    if (script_items(machine.engine()).value_or(items_) != items_) return "a query finds other items";
     std::vector<Command> commands;
     for (std::uint64_t i = 0; i < script_partitions; ++i) commands.emplace_back(put_of(1000 + i, "later"));
     for (const auto& answer : machine.run(std::move(commands)))
@@ -95,6 +98,7 @@ class Whole {
   }
 
   Siblings rows_;
+  std::set<ring::Key> items_;
   std::set<causal::Dot> dots_;
 };
 

@@ -296,6 +296,43 @@ TEST_CASE("while writes go on the index is saved at their pace, and in a pause a
   CHECK(log.whole_rows(keys, 100) == keys);
 }
 
+TEST_CASE("items that change while the index is saved are listed after a crash, and after a salvage") {
+  Logged log({.segment_bytes = 256 * 1024});
+  std::set<Bytes> model;
+  const auto toggle = [&](int stride) {
+    REQUIRE(log.engine().begin());
+    for (int i = 0; i < 25'000; i += stride) {
+      const ring::Key key = ring::Key::make_item("", "c", std::to_string(i)).value();
+      const bool is_new = model.erase(key.bytes) == 0 && model.insert(key.bytes).second;
+      REQUIRE((is_new ? log.engine().insert(key, Bytes(200, '\0')) : log.engine().erase(key)));
+    }
+    REQUIRE(log.engine().commit());
+  };
+  const auto check_listing = [&] {
+    REQUIRE(log.open());
+    std::vector<Bytes> keys;
+    REQUIRE(log.engine().scan_items({ring::collection_prefix("", "c")}, {}, [&](Token, BytesView key, BytesView) {
+      keys.emplace_back(key);
+      return Engine::Visit::go_on;
+    }));
+    CHECK(std::ranges::equal(keys, model));
+  };
+  log.write(0, 1);
+  toggle(1);
+  for (int step = 1; step <= 10; ++step) {
+    REQUIRE(log.engine().maintain(Engine::Pace::idle));
+    toggle(50 * step);
+  }
+  REQUIRE(log.files("index-").size() == 1);
+  REQUIRE_FALSE(log.engine().has_chores());
+  log.kill();
+  check_listing();
+  log.close();
+  log.flip(log.files("segment-").front(), 300);
+  REQUIRE(log.salvage());
+  check_listing();
+}
+
 TEST_CASE("a clean stop while the index is being saved leaves one that has the last writes too") {
   Logged log;
   log.write(0, 40);

@@ -19,5 +19,5 @@ test('contract conversion',
     dependencies: [storage_conversion, sim_vfs, fmt, test_main]),
   suite: 'contract', timeout: 900)
 test('contract buckets',
-  executable('contract_buckets', 'buckets_test.cpp', dependencies: [storage, protocols, gateway, fmt, test_main]),
+  executable('contract_buckets', 'buckets_test.cpp', 'name_index_test.cpp', dependencies: [storage, protocols, gateway, fmt, test_main]),
   suite: 'contract', timeout: 900)

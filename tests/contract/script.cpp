@@ -209,6 +209,10 @@ std::vector<Step> script() {
 
 ring::Key script_key(std::uint64_t number) {
   const std::uint64_t partition = number % script_partitions;
+  for (char collection = '0'; number % 3 == 1; ++collection) {
+    ring::Key item = ring::Key::make_item("", {&collection, 1}, std::to_string(number)).value();
+    if (partition_of(item).value == partition) return item;
+  }
   const std::uint64_t spread = number * 0x9e37'79b9'7f4a'7c15ULL >> (64 - partition_shift);
   return {.bytes = Bytes("\0key", 4) + std::to_string(number), .token = Token{partition << partition_shift | spread}};
 }
@@ -220,6 +224,19 @@ PartitionId partition_of(const ring::Key& key) {
 Token first_token(PartitionId partition) { return Token{std::uint64_t{partition.value} << partition_shift}; }
 Token last_token(PartitionId partition) {
   return Token{first_token(partition).value | ((std::uint64_t{1} << partition_shift) - 1)};
+}
+
+Result<std::set<ring::Key>> script_items(Engine& engine) {
+  std::set<ring::Key> items;
+  for (std::uint64_t i = 0; i < script_partitions; ++i) {
+    const Bytes collection = ring::collection_prefix("", script_key(3 * i + 1).collection());
+    const auto scanned = engine.scan_items({collection}, {}, [&](Token token, BytesView key, BytesView) {
+      items.insert({Bytes(key), token});
+      return Engine::Visit::go_on;
+    });
+    if (!scanned) return std::unexpected(scanned.error());
+  }
+  return items;
 }
 
 Put put_of(std::uint64_t number, Bytes value, causal::VersionVector context) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,11 +26,13 @@ struct Step {
 std::vector<Step> script();
 
 inline constexpr std::uint16_t script_partitions = 4;
-/// The key of this number; they take turns among the partitions.
+/// The key of this number; they take turns among the partitions. Every third is an item.
 ring::Key script_key(std::uint64_t number);
 PartitionId partition_of(const ring::Key& key);
 Token first_token(PartitionId partition);
 Token last_token(PartitionId partition);
+/// Lists all collections by the name index.
+Result<std::set<ring::Key>> script_items(storage::Engine& engine);
 storage::Put put_of(std::uint64_t number, Bytes value, causal::VersionVector context = {});
 
 }  // namespace starling::test

@@ -31,8 +31,8 @@ class Survivor {
 
   std::string look() {
     if (auto opened = machine_.open(); !opened) return "does not open: " + opened.error().message;
-    for (auto step : {&Survivor::compare, &Survivor::check_integrity, &Survivor::check_buckets, &Survivor::boot,
-                      &Survivor::finish_drops, &Survivor::look_at_dots, &Survivor::write_on})
+    for (auto step : {&Survivor::compare, &Survivor::check_integrity, &Survivor::check_buckets, &Survivor::check_items,
+                      &Survivor::boot, &Survivor::finish_drops, &Survivor::look_at_dots, &Survivor::write_on})
       if (std::string fault = (this->*step)(); !fault.empty()) return fault;
     return "";
   }
@@ -64,6 +64,15 @@ class Survivor {
       excess = excess + -RowTotals::of(key, row);
     }
     return excess.rows == 0 && excess.keys == 0 ? "" : "the bucket index has wrong counts";
+  }
+
+  std::string check_items() {
+    auto items = script_items(machine_.engine());
+    if (!items) return items.error().message;
+    const Dump dump = machine_.dump().value();
+    for (const auto& [token, key, row] : dump.rows)
+      if (ring::split_item(key) && items->erase({key, token}) == 0) return "the name index lacks an item";
+    return items->empty() ? "" : "the name index has an item without a row";
   }
 
   std::string boot() {

@@ -6,6 +6,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "ring/reserved_bucket.hpp"
 #include "storage/log/place.hpp"
 
 namespace starling::storage::log {
@@ -30,10 +31,12 @@ inline constexpr TableId rows_table{.kind = TableId::Kind::rows};
 struct Entry {
   TableId table;
   SlotId id;
-  bool erased{};  ///< then without key and row
+  bool erased{};  ///< then without a row, and without a key unless it is an item
   BytesView key;
   BytesView row;
   std::uint32_t outline_checksum{};  ///< as read; 0 for a small row, or one that an older release wrote
+
+  bool is_item() const { return table == rows_table && ring::classify(key) == ring::KeyKind::item; }
 };
 
 /// Adds the entry to `to`; returns its size.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/hash.hpp"
+#include "ring/item.hpp"
 #include "storage/outline.hpp"
 
 namespace starling::storage::log {
@@ -11,7 +11,7 @@ namespace starling::storage::log {
 EntryPieces::EntryPieces(Log& log, const Index::Slot& slot, Reader reader)
     : log_(log), place_(slot.place), reader_(reader), entry_(peek_entry(read(0, row_piece_bytes, head_))) {
   if (!entry_ && !is_deferred_) entry_ = peek_entry(read(0, row_piece_bytes + ring::key_bytes_max, head_));
-  if (entry_ && (entry_->id != slot.id || hash64(entry_->key) != slot.id.token.value)) entry_.reset();
+  if (entry_ && (entry_->id != slot.id || ring::token_of(entry_->key) != slot.id.token)) entry_.reset();
 }
 
 bool EntryPieces::read_outline(Bytes& to) {

@@ -70,11 +70,13 @@ struct LogEngine::State {
   std::uint64_t commits{};
   log::Position manifest_end{};  ///< in the manifest; reset when a record changes
 
+  /// Returns the size of a saved index, in slots.
+  std::uint64_t saved_size() const { return store->count_slots() + store->names().memory_bytes() / saved_slot_bytes; }
   /// Returns whether a saved index would leave at least half of the free space.
-  bool has_space_for_index() const { return space.free_bytes() / 2 >= store->count_slots() * saved_slot_bytes; }
+  bool has_space_for_index() const { return space.free_bytes() / 2 >= saved_size() * saved_slot_bytes; }
 
   /// Returns the memory of all indexes, in slots.
-  std::uint64_t index_entries() const { return store->count_slots() + store->label_memory_bytes() / slot_memory_bytes; }
+  std::uint64_t index_entries() const { return store->count_slots() + store->extra_memory_bytes() / slot_memory_bytes; }
 
   /// Limits the cache to the memory that the index leaves.
   void fit_cache() {
@@ -218,6 +220,10 @@ Result<> LogEngine::scan_beginning(const RowFilter& filter, const ring::Key& aft
   });
 }
 
+Result<> LogEngine::scan_items(const ring::ItemRange& range, const RowFilter& filter, const RowVisitor& visit) {
+  return state_->store->scan_items(range, filter, visit);
+}
+
 void LogEngine::scan_summaries(Token first, Token last, const SummaryVisitor& visit) const {
   const auto& spaces = state_->store->buckets().spaces();
   state_->store->index(rows).visit_from({first}, [&](const log::Index::Slot& slot) {
@@ -328,7 +334,7 @@ Result<> LogEngine::maintain(Pace pace) {
   }
   if (!state_->has_space_for_index()) return store.remove_stale_index();
   const std::uint64_t few_segments = 4 * state_->options.segment_bytes + store.unsaved_chunk_bytes() / 8 * 7;
-  const std::uint64_t worth_it = std::max(few_segments, written_for_a_slot * store.count_slots());
+  const std::uint64_t worth_it = std::max(few_segments, written_for_a_slot * state_->saved_size());
   return store.unsaved_bytes() > worth_it ? store.save_index(slots_at_once) : Result<>{};
 }
 

@@ -49,6 +49,7 @@ class LogEngine final : public Engine {
   Result<> scan(const ring::Key& after, Token last, const RowVisitor& visit) override;
   Result<> scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
                           const RowVisitor& visit) override;
+  Result<> scan_items(const ring::ItemRange& range, const RowFilter& filter, const RowVisitor& visit) override;
   bool has_summaries() const override { return true; }
   void scan_summaries(Token first, Token last, const SummaryVisitor& visit) const override;
   Result<const BucketIndex*> buckets() const override;

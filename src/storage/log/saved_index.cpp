@@ -24,6 +24,8 @@ constexpr unsigned label_bits = 3;
 constexpr std::uint64_t label_is_live = 1;
 constexpr std::uint64_t prefix_follows = 2;
 constexpr std::uint64_t chunk_bytes_follow = 4;
+/// Stands in place of the kind of a table in a frame of names.
+constexpr char names_kind = 0x7f;
 /// Bytes synced or freed per step. Writes wait for each step.
 constexpr std::uint64_t step_bytes = 512 * 1024;
 constexpr std::size_t slot_bytes_max = 24 + 3 * varint_bytes_max;
@@ -64,8 +66,14 @@ Result<IndexWriter> IndexWriter::begin(Files& files, Log& log) {
   return writer;
 }
 
-/// Each frame holds slots of one table. An empty frame ends the file.
-Result<bool> IndexWriter::step(const Indexes& indexes, const RowLabels& labels, std::size_t slots) {
+/// Each frame holds slots of one table, or names. An empty frame ends the file.
+Result<bool> IndexWriter::step(const Indexes& indexes, const RowLabels& labels, const NameIndex& names,
+                               std::size_t slots) {
+  if (names.size() == 0) next_name_.reset();
+  if (next_name_) {
+    auto written = write_names(names, slots);
+    return written ? Result<bool>(false) : std::unexpected(std::move(written.error()));
+  }
   const auto at = next_ ? indexes.find(table_) : indexes.upper_bound(table_);
   if (is_whole_ || at == indexes.end()) {
     auto done = is_whole_ ? Result<>{} : finish();
@@ -105,6 +113,31 @@ void IndexWriter::write_label(ByteWriter& out, const RowLabel& label, const Buck
   out.varint(n_or_live);
   out.varint(std::uint64_t{expiry_s} << 2 | (single ? 2 : 0) | (spent ? 1 : 0));
   named_[label.space] = true;
+}
+
+/// Writes about as many bytes as so many slots take, and no more names. The frame says how far the log had come,
+/// because the names would not match the slots of a shorter log.
+Result<> IndexWriter::write_names(const NameIndex& names, std::size_t slots) {
+  constexpr std::size_t bytes_per_slot = 32;
+  ByteWriter out(frame_header_bytes + slots * slot_bytes_max);
+  out.bytes(Bytes(frame_header_bytes, '\0'));
+  out.byte(names_kind);
+  out.varint(log_->next().segment);
+  out.varint(log_->next().offset);
+  const std::uint64_t end = saved_slots_ + slots;
+  names.visit(*std::exchange(next_name_, std::nullopt), {}, false, [&](std::span<const BytesView> block) {
+    if (saved_slots_ >= end) next_name_ = block.front();
+    if (next_name_) return false;
+    for (BytesView previous; const BytesView name : block) {
+      const BytesView rest(std::ranges::mismatch(name, previous).in1, name.end());
+      out.varint(name.size() - rest.size());
+      out.sized_bytes(rest);
+      saved_slots_ += 1 + rest.size() / bytes_per_slot;
+      previous = name;
+    }
+    return true;
+  });
+  return write(std::move(out).take());
 }
 
 /// Syncs incrementally, to keep the final sync short.
@@ -162,7 +195,9 @@ class IndexReader {
     saved.proven = {saved.start->segment, saved.start->offset};
     while ((frame = next())) {
       if (frame->entries.empty()) return saved;
-      if (!read_slots(frame->entries, saved)) return std::nullopt;
+      const BytesView bytes = frame->entries;
+      if (!(bytes.front() == names_kind ? read_names(bytes.substr(1), saved) : read_slots(bytes, saved)))
+        return std::nullopt;
     }
     return std::nullopt;
   }
@@ -211,6 +246,18 @@ class IndexReader {
     const auto n_or_live = static_cast<std::uint32_t>(in.varint());
     const std::uint64_t rest = in.varint();
     return {actor_or_sum, n_or_live, static_cast<std::uint32_t>(rest >> 2), (rest & 2) != 0, (rest & 1) != 0};
+  }
+
+  static bool read_names(BytesView bytes, SavedIndex& saved) {
+    ByteReader in(bytes);
+    const Position end{static_cast<std::uint32_t>(in.varint()), static_cast<std::uint32_t>(in.varint())};
+    saved.proven = std::max(saved.proven, end);
+    for (Bytes name; !in.failed() && !in.finished();) {
+      const std::uint64_t shared = in.varint();
+      if (shared > name.size()) return false;
+      saved.names.insert(name.erase(shared).append(in.sized_bytes()));
+    }
+    return in.finished();
   }
 
   bool read_slots(BytesView bytes, SavedIndex& saved) {

@@ -10,6 +10,7 @@
 #include "base/byte_stream.hpp"
 #include "storage/log/index.hpp"
 #include "storage/log/log.hpp"
+#include "storage/log/name_index.hpp"
 #include "storage/log/row_labels.hpp"
 
 namespace starling::storage::log {
@@ -25,8 +26,9 @@ class IndexWriter {
   /// Starts a new index file. No transaction may be open.
   static Result<IndexWriter> begin(Files& files, Log& log);
 
-  /// Saves up to `slots` more slots, or afterwards deletes part of the older files. Returns true when both are done.
-  Result<bool> step(const Indexes& indexes, const RowLabels& labels, std::size_t slots);
+  /// Saves up to `slots` more slots or names, or afterwards deletes part of the older files. Returns true when both are
+  /// done.
+  Result<bool> step(const Indexes& indexes, const RowLabels& labels, const NameIndex& names, std::size_t slots);
   std::uint64_t saved_slots() const { return saved_slots_; }
   /// Stops at once, and removes the new file if it is incomplete or else the older ones.
   Result<> give_up();
@@ -35,6 +37,7 @@ class IndexWriter {
   IndexWriter(Files& files, Log& log, std::vector<std::uint32_t> older);
   Result<> write(Bytes frame);
   void write_label(ByteWriter& out, const RowLabel& label, const BucketIndex& buckets);
+  Result<> write_names(const NameIndex& names, std::size_t slots);
   Result<> finish();
   Result<> shorten_older();
 
@@ -48,14 +51,16 @@ class IndexWriter {
   std::uint64_t synced_{};
   std::uint64_t last_checksum_{};
   std::uint64_t saved_slots_{};
-  std::vector<bool> named_;     ///< by id: the key spaces whose prefix is in the file
-  TableId table_;               ///< being saved
-  std::optional<SlotId> next_;  ///< of that table; nothing: all of it is saved
+  std::vector<bool> named_;                   ///< by id: the key spaces whose prefix is in the file
+  TableId table_;                             ///< being saved
+  std::optional<SlotId> next_;                ///< of that table; nothing: all of it is saved
+  std::optional<Bytes> next_name_ = Bytes();  ///< likewise
 };
 
 struct SavedIndex {
   Indexes indexes;
   RowLabels labels;
+  NameIndex names;
   bool has_summaries{};           ///< false in the files of older releases
   std::uint64_t live_bytes{};     ///< of the entries in them
   std::optional<LogStart> start;  ///< where replay begins; nothing if there is no usable index

@@ -21,8 +21,6 @@ namespace {
 constexpr std::size_t frame_bytes_max = 3'000'000'000;
 /// A larger frame buffer is released between transactions.
 constexpr std::size_t frame_bytes_kept = 16 * 1024 * 1024;
-/// A smaller row costs little more to read than its outline.
-constexpr std::size_t outlined_bytes_min = 8 * 1024;
 
 Result<> check_no_salvage(Files& files) {
   for (const char* marker : {staging_marker, install_marker}) {
@@ -45,14 +43,18 @@ Result<std::unique_ptr<Store>> Store::open(std::unique_ptr<Files> files, const L
   if (!saved) return std::unexpected(std::move(saved.error()));
   if (!saved->has_summaries) *saved = SavedIndex{.proven = saved->proven};
   store->labels_ = std::move(saved->labels);
+  store->names_ = std::move(saved->names);
   store->indexes_ = std::move(saved->indexes);
   store->live_bytes_ = saved->live_bytes;
   const Position proven = std::max(saved->proven, read_manifest(*store->files_).value_or(Manifest{}).end);
   auto log = Log::open(*store->files_, options, saved->start, proven, [&](const Place& place, const Entry& entry) {
     store->set(entry.table, entry.id, entry.erased ? Place{} : place, store->labels_.label_of(entry));
+    // Names and slots were saved at different times, so the slot does not tell whether the name is there.
+    if (entry.is_item()) entry.erased ? store->names_.erase(entry.key) : store->names_.insert(entry.key);
   });
   if (!log) return std::unexpected(std::move(log.error()));
   store->log_.emplace(*std::move(log));
+  if (auto measured = store->measure_collections(); !measured) return std::unexpected(std::move(measured.error()));
   return store;
 }
 
@@ -86,8 +88,8 @@ Result<> Store::commit() {
 void Store::rollback() {
   in_transaction_ = false;
   for (; !changes_.empty(); changes_.pop_back()) {
-    const auto& [table, id, before, label] = changes_.back();
-    set(table, id, before, label);
+    const auto& [table, id, before, label, item_at, item_bytes] = changes_.back();
+    set(table, id, before, label, BytesView(frame_).substr(item_at, item_bytes));
   }
 }
 
@@ -102,7 +104,7 @@ Result<> Store::save_index(std::size_t slots) {
     may_have_saved_index_ = true;
     unsaved_chunk_bytes_ = 0;
   }
-  const auto whole = index_writer_->step(indexes_, labels_, slots);
+  const auto whole = index_writer_->step(indexes_, labels_, names_, slots);
   if (whole && !*whole) return {};
   if (!whole && whole.error().code == ErrorCode::disk_full) return give_up_saving();
   index_writer_.reset();
@@ -132,15 +134,16 @@ Result<> Store::insert(TableId table, const ring::Key& key, BytesView row) {
 }
 
 Result<> Store::update(TableId table, const ring::Key& key, BytesView row) {
-  auto id = only_id(table, key.token);
-  if (!id) {
+  const auto slot = only_slot(table, key.token);
+  SlotId id = slot ? slot->id : SlotId{};
+  if (!slot) {
     Bytes bytes;
     const auto found = find(table, key, bytes);
     if (!found) return std::unexpected(found.error());
     ensure(found->has_value(), "an update of what is not there");
     id = (*found)->id;
   }
-  return write({.table = table, .id = *id, .erased = false, .key = key.bytes, .row = row});
+  return write({.table = table, .id = id, .erased = false, .key = key.bytes, .row = row});
 }
 
 Result<bool> Store::erase(TableId table, const ring::Key& key) {
@@ -148,7 +151,8 @@ Result<bool> Store::erase(TableId table, const ring::Key& key) {
   const auto found = find(table, key, bytes);
   if (!found) return std::unexpected(found.error());
   if (!*found) return false;
-  if (auto written = write({.table = table, .id = (*found)->id, .erased = true, .key = {}, .row = {}}); !written)
+  const BytesView item = (*found)->is_item() ? BytesView(key.bytes) : BytesView();
+  if (auto written = write({.table = table, .id = (*found)->id, .erased = true, .key = item, .row = {}}); !written)
     return std::unexpected(std::move(written.error()));
   return true;
 }
@@ -162,11 +166,14 @@ Result<> Store::write(const Entry& entry) {
   place.size = append_entry(frame_, entry);
   if (entry.table.kind == TableId::Kind::rows && ring::classify(entry.key) == ring::KeyKind::chunk)
     chunks_.push_back(place);
-  set(entry.table, entry.id, entry.erased ? Place{} : place, labels_.label_of(entry));
+  const BytesView key = BytesView(frame_).substr(frame_.size() - entry.row.size() - entry.key.size(), entry.key.size());
+  set(entry.table, entry.id, entry.erased ? Place{} : place, labels_.label_of(entry), entry.is_item() ? key : "");
   return {};
 }
 
 Result<> Store::erase_range(TableId table, Token first, Token last) {
+  if (table == rows_table)
+    if (auto erased = erase_items(first, last); !erased) return erased;
   std::vector<SlotId> ids;
   index(table).visit_from({first}, [&](const Index::Slot& slot) {
     if (slot.id.token <= last) ids.push_back(slot.id);
@@ -178,13 +185,20 @@ Result<> Store::erase_range(TableId table, Token first, Token last) {
   return {};
 }
 
-void Store::set(TableId table, SlotId id, Place place, const RowLabel& label) {
+void Store::set(TableId table, SlotId id, Place place, const RowLabel& label, BytesView item) {
   Index& slots = indexes_[table];
   const auto [before, label_before] =
       table == rows_table ? labels_.set(slots, id, place, label) : std::pair(slots.set(id, place), RowLabel{});
   live_bytes_ += place.size;
   live_bytes_ -= before.size;
-  if (in_transaction_) changes_.push_back({table, id, before, label_before});
+  const auto item_at = static_cast<std::uint32_t>(item.empty() ? 0 : item.data() - frame_.data());
+  if (in_transaction_)
+    changes_.push_back({table, id, before, label_before, item_at, static_cast<std::uint32_t>(item.size())});
+  if (item.empty()) return;
+  if (!before) names_.insert(item);
+  if (!place) names_.erase(item);
+  labels_.buckets().count_item(item, id.token, RowTotals::of(label_before.content, before.size),
+                               RowTotals::of(label.content, place.size));
 }
 
 /// Returns the token's lowest unused ordinal.
@@ -194,16 +208,16 @@ SlotId Store::free_id(TableId table, Token token) const {
   return id;
 }
 
-/// Returns the id of the token's key if there is exactly one.
-std::optional<SlotId> Store::only_id(TableId table, Token token) const {
-  std::optional<SlotId> id;
+/// Returns the slot of the token's key if there is exactly one.
+std::optional<Index::Slot> Store::only_slot(TableId table, Token token) const {
+  std::optional<Index::Slot> only;
   int found = 0;
   index(table).visit_from({token}, [&](const Index::Slot& slot) {
     if (slot.id.token != token) return false;
-    id = slot.id;
+    only = slot;
     return ++found == 1;
   });
-  return found == 1 ? id : std::nullopt;
+  return found == 1 ? only : std::nullopt;
 }
 
 // --- Reading ----------------------------------------------------------------------------------

@@ -54,6 +54,8 @@ class Store {
   Result<> scan(TableId table, const ring::Key& after, Token last, const EntryVisitor& visit);
   /// Visits rows as Engine::scan_beginning() does.
   Result<> scan_rows(const RowFilter& filter, const ring::Key& after, Token last, const EntryVisitor& visit);
+  /// See Engine::scan_items().
+  Result<> scan_items(const ring::ItemRange& range, const RowFilter& filter, const Engine::RowVisitor& visit);
 
   /// Syncs the log and writes the manifest.
   Result<> save_manifest(std::vector<Engine::Record> records);
@@ -75,35 +77,48 @@ class Store {
   const Index& index(TableId table) const;
   const Indexes& indexes() const { return indexes_; }
   const BucketIndex& buckets() const { return labels_.buckets(); }
-  std::uint64_t label_memory_bytes() const { return labels_.memory_bytes(); }
+  const NameIndex& names() const { return names_; }
+  /// Estimates the memory of the indexes outside their slots.
+  std::uint64_t extra_memory_bytes() const { return labels_.memory_bytes() + names_.memory_bytes(); }
   std::uint64_t count_slots() const;
   Log& log() { return *log_; }
   /// Returns the total size of the entries in the indexes.
   std::uint64_t live_bytes() const { return live_bytes_; }
 
  private:
+  /// A smaller row costs little more to read than its outline.
+  static constexpr std::size_t outlined_bytes_min = 8 * 1024;
+
   struct Change {
     TableId table;
     SlotId id;
     Place before;
     RowLabel label;
+    std::uint32_t item_at{}, item_bytes{};  ///< the key of an item, in the frame
   };
   struct Scanner;
+  struct ItemScanner;
   Store() = default;
 
   /// Returns where the current transaction's frame will be written.
   Place frame_place() const { return log_->next(); }
-  std::optional<SlotId> only_id(TableId table, Token token) const;
+  std::optional<Index::Slot> only_slot(TableId table, Token token) const;
   SlotId free_id(TableId table, Token token) const;
   bool is_in_frame(const Place& place) const;
   /// Returns where the log's files have these tokens. Valid until the next call.
   std::span<const Place> places_of(TableId table, std::span<const Token> tokens);
-  void set(TableId table, SlotId id, Place place, const RowLabel& label);
+  /// Changes a slot, and with an `item`, which is a key in the frame, the name index and the collection's size.
+  void set(TableId table, SlotId id, Place place, const RowLabel& label, BytesView item = {});
+  void visit_items(const ring::ItemRange& keys, std::size_t expected,
+                   const std::function<bool(BytesView key, Token token)>& visit);
+  Result<> erase_items(Token first, Token last);
+  Result<> measure_collections();
 
   std::unique_ptr<Files> files_;
   std::optional<Log> log_;
   Indexes indexes_;
   RowLabels labels_;
+  NameIndex names_;
   std::optional<IndexWriter> index_writer_;
   std::uint64_t saved_{};  ///< of what the log has written
   std::uint64_t unsaved_chunk_bytes_{};

@@ -58,18 +58,26 @@ struct Store::Scanner {
         resume = next_token(token);
         return false;
       }
-      if (wanted && is_needed(slot)) batch.push_back(slot);
+      if (wanted && !is_skipped(slot) ? is_needed(slot) : ends_skipping(slot)) batch.push_back(slot);
       from = token;
       return true;
     });
     return resume;
   }
 
+  BytesView prefix_of(const Index::Slot& slot) const {
+    return store.buckets().spaces()[RowLabels::space_of(slot)].prefix;
+  }
+  bool is_skipped(const Index::Slot& slot) const {
+    return filter != nullptr && filter->skips != nullptr && !filter->matches_space(prefix_of(slot));
+  }
   bool is_needed(const Index::Slot& slot) const {
-    if (filter == nullptr) return true;
-    if (filter->skips != nullptr && !filter->matches_space(store.buckets().spaces()[RowLabels::space_of(slot)].prefix))
-      return false;
-    return !filter->needs || filter->needs(slot.id.token, RowLabels::summary_in(slot));
+    return filter == nullptr || !filter->needs || filter->needs(slot.id.token, RowLabels::summary_in(slot));
+  }
+  /// Returns whether a row of another key space has to be visited.
+  bool ends_skipping(const Index::Slot& slot) const {
+    return store.names_.size() != 0 && filter->may_skip_item &&
+           ring::classify(prefix_of(slot)) == ring::KeyKind::item && !filter->may_skip_item(slot.id.token);
   }
   bool may_skip_values() const {
     return filter != nullptr && (filter->names_only || filter->prefix != ring::key_space_of(filter->prefix));

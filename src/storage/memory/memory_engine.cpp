@@ -31,6 +31,12 @@ void MemoryEngine::index_row(const ring::Key& key, const Bytes* before, const By
   const Cell cell = Cell::of(key.token);
   if (after != nullptr) buckets_.count(space, RowTotals::of(key.bytes, *after));
   if (before != nullptr) buckets_.count(space, -RowTotals::of(key.bytes, *before));
+  if (ring::classify(key.bytes) == ring::KeyKind::item) {
+    const auto totals = [&](const Bytes* row) { return row != nullptr ? RowTotals::of(key.bytes, *row) : RowTotals{}; };
+    buckets_.count_item(key.bytes, key.token, totals(before), totals(after));
+    if (before == nullptr) items_.insert(key.bytes);
+    if (after == nullptr) items_.erase(key.bytes);
+  }
   if (after != nullptr) return buckets_.mark(space, cell);
   auto it = rows_.lower_bound({.bytes = {}, .token = cell.first()});
   for (; it != rows_.end() && it->first.token <= cell.last(); ++it)
@@ -144,6 +150,18 @@ Result<> MemoryEngine::scan_beginning(const RowFilter& filter, const ring::Key& 
   if (read_failure_) return std::unexpected(*read_failure_);
   return buckets_.scan(filter.prefix, after, last, visit,
                        [&](const ring::Key& from, const RowVisitor& each) { return scan(from, last, each); });
+}
+
+Result<> MemoryEngine::scan_items(const ring::ItemRange& range, const RowFilter&, const RowVisitor& visit) {
+  if (read_failure_) return std::unexpected(*read_failure_);
+  if (range.empty()) return {};
+  const ring::ItemRange keys = key_bounds(range);
+  for (auto low = items_.lower_bound(keys.start), high = items_.lower_bound(keys.end); low != high;) {
+    const Bytes& key = range.reverse ? *--high : *low++;
+    const Token token = ring::token_of(key);
+    if (visit(token, key, rows_.at({key, token})) == Visit::stop) break;
+  }
+  return {};
 }
 
 Result<const BucketIndex*> MemoryEngine::buckets() const { return &buckets_; }

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <variant>
@@ -34,6 +35,7 @@ class MemoryEngine final : public Engine {
   Result<> scan(const ring::Key& after, Token last, const RowVisitor& visit) override;
   Result<> scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
                           const RowVisitor& visit) override;
+  Result<> scan_items(const ring::ItemRange& range, const RowFilter& filter, const RowVisitor& visit) override;
   Result<const BucketIndex*> buckets() const override;
 
   Result<States> load_states() override;
@@ -85,6 +87,7 @@ class MemoryEngine final : public Engine {
 
   std::map<ring::Key, Bytes> rows_;
   BucketIndex buckets_;
+  std::set<Bytes> items_;  ///< their keys
   std::map<PartitionId, Bytes> states_;
   std::map<Hint, Bytes> hints_;  ///< with their payloads
   std::map<std::string, Bytes> records_;

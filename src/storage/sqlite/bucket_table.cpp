@@ -64,7 +64,10 @@ Result<> BucketTable::load() {
       const BytesView prefix = in.sized_bytes();
       const Change change{{in.varint(), in.varint(), in.varint()}, read_cells(in), read_cells(in)};
       if (in.failed()) return std::unexpected(database_.error(SQLITE_CORRUPT));
-      apply(index_.add(prefix), change);
+      if (ring::split_item(prefix))
+        index_.collections().count(prefix, change.totals);
+      else
+        apply(index_.add(prefix), change);
     }
   }
   if (code != SQLITE_DONE) return std::unexpected(database_.error(code));
@@ -74,7 +77,9 @@ Result<> BucketTable::load() {
 Result<> BucketTable::rebuild() {
   return rows_.scan(database_, {}, Token{~std::uint64_t{0}}, [&](Token token, BytesView key, BytesView row) {
     const BucketIndex::Id id = index_.add(ring::key_space_of(key));
-    index_.count(id, RowTotals::of(key, row));
+    const RowTotals totals = RowTotals::of(key, row);
+    index_.count(id, totals);
+    index_.count_item(key, token, {}, totals);
     index_.mark(id, Cell::of(token));
     return Engine::Visit::go_on;
   });
@@ -88,6 +93,10 @@ void BucketTable::apply(BucketIndex::Id id, const Change& change) {
 
 void BucketTable::change(Token token, BytesView key, const RowTotals& before, const RowTotals& after) {
   if (before == after) return;
+  if (const auto sample = CollectionSizes::sample(key, token, before, after)) {
+    RowTotals& sum = collection_changes_[Bytes(sample->collection)];
+    sum = sum + sample->change;
+  }
   const BucketIndex::Id id = index_.add(ring::key_space_of(key));
   const Cell cell = Cell::of(token);
   Change& change = changes_[id];
@@ -112,11 +121,14 @@ Result<> BucketTable::save(bool may_grow) {
     std::ranges::sort(change.marked);
     encode_change(record, prefix, change.totals, change.marked, change.unmarked);
   }
+  for (const auto& [prefix, change] : collection_changes_) encode_change(record, prefix, change, {}, {});
   return bytes_ == 0 || record.empty() ? Result<>{} : append(record);
 }
 
 void BucketTable::on_commit() {
   for (const auto& [id, change] : changes_) apply(id, change);
+  for (const auto& [prefix, change] : std::exchange(collection_changes_, {}))
+    index_.collections().count(prefix, change);
   changes_.clear();
   index_.prune();
   committed_bytes_ = bytes_;
@@ -124,6 +136,7 @@ void BucketTable::on_commit() {
 }
 
 void BucketTable::on_rollback() {
+  collection_changes_.clear();
   changes_.clear();
   bytes_ = committed_bytes_;
 }
@@ -158,6 +171,11 @@ Result<> BucketTable::write_snapshot() {
     CellNumbers marked(cells.cardinality());
     cells.toUint32Array(marked.data());
     encode_change(record, prefix, totals, marked, {});
+    if (record.size() >= record_bytes) done = append(std::exchange(record, {}));
+  }
+  for (const auto& [prefix, totals] : index_.collections().sampled()) {
+    if (!done) return done;
+    encode_change(record, prefix, totals, {}, {});
     if (record.size() >= record_bytes) done = append(std::exchange(record, {}));
   }
   if (done) done = append(record);

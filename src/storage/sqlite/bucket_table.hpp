@@ -50,8 +50,9 @@ class BucketTable {
   BucketIndex index_;
   Result<> loaded_;
   std::map<BucketIndex::Id, Change> changes_;
-  std::uint64_t bytes_{};            ///< in the table; 0 if it is empty
-  std::uint64_t committed_bytes_{};  ///< the same before the open transaction
+  std::map<Bytes, RowTotals> collection_changes_;  ///< stored like key spaces, under their collection prefixes
+  std::uint64_t bytes_{};                          ///< in the table; 0 if it is empty
+  std::uint64_t committed_bytes_{};                ///< the same before the open transaction
   std::uint64_t snapshot_bytes_{};
   std::uint32_t commits_to_next_snapshot_{};  ///< at least; one that does not fit must not fail every commit
 };

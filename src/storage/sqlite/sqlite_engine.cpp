@@ -12,6 +12,7 @@
 #include "storage/sqlite/database.hpp"
 #include "storage/sqlite/free_space.hpp"
 #include "storage/sqlite/hint_table.hpp"
+#include "storage/sqlite/item_table.hpp"
 #include "storage/sqlite/row_table.hpp"
 #include "storage/sqlite/state_table.hpp"
 #include "storage/sqlite/wal.hpp"
@@ -23,6 +24,7 @@ struct SqliteEngine::State {
   RowTable rows;
   StateTable states;
   HintTable hints;
+  ItemTable items;
   Statement begin, commit, load_records, save_record, erase_record;
   std::uint64_t commits{};
   std::optional<Wal> log;
@@ -37,6 +39,12 @@ struct SqliteEngine::State {
     read_key = key;
     read_totals = found && *found ? std::optional(RowTotals::of(key.bytes, row)) : std::nullopt;
     return found;
+  }
+
+  /// Tells the bucket index and the name index of a new row.
+  Result<> note_insert(const ring::Key& key, BytesView row) {
+    buckets->change(key.token, key.bytes, {}, RowTotals::of(key.bytes, row));
+    return items.insert(database, key.bytes);
   }
 
   /// Tells the bucket index that a row is about to be replaced or erased.
@@ -109,6 +117,7 @@ void SqliteEngine::rollback() {
   const bool full = state_->database.was_full();
   state_->database.rollback();
   state_->buckets->on_rollback();
+  state_->items.on_rollback();
   state_->read_totals.reset();
   if (full) state_->space->on_full();
 }
@@ -118,7 +127,7 @@ void SqliteEngine::rollback() {
 Result<bool> SqliteEngine::get(const ring::Key& key, Bytes& row) { return state_->get(key, row); }
 
 Result<> SqliteEngine::insert(const ring::Key& key, BytesView row) {
-  state_->buckets->change(key.token, key.bytes, {}, RowTotals::of(key.bytes, row));
+  if (auto noted = state_->note_insert(key, row); !noted) return noted;
   return state_->rows.insert(state_->database, key, row);
 }
 
@@ -133,21 +142,26 @@ Result<> SqliteEngine::update(const ring::Key& key, BytesView row) {
 
 Result<> SqliteEngine::insert_all(std::span<const NewRow> rows) {
   for (const auto& [key, row] : rows)
-    state_->buckets->change(key->token, key->bytes, {}, RowTotals::of(key->bytes, row));
+    if (auto noted = state_->note_insert(*key, row); !noted) return noted;
   return state_->rows.insert_all(state_->database, rows);
 }
 
 Result<> SqliteEngine::erase(const ring::Key& key) {
   auto noted = state_->note_change(key, {});
+  if (noted) noted = state_->items.erase(state_->database, key.bytes);
   return noted ? state_->rows.erase(state_->database, key) : noted;
 }
 
 Result<> SqliteEngine::erase_range(Token first, Token last) {
   state_->read_totals.reset();
+  std::vector<Bytes> items;
   auto noted = scan({.bytes = {}, .token = first}, last, [&](Token token, BytesView key, BytesView row) {
     state_->buckets->change(token, key, RowTotals::of(key, row), {});
+    if (ring::classify(key) == ring::KeyKind::item) items.emplace_back(key);
     return Visit::go_on;
   });
+  for (const Bytes& key : items)
+    if (noted) noted = state_->items.erase(state_->database, key);
   return noted ? state_->rows.erase_range(state_->database, first, last) : noted;
 }
 
@@ -162,6 +176,10 @@ Result<> SqliteEngine::scan_beginning(const RowFilter& filter, const ring::Key& 
   return (*index)->scan(filter.prefix, after, last, visit, [&](const ring::Key& from, const RowVisitor& each) {
     return state_->rows.scan_beginning(state_->database, filter, from, last, each);
   });
+}
+
+Result<> SqliteEngine::scan_items(const ring::ItemRange& range, const RowFilter& filter, const RowVisitor& visit) {
+  return state_->items.scan(state_->database, state_->rows, range, filter, visit);
 }
 
 Result<const BucketIndex*> SqliteEngine::buckets() const { return state_->buckets->index(); }

@@ -45,6 +45,7 @@ class SqliteEngine final : public Engine {
   Result<> scan(const ring::Key& after, Token last, const RowVisitor& visit) override;
   Result<> scan_beginning(const RowFilter& filter, const ring::Key& after, Token last,
                           const RowVisitor& visit) override;
+  Result<> scan_items(const ring::ItemRange& range, const RowFilter& filter, const RowVisitor& visit) override;
   Result<const BucketIndex*> buckets() const override;
 
   Result<States> load_states() override;

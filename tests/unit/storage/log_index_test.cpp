@@ -4,8 +4,10 @@
 
 #include <iterator>
 #include <map>
+#include <set>
 
 #include "base/random.hpp"
+#include "storage/log/name_index.hpp"
 
 using namespace starling;
 using storage::log::Index;
@@ -79,6 +81,39 @@ TEST_CASE("many ids are found together as they are one by one, however their tok
     for (std::size_t i = 0; i < ids.size(); ++i) wrong += places[i] != model[ids[i]] || places[i] != index.find(ids[i]);
     CHECK(wrong == 0);
   }
+}
+
+TEST_CASE("a name index holds what a set would, in both directions, and frees its memory") {
+  Random random(3);
+  const auto draw = [&] {
+    Bytes name;
+    for (auto parts = random.below(7); parts > 0; --parts)
+      name.append(random.chance(1, 20) ? 300 : 1, "a\xff"[random.below(3)]);
+    return name;
+  };
+  storage::log::NameIndex index;
+  std::set<Bytes> model;
+  for (int step = 0; step < 30'000 || !model.empty(); ++step) {
+    const Bytes name = draw();
+    if (const auto next = model.lower_bound(name); step < 30'000 && random.chance(step / 5000 % 2 == 0 ? 9 : 3, 10)) {
+      index.insert(*model.insert(name).first);
+    } else {
+      index.erase(next == model.end() ? name : model.extract(next).value());
+    }
+    REQUIRE(index.size() == model.size());
+    if (step % 50 != 0) continue;
+    const Bytes high = draw();
+    std::vector<Bytes> expected, found;
+    for (auto at = model.lower_bound(name); at != model.end() && (high.empty() || *at < high); ++at)
+      expected.push_back(*at);
+    if (step % 100 == 0) std::ranges::reverse(expected);
+    index.visit(name, high, step % 100 == 0, [&](std::span<const BytesView> names) {
+      for (const BytesView one : names) found.emplace_back(one);
+      return true;
+    });
+    REQUIRE(found == expected);
+  }
+  CHECK(index.memory_bytes() == 0);
 }
 
 }  // namespace
