@@ -11,6 +11,8 @@ constexpr std::uint32_t bits_per_step = 4;
 constexpr std::uint32_t children = 1U << bits_per_step;
 /// What lies under more nodes than that is left for the next descent.
 constexpr std::size_t nodes_max = 256;
+/// So are the keys beyond about so many: the leaves of a collection may hold millions.
+constexpr std::size_t differing_keys_max = 65'536;
 
 }  // namespace
 
@@ -117,6 +119,7 @@ void Descent::next_leaf(Step& step) {
 }
 
 void Descent::list_ours(Step& step) {
+  ours_.asked = true;
   const auto tokens = storage::leaf_tokens(step.tokens_of(share_.second), bits_, nodes_.back());
   deadline_ = step.deadline();
   waiting_ = step.store(storage::ListDigests{.partition = share_.second,
@@ -127,6 +130,7 @@ void Descent::list_ours(Step& step) {
 }
 
 void Descent::list_theirs(Step& step) {
+  theirs_.asked = true;
   deadline_ = step.deadline();
   request_ = step.next_request();
   step.out.send(share_.first, wire::DigestsRequest{.request = request_,
@@ -142,7 +146,8 @@ bool Descent::on_our_digests(storage::ListDigestsAnswer page, Step& step) {
   for (auto& row : page.rows) ours_.digests.emplace(std::move(row.key), row.digest);
   ours_.complete = page.complete_to.bytes.empty();
   ours_.after = std::move(page.complete_to);
-  ours_.complete ? compare_digests(step) : list_ours(step);
+  ours_.asked = false;
+  compare_digests(step);
   return true;
 }
 
@@ -162,22 +167,27 @@ bool Descent::on_reply(NodeId from, wire::DigestsReply reply, Step& step) {
   }
   theirs_.complete = reply.complete_to.empty();
   theirs_.after = *std::move(complete_to);
-  theirs_.complete ? compare_digests(step) : list_theirs(step);
+  theirs_.asked = false;
+  compare_digests(step);
   return true;
 }
 
+/// Compares the keys that both sides have passed, and asks only a side that has none left.
 void Descent::compare_digests(Step& step) {
-  if (!ours_.complete || !theirs_.complete) return;
-  const auto differs = [](const Listing& other, const auto& row) {
-    const auto it = other.digests.find(row.first);
-    return it == other.digests.end() || it->second != row.second;
-  };
-  for (const auto& row : ours_.digests)
-    if (differs(theirs_, row)) differing_.push_back(row.first);
-  for (const auto& row : theirs_.digests)
-    if (!ours_.digests.contains(row.first)) differing_.push_back(row.first);
-  nodes_.pop_back();
-  next_leaf(step);
+  if (ours_.asked || theirs_.asked) return;
+  for (const auto& [one, other] : {std::pair(&ours_, &theirs_), std::pair(&theirs_, &ours_)}) {
+    while (!one->digests.empty() && other->covers(one->digests.begin()->first)) {
+      auto row = one->digests.extract(one->digests.begin());
+      const auto same = other->digests.extract(row.key());
+      if (!same || same.mapped() != row.mapped()) differing_.push_back(std::move(row.key()));
+    }
+  }
+  if (const bool enough = differing_.size() >= differing_keys_max; enough || (ours_.complete && theirs_.complete)) {
+    enough ? nodes_.clear() : nodes_.pop_back();
+    return next_leaf(step);
+  }
+  if (!ours_.complete && ours_.digests.empty()) list_ours(step);
+  if (!theirs_.complete && theirs_.digests.empty()) list_theirs(step);
 }
 
 }  // namespace starling::repair

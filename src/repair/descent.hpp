@@ -34,11 +34,14 @@ class Descent {
 
  private:
   enum class Stage : std::uint8_t { idle, sums, digests };
-  /// The keys of a leaf as one side tells them.
+  /// The keys of a leaf as one side tells them, a page at a time.
   struct Listing {
     std::map<ring::Key, std::uint64_t> digests;
     ring::Key after;
     bool complete{};
+    bool asked{};
+
+    bool covers(const ring::Key& key) const { return complete || key <= after; }
   };
 
   void ask_for_sums(Step& step);

@@ -27,7 +27,9 @@ class PartitionIndex {
   void read_all();
 
   void change(const ring::Key& key, const RowShare& before, const RowShare& after);
-  void set_deadline(Token token, std::uint64_t earliest) { tree_.set_deadline(token, earliest); }
+  /// Takes the earliest deadline that a search has found in a leaf, among the rows in (after, complete_to] as in
+  /// RowPage. The leaf gets it once consecutive searches have covered it: that of a collection may be too large for one.
+  void on_searched(TokenRange leaf, const ring::Key& after, const ring::Key& complete_to, std::uint64_t earliest);
 
   /// The tree speaks for the whole partition.
   bool complete() const { return complete_; }
@@ -46,6 +48,8 @@ class PartitionIndex {
   MerkleTree tree_;
   ring::Key read_to_;
   ring::Key reaped_to_;
+  ring::Key searched_to_;              ///< its leaf was searched from the start up to here
+  std::uint64_t searched_deadline_{};  ///< the earliest among those rows
   bool complete_{};
 };
 

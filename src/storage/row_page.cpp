@@ -55,13 +55,17 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
     return !is_full();
   };
   RowFilter filter{.prefix = prefix, .names_only = names_only, .fits = fits, .rows_expected = rows_max, .skips = skips};
+  const auto declines = [&](Token token) {
+    if (token > last_declined) return false;
+    if (++declined == declined_max) last_declined = token;
+    return true;
+  };
+  filter.may_skip_item = std::cref(declines);
   if (items != nullptr)
     filter.needs = needs;
   else if (needs)
     filter.needs = [&](Token token, const RowSummary& summary) {
-      if (token > last_declined || needs(token, summary)) return true;
-      if (++declined == declined_max) last_declined = token;
-      return false;
+      return token > last_declined || needs(token, summary) || !declines(token);
     };
   const auto each = [&](Token token, BytesView bytes, BytesView row) {
     if (is_full()) return ends();

@@ -44,12 +44,9 @@ class DueLeaves {
     if (Leaf& leaf = leaves_[current_]; leaf.tokens.contains(token)) leaf.earliest = std::min(leaf.earliest, deadline);
   }
 
-  /// Updates the leaves that the scan has covered whole. `complete_to` is as in RowPage.
+  /// Updates the leaves that the scan has covered. `complete_to` is as in RowPage.
   void save(PartitionIndex& index, const ring::Key& after, const ring::Key& complete_to) const {
-    for (const auto& [tokens, earliest] : leaves_)
-      if (after <= ring::Key{.bytes = {}, .token = tokens.first} &&
-          (complete_to.bytes.empty() || tokens.last < complete_to.token))
-        index.set_deadline(tokens.first, earliest);
+    for (const auto& [tokens, earliest] : leaves_) index.on_searched(tokens, after, complete_to, earliest);
   }
 
  private:

@@ -49,15 +49,6 @@ ring::Key item_key(const ring::ItemRange& range, BytesView sort_key) {
   return {std::move(bytes), token};
 }
 
-/// Returns the bytes of a pulled page. With each page the receiver saves its `seen`, which takes a bit per row until
-/// the last one. Smaller pages than that would make the transfer of a large collection quadratic.
-std::size_t pulled_bytes_max(std::size_t wanted, const std::optional<PartitionIndex>& index) {
-  constexpr std::uint64_t negligible_bytes = 64 * 1024;
-  constexpr std::uint64_t bytes_max = 1024 * 1024;
-  const std::uint64_t seen_bytes = index ? (index->tree().live() + index->tree().spent()) / 8 : 0;
-  return seen_bytes < negligible_bytes ? wanted : std::max<std::size_t>(wanted, std::min(seen_bytes, bytes_max));
-}
-
 /// Collects the rows of a Scan. A returned key says how far it has looked, as in RowPage::read().
 struct ScanReader {
   Engine& engine;
@@ -235,7 +226,6 @@ Shard::Outcome<Answer> Shard::execute(const ScanUnseen& scan) {
   // The receiver adopts the dots of the first page. Later ones only fill their rows.
   const bool needs_all = scan.after.bytes.empty() || scan.lists_held;
   ScanUnseenAnswer answer{.seen = needs_all ? ours : causal::abbreviate(ours, reported_gaps_max)};
-  const std::size_t bytes_max = pulled_bytes_max(scan.bytes_max, slot(scan.partition).index);
   std::size_t bytes = 0;
   RowPage page{.first = scan.first, .last = scan.last, .after = scan.after, .rows_max = scan.rows_max};
   if (!scan.lists_held)
@@ -254,7 +244,7 @@ Shard::Outcome<Answer> Shard::execute(const ScanUnseen& scan) {
     if (!lacks) return std::unexpected(lacks.error());
     if (!*lacks) return Verdict::passed_over;
     bytes += object->size();
-    if (bytes > bytes_max && !answer.rows.empty()) return Verdict::no_room;
+    if (bytes > scan.bytes_max && !answer.rows.empty()) return Verdict::no_room;
     answer.rows.push_back({key, Bytes(*object)});
     return Verdict::taken;
   });

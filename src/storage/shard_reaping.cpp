@@ -38,7 +38,9 @@ Result<std::vector<Shard::Found>> Shard::find_spent(const PartitionIndex& index,
                                                     ring::Key& position) {
   std::vector<Found> rows;
   std::size_t bytes = 0;
+  std::size_t visited = 0;  // a leaf of a collection may hold thousands of rows for one that is spent
   const auto take = [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
+    ++visited;
     if (share_of(key.token, object).spent == 0) return RowPage::Verdict::passed_over;
     bytes += row_bytes;
     if (bytes > spent_bytes_max && !rows.empty()) return RowPage::Verdict::no_room;
@@ -62,7 +64,7 @@ Result<std::vector<Shard::Found>> Shard::find_spent(const PartitionIndex& index,
     const bool to_the_end = (*complete_to)->bytes.empty();
     if (to_the_end && leaves->last == index.tree().partition().last) break;
     position = to_the_end ? ring::Key{.bytes = {}, .token = Token{leaves->last.value + 1}} : **std::move(complete_to);
-    if (!to_the_end || rows.size() == spent_rows_max) return rows;
+    if (!to_the_end || rows.size() == spent_rows_max || visited >= RowPage::visits_max) return rows;
   }
   position = index.start();
   return rows;

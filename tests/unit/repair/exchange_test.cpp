@@ -53,6 +53,27 @@ TEST_CASE("keys that differ though both have seen the same are found by the tree
   CHECK(world.sent<wire::DigestsRequest>() > 0);
 }
 
+TEST_CASE("a leaf of many pages is compared although the pages of both sides end at other keys") {
+  repair::Config config = quick;
+  config.digests_per_page = 300;
+  HealingWorld world(config);
+  for (int i = 0; i < 2500; ++i) {
+    const ring::Key key = ring::Key::make_item("", "c", std::to_string(i)).value();
+    const PartitionId partition = world.ring.partition_of(key.token);
+    const Bytes object = std::get<storage::PutAnswer>(world.run(a, storage::Put{partition, key})).object;
+    for (const NodeId id : {b, c}) world.run(id, storage::Merge{partition, key, object});
+    if (i % 250 != 0) continue;
+    auto& engine = world.at(i % 500 == 0 ? a : b).engine;
+    REQUIRE((engine.begin() && engine.erase(key) && engine.commit()));
+  }
+  world.start();
+  world.pass(1min);
+  for (const NodeId id : {a, b, c}) {
+    CHECK(world.rows(id) == 2500);
+    CHECK(world.noticed(id, port::NoticeKind::key_exchanged) <= 20);
+  }
+}
+
 TEST_CASE("an old value on one replica, whose delete the others have reaped, goes") {
   HealingWorld world(quick);
   for (int key = 0; key < 20; ++key) world.put_everywhere(key);
