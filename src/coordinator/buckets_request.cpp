@@ -31,10 +31,11 @@ Progress BucketsRequest::on_message(NodeId from, const wire::BucketSizesReply& r
   if (awaited_.erase(from) == 0 || reply.error) return advance(step);
   answered_.insert(from);
   truncated_ |= reply.truncated;
-  for (const auto& [name, keys, bytes] : reply.buckets) {
+  for (const auto& [name, keys, bytes, items] : reply.buckets) {
     wire::BucketSize& sum = sums_[name];
     sum.keys += keys;
     sum.bytes += bytes;
+    sum.items += items;
   }
   return advance(step);
 }
@@ -75,7 +76,8 @@ Progress BucketsRequest::finish(Step& step) {
   };
   std::vector<wire::BucketSize> sizes;
   sizes.reserve(sums_.size());
-  for (const auto& [name, sum] : sums_) sizes.push_back({name, logical(sum.keys), logical(sum.bytes)});
+  for (const auto& [name, sum] : sums_)
+    sizes.push_back({name, logical(sum.keys), logical(sum.bytes), sum.items == 0 ? 0 : logical(sum.items)});
   truncated_ |= port::keep_largest(sizes);
   step.out.answer(client_, port::BucketsReply{ring.policy().buckets, std::move(sizes), covered.missing, truncated_});
   return Progress::finished;

@@ -1,5 +1,5 @@
 node_report = files('report/agreement.cpp', 'report/change_reply.cpp', 'report/change_status.cpp', 'report/change_warnings.cpp',
-  'report/garbage.cpp', 'report/levels_problem.cpp', 'report/placement_status.cpp', 'report/usage_problems.cpp',
+  'report/collections.cpp', 'report/garbage.cpp', 'report/levels_problem.cpp', 'report/placement_status.cpp', 'report/usage_problems.cpp',
   'report/node_names.cpp', 'report/repair_report.cpp', 'report/repair_words.cpp', 'report/loss_problems.cpp', 'report/status.cpp')
 node_planted = files('cluster_clock.cpp', 'exclusions.cpp', 'expiry_batch.cpp', 'policy_age.cpp', 'policy_requests.cpp', 'safety/can_stop.cpp', 'safety/quorums.cpp')
 node_sound = static_library('node_sound', 'last_backup.cpp', 'token_uses.cpp', 'report/users.cpp',

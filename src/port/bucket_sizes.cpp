@@ -26,6 +26,7 @@ wire::BucketSizesReply bucket_sizes_reply(wire::RequestId request, Result<storag
       reply.buckets.push_back({std::move(size.bucket)});
     reply.buckets.back().keys += size.keys;
     reply.buckets.back().bytes += size.bytes;
+    if (size.items) reply.buckets.back().items += size.keys;
   }
   reply.truncated = keep_largest(reply.buckets);
   return reply;

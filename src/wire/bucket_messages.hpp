@@ -14,11 +14,12 @@ namespace starling::wire {
 
 inline constexpr std::size_t listed_buckets_max = 10'000;
 
-/// Includes the bucket's atomic keys.
+/// Includes the bucket's atomic keys and items.
 struct BucketSize {
   Bytes name;
   std::uint64_t keys{};
   std::uint64_t bytes{};
+  std::uint64_t items{};  ///< among the keys
   friend bool operator==(const BucketSize&, const BucketSize&) = default;
 };
 

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "storage/bucket_size.hpp"
+
 namespace starling::wire {
 
 /// How a node protects its ports.
@@ -47,6 +49,7 @@ struct Usage {
   /// The values that entered the cluster at this node since its start, before and after compression.
   std::uint64_t written_bytes{};
   std::uint64_t written_stored_bytes{};
+  std::vector<storage::CollectionSize> collections{};  ///< its largest; their names are clients' data
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "node/report/collections.hpp"
 #include "node/report/repair_words.hpp"
 #include "node/report/usage_problems.hpp"
 
@@ -188,6 +189,7 @@ port::StatusReply make_status(StatusSource source) {
     status.upgrade_pending = !source.ring->policy().incarnations;
     status.replicas = source.ring->replicas();
     status.partitions = source.ring->partitions();
+    status.collections = largest_collections(*source.ring, source.members);
     source.impairments.down = unreachable_members(*source.ring, source.peers);
     const Quorums quorums = count_quorums(*source.ring, source.impairments);
     status.partitions_below_quorum = quorums.lost.partitions;

@@ -50,7 +50,8 @@ Result<> ChangeCheck::operator()(const ring::Ring& begun, Instant now) const {
   for (const ring::Member& member : last.members()) {
     auto gained = last.partitions_of(member.id);
     std::erase_if(gained, [&](PartitionId partition) { return cluster_->ring().owns(member.id, partition); });
-    if (auto fits = gained.empty() ? Result<>() : check_receiver(member.id, gained.size(), now); !fits) return fits;
+    if (gained.empty()) continue;
+    if (auto fits = check_receiver(member.id, size_of(gained, now), now); !fits) return fits;
   }
   return {};
 }
@@ -113,7 +114,28 @@ Result<> ChangeCheck::check_replicas(Instant now) const {
   return {};
 }
 
-Result<> ChangeCheck::check_receiver(NodeId node, std::uint64_t partitions, Instant now) const {
+/// Counts the largest collections where they are, and takes all other data to be spread evenly.
+PartitionSize ChangeCheck::size_of(const std::vector<PartitionId>& partitions, Instant now) const {
+  const ring::Ring& ring = cluster_->ring();
+  PartitionSize own, moved;
+  std::set<Token> counted;
+  for (const ring::Member& member : ring.members()) {
+    const wire::Reach* report = cluster_->reaches.report_of(member.id, now);
+    if (report == nullptr || !report->usage) continue;
+    for (const storage::CollectionSize& size : report->usage->collections) {
+      const PartitionId partition = ring.partition_of(size.token);
+      if (!ring.owns(member.id, partition)) continue;
+      if (member.id == cluster_->boot.node) own = {own.bytes + size.bytes, own.keys + size.items};
+      if (std::ranges::count(partitions, partition) != 0 && counted.insert(size.token).second)
+        moved = {moved.bytes + size.bytes, moved.keys + size.items};
+    }
+  }
+  const std::uint64_t held = own.keys == 0 ? 1 : ring.partitions_of(cluster_->boot.node).size();
+  return {moved.bytes + partitions.size() * (size_.bytes - std::min(size_.bytes, own.bytes / held)),
+          moved.keys + partitions.size() * (size_.keys - std::min(size_.keys, own.keys / held))};
+}
+
+Result<> ChangeCheck::check_receiver(NodeId node, PartitionSize gained, Instant now) const {
   const std::string name = node_namer(*cluster_, now)(node);
   const auto joiners = cluster_->joiners.waiting(cluster_->ring(), now);
   std::optional<wire::Usage> usage;
@@ -126,14 +148,14 @@ Result<> ChangeCheck::check_receiver(NodeId node, std::uint64_t partitions, Inst
   if (!usage) return {};
 
   // The margins are those below which the status reports a problem.
-  const std::uint64_t bytes = partitions * size_.bytes;
+  const std::uint64_t bytes = gained.bytes;
   const std::uint64_t needed = bytes + (usage->data_bytes + bytes) / 10;
   if (usage->disk_full || usage->disk_free_bytes.value_or(needed) < needed)
     return unsafe_change(
         fmt::format("node '{}' needs about {} of free disk space for its new partitions, and has {}: enlarge its disk, "
                     "or add a node first",
                     name, bytes_in_words(needed), usage->disk_full ? "none" : bytes_in_words(*usage->disk_free_bytes)));
-  usage->index_entries += partitions * size_.keys;
+  usage->index_entries += gained.keys;
   if (is_index_nearly_full(*usage))
     return unsafe_change(fmt::format(
         "node '{}' would hold about {} keys, and has memory for at most {}: give it more memory, or add a node first",

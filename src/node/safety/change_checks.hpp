@@ -30,7 +30,8 @@ class ChangeCheck {
   Result<> check_other_changes() const;
   Result<> check_voters(const ring::Ring& last, Instant now) const;
   Result<> check_replicas(Instant now) const;
-  Result<> check_receiver(NodeId node, std::uint64_t partitions, Instant now) const;
+  PartitionSize size_of(const std::vector<PartitionId>& partitions, Instant now) const;
+  Result<> check_receiver(NodeId node, PartitionSize gained, Instant now) const;
 
   const Cluster* cluster_;
   topology::Intent intent_;

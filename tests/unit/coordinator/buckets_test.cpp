@@ -16,6 +16,14 @@ TEST_CASE("bucket sizes include atomic keys, and ignore refusals and repeated re
   CHECK(world.answer<port::BucketsReply>().sizes == std::vector<wire::BucketSize>{{"a", 5, 50}, {"new", 1, 5}});
 }
 
+TEST_CASE("items count as keys of their bucket, and on their own") {
+  World world;
+  world.down = {second, third, stranger};
+  world.ask(port::BucketsRequest{});
+  world.storage_answers(storage::MeasureBucketsAnswer{{{"a", false, 3, 30}, {"a", false, 2, 20, true}}});
+  CHECK(world.answer<port::BucketsReply>().sizes == std::vector<wire::BucketSize>{{"a", 5, 50, 2}});
+}
+
 TEST_CASE("older members are not asked for bucket sizes, and their partitions are reported as missing") {
   World world({second, third});
   world.peer_version = 3;

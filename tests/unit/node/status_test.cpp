@@ -78,6 +78,24 @@ TEST_CASE_FIXTURE(Cluster, "another member's lack of disk space, inodes or memor
   CHECK(says(with({.index_entries = 100, .index_capacity = 100}), "no memory for new keys"));
 }
 
+TEST_CASE_FIXTURE(Cluster, "a collection is listed once, with a warning from a quarter of an owner's index or disk") {
+  const auto with = [&](std::uint64_t items, std::uint64_t bytes) {
+    auto known = list_members(gossip, &*ring, {1});
+    for (auto& member : known)
+      member.usage = {.data_bytes = 40,
+                      .disk_free_bytes = 60,
+                      .index_capacity = ring->owns(member.update.node, {0}) ? 100U : 1U,
+                      .collections = {{"chat", "lobby", {}, items, bytes}}};
+    const auto collections = make_status({&*ring, known, peers, {}}).collections;
+    REQUIRE(collections.size() == 1);
+    return collections.front();
+  };
+  CHECK(with(24, 24).warning().empty());
+  CHECK(with(25, 1).warning().contains("25 % of the index memory of node 'n"));
+  CHECK(with(1, 30).warning().starts_with("collection 'lobby' in bucket 'chat'"));
+  CHECK(with(1, 30).warning().contains("30 % of the disk"));
+}
+
 TEST_CASE_FIXTURE(Cluster, "one dead node is named, and degrades its partitions without breaking a quorum") {
   lose(3, wire::MemberState::dead);
   const auto reply = status();
