@@ -76,6 +76,7 @@ struct ItemWatchOptions {
 struct ItemChanges {
   std::vector<ScanItem> items{};  ///< see ScanItem::deleted
   std::string position{};         ///< opaque bytes; save them after handling `items`, to resume through any node
+  bool more{};                    ///< a part of the range is still to be looked at, so no items does not mean no change
 };
 
 class ItemQuery;

@@ -105,6 +105,7 @@ void name_fields(auto& field, Page& page) {
 void name_fields(auto& field, api::ItemChanges& changes) {
   field("items", changes.items);
   field("position", changes.position);
+  field("more", changes.more);
 }
 
 /// The result of one item.count or item.delete_range.

@@ -20,7 +20,7 @@ Progress ItemReader::read_items(storage::ItemScan items, bool names_only, Step& 
                       .rows_max = rows,
                       .bytes_max = step.config.scan_bytes_max,
                       .names_only = names_only,
-                      .items = std::make_shared<storage::ItemScan>(std::move(items))},
+                      .items = Boxed(std::move(items))},
                      method, step);
 }
 

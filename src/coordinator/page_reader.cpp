@@ -18,13 +18,10 @@ namespace {
 void make_confirming(storage::Scan& scan, const storage::ScanAnswer& first) {
   scan.known = digests_of(first);
   if (first.complete_to.bytes.empty()) return;
-  if (!scan.items) {
+  if (scan.items)
+    scan.items->range.keep_through(first.complete_to.key());
+  else
     scan.last = first.complete_to.token;
-    return;
-  }
-  auto items = std::make_shared<storage::ItemScan>(*scan.items);
-  items->range.keep_through(first.complete_to.key());
-  scan.items = std::move(items);
 }
 
 }  // namespace

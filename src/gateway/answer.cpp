@@ -156,10 +156,11 @@ class ResultPacker {
   }
 
   void operator()(const port::ScanReply& reply) {
-    Fields fields = result_fields(2);
+    Fields fields = result_fields(2 + reply.more);
     fields.array("items", reply.items.size());
     for (const auto& item : reply.items) pack_scanned(item);
     fields.bytes(call_.method->has(protocol::position) ? "position" : "cursor", reply.cursor);
+    if (reply.more) fields.boolean("more", true);
   }
 
   void operator()(const port::MembersReply& reply) { pack_members(packer_, reply.members); }

@@ -63,7 +63,7 @@ inline constexpr Method item_methods[]{
   {.name = "item.watch", .since = "0.5.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::replica, .help = "Wait for changes to a range", .parameters = {&collection},
    .options = {{&position, &from_now, &limit, &keys_only, &versions}, range_options},
-   .result = "{items: [{key, values, context, deleted?} ...], position}",
+   .result = "{items: [{key, values, context, deleted?} ...], position, more?}",
    .routes = {{{"GET"}, "/v1/collections/watch", Format::listing}}, .strict = true},
   {.name = "item.scan", .since = "0.5.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::member, .help = "List the items of all collections of a bucket, in no order",

@@ -151,7 +151,7 @@ SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const rin
     watchers_.expire(now);
     // Before the read: each write is then either found or signalled.
     if (items->changed_since) watchers_.add(collection, from);
-    scan.items = std::make_shared<storage::ItemScan>(*std::move(items));
+    scan.items = Boxed(*std::move(items));
   }
   out.store(wait_for_storage({Kind::scan, from, request.request, now + request.ttl, bytes}), std::move(scan));
   return SenderRing::known;

@@ -1,12 +1,12 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "base/boxed.hpp"
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/ids.hpp"
@@ -147,7 +147,7 @@ struct Scan {
   /// The digests of rows that the reader has from another replica (known_rows.hpp). Matching rows are confirmed instead
   /// of returned, and do not count towards the bounds.
   std::vector<std::uint64_t> known{};
-  std::shared_ptr<const ItemScan> items{};  ///< if set, replaces the tokens, `after`, `prefix` and `ranges`
+  Boxed<ItemScan> items{};  ///< if set, replaces the tokens, `after`, `prefix` and `ranges`
 };
 struct ScannedRow {
   ring::Key key;

@@ -60,7 +60,9 @@ struct RowFilter {
   bool matches(BytesView key) const { return key.starts_with(prefix) && !(skips && skips(ring::classify(key))); }
   /// Returns whether any key of the key space can match.
   bool matches_space(BytesView space) const { return matches(space) || prefix.starts_with(space); }
-  bool wants(BytesView key, std::size_t row_bytes) const { return matches(key) && (!fits || fits(row_bytes)); }
+  bool wants(BytesView key, std::size_t row_bytes) const {
+    return matches(key) && (!fits || fits(row_bytes));
+  }
 };
 
 /// Returns the range with whole keys as its bounds, in place of sort keys.

@@ -28,7 +28,8 @@ class PartitionIndex {
 
   void change(const ring::Key& key, const RowShare& before, const RowShare& after);
   /// Takes the earliest deadline that a search has found in a leaf, among the rows in (after, complete_to] as in
-  /// RowPage. The leaf gets it once consecutive searches have covered it: that of a collection may be too large for one.
+  /// RowPage. The leaf gets it once consecutive searches have covered it: that of a collection may be too large for
+  /// one.
   void on_searched(TokenRange leaf, const ring::Key& after, const ring::Key& complete_to, std::uint64_t earliest);
 
   /// The tree speaks for the whole partition.

@@ -2,7 +2,8 @@
 
 namespace starling::bench {
 
-Mix::Mix(const Plan& plan) : workload_(plan.workload), random_(plan.seed), keys_(plan.keys), limit_(plan.query_limit()) {
+Mix::Mix(const Plan& plan)
+    : workload_(plan.workload), random_(plan.seed), keys_(plan.keys), limit_(plan.query_limit()) {
   using enum Workload;
   const bool of_ycsb = workload_ >= a && workload_ <= f;
   if (of_ycsb && !plan.uniform) zipfian_.emplace(keys_);

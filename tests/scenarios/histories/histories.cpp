@@ -12,7 +12,8 @@ namespace {
 std::vector<Violation> maintenance_seeds() {
   std::vector<Violation> found;
   for (std::uint64_t seed = 1; seed <= 20 && found.empty(); ++seed)
-    found = run_trial({.seed = seed, .engine = EngineKind::memory, .maintenance = true, .collections = false}).violations;
+    found =
+        run_trial({.seed = seed, .engine = EngineKind::memory, .maintenance = true, .collections = false}).violations;
   return found;
 }
 

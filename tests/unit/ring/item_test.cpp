@@ -20,7 +20,7 @@ TEST_CASE("an item keeps its names, and shares only the upper bits of its token 
   const Token other = Key::make_item("bucket", collection, "c")->token;
   CHECK(other != item.token);
   for (const Token token : {other, token_of(collection_prefix("bucket", collection))})
-    CHECK((token.value ^ item.token.value) >> (64 - collection_token_bits) == 0);
+    CHECK(((token.value ^ item.token.value) >> (64 - collection_token_bits)) == 0);
 }
 
 TEST_CASE("an item needs both names, within the size of one key") {

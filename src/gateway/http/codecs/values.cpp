@@ -103,6 +103,7 @@ class ListingCodec final : public Codec {
       json["bucket"] = json_of_bytes(query.at("bucket"));
     json["items"] = Json::array();
     json[call.method->has(protocol::position) ? "position" : "after"] = to_base64(page.cursor);
+    if (page.more) json["more"] = true;
     json["items"] = std::move(items);  // last: adding a member copies the others
     return json_response(200, json);
   }
