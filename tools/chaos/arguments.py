@@ -27,6 +27,7 @@ Measuring recipes:
     kvchaos costs      what gets, puts, a scan, starts and a join take with --keys values of --bytes
     kvchaos expiry     3,000 new keys a second expire after 10 s; memory, disk use and p99 must stay flat for 10 minutes
     kvchaos atomic-expiry         the same with atomic keys
+    kvchaos collection            --keys items of one collection heal, move, are saved and partly deleted
 
 Exit status: 0 if the run passed, 1 for a violation, 2 if it could not run, 3 if the checker could not decide."""
 
@@ -45,7 +46,7 @@ from chaos.trial.plan import FAULTS, RECIPES, WORKLOADS, Plan
 
 EXPIRING = ("expiry", "atomic-expiry")
 MEASURING = ("storm", "kills", "changes", "outage", "transfer", "backup", "deletes", "upload", "uploads", "peak",
-             "costs", *EXPIRING)
+             "costs", "collection", *EXPIRING)
 MEASURING_DEFAULTS = {"keys": 100_000, "bytes": 100, "missed": 200_000, "time": 60, "size": 128, "seed": 1, "node": []}
 OF_EVERY_RUN = {"rate", "seed", "time", "dir", "keep"}
 OF_CHECKED_RUNS = OF_EVERY_RUN | {"workloads", "history", "report"}
@@ -56,6 +57,7 @@ FLAGS = {
                                                 "zones", "zone_delay"}),
     **dict.fromkeys(MEASURING, OF_EVERY_RUN | {"secured", *MEASURING_DEFAULTS}),
     **dict.fromkeys(EXPIRING, OF_EVERY_RUN - {"seed"} | {"bytes", "node"}),
+    "collection": {"keys", "bytes", "node", "dir", "keep"},
 }
 
 

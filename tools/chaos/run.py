@@ -5,7 +5,7 @@ import contextlib
 import sys
 import time
 
-from chaos import capacity, disaster, expiry, large, recipes
+from chaos import capacity, collection, disaster, expiry, large, recipes
 from chaos.cluster import Cluster
 from chaos.load import Bench, Writers, load_keys
 from chaos.speedometer import Speedometer
@@ -105,6 +105,8 @@ def run(arguments: argparse.Namespace) -> int:
         with contextlib.closing(cluster):
             if arguments.recipe in expiry.WORKLOADS:
                 return expiry.run(cluster, arguments)
+            if arguments.recipe == "collection":
+                return collection.run(cluster, arguments)
             load_keys(cluster, arguments.keys, arguments.bytes)
             if arguments.recipe not in WITHOUT_LOAD:
                 return run_under_load(arguments, cluster)
