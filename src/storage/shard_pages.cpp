@@ -183,6 +183,7 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
   if (scan.items) {
     page.items = &scan.items->range;
     reader.names = scan.items->names;
+    if (known.empty()) answer.rows.reserve(scan.rows_max);
   }
   auto complete_to = reader.read(page);
   if (outlines_chunks && complete_to && *complete_to) complete_to = reader.add_chunks(page, **complete_to);

@@ -18,13 +18,18 @@ void ReadPool::start(std::shared_ptr<storage::DiskReads> reads) {
   const std::size_t count = reads->count();
   std::unique_lock lock(mutex_);
   unfinished_ += count;
-  auto& jobs = reads->is_bulk() ? bulk_ : requested_;
+  auto& jobs = reads->is_bulk() ? bulk_ : count == 1 ? single_ : requested_;
+  const bool was_woken = may_run_single();
   jobs.push_back({std::move(reads)});
-  while (threads_.size() < std::min(unfinished_, threads_max) && add_thread()) {
-  }
+  if (&jobs == &single_ && (was_woken || !may_run_single())) return;
+  wake(count);
   while (threads_.empty() && run_next(lock)) {  // the system grants no thread
   }
-  lock.unlock();
+}
+
+void ReadPool::wake(std::size_t count) {
+  while (threads_.size() < std::min(unfinished_, threads_max) && add_thread()) {
+  }
   for (std::size_t woken = 0; woken < std::min(count, threads_max / 2); ++woken) work_arrived_.notify_one();
 }
 
@@ -54,16 +59,19 @@ void ReadPool::work() {
 
 bool ReadPool::run_next(std::unique_lock<std::mutex>& lock) {
   // Bulk work gets one thread even from a disk that requests saturate.
-  const bool is_bulk = !bulk_.empty() && bulk_running_ < (requested_.empty() ? threads_max / 2 : 1);
-  auto& jobs = is_bulk ? bulk_ : requested_;
+  const bool is_bulk = !bulk_.empty() && bulk_running_ < (requested_.empty() && single_.empty() ? threads_max / 2 : 1);
+  auto& jobs = is_bulk ? bulk_ : may_run_single() ? single_ : requested_;
   if (jobs.empty()) return false;
   auto [reads, index] = jobs.front();
   if (++jobs.front().next == reads->count()) jobs.pop_front();
   bulk_running_ += is_bulk ? 1 : 0;
+  single_running_ += &jobs == &single_ ? 1 : 0;
+  if (may_run_single()) wake(1);
   lock.unlock();
   if (reads->run(index)) on_done_();
   lock.lock();
   bulk_running_ -= is_bulk ? 1 : 0;
+  single_running_ -= &jobs == &single_ ? 1 : 0;
   --unfinished_;
   return true;
 }

@@ -84,7 +84,11 @@ class DiskFile final : public File {
     if (has_nowait_) {
       const iovec all{.iov_base = to.data(), .iov_len = to.size()};
       const ssize_t got = preadv2(file_.number(), &all, 1, static_cast<off_t>(at), RWF_NOWAIT);
-      if (got >= 0 || errno == EAGAIN) return std::cmp_equal(got, to.size());
+      if (std::cmp_equal(got, to.size())) return true;
+      if (got >= 0 || errno == EAGAIN) {  // only some kernels have started the read by now
+        posix_fadvise(file_.number(), static_cast<off_t>(at), static_cast<off_t>(to.size()), POSIX_FADV_WILLNEED);
+        return false;
+      }
       has_nowait_ = errno != EOPNOTSUPP;
     }
     auto done = read(at, to);
