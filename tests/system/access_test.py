@@ -129,11 +129,11 @@ class Access(redis_harness.RedisTest):
         writer = self.enterContext(node.log_in(self.add_user(node, "writer", "--write", "chats")))
         reader = self.enterContext(node.log_in(self.add_user(node, "reader", "--read", "chats")))
         writer.call("item.mput", "lobby", [["a", "1"], ["b", "2"]], chats)
-        cursor = reader.call("item.query", "lobby", {"limit": 1, **chats})["cursor"]
-        self.assertEqual(reader.call("item.query", "lobby", {"cursor": cursor, **chats})["items"][0]["key"], b"b")
+        cursor = reader.call("item.query", "lobby", {"limit": 1, **chats})[b"cursor"]
+        self.assertEqual(reader.call("item.query", "lobby", {"cursor": cursor, **chats})[b"items"][0][b"key"], b"b")
         for call in ("item.query", "lobby"), ("item.scan_all",), ("item.delete_range", "lobby", chats):
             self.assertRaisesRegex(harness.RpcError, "DENIED", reader.call, *call)
-        self.assertEqual(writer.call("item.delete_range", "lobby", chats)["deleted"], 2)
+        self.assertEqual(writer.call("item.delete_range", "lobby", chats)[b"deleted"], 2)
         self.assertRegex(audit.read_text(), '"clear","user":"writer".*"subject":"chats","prefix":"lobby"')
 
     def test_an_import_adapts_to_a_rate_limit(self):
