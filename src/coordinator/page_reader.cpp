@@ -27,7 +27,12 @@ void make_confirming(storage::Scan& scan, const storage::ScanAnswer& first) {
 }  // namespace
 
 Progress PageReader::begin_round(storage::Scan scan, Method method, Step& step) {
-  const auto replicas = ReplicaSet::of_reads(step.view, scan.partition, step.self);
+  auto replicas = ReplicaSet::of_reads(step.view, scan.partition, step.self);
+  if (round_ && scan.items)  // or each round would wait anew for a replica that is silent
+    replicas.put_last([&](NodeId node) {
+      const auto place = round_->asking.replicas().place_of(node);
+      return !place || !round_->asking.has_answered(*place);
+    });
   const auto needed = resolve(level_, step.config.read, replicas.size());
   if (!needed) return give_up(needed.error(), step);
   if (auto enough = enough_reachable(replicas, Quorum(replicas.size(), *needed), step); !enough)
