@@ -16,7 +16,6 @@ from ._values import ItemChange
 from ._watch import pause
 
 _ROUND_MIN, _ROUND_MAX = 20.0, 30.0  # seconds of one request; watches that began together drift apart
-_READ_TIME = 0.25  # the shortest request, which must leave a node time to ask the replicas
 _PAUSE = 0.25
 
 
@@ -50,7 +49,7 @@ class _ItemWatchSteps:
         deadline = time.monotonic() + self._wait
         while not self._changes:
             left = deadline - time.monotonic()
-            seconds = min(max(left, _READ_TIME), random.SystemRandom().uniform(_ROUND_MIN, _ROUND_MAX))
+            seconds = min(max(left, 0.001), random.SystemRandom().uniform(_ROUND_MIN, _ROUND_MAX))
             try:
                 if (yield from self._poll(seconds)) and seconds >= left:
                     return False
@@ -61,15 +60,14 @@ class _ItemWatchSteps:
         return True
 
     def _poll(self, seconds: float) -> Steps[bool]:
-        """Runs one request. Returns whether the node has waited in vain; an early empty reply only reports progress."""
+        """Runs one request. Returns whether the node has found no change in the whole range."""
         request = self._ops.build("item.watch", math.ceil(seconds * 1000), position=self._after, **self._selection)
-        began = time.monotonic()
         result = yield from self._ops.wait(request, seconds + (self._ops.options.timeout or TIMEOUT))
         if result is None:
             raise Refused("TIMED_OUT", "no node has answered the watch in time")
         changes, position = _reply_of(result)
         self._before, self._changes, self._after = self._after, changes[::-1], position
-        return not changes and time.monotonic() - began >= 0.9 * seconds
+        return not changes and not result.get("more")
 
 
 class ItemWatch(_ItemWatchSteps):

@@ -45,9 +45,13 @@ def expect_count(column, done, pattern, low, high=None):
 def back_up(cluster, node=None):
     """Returns the directory of a new backup, and the truth that it holds."""
     directory = cluster.column.root / "backup"
-    keys = len(cluster.truth.keys)
+    truth = cluster.truth
+    items = sum(kind not in ("plain", "atomic") for _, kind, _ in truth.keys)
+    keys = len(truth.keys) - items
     for words in (["backup", directory], ["backup", "verify", directory]):
-        expect_count(cluster.column, cluster.kvcli(*words, node=node), r"keys \(", keys, keys + cluster.truth.uncounted)
+        done = cluster.kvcli(*words, node=node)
+        expect_count(cluster.column, done, r"keys \(", keys, keys + truth.uncounted)
+        expect_count(cluster.column, done, "items", items, items + truth.expired_items)
     return directory, cluster.truth.copy()
 
 

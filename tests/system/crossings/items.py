@@ -1,5 +1,6 @@
 """The row of sorted collections."""
 
+from chaos.nodes import looks
 from crossings.bucket import Collection
 from crossings.features import Feature, error_of
 from crossings.truth import HOUR, expect
@@ -20,18 +21,17 @@ class Consumer:
         wanted = collection.expected()
         # A delete may be missed once its tombstone is reaped.
         self.copy = {key: values for key, values in self.copy.items() if key in wanted}
-
-        def is_complete():
-            if self.copy != wanted:
-                page = collection.request("item.watch", position=self.position, limit=7, r="quorum", node=node)
-                self.position, pairs = page[b"position"], pairs_of(page)
-                expect(pairs, [(key, wanted.get(key, [])) for key in sorted(dict(pairs))], f"a watch at {node.name}")
-                expect([bool(item.get(b"deleted")) for item in page[b"items"]], [not values for _, values in pairs],
-                       "the deleted items of a watch")
-                self.copy |= {key: values for key, values in pairs if values}
-            return self.copy == wanted
-        wait_until(is_complete, lambda: f"{node.name} delivers {[k for k in wanted if self.copy.get(k) != wanted[k]]}",
-                   every=0.001)
+        for _ in looks(every=0.001):
+            page = collection.request("item.watch", position=self.position, limit=7, r="quorum", timeout_ms=1,
+                                      node=node)
+            self.position, pairs = page[b"position"], pairs_of(page)
+            if not pairs and not page.get(b"more"):
+                return expect(self.copy, wanted, f"the copy of a watch that is idle at {node.name}")
+            expect(pairs, [(key, wanted.get(key, [])) for key in sorted(dict(pairs))], f"a watch at {node.name}")
+            expect([bool(item.get(b"deleted")) for item in page[b"items"]], [not values for _, values in pairs],
+                   "the deleted items of a watch")
+            self.copy |= {key: values for key, values in pairs if values}
+        raise AssertionError(f"a watch at {node.name} never becomes idle; its last items are {pairs}")
 
 
 class Items(Feature):
@@ -74,7 +74,7 @@ class Items(Feature):
             inbox.update(key, ttl_ms=1)
             wait_until(lambda: not inbox.call("kv.get", key, r="quorum")[b"found"], f"{key} has expired", every=0.02)
             inbox.record(key, [])
-            inbox.truth.uncounted += 1
+            inbox.truth.expired_items += 1
 
     def start_consumers(self, cluster, inbox):
         """Starts more consumers than there are members, so that each resumes elsewhere, and one lags."""

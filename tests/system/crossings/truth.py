@@ -68,6 +68,7 @@ class Truth:
     users: dict = dataclasses.field(default_factory=dict)  # name: {"token", "read", "write"}
     revoked_tokens: list = dataclasses.field(default_factory=list)
     uncounted: int = 0  # keys that may be stored although no listing has them: expired ones, and ballast
+    expired_items: int = 0  # likewise
     held: dict = dataclasses.field(default_factory=dict)  # contexts and uploads that clients keep between rounds
 
     def copy(self):

@@ -34,10 +34,6 @@ class Collections(unittest.TestCase):
     def sent(self, option):
         return [params[-1].get(option) for _, method, params in self.cluster.requests if method != "ping"]
 
-    def idle(self, options):
-        self.cluster.now += options["timeout_ms"] / 1000
-        return reply("", position=b"idle")
-
     def test_a_query_passes_short_pages_and_asks_only_for_the_rest_of_its_limit(self):
         query = self.collection(reply("a", cursor=b"1"), reply("", cursor=b"2"), error("DENIED"),
                                 reply("bc", cursor=b"3")).query(limit=3)
@@ -75,8 +71,9 @@ class Collections(unittest.TestCase):
             self.assertRaisesRegex(starling.Refused, "a:1 runs a release that has no collections: upgrade", call)
 
     def test_a_position_covers_only_yielded_items(self):
-        watch = self.collection(reply("", position=b"1"), reply("ab", position=b"2"), LOST, error("UNAVAILABLE"),
-                                reply("c", position=b"3"), self.idle).watch(position=b"0", wait=0)
+        watch = self.collection(reply("", position=b"1", more=True), reply("ab", position=b"2"), LOST,
+                                error("UNAVAILABLE"), reply("c", position=b"3"), reply("", position=b"idle")
+                                ).watch(position=b"0", wait=0)
         self.assertEqual([(change.key, watch.position) for change in watch], [(b"a", b"1"), (b"b", b"2"), (b"c", b"3")])
         self.assertEqual((self.sent("position"), watch.position), ([b"0", b"1", b"2", b"2", b"2", b"3"], b"idle"))
 
