@@ -97,6 +97,7 @@ void Run::on_tick() {
 }
 
 void Run::pump() {
+  if (ended_) return;  // a stopped loop still runs the other callbacks of its iteration
   Instant now = client::Loop::now();
   while (!free_.empty()) {
     std::optional<Instant> intended = pace_->next(now);
@@ -108,6 +109,7 @@ void Run::pump() {
   }
   const bool ended = pace_->ended(now) || (pace_->out_of_time(now) && !lanes_.any_usable());
   if (free_.size() < operations_.size() || !ended) return;
+  ended_ = true;
   tally_.elapsed = now - begun_;
   tally_.offered = pace_->offered(now);
   if (Result<Duration> cpu = cpu_of(plan_.cpu_of)) tally_.nodes_cpu += *cpu;

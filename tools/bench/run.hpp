@@ -88,6 +88,7 @@ class Run final : private client::Endpoint::Listener {
   Instant next_look_;
   Instant next_ring_;
   std::string trouble_;
+  bool ended_{};  ///< the tally is final
   client::Ticker ticker_;
   RateTimer rate_timer_;
   client::OwnedHandle<uv_poll_t> beats_;  ///< of an open loop
