@@ -120,7 +120,7 @@ class Collections(unittest.TestCase):
         self.addCleanup(starling.cluster.close)
         rows = sorted_collections.rows_of(1000)
         stores = {load: starling for row in rows for load in row}  # also in place of etcd, which needs a download
-        arguments = argparse.Namespace(rounds=1, time=0.5)
+        arguments = argparse.Namespace(rounds=1, time=1)
         with (unittest.mock.patch("comparison.sorted_collections.fill"),
               self.assertRaisesRegex(AssertionError, "wrong items")):
             sorted_collections.run_turns(stores, arguments, Device(directory))

@@ -135,10 +135,11 @@ class AtomicKeys(CommandTest):
         self.assertEqual(self.hours_left("get", "key-000000000000"), 1)
 
     def test_kvbench_checks_the_items_of_collections(self) -> None:
-        def bench(workload: str, *flags: str, keys: int = 100, code: int = 0, **expected: int) -> None:
+        def bench(workload: str, *flags: str, keys: int = 100, connections: int = 6, code: int = 0,
+                  **expected: int) -> None:
             done = subprocess.run(
                 [KVBENCH, "--workload", workload, "--collections", "2", "--keys", str(keys), "--operations", str(keys),
-                 "--connections", "6", "--timeout", "60s", "--closed", "--json", *flags],
+                 "--connections", str(connections), "--timeout", "60s", "--closed", "--json", *flags],
                 env=self.cli.environment, capture_output=True)
             self.assertEqual(done.returncode, code, done.stderr)
             wanted = {"done": keys, "missing": 0, "context_reads": 0} | expected
@@ -146,7 +147,7 @@ class AtomicKeys(CommandTest):
 
         for workload in ("load", "e", "e", "get"):
             bench(workload, siblings=0)
-        bench("put")
+        bench("put", connections=1, siblings=0)  # concurrent updates of an item would leave siblings
         bench("last", items=2000)
         bench("last", keys=102, code=1, wrong_ranges=102)
         bench("clear")
