@@ -111,7 +111,7 @@ OpId CollectionClients::advance(Query& query, HostIndex host, Duration wait) {
 void CollectionClients::record_page(Query& query, OpId request, const gateway::Outcome& outcome) {
   const auto* reply = std::get_if<port::ScanReply>(&outcome);
   if (reply == nullptr) return;
-  Query::Page page{.request = request, .count = reply->count, .cursor = reply->cursor};
+  Query::Page page{.request = request, .count = reply->count, .cursor = reply->cursor, .more = reply->more};
   for (const auto& item : reply->items) page.items.push_back({item.key, item.values, item.context, item.deleted});
   if (query.kind == Ranged::watch && find_disturbance) page.disturbance = find_disturbance(history_.ops[request]);
   query.pages.push_back(std::move(page));
@@ -191,8 +191,7 @@ std::optional<std::string> CollectionClients::catch_up(Query& watch, Duration wi
         delivered.push_back(item);
       }
     }
-    const bool waited =
-        op.outcome == Outcome::done && watch.pages.back().items.empty() && op.ended - op.began >= brief_wait / 2;
+    const bool waited = op.outcome == Outcome::done && watch.pages.back().items.empty() && !watch.pages.back().more;
     quiet = waited ? quiet + 1 : 0;
     if (waited) before_waiting = std::ssize(delivered);
   }

@@ -198,7 +198,7 @@ constexpr std::array all = std::to_array<Mutant>({
     {Bug::late_overwrite_takes_unread, "late_overwrite_takes_unread",
      "a delayed overwrite replaces what its replica has received much later", needs_history},
     {Bug::query_past_short_page, "query_past_short_page",
-     "a query joins the replicas' pages up to the farthest bound instead of the nearest", needs_history},
+     "a query joins the replicas' pages up to the first one's bound instead of the nearest", needs_history},
     {Bug::watch_skips_ahead, "watch_skips_ahead", "a watch of several pages takes the position of its last page",
      needs_history},
     {Bug::watch_not_signalled, "watch_not_signalled", "a waiting watch ignores the signal of a write", needs_history},

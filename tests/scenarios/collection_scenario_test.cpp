@@ -3,7 +3,6 @@
 #include "histories/collection_scene.hpp"
 #include "histories/histories.hpp"
 #include "sim/mutants.hpp"
-#include "storage/row_page.hpp"
 
 namespace starling::sim {
 namespace {
@@ -75,7 +74,7 @@ TEST_CASE("collections: a query repairs the differences that it finds, also if i
 }
 
 TEST_CASE("collections: tombstones at a queue's head take few round trips, and a slow query returns a cursor") {
-  constexpr std::size_t tombstones = storage::RowPage::visits_max + 500;
+  constexpr std::size_t tombstones = 3000;
   World world({.engine = EngineKind::memory, .node = HistoryScene::unhealing_node()});
   world.start_all();
   REQUIRE(world.found());
@@ -99,13 +98,25 @@ TEST_CASE("collections: tombstones at a queue's head take few round trips, and a
     return std::get<port::ScanReply>(world.ask(0, port::QueryRequest{{queue}, cursor, 1}).value());
   };
   CHECK(head("").items.at(0).key == name(tombstones));
-  CHECK(traffic.receivers.count(0) <= 15);
+  CHECK(traffic.receivers.count(0) <= 8);  // pages grow fourfold, up to 1,000 rows
 
   for (HostIndex host = 0; host < 3; ++host) world.host(host).disk().stall(1500ms);
   const port::ScanReply part = head("");
   CHECK(part.items.empty());
   REQUIRE(!part.cursor.empty());
   CHECK(head(part.cursor).items.at(0).key == name(tombstones));
+}
+
+TEST_CASE("collections: a query of several rounds waits only once for a frozen replica") {
+  for (const HostIndex frozen : {1U, 2U}) {
+    CollectionScene scene;
+    scene.write(0, {0, 1, 2, 3, 4, 5, 6});
+    scene.erase(0, {0, 1, 2, 3, 4, 5});
+    scene.world.host(frozen).freeze();
+    const Instant began = scene.world.now();
+    CHECK(scene.page(scene.collections.open({.limit = 1}), 0) == Items{6});
+    CHECK((scene.world.now() - began) / 1ms < 500);
+  }
 }
 
 void check_collections_refused(CollectionScene& scene, std::string_view reason) {

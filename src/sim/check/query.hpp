@@ -24,6 +24,7 @@ struct Query {
     std::vector<Item> items{};  ///< of a range delete: those that the gateway listed
     std::uint64_t count{};
     Bytes cursor{};                          ///< or a watch's position
+    bool more{};                             ///< a watch has not looked at its whole range
     std::optional<Exemption> disturbance{};  ///< why a watch may have woken late
   };
 

@@ -4,22 +4,29 @@
 namespace starling::sim {
 namespace {
 
-/// One replica fills its page with deleted items, and the other lacks the first that remains.
-std::vector<Violation> short_read(bool reverse) {
+/// Items 4 to 6 remain between deleted ones. Replica 0 has missed the deletes, and replica 1 two puts; or replica 0 has
+/// only item 5, so that its page reaches beyond the other's tombstones.
+std::vector<Violation> short_read(bool reverse, bool has_deleted) {
   CollectionScene scene;
   const CollectionScene::Items deleted{0, 1, 2, 3, 7, 8, 9, 10};
-  scene.write(2, deleted);
   scene.write(2, {5});
-  scene.without(0, [&] { scene.erase(2, deleted); });
-  scene.without(1, [&] { scene.write(2, {4, 6}); });
+  if (has_deleted) scene.write(2, deleted);
+  scene.without(0, [&] {
+    if (!has_deleted) scene.write(2, deleted);
+    scene.erase(2, deleted);
+  });
+  scene.without(has_deleted ? 1 : 0, [&] { scene.write(2, {4, 6}); });
   scene.world.host(2).kill();
   scene.list({.reverse = reverse, .limit = 1}, 0);
   return scene.conclude();
 }
 
 std::vector<Violation> short_reads() {
-  const auto forwards = short_read(false);
-  return forwards.empty() ? short_read(true) : forwards;
+  std::vector<Violation> found;
+  for (const bool reverse : {false, true})
+    for (const bool has_deleted : {false, true})
+      std::ranges::move(short_read(reverse, has_deleted), std::back_inserter(found));
+  return found;
 }
 
 std::vector<Violation> write_behind_a_paging_watch() {
@@ -40,7 +47,7 @@ std::vector<Violation> write_during_waiting_watches() {
 }
 
 constexpr PlantedHistory of_collections[] = {
-    {Bug::query_past_short_page, "reads", "one replica has missed deletes, and another a put", short_reads},
+    {Bug::query_past_short_page, "reads", "one replica's page has only tombstones", short_reads},
     {Bug::watch_skips_ahead, "watches", "an item is written before a watch's next page", write_behind_a_paging_watch},
     {Bug::watch_not_signalled, "watches", "an item is written while watches wait", write_during_waiting_watches},
 };
