@@ -21,7 +21,7 @@ constexpr Bound bounds[] = {
     {"no resurrection", 10'000, 0.1}, {"nothing left", 2'500, 5},     {"one ring", 5'000, 0},
     {"overwrite", 7'000, 0.1},        {"reads", 150'000, 0.05},       {"users", 500, 0.5},
     {"whole values", 1'500, 0.2},     {"revocation", 500, 0},       {"pipelines", 2'000, 0},
-    {"renames", 500, 0},              {"queries", 5'000, 0.1},        {"watches", 2'000, 2},
+    {"renames", 500, 0},              {"queries", 5'000, 0.2},        {"watches", 2'000, 0.2},
 };
 
 }  // namespace
