@@ -36,7 +36,8 @@ class LogEngine(harness.SystemTest):
 
     def test_a_node_stops_when_its_data_directory_is_deleted(self):
         nodes = self.cluster(storage__engine="log")
-        shutil.rmtree(nodes[2].directory / "data")
+        while (data := nodes[2].directory / "data").exists():  # the node may create a file meanwhile
+            shutil.rmtree(data, ignore_errors=True)
         with nodes[0].connect() as client:
             client.put("key", "value")
             self.wait_until(lambda: not nodes[2].runs())

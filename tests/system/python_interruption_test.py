@@ -123,7 +123,7 @@ class Cases:
             self.assertIn(self.wait(self.client.get(key)), allowed)
 
     def test_scan_skips_and_repeats_nothing(self) -> None:
-        self.enterContext(mock.patch("starling._operations._PAGE_ITEMS", 2))
+        self.enterContext(mock.patch("starling._operations.PAGE_ITEMS", 2))
         for _ in (injector := Injector(self.action)):
             scan, items = self.client.items(), []
             with injector:
