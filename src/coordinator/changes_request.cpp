@@ -39,11 +39,20 @@ Progress ChangesRequest::on_items(storage::ScanAnswer joined, Step& step) {
 
 Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
   const WatchPosition& position = watch_->position;
+  // If these replicas have seen the changes, an item without siblings was deleted, and its tombstone is reaped.
+  const bool knows_changes = joined.seen.covers(found_.seen);
   found_.seen = found_.seen.intersection(joined.seen);  // the rounds may have asked different replicas
   if (!joined.complete_to.bytes.empty()) found_.reached = joined.complete_to.key();
   std::vector<port::ScanReply::Item> items;
-  for (storage::ScannedRow& row : joined.rows) {
-    if (!causal::holds_unseen(row.object, position.covered)) continue;
+  auto next = joined.rows.begin();
+  for (const Bytes& name : found_.names) {
+    if (!found_.reached.empty() && name > found_.reached) break;
+    storage::ScannedRow row =
+        next != joined.rows.end() && next->key.key() == name
+            ? std::move(*next++)
+            : storage::ScannedRow{ring::Key::from_bytes(watch_->request.range.collection + name).value(),
+                                  joined.absent};
+    if (row.object.siblings.empty() ? !knows_changes : !causal::holds_unseen(row.object, position.covered)) continue;
     if (budget_.full()) {
       found_.reached = items.back().key;
       break;

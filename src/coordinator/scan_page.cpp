@@ -118,6 +118,7 @@ storage::ScanAnswer join_pages(std::vector<storage::ScanAnswer> pages, RowOrder 
   for (auto& page : pages) {
     if (!to_the_end(page) && speaks_for(joined, page.complete_to, before)) joined.complete_to = page.complete_to;
     joined.seen.join(page.seen);
+    joined.absent.context.join(page.absent.context);
     std::move(page.rows.begin(), page.rows.end(), std::back_inserter(rows));
   }
   if (planted(Bug::query_past_short_page) && before.items != nullptr) joined.complete_to = pages.front().complete_to;

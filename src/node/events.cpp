@@ -106,6 +106,11 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
   rooms.disk.on_stored(event.ticket, event.answer, rooms.tickets, now, out);
   if (rooms.cluster) rooms.cluster->coordinator.set_disk_full(rooms.disk.full());
   if (rooms.cluster) rooms.cluster->slow_disks.on_stored(event, now);
+  if (rooms.cluster && event.answer)
+    for_each_collection(*event.answer, [&](Token collection) {
+      rooms.cluster->replica.on_items_changed(collection, out);
+      rooms.cluster->coordinator.on_items_changed(collection, now, out);
+    });
   if (event.ticket.room == port::Room::node)
     rooms.on_node_stored(event.ticket, event.answer, now, out);
   else if (event.ticket.room == port::Room::topology && event.ticket != topology::RingBook::save_ticket)
@@ -127,11 +132,6 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
     if (merged->row_restored) out.notice(port::NoticeKind::row_restored);
     if (merged->row_lost) cluster.reaches.on_row_lost(now, out);
   }
-  if (answer)
-    for_each_collection(*answer, [&](Token collection) {
-      cluster.replica.on_items_changed(collection, out);
-      cluster.coordinator.on_items_changed(collection, now, out);
-    });
   switch (ticket.room) {
     case port::Room::topology: return cluster.changes.on_saved(cluster, answer, now, out);
     case port::Room::coordinator:

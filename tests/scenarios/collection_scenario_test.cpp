@@ -172,6 +172,37 @@ TEST_CASE("collections: a watch delivers a late write that sorts first, and a de
   CHECK(scene.conclude().empty());
 }
 
+TEST_CASE("collections: the removal of an expired item wakes its watches") {
+  CollectionScene scene(5);
+  const ring::Key key = plain_key(scene.keys[0]);
+  scene.world.host(0).ask(port::PutRequest{.key = key, .value = "v", .ttl_ms = 2000}, [](auto) {});
+  scene.world.run_for(500ms);
+  port::ItemWatchRequest watch{.range = {ring::collection_prefix(key.bucket(), key.collection())}, .timeout = 60s};
+  scene.world.host(0).ask(watch, [&](auto reply) { watch.position = std::get<port::ScanReply>(*reply).cursor; });
+  scene.world.run_for(500ms);
+  std::size_t deleted = 0;
+  for (HostIndex host = 0; host < 5; ++host)
+    scene.world.host(host).ask(watch, [&](auto reply) {
+      if (reply) deleted += std::get<port::ScanReply>(*reply).items.at(0).deleted;
+    });
+  scene.world.run_for(20s);
+  CHECK(deleted == 5);
+}
+
+TEST_CASE("collections: a watch that resumes within minutes hears of a delete whose tombstone is reaped") {
+  node::Config node = unhealing_node();
+  node.repair.interval = 5s;
+  CollectionScene scene(3, node);
+  Query& watch = scene.collections.open({.kind = Op::Ranged::watch});
+  scene.write(0, {1});
+  REQUIRE(scene.page(watch, 0) == Items{1});
+  Query& clear = scene.collections.open({.kind = Op::Ranged::remove});
+  REQUIRE(scene.page(clear, 0) == Items{1});
+  scene.world.run_for(60s);
+  REQUIRE(scene.page(watch, 0) == Items{1});
+  CHECK(watch.pages.back().items[0].deleted);
+}
+
 TEST_CASE("collections: an idle watch sends nothing") {
   CollectionScene scene(5);
   RequestTraffic traffic(scene.world);
