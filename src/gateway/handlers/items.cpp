@@ -39,6 +39,9 @@ Action decode_query(Arguments& arguments, Options&) {
 }
 
 Action decode_delete_range(Arguments& arguments, Options&) {
+  for (const Option* bound : {&protocol::prefix, &protocol::range_start})  // as from an unset variable
+    if (arguments.has(*bound) && arguments.bytes(*bound).empty())
+      arguments.fail(ErrorCode::invalid, fmt::format("{} is empty: give a value, or omit it", bound->name));
   return op::DeleteRange{read_item_range(arguments), Bytes(arguments.bytes(protocol::cursor))};
 }
 

@@ -59,6 +59,7 @@ TEST_CASE("items: invalid names, ranges and sizes never reach the core") {
                                   map("bucket", ring::reserved_bucket), map("bucket", port::every_bucket)})
       CHECK(refuses(method, array("c", options)));
   }
+  for (const char* bound : {"prefix", "start"}) CHECK(refuses("item.delete_range", array("c", map(bound, ""))));
   const Bytes too_large(protocol::item_value_bytes_max + 1, 'v');
   CHECK(refuses("item.put", array("c", "k", too_large)));
   CHECK(refuses("item.mput", array("c", array(array("a", "v"), array("k", too_large)))));
