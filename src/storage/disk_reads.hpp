@@ -12,8 +12,9 @@ namespace starling::storage {
 /// Reads that an engine hands to other threads. They may run in any order, and beside any call of the engine.
 class DiskReads {
  public:
-  /// `is_bulk`: the reads of requests go first.
-  DiskReads(std::size_t count, bool is_bulk) : count_(count), left_(count), is_bulk_(is_bulk) {}
+  /// `is_bulk`: the reads of requests go first. `is_begun`: it is one small read, which the kernel has in flight.
+  DiskReads(std::size_t count, bool is_bulk, bool is_begun = false)
+      : count_(count), left_(count), is_bulk_(is_bulk), is_begun_(is_begun) {}
   virtual ~DiskReads() = default;
 
   /// Waits for one of the reads. Returns whether it was the last to finish.
@@ -24,6 +25,7 @@ class DiskReads {
   bool done() const { return left_ == 0; }
   std::size_t count() const { return count_; }
   bool is_bulk() const { return is_bulk_; }
+  bool is_begun() const { return is_begun_; }
 
  private:
   virtual void read(std::size_t index) = 0;
@@ -31,6 +33,7 @@ class DiskReads {
   std::size_t count_;
   std::atomic<std::size_t> left_;
   bool is_bulk_;
+  bool is_begun_;
 };
 
 /// The reads that a command waits for. The engine keeps their bytes while anybody holds them.

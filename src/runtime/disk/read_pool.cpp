@@ -18,7 +18,7 @@ void ReadPool::start(std::shared_ptr<storage::DiskReads> reads) {
   const std::size_t count = reads->count();
   std::unique_lock lock(mutex_);
   unfinished_ += count;
-  auto& jobs = reads->is_bulk() ? bulk_ : count == 1 ? single_ : requested_;
+  auto& jobs = reads->is_bulk() ? bulk_ : reads->is_begun() ? single_ : requested_;
   const bool was_woken = may_run_single();
   jobs.push_back({std::move(reads)});
   if (&jobs == &single_ && (was_woken || !may_run_single())) return;

@@ -16,7 +16,7 @@ namespace starling::runtime {
 /// Threads that wait for the disk's reads, so that many are in flight. They are started as they are needed. Requests
 /// go first, and bulk work leaves them half of the threads.
 ///
-/// The kernel has begun a request's single read when it missed the page cache, so one thread can wait for many in turn.
+/// The kernel has begun a single small read when it missed the page cache, so one thread can wait for many in turn.
 /// That saves a third of a cold get's CPU. A further thread joins only if they queue up, as behind a bad sector.
 class ReadPool {
  public:

@@ -24,7 +24,9 @@ bool can_extend(const Place& range, const Place& next) {
 
 struct BackgroundReads::Batch final : DiskReads {
   Batch(std::vector<Wanted> wanted, Reader reader)
-      : DiskReads(wanted.size(), reader == Reader::bulk), ranges(std::move(wanted)), results(ranges.size()) {}
+      : DiskReads(wanted.size(), reader == Reader::bulk, wanted.size() == 1 && wanted.front().place.size < large_bytes),
+        ranges(std::move(wanted)),
+        results(ranges.size()) {}
 
   void read(std::size_t index) override {
     const Place place = ranges[index].place;

@@ -10,7 +10,7 @@ namespace {
 
 struct CallingReads : storage::DiskReads {
   CallingReads(std::size_t count, bool bulk, std::function<void()> call)
-      : DiskReads(count, bulk), each(std::move(call)) {}
+      : DiskReads(count, bulk, count == 1), each(std::move(call)) {}
   void read(std::size_t) override { each(); }
   std::function<void()> each;
 };
