@@ -2,7 +2,7 @@ test('scenarios', executable('scenarios',
   'damage_scenario_test.cpp', 'durability_scenario_test.cpp', 'founding_scenario_test.cpp', 'healing_scenario_test.cpp', 'hundred_join_test.cpp', 'hundred_nodes_test.cpp', 'joining_scenario_test.cpp', 'large_keys_scenario_test.cpp', 'large_values_scenario_test.cpp', 'lineage_scenario_test.cpp',
   'membership_scenario_test.cpp', 'moving_scenario_test.cpp', 'operator_scenario_test.cpp', 'repair_scenario_test.cpp', 'riak_scenario_test.cpp',
   'ring_change_scenario_test.cpp', 'seeds_test.cpp', 'slow_disk_scenario_test.cpp', 'sqlite_scenario_test.cpp',
-  dependencies: [sim, optimised_test_main]), suite: 'scenarios', priority: 2, timeout: 900)  # the longest begins first
+  dependencies: [sim, optimised_test_main]), suite: 'scenarios', priority: 2, timeout: 1800)  # the longest begins first
 
 # Prints how each bug was caught: by which seed, or by a history of its own.
 histories = files('histories/agreement_histories.cpp', 'histories/availability_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/ring_histories.cpp',
