@@ -190,7 +190,7 @@ TEST_CASE("collections: the removal of an expired item wakes its watches") {
 }
 
 TEST_CASE("collections: a watch that resumes within minutes hears of a delete whose tombstone is reaped") {
-  node::Config node = unhealing_node();
+  node::Config node = CollectionScene::unhealing_node();
   node.repair.interval = 5s;
   CollectionScene scene(3, node);
   Query& watch = scene.collections.open({.kind = Op::Ranged::watch});
