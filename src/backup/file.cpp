@@ -35,7 +35,7 @@ Outcome<File> File::temporary() {
   std::FILE* file = descriptor < 0 ? nullptr : fdopen(descriptor, "w+");
   if (file == nullptr) return file_error(path, "written");
   unlink(path.c_str());
-  std::setvbuf(file, nullptr, _IONBF, 0);
+  (void)std::setvbuf(file, nullptr, _IONBF, 0);
   return File(path, file);
 }
 
