@@ -71,6 +71,14 @@ def run(cluster: Cluster, plan: argparse.Namespace) -> int:
         cluster.wait_until_alike()
     with steps.step("Count its items"):
         check(third, plan.keys)
+    third.stop()
+    with steps.step("Heal it after the loss of a log segment"):
+        for segment in sorted(third.directory.rglob("segment-*"))[-2:-1]:
+            segment.unlink()
+        third.launch()
+        cluster.wait_until(lambda: "ready:" in third.log_text(), "the damaged node is ready")
+        cluster.wait_until_alike()
+    check(third, plan.keys)
     with steps.step("Move the collection to a new node"):
         new = cluster.replace(third)
         cluster.wait_until_settled()
