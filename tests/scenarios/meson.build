@@ -58,3 +58,7 @@ test('damaged files', executable('damaged_files', 'file_damage_scenario_test.cpp
 
 # The saved index points into a missing segment for the number of the oldest one.
 test('a missing segment is no crash', kvsim, args: ['--seed', '41268', '--no-collections'], suite: 'scenarios', timeout: 300)
+
+# A known fault, of the checker or the product: a query lacks a put that ran beside an overwrite, which lost to another.
+test('a put beside a losing overwrite', kvsim, args: ['--seed', '680168', '--collections'], suite: 'scenarios', timeout: 300,
+  should_fail: true)
