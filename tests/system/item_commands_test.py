@@ -30,6 +30,13 @@ class OneNode(CommandTest):
         self.item("delete", "", "k", code=ERROR)
         self.assertEqual(self.cli.text("get", "k"), "plain\n")
 
+    def test_advice_on_siblings_names_the_item_commands(self):
+        for value in "ab":
+            self.item("put", "c", "k", value, "--blind")
+        for flags in (), ("-f", "raw"), ("-o", self.root / "value"):
+            self.assertIn(b"kvcli item put COLLECTION KEY", self.cli.run("item", "get", "c", "k", *flags).stderr)
+        self.assertIn(b"the item has 2 values", self.cli.run("item", "get", "c", "k", "--pick", "3").stderr)
+
     def test_ranges_are_listed_counted_and_cleared(self):
         keys = [f"{number:04}" for number in range(1100)]
         self.item("mput", "c", "-", stdin="".join(f"{key}\tv\n" for key in keys).encode())
@@ -60,6 +67,7 @@ class OneNode(CommandTest):
         self.assertEqual(self.item("collections", "-b", "b"), "c\t2\nd\t1\n")
         for words in ("list", "count", "delete --prefix c --yes", "get c", "delete c"):
             self.assertIn(b"kvcli item ", self.cli.run("-b", "b", *words.split()).stderr, words)
+            self.assertNotIn(b"kvcli item ", self.cli.run("-b", "other", *words.split()).stderr, words)
         self.assertEqual(self.cli.text("count", "b", "--items"), "4\n")
         self.wait_until(lambda: [bucket.get("items") for bucket in self.lines("bucket", "list")] == [1, 3])
         for words, names in (([""], ["c", "d"]), (["c", "k"], ["k1", "k2"])):
@@ -101,6 +109,24 @@ class ThreeNodes(harness.SystemTest):
         self.assertIn({"key": "a", "values": ["2"]}, changes)
         cli.text("item", "delete", "c", "m")  # its tombstone stays while a replica is down
         self.assertIn({"key": "m", "values": [], "deleted": True}, changes)
+
+    def test_a_watch_reports_the_loss_of_its_quorum_and_resumes(self):
+        first, *others = self.cluster()
+        cli, output, errors = Cli(first), self.root / "output", self.root / "errors"
+        cli.text("item", "put", "c", "m", "1")
+        with output.open("w") as stdout, errors.open("w") as stderr:
+            watch = self.enterContext(subprocess.Popen([KVCLI, "-t", "2s", "item", "watch", "c"], env=cli.environment,
+                                                       stdout=stdout, stderr=stderr))
+        self.addCleanup(watch.kill)
+        self.wait_until(output.read_text)
+        for node in others:
+            node.kill()
+        self.wait_until(lambda: "keeps trying" in errors.read_text())
+        for node in others:
+            node.start()
+        cli.text("item", "put", "c", "a", "2")
+        self.wait_until(lambda: "a\t2" in output.read_text())
+        self.assertIn("the watch has resumed", errors.read_text())
 
 
 if __name__ == "__main__":

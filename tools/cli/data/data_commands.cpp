@@ -31,8 +31,8 @@ struct WriteArguments : WriteMode, KeyScope {
 };
 
 void say_item_siblings(std::size_t siblings) {
-  say(fmt::format("the item has {} siblings: 'kvcli item get' prints them, its --pick N takes one of them, and "
-                  "'kvcli item put' replaces them",
+  say(fmt::format("the item has {} siblings: 'kvcli item get COLLECTION KEY --pick N' takes one of them, and "
+                  "'kvcli item put COLLECTION KEY VALUE' replaces them all",
                   siblings));
 }
 
@@ -116,8 +116,8 @@ ExitCode get(Session& session, api::Client& client, const GetArguments& argument
       client, [&](auto&& keys) { return keys.look(arguments.key, session.read_options(arguments.options)); });
   if (!there) return report(there.error());
   if (arguments.pick > there->values.size() && there->found())
-    return report_usage(
-        fmt::format("the key has {} values; --pick takes a number from 1 to that", there->values.size()));
+    return report_usage(fmt::format("the {} has {} values; --pick takes a number from 1 to that", arguments.noun(),
+                                    there->values.size()));
   if (arguments.pick > 0 && there->found()) {
     there->values = {there->values[arguments.pick - 1]};
     there->ttl = there->values.front().ttl;

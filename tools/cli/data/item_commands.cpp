@@ -4,6 +4,8 @@
 #include <cerrno>
 #include <fstream>
 #include <map>
+#include <thread>
+#include <utility>
 
 #include "backup/private_file.hpp"
 #include "base/base64.hpp"
@@ -13,6 +15,7 @@
 #include "cli/data/prefix_commands.hpp"
 #include "cli/output.hpp"
 #include "cli/progress.hpp"
+#include "client/waiting.hpp"
 
 /// The commands of `item` on ranges. The others share their handlers with plain keys.
 namespace starling::cli {
@@ -167,18 +170,39 @@ ExitCode deliver_changes(Format format, const api::ItemChanges& changes, const s
   return saved ? ExitCode::ok : report({api::ErrorCode::invalid, {}, saved.error().error.message});
 }
 
+/// Waits like ItemWatch::next(), but reports the start and the end of each outage.
+api::Result<api::ItemChanges> next_changes(const api::Collection& collection, api::ItemWatchOptions options) {
+  for (bool in_outage = false;;) {
+    auto changes = collection.changes(options);
+    if (changes) {
+      if (std::exchange(in_outage, false)) say("the watch has resumed");
+      if (options.from_now || !changes->items.empty()) return changes;
+      options.position = changes->position;
+      continue;
+    }
+    const api::Error& error = changes.error();
+    if (!client::is_outage(error)) return changes;
+    if (!std::exchange(in_outage, true))
+      say(fmt::format("the watch cannot read the collection, and keeps trying: {} ({})", error.message,
+                      api::name_of(error.code)));
+    std::this_thread::sleep_for(client::outage_pause);
+  }
+}
+
 ExitCode watch_items(Session& session, api::Client& client, const ItemWatchArguments& arguments) {
   const auto position = first_position(arguments);
   if (!position) return report(position.error());
   api::ItemWatchOptions options = arguments.options_in(session);
   options.position = *position;
   if (!position->empty()) options.from_now = false;  // it applies until the file has a position
-  // A watch would take a wrong address for an outage, and wait silently.
+  // An outage shows only when a request ends.
+  options.timeout = std::min<std::chrono::milliseconds>(session.settings.timeout, std::chrono::seconds(30));
+  // A watch would take a wrong address for an outage, and wait forever.
   if (const auto probe = client.ring(); !probe && probe.error().code == api::ErrorCode::connection_lost)
     return report(probe.error());
   for (std::uint64_t printed = 0; printed < arguments.count || options.from_now; options.from_now = false) {
     options.limit = std::max<std::uint64_t>(1, arguments.count - printed);
-    const auto changes = client.collection(arguments.collection).watch(options).next();
+    const auto changes = next_changes(client.collection(arguments.collection), options);
     if (!changes) return report(changes.error());
     const ExitCode code = deliver_changes(session.settings.format, *changes, arguments.position_file);
     if (code != ExitCode::ok) return code;

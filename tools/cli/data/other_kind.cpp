@@ -8,6 +8,7 @@
 
 #include "cli/output.hpp"
 #include "starling/atomic.hpp"
+#include "starling/buckets.hpp"
 #include "starling/collection.hpp"
 
 namespace starling::cli {
@@ -23,9 +24,9 @@ void mention(std::string_view note) {
   say(note);
 }
 
-/// Returns whether a scan of a Client or AtomicKeys finds anything.
-bool finds_any(const Session& session, auto&& keys, api::ScanOptions options) {
-  options.keys_only = true;
+/// Returns whether a Client or AtomicKeys has a key with the prefix.
+bool has_key_with_prefix(const Session& session, auto&& keys, const std::string& prefix) {
+  api::ScanOptions options{.bucket = session.settings.bucket, .prefix = prefix, .keys_only = true};
   options.limit = 1;
   options.timeout = lookup_timeout(session);
   do {
@@ -34,10 +35,6 @@ bool finds_any(const Session& session, auto&& keys, api::ScanOptions options) {
     options.cursor = page->cursor;
   } while (!options.cursor.empty());
   return false;
-}
-
-bool has_key_with_prefix(const Session& session, auto&& keys, const std::string& prefix) {
-  return finds_any(session, keys, {.bucket = session.settings.bucket, .prefix = prefix});
 }
 
 std::string atomic_key_note(std::string_view command) {
@@ -110,7 +107,10 @@ void mention_unlisted_plain_keys(const Session& session, api::Client& client, co
 }
 
 void mention_collections(const Session& session, api::Client& client, const std::string& bucket) {
-  if (finds_any(session, client, {.bucket = bucket, .r = session.settings.r, .items = true}))
+  // The approximate counters suffice for a note. A scan would ask every partition.
+  const auto sizes = api::Buckets(client).sizes(lookup_timeout(session));
+  const auto has_items = [&](const api::BucketInfo& info) { return info.name == bucket && info.items > 0; };
+  if (sizes && std::ranges::any_of(sizes->buckets, has_items))
     mention("the bucket also has collections, which this command leaves out: 'kvcli item collections' shows them");
 }
 
