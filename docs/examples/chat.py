@@ -3,7 +3,7 @@
 import secrets
 import sys
 from datetime import datetime, timedelta, timezone
-from typing import Iterator
+from typing import Iterator, Union
 
 import starling
 from starling import sort_key
@@ -14,17 +14,23 @@ def post(room: starling.Collection, text: str, sent: datetime) -> None:
     room.put(sort_key.encode((sent, secrets.token_hex(8))), text, seen=None, ttl=timedelta(days=30))
 
 
+def text_of(message: Union[bytes, starling.Siblings]) -> str:
+    """Returns a message's text, with all its versions if it was edited concurrently."""
+    versions = message if isinstance(message, starling.Siblings) else [message]
+    return b" | ".join(sorted(versions)).decode(errors="replace")
+
+
 def follow(room: starling.Collection, history: int) -> Iterator[str]:
     """Yields the last messages, and then each new one."""
     position = room.position()  # before the query, so that no message falls between the two
     shown = set()
-    for key, text in reversed(list(room.query(reverse=True, limit=history))):
+    for key, message in reversed(list(room.query(reverse=True, limit=history))):
         shown.add(key)
-        yield text.decode()
-    for key, text, deleted in room.watch(position=position):
+        yield text_of(message)
+    for key, message, deleted in room.watch(position=position):
         if not deleted and key not in shown:  # a watch may repeat an item
             shown.add(key)
-            yield text.decode()
+            yield text_of(message)
 
 
 def main() -> None:

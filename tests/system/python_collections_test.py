@@ -13,6 +13,7 @@ import harness
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(SOURCE / "src/python"), str(SOURCE / "docs/examples")]
+import chat as chat_example  # noqa: E402
 import secondary_index  # noqa: E402
 import starling  # noqa: E402
 from starling import _placement, sort_key  # noqa: E402
@@ -138,6 +139,14 @@ class Collections(harness.SystemTest):
             with mock.patch.object(Operations, "_write", lambda *arguments: next(steps)(*arguments)):
                 self.assertRaises(SystemExit, users.save, "ann", "Oslo")
             self.assertEqual((users.living_in("York"), users.living_in("Oslo")), wanted)
+
+    def test_the_chat_shows_siblings_in_its_history_and_live(self):
+        room = self.connect(self.lone_node()).collection("room")
+        screen = chat_example.follow(room, history=1)
+        for key in "old", "new":
+            for version in "12":
+                room.put(key, key + version, seen=None)
+            self.assertEqual(next(screen), f"{key}1 | {key}2")
 
     def test_the_guide_runs_as_written(self):
         self.connect(self.lone_node())
