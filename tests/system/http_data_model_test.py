@@ -94,6 +94,14 @@ class DataModel(harness.SystemTest):
         self.assertEqual([item for page in pages("collections/scan?bucket=b&keys") for item in page["items"]],
                          [{"collection": {"base64": "/wAv"}, "key": {"base64": "/g=="}}])
 
+    def test_a_plus_is_a_space_only_in_the_query(self):
+        for key in "a+b", "a%20b":
+            self.curl(f"items/{key}?collection=c+d", "-d", "v")
+        for prefix, key in ("a%2B", "a+b"), ("a+", "a b"):
+            page = json.loads(self.curl(f"items?collection=c%20d&keys&prefix={prefix}")[0])
+            self.assertEqual(page["items"], [{"key": key}])
+        self.curl("items/a+b?collection=c%2Bd", status=404)
+
     def test_400_connections_overwrite_one_key(self):
         self.curl("bucket/set", "-d", '{"name": "cache", "conflicts": "latest"}')
         connections = [http.client.HTTPConnection(next(self.addresses), timeout=harness.PATIENCE) for _ in range(400)]
