@@ -14,7 +14,7 @@ namespace {
 class Explanation {
  public:
   Explanation(const KeyHistory& key, Exemptions allowed)
-      : key_(key), allowed_(allowed), reached_(key.history().ops.size()) {}
+      : key_(key), allowed_(allowed), reached_(key.history().ops.size()), finished_(reached_) {}
 
   bool contains(OpId put) const { return reached_[put] || (replaced_until_ && key_.op(put).began <= *replaced_until_); }
 
@@ -24,7 +24,8 @@ class Explanation {
     while (!unexplored_.empty()) {
       const Op& next = key_.op(unexplored_.back());
       unexplored_.pop_back();
-      for (const OpId covered : next.covers) add_winner(covered, next.began);
+      for (const OpId covered : next.covers)
+        if (!finished_[covered]) add_winner(covered, next.began);
     }
   }
 
@@ -32,9 +33,12 @@ class Explanation {
   void add_winner(OpId write, Instant by) {
     reach(write, by);
     if (!key_.op(write).replace) return;
+    // An earlier rival that is still running can miss such a write, and yet read and replace the puts after it.
+    const bool may_be_missed = key_.op(write).sloppy || key_.op(write).strength == Op::Strength::one;
     for (const OpId rival : key_.replacing_all() | std::views::reverse) {
       const Op& other = key_.op(rival);
-      if (other.began <= replaced_until_) break;
+      if (other.began <= replaced_until_ && !may_be_missed) break;
+      if (std::max(other.began, other.ended) <= replaced_until_) continue;
       if (other.replace && other.began <= by && !key_.has_read(rival, write, allowed_)) reach(rival, by);
     }
   }
@@ -42,6 +46,8 @@ class Explanation {
   void reach(OpId write, Instant by) {
     if (key_.op(write).replaces_all())
       replaced_until_ = std::max(replaced_until_, std::optional(std::min(by, key_.lands_by(write, allowed_))));
+    else
+      finished_[write] = true;
     if (!reached_[write]) unexplored_.push_back(write);
     reached_[write] = true;
   }
@@ -49,6 +55,7 @@ class Explanation {
   const KeyHistory& key_;
   Exemptions allowed_;
   std::vector<bool> reached_;
+  std::vector<bool> finished_;  ///< reaching these again explains no more
   std::vector<OpId> unexplored_;
   std::optional<Instant> replaced_until_;  ///< every put that had begun by then may be gone
 };

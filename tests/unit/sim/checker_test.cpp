@@ -157,6 +157,20 @@ TEST_CASE_FIXTURE(Story, "of concurrent overwrites one is shown, and the others 
   CHECK(verdict() == "overwrite");
 }
 
+TEST_CASE_FIXTURE(Story, "a slow overwrite may replace a put, and lose to a sloppy overwrite that it has missed") {
+  const OpId slow = put({});
+  const OpId winner = put({});
+  const OpId replaced = put({});
+  get({winner});
+  history.ops[slow].replace = history.ops[winner].replace = history.ops[winner].sloppy = true;
+  history.ops[slow].ended = history.ops[replaced].began - 1ms;
+  CHECK(verdict() == "reads");
+  history.ops[slow].ended = history.ops[replaced].ended;
+  CHECK(verdict() == "kept");
+  history.ops[winner].sloppy = false;
+  CHECK(verdict() == "reads");
+}
+
 TEST_CASE_FIXTURE(Story, "an overwrite in doubt explains a loss only until it has been read") {
   const OpId a = put({}, Op::Outcome::in_doubt);
   history.ops[a].replace = true;
