@@ -13,7 +13,7 @@ Progress ItemReader::begin(Step& step) {
 }
 
 Progress ItemReader::read_items(storage::ItemScan items, bool names_only, Step& step) {
-  const Method method = items.changed_since ? Method::parallel : Method::confirm;
+  const Method method = items.changed_since ? Method::broadcast : Method::confirm;
   const PartitionId partition = step.view.ring.partition_of(ring::token_of(items.range.collection));
   const auto rows = std::max(rows_per_round_, static_cast<std::uint32_t>(items.names.size()));
   return begin_round({.partition = partition,

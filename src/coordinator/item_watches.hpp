@@ -13,7 +13,7 @@ namespace starling::coordinator {
 
 /// Holds the watches of collections, and decides when each looks for changes (ChangesRequest).
 ///
-/// Such a read subscribes at the R replicas that answer it. With R + W > N, the next done write reaches one of them,
+/// Such a read subscribes at all replicas. With R + W > N, the next done write reaches one of any R that stay in touch,
 /// which then prompts the next read. So an idle watch costs nothing until its deadline, when it reads once more.
 class ItemWatches {
  public:

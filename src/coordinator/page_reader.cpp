@@ -40,6 +40,8 @@ Progress PageReader::begin_round(storage::Scan scan, Method method, Step& step) 
   const Epoch version = step.view.ring.version(scan.partition);
   round_ = std::make_unique<Round>(std::move(scan), Asking(replicas, *needed), version);
   if (method == Method::confirm) round_->confirmers = *needed - 1;
+  if (method == Method::broadcast)
+    while (const auto place = round_->asking.next(step)) ask(*place, step);
   step.wake_after(step.config.hedge_ceiling);
   return ask_more(step);
 }

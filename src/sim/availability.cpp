@@ -205,7 +205,7 @@ void Availability::judge(const Op& op, OpId id) {
 }
 
 std::optional<Exemption> Availability::find_disturbance(const Op& op) const {
-  return find_obstacle({.token = plain_key(op.key).token, .read = Op::Strength::all}, op.attempts.back());
+  return find_obstacle({.token = plain_key(op.key).token, .read = op.strength}, op.attempts.back());
 }
 
 /// Any atomic operation may have to read and write at one majority.

@@ -34,7 +34,7 @@ class Availability {
   /// Checks the last attempt of an operation.
   void judge(const Op& op, OpId id);
   void judge(const AtomicOp& op, OpId id, Token token);
-  /// Returns why the last attempt may not have been in touch with every replica of its key.
+  /// Returns why the last attempt may not have been in touch with a read quorum of its key.
   std::optional<Exemption> find_disturbance(const Op& op) const;
   /// Checks for unexpected exits. Call periodically and after faults.
   void poll(World& world);

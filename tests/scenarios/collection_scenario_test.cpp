@@ -199,8 +199,23 @@ TEST_CASE("collections: a watch that resumes within minutes hears of a delete wh
   Query& clear = scene.collections.open({.kind = Op::Ranged::remove});
   REQUIRE(scene.page(clear, 0) == Items{1});
   scene.world.run_for(60s);
-  REQUIRE(scene.page(watch, 0) == Items{1});
+  scene.forget_acknowledgements(0);
+  scene.world.host(1).kill();
+  scene.world.run_for(2s);
+  REQUIRE(scene.page(watch, 2) == Items{1});
   CHECK(watch.pages.back().items[0].deleted);
+}
+
+TEST_CASE("collections: a watch subscribes at every replica, so that any quorum wakes it and knows its changes") {
+  CollectionScene scene(5);
+  RequestTraffic traffic(scene.world);
+  const std::vector<NodeId> replicas = replicas_of(scene.world, scene.keys[0]);
+  for (HostIndex asked = 0; asked < 5; ++asked) {
+    traffic.receivers.clear();
+    CHECK(scene.page(scene.collections.open({.kind = Op::Ranged::watch}), asked).empty());
+    for (HostIndex host = 0; host < 5; ++host)
+      if (std::ranges::count(replicas, scene.world.host(host).id()) > 0) CHECK(traffic.receivers.contains(host));
+  }
 }
 
 TEST_CASE("collections: an idle watch sends nothing") {

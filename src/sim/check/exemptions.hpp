@@ -74,7 +74,7 @@ inline constexpr auto exemption_table = std::to_array<ExemptionRow>({
      "The network delays nothing by over 50 ms, and has not cut or silenced their connections for 10 s."},
     {Exemption::short_timeout, "short_timeout", "Its timeout is at least 1 s"},
     {Exemption::sibling_limit, "sibling_limit", "its key is within the limits for siblings"},
-    {Exemption::needs_upgrade, "needs_upgrade", "need a finished upgrade."},
+    {Exemption::needs_upgrade, "needs_upgrade", "Expiry, overwrites, atomic keys and collections need a finished upgrade."},
     {Exemption::unknown_time, "unknown_time",
      "Requests that need the time wait or fail while a node's clocks cannot tell it."},
     {Exemption::forgotten_retry, "forgotten_retry", "Beyond that memory a retry ends in doubt"},

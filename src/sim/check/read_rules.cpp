@@ -103,6 +103,15 @@ Instant first_with(const KeyHistory& key, const std::vector<OpId>& ids, auto pro
   return first == ids.end() ? unbounded : key.op(*first).began;
 }
 
+/// Returns whether a late attempt of the put came back so long before `read` that it must have been dropped.
+bool has_returned_long_ago(const KeyHistory& key, OpId put, const Op& read, Exemptions allowed) {
+  return std::ranges::any_of(key.reads(), [&](OpId id) {
+    const Op& earlier = key.op(id);
+    return earlier.strength != Op::Strength::one && earlier.began + late_attempt_shows < read.began &&
+           earlier.values.contains(put) && find_replacement(key, put, earlier, allowed);
+  });
+}
+
 }  // namespace
 
 void check_reads(const KeyHistory& key, Verdict& verdict) {
@@ -134,7 +143,9 @@ bool may_exist(const KeyHistory& key, const Op& read, Exemptions allowed) {
   return std::ranges::any_of(key.writes(), [&](OpId id) {
     const Op& put = key.op(id);
     if (put.kind != Op::Kind::put || put.began > read.ended) return false;
-    if (key.may_repeat(id, allowed) || (allowed.has(Exemption::late_attempt) && put.may_be_twice())) return true;
+    if (key.may_repeat(id, allowed)) return true;
+    if (allowed.has(Exemption::late_attempt) && put.may_be_twice() && !has_returned_long_ago(key, id, read, allowed))
+      return true;
     return !find_replacement(key, id, read, allowed) && !has_expired(key, id, read, allowed);
   });
 }
