@@ -6,6 +6,7 @@
 #include "causal/codec.hpp"
 #include "causal/compressed.hpp"
 #include "ring/register_head.hpp"
+#include "storage/bucket_index.hpp"
 #include "storage/known_rows.hpp"
 #include "storage/old_proposal.hpp"
 #include "storage/row.hpp"
@@ -176,6 +177,9 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
     page.skips = [](ring::KeyKind kind) { return kind != ring::KeyKind::atomic; };
   }
   if (scan.prefix == ring::join_names(ring::reserved_bucket, ring::item_prefix)) {
+    const auto buckets = engine_->buckets();
+    const auto holds_items = [&](const BucketIndex::Space& space) { return space.prefix.starts_with(scan.prefix); };
+    if (buckets && std::ranges::none_of((*buckets)->spaces(), holds_items)) return answer;
     page.prefix = {};
     page.skips = [](ring::KeyKind kind) { return kind != ring::KeyKind::item; };
   }
