@@ -34,7 +34,7 @@ Attempt* attempt_at(std::span<Attempt> attempts, std::size_t index) {
 /// Returns whether the command has no effect before it calls stop_deferring().
 bool reads_first(const Command& command) {
   if (is_read(command)) return !is_any_of<LookForRoom>(command);
-  return is_any_of<Put, Merge, Reap, KeepHint, KeepPayload>(command);
+  return is_any_of<Put, Merge, Reap, KeepHint, KeepPayload, DropPartition>(command);
 }
 
 }  // namespace
@@ -69,9 +69,7 @@ void Shard::park(const Command& command, Attempt& attempt) {
   attempt.parked = true;
 }
 
-Result<> Shard::prefetch(std::span<const ring::Key* const> keys) {
-  std::vector<Token> tokens;
-  for (const ring::Key* key : keys) tokens.push_back(key->token);
+Result<> Shard::prefetch(std::span<const Token> tokens) {
   engine_->defer_reads(awaited_);
   auto fetched = engine_->prefetch(tokens);
   stop_deferring();

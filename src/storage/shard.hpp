@@ -140,11 +140,10 @@ class Shard {
   /// Comes before a command's first effect: from here on it is not parked, and its reads wait for the disk.
   void stop_deferring() { engine_->defer_reads(awaited_ = nullptr); }
   /// The same, unless the command is parked until these rows have been read.
-  Result<> prefetch(std::span<const ring::Key* const> keys);
-  Result<> prefetch_each(const auto& items, const auto& key_of) {
-    std::vector<const ring::Key*> keys;
-    for (const auto& item : items) keys.push_back(&std::invoke(key_of, item));
-    return prefetch(keys);
+  Result<> prefetch(std::span<const Token> tokens);
+  Result<> prefetch_each(const auto& items, const auto& key_of, std::vector<Token> tokens = {}) {
+    for (const auto& item : items) tokens.push_back(std::invoke(key_of, item).token);
+    return prefetch(tokens);
   }
 
   /// `base`: in place of the one that the partition has now.
@@ -152,6 +151,8 @@ class Shard {
   Outcome<Answer> execute(const GetDigest& get);
   Outcome<Answer> execute(Put& put);
   Outcome<Answer> execute(Merge& merge);
+  /// Returns the rows that drop_replaced() will read, if the engine can tell.
+  std::vector<Token> find_suspects(std::span<const Inventory> inventories) const;
   Result<> drop_replaced(PartitionId partition, const Inventory& inventory);
   Outcome<Answer> execute(const Scan& scan);
   /// Runs a scan with ItemScan::changed_since.

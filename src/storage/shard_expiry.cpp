@@ -156,10 +156,10 @@ Shard::Outcome<Answer> Shard::execute(const FindExpired& find) {
 }
 
 Shard::Outcome<Answer> Shard::execute(const GetDigests& get) {
-  std::vector<const ring::Key*> uncached;
+  std::vector<Token> uncached;
   for (const GetDigest& one : get.keys) digests_.expect(one.key.token);
   for (const GetDigest& one : get.keys)
-    if (digests_.find(one.key.token) == 0) uncached.push_back(&one.key);
+    if (digests_.find(one.key.token) == 0) uncached.push_back(one.key.token);
   if (auto fetched = prefetch(uncached); !fetched) return std::unexpected(std::move(fetched.error()));
   DigestsAnswer answer;
   answer.digests.reserve(get.keys.size());

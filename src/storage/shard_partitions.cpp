@@ -70,7 +70,8 @@ Shard::Outcome<Answer> Shard::execute(const DropPartition& drop) {
     engine_->scan_summaries(drop.first, drop.last, [&](Token token, const auto&...) { return take(token, {}, {}); });
   else
     erased = engine_->scan({.bytes = {}, .token = drop.first}, drop.last, take);
-  if (erased && rows > 0) erased = engine_->erase_range(drop.first, last);
+  if (erased && rows > 0) erased = engine_->erase_range(drop.first, last);  // which reads before it erases
+  stop_deferring();
   if (!erased) return std::unexpected(std::move(erased.error()));
   touch(drop.partition);
   Slot& slot = this->slot(drop.partition);

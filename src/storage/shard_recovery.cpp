@@ -17,16 +17,18 @@ constexpr std::size_t bytes_per_step = 4 * 1024 * 1024;
 
 /// Calls `visit` with each key of the range and its decoded row. `visit` may write.
 template <class Visit>
-Result<> for_each_row(Engine& engine, ring::Key after, Token last, const Visit& visit) {
+Result<> for_each_row(Engine& engine, ring::Key after, Token last, const RowPredicate& needs, const Visit& visit) {
   for (bool more = true; std::exchange(more, false);) {
     std::vector<std::pair<ring::Key, Bytes>> page;
     std::size_t bytes = 0;
-    auto done = engine.scan(after, last, [&](Token token, BytesView key, BytesView row) {
+    const auto take = [&](Token token, BytesView key, BytesView row) {
       page.emplace_back(ring::Key{.bytes = Bytes(key), .token = token}, row);
       bytes += row.size();
       more = page.size() == rows_per_step || bytes >= bytes_per_step;
       return more ? Engine::Visit::stop : Engine::Visit::go_on;
-    });
+    };
+    auto done = engine.has_summaries() ? engine.scan_beginning({.needs = needs}, after, last, take)
+                                       : engine.scan(after, last, take);
     for (const auto& [key, row] : page)
       if (done) done = visit(key, decode_row(key.token, key.bytes, row));
     if (!done) return done;
@@ -46,7 +48,7 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   if (is_going(recover.partition)) return RecoverAnswer{};
   Slot& slot = this->slot(recover.partition);
   slot.index.reset();
-  slot.damaged = false;
+  const bool is_damaged = std::exchange(slot.damaged, false);
   ++slot.life;
   slot.gained_ms = replaced_.now_ms();
   const causal::VersionVector before = slot.state.seen().base();
@@ -54,7 +56,17 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   RecoverAnswer answer;
   bool rewrite = false;
   const ring::Key first{.bytes = {}, .token = recover.first};
-  auto done = for_each_row(*engine_, first, recover.last, [&](const ring::Key& key, const auto& object) {
+  // A salvage leaves `seen` empty. It has just read and rewritten all rows, so their summaries suffice.
+  const bool is_salvaged = !is_damaged && slot.state.seen().actors().empty();
+  const auto needs = [&](Token, const RowSummary& row) { return !is_salvaged || !row.single; };
+  engine_->scan_summaries(recover.first, recover.last, [&](Token token, BytesView, const RowSummary& row) {
+    if (!needs(token, row)) {
+      shown.add(*row.only_dot());
+      ++answer.kept;
+    }
+    return Engine::Visit::go_on;
+  });
+  auto done = for_each_row(*engine_, first, recover.last, needs, [&](const ring::Key& key, const auto& object) {
     ++(object ? answer.kept : answer.lost);
     if (!object) {
       digests_.keep(key.token, 0);
@@ -68,7 +80,7 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   });
   // The rows of a salvaged log already carry their contexts, so this transaction stays small.
   if (done && (rewrite || !shown.base().covers(before)))
-    done = for_each_row(*engine_, first, recover.last, [&](const ring::Key& key, auto object) -> Result<> {
+    done = for_each_row(*engine_, first, recover.last, {}, [&](const ring::Key& key, auto object) -> Result<> {
       if (!object) return fail(ErrorCode::storage_failed, object.error().message);
       object->context.join(before);
       for (const causal::Sibling& sibling : object->siblings) object->context.advance(sibling.dot);
@@ -81,13 +93,28 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   return answer;
 }
 
+std::vector<Token> Shard::find_suspects(std::span<const Inventory> inventories) const {
+  std::vector<Token> tokens;
+  for (const Inventory& inventory : inventories)
+    engine_->scan_summaries(inventory.after.token, inventory.last.token, [&](Token token, BytesView space, auto& row) {
+      const auto dot = row.only_dot();
+      const bool is_replaced = dot && inventory.seen.contains(*dot) && !inventory.held.contains(*dot);
+      if (!dot || is_replaced || ring::classify(space) == ring::KeyKind::atomic) tokens.push_back(token);
+      return Engine::Visit::go_on;
+    });
+  return tokens;
+}
+
 /// Damaged rows are left to the next read or scrub, which recovers the partition.
 Result<> Shard::drop_replaced(PartitionId partition, const Inventory& inventory) {
   const auto is_replaced = [&](const causal::Sibling& sibling) {
     return !sibling.tombstone && inventory.seen.contains(sibling.dot) && !inventory.held.contains(sibling.dot);
   };
   const ring::Key& last = inventory.last;
-  return for_each_row(*engine_, inventory.after, last.token, [&](const ring::Key& key, auto object) -> Result<> {
+  const auto needs = [suspects = find_suspects({&inventory, 1})](Token token, const RowSummary&) {
+    return std::ranges::binary_search(suspects, token);
+  };
+  return for_each_row(*engine_, inventory.after, last.token, needs, [&](const ring::Key& key, auto object) -> Result<> {
     const bool is_in_range = last.bytes.empty() || key.token < last.token || key.bytes <= last.bytes;
     const auto goes = [&](const causal::Sibling& sibling) {
       return is_replaced(sibling) || (is_proposal_before(inventory.stale_before, key, sibling) &&

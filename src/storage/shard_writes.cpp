@@ -184,7 +184,8 @@ Shard::Outcome<Answer> Shard::execute(Merge& merge) {
 
 Shard::Outcome<Answer> Shard::execute(MergePage& page) {
   if (auto may = may_be_used(page.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
-  if (auto fetched = prefetch_each(page.rows, &ScannedRow::key); !fetched) return std::unexpected(fetched.error());
+  if (auto fetched = prefetch_each(page.rows, &ScannedRow::key, find_suspects(page.inventories)); !fetched)
+    return std::unexpected(fetched.error());
   const auto there = may_be_there(page.rows);
   if (!there) return std::unexpected(there.error());
   std::optional<Error> passed_over;

@@ -7,6 +7,7 @@
 #include "causal/codec.hpp"
 #include "sim/vfs/damage.hpp"
 #include "sim/vfs/log_files.hpp"
+#include "storage/kept_state.hpp"
 #include "storage/log/log_engine.hpp"
 #include "storage/scheduler.hpp"
 
@@ -217,6 +218,37 @@ TEST_CASE("expiry and reaping read only their own rows, and those together") {
   CHECK(cold.run<ReapAnswer>(Reap{}).reaped == 20);
   CHECK(cold.mount.bytes_read < 20'000);
   CHECK(cold.waits <= 2);
+}
+
+TEST_CASE("dropping a partition reads the keys of its items in the background") {
+  ColdShard cold(0);
+  for (int i = 0; i < 50; ++i) cold.run<PutAnswer>(Put{.key = *ring::Key::make_item("", "c", std::to_string(i))});
+  CHECK_FALSE(cold.run<DropPartitionAnswer>(DropPartition{{}, {}, end_of_ring, 100}).more);
+  CHECK(cold.engine->index_usage().rows == 0);
+  CHECK(cold.waits == 1);
+}
+
+TEST_CASE("a resync reads only the rows that the other replica has replaced, in the background") {
+  ColdShard cold(200);
+  Inventory inventory{.last = {.bytes = {}, .token = end_of_ring}, .seen = cold.build_tree().seen};
+  const ActorId actor = inventory.seen.actors().begin()->first;
+  for (std::uint64_t n = 1; n <= 197; ++n) inventory.held.add({actor, n});
+  cold.run<Done>(MergePage{.inventories = {inventory}});
+  CHECK(cold.mount.bytes_read < 4000);
+  CHECK(cold.build_tree().live == 197);
+}
+
+TEST_CASE("a salvaged partition recovers without reading its rows again") {
+  ColdShard cold(200);
+  const PartitionSurvey before = cold.build_tree();
+  const Engine::StateRow emptied{{}, encode_kept({}, {})};
+  REQUIRE(cold.engine->begin());
+  REQUIRE(cold.engine->save_states({&emptied, 1}));
+  REQUIRE(cold.engine->commit());
+  cold.restart();
+  CHECK(cold.run<RecoverAnswer>(Recover{{}, {}, end_of_ring}).kept == 200);
+  CHECK(cold.mount.bytes_read == 0);
+  CHECK(cold.build_tree().seen == before.seen);
 }
 
 TEST_CASE("a write reads a large value only if that stays") {
