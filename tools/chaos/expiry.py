@@ -16,11 +16,13 @@ WINDOW_SECONDS = 10
 JUDGED_SECONDS_MIN = 360  # atomic keys keep their rows for over a minute, so the first third must be longer
 OVERLOADED_P99_MS = 500
 MIB = 1 << 20
+SEGMENT_MIB = 16  # the log takes disk space in such steps
 
 
 class Window(NamedTuple):
     memory: float  # MiB, of the largest node
     disk: float
+    rows: int  # tombstones included
     p99: float  # ms
     cpu: float  # µs per write, of all nodes
     failed: int
@@ -42,8 +44,10 @@ def measure(cluster: Cluster, plan: argparse.Namespace, bucket: str) -> Window:
         report = json.loads(running.stdout.read() or "{}")
     if not report.get("done"):
         raise AssertionError(f"kvbench wrote nothing: {report}")
+    status = cluster.members[0].call("cluster.status")
     return Window(memory=max(node.resident_bytes() for node in cluster.members) / MIB,
                   disk=max(map(disk_bytes, cluster.members)) / MIB,
+                  rows=max(member[b"usage"][b"index_entries"] for member in status[b"members"] if b"usage" in member),
                   p99=report["times"]["write"]["response"]["p99_us"] / 1000,
                   cpu=report["cpu_us_per_operation"], failed=report["offered"] - report["done"])
 
@@ -53,11 +57,12 @@ def is_flat(windows: list[Window]) -> bool:
     third = len(windows) // 3
     parts = windows[-2 * third:-third], windows[-third:]
     flat = True
-    for name, (before, after), factor in (
-            ("peak memory, MiB", [max(one.memory for one in part) for part in parts], 1.1),
-            ("peak disk use, MiB", [max(one.disk for one in part) for part in parts], 1.2),
-            ("median p99, ms", [statistics.median(one.p99 for one in part) for part in parts], 1.5)):
-        holds = after <= factor * before
+    for name, (before, after), factor, step in (
+            ("peak memory, MiB", [max(one.memory for one in part) for part in parts], 1.1, 0),
+            ("peak disk use, MiB", [max(one.disk for one in part) for part in parts], 1.2, SEGMENT_MIB),
+            ("mean rows", [statistics.fmean(one.rows for one in part) for part in parts], 1.15, 0),
+            ("median p99, ms", [statistics.median(one.p99 for one in part) for part in parts], 1.5, 0)):
+        holds = after <= max(factor * before, before + factor * step)
         print(f"{name}: {before:.1f} in the second third, {after:.1f} in the last: {'flat' if holds else 'GROWS'}")
         flat &= holds
     return flat
@@ -65,12 +70,12 @@ def is_flat(windows: list[Window]) -> bool:
 
 def run(cluster: Cluster, plan: argparse.Namespace) -> int:
     """Prints a line every ten seconds, and returns the exit status."""
-    print("| seconds | memory, MiB | disk, MiB | p99, ms | CPU, µs | failed |\n|---|---|---|---|---|---|")
+    print("| seconds | memory, MiB | disk, MiB | rows | p99, ms | CPU, µs | failed |\n|---|---|---|---|---|---|---|")
     windows: list[Window] = []
     while len(windows) * WINDOW_SECONDS < plan.time:
         windows.append(last := measure(cluster, plan, f"window-{len(windows)}"))
-        print(f"| {len(windows) * WINDOW_SECONDS} | {last.memory:.0f} | {last.disk:.0f} | {last.p99:.1f} | "
-              f"{last.cpu:.0f} | {last.failed} |", flush=True)
+        print(f"| {len(windows) * WINDOW_SECONDS} | {last.memory:.0f} | {last.disk:.0f} | {last.rows} | "
+              f"{last.p99:.1f} | {last.cpu:.0f} | {last.failed} |", flush=True)
     failed = sum(one.failed for one in windows)
     print(f"\n{failed} writes failed")
     if statistics.median([one.p99 for one in windows] or [0]) > OVERLOADED_P99_MS:
