@@ -2,6 +2,7 @@
 """The programs of a release: built once from the release's commit, and kept in ~/.cache/starling/released.
 
     programs.py             prints the folder that has them; ends with 77 and the reason if there is none
+    programs.py --all       does so for each release
 
 $RELEASE selects the release, here and in all tests of this folder; the default is the latest.
 $STARLING_RELEASED may name a folder of ready programs, as COMMIT/kvnode.xz and COMMIT/kvcli.xz, which saves the build.
@@ -87,7 +88,8 @@ def build(folder: Path) -> None:
     run("git", "-C", ROOT, "archive", "--output", folder / "source.tar", RELEASE)
     run("tar", "-xf", folder / "source.tar", "-C", source)
     configure(source)
-    run("ninja", "-C", "build", *(f"tools/{name}" for name in PROGRAMS), cwd=source)
+    run("ninja", "-C", "build", f"-j{os.cpu_count()}", *(f"tools/{name}" for name in PROGRAMS), cwd=source,
+        env={"CCACHE_SLOPPINESS": "pch_defines,time_macros", **os.environ})
     for name in PROGRAMS:
         put(folder, name, (source / "build/tools" / name).read_bytes())
     (folder / "source.tar").unlink()
@@ -108,6 +110,8 @@ def folder_of_programs() -> Path:
 
 
 if __name__ == "__main__":
+    if sys.argv[1:] == ["--all"]:
+        sys.exit(max(subprocess.call([__file__], env={**os.environ, "RELEASE": one}) for one in reversed(VERSIONS)))
     try:
         print(folder_of_programs())
     except Missing as missing:

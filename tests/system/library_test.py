@@ -61,7 +61,8 @@ class ClientLibrary(harness.SystemTest):
     def install(cls):
         _, *commands = shown("sh", "-Dserver=false").replace("sudo ", "").splitlines()
         cls.installed = cls.at / "installed"
-        run("sh", "-ec", "\n".join(commands), cwd=cls.repository, DESTDIR=str(cls.installed), **cls.cached)
+        run("sh", "-ec", "\n".join(commands), cwd=cls.repository, DESTDIR=str(cls.installed), CXXFLAGS="-g0",
+            **cls.cached)
         cls.library = next(cls.installed.rglob("libstarling.so")).parent
         # How other builds find it.
         cls.there = {"PKG_CONFIG_PATH": str(cls.library / "pkgconfig"), "PKG_CONFIG_SYSROOT_DIR": str(cls.installed),

@@ -213,7 +213,7 @@ test('system package', python,
 # Both use clang's build with the sanitizers, and make it if it is missing.
 test('same trace with both compilers', find_program('same_trace'),
   suite: ['sanitizers', 'deep'], is_parallel: false, timeout: 3600)
-test('fuzzers on new inputs', find_program('../../tools/fuzz'), args: ['--time', '3'],
+test('fuzzers on new inputs', find_program('../../tools/fuzz'), args: ['--unoptimised', '--time', '3'],
   suite: ['sanitizers', 'deep'], is_parallel: false, timeout: 3600)
 
 test('kvcheck', find_program('kvcheck_test.py'), env: {'KVCHECK': kvcheck.full_path()}, depends: kvcheck, suite: 'system')

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <memory_resource>
 #include <unordered_set>
 
 #include <fmt/format.h>
@@ -218,7 +219,8 @@ class Search {
   const std::vector<Epoch>& epochs_;
   const StageRules& rules_;
   Request write_, read_;
-  std::unordered_set<State, StateHash> seen_;
+  std::pmr::monotonic_buffer_resource memory_;
+  std::pmr::unordered_set<State, StateHash> seen_{&memory_};
   std::vector<State> open_;
   bool lost_{false};
 };
