@@ -27,7 +27,7 @@ from chaos.trial.plan import GRACE, Plan
 from chaos.trial.progress import Progress
 from chaos.workloads.load import Load
 
-LIMITS = {"served_min": 0.999, "gap_max": 3}  # not 1: a Redis transaction can lose to other writers until it fails
+LIMITS = {"served_min": 0.999, "gap_max": 3}
 ATTACHED_LIMITS = {"served_min": 0.95, "gap_max": 10}  # the faults of an existing cluster are not in the history
 PAUSE = 6  # seconds between rounds; longer than the grace period, so that the recovered cluster is judged
 CLUSTER_ERRORS = (AssertionError, OSError, RpcError, Failure, starling.Error)
