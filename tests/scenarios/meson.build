@@ -16,7 +16,7 @@ sources = files('../support/plant_from_environment.cpp', 'histories/agreement_hi
 foreach subject : subjects
   sources += files(subject + '_test.cpp')
 endforeach
-by_subject = executable('by_subject', sources, link_with: paxos_histories, dependencies: [sim, fmt, optimised_test_main])
+by_subject = executable('by_subject', sources, link_with: paxos_histories, dependencies: [sim, fmt, test_main])
 foreach subject : subjects
   test(subject.replace('_', ' '), by_subject, args: '--source-file=*/@0@_test.cpp'.format(subject), timeout: 1800,
     suite: subject == 'mutants' ? ['scenarios', 'deep'] : 'scenarios', priority: subject == 'mutants' ? 1 : 0)
