@@ -24,9 +24,9 @@ class PageReader {
 
  protected:
   enum class Method : std::uint8_t {
-    parallel,  ///< R replicas send their rows
+    parallel,   ///< R replicas send their rows
     broadcast,  ///< all are asked, and the first R pages count
-    confirm,   ///< one sends its rows; the others get their digests, and send only the rows that differ
+    confirm,    ///< one sends its rows; the others get their digests, and send only the rows that differ
   };
   struct Round {
     storage::Scan scan;
