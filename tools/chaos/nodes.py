@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import os
 import pathlib
 import shutil
 import signal
@@ -153,10 +154,11 @@ class Node:
         self.wait_for(words)
         return self
 
-    def launch(self):
+    def launch(self, **environment):
         self.log_start = self.log.stat().st_size if self.log.exists() else 0
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.command(), stderr=log, stdout=log, stdin=subprocess.DEVNULL)
+            self.process = subprocess.Popen(self.command(), stderr=log, stdout=log, stdin=subprocess.DEVNULL,
+                                            env=os.environ | environment)
 
     def log_text(self):
         """What it has said since it was started."""

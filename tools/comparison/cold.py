@@ -156,9 +156,13 @@ class ColdRun:
             self.samples.add("crash", seconds=time.monotonic() - begun)
             self.cluster.wait_until_alike()  # a comparison needs the Merkle trees
         node.stop()
+        # An index can grow into partly used huge pages and freed memory, which would hide its size.
+        node.launch(MALLOC_CONF="thp:never,dirty_decay_ms:0")
+        node.wait_for("ready:")
+        self.samples.add("node", memory=node.resident_bytes())
+        node.stop()
         with self.bulk("start"):
             node.start("ready:")
-        self.samples.add("node", memory=node.resident_bytes())
 
     def joins(self) -> None:
         """Joins twice, because the kernel cannot tell the transfer's reads from those of gets."""

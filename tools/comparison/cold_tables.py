@@ -75,7 +75,8 @@ def growth(small: Samples, large: Samples) -> str:
 
     times = {"load": "Writing all keys", **BULK, "crash": "Start after `kill -9`, until ready",
              "during join": "Join of a fifth node, beside gets"}
-    sizes = {"disk": "Files of a node", "memory": "Memory of a node after a start", "peak": "Peak memory of a node"}
+    sizes = {"disk": "Files of a node", "memory": "Memory of a node after a start, without huge pages",
+             "peak": "Peak memory of a node"}
     return markdown(["", *(f"{run.keys:,} keys, cache of {run.cache_mib} MiB" for run in (small, large)), "Growth",
                      "Bytes read per byte needed"],
                     [*(row(label, name, "seconds", " s") for name, label in times.items()),
