@@ -47,7 +47,7 @@ class Lifetime {
 
   /// Returns whether a touch that ended before `by` has certainly replaced the deadline that `source` gave.
   bool is_superseded(OpId source, Instant by) const {
-    return std::ranges::any_of(key_.touches(), [&](OpId id) {
+    return std::ranges::any_of(sources_, [&](OpId id) {
       const Op& touch = key_.op(id);
       return touch.found && touch.ended < by && key_.has_read(id, source, allowed_) &&
              key_.has_read(id, put_, allowed_) && key_.promises().is_shown_to(read_, touch, allowed_) &&

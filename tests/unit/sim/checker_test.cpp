@@ -182,6 +182,20 @@ TEST_CASE_FIXTURE(Story, "an overwrite in doubt explains a loss only until it ha
   CHECK(verdict() == "reads");
 }
 
+TEST_CASE_FIXTURE(Story, "a touch does not shorten the time that a wrong clock may show an expired sibling") {
+  const OpId lasting = put({});
+  const OpId expired = put({});
+  history.ops[expired].ttl = 500ms;
+  get({lasting});
+  add({.kind = Op::Kind::touch, .strength = Op::Strength::majority, .outcome = Outcome::done, .found = true});
+  const Instant jump = history.ops[get({lasting, expired})].began;
+  const auto passes = [&](Duration error) {
+    return check(history, {.clocks = {.faults = {{Exemption::two_clocks, jump, unbounded, error}}}}).empty();
+  };
+  CHECK(passes(10s));
+  CHECK_FALSE(passes(1s));
+}
+
 TEST_CASE_FIXTURE(Story, "a backup must have what a read must, and may have what has expired") {
   const OpId a = put({});
   history.ops[a].ttl = 1ms;
