@@ -47,6 +47,8 @@ class Replicas {
   }
   /// Paxos needs the same replicas for both.
   bool can_vote() const {
+    // A replica that has just started waits for the rounds of its neighbours.
+    if (!conditions_.founded(started()) && !conditions_.prompt(started())) return false;
     return std::ranges::all_of(ring_.write_lists(partition_), [&](std::span<const NodeId> list) {
       return has_quorum(list, Op::Strength::majority, [&](HostIndex host) {
         return conditions_.reads(host, partition_, started()) && conditions_.has_space(host, started());

@@ -39,6 +39,7 @@ void Conditions::watch() {
 }
 
 void Conditions::poll() {
+  founded_ = std::min(founded_, world_.now());
   poll_machines();
   poll_network();
   poll_clocks();
@@ -146,7 +147,10 @@ void Conditions::poll_clocks() {
 Conditions::Machine Conditions::condition_of(HostIndex index) {
   Host& host = world_.host(index);
   // The first release does not report a slow disk.
-  const bool reports_stall = host.disk().stalled() && host.disk().is_writing() && upgraded_.state() == true;
+  bool reports_stall = host.disk().stalled() && host.disk().is_writing() && upgraded_.state() == true;
+  // A clog delays the report, and unlike a cut it breaks no connection.
+  for (HostIndex other = 0; reports_stall && other < world_.hosts(); ++other)
+    reports_stall = !world_.network().links().clogged(index, other);
   if (host.up() && (host.frozen() || reports_stall)) return Machine::silent;
   if (host.disk().stalled()) return Machine::degraded;
   const Ailment ailment = host.disk().ailment();

@@ -63,6 +63,8 @@ class Conditions {
   bool fair(Instant since) const { return fair_.has_been(true, since); }
   /// Returns whether nothing can have held a request back since then.
   bool prompt(Instant since) const { return prompt_.has_been(true, since); }
+  /// Returns whether the cluster existed then.
+  bool founded(Instant by) const { return founded_ <= by; }
   /// Returns whether every member has known since then that the upgrade is finished.
   bool upgraded(Instant since) const { return upgraded_.has_been(true, since); }
   /// Returns whether all partitions have kept their replicas since then.
@@ -116,6 +118,7 @@ class Conditions {
   TimedState<Epoch> newest_move_;
   TimedState<bool> outvoted_;
   Clocks clocks_;
+  Instant founded_{unbounded};
   Instant polled_;
   bool unnoticed_{};  ///< connections may stay silent for the whole run
 };

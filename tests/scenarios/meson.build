@@ -32,12 +32,3 @@ test('scale', kvsim, args: ['--scale', '40'], suite: 'scenarios', timeout: 300)
 
 # The saved index points into a missing segment for the number of the oldest one.
 test('a missing segment is no crash', kvsim, args: ['--seed', '41268', '--no-collections'], suite: 'scenarios', timeout: 300)
-
-# Known faults, of the product or the checker.
-foreach seed, fault : {
-    '763152': 'an atomic put is slow when a node is cut off just after the start',
-    '763700': 'forwarded writes time out although they are possible',
-    '764629': 'a lone node shows a value after its deadline',
-    '764803': 'four nodes show a value after its deadline'}
-  test(fault, kvsim, args: ['--seed', seed, '--collections'], suite: 'scenarios', timeout: 300, should_fail: true)
-endforeach

@@ -17,7 +17,7 @@ const Op put{.kind = Op::Kind::put, .strength = Op::Strength::majority};
 
 /// Five healthy nodes, against which invented request failures are judged.
 struct Watched {
-  Watched() : world({.seed = 1, .hosts = 5}) {
+  explicit Watched(Duration age = grace.settled + 2s) : world({.seed = 1, .hosts = 5}) {
     for (HostIndex host = 0; host < world.hosts(); ++host) {
       Host& machine = world.host(host);
       machine.disk().on_committed = [this, host](const auto& command, const auto& answer) {
@@ -34,7 +34,7 @@ struct Watched {
         if (world.host(host).id() == node) replicas.push_back(host);
     for (HostIndex host = 0; host < world.hosts(); ++host)
       if (std::ranges::find(replicas, host) == replicas.end()) others.push_back(host);
-    pass(grace.settled + 2s);
+    pass(age);
   }
 
   void pass(Duration time) {
@@ -49,6 +49,11 @@ struct Watched {
     attempt.ended = world.now();
     op.attempts = {attempt};
     availability.judge(op, 0);
+    return accused() > 0;
+  }
+  bool accuses_of_atomic(HostIndex asked) {
+    const Attempt attempt{.host = asked, .began = world.now() - 1ms, .ended = world.now(), .outcome = Outcome::refused};
+    availability.judge(AtomicOp{.attempts = {attempt}}, 0, ring::Key::make("", History::key_name(0))->token);
     return accused() > 0;
   }
   std::size_t accused() { return std::exchange(verdict, {}).take().size(); }
@@ -106,6 +111,30 @@ TEST_CASE_FIXTURE(Watched, "without one replica a majority is possible, and forw
     pass(10s);
     CHECK(accuses_of_each(of_all(get)));
   }
+}
+
+TEST_CASE_FIXTURE(Watched, "a hanging disk is known to those that its node's messages reach") {
+  world.host(replicas[0]).disk().stall(1h);
+  world.ask(replicas[1], port::PutRequest{.key = *ring::Key::make("", History::key_name(0)), .value = "value"});
+  pass(grace.noticed + 1s);
+  CHECK(accuses(put, others[0]));
+  world.network().links().clog(replicas[0], others[0]);
+  pass(grace.noticed + 1s);
+  CHECK_FALSE(accuses(put, others[0]));
+  CHECK(accuses(put, replicas[1]));
+  CHECK(accuses(get, others[0]));
+}
+
+TEST_CASE("the replicas of a new cluster may wait for a silent member before they vote, as after any start") {
+  Watched young(100ms);
+  const HostIndex asked = young.replicas[0];
+  CHECK(young.accuses_of_atomic(asked));
+  young.world.host(young.others[0]).freeze();
+  young.pass(100ms);
+  CHECK_FALSE(young.accuses_of_atomic(asked));
+  CHECK(young.accuses(put, asked));
+  young.pass(grace.started);
+  CHECK(young.accuses_of_atomic(asked));
 }
 
 TEST_CASE_FIXTURE(Watched, "behind a cut those can be served who are with a majority") {
