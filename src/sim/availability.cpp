@@ -109,7 +109,7 @@ class Replicas {
     if (conditions_.is_dead(node, began_ - Grace::mended) && host && conditions_.are(to, *host, Way::open, noticed))
       return true;
     return conditions_.is_dead(node, noticed) ||
-           (host && (conditions_.is(*host, Machine::silent, noticed) || conditions_.are(to, *host, Way::cut, noticed)));
+           (host && (conditions_.is_known_silent(*host, to, noticed) || conditions_.are(to, *host, Way::cut, noticed)));
   }
 
   const Conditions& conditions_;

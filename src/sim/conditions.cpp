@@ -61,6 +61,10 @@ void Conditions::poll_machines() {
     const bool works = ailment == Ailment::none || ailment == Ailment::full;
     seen.disk_works.see(works && !host.frozen() && !host.disk().may_be_damaged(), now);
     seen.clock_is_right.see(host.clock().offset() == 0s, now);
+    // Gossip spreads a freeze, but only a node's own report tells of its disk. A clog delays it and breaks nothing.
+    const bool must_report = host.disk().stalled() && !host.frozen();
+    for (HostIndex other = 0; other < world_.hosts(); ++other)
+      seen.informs[other].see(!must_report || !world_.network().links().clogged(index, other), now);
     upgraded &= !host.ready() || host.policy()->upgrade_finished;
     running_[host.id()];
     const ring::Ring* ring = ring_of(index);
@@ -147,10 +151,7 @@ void Conditions::poll_clocks() {
 Conditions::Machine Conditions::condition_of(HostIndex index) {
   Host& host = world_.host(index);
   // The first release does not report a slow disk.
-  bool reports_stall = host.disk().stalled() && host.disk().is_writing() && upgraded_.state() == true;
-  // A clog delays the report, and unlike a cut it breaks no connection.
-  for (HostIndex other = 0; reports_stall && other < world_.hosts(); ++other)
-    reports_stall = !world_.network().links().clogged(index, other);
+  const bool reports_stall = host.disk().stalled() && host.disk().is_writing() && upgraded_.state() == true;
   if (host.up() && (host.frozen() || reports_stall)) return Machine::silent;
   if (host.disk().stalled()) return Machine::degraded;
   const Ailment ailment = host.disk().ailment();
@@ -200,6 +201,10 @@ void Conditions::on_fault(FaultKind kind) {
 
 bool Conditions::is(HostIndex host, Machine condition, Instant since) const {
   return machines_.at(host).condition.has_been(condition, since);
+}
+
+bool Conditions::is_known_silent(HostIndex host, HostIndex to, Instant since) const {
+  return is(host, Machine::silent, since) && machines_.at(host).informs.at(to).has_been(true, since);
 }
 
 bool Conditions::is_dead(NodeId node, Instant since) const {

@@ -56,6 +56,8 @@ class Conditions {
   }
   /// Returns whether the disk has worked since then, even if full, and had no damage.
   bool disk_works(HostIndex host, Instant since) const { return machines_.at(host).disk_works.has_been(true, since); }
+  /// Returns whether the host has been silent since then, and nothing has kept that from `to`.
+  bool is_known_silent(HostIndex host, HostIndex to, Instant since) const;
   /// Returns whether no process has had this identity since then.
   bool is_dead(NodeId node, Instant since) const;
   /// Returns whether both directions have been in this condition since then.
@@ -90,6 +92,7 @@ class Conditions {
     TimedState<bool> has_space;
     TimedState<bool> refuses;  ///< from a write that found no space until a check finds some
     TimedState<bool> disk_works;
+    std::map<HostIndex, TimedState<bool>> informs;  ///< false while its report of a hanging disk is held back
     TimedState<bool> clock_is_right;
     bool clock_misleads{};  ///< a node may go by a wrong reading of it
     TimedState<std::vector<PartitionId>> unread;

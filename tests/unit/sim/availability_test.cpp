@@ -121,8 +121,12 @@ TEST_CASE_FIXTURE(Watched, "a hanging disk is known to those that its node's mes
   world.network().links().clog(replicas[0], others[0]);
   pass(grace.noticed + 1s);
   CHECK_FALSE(accuses(put, others[0]));
+  CHECK(accuses(put, others[1]));
   CHECK(accuses(put, replicas[1]));
   CHECK(accuses(get, others[0]));
+  world.host(replicas[0]).freeze();  // gossip spreads that
+  pass(grace.noticed + 1s);
+  CHECK(accuses(put, others[0]));
 }
 
 TEST_CASE("the replicas of a new cluster may wait for a silent member before they vote, as after any start") {
