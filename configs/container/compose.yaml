@@ -1,6 +1,6 @@
 # A secured cluster of three on one machine. See docs/containers.md.
 x-image: &image
-  image: ${STARLING_IMAGE:-starling:0.5.0}
+  image: ${STARLING_IMAGE:-starling:0.6.0}
   pull_policy: never
   read_only: true
   cap_drop: [ALL]

@@ -20,7 +20,7 @@ from ._values import (Atomic, BucketSize, BucketSizes, Counter, ItemChange, Larg
                       Written)
 from ._watch import AsyncWatch, Watch
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 __all__ = ["AsyncBucket", "AsyncClient", "AsyncCollection", "AsyncFile", "AsyncItemWatch", "AsyncLock", "AsyncWatch",
            "Atomic", "BatchFailed", "Bucket", "BucketSize", "BucketSizes", "Client", "Collection", "Counter", "Error",
            "File", "InDoubt", "ItemChange", "ItemWatch", "Large", "Lock", "LockError", "Login", "Page", "Reached",
