@@ -203,10 +203,19 @@ struct Direct {
 
 }  // namespace op
 
-using Action = std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin, op::UploadWrite,
-                            op::UploadFind, op::UploadCommit, op::UploadAbort, op::UploadsList, op::UploadsAbort,
-                            op::Sweep, op::Reclaim, op::Metrics, op::Direct, op::Hello, op::Touch, op::Atomic,
-                            op::Audit, op::Query, op::WatchItems, op::DeleteRange>;
+/// A struct instead of an alias, so that only operation.cpp compiles the copy, move and destructor of each alternative.
+struct Action : std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin,
+                             op::UploadWrite, op::UploadFind, op::UploadCommit, op::UploadAbort, op::UploadsList,
+                             op::UploadsAbort, op::Sweep, op::Reclaim, op::Metrics, op::Direct, op::Hello, op::Touch,
+                             op::Atomic, op::Audit, op::Query, op::WatchItems, op::DeleteRange> {
+  using variant::variant;
+  Action();
+  Action(const Action&);
+  Action(Action&&) noexcept;
+  Action& operator=(const Action&);
+  Action& operator=(Action&&) noexcept;
+  ~Action();
+};
 
 /// Returns the one bucket that an action names, if any.
 inline constexpr auto named_bucket = [](const auto& action) -> std::optional<BytesView> {
@@ -274,7 +283,15 @@ struct Conflict {
 template <class... Replies>
 std::variant<Replies..., Done, Data, Progress, UploadList, Conflict> with_own_results(const std::variant<Replies...>&);
 
-/// A reply of the core, port::Failure included, or one of the results above.
-using Outcome = decltype(with_own_results(std::declval<port::ClientReply>()));
+/// A reply of the core, port::Failure included, or one of the results above. A struct for the same reason as Action.
+struct Outcome : decltype(with_own_results(std::declval<port::ClientReply>())) {
+  using variant::variant;
+  Outcome();
+  Outcome(const Outcome&);
+  Outcome(Outcome&&) noexcept;
+  Outcome& operator=(const Outcome&);
+  Outcome& operator=(Outcome&&) noexcept;
+  ~Outcome();
+};
 
 }  // namespace starling::gateway

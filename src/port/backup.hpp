@@ -6,10 +6,10 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "base/quorum_level.hpp"
 #include "base/time.hpp"
 #include "ring/backup_formats.hpp"
 #include "ring/key.hpp"
-#include "wire/messages.hpp"
 
 /// The requests of backup and restore. They carry the state of a key: an encoded causal::Object.
 namespace starling::port {
@@ -19,7 +19,7 @@ struct BackupScanRequest {
   PartitionId partition;
   Bytes cursor{};  ///< empty: from the start
   std::uint32_t limit{};
-  wire::QuorumLevel r{};
+  QuorumLevel r{};
   std::optional<Duration> timeout{};
   /// If there are any, only these rows are read. An atomic key's state is a ring::SavedRegister; a chunk has none.
   ring::ScanRanges ranges{};
@@ -36,7 +36,7 @@ struct BackupFinishedRequest {
 /// Reads the state of one key, even an absent one. Answered by a BackupReply with one item and a context.
 struct BackupGetRequest {
   ring::Key key;
-  wire::QuorumLevel r{};
+  QuorumLevel r{};
   std::optional<Duration> timeout{};
 };
 
@@ -44,7 +44,7 @@ struct BackupGetRequest {
 struct RestoreRequest {
   ring::Key key;
   Bytes state;
-  wire::QuorumLevel w{};
+  QuorumLevel w{};
   std::optional<Duration> timeout{};
   bool compress = true;  ///< as in PutRequest
 };
@@ -55,7 +55,7 @@ struct RewindRequest {
   Bytes state;
   std::uint32_t index{};  ///< among the state's live values, from 0
   bool as_sibling{};      ///< keeps the key's current values
-  wire::QuorumLevel w{};
+  QuorumLevel w{};
   std::optional<Duration> timeout{};
   std::uint64_t request_id{};
   bool compress = true;  ///< as in PutRequest

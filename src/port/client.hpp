@@ -11,6 +11,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/ids.hpp"
+#include "base/quorum_level.hpp"
 #include "base/time.hpp"
 #include "causal/dot.hpp"
 #include "port/atomic.hpp"
@@ -21,13 +22,14 @@
 #include "port/repair.hpp"
 #include "port/topology.hpp"
 #include "ring/key.hpp"
-#include "wire/messages.hpp"
+#include "wire/member_update.hpp"
+#include "wire/usage.hpp"
 
 /// What a client may ask of a node, and what it is told: the meaning, without any protocol.
 /// A gateway turns bytes into these and back.
 namespace starling::port {
 
-using wire::QuorumLevel;
+using starling::QuorumLevel;
 
 struct GetRequest {
   ring::Key key;
@@ -117,11 +119,21 @@ struct InitRequest {
   std::optional<std::uint32_t> expected_nodes{};  ///< overrides the setting
 };
 
-using ClientRequest =
-    std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest, InfoRequest,
-                 StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest, BackupScanRequest,
-                 BackupGetRequest, RestoreRequest, RewindRequest, PolicyRequest, UsersRequest, TouchRequest,
-                 AtomicRequest, BucketsRequest, CanStopRequest, BackupFinishedRequest, QueryRequest, ItemWatchRequest>;
+/// A struct instead of an alias, so that only client.cpp compiles the copy, move and destructor of each alternative.
+struct ClientRequest
+    : std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest, InfoRequest,
+                   StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest, BackupScanRequest,
+                   BackupGetRequest, RestoreRequest, RewindRequest, PolicyRequest, UsersRequest, TouchRequest,
+                   AtomicRequest, BucketsRequest, CanStopRequest, BackupFinishedRequest, QueryRequest,
+                   ItemWatchRequest> {
+  using variant::variant;
+  ClientRequest();
+  ClientRequest(const ClientRequest&);
+  ClientRequest(ClientRequest&&) noexcept;
+  ClientRequest& operator=(const ClientRequest&);
+  ClientRequest& operator=(ClientRequest&&) noexcept;
+  ~ClientRequest();
+};
 
 /// One thing that was done for a request, for those who wonder why it is slow.
 struct TraceStep {
@@ -249,8 +261,17 @@ struct Failure {
   std::vector<TraceStep> trace{};
 };
 
-using ClientReply = std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply,
-                                 StatsReply, InitReply, RepairStatusReply, RepairNowReply, ChangeReply, BackupReply,
-                                 PolicyReply, UsersReply, AtomicReply, BucketsReply, CanStopReply, Failure>;
+/// A struct for the same reason as ClientRequest.
+struct ClientReply : std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply,
+                                  StatsReply, InitReply, RepairStatusReply, RepairNowReply, ChangeReply, BackupReply,
+                                  PolicyReply, UsersReply, AtomicReply, BucketsReply, CanStopReply, Failure> {
+  using variant::variant;
+  ClientReply();
+  ClientReply(const ClientReply&);
+  ClientReply(ClientReply&&) noexcept;
+  ClientReply& operator=(const ClientReply&);
+  ClientReply& operator=(ClientReply&&) noexcept;
+  ~ClientReply();
+};
 
 }  // namespace starling::port

@@ -15,6 +15,7 @@
 #include "base/time.hpp"
 #include "wire/atomic_messages.hpp"
 #include "wire/bucket_messages.hpp"
+#include "wire/member_update.hpp"
 #include "wire/repair_messages.hpp"
 #include "wire/request.hpp"
 #include "wire/settings.hpp"
@@ -205,27 +206,6 @@ struct HandoffGrant {
 };
 
 // --- Membership (SWIM + Lifeguard) ------------------------------------------------------------
-
-enum class MemberState : std::uint8_t { alive = 0, suspect = 1, dead = 2, left = 3 };  // as they travel
-
-/// What gossip says of one member. (generation, incarnation) orders statements; SWIM §4.2 has the order.
-struct MemberUpdate {
-  NodeId node;
-  Generation generation;
-  std::uint64_t nonce{};  ///< random per boot: two processes with one identity differ in it
-  std::uint32_t incarnation{};
-  MemberState state{};
-  std::vector<NodeId> accusers;  ///< for suspect: who found it unresponsive with its own probes
-  std::string name;
-  std::string zone;
-  std::uint32_t weight{1};
-  Address peer;
-  Address client;
-  Version speaks{oldest_version};  ///< the newest version of the peer protocol that it knows, as far as was heard
-  std::string release;             ///< of the program that it runs; empty: one that does not say it
-  std::string machine{};
-  friend bool operator==(const MemberUpdate&, const MemberUpdate&) = default;
-};
 
 struct Ping {
   std::uint64_t sequence{};
