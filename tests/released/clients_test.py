@@ -40,7 +40,7 @@ class Library(two_releases.harness.SystemTest):
 class PythonPackage(two_releases.harness.SystemTest):
     def test_a_program_for_the_released_package_runs_with_it_and_with_every_later_one(self) -> None:
         address = "{}:{}".format(*self.cluster()[0].client)
-        releases = [RELEASE.with_name(name) for name in ("30bae78", "6c04796")]
+        releases = [RELEASE.with_name(name) for name in ("30bae78", "6c04796", "795c022")]
         packages = [self.root / release.name for release in releases] + [two_releases.programs.ROOT / "src/python"]
         for release, package in zip(releases, packages):
             with tarfile.open(release / "python.tar.xz") as archive:

@@ -66,7 +66,7 @@ class Features(secured.SecuredTest):
         for engine in ENGINES:
             with self.subTest(engine):
                 node = self.start(engine, engine)
-                self.assertTrue(self.status(node)["upgrade_pending"])
+                self.assertEqual(self.status(node)["upgrade_pending"], two_releases.programs.NEEDS_FINISH)
                 self.kvcli(node, "cluster", "upgrade", "finish", "--yes")
                 self.assertFalse(self.status(node)["upgrade_pending"])
                 self.check_keys(node)

@@ -73,10 +73,12 @@ class GoodClient:
 
 class Load:
     """Each client writes keys of its own once, deletes some of them, and puts its elements into sets that all share.
-    With `data_model` it also counts in an atomic key, and overwrites a key that has a deadline."""
+    From `version` 0.4 on it also counts in an atomic key, and overwrites a key that has a deadline. From 0.5 on it
+    appends to a collection, which it queries and watches."""
 
-    def __init__(self, nodes, clients=6, rest=0.02, data_model=False):
-        self.data_model = data_model
+    def __init__(self, nodes, version, clients=6, rest=0.02):
+        self.version = version
+        self.positions = {}  # of the watch on each collection
         self.nodes = nodes
         self.rest = rest
         self.expected = {}  # key → value, or None for a deleted one
@@ -104,9 +106,11 @@ class Load:
                     deletable.append(own)
             self.counted(self.add, client, shared, f"{me}:{number}")
             self.counted(self.look, client, random.choice(mine or [own]))
-            if self.data_model:
+            if self.version >= (0, 4):
                 self.counted(self.count, client, f"counter {me}", number)
                 self.counted(self.overwrite, client, f"session {me}", f"visit {number}")
+            if self.version >= (0, 5):
+                self.counted(self.append, client, f"chat {me}", f"{number:06}".encode())
             if number % 10 == 0 and deletable:
                 self.counted(self.delete, client, random.choice(deletable))
             self.rounds[me] = number
@@ -154,6 +158,18 @@ class Load:
         self.expected[key] = value.encode()
         self.counts["acknowledged"] += 1
         self.look(client, key)
+
+    def append(self, client, collection, key):
+        """Writes the last item, which a query must then find and the watch must deliver."""
+        client.call("item.put", collection, key, "hello", {"request_id": os.urandom(16)})
+        self.counts["acknowledged"] += 1
+        last = client.call("item.query", collection, {"reverse": True, "limit": 1})
+        changes = client.call("item.watch", collection, {"position": self.positions.get(collection)})
+        self.positions[collection] = changes[b"position"]
+        for name, page in ("query", last), ("watch", changes):
+            if (key, [b"hello"]) not in [(item[b"key"], item[b"values"]) for item in page[b"items"]]:
+                self.counts["lost"] += 1
+                self.words.append(f"a {name} of {collection} lacks {key}: {page}")
 
     def delete(self, client, key):
         context = client.get(key)[b"context"]

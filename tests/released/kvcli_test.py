@@ -1,5 +1,6 @@
 """kvcli of either release at nodes of the other: what people type, and what scripts read."""
 
+import itertools
 import json
 import os
 import subprocess
@@ -164,7 +165,7 @@ class Kvcli(two_releases.TwoReleases):
         refused = self.run_kvcli(RELEASED, old, "backup", "verify", self.root / "with receipts", code=2)
         self.assertIn("newer kvcli", refused.stderr)
 
-    @only_in((0, 2), (0, 3), (0, 4))
+    @only_in((0, 2), (0, 3), (0, 4), (0, 5))
     def test_the_released_one_saves_what_one_replica_lacks_though_reads_default_to_one(self):
         first, _, behind = self.cluster(quorum__read="one", handoff__max_hints=1, repair__rate="64KiB",
                                         cluster__partitions=4)
@@ -210,6 +211,24 @@ class Kvcli(two_releases.TwoReleases):
         self.assertIn("field 'collection'", self.run_kvcli(RELEASED, empty, "import", begun, code=USAGE).stderr)
         for target in (empty, older):
             self.assertNotIn('"key"', self.kvcli(TODAY, target, "export"))
+
+    @only_in((0, 5))
+    def test_watch_positions_and_encrypted_chains_pass_between_the_releases(self) -> None:
+        key, position = self.root / "key", self.root / "position"
+        node = self.lone_node(release=RELEASED, cluster__partitions=4)
+        self.kvcli(RELEASED, node, "backup", "keygen", key)
+        base: list[object] = []
+        for number, (kvcli, kvnode) in enumerate(itertools.product((RELEASED, TODAY), repeat=2)):
+            node.go_on_with(kvnode)
+            self.kvcli(kvcli, node, "item", "put", "chat", str(number), "hello")
+            watched = self.kvcli(kvcli, node, "item", "watch", "chat", "--position-file", position, "--count", "1")
+            self.assertEqual(watched, f"{number}\thello\n")
+            newest = self.root / f"backup {number}"
+            self.kvcli(kvcli, node, "backup", newest, "--encrypt-to", f"{key}.pub", *base)
+            base = ["--incremental", newest]
+        empty = self.lone_node("empty")
+        self.kvcli(TODAY, empty, "restore", newest, "--decrypt-with", key)
+        self.assertEqual(self.kvcli(RELEASED, empty, "item", "list", "chat").split(), ["0", "1", "2", "3"])
 
     def test_the_released_one_at_todays_nodes(self):
         self.use(RELEASED, TODAY)

@@ -30,6 +30,8 @@ def put(client: Client, key: str, *values: str, bucket: str = "", **options: obj
 
 
 def write_with_all(client: Client) -> None:
+    if two_releases.programs.VERSION >= (0, 5):
+        client.call("bucket.set", "", {"compression": "none"})  # or the long values would move at once
     for i in range(60):
         put(client, f"plain {i}", f"value {i}", w="all")
         put(client, f"picture {i}", f"pixels {i}", bucket="pictures", w="all")

@@ -2,10 +2,10 @@
 """The programs of a release: built once from the release's commit, and kept in ~/.cache/starling/released.
 
     programs.py             prints the folder that has them; ends with 77 and the reason if there is none
-    programs.py --all       does so for each release
 
 $RELEASE selects the release, here and in all tests of this folder; the default is the latest.
-$STARLING_RELEASED may name a folder of ready programs, as COMMIT/kvnode.xz and COMMIT/kvcli.xz, which saves the build.
+$STARLING_RELEASED may name a folder of ready programs, as COMMIT/kvnode.xz and COMMIT/kvcli.xz. A release that it has
+is never compiled. A relative path starts at the repository's root.
 """
 
 import fcntl
@@ -18,10 +18,11 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "starling/released"
-VERSIONS = {"fbcf285": (0, 1), "30bae78": (0, 2), "35781eff": (0, 3), "6c04796": (0, 4)}
-RELEASE = os.environ.get("RELEASE", "6c04796")
+VERSIONS = {"fbcf285": (0, 1), "30bae78": (0, 2), "35781eff": (0, 3), "6c04796": (0, 4), "795c022": (0, 5)}
+RELEASE = os.environ.get("RELEASE", list(VERSIONS)[-1])
 VERSION = VERSIONS[RELEASE]
 IS_FIRST = RELEASE == "fbcf285"  # SQLite only, no Python package, and no scan over all buckets
+NEEDS_FINISH = VERSION < (0, 5)  # `cluster upgrade finish` has something to enable in the release's clusters
 PROGRAMS = ("kvnode", "kvcli")
 NAMES_CLASH = {"ring": "src/ring", "repair": "src/repair", "gateway": "src/gateway", "runtime": "src/runtime",
                "kvcli": "tools"}
@@ -48,12 +49,20 @@ def put(folder: Path, name: str, content: bytes) -> None:
     half.rename(folder / name)
 
 
-def unpack(folder: Path) -> None:
-    """Takes the programs that $STARLING_RELEASED has."""
-    ready = os.environ.get("STARLING_RELEASED")
-    for name in PROGRAMS:
-        if ready and (packed := Path(ready) / RELEASE / f"{name}.xz").exists():
-            put(folder, name, lzma.decompress(packed.read_bytes()))
+def unpack(folder: Path) -> bool:
+    """Takes the programs from $STARLING_RELEASED. Returns False if that lacks the release; exits if it is unusable."""
+    if not (named := os.environ.get("STARLING_RELEASED")):
+        return False
+    if not (ROOT / named).is_dir():
+        sys.exit(f"STARLING_RELEASED names {ROOT / named}, which is not a folder")
+    packed = {name: ROOT / named / RELEASE / f"{name}.xz" for name in PROGRAMS}
+    if not all(file.exists() for file in packed.values()):
+        return False
+    for name, file in packed.items():
+        put(folder, name, lzma.decompress(file.read_bytes()))
+        if not runs(folder / name):
+            sys.exit(f"{file} does not run on this machine: unset STARLING_RELEASED to compile the release")
+    return True
 
 
 def run(*command: str | Path, **options: object) -> None:
@@ -63,7 +72,8 @@ def run(*command: str | Path, **options: object) -> None:
 
 
 def configure(source: Path) -> None:
-    """To be built soon: hardly optimised, and all files of a target as one where their names allow."""
+    """To be built soon: hardly optimised, without debug information, and all files of a target as one where their
+    names allow."""
     # The simulator takes single objects out of libraries.
     (source / "src/sim/meson.build").write_text("sim = disabler()\nsim_check = sim\n")
     (source / "tests/meson.build").write_text("")
@@ -73,7 +83,7 @@ def configure(source: Path) -> None:
         rest = rest.replace("dependencies:", "override_options: 'unity=off', dependencies:", 1)
         file.write_text(before + name + rest)
     run("meson", "setup", "build", "--unity=on", "--unity-size=100", "-Dwerror=false", "-Dbuildtype=custom",
-        "-Doptimization=g", cwd=source)
+        "-Doptimization=g", "-Dcpp_args=-g0", cwd=source)
 
 
 def build(folder: Path) -> None:
@@ -102,16 +112,12 @@ def folder_of_programs() -> Path:
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder / "lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not all(runs(folder / name) for name in PROGRAMS):
-            unpack(folder)
-        if not all(runs(folder / name) for name in PROGRAMS):
+        if not all(runs(folder / name) for name in PROGRAMS) and not unpack(folder):
             build(folder)
     return folder
 
 
 if __name__ == "__main__":
-    if sys.argv[1:] == ["--all"]:
-        sys.exit(max(subprocess.call([__file__], env={**os.environ, "RELEASE": one}) for one in reversed(VERSIONS)))
     try:
         print(folder_of_programs())
     except Missing as missing:

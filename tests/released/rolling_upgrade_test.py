@@ -133,7 +133,7 @@ class RollingUpgrade(two_releases.TwoReleases):
     def upgrade_and_go_back(self, size):
         self.begun = time.monotonic()
         self.members = self.cluster(size, release=RELEASED)
-        self.load = Load(lambda: self.members, data_model=two_releases.programs.VERSION >= (0, 4))
+        self.load = Load(lambda: self.members, two_releases.programs.VERSION)
         self.go_on_with(TODAY, "today's program", self.members[:size // 2])
         self.mix()
         self.go_on_with(TODAY, "today's program", [node for node in self.members if node.release is RELEASED])

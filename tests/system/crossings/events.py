@@ -545,7 +545,7 @@ def long_outage(column):
 
 @event
 def upgrade(column):
-    """A rolling upgrade from the latest release, with a round while each node is down."""
+    """A rolling upgrade from $RELEASE, by default the latest, with a round while each node is down."""
     try:
         released = str(programs.folder_of_programs() / "kvnode")
     except programs.Missing as missing:
@@ -553,9 +553,10 @@ def upgrade(column):
 
     def downgrade(node):
         node.program = released
-        node.settings["quorum.read"] = "quorum"  # with "one", an upload can fail in 0.4.0
+        if programs.VERSION < (0, 5):
+            node.settings["quorum.read"] = "quorum"  # with "one", an upload can fail in 0.4.0
 
-    column.upgraded = False
+    column.upgraded = not programs.NEEDS_FINISH
     cluster = populated(column, prepare=downgrade)
     for node in cluster.members:
         cluster.stop(node)
