@@ -1,5 +1,7 @@
 """What the system tests have in common: real processes in a directory of their own, which end with the test."""
 
+import atexit
+import functools
 import pathlib
 import shutil
 import sys
@@ -78,14 +80,46 @@ class SystemTest(unittest.TestCase):
 
     def cluster(self, size=3, **settings):
         """A founded cluster, every node ready."""
-        nodes = [self.node(f"node{i + 1}", cluster__init="false", **settings).start() for i in range(size)]
-        with nodes[0].connect() as client:
-            client.call("cluster.init", [node.peer for node in nodes])
-        for node in nodes:
-            node.wait_for("ready:")
-        return nodes
+        return found([self.node(f"node{i + 1}", cluster__init="false", **settings).start() for i in range(size)])
 
     wait_until = staticmethod(wait_until)
+
+
+class SharedCluster(SystemTest):
+    """For tests that only read and write keys. Those of a file share three nodes, `members`, which listen for every
+    protocol. Each test has a `bucket` of its own."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.members = shared_nodes()
+        self.bucket = self._testMethodName
+
+    def tearDown(self) -> None:
+        for node in self.members:
+            self.assertTrue(node.runs(), f"{node.name} has ended: {node.log_text()[-3000:]}")
+
+
+@functools.cache
+def shared_nodes() -> list[Node]:
+    """Starts the cluster of SharedCluster, which ends with the program."""
+    root = tempfile.mkdtemp(prefix="starling-shared.")
+    atexit.register(shutil.rmtree, root, ignore_errors=True)
+    nodes = []
+    for number in range(1, 4):
+        listeners = {f"listen.{protocol}": f"127.0.0.1:{next(PORTS)}" for protocol in ("http", "redis", "text")}
+        nodes.append(Node(root, f"node{number}", cluster__init="false", **UNHURRIED, **listeners))
+        nodes[-1].launch()
+        atexit.register(nodes[-1].kill)
+        nodes[-1].wait_for("listens for clients")
+    return found(nodes)
+
+
+def found(nodes: list[Node]) -> list[Node]:
+    """Founds a cluster of running nodes, and returns them once all are ready."""
+    nodes[0].call("cluster.init", [node.peer for node in nodes])
+    for node in nodes:
+        node.wait_for("ready:")
+    return nodes
 
 
 def start_restored(node: Node) -> None:

@@ -15,13 +15,10 @@ HOUR = 3_600_000
 
 
 @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
-class DataModel(harness.SystemTest):
-    def node(self, name, **settings):
-        return super().node(name, listen__http=f"127.0.0.1:{next(harness.PORTS)}", **settings)
-
+class DataModel(harness.SharedCluster):
     def setUp(self):
         super().setUp()
-        self.addresses = itertools.cycle([node.settings["listen.http"] for node in self.cluster()])
+        self.addresses = itertools.cycle([node.settings["listen.http"] for node in self.members])
 
     def curl(self, path, *flags, status=200):
         """Asks the next node. Returns the body and the headers, which include the status."""
@@ -36,8 +33,8 @@ class DataModel(harness.SystemTest):
         return round(int(self.curl(path, "-I")[1].get("starling-ttl-ms", 0)) / HOUR)
 
     def test_small_and_large_values_overwrite_and_expire(self):
-        self.curl("bucket/set", "-d", json.dumps({"name": "cache", "conflicts": "latest", "ttl_ms": HOUR}))
-        file, key = self.root / "file", "kv/k?bucket=cache"
+        self.curl("bucket/set", "-d", json.dumps({"name": self.bucket, "conflicts": "latest", "ttl_ms": HOUR}))
+        file, key = self.root / "file", f"kv/k?bucket={self.bucket}"
         for size in (10, 9_000_000):
             for _ in range(2):
                 file.write_bytes(os.urandom(size))
@@ -48,8 +45,8 @@ class DataModel(harness.SystemTest):
                 self.curl(f"{key}&ttl={ttl}", "-X", "PATCH")
                 self.assertEqual(self.hours_left(key), hours)
             self.curl(key + "&ttl=1ms", "-X", "PATCH")
-            self.wait_until(lambda: all(self.curl(key, "-I", status=None)[1]["status"] == 404 for _ in self.nodes))
-            self.assertEqual(json.loads(self.curl("kv?bucket=cache")[0])["items"], [])
+            self.wait_until(lambda: all(self.curl(key, "-I", status=None)[1]["status"] == 404 for _ in self.members))
+            self.assertEqual(json.loads(self.curl(f"kv?bucket={self.bucket}")[0])["items"], [])
 
         self.curl("batch/put?ttl=2h", "-d", '[{"key": "cart", "values": ["milk", "eggs"]}]')
         self.assertEqual(len(json.loads(self.curl("kv/cart", status=300)[0])["ttls_ms"]), 2)
@@ -103,18 +100,18 @@ class DataModel(harness.SystemTest):
         self.curl("items/a+b?collection=c%2Bd", status=404)
 
     def test_400_connections_overwrite_one_key(self):
-        self.curl("bucket/set", "-d", '{"name": "cache", "conflicts": "latest"}')
+        self.curl("bucket/set", "-d", json.dumps({"name": self.bucket, "conflicts": "latest"}))
         connections = [http.client.HTTPConnection(next(self.addresses), timeout=harness.PATIENCE) for _ in range(400)]
         for connection in connections:
             connection.connect()
             self.addCleanup(connection.close)
-        for turn, (key, option) in enumerate([("kv/k?", "replace=1"), ("kv/k?bucket=cache", "")] * 2):
+        for turn, (key, option) in enumerate([("kv/k?", "replace=1"), (f"kv/k?bucket={self.bucket}", "")] * 2):
             for number, connection in enumerate(connections):
                 connection.request("PUT", f"/v1/{key}{option}", b"%d/%d" % (turn, number))
             for connection in connections:
                 response = connection.getresponse()
                 self.assertEqual(response.status, 200, response.read())
-            [value] = {self.curl(key)[0] for _ in self.nodes}
+            [value] = {self.curl(key)[0] for _ in self.members}
             self.assertTrue(value.startswith(b"%d/" % turn), value)
 
     def test_compare_and_set_and_counters(self):

@@ -14,18 +14,18 @@ import starling  # noqa: E402
 OK, NOT_FOUND = 0, 3
 
 
-class OtherKind(harness.SystemTest):
+class OtherKind(harness.SharedCluster):
     def setUp(self):
         super().setUp()
-        self.first = self.cluster()[0]
+        self.first = self.members[0]
         self.address = self.first.settings["listen.client"]
         with self.first.connect() as client:
-            client.call("atomic.put", "a", "1")
-            client.call("kv.put", "p", "1")
+            client.call("atomic.put", "a", "1", {"bucket": self.bucket})
+            client.call("kv.put", "p", "1", {"bucket": self.bucket})
 
     def kvcli(self, command):
-        return subprocess.run([program("kvcli"), "-n", self.address, *command.split()], capture_output=True, text=True,
-                              timeout=harness.PATIENCE)
+        return subprocess.run([program("kvcli"), "-n", self.address, "-b", self.bucket, *command.split()],
+                              capture_output=True, text=True, timeout=harness.PATIENCE)
 
     def check_kvcli(self, note, *cases):
         """The lookup gives up after a second, so a busy machine may need several attempts."""
@@ -57,12 +57,15 @@ class OtherKind(harness.SystemTest):
                 self.assertIsNone(other_kind(command, "none"))
 
     def test_the_protocol_and_the_library_name_the_other_kind(self):
+        options = {"bucket": self.bucket}
         with self.first.connect() as client:
-            for kind, *call in ((b"atomic", "kv.delete", "a"), (b"atomic", "kv.touch", "a", 1000),
-                                (b"atomic", "kv.get", "a", {"other_kind": True}), (b"plain", "atomic.delete", "p")):
+            for kind, *call in ((b"atomic", "kv.delete", "a", options), (b"atomic", "kv.touch", "a", 1000, options),
+                                (b"atomic", "kv.get", "a", {**options, "other_kind": True}),
+                                (b"plain", "atomic.delete", "p", options)):
                 self.wait_until(lambda: client.call(*call).get(b"other_kind") == kind)
-            self.assertNotIn(b"other_kind", client.call("kv.delete", "none"))
-        with starling.Client(self.address, timeout=harness.PATIENCE) as client:
+            self.assertNotIn(b"other_kind", client.call("kv.delete", "none", options))
+        with starling.Client(self.address, timeout=harness.PATIENCE) as connection:
+            client = connection.bucket(self.bucket)
             self.wait_until(lambda: client.delete("a").other_kind and client.atomic_delete("p").other_kind)
             self.wait_until(lambda: client.mdelete(["a"])["a"].other_kind)
             self.assertFalse(client.delete("none").other_kind)

@@ -12,10 +12,10 @@ import harness
 HERE = pathlib.Path(__file__).parent
 
 
-class Strangers(harness.SystemTest):
+class Strangers(harness.SharedCluster):
     def use(self, command, **environment):
         """Runs a client against a node of three. It checks what it reads, and ends with 0 if all of it was right."""
-        host, port = self.cluster()[1].client
+        host, port = self.members[1].client
         done = subprocess.run([*command, f"{host}:{port}"], capture_output=True, text=True, timeout=harness.PATIENCE,
                               env={**os.environ, **environment})
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
