@@ -6,7 +6,7 @@
 #include "wire/msgpack_scan.hpp"
 
 /// What the client library is told by something that says it is a node.
-namespace starling::fuzz {
+namespace starling::fuzz::answer_fuzzer {
 
 namespace {
 
@@ -58,4 +58,6 @@ void try_input(BytesView input) {
   read_as_anything(bytes);
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("answer", try_input);
+
+}  // namespace starling::fuzz::answer_fuzzer

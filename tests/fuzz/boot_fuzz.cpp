@@ -11,7 +11,7 @@
 #include "topology/cluster_record.hpp"
 
 /// A data directory as a disk may hand it back: records and states of partitions with any contents.
-namespace starling::fuzz {
+namespace starling::fuzz::boot_fuzzer {
 
 namespace {
 
@@ -87,4 +87,6 @@ void try_input(BytesView input) {
   ensure(second.damage.size() <= first.damage.size(), "damage was not mended");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("boot", try_input);
+
+}  // namespace starling::fuzz::boot_fuzzer

@@ -3,7 +3,7 @@
 #include "security/tls.hpp"
 
 /// A file that is given as the cluster key, or as the operator's certificate and its key.
-namespace starling::fuzz {
+namespace starling::fuzz::cluster_key_fuzzer {
 
 void try_input(BytesView input) {
   if (const auto own = security::OperatorCertificate::parse(input, input)) {
@@ -20,4 +20,6 @@ void try_input(BytesView input) {
   }
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("cluster_key", try_input);
+
+}  // namespace starling::fuzz::cluster_key_fuzzer

@@ -3,7 +3,7 @@
 #include "fuzz.hpp"
 
 /// Tries an input as a compressed value, as an original, and as a saved state with compressed values.
-namespace starling::fuzz {
+namespace starling::fuzz::compressed_fuzzer {
 
 void try_input(BytesView input) {
   constexpr std::size_t bytes_max = 256 * 1024;
@@ -19,4 +19,6 @@ void try_input(BytesView input) {
            "a state exceeds the limit, or stays compressed");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("compressed", try_input);
+
+}  // namespace starling::fuzz::compressed_fuzzer

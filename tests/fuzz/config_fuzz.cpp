@@ -7,7 +7,7 @@
 #include "runtime/config/settings_keys.hpp"
 
 /// A configuration file, then flags, one on each line.
-namespace starling::fuzz {
+namespace starling::fuzz::config_fuzzer {
 
 namespace {
 
@@ -71,4 +71,6 @@ void try_input(BytesView input) {
   if (runtime::check(settings)) check_accepted(settings);
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("config", try_input);
+
+}  // namespace starling::fuzz::config_fuzzer

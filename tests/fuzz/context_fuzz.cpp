@@ -3,7 +3,7 @@
 #include "fuzz.hpp"
 
 /// What clients hand back as the context of their writes.
-namespace starling::fuzz {
+namespace starling::fuzz::context_fuzzer {
 
 namespace {
 
@@ -36,4 +36,6 @@ void try_input(BytesView input) {
   if (seen) check_given_out(*seen, pieces);
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("context", try_input);
+
+}  // namespace starling::fuzz::context_fuzzer

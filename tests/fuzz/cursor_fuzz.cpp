@@ -4,7 +4,7 @@
 #include "ring/ring.hpp"
 
 /// What clients hand back to go on with a scan.
-namespace starling::fuzz {
+namespace starling::fuzz::cursor_fuzzer {
 
 namespace {
 
@@ -25,4 +25,6 @@ void try_input(BytesView input) {
   ensure(coordinator::encode(*cursor) == input, "a cursor has two encodings");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("cursor", try_input);
+
+}  // namespace starling::fuzz::cursor_fuzzer

@@ -3,7 +3,7 @@
 #include "fuzz.hpp"
 
 /// Two sets of dots.
-namespace starling::fuzz {
+namespace starling::fuzz::dot_set_fuzzer {
 
 namespace {
 
@@ -41,4 +41,6 @@ void try_input(BytesView input) {
   ensure(more.contains(n) && more.covers(y) && both.covers(more), "adding a dot is not joining it");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("dot_set", try_input);
+
+}  // namespace starling::fuzz::dot_set_fuzzer

@@ -4,7 +4,7 @@
 #include "wire/atomic_operation.hpp"
 
 /// The payloads of RESTORE. An input is also tried with a valid checksum in place of its last bytes.
-namespace starling::fuzz {
+namespace starling::fuzz::dump_fuzzer {
 
 void try_input(BytesView input) {
   constexpr std::size_t footer_bytes = 10;
@@ -17,4 +17,6 @@ void try_input(BytesView input) {
   ensure(again && again->type == value->type && again->bytes == value->bytes, "DUMP and RESTORE change a value");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("dump", try_input);
+
+}  // namespace starling::fuzz::dump_fuzzer

@@ -5,7 +5,7 @@
 #include "fuzz.hpp"
 
 /// The stream of a peer: frames in any splits, the first one a hello.
-namespace starling::fuzz {
+namespace starling::fuzz::frame_fuzzer {
 
 namespace {
 
@@ -58,4 +58,6 @@ void try_input(BytesView input) {
   ensure(hear(stream, piece_bytes) == hear(stream, stream.size() + 1), "what was heard depends on how it was cut");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("frame", try_input);
+
+}  // namespace starling::fuzz::frame_fuzzer

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
+#include <string_view>
 #include <utility>
 
 #include "base/bytes.hpp"
@@ -12,8 +14,19 @@
 /// them from the files of tests/fuzz/corpus, with any compiler. What each promises: docs/fuzzing.md.
 namespace starling::fuzz {
 
-/// Defined once in each *_fuzz.cpp. Returns for every input, or stops the program.
-void try_input(BytesView input);
+/// Returns for every input, or stops the program.
+using TryInput = void (*)(BytesView input);
+
+/// Returns the fuzzers of this program by name.
+inline std::map<std::string_view, TryInput>& fuzzers() {
+  static std::map<std::string_view, TryInput> all;
+  return all;
+}
+
+/// Adds a fuzzer to fuzzers(). Each *_fuzz.cpp defines one, in a namespace of its own.
+struct Fuzzer {
+  Fuzzer(std::string_view name, TryInput try_input) { fuzzers()[name] = try_input; }
+};
 
 /// Takes an input apart where a fuzzer needs several things: no input is refused, an exhausted one
 /// yields zeros and empty pieces.

@@ -6,7 +6,7 @@
 #include "security/gossip_cipher.hpp"
 
 /// A network that forges, damages, replays and misdirects the encrypted gossip of two nodes.
-namespace starling::fuzz {
+namespace starling::fuzz::gossip_cipher_fuzzer {
 
 namespace {
 
@@ -81,4 +81,6 @@ void try_input(BytesView input) {
   }
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("gossip_cipher", try_input);
+
+}  // namespace starling::fuzz::gossip_cipher_fuzzer

@@ -4,7 +4,7 @@
 #include "wire/codec.hpp"
 
 /// Datagrams, from members and from strangers, to a member of three.
-namespace starling::fuzz {
+namespace starling::fuzz::gossip_fuzzer {
 
 namespace {
 
@@ -54,4 +54,6 @@ void try_input(BytesView input) {
   }
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("gossip", try_input);
+
+}  // namespace starling::fuzz::gossip_fuzzer

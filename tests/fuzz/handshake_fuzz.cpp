@@ -4,7 +4,7 @@
 #include "security/tls.hpp"
 
 /// A TLS connection in which the input replaces, or damages, what one side sends.
-namespace starling::fuzz {
+namespace starling::fuzz::handshake_fuzzer {
 
 namespace {
 
@@ -63,4 +63,6 @@ void try_input(BytesView input) {
   feed_forgery((mode & 2) != 0 ? TlsSession::connect(ends[0], hello) : TlsSession::accept(ends[1]), piece, pieces);
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("handshake", try_input);
+
+}  // namespace starling::fuzz::handshake_fuzzer

@@ -3,7 +3,7 @@
 #include "talk.hpp"
 
 /// The bytes of one HTTP client, in any splits.
-namespace starling::fuzz {
+namespace starling::fuzz::http_fuzzer {
 
 void try_input(BytesView input) {
   Pieces pieces(input);
@@ -21,4 +21,6 @@ void try_input(BytesView input) {
   ensure(cut.output.empty() || cut.output.starts_with("HTTP/1.1 "), "an answer that is no response");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("http", try_input);
+
+}  // namespace starling::fuzz::http_fuzzer

@@ -5,6 +5,7 @@
 
 /// Where libFuzzer comes in.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  starling::fuzz::try_input({reinterpret_cast<const char*>(data), size});
+  static const auto try_input = starling::fuzz::fuzzers().begin()->second;  // the only one
+  try_input({reinterpret_cast<const char*>(data), size});
   return 0;
 }

@@ -7,7 +7,7 @@
 #include "fuzz.hpp"
 
 /// A login file. Its reader knows only a part of TOML, and must agree with toml++ on that part.
-namespace starling::fuzz {
+namespace starling::fuzz::login_fuzzer {
 
 void try_input(BytesView input) {
   const Result<security::Login> login = security::parse_login(input);
@@ -27,4 +27,6 @@ void try_input(BytesView input) {
          "a login that toml++ reads differently");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("login", try_input);
+
+}  // namespace starling::fuzz::login_fuzzer

@@ -1,4 +1,4 @@
-# Each fuzzer is one function that takes bytes (fuzz.hpp), linked with a main that replays its corpus, so that every
+# Each fuzzer is one function that takes bytes (fuzz.hpp), and one program replays the corpus of each, so that every
 # build with every compiler tests what was ever found. With -Dfuzzers=true, a build of tools/fuzz, libFuzzer calls it.
 fuzzers = {
   'answer': [client],
@@ -32,18 +32,26 @@ further_sources = {
   'gossip': files('../support/lone_member.cpp'),
   'node': files('lone_node.cpp'),
 }
-fuzzing = get_option('fuzzers')
 
-foreach name, rooms : fuzzers
-  program = executable('fuzz_' + name,
-    name + '_fuzz.cpp', further_sources.get(name, []), fuzzing ? 'libfuzzer.cpp' : 'replay.cpp',
-    include_directories: include_directories('..'),
-    link_args: fuzzing ? ['-fsanitize=fuzzer'] : [],
-    dependencies: [rooms, unoptimised, quickly_linked])
-  if not fuzzing
-    test('fuzz ' + name, program, args: meson.current_source_dir() / 'corpus' / name, suite: 'fuzz')
-  endif
-endforeach
+if get_option('fuzzers')
+  # A program for each, because libFuzzer reads the coverage counters of the whole program after every input.
+  foreach name, modules : fuzzers
+    executable('fuzz_' + name, name + '_fuzz.cpp', further_sources.get(name, []), 'libfuzzer.cpp',
+      include_directories: include_directories('..'), link_args: '-fsanitize=fuzzer',
+      dependencies: [modules, unoptimised, quickly_linked])
+  endforeach
+else
+  sources = ['replay.cpp']
+  dependencies = [unoptimised, quickly_linked]
+  foreach name, modules : fuzzers
+    sources += [name + '_fuzz.cpp', further_sources.get(name, [])]
+    dependencies += modules
+  endforeach
+  replay = executable('fuzz_replay', sources, include_directories: include_directories('..'), dependencies: dependencies)
+  foreach name : fuzzers.keys()
+    test('fuzz ' + name, replay, args: [name, meson.current_source_dir() / 'corpus' / name], suite: 'fuzz', timeout: 120)
+  endforeach
+endif
 
 test('fuzz corpus', executable('fuzz_corpus', 'corpus_test.cpp', dependencies: [wire, optimised_test_main]),
   env: {'CORPUS': meson.current_source_dir() / 'corpus'}, suite: 'fuzz')

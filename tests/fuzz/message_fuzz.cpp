@@ -3,7 +3,7 @@
 #include "wire/frame.hpp"
 
 /// One message between nodes.
-namespace starling::fuzz {
+namespace starling::fuzz::message_fuzzer {
 
 void try_input(BytesView input) {
   const auto message = wire::decode_message(input);
@@ -22,4 +22,6 @@ void try_input(BytesView input) {
   ensure(wire::decode_message(**body) == *message, "a message does not come back");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("message", try_input);
+
+}  // namespace starling::fuzz::message_fuzzer

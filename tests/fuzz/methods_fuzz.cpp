@@ -9,7 +9,7 @@
 #include "fuzz.hpp"
 #include "unit/gateway/samples.hpp"
 
-namespace starling::fuzz {
+namespace starling::fuzz::methods_fuzzer {
 
 namespace {
 
@@ -68,4 +68,6 @@ void try_input(BytesView input) {
   }
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("methods", try_input);
+
+}  // namespace starling::fuzz::methods_fuzzer

@@ -3,7 +3,7 @@
 #include "wire/codec.hpp"
 
 /// A whole node at its three doors: messages of peers, datagrams, a client's bytes; its disk works, and time passes.
-namespace starling::fuzz {
+namespace starling::fuzz::node_fuzzer {
 
 namespace {
 
@@ -61,4 +61,6 @@ void try_input(BytesView input) {
   node.settle();
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("node", try_input);
+
+}  // namespace starling::fuzz::node_fuzzer

@@ -3,7 +3,7 @@
 #include "storage/row.hpp"
 
 /// Stored and travelling objects: two, and what a replica has seen.
-namespace starling::fuzz {
+namespace starling::fuzz::object_fuzzer {
 
 namespace {
 
@@ -62,4 +62,6 @@ void try_input(BytesView input) {
   if (x && y && x->filled() && y->filled()) check_joined(*x, *y);
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("object", try_input);
+
+}  // namespace starling::fuzz::object_fuzzer

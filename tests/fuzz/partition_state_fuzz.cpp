@@ -4,7 +4,7 @@
 #include "fuzz.hpp"
 
 /// The state of a partition as it was saved, then a put and a merge upon it.
-namespace starling::fuzz {
+namespace starling::fuzz::partition_state_fuzzer {
 
 namespace {
 
@@ -56,4 +56,6 @@ void try_input(BytesView input) {
   if (object) check_merge(on_disk, *object);
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("partition_state", try_input);
+
+}  // namespace starling::fuzz::partition_state_fuzzer

@@ -2,7 +2,7 @@
 #include "unit/redis/fake_node.hpp"
 
 /// The bytes of one Redis client, in any splits, at an open node and at a secured one.
-namespace starling::fuzz {
+namespace starling::fuzz::redis_fuzzer {
 
 namespace {
 
@@ -48,4 +48,6 @@ void try_input(BytesView input) {
   ensure(split == whole || shows_timing(start, split + whole), "replies depend on the splits");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("redis", try_input);
+
+}  // namespace starling::fuzz::redis_fuzzer

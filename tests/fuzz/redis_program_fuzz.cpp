@@ -4,7 +4,7 @@
 #include "wire/atomic_operation.hpp"
 
 /// Programs as a proposer receives them: encoded, or written as text, which mutates into valid commands more often.
-namespace starling::fuzz {
+namespace starling::fuzz::redis_program_fuzzer {
 
 namespace {
 
@@ -63,4 +63,6 @@ void try_input(BytesView input) {
   (void)damaged.run(program);
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("redis_program", try_input);
+
+}  // namespace starling::fuzz::redis_program_fuzzer

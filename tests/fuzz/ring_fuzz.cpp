@@ -6,7 +6,7 @@
 #include "ring/change.hpp"
 
 /// Rings, as peers send them and as the disk keeps them.
-namespace starling::fuzz {
+namespace starling::fuzz::ring_fuzzer {
 
 namespace {
 
@@ -41,4 +41,6 @@ void try_input(BytesView input) {
   try_stages(*ring);
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("ring", try_input);
+
+}  // namespace starling::fuzz::ring_fuzzer

@@ -3,7 +3,7 @@
 #include "fuzz.hpp"
 
 /// A script's source, a zero byte, and its argument.
-namespace starling::fuzz {
+namespace starling::fuzz::script_fuzzer {
 
 void try_input(BytesView input) {
   Pieces pieces(input);
@@ -25,4 +25,6 @@ void try_input(BytesView input) {
   ensure(run() == first, "equal runs of a script differ");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("script", try_input);
+
+}  // namespace starling::fuzz::script_fuzzer

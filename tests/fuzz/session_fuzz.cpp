@@ -9,7 +9,7 @@
 
 /// The bytes of one client, in any splits, to a session whose node answers each request with one
 /// and the same short failure.
-namespace starling::fuzz {
+namespace starling::fuzz::session_fuzzer {
 
 namespace {
 
@@ -89,4 +89,6 @@ void try_input(BytesView input) {
   ensure(cut.output.size() <= answer_bytes_max * (msgids.size() + cut.asked), "an answer without measure");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("session", try_input);
+
+}  // namespace starling::fuzz::session_fuzzer

@@ -4,7 +4,7 @@
 #include "talk.hpp"
 
 /// The bytes of one client over a plain socket, in any splits.
-namespace starling::fuzz {
+namespace starling::fuzz::text_fuzzer {
 
 void try_input(BytesView input) {
   Pieces pieces(input);
@@ -23,4 +23,6 @@ void try_input(BytesView input) {
   ensure(stream.empty() || !cut.output.empty(), "a request without an answer");
 }
 
-}  // namespace starling::fuzz
+const Fuzzer fuzzer("text", try_input);
+
+}  // namespace starling::fuzz::text_fuzzer

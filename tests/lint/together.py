@@ -21,7 +21,7 @@ def groups_of(path: str, text: str) -> list[str]:
     parts = path.split("/")
     namespace = NAMESPACE.search(text)
     if parts[0] == "tests":
-        return [] if parts[1] == "fuzz" else ["/".join(parts[:-1])]  # each fuzzer is a program
+        return [] if parts[1] == "fuzz" else ["/".join(parts[:-1])]  # each fuzzer has its own namespace
     groups = ["/".join(parts[:2])] if len(parts) > 2 else ["tools/cli", "tools/bench"]
     return [f"{group} {namespace[1] if namespace else ''}" for group in groups]
 
