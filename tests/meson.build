@@ -1,9 +1,16 @@
-# One program for each room's tests, so that a change rebuilds and reruns little.
+# A test's suites say when it runs (tools/test, tests/runner): it is in the first tier unless it has `deep` or `prerelease`,
+# and `tools/test MODULE` runs those that have the module's name.
+
+# Debian's own Python first: that is the one which has python3-msgpack.
+python = find_program('/usr/bin/python3', 'python3')
+
 # src/doctest's own main lives in support/.
 test_main_lib = static_library('test_main', 'support/main.cpp', dependencies: doctest)
-# Gold links in a fraction of the time, and there are sixty programs.
+# Gold links in a fraction of the time, and there are forty programs.
 quickly_linked = declare_dependency(link_args: cpp.get_supported_link_arguments('-fuse-ld=gold'))
+# With fast asserts each CHECK compiles to one call.
 optimised_test_main = declare_dependency(link_with: test_main_lib, dependencies: [doctest, quickly_linked],
+  compile_args: '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS',
   include_directories: include_directories('.'))
 
 # What the tests call is optimised. Their own files are not, which saves 30 % of their compiler's time, but for programs that
@@ -24,13 +31,13 @@ kvnode_planted = executable('kvnode-planted', 'support/plant_from_environment.cp
   dependencies: [lzf, lua_dependencies, core_headers, fmt, jemalloc, liburing, libuv, llhttp.partial_dependency(link_args: true), openssl,
     quickly_linked, spdlog, sqlite, threads, tomlplusplus])
 
+subdir('lint')
+subdir('contract')
 subdir('unit')
 subdir('golden')
 subdir('conformance')
 subdir('papers')
-subdir('contract')
 subdir('scenarios')
 subdir('fuzz')
-subdir('lint')
 subdir('system')
 subdir('released')

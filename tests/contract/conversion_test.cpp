@@ -13,7 +13,7 @@
 #include "storage/sqlite/sqlite_engine.hpp"
 
 /// A copy in the other engine's files, whatever happens meanwhile.
-namespace starling::test {
+namespace starling::test::conversion {
 namespace {
 
 using namespace storage;
@@ -149,4 +149,4 @@ TEST_CASE("a copy of what has been changed since is not gone on with") {
 }
 
 }  // namespace
-}  // namespace starling::test
+}  // namespace starling::test::conversion

@@ -2,4 +2,4 @@
 # of every release in service hold these: what changes them needs a version (docs/changing.md).
 test('golden bytes',
   executable('golden', 'messages_test.cpp', 'records_test.cpp', dependencies: [node, storage, fmt, test_main]),
-  env: {'GOLDEN': meson.current_source_dir()}, suite: 'unit')
+  env: {'GOLDEN': meson.current_source_dir()}, suite: ['unit', 'wire'])

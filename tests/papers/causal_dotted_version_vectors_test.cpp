@@ -7,8 +7,9 @@
 
 #include "causal/partition_state.hpp"
 
-using namespace starling;
-using namespace starling::causal;
+namespace starling::causal_papers {
+
+using namespace causal;
 
 namespace {
 
@@ -94,3 +95,5 @@ TEST_CASE("a dot that arrives before those below it leaves a gap, and its key ke
   CHECK(b.stored(early).context.empty());
   CHECK(fill(b.stored(early), b.state.seen()).filled());
 }
+
+}  // namespace starling::causal_papers

@@ -9,8 +9,9 @@
 #include "causal/codec.hpp"
 #include "causal/partition_state.hpp"
 
-using namespace starling;
-using namespace starling::causal;
+namespace starling::causal_papers {
+
+using namespace causal;
 
 namespace {
 
@@ -263,3 +264,5 @@ TEST_CASE("corrosion #352: deletes at the same time converge in every order") {
   } while (std::ranges::next_permutation(order).found);
   CHECK(std::ranges::count(ends, ends.front()) == 6);
 }
+
+}  // namespace starling::causal_papers

@@ -11,7 +11,8 @@
 
 /// "Lifeguard: Local Health Awareness for More Accurate Failure Detection", Dadgar, Phillips, Currey,
 /// arXiv 1707.00788: §IV-A local health aware probe, §IV-B local health aware suspicion, §IV-C buddy system.
-using namespace starling;
+namespace starling::lifeguard_paper {
+
 using membership::LocalHealth;
 using membership::Profile;
 using membership::SuspicionSpan;
@@ -310,3 +311,5 @@ TEST_CASE("before the verdict the suspect is told once more by everybody who sti
            ping.datagram.updates.front().node == suspect;
   }));
 }
+
+}  // namespace starling::lifeguard_paper

@@ -5,8 +5,9 @@
 /// Lamport, Paxos Made Simple (2001), section by section. A value is a ring, an instance is an epoch,
 /// an agent is a delegate of the assembly, which proposes, votes and learns.
 
-using namespace starling;
-using namespace starling::topology::testing;
+namespace starling::paxos_paper {
+
+using namespace topology::testing;
 using topology::Acceptor;
 using wire::Ballot;
 
@@ -241,3 +242,5 @@ TEST_CASE("2.5: no two proposals have one number, also across a crash of their p
   CHECK(proposals.size() == 10);
   CHECK_FALSE(twice);
 }
+
+}  // namespace starling::paxos_paper

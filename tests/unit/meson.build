@@ -1,29 +1,41 @@
-subdir('base')
-subdir('security')
-subdir('causal')
-subdir('ring')
-subdir('wire')
-subdir('storage')
-subdir('port')
-subdir('links')
-subdir('membership')
+# Ninja compiles in this order, so the programs that run longest come first.
 subdir('topology')
-subdir('atomic')
-subdir('coordinator')
-subdir('replica')
-subdir('handoff')
-subdir('transfer')
-subdir('repair')
-subdir('recovery')
-subdir('node')
-subdir('gateway')
-subdir('lua')
-subdir('redis')
-subdir('redis_programs')
-subdir('names')
-subdir('runtime')
-subdir('sim')
 subdir('client')
+subdir('coordinator')
+subdir('storage')
+subdir('wire')
+subdir('gateway')
+subdir('sim')
+subdir('causal')
+subdir('runtime')
+subdir('atomic')
 subdir('backup')
+subdir('membership')
+subdir('node')
+subdir('redis')
+subdir('ring')
+subdir('security')
 subdir('tools')
+subdir('base')
 subdir('python')
+
+# The smaller modules of the core share a program, because each would spend most of its compile time on the same headers.
+small_modules = {
+  'handoff': ['delivery', 'reception'],
+  'links': ['choice', 'keepalive', 'links', 'packet_loss'],
+  'port': ['asker'],
+  'recovery': ['actor_check', 'boot_id_check', 'recovering'],
+  'repair': ['exchange', 'pull', 'reaping', 'scrub'],
+  'replica': ['replica'],
+  'transfer': ['fed_together', 'moving', 'pull'],
+}
+sources = []
+foreach module, subjects : small_modules
+  foreach name : subjects
+    sources += module / name + '_test.cpp'
+  endforeach
+endforeach
+unit_core = executable('unit_core', sources, dependencies: [protocols, links, causal, storage, test_main])
+foreach module : small_modules.keys()
+  test('unit ' + module, unit_core, args: '--source-file=*/unit/@0@/*'.format(module), suite: ['unit', module], timeout: 120)
+endforeach

@@ -1,4 +1,8 @@
 paxos_histories = static_library('paxos_histories', '../../support/paxos_world.cpp',
   '../../scenarios/histories/paxos_histories.cpp', dependencies: [sim, unoptimised])
-test('unit atomic', executable('unit_atomic', 'register_test.cpp', 'retry_test.cpp', 'service_test.cpp', 'watch_test.cpp', link_with: paxos_histories,
-  dependencies: [sim, test_main]), suite: 'unit')
+unit_atomic = executable('unit_atomic', '../topology/register_planted_test.cpp',
+  'register_test.cpp', 'retry_test.cpp', 'service_test.cpp', 'watch_test.cpp',
+  link_with: paxos_histories, dependencies: [sim, test_main])
+test('unit atomic', unit_atomic, args: '--source-file-exclude=*/register_planted_test.cpp', suite: ['unit', 'atomic'], timeout: 120)
+# It needs the simulator's core too.
+test('unit topology planted', unit_atomic, args: '--source-file=*/register_planted_test.cpp', suite: ['unit', 'topology'], timeout: 300)

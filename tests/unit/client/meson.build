@@ -4,4 +4,4 @@ test('unit client',
     'fake_node.cpp', 'large_test.cpp', 'login_test.cpp', 'names_test.cpp', 'nodes_test.cpp', 'process_test.cpp', 'result_test.cpp', 'scan_test.cpp', '../../support/names.cpp',
     dependencies: [client, nlohmann_json, test_main]),
   env: {'CONFORMANCE': meson.project_source_root() / 'tests/conformance'},
-  suite: 'unit', timeout: 120)
+  suite: ['unit', 'client'], timeout: 300)

@@ -2,9 +2,10 @@
 #include "wire/object_bytes.hpp"
 #include "world.hpp"
 
-using namespace starling;
-using namespace starling::handoff;
-using namespace starling::handoff::test;
+namespace starling::handoff_tests {
+
+using namespace handoff;
+using namespace handoff::test;
 
 TEST_CASE("a node is offered what it is owed, sent as much as it grants, and the hints go once it has acknowledged") {
   World world;
@@ -390,3 +391,5 @@ TEST_CASE("a damaged payload is reported once, also if its hint was the last one
   CHECK(world.notices[0].severity == port::Severity::error);
   CHECK(world.handoff.damaged_payloads() == 1);
 }
+
+}  // namespace starling::handoff_tests

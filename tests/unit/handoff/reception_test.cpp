@@ -4,8 +4,9 @@
 
 #include "world.hpp"
 
-using namespace starling;
-using namespace starling::handoff;
+namespace starling::handoff_tests {
+
+using namespace handoff;
 
 namespace {
 
@@ -109,3 +110,5 @@ TEST_CASE("in the first second after a start clients come first") {
   CHECK(node.offer(1, 100) == 10);
   CHECK(node.delay == 0ms);
 }
+
+}  // namespace starling::handoff_tests

@@ -2,8 +2,9 @@
 
 #include <doctest/doctest.h>
 
-using namespace starling;
-using namespace starling::links;
+namespace starling::links_tests {
+
+using namespace links;
 
 namespace {
 
@@ -36,3 +37,5 @@ TEST_CASE("only one end of a pair turns the other's dial away, and only while it
   CHECK_FALSE(prefers_own_dial(great, small, 100ms));
   CHECK_FALSE(prefers_own_dial(small, great, 1s));
 }
+
+}  // namespace starling::links_tests

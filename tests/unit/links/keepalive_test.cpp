@@ -2,8 +2,9 @@
 
 #include <doctest/doctest.h>
 
-using namespace starling;
-using namespace starling::links;
+namespace starling::links_tests {
+
+using namespace links;
 using Verdict = Keepalive::Verdict;
 
 namespace {
@@ -102,3 +103,5 @@ TEST_CASE_FIXTURE(Watch, "a connection stays in use for ten seconds after a clie
   }
   CHECK_FALSE(silence.in_use());
 }
+
+}  // namespace starling::links_tests

@@ -4,8 +4,9 @@
 
 #include <algorithm>
 
-using namespace starling;
-using namespace starling::links;
+namespace starling::links_tests {
+
+using namespace links;
 
 namespace {
 
@@ -480,3 +481,5 @@ TEST_CASE_FIXTURE(Node, "a slow TLS handshake is reported within two seconds, an
   pass(250ms);
   CHECK(made[1].gone);
 }
+
+}  // namespace starling::links_tests

@@ -2,8 +2,9 @@
 
 #include <doctest/doctest.h>
 
-using namespace starling;
-using namespace starling::links;
+namespace starling::links_tests {
+
+using namespace links;
 
 TEST_CASE("a few packets that were sent again say nothing, many say how many get lost") {
   PacketLoss loss;
@@ -35,3 +36,5 @@ TEST_CASE("a network that has stopped to lose packets is well ten seconds later"
   loss.add(Instant{111s}, {.sent = 10, .again = 0});
   CHECK_FALSE(loss.percent(Instant{111s}));
 }
+
+}  // namespace starling::links_tests

@@ -2,8 +2,9 @@
 
 #include "scripting.hpp"
 
-using namespace starling;
-using namespace starling::redis;
+namespace starling::lua_tests {
+
+using namespace redis;
 
 TEST_CASE("Lua values become replies") {
   Scripting run;
@@ -99,3 +100,5 @@ TEST_CASE("bad input is an error of the script") {
     CHECK_MESSAGE((reply.starts_with("-ERR") && reply.contains(fault)), reply);
   }
 }
+
+}  // namespace starling::lua_tests

@@ -4,8 +4,9 @@
 
 #include "scripting.hpp"
 
-using namespace starling;
-using namespace starling::redis;
+namespace starling::lua_tests {
+
+using namespace redis;
 
 TEST_CASE("scripts have no loaders and no access to the system") {
   for (const Bytes name :
@@ -127,3 +128,5 @@ TEST_CASE("pcall passes on more than 10,000 results") {
     local function grow(n, ...) if n == 0 then return ... end return grow(n - 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, ...) end
     return select('#', pcall(grow, 400, unpack({}, 1, 7000))))") == ":11001\r\n");
 }
+
+}  // namespace starling::lua_tests

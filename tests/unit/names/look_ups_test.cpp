@@ -8,7 +8,9 @@
 
 #include "support/names.hpp"
 
-using namespace starling::names;
+namespace starling::names_tests {
+
+using namespace names;
 
 namespace {
 
@@ -61,3 +63,5 @@ TEST_CASE("a silent name server keeps neither other names waiting nor the end of
   }
   CHECK(std::chrono::steady_clock::now() - begun < starling::test::name_server_patience / 2);
 }
+
+}  // namespace starling::names_tests

@@ -4,7 +4,8 @@
 
 #include "base/slot_table.hpp"
 
-using namespace starling;
+namespace starling::port_tests {
+
 using port::Room;
 
 TEST_CASE("the number of a request tells which module has asked") {
@@ -23,3 +24,5 @@ TEST_CASE("the numbers of a slot table are the coordinator's") {
     CHECK(port::asker_of({requests.insert(2)}) == Room::coordinator);
   }
 }
+
+}  // namespace starling::port_tests

@@ -6,8 +6,9 @@
 
 #include "three_nodes.hpp"
 
-using namespace starling;
-using namespace starling::recovery;
+namespace starling::recovery_tests {
+
+using namespace recovery;
 
 namespace {
 
@@ -256,3 +257,5 @@ TEST_CASE("a node that may keep a write for a replica is asked too, and what it 
   node.reply(second, {PartitionId{1}});
   CHECK(node.doubted() == std::vector{PartitionId{1}});
 }
+
+}  // namespace starling::recovery_tests

@@ -4,8 +4,9 @@
 
 #include "three_nodes.hpp"
 
-using namespace starling;
-using namespace starling::recovery;
+namespace starling::recovery_tests {
+
+using namespace recovery;
 using Verdict = BootIdCheck::Verdict;
 using wire::BootId;
 using wire::MemberState;
@@ -186,3 +187,5 @@ TEST_CASE("answers to another question, of another cluster or of non-members cou
   node.pass(1100ms);
   CHECK(node.check->verdict() == Verdict::unheard);
 }
+
+}  // namespace starling::recovery_tests

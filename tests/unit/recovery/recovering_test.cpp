@@ -4,8 +4,9 @@
 
 #include "three_nodes.hpp"
 
-using namespace starling;
-using namespace starling::recovery;
+namespace starling::recovery_tests {
+
+using namespace recovery;
 
 namespace {
 
@@ -109,3 +110,5 @@ TEST_CASE("a partition whose rows are found damaged is told so at once, and refu
   CHECK(recovery.recovering.partitions().contains({2}));
   CHECK(recovery.take<storage::RefuseReads>()[0].second.partitions == damaged);
 }
+
+}  // namespace starling::recovery_tests

@@ -10,8 +10,9 @@
 
 // What Redis cannot be asked about. tests/system/redis_differential_test.py compares the rest with it.
 
-using namespace starling;
-using namespace starling::redis;
+namespace starling::redis_programs_tests {
+
+using namespace redis;
 
 namespace {
 
@@ -212,3 +213,5 @@ TEST_CASE("scripts without permission or key can read the time") {
   key("eval redis.call('set','j','v') 0");
   CHECK(key.last.undeclared_key == "j");
 }
+
+}  // namespace starling::redis_programs_tests

@@ -1,8 +1,9 @@
 #include "support/healing_world.hpp"
 
-using namespace starling;
-using namespace starling::repair;
-using namespace starling::test;
+namespace starling::repair_tests {
+
+using namespace repair;
+using namespace test;
 
 namespace {
 
@@ -124,3 +125,5 @@ TEST_CASE("a difference that is gone at the second look is not followed") {
   world.pass(1min);
   CHECK(world.sent<wire::SumsRequest>() == 0);
 }
+
+}  // namespace starling::repair_tests

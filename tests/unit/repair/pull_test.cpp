@@ -1,8 +1,9 @@
 #include "support/healing_world.hpp"
 
-using namespace starling;
-using namespace starling::repair;
-using namespace starling::test;
+namespace starling::repair_tests {
+
+using namespace repair;
+using namespace test;
 
 TEST_CASE("what a replica has missed is pulled after the second look, and claimed only then") {
   HealingWorld world(quick);
@@ -307,3 +308,5 @@ TEST_CASE("malformed questions of a replica are refused and told") {
   ask(wire::DigestsRequest{.epoch = {5}, .partition = {1}, .bits = 40, .leaf = 1, .ttl = 1s});
   ask(wire::DigestsRequest{.epoch = {5}, .partition = {1}, .bits = 2, .leaf = 4, .ttl = 1s});
 }
+
+}  // namespace starling::repair_tests

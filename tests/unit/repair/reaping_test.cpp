@@ -1,8 +1,9 @@
 #include "support/healing_world.hpp"
 
-using namespace starling;
-using namespace starling::repair;
-using namespace starling::test;
+namespace starling::repair_tests {
+
+using namespace repair;
+using namespace test;
 
 TEST_CASE("tombstones go when all other replicas have seen them") {
   HealingWorld world(quick);
@@ -76,3 +77,5 @@ TEST_CASE("the status omits the tombstones of partitions that were handed over")
   world.act(a, [&](Replica& replica, port::Outbox& out) { replica.on_ring(world.view(), out); });
   CHECK(world.at(a).repair.status(world.view()).waiting.empty());
 }
+
+}  // namespace starling::repair_tests

@@ -1,8 +1,9 @@
 #include "support/healing_world.hpp"
 
-using namespace starling;
-using namespace starling::repair;
-using namespace starling::test;
+namespace starling::repair_tests {
+
+using namespace repair;
+using namespace test;
 
 namespace {
 
@@ -69,3 +70,5 @@ TEST_CASE("shorter periods count at once for nodes that run") {
   world.pass(3min);
   CHECK(world.trees_dropped[a].size() >= read_before + 4);
 }
+
+}  // namespace starling::repair_tests

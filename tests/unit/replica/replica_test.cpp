@@ -5,7 +5,8 @@
 #include "causal/codec.hpp"
 #include "wire/object_bytes.hpp"
 
-using namespace starling;
+namespace starling::replica_tests {
+
 using replica::Replica;
 using replica::SenderRing;
 
@@ -353,3 +354,5 @@ TEST_CASE("a stray sibling that a hint meets is sent to the other replicas, in a
   CHECK(other.command<storage::Merge>().object == "joined");
   CHECK_FALSE(other.command<storage::Merge>().looks_for_strays);
 }
+
+}  // namespace starling::replica_tests

@@ -14,9 +14,11 @@ test('unit tools',
     meson.project_source_root() / 'tools/kvsim/smallest.cpp', meson.project_source_root() / 'tools/otherbench/etcd.cpp',
     meson.project_source_root() / 'tools/otherbench/keys.cpp', meson.project_source_root() / 'tools/otherbench/redis.cpp',
     dependencies: [tools_include, backup, cli11, fmt, nlohmann_json, test_main, rapidcheck]),
-  suite: 'unit')
-test('unit chaos', find_program('/usr/bin/python3', 'python3'),
+  suite: ['unit', 'tools', 'text'], timeout: 120)
+test('unit chaos', python,
   args: files('chaos_test.py'),
   env: {'PYTHONPATH': '@0@/tools:@0@/src/python'.format(meson.project_source_root()), 'KVNODE': kvnode.full_path(),
-        'KVBENCH': kvbench.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
-  suite: 'unit')
+        'KVBENCH': kvbench.full_path()},
+  depends: [kvnode, kvbench],
+  suite: ['unit', 'tools'])
+test('unit test runner', python, args: files('runner_test.py'), suite: ['unit', 'tools'], timeout: 300)

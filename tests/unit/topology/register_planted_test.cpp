@@ -3,8 +3,9 @@
 #include "base/planted.hpp"
 #include "schedules.hpp"
 
-using namespace starling;
-using namespace starling::topology::testing;
+namespace starling::register_planted_tests {
+
+using namespace topology::testing;
 
 TEST_CASE("an acceptor that forgets its promises is noticed: two proposers decide one epoch") {
   planted_bug = Bug::promise_forgotten;
@@ -19,3 +20,5 @@ TEST_CASE("an acceptor that forgets its promises is noticed: two proposers decid
 TEST_CASE("without the bug the same histories have no contradictions") {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) CHECK(random_schedule(seed).contradictions == 0);
 }
+
+}  // namespace starling::register_planted_tests

@@ -4,7 +4,7 @@
 
 #include "causal/codec.hpp"
 
-using namespace starling;
+namespace starling::transfer_tests {
 
 TEST_CASE("an idle pending replica pauses between pages only if its source serves clients") {
   struct AllUp : port::Peers {
@@ -30,3 +30,5 @@ TEST_CASE("an idle pending replica pauses between pages only if its source serve
     CHECK((pace.free_at() > view.now) == busy);
   }
 }
+
+}  // namespace starling::transfer_tests

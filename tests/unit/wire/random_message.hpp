@@ -53,7 +53,7 @@ void randomise(Random& random, std::vector<T>& items);
 template <class T>
 void randomise(Random& random, std::optional<T>& value) {
   value.reset();
-  if (random.chance(1, 2)) randomise(random, value.emplace());
+  if (random.chance(1, 2)) randomise(random, value.emplace(T{}));
 }
 template <class T>
 void randomise(Random& random, std::vector<T>& items) {
