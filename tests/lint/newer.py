@@ -21,6 +21,8 @@ CPP = (".cpp", ".hpp", ".h")
 NOT_OURS = ("tests/released/fbcf285/",)
 # Checked strictly, because users rely on its types.
 TYPED = "src/python/"
+# Type-checked like other source.
+TOOLS_IN_TESTS = ("tests/lint/", "tests/runner/")
 
 
 def older() -> set[str]:
@@ -53,7 +55,7 @@ def lint(linter: str, files: list[str], build: Path) -> int:
     cpp = [name for name in files if name.endswith(CPP)]
     python = [name for name in files if not name.endswith(CPP)]
     # Product tests are not type-checked.
-    no_tests = [name for name in python if not name.startswith("tests/") or name.startswith("tests/lint/")]
+    no_tests = [name for name in python if not name.startswith("tests/") or name.startswith(TOOLS_IN_TESTS)]
     match linter:
         case "clang-format":
             return subprocess.run([linter, "--dry-run", "-Werror", *cpp], check=False).returncode
@@ -66,7 +68,7 @@ def lint(linter: str, files: list[str], build: Path) -> int:
             package = [name for name in no_tests if name.startswith(TYPED)]
             others = [name for name in no_tests if not name.startswith(TYPED)]
             command = [linter, "--scripts-are-modules", "--explicit-package-bases", "--follow-imports=silent"]
-            environment = {**os.environ, "MYPYPATH": "tools:src/python:tests/lint"}
+            environment = {**os.environ, "MYPYPATH": "tools:src/python:tests/lint:tests/runner"}
             return max(subprocess.run(one, env=environment, check=False).returncode
                        for one in ([*command, "--strict", *package], [*command, *others]))
     sys.exit(f"newer: there is no linter {linter}")

@@ -1,22 +1,36 @@
 # What the programs of an earlier release and those built here do together, and what that release left behind.
-# These tests are of the suite `system` too: real processes. The longest begins first.
 released_example = executable('released_example', 'fbcf285/example.cpp', dependencies: client)
-foreach release, names : {'fbcf285': ['data', 'kvcli', 'rolling_upgrade', 'security'],
-                          '30bae78': ['data', 'kvcli', 'listing', 'rolling_upgrade', 'security'],
-                          '35781eff': ['kvcli', 'rolling_upgrade'],
-                          '6c04796': ['atomic_upgrade', 'data', 'features', 'fork', 'kvcli', 'listing', 'logins', 'receipts_and_locks', 'rolling_upgrade'],
-                          'all': ['clients']}
-  foreach name : names
-    # These run the release's programs, which may have to be compiled first.
-    deep = name in ['atomic_upgrade', 'fork', 'kvcli', 'listing', 'logins', 'receipts_and_locks', 'rolling_upgrade', 'security']
+
+# `files` open what the release has recorded, in the first tier. `live` run its programs: in the deep tier for the first
+# and the latest release, and for the others only in `tools/test released`.
+releases = {
+  'fbcf285': {'files': ['data'], 'live': ['rolling_upgrade', 'kvcli', 'security']},
+  '30bae78': {'files': ['data'], 'live': ['rolling_upgrade', 'kvcli', 'listing', 'security']},
+  '35781eff': {'files': ['data'], 'live': ['rolling_upgrade', 'kvcli']},
+  '6c04796': {'files': ['data', 'features'],
+              'live': ['rolling_upgrade', 'crossings', 'crossings_of_four_nodes', 'atomic_upgrade', 'fork', 'kvcli', 'listing',
+                       'logins', 'receipts_and_locks']},
+  '795c022': {'files': ['collections', 'data', 'features'],
+              'live': ['rolling_upgrade', 'crossings', 'crossings_of_four_nodes', 'fork', 'kvcli', 'listing', 'logins']},
+}
+first_and_latest = ['fbcf285', '795c022']
+crossings = {'crossings': ['upgrade'], 'crossings_of_four_nodes': ['upgrade', '--nodes', '4']}
+
+foreach release, tests : releases
+  foreach name : tests['files'] + tests['live']
+    settings = {'RELEASE': release}
+    suites = ['released', 'system']
+    if name in tests['live']
+      settings += {'PREPARE': 'RELEASE=@0@ tests/released/programs.py'.format(release)}
+      suites = release in first_and_latest ? suites + 'deep' : ['released', 'prerelease']
+    endif
     test('released @0@ @1@'.format(release, name.replace('_', ' ')), python,
-      args: files(name + '_test.py'),
-      env: {'BUILD': meson.project_build_root(), 'KVNODE': kvnode.full_path(), 'KVCLI': kvcli.full_path(),
-            'RELEASE': release == 'all' ? '6c04796' : release,
-            'RELEASED_EXAMPLE': released_example.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},
-      depends: [kvnode, kvcli, released_example],
-      suite: deep ? ['released', 'system', 'deep'] : ['released', 'system'],
-      priority: name == 'rolling_upgrade' ? 1 : 0,
-      timeout: patience)
+      args: name in crossings ? [files('../system/crossings_test.py'), crossings[name]] : files(name + '_test.py'),
+      env: system_env + settings, depends: [kvnode, kvcli], suite: suites,
+      priority: name in tests['live'] ? 3 : 0, timeout: patience)
   endforeach
 endforeach
+
+test('released clients', python, args: files('clients_test.py'),
+  env: system_env + {'RELEASED_EXAMPLE': released_example.full_path()}, depends: [kvnode, kvcli, released_example],
+  suite: ['released', 'system'], timeout: patience)

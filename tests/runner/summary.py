@@ -1,44 +1,48 @@
 #!/usr/bin/python3
-"""Prints the verdict of one or more runs of `meson test`, given their JSON logs.
+"""Prints the verdict of one or more runs of tools/test.
 
-Passes and failures count test programs. Skips also count single cases of Python's unittest, and each has its reason."""
+    summary.py REPORT...    each is a file build/test-logs/SUITES.json
 
+Passes and failures count test programs. Skips also count single cases of Python's unittest, and each has its reason.
+"""
+
+import dataclasses
 import json
-import re
 import sys
 from pathlib import Path
 
+from results import Result
 
-def skip_reasons(result: str, output: str) -> list[str]:
-    """Returns one reason for a skipped program, or one for each case that it skipped."""
-    if result == "SKIP":
-        return re.findall(r"(?m)^skipped: (.*)", output)[:1] or ["no reason given"]
-    return re.findall(r"""(?m)(?:^|\.\.\. )skipped ['"](.*)['"]$""", output)
+SLOWEST = 10
 
 
-def main(logs: list[str]) -> int:
-    passed = failed = skipped = 0
-    for log in map(Path, logs):
-        if not log.exists():
-            print(f"failed: {log} is missing, so its tests did not run")
-            failed += 1
-            continue
-        for test in map(json.loads, log.read_text().splitlines()):
-            output = f"{test.get('stdout', '')}\n{test.get('stderr', '')}"
-            reasons = skip_reasons(test["result"], output)
-            skipped += len(reasons)
-            for reason in reasons:
-                print(f"skipped: {test['name']}: {reason}")
-            if test["result"] == "EXPECTEDFAIL":
-                print(f"known fault: {test['name']}")
-            elif test["result"] not in ("OK", "SKIP"):
-                print(f"failed: {test['name']}: {test['result']}")
-                failed += 1
-            elif not reasons or re.search(r"(?m)(?:^|\.\.\. )ok$", output):
-                passed += 1
-    print(f"{passed} passed, {failed} failed, {skipped} skipped")
-    return 0 if passed and not failed else 1
+def save_report(file: Path, results: list[Result], build_seconds: float, seconds: float) -> None:
+    report = {"results": list(map(dataclasses.asdict, results)), "build_seconds": build_seconds, "seconds": seconds}
+    file.write_text(json.dumps(report, indent=1))
+
+
+def duration(seconds: float) -> str:
+    return f"{seconds:.1f} s" if seconds < 120 else f"{seconds / 60:.1f} min"
+
+
+def summarise(files: list[Path]) -> int:
+    """Prints the summary and returns the exit code."""
+    reports = [json.loads(file.read_text()) for file in files if file.exists()]
+    results = [Result(**result) for report in reports for result in report["results"]]
+    print("The slowest tests:")
+    for result in sorted(results, key=lambda result: -result.seconds)[:SLOWEST]:
+        print(f"{duration(result.seconds):>10}  {result.name}")
+    print(f"The build took {duration(sum(report['build_seconds'] for report in reports))}, beside the tests; "
+          f"the whole run took {duration(sum(report['seconds'] for report in reports))}.")
+
+    skips = [f"skipped: {result.name}: {reason}" for result in results for reason in result.skips]
+    known = [f"known fault: {result.name}" for result in results if result.verdict == "known fault"]
+    failures = [f"failed: {result.name}: {result.verdict}" for result in results if result.failed]
+    failures += [f"failed: {file} is missing, so its tests did not run" for file in files if not file.exists()]
+    passed = sum(result.verdict == "ok" for result in results)
+    print(*skips, *known, *failures, f"{passed} passed, {len(failures)} failed, {len(skips)} skipped", sep="\n")
+    return 0 if passed and not failures else 1
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(summarise([Path(name) for name in sys.argv[1:]]))

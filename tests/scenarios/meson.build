@@ -1,8 +1,11 @@
+# The first tier has the seeds after those of seeds_test.cpp.
+test('fifty seeds', kvsim, args: ['--seed', '201', '--seeds', '50'], suite: ['scenarios', 'sim'], timeout: 600)
+
 test('scenarios', executable('scenarios',
   'damage_scenario_test.cpp', 'durability_scenario_test.cpp', 'founding_scenario_test.cpp', 'healing_scenario_test.cpp', 'hundred_join_test.cpp', 'hundred_nodes_test.cpp', 'joining_scenario_test.cpp', 'large_keys_scenario_test.cpp', 'large_values_scenario_test.cpp', 'lineage_scenario_test.cpp',
   'membership_scenario_test.cpp', 'moving_scenario_test.cpp', 'operator_scenario_test.cpp', 'repair_scenario_test.cpp', 'riak_scenario_test.cpp',
   'ring_change_scenario_test.cpp', 'seeds_test.cpp', 'slow_disk_scenario_test.cpp', 'sqlite_scenario_test.cpp',
-  dependencies: [sim, optimised_test_main]), suite: 'scenarios', priority: 2, timeout: 1800)  # the longest begins first
+  dependencies: [sim, optimised_test_main]), suite: ['scenarios', 'deep'], priority: 2, timeout: 1800)  # the longest begins first
 
 # One program, because the simulator's headers take most of the compiler's time. Each file is a test of its own.
 # `mutants` prints how each planted bug was caught: by which seed, or by a history of its own.
@@ -19,16 +22,16 @@ endforeach
 by_subject = executable('by_subject', sources, link_with: paxos_histories, dependencies: [sim, fmt, test_main])
 foreach subject : subjects
   test(subject.replace('_', ' '), by_subject, args: '--source-file=*/@0@_test.cpp'.format(subject), timeout: 1800,
-    suite: subject == 'mutants' ? ['scenarios', 'deep'] : 'scenarios', priority: subject == 'mutants' ? 1 : 0)
+    suite: ['scenarios', 'deep'], priority: subject == 'mutants' ? 1 : 0)
 endforeach
 
 foreach replicas : ['3', '5']
-  test('lost state with N = ' + replicas, kvsim, suite: 'scenarios', timeout: 600, args: ['--seeds', '20', '--lost-state',
+  test('lost state with N = ' + replicas, kvsim, suite: ['scenarios', 'deep'], timeout: 600, args: ['--seeds', '20', '--lost-state',
     '--data-model', '--ring-changes', 'always', '--replicas', replicas, '--nodes', replicas])
 endforeach
 
-test('maintenance', kvsim, args: ['--seeds', '30', '--maintenance'], suite: 'scenarios', timeout: 600)
-test('scale', kvsim, args: ['--scale', '40'], suite: 'scenarios', timeout: 300)
+test('maintenance', kvsim, args: ['--seeds', '30', '--maintenance'], suite: ['scenarios', 'deep'], timeout: 600)
+test('scale', kvsim, args: ['--scale', '40'], suite: ['scenarios', 'deep'], timeout: 300)
 
 # The saved index points into a missing segment for the number of the oldest one.
 test('a missing segment is no crash', kvsim, args: ['--seed', '41268', '--no-collections'], suite: 'scenarios', timeout: 300)

@@ -1,0 +1,31 @@
+#!/usr/bin/python3
+"""Checks that the names which tools/test accepts are exactly the suites that have tests.
+
+    suites.py BUILD
+"""
+
+import json
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent.parent
+# The runner derives the first from the absence of others. The rest are properties of a test.
+NOT_IN_MESON = {"quick"}
+NOT_SELECTABLE = {"prerelease", "known_fault"}
+
+
+def main(build: Path) -> int:
+    refusal = subprocess.run([ROOT / "tools/test", "?"], capture_output=True, text=True, check=False).stderr
+    accepted = set(" ".join(re.findall(r"(?:but|modules are) (.*)", refusal)).split()) - NOT_IN_MESON
+    tests = json.loads((build / "meson-info/intro-tests.json").read_text())
+    used = {suite.partition(":")[2] for test in tests for suite in test["suite"]} - NOT_SELECTABLE
+    problems = [f"no test is in the suite '{name}': add it to that module's tests" for name in sorted(accepted - used)]
+    problems += [f"tools/test does not know the suite '{name}'" for name in sorted(used - accepted)]
+    print(*problems, f"suites: {len(used)} looked at, {len(problems)} wrong", sep="\n")
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(Path(sys.argv[1])))
