@@ -27,7 +27,7 @@ foreach release, tests : releases
     test('released @0@ @1@'.format(release, name.replace('_', ' ')), python,
       args: name in crossings ? [files('../system/crossings_test.py'), crossings[name]] : files(name + '_test.py'),
       env: system_env + settings, depends: [kvnode, kvcli], suite: suites,
-      priority: name in tests['live'] ? 3 : 0, timeout: patience)
+      priority: name in tests['live'] ? 3 : 1, timeout: patience)
   endforeach
 endforeach
 

@@ -13,30 +13,39 @@ from plan import Test
 from processes import HUGE_PAGES, LOW_PRIORITY, session
 
 POLL_SECONDS = 0.2
+# Ninja would compile every library before the first test. So targets that need at most this share of all steps are
+# built first, and their tests run meanwhile.
+EARLY_SHARE = 0.2
+STEP = "step: "  # Ninja prints this before the description of each step
 ENVIRONMENT = {
     "CCACHE_SLOPPINESS": "pch_defines,time_macros",  # or ccache ignores what uses the precompiled header
     **os.environ,
     **HUGE_PAGES,
-    "NINJA_STATUS": "[%f/%t] ",
+    "NINJA_STATUS": STEP,
 }
 
 
 class Builder:
-    """Runs Ninja once, and then the tests' preparations in the order of their priorities."""
+    """Runs Ninja, and then the tests' preparations in the order of their priorities."""
 
     def __init__(self, build: Path, tests: list[Test], console: Console, on_progress: Callable[[], None]) -> None:
         self.build, self.console, self.on_progress = build, console, on_progress
-        targets = list(dict.fromkeys(target for test in tests for target in test.targets))
-        self.ninja = ["ninja", "-C", str(build), "-j", str(len(os.sched_getaffinity(0))), *targets]
-        self.stale_targets = set(targets) & self.dry_run() if targets else set()
+        self.ninja = ["ninja", "-C", str(build), "-j", str(len(os.sched_getaffinity(0)))]
+        steps = {target: self.steps_for(target) for target in {target for test in tests for target in test.targets}}
+        self.stale_targets = {target for target in steps if steps[target]}
+        self.steps = len(set().union(*steps.values()))
+        self.steps_done = 0
+        self.early_targets = {target for target in self.stale_targets if len(steps[target]) <= self.steps * EARLY_SHARE}
         self.preparations = list(dict.fromkeys(test.preparation for test in tests if test.preparation))
         self.failed = False
         self.finished = False
         self.seconds = 0.0
 
-    def dry_run(self) -> set[str]:
-        """Returns the words of the steps that Ninja would run. The description of a step names its target."""
-        return set(subprocess.run([*self.ninja, "-n"], capture_output=True, text=True, check=True).stdout.split())
+    def steps_for(self, target: str) -> set[str]:
+        """Returns the descriptions of the steps that Ninja would run for a target."""
+        dry_run = subprocess.run([*self.ninja, "-n", target], env=ENVIRONMENT, capture_output=True, text=True,
+                                 check=True)
+        return {line for line in dry_run.stdout.splitlines() if line.startswith(STEP)}
 
     def has_built(self, test: Test) -> bool:
         return self.stale_targets.isdisjoint(test.targets) and test.preparation not in self.preparations
@@ -44,8 +53,11 @@ class Builder:
     async def run(self) -> None:
         """Builds everything, or stops at the first error."""
         begun = time.monotonic()
-        if self.stale_targets:
-            await self.compile()
+        if self.steps:
+            self.console.print(f"test: compiling in {self.steps} steps")
+        for targets in self.early_targets, self.stale_targets - self.early_targets:
+            if targets and not self.failed:
+                await self.compile(targets)
         while self.preparations and not self.failed:
             self.on_progress()
             await self.prepare(self.preparations[0])
@@ -55,20 +67,23 @@ class Builder:
         self.console.show_build("")
         self.on_progress()
 
-    async def compile(self) -> None:
+    async def compile(self, targets: set[str]) -> None:
         watcher = asyncio.create_task(self.watch_log(self.log_entries()))
-        async with session(*self.ninja, env=ENVIRONMENT, stdout=asyncio.subprocess.PIPE, limit=1 << 24) as ninja:
+        async with session(*self.ninja, *sorted(targets), env=ENVIRONMENT, stdout=asyncio.subprocess.PIPE,
+                           limit=1 << 24) as ninja:
             assert ninja.stdout
             async for raw in ninja.stdout:
                 line = raw.decode(errors="replace").rstrip()
-                if line.startswith("["):
-                    self.console.show_build(f"build {line.split()[0]}")
+                if line.startswith(STEP):
+                    self.steps_done += 1
+                    self.console.show_build(f"build {self.steps_done}/{self.steps}")
                 elif not line.startswith("ninja: Entering directory"):
                     self.console.print(line)
             self.failed = await ninja.wait() != 0
         watcher.cancel()
         if not self.failed:
-            self.stale_targets.clear()  # Ninja omits steps whose inputs turn out to be unchanged
+            self.stale_targets -= targets  # Ninja omits steps whose inputs turn out to be unchanged
+            self.on_progress()
 
     def log_entries(self) -> set[str]:
         """Returns the lines of Ninja's log, which gains one for each step that has succeeded."""

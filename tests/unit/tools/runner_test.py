@@ -28,7 +28,8 @@ class Runner(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.source)
         self.build = self.source / "build"
         (self.source / "meson.build").write_text("\n".join(["project('p')", "sh = find_program('sh')", *lines]))
-        subprocess.run(["meson", "setup", self.build, self.source], check=True, capture_output=True)
+        # Meson rewrites the Ninja log of its working directory, which must not be the build that is running this test.
+        subprocess.run(["meson", "setup", "build"], cwd=self.source, check=True, capture_output=True)
 
     def run_suites(self, *suites, code=0):
         done = subprocess.run([RUN, self.build, *suites], capture_output=True, text=True, timeout=PATIENCE)
@@ -42,6 +43,15 @@ class Runner(unittest.TestCase):
                        test("first", "test -e early && touch tested", depends="early"))
         self.assertRegex(self.run_suites("quick"),
                          r"(?s)ok .* first\n.*ok .* second\n.*\n2 passed, 0 failed, 0 skipped\n$")
+
+    def test_a_program_of_few_steps_is_built_before_those_that_are_listed_first(self):
+        names = [f"library{number}" for number in range(5)]
+        self.configure(*(target(name, f"test -e small && touch {name}") for name in names),
+                       f"large = custom_target('large', output: 'large', input: [{', '.join(names)}],"
+                       "command: ['touch', 'large'])",
+                       target("small", "sleep 0.5; touch small"),
+                       test("large", "true", depends="large"), test("small", "true", depends="small"))
+        self.assertIn("compiling in 7 steps", self.run_suites("quick"))
 
     def test_an_outdated_program_is_built_again_first(self):
         self.configure(target("program", "sleep 0.5; echo new >program"),
@@ -95,7 +105,7 @@ class Runner(unittest.TestCase):
                            test("hangs", waits.format("test"), timeout=600))
             files = [self.build / "build.pid", self.build / "test.pid"]
             # A shell starts a background job with SIGINT ignored.
-            with subprocess.Popen([RUN, self.build, "quick"], stderr=subprocess.DEVNULL,
+            with subprocess.Popen([RUN, self.build, "quick"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                                   preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_IGN)) as runner:
                 while not all(file.exists() for file in files) and runner.poll() is None:
                     time.sleep(0.05)
