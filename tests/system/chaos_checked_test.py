@@ -153,7 +153,7 @@ class Checked(unittest.TestCase):
 
     def test_a_planted_bug_fails_with_the_history_of_a_key(self):
         output = self.finish(self.start(f"--faults none --workloads plain --time 5 --report {self.report}",
-                                        KVNODE=os.environ["KVNODE_PLANTED"], STARLING_PLANTED_BUG="overwritten_kept"),
+                                        KVNODE=os.environ["PLANTED_KVNODE"], STARLING_PLANTED_BUG="overwritten_kept"),
                              status=1)
         self.assertRegex(output, r"(?s)plain-\d+.*put.*FAILED")
         self.assertEqual(len(list(self.data.glob("kvchaos-failed-*/n?.log"))), 3)

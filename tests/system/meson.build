@@ -9,7 +9,7 @@ call_costs = executable('call_costs', 'call_costs.cpp', dependencies: client)
 system_env = {'BUILD': meson.project_build_root(), 'KVCHAOS': kvchaos.full_path(),
               'COMPARE': meson.project_source_root() / 'tools/compare'}
 foreach variable, program : {
-  'KVNODE': kvnode, 'KVCLI': kvcli, 'KVBENCH': kvbench, 'KVCHECK': kvcheck, 'KVNODE_PLANTED': kvnode_planted,
+  'KVNODE': kvnode, 'KVCLI': kvcli, 'KVBENCH': kvbench, 'KVCHECK': kvcheck, 'PLANTED_KVNODE': kvnode_planted,
   'EXAMPLE': example, 'SESSIONS': sessions, 'LOADER': loader, 'COUNTER': counter,
   'FAULT_DRIVER': fault_driver, 'STEADY_WRITER': steady_writer, 'CALL_COSTS': call_costs,
 }
@@ -45,10 +45,11 @@ foreach priority, subjects : {
   endforeach
 endforeach
 
-# Sloppy writes have a fallback node only among four. The upgrade is in tests/released.
-foreach name, words : {'': ['--without', 'upgrade'], ' of four nodes': ['--nodes', '4', '--without', 'upgrade']}
-  test('system crossings' + name, python, args: [files('crossings_test.py'), words], priority: 2, kwargs: deep_system_test)
-endforeach
+# Sloppy writes have a fallback node only among four. The upgrade is in tests/released. Each of the two runs four clusters
+# at a time, so their priorities keep them apart.
+crossings = [files('crossings_test.py'), '--without', 'upgrade']
+test('system crossings of four nodes', python, args: [crossings, '--nodes', '4'], priority: 2, kwargs: deep_system_test)
+test('system crossings', python, args: crossings, priority: 1, kwargs: deep_system_test)
 
 # It measures latencies, so it has the machine for itself.
 test('system hostile clients', python, args: files('hostile_clients_test.py'), is_parallel: false,
