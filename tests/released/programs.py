@@ -11,6 +11,7 @@ is never compiled. A relative path starts at the repository's root.
 import fcntl
 import lzma
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -24,8 +25,16 @@ VERSION = VERSIONS[RELEASE]
 IS_FIRST = RELEASE == "fbcf285"  # SQLite only, no Python package, and no scan over all buckets
 NEEDS_FINISH = VERSION < (0, 5)  # `cluster upgrade finish` has something to enable in the release's clusters
 PROGRAMS = ("kvnode", "kvcli")
-NAMES_CLASH = {"ring": "src/ring", "repair": "src/repair", "gateway": "src/gateway", "runtime": "src/runtime",
-               "kvcli": "tools"}
+# Names that clash when the first release's files are compiled together, with the files in which they are renamed.
+NAMES_CLASH = {
+    "goodbye_within": ["src/runtime/peer_link.cpp"],
+    "has": ["src/ring/lineage.cpp"],
+    "Filler": ["src/ring/lineage.cpp"],
+    "mixing_seed": ["src/ring/plan.cpp"],
+    "nodes_max": ["src/repair/descent.cpp"],
+    "name_of": ["src/gateway/describe.cpp", "tools/cli/cluster_commands.cpp", "tools/cli/repair_commands.cpp"],
+    "quoted": ["src/gateway/arguments.hpp", "src/gateway/arguments.cpp", "src/gateway/call.cpp"],
+}
 SKIPPED = 77  # the exit code by which Meson knows a test that cannot run here
 
 
@@ -72,16 +81,15 @@ def run(*command: str | Path, **options: object) -> None:
 
 
 def configure(source: Path) -> None:
-    """To be built soon: hardly optimised, without debug information, and all files of a target as one where their
-    names allow."""
+    """To be built soon: hardly optimised, without debug information, and all files of a target as one."""
     # The simulator takes single objects out of libraries.
     (source / "src/sim/meson.build").write_text("sim = disabler()\nsim_check = sim\n")
     (source / "tests/meson.build").write_text("")
-    for target, folder in NAMES_CLASH.items() if IS_FIRST else ():
-        file = source / folder / "meson.build"
-        before, name, rest = file.read_text().partition(f"('{target}',")
-        rest = rest.replace("dependencies:", "override_options: 'unity=off', dependencies:", 1)
-        file.write_text(before + name + rest)
+    for name, files in NAMES_CLASH.items() if IS_FIRST else ():
+        for file in files:  # strings and comments match the first alternative, and stay
+            text = re.sub(rf'("(?:\\.|[^"\\\n])*"|//.*)|\b{name}\b', lambda found: found[1] or f"{name}_renamed",
+                          (source / file).read_text())
+            (source / file).write_text(text)
     run("meson", "setup", "build", "--unity=on", "--unity-size=100", "-Dwerror=false", "-Dbuildtype=custom",
         "-Doptimization=g", "-Dcpp_args=-g0", cwd=source)
 
