@@ -25,9 +25,14 @@ namespace {
 
 constexpr std::uint64_t one_wish_ns = 1'000'000'000;
 std::atomic<std::uint64_t> first_asked_ns{0};
+std::atomic<uv_async_t*> stop_waker{nullptr};
 
-/// Also called by the kernel, between any two instructions.
-void end_if_asked_again(int) {
+/// Handles SIGTERM and SIGINT, on any thread. Must be async-signal-safe.
+void handle_stop_signal(int) {
+  if (std::uint64_t never = 0; first_asked_ns.compare_exchange_strong(never, uv_hrtime())) {
+    if (uv_async_t* waker = stop_waker) uv_async_send(waker);
+    return;
+  }
   if (uv_hrtime() - first_asked_ns < one_wish_ns) return;
   constexpr std::string_view words = "asked to stop a second time: stopping at once\n";
   (void)!write(STDERR_FILENO, words.data(), words.size());
@@ -85,35 +90,19 @@ void notify_service_manager(std::string_view state) {
   close(fd);
 }
 
+// Not uv_signal_t: closing one restores the default action, and a repeated signal would then kill the process.
 StopSignals::StopSignals(Loop& loop, std::function<void()> asked)
-    : asked_(std::move(asked)), terminate_(watch(loop, SIGTERM)), interrupt_(watch(loop, SIGINT)) {
-  (*terminate_)->data = this;
-  (*interrupt_)->data = this;
+    : asked_(std::move(asked)), waker_([&loop](uv_async_t* waker) {
+        return uv_async_init(loop.get(), waker, [](uv_async_t* woken) {
+          if (woken->data != nullptr) static_cast<StopSignals*>(woken->data)->asked_();
+        });
+      }) {
+  waker_->data = this;
+  stop_waker = waker_.get();
+  std::signal(SIGTERM, handle_stop_signal);
+  std::signal(SIGINT, handle_stop_signal);
 }
 
-void StopSignals::received() {
-  if (first_asked_ns != 0) return end_if_asked_again(0);
-  first_asked_ns = uv_hrtime();
-  asked_();
-}
-
-void StopSignals::outlive_loop() {
-  if (first_asked_ns == 0) first_asked_ns = uv_hrtime();
-  terminate_.reset();
-  interrupt_.reset();
-  std::signal(SIGTERM, end_if_asked_again);
-  std::signal(SIGINT, end_if_asked_again);
-}
-
-Handle<uv_signal_t> StopSignals::watch(Loop& loop, int signal) {
-  Handle<uv_signal_t> handle([&loop](uv_signal_t* fresh) { return uv_signal_init(loop.get(), fresh); });
-  uv_signal_start(
-      handle.get(),
-      [](uv_signal_t* watched, int) {
-        if (watched->data != nullptr) static_cast<StopSignals*>(watched->data)->received();
-      },
-      signal);
-  return handle;
-}
+StopSignals::~StopSignals() { stop_waker = nullptr; }
 
 }  // namespace starling::runtime

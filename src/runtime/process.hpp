@@ -32,20 +32,17 @@ void notify_service_manager(std::string_view state);
 
 /// SIGTERM and SIGINT: the first asks to stop, one that comes a second later or more ends the process on the spot.
 /// Those in between are the same wish: who signals a group of processes often reaches each twice.
+/// The handlers stay installed after the destructor, so that no signal interrupts the rest of the shutdown.
 class StopSignals {
  public:
   StopSignals(Loop& loop, std::function<void()> asked);
-
-  /// The loop has ended, and the process is about to: without the loop too, no signal ends it before its time.
-  void outlive_loop();
+  ~StopSignals();
+  StopSignals(const StopSignals&) = delete;
+  StopSignals& operator=(const StopSignals&) = delete;
 
  private:
-  void received();
-  static Handle<uv_signal_t> watch(Loop& loop, int signal);
-
   std::function<void()> asked_;
-  std::optional<Handle<uv_signal_t>> terminate_;
-  std::optional<Handle<uv_signal_t>> interrupt_;
+  Handle<uv_async_t> waker_;
 };
 
 }  // namespace starling::runtime

@@ -228,7 +228,6 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   resolver.start();
   const WaitForOperator waiting(loop, start, [&driver] { return driver.in_cluster(); });
   loop.run();
-  signals.outlive_loop();
   if (driver.halted() && driver.halted()->failed) return fail(ErrorCode::storage_failed, driver.halted()->why);
   return outcome;
 }
