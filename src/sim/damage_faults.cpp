@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/directory.hpp"
 #include "sim/fault_kinds.hpp"
 #include "sim/world.hpp"
 
@@ -28,8 +29,10 @@ void damage_directory(World& world, HostIndex index, vfs::Damage damage, Random 
   const std::uint64_t offset = hits_live_rows ? latest - std::min(latest, random.below(1024)) : random.below(size);
   // SQLite, or a log with two files gone, can lose the node's identity. The checker has to know that at once.
   const bool may_lose_identity = is_sqlite || (host.disk().may_be_damaged() && !host.up());
-  // After a crash, damage to the last frames looks like a torn write.
-  const bool hits_tail = name == sizes.back().first && (!host.up() || offset + 2 * vfs::File::block_bytes > latest);
+  // After a crash, damage to the last frames looks like a torn write, unless it makes a segment shorter than a new one.
+  const bool shortens = !is_sqlite && damage == vfs::Damage::truncated && offset < log_segment_bytes;
+  const bool hits_tail =
+      !shortens && name == sizes.back().first && (!host.up() || offset + 2 * vfs::File::block_bytes > latest);
   host.disk().damage(name, offset, damage);
   world.note({.host = index, .until = world.now(), .shows = world.now(), .evident = !hits_tail});
   if (may_lose_identity || (hits_live_rows && random.chance(1, 2))) world.scrub(index);

@@ -59,7 +59,7 @@ Opened open_sqlite(vfs::Mount& mount) {
                                       .vfs = mount.name()});
 }
 constexpr storage::LogEngineOptions small_log{
-    .segment_bytes = 32U << 10, .cache_bytes = 64U << 10, .reserve_bytes = 128U << 10, .seed = 1};
+    .segment_bytes = log_segment_bytes, .cache_bytes = 64U << 10, .reserve_bytes = 128U << 10, .seed = 1};
 
 /// As storage::salvage_file(), with the new file on a disk of its own.
 bool salvage_sqlite(vfs::Mount& mount) {

@@ -10,6 +10,8 @@
 
 namespace starling::sim {
 
+inline constexpr std::uint64_t log_segment_bytes = 32U << 10;
+
 /// What keeps the data of a simulated machine: a model that is fast, or the real thing on a file
 /// system in memory.
 enum class EngineKind : std::uint8_t { memory, sqlite, log };

@@ -103,6 +103,19 @@ TEST_CASE("a frame that turned bad is told from a torn end by any that came afte
   }
 }
 
+TEST_CASE("a truncation after a crash is no torn write, wherever it cuts the newest segment") {
+  for (std::uint64_t size = 64; size < 2000; size += 32) {
+    Logged log;
+    log.write(0, 3);
+    log.kill();
+    log.mount.files().file(log.mount.files().find(log.files("segment-").back()).value()).truncate(size);
+    CAPTURE(size);
+    REQUIRE_FALSE(log.open());
+    CHECK(log.salvage());
+    CHECK(log.open());
+  }
+}
+
 TEST_CASE("damage in any segment but the newest is found by a start that reads it") {
   Logged log;
   log.write(0, 40);

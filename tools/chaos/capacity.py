@@ -92,7 +92,7 @@ def costs(cluster: Cluster, plan: argparse.Namespace) -> None:
     node = cluster.members[-1]
     rest(cluster)
     files = [file for file in (node.directory / "data").rglob("*") if not file.name.endswith("reserve")]
-    print(f"files of a node, without its reserve: {sum(file.stat().st_size for file in files) >> 20} MiB")
+    print(f"files of a node, without its reserve: {sum(file.stat().st_blocks * 512 for file in files) >> 20} MiB")
     request_costs(cluster, plan)
     print(f"memory of a node: {node.resident_bytes() >> 20} MiB")
     node.kill()

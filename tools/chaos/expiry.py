@@ -32,7 +32,7 @@ def disk_bytes(node: Node) -> int:
     total = 0
     for file in (node.directory / "data").rglob("*"):
         with contextlib.suppress(FileNotFoundError):  # compaction has removed it
-            total += 0 if file.name.endswith("reserve") else file.stat().st_size
+            total += 0 if file.name.endswith("reserve") else file.stat().st_blocks * 512
     return total
 
 

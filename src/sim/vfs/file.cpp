@@ -13,12 +13,14 @@ void File::apply(const Change& change, Bytes& to) {
 
 void File::write(std::uint64_t at, BytesView bytes) {
   written_at_ = at;
+  written_up_to_ = std::max<std::uint64_t>(written_up_to_, at + bytes.size());
   bad_blocks_.erase(bad_blocks_.lower_bound(at / block_bytes),
                     bad_blocks_.lower_bound((at + bytes.size() + block_bytes - 1) / block_bytes));
   apply(unsynced_.emplace_back(Change{.at = at, .bytes = Bytes(bytes)}), cached_);
 }
 
 void File::truncate(std::uint64_t size) {
+  written_up_to_ = allocated();
   apply(unsynced_.emplace_back(Change{.at = size, .truncates = true}), cached_);
 }
 

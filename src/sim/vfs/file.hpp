@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <vector>
@@ -20,6 +21,8 @@ class File {
   static constexpr std::uint64_t block_bytes = 4096;
 
   const Bytes& bytes() const { return cached_; }
+  /// Returns the space that it takes: all but a hole at its end.
+  std::uint64_t allocated() const { return std::min<std::uint64_t>(written_up_to_, cached_.size()); }
   void write(std::uint64_t at, BytesView bytes);
   /// Returns the offset of the latest write.
   std::uint64_t written_at() const { return written_at_; }
@@ -51,6 +54,7 @@ class File {
 
   std::set<std::uint64_t> bad_blocks_;
   std::uint64_t written_at_{};
+  std::uint64_t written_up_to_{};
   Bytes cached_;
   Bytes durable_;
   std::vector<Change> unsynced_;

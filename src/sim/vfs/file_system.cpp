@@ -15,7 +15,7 @@ std::optional<FileId> FileSystem::find(const std::string& name) const {
 
 std::uint64_t FileSystem::bytes() const {
   std::uint64_t sum = 0;
-  for (const auto& [name, id] : names_) sum += files_.at(id).bytes().size();
+  for (const auto& [name, id] : names_) sum += files_.at(id).allocated();
   return sum;
 }
 

@@ -218,7 +218,7 @@ std::optional<Mishap> Mount::begin(Call call) {
 }
 
 bool Mount::cut_to_what_fits(BytesView& bytes, std::uint64_t at, const File& file) const {
-  const std::uint64_t size = file.bytes().size();
+  const std::uint64_t size = file.allocated();
   const std::uint64_t others = files_.bytes() - std::min(files_.bytes(), size);
   const std::uint64_t end = std::max(size, capacity - std::min(capacity, others));
   if (at + bytes.size() <= end) return true;

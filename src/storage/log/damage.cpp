@@ -20,6 +20,7 @@ struct SegmentScan {
   std::uint64_t last_checksum{};
   std::vector<Gap> gaps;  ///< before `end`
   bool has_bad_blocks{};
+  bool is_truncated{};
   bool is_blank{};  ///< only zeros follow the head
 };
 
@@ -48,6 +49,7 @@ Result<SegmentScan> scan_segment(Files& files, std::uint32_t number, const Log::
   std::uint64_t mark = 0;
   if (const auto head = decode_head(bytes); head && head->segment == number) {
     scan.head = head;
+    scan.is_truncated = bytes.size() < head->size_min;
     scan.end = head_bytes;
     scan.last_checksum = head->checksum;
     mark = head->mark;
@@ -87,6 +89,7 @@ Result<DamageMap> map_damage(Files& files, Position proven) {
     if (!scan) return std::unexpected(scan.error());
     const bool was_being_created = number == map.segments.back() && !scan->head && scan->is_blank;
     if (scan->has_bad_blocks || !scan->gaps.empty() || (!scan->head && !was_being_created)) map.damaged.insert(number);
+    if (scan->is_truncated && number == map.segments.back()) map.damaged.insert(number);
     if (was_being_created) break;
     if (end.segment != 0 && (!scan->head || scan->head->previous != last_checksum)) {
       map.gaps.push_back({end, {number, 0}});

@@ -129,7 +129,7 @@ class DiskFile final : public File {
 
   Result<> truncate(std::uint64_t size) override {
     return ftruncate(file_.number(), static_cast<off_t>(size)) == 0 ? Result<>{}
-                                                                    : failed("cannot shorten", path_, errno);
+                                                                    : failed("cannot resize", path_, errno);
   }
 
   Result<> sync() override { return fdatasync(file_.number()) == 0 ? Result<>{} : lost(path_, errno); }

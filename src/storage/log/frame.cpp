@@ -26,7 +26,8 @@ bool is_mark_of(std::uint64_t mark, std::uint32_t segment) {
 
 Bytes encode_head(Head& head) {
   ByteWriter out(head_bytes);
-  for (const std::uint64_t value : {std::uint64_t{0}, format, std::uint64_t{head.segment}, head.mark, head.previous})
+  for (const std::uint64_t value :
+       {std::uint64_t{0}, format, std::uint64_t{head.segment}, head.mark, head.previous, head.size_min})
     out.fixed64(value);
   Bytes bytes = std::move(out).take();
   bytes.resize(head_bytes);
@@ -44,6 +45,7 @@ std::optional<Head> decode_head(BytesView bytes) {
   head.segment = static_cast<std::uint32_t>(in.fixed64());
   head.mark = in.fixed64();
   head.previous = in.fixed64();
+  head.size_min = in.fixed64();
   return head;
 }
 

@@ -20,6 +20,7 @@ struct Head {
   std::uint32_t segment{};
   std::uint64_t mark{};
   std::uint64_t previous{};  ///< the checksum that the segment before this one ended with
+  std::uint64_t size_min{};  ///< of the file, so a shorter one was truncated; 0: unknown
   std::uint64_t checksum{};  ///< of this head; the first frame names it
 };
 

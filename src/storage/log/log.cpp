@@ -74,19 +74,16 @@ Result<> Log::create(std::uint32_t number) {
   Segment segment{.file = {},
                   .head = {.segment = number, .mark = make_mark(random.next(), number), .previous = last_.checksum},
                   .end = head_bytes};
-  const Bytes head = encode_head(segment.head);
   limit_open_files();
-  auto created = retry_with_space(head.size(), [&]() -> Result<> {
-    auto file = create_file(segment.head, head);
+  auto created = retry_with_space(head_bytes, [&]() -> Result<> {
+    segment.file_bytes = free_.empty() ? head_bytes : options_.segment_bytes;
+    auto file = create_file(segment.head);
     if (!file) return std::unexpected(std::move(file.error()));
     segment.file = *std::move(file);
     return {};
   });
   if (!created) return created;
-  const auto size = segment.file->size();
-  if (!size) return std::unexpected(size.error());
-  segment.file_bytes = *size;
-  cache_.on_created(number, head);
+  cache_.on_created(number, encode_head(segment.head));
   ++open_files_;
   last_ = {.checksum = segment.head.checksum};
   proven_ = segment.end;
@@ -95,21 +92,25 @@ Result<> Log::create(std::uint32_t number) {
   return {};
 }
 
-/// Creates a segment file and makes its head durable before any frame is written.
+/// Creates a segment file and makes its head durable before any frame is written. The file has its nominal size from
+/// the start, as a hole, so that a truncation cannot pass for a torn write.
 ///
 /// A recycled file is already allocated, which makes syncs cheaper. It gets the new head only once a power failure
 /// cannot bring back its old name, and the new name only after the head.
-Result<std::unique_ptr<File>> Log::create_file(const Head& head, BytesView bytes) {
+Result<std::unique_ptr<File>> Log::create_file(Head& head) {
   const std::string name = name_of(segment_prefix, head.segment);
   const bool is_new = free_.empty();
   const auto sync_names = [this] { return files_->sync_names(); };
   auto done = is_new ? Result<>{} : wait_for(sync_names);
   auto file = done ? files_->open(is_new ? name : free_.back()) : std::unexpected(done.error());
   if (!file) return file;
-  // The old segment's last frame may have overrun further than the new one's will, which would waste the difference.
-  if (!is_new) done = wait_for([&] { return (*file)->truncate(options_.segment_bytes); });
-  if (done) done = (*file)->write(0, bytes);
-  if (done) done = wait_for([&] { return (*file)->sync(); });
+  const auto sync_file = [&] { return (*file)->sync(); };
+  done = wait_for([&] { return (*file)->truncate(options_.segment_bytes); });
+  head.size_min = done ? options_.segment_bytes : 0;
+  if (is_new && !done && done.error().code == ErrorCode::disk_full) done = {};  // a file system without holes
+  if (done && is_new) done = wait_for(sync_file);
+  if (done) done = (*file)->write(0, encode_head(head));
+  if (done) done = wait_for(sync_file);
   if (done && !is_new) done = files_->rename(free_.back(), name);
   if (done && !is_new) free_.pop_back();
   if (done) done = wait_for(sync_names);

@@ -33,7 +33,7 @@ struct Segment {
   std::shared_ptr<File> file;  ///< null while closed; the newest segment is always open
   Head head;
   std::uint32_t end{};         ///< of the last frame
-  std::uint64_t file_bytes{};  ///< a lower bound of the file's size
+  std::uint64_t file_bytes{};  ///< a lower bound of the space that the file takes
 };
 
 /// The frame, or segment head, that the next frame chains to.
@@ -129,7 +129,7 @@ class Log {
   Log(Files& files, const LogOptions& options);
 
   Result<> create(std::uint32_t segment);
-  Result<std::unique_ptr<File>> create_file(const Head& head, BytesView bytes);
+  Result<std::unique_ptr<File>> create_file(Head& head);
   Result<bool> keep_free(std::uint32_t segment, std::uint64_t file_bytes);
   Result<> write(Segment& segment, std::uint64_t at, BytesView bytes);
   void fill_ahead(Segment& segment, std::uint64_t end);

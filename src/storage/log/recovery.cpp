@@ -77,6 +77,11 @@ class Replay {
       found_.proven = start_->offset;
     }
     read_frames(segment, *bytes);
+    if (is_newest && bytes->size() < head->size_min) return damaged(number, static_cast<std::uint32_t>(bytes->size()));
+    if (head->size_min != 0) {  // the zeros at the end may be a hole
+      const std::uint64_t written = std::max<std::uint64_t>(segment.end, bytes->find_last_not_of('\0') + 1);
+      segment.file_bytes = std::min(segment.file_bytes, written);
+    }
     return is_newest ? check_end(segment, *bytes) : Result<>{};
   }
 
