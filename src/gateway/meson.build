@@ -37,7 +37,7 @@ gateway_core_lib = static_library('gateway_core',
   'delete_range.cpp', 'execute.cpp', 'guard.cpp', 'older_export.cpp', 'older_program.cpp', 'operation.cpp', 'other_kind.cpp', 'precondition.cpp', 'requests.cpp', 'task.cpp',
   'user_limits.cpp', 'handlers/buckets.cpp', 'handlers/users.cpp',
   'large/active_uploads.cpp', 'large/cleanup.cpp', 'large/commit.cpp', 'large/download.cpp',
-  'large/find_end.cpp', 'large/signature.cpp', 'large/sweep.cpp',
+  'large/chunk_write.cpp', 'large/find_end.cpp', 'large/signature.cpp', 'large/sweep.cpp',
   'large/upload.cpp', 'large/upload_token.cpp',
   include_directories: src_include, dependencies: [port, fmt])
 

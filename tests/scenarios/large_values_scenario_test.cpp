@@ -146,6 +146,30 @@ TEST_CASE("an upload goes on at another node when its node is killed in the midd
   }
 }
 
+TEST_CASE("a resumed upload does not count a chunk that a write in doubt has left on one disk") {
+  Scene scene(31, 3);
+  Viewer viewer{scene.world};
+  const Bytes bytes = film(1);
+  const UploadToken begun = viewer.persist("kv.upload_begin", gateway::op::UploadBegin{viewer.key});
+  const auto lose_writes = [&](bool lost) {
+    for (const HostIndex host : {1, 2})
+      scene.world.host(host).misses = [=](const wire::Message& message) {
+        return lost && std::holds_alternative<wire::MergeRequest>(message);
+      };
+  };
+  const auto stored = [&] { return viewer.persist("kv.upload_find", gateway::op::UploadFind{begun}).bytes; };
+  scene.world.run_for(1s);
+  lose_writes(true);
+  CHECK_FALSE(viewer.run<gateway::Progress>(
+      "kv.upload_write", gateway::op::UploadWrite{begun, bytes.substr(0, ring::chunk_bytes)}, {.timeout = 100ms}));
+  CHECK(stored() == 0);
+  lose_writes(false);
+  CHECK(stored() == ring::chunk_bytes);
+  scene.world.host(0).kill();
+  viewer.host = 1;
+  CHECK(stored() == ring::chunk_bytes);
+}
+
 TEST_CASE("the chunks of an expired value are deleted, and not before it expires") {
   Scene scene(38, 3);
   Viewer viewer{scene.world};

@@ -96,9 +96,9 @@ void check_upload(Task& task, const UploadToken& token, std::optional<std::uint3
     task.finish(Conflict{{ErrorCode::invalid, std::move(message)}});
   };
   read_open_entry(task, token.upload, [&task, token, checksum, crc, judge](auto&&, auto&&) {
-    if (!checksum) return walk_chunks(task, token.upload, token.known_stored(), token.bytes, nullptr, judge);
+    if (!checksum) return walk_chunks(task, token, token.known_stored(), token.bytes, nullptr, judge);
     walk_chunks(
-        task, token.upload, 0, token.bytes, [crc](BytesView chunk) { *crc = crc32(chunk, *crc); }, judge);
+        task, token, 0, token.bytes, [crc](BytesView chunk) { *crc = crc32(chunk, *crc); }, judge);
   });
 }
 
@@ -142,6 +142,7 @@ void write_once(Task& task, const UploadId& upload, port::PutRequest request) {
     const WallTime now = task.gateway().wall_time();
     if (entry.write.request_id == put->request_id) {
       put->retry_age_ms = now.unix_ms - std::min(now.unix_ms, entry.write.first_sent.unix_ms);
+      put->age_by_clocks = true;
       return task.send(Purpose::client, std::move(*put),
                        [&task](port::ClientReply&& reply) { task.finish_with(std::move(reply)); });
     }

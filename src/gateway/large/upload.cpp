@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/hash.hpp"
+#include "gateway/large/chunk_write.hpp"
 #include "gateway/large/chunks.hpp"
 #include "gateway/large/commit.hpp"
 #include "gateway/large/find_end.hpp"
@@ -19,11 +20,6 @@
 namespace starling::gateway::large {
 
 namespace {
-
-/// Makes the same bytes of the same chunk one write, however often they are sent. Other bytes become a sibling.
-std::uint64_t request_id_of(const ring::Key& key, BytesView value) {
-  return std::max<std::uint64_t>(1, hash64(fmt::format("{:x}/{:x}", hash64(key.bytes), hash64(value))));
-}
 
 /// Returns a value of the chunk that the write with this id did not store, or null.
 const Bytes* other_value(const ring::Key& key, const port::GetReply& read, std::uint64_t id) {
@@ -78,7 +74,7 @@ class Upload final : public Task::State {
     if (!token_.complete_to || end <= *token_.complete_to + window) return declare_early();
     const std::uint64_t due = std::min(end - window, token_.bytes);
     const std::uint64_t from = *token_.complete_to;
-    walk_chunks(task_, token_.upload, from, std::min(due, from + 2 * window), nullptr, [this, due](std::uint64_t to) {
+    walk_chunks(task_, token_, from, std::min(due, from + 2 * window), nullptr, [this, due](std::uint64_t to) {
       token_.complete_to = to;
       if (to >= due) return advance();
       update_entry(
@@ -144,23 +140,12 @@ class Upload final : public Task::State {
         task_, token_.upload, [this](Entry& entry) { entry.declared.merge(std::exchange(declared_, {})); }, then);
   }
 
-  /// Returns the defaults of the value's bucket. The core cannot apply them, because chunks are in another.
-  ring::BucketDefaults bucket_defaults() const {
-    const auto& buckets = task_.gateway().access.buckets();
-    const auto defaults = buckets.find(token_.key.bucket());
-    return defaults == buckets.end() ? ring::BucketDefaults() : defaults->second;
-  }
-
   void write_chunk(std::uint64_t number) {
-    const ring::BucketDefaults defaults = bucket_defaults();
-    port::PutRequest put{.key = key_of_chunk(token_.upload, number),
-                         .value = task_.take_body(task_.gateway().chunk_bytes),
-                         .w = task_.options().w != QuorumLevel() ? task_.options().w : defaults.w,
-                         .compress = defaults.compress};
+    port::PutRequest put = chunk_write(task_, token_, number, task_.take_body(task_.gateway().chunk_bytes));
     in_flight_.insert(number);
     token_.bytes += put.value.size();
     if (fingerprint_ != 0) fingerprint_ = hash64(fmt::format("{:x}/{:x}", fingerprint_, hash64(put.value)));
-    const std::uint64_t id = put.request_id = request_id_of(put.key, put.value);
+    const std::uint64_t id = put.request_id;
     task_.put(Purpose::chunk, std::move(put), [this, number, id](port::PutReply&& written) {
       written.siblings > 1 ? retract_if_raced(number, id) : on_stored(number);
     });
@@ -173,9 +158,9 @@ class Upload final : public Task::State {
       const Bytes* other = other_value(key, read, id);
       if (other == nullptr) return on_stored(number);
       refused_ = number;
-      task_.put(Purpose::chunk,
-                {.key = key, .value = *other, .context = read.context, .compress = bucket_defaults().compress},
-                [this, number, kept = request_id_of(key, *other)](auto&&) { close_unless_kept(number, kept); });
+      const port::PutRequest theirs = chunk_write(task_, token_, number, *other);
+      task_.put(Purpose::chunk, {.key = key, .value = *other, .context = read.context, .compress = theirs.compress},
+                [this, number, kept = theirs.request_id](auto&&) { close_unless_kept(number, kept); });
     });
   }
 

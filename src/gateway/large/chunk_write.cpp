@@ -1,0 +1,29 @@
+#include "gateway/large/chunk_write.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/hash.hpp"
+#include "gateway/large/chunks.hpp"
+
+namespace starling::gateway::large {
+
+std::uint64_t request_id_of(const ring::Key& chunk, BytesView value) {
+  return std::max<std::uint64_t>(1, hash64(fmt::format("{:x}/{:x}", hash64(chunk.bytes), hash64(value))));
+}
+
+port::PutRequest chunk_write(const Task& task, const UploadToken& token, std::uint64_t number, Bytes value) {
+  const auto& buckets = task.gateway().access.buckets();
+  const auto found = buckets.find(token.key.bucket());
+  const ring::BucketDefaults defaults = found == buckets.end() ? ring::BucketDefaults() : found->second;
+  port::PutRequest put{.key = key_of_chunk(token.upload, number),
+                       .value = std::move(value),
+                       .w = task.options().w != QuorumLevel() ? task.options().w : defaults.w,
+                       .compress = defaults.compress};
+  put.request_id = request_id_of(put.key, put.value);
+  return put;
+}
+
+}  // namespace starling::gateway::large

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <cstdint>
+
+#include "gateway/task.hpp"
+
+namespace starling::gateway::large {
+
+/// Makes the same bytes of the same chunk one write, however often they are sent. Other bytes become a sibling.
+std::uint64_t request_id_of(const ring::Key& chunk, BytesView value);
+
+/// Returns the write of an upload's chunk. It has the defaults of the value's bucket, which the core cannot apply,
+/// because chunks are in another.
+port::PutRequest chunk_write(const Task& task, const UploadToken& token, std::uint64_t number, Bytes value);
+
+}  // namespace starling::gateway::large
