@@ -47,6 +47,13 @@ bool ClusterClock::is_usable(const Sample& sample, Instant now) const {
   return elapsed(sample.taken, sample.taken_wall, now).width() <= clock_tolerance_ms;
 }
 
+std::optional<ClusterClock::Interval> ClusterClock::agreed_time(Instant now) const {
+  const auto others = std::ranges::count_if(samples_, [&](const Sample& sample) { return is_usable(sample, now); });
+  if (others < 2 || !time_.latest) return std::nullopt;
+  const Interval bounds{signed_ms(time_.earliest.unix_ms), signed_ms(time_.latest->unix_ms)};
+  return bounds.width() <= clock_tolerance_ms ? std::optional(bounds) : std::nullopt;
+}
+
 void ClusterClock::update(WallTime wall, const port::View& view, port::Outbox& out) {
   const WallTime before = std::exchange(wall_, wall);
   if (elapsed(std::exchange(updated_, view.now), before, view.now).width() > clock_tolerance_ms) probed_.clear();
@@ -100,7 +107,12 @@ void ClusterClock::probe_next(std::size_t count, const port::View& view, port::O
 void ClusterClock::probe_all(const port::View& view, port::Outbox& out) { probe_next(ring::members_max, view, out); }
 
 void ClusterClock::tick(const port::View& view, port::Outbox& out) {
-  std::erase_if(samples_, [&](const Sample& sample) { return view.ring.find(sample.node) == nullptr; });
+  // A wrong clock that cannot be read again would count for ever, also after its correction, and help a second one win.
+  const auto agreed = agreed_time(view.now);
+  std::erase_if(samples_, [&](const Sample& sample) {
+    const bool is_wrong = agreed && std::abs(project(sample, view.now).offset_from(*agreed)) > clock_tolerance_ms;
+    return view.ring.find(sample.node) == nullptr || (is_wrong && !view.peers.reachable(sample.node));
+  });
   std::erase_if(probed_, [&](const auto& entry) { return view.now >= entry.second + clock_probe_pause; });
   const auto members = view.ring.members();
   for (std::size_t tried = 0; tried < members.size(); ++tried)
@@ -140,12 +152,12 @@ std::vector<port::Problem> ClusterClock::problems(const port::View& view,
   for (const Sample& sample : samples_)
     if (is_usable(sample, view.now)) clocks.emplace_back(sample.node, project(sample, view.now));
 
-  const Interval agreed{signed_ms(time_.earliest.unix_ms), signed_ms(time_.latest->unix_ms)};
-  const bool has_majority = clocks.size() > 2 && agreed.width() <= clock_tolerance_ms;
-  const Interval reference = has_majority ? agreed : own;
+  const auto agreed = agreed_time(view.now);
+  const bool has_majority = agreed.has_value();
+  const Interval reference = agreed.value_or(own);
   std::vector<port::Problem> found;
   for (const auto& [node, clock] : clocks) {
-    const std::int64_t offset = std::clamp<std::int64_t>(0, clock.low - reference.high, clock.high - reference.low);
+    const std::int64_t offset = clock.offset_from(reference);
     if (std::abs(offset) <= clock_tolerance_ms || !view.peers.reachable(node)) continue;
     const std::string effect = has_majority
                                    ? "the other members' clocks. Expiry ignores it, but tolerates no second one"

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,7 +28,8 @@ class ClusterClock {
   bool is_current(WallTime wall) const { return wall == wall_ && !outdated_; }
   /// Recomputes the bounds, and probes at once if too few clocks are known.
   void update(WallTime wall, const port::View& view, port::Outbox& out);
-  /// Probes one member, in turn, and forgets former members. Call it once a second.
+  /// Probes one member, in turn, and forgets former members and unreachable ones whose clock was wrong. Call it once a
+  /// second.
   void tick(const port::View& view, port::Outbox& out);
   /// Probes every reachable member that was not probed in the last second.
   void probe_all(const port::View& view, port::Outbox& out);
@@ -41,6 +44,10 @@ class ClusterClock {
   struct Interval {
     std::int64_t low{}, high{};
     std::int64_t width() const { return high - low; }
+    /// Returns the gap between the two, negative if this one is the earlier.
+    std::int64_t offset_from(Interval other) const {
+      return std::clamp<std::int64_t>(0, low - other.high, high - other.low);
+    }
   };
   struct Sample {
     NodeId node;
@@ -54,6 +61,8 @@ class ClusterClock {
   Interval project(const Sample& sample, Instant now) const;
   /// Returns false if a local clock has jumped since the sample was taken.
   bool is_usable(const Sample& sample, Instant now) const;
+  /// Returns the time on which a majority of three or more clocks agrees.
+  std::optional<Interval> agreed_time(Instant now) const;
   bool can_probe(NodeId node, const port::View& view) const;
   /// Probes the next `count` reachable members, except those probed in the last second.
   void probe_next(std::size_t count, const port::View& view, port::Outbox& out);

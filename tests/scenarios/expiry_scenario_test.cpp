@@ -69,6 +69,20 @@ TEST_CASE("one wrong clock among three or more changes no life, and every status
     }
 }
 
+TEST_CASE("the wrong clock of a node that is down does not help a second one to shorten a life") {
+  ExpiryScene scene(3);
+  scene.world.host(2).clock().jump(-1min);
+  scene.world.run_for(5s);
+  scene.world.host(2).kill();
+  scene.world.run_for(10s);
+  scene.world.host(0).clock().jump(-a_year);
+  scene.world.run_for(5s);
+  scene.write(1, {.value = "v", .ttl_ms = 30'000});
+  scene.world.host(0).clock().mend();
+  scene.world.run_for(25s);
+  CHECK(scene.values(1) == Values{"v"});
+}
+
 TEST_CASE("a node that starts with a wrong clock beside a single other one shortens no life") {
   for (const std::size_t hosts : {2, 3})
     for (const auto jump : {a_year, -a_year}) {
