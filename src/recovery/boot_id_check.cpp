@@ -138,7 +138,7 @@ void BootIdCheck::conclude(Instant now) {
   const std::size_t majority_of_others = (others_.size() + 1) / 2;
   const bool enough =
       answers_.size() == others_.size() || (answers_.size() >= majority_of_others && now >= begun_ + settling);
-  const bool may_come = answers_.size() + successors_.size() < majority_of_others;
+  const bool may_come = answers_.size() + successors_.size() < others_.size();
   const bool given_up = now >= begun_ + (elsewhere_ && may_come ? moved_timeout : answer_timeout);
   if (!enough && !given_up) return;
   if (!is_ours(latest_.life))

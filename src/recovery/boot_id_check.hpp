@@ -72,7 +72,7 @@ class BootIdCheck {
 
   ClusterId cluster_;
   std::set<NodeId> others_;
-  std::set<NodeId> successors_;  ///< answer in their place: they confirm nothing, but show that waiting is useless
+  std::set<NodeId> successors_;  ///< unknown members: waiting is useless once they may have replaced all silent ones
   std::set<Address> addresses_;
   std::map<NodeId, wire::BootIdQuery> answers_;
   wire::BootIdQuery latest_;

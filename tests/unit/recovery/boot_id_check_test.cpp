@@ -144,6 +144,16 @@ TEST_CASE("a crash that the others have not noticed yet costs a second where the
   CHECK(stayed.check->verdict() == Verdict::original);
 }
 
+TEST_CASE("the answer of a member that has joined since does not end a moved node's wait for the others") {
+  BootingNode moved(last, 5, 5, true);
+  moved.hear(2, last);
+  moved.hear(6, last);
+  moved.pass(10s);
+  CHECK(moved.check->verdict() == Verdict::none);
+  moved.hear(3, last);
+  CHECK(moved.check->verdict() == Verdict::original);
+}
+
 TEST_CASE("where others are silent a node continues after a second in its old place, and later in another") {
   BootingNode stayed(last, 5);
   stayed.pass(1100ms);
