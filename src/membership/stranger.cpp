@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "wire/codec.hpp"
+
 namespace starling::membership {
 
 namespace {
@@ -25,6 +27,12 @@ void Strangers::on_datagram(Address from, const wire::Datagram& datagram, std::s
   caller_until_ = now + caller_retention;
   if (std::get<wire::Ping>(datagram.body).target) expected_until_ = caller_until_;
   courier.send_bare({.to = from, .reader = {}, .body = wire::WrongCluster{}, .bytes_max = bytes}, out);
+}
+
+bool probes_member(BytesView datagram) {
+  const auto decoded = wire::decode_datagram(datagram);
+  const auto* ping = decoded ? std::get_if<wire::Ping>(&decoded->body) : nullptr;
+  return ping != nullptr && ping->target;
 }
 
 }  // namespace starling::membership

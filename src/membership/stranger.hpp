@@ -26,4 +26,7 @@ class Strangers {
   Instant quiet_until_{};
 };
 
+/// Returns whether a datagram is the probe of a known member, which its sender expects at this address.
+bool probes_member(BytesView datagram);
+
 }  // namespace starling::membership

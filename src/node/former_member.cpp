@@ -17,10 +17,25 @@ std::vector<Address> addresses(const Cluster& cluster) {
 
 }  // namespace
 
+/// Members that have not learnt the ring without this node still need its vote.
+bool FormerMember::is_leave_known(const Cluster& cluster, Instant now, port::Outbox& out) {
+  constexpr Duration ask_again = 500ms;
+  const ring::Ring& ring = cluster.ring();
+  if (!ring.policy().upgrade_finished) return true;  // older members cannot tell
+  left_in_ = left_in_.value_or(ring.epoch());
+  if (2 * cluster.epochs.unaware(*left_in_, ring).size() < ring.members().size()) return true;
+  if (now >= next_question_) {
+    cluster.epochs.ask(*left_in_, cluster.view(now), out);
+    next_question_ = now + ask_again;
+  }
+  return false;
+}
+
 void FormerMember::after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) {
   was_member_ = was_member_ || rooms.life == Rooms::Life::ready;  // only members become ready
   if (!cluster.stranger()) {
     told_to_ask_.reset();
+    left_in_.reset();
     return;
   }
   const transfer::Leftovers& leftovers = cluster.transfer.leftovers();
@@ -28,6 +43,7 @@ void FormerMember::after_step(Rooms& rooms, Cluster& cluster, Instant now, port:
   if (was_member_ || cluster.fenced) {
     if (rooms.life == Rooms::Life::stopping) return;
     if (leftovers.not_handed_over() > 0 || !cluster.handoff.owes_nothing()) return;
+    if (!cluster.fenced && !is_leave_known(cluster, now, out)) return;
     out.notice(port::NoticeKind::leaving, port::Severity::info, {},
                cluster.fenced ? "was removed by force, and has handed over its data: it can only come back as a new "
                                 "node, with an empty data directory"

@@ -11,8 +11,8 @@ namespace starling::node {
 struct Cluster;
 struct Rooms;
 
-/// Handles a node that is not in its own ring. It hands over its data and exits. If restarted, it asks to rejoin,
-/// unless it was removed by force.
+/// Handles a node that is not in its own ring. It hands over its data, and exits once a majority of the members knows
+/// that it has left. If restarted, it asks to rejoin, unless it was removed by force.
 class FormerMember {
  public:
   void after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out);
@@ -22,6 +22,10 @@ class FormerMember {
   std::optional<port::Problem> handover_problem(const Cluster& cluster) const;
 
  private:
+  bool is_leave_known(const Cluster& cluster, Instant now, port::Outbox& out);
+
+  std::optional<Epoch> left_in_;  ///< a ring without this node
+  Instant next_question_;
   bool was_member_{};                                ///< since this boot
   std::optional<std::vector<Address>> told_to_ask_;  ///< the addresses last given to the joiner
 };

@@ -24,7 +24,8 @@ topology::FoundingConfig founding_config(const Config& config, const storage::Bo
           .expected_nodes = config.expected_nodes,
           .speaks = config.speaks,
           .secrets = std::ref(secrets),
-          .announces_name = config.announces_name};
+          .announces_name = config.announces_name,
+          .takes_over = config.join_at_once};
 }
 
 wire::MemberUpdate self_update(const Config& config, const storage::BootRecord& boot) {

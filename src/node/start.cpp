@@ -30,6 +30,8 @@ void find_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
   if (!invitation.empty()) (void)rooms.founding.resume_joining(invitation, now, out);
   if (config.init == InitMode::always) rooms.founding.found_beside(config.seeds, config.seeds_configured, now, out);
   if (config.init != InitMode::never) return rooms.founding.ask_to_join(config.seeds, config.join_at_once, now, out);
+  // It waits for an operator, unless its seeds know it as a member that has lost its disk.
+  if (!config.seeds.empty() || config.seeds_named) rooms.founding.ask_to_join(config.seeds, false, now, out);
   if (invitation.empty())
     out.notice(port::NoticeKind::not_founded, port::Severity::info, {}, rooms.founding.waiting_for());
 }

@@ -230,7 +230,8 @@ std::size_t moves_least(const Ring& settled, const std::vector<Member>& members,
     missing += bounds.least - std::min(bounds.least, loads[m]);
     kept += std::min(bounds.most, loads[m]);
   }
-  return std::max(missing, std::size_t{settled.partitions()} * goal->length() - kept);
+  const std::size_t places = std::size_t{settled.partitions()} * goal->length();
+  return std::max(missing, places - std::min(places, kept));
 }
 
 }  // namespace starling::ring

@@ -67,12 +67,12 @@ class Founding {
   std::optional<Founded> take_founded() { return std::exchange(founded_, std::nullopt); }
   /// Why this node is in no cluster yet, for an operator or client who is refused.
   std::string waiting_for() const;
+  bool expects_cluster() const { return joiner_.knows_cluster() || refusal_of_init().has_value(); }
 
  private:
   wire::FoundingProbeReply introduction(wire::RequestId request) const;
   std::optional<Error> refusal_of_init() const;
   std::string refusal_of(const wire::FoundingPropose& proposal) const;
-  bool expects_cluster() const { return joiner_.knows_cluster() || refusal_of_init().has_value(); }
   void found_if_seeds_are_empty(Instant now, port::Outbox& out);
   void joined(std::optional<Founded> founded);
 

@@ -31,7 +31,8 @@ struct FoundingConfig {
   Duration patience = 4s;           ///< for all the answers of one phase
   Duration query_period = 2s;       ///< a member that voted yes asks what became of it, ...
   Duration query_period_max = 30s;  ///< ... ever more slowly, and never gives up
-  bool announces_name{};            ///< these two as in wire::JoinAsk
+  bool announces_name{};            ///< these three as in wire::JoinAsk
+  bool takes_over{};
   std::optional<wire::Usage> usage{};
 };
 

@@ -76,7 +76,8 @@ void Joiner::ask_everybody(Instant now, port::Outbox& out) {
                           .speaks = config_.speaks,
                           .machine = config_.machine,
                           .announces_name = config_.announces_name,
-                          .usage = config_.usage};
+                          .usage = config_.usage,
+                          .takes_over = config_.takes_over};
   for (const Address& seed : seeds_)
     if (seed != config_.peer) out.send(seed, ask);
   for (const Address& member : next_members())

@@ -150,7 +150,7 @@ auto fields(Of<VoterReport> auto& m) { return std::tie(m.epoch, m.ring_hash, m.a
 constexpr MessageKind kind(Type<JoinAsk>) { return {36, "join_ask"}; }
 auto fields(Of<JoinAsk> auto& m) {
   return list(m.node, m.name, m.zone, m.weight, m.peer, m.at_once, since(4, m.speaks), since(4, m.machine),
-              since(5, m.announces_name), since(5, m.usage));
+              since(5, m.announces_name), since(5, m.usage), since(6, m.takes_over));
 }
 constexpr MessageKind kind(Type<JoinInvite>) { return {37, "join_invite"}; }
 auto fields(Of<JoinInvite> auto& m) { return std::tie(m.contacts); }
@@ -191,7 +191,9 @@ auto fields(Of<StreamAck> auto& m) { return std::tie(m.sequence); }
 constexpr MessageKind kind(Type<PushPull>) { return {20, "push_pull"}; }
 auto fields(Of<PushPull> auto& m) { return std::tie(m.reply_wanted, m.epoch, m.members); }
 
-auto fields(Of<Security> auto& m) { return std::tie(m.mode, m.key_fingerprints, m.plain_clients, m.plain_peers, m.problems); }
+auto fields(Of<Security> auto& m) {
+  return std::tie(m.mode, m.key_fingerprints, m.plain_clients, m.plain_peers, m.problems);
+}
 auto fields(Of<UnreferencedChunks> auto& m) { return std::tie(m.replaced_bytes, m.other_bytes, m.counted_ms); }
 auto fields(Of<storage::CollectionSize> auto& m) { return std::tie(m.bucket, m.name, m.token, m.items, m.bytes); }
 auto fields(Of<Usage> auto& m) {

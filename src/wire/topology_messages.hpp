@@ -152,6 +152,7 @@ struct JoinAsk {
   std::string machine{};
   bool announces_name{};  ///< `peer` is the present address of a host name
   std::optional<Usage> usage{};
+  bool takes_over{};  ///< it replaces the member that it was before a lost disk, also without `at_once`
   friend bool operator==(const JoinAsk&, const JoinAsk&) = default;
 };
 /// "Ask to join": to an address that an operator has named. With members who may be asked.

@@ -16,9 +16,10 @@ namespace starling::wire {
 /// Nodes compare their clocks, and writes can expire or overwrite.
 /// 5: retries leave records (causal/retry_record.hpp), and replicas say how long they remember replaced writes.
 /// Once that upgrade is finished, rings name incarnations, registers hold all receipts, and atomic keys can be watched.
+/// 6: a node that joins only on an operator's word may still ask for the place of its lost disk.
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
-inline constexpr Version newest_version = 5;
+inline constexpr Version newest_version = 6;
 /// Nodes that speak this version can decode a ring with a policy.
 inline constexpr Version policy_version = 4;
 /// Nodes that speak this version keep retry records.

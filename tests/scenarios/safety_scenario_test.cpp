@@ -434,6 +434,52 @@ TEST_CASE("replicas: an abort returns to the former count, in any step and stage
   }
 }
 
+TEST_CASE("replicas: levels given by name must overlap with the new count too") {
+  node::Config node = with_replicas(2);
+  node.read = {QuorumLevel::Kind::one};
+  CHECK(Site(3, node).set_replicas(3).contains("miss writes"));
+}
+
+TEST_CASE("an emptied node with cluster.init = false takes over its place, with or without seeds") {
+  for (const bool has_seeds : {true, false}) {
+    CAPTURE(has_seeds);
+    Site site(3);
+    Host& emptied = site.world.host(2);
+    emptied.kill();
+    emptied.disk().wipe();
+    emptied.config().init = node::InitMode::never;
+    emptied.config().seeds.assign(has_seeds ? 1 : 0, World::address_of(0));
+    emptied.start();
+    REQUIRE(site.world.run_until([&] { return emptied.ready(); }, 120s));
+    site.await_lists(3, 3);
+    CHECK(ring_at(site.world, 0)->find(emptied.id()));
+    site.check_keys();
+  }
+}
+
+TEST_CASE("a node that has left runs until a majority of the members knows that") {
+  Site site(4);
+  Host& leaver = site.world.host(3);
+  bool is_news_lost = true;
+  for (const HostIndex host : {0, 1, 2})  // the one that decides the ring knows it anyway
+    site.world.host(host).misses = [&](const wire::Message& message) {
+      const auto* told = std::get_if<wire::RingIs>(&message);
+      return is_news_lost && told != nullptr && ring::decode_ring(told->ring)->members().size() == 3;
+    };
+  site.order(0, Kind::leave, {3});
+  const auto have_learnt = [&] {
+    return std::ranges::count_if(std::array{0, 1, 2},
+                                 [&](HostIndex host) { return !ring_at(site.world, host)->find(leaver.id()); });
+  };
+  REQUIRE(site.world.run_until([&] { return !ring_at(site.world, 3)->find(leaver.id()); }, 60s));
+  site.world.run_until([&] { return !leaver.up(); }, 500ms);
+  REQUIRE(have_learnt() < 2);
+  CHECK(leaver.up());
+  is_news_lost = false;
+  CHECK(site.world.run_until([&] { return !leaver.up(); }, 10s));
+  CHECK(have_learnt() >= 2);
+}
+
 TEST_CASE("replicas: members, levels, health and the upgrade must allow the count") {
   node::Config node = Scene::small_node();
   node.read = node.write = {QuorumLevel::Kind::number, 2};

@@ -102,7 +102,6 @@ Result<> ChangeCheck::check_replicas(Instant now) const {
                                             describe_impaired(*cluster_, impairments, impairments.members()));
 
   for (const DefaultLevels& levels : default_levels(*cluster_, now)) {
-    if (levels.r.kind != QuorumLevel::Kind::number && levels.w.kind != QuorumLevel::Kind::number) continue;
     const auto overlap = [&](std::size_t n) { return replicas_for(levels.r, n) + replicas_for(levels.w, n) > n; };
     if (std::max(levels.r.number, levels.w.number) > wanted)
       return unsafe_change(

@@ -46,7 +46,7 @@ std::optional<port::Problem> obstacle_to(const Cluster& cluster, const wire::Joi
   if (cluster.membership.reachable(predecessor))
     return held("a member of that name still seems to run",
                 "wait a few seconds; if both run, give them different names");
-  if (!ask.at_once)
+  if (!ask.at_once && !ask.takes_over)
     return held("it has cluster.join = \"manual\"",
                 fmt::format("run 'kvcli cluster replace {} {}'", to_string(predecessor), to_string(ask.node)));
   if (!ring.settled() || ring.find(predecessor)->standing != ring::Standing::active)
@@ -105,7 +105,7 @@ bool is_joiner_lost(const Cluster& cluster, Instant now) {
   const NodeId joiner = std::ranges::find(members, ring::Standing::joining, &ring::Member::standing)->id;
   return !cluster.membership.reachable(joiner) &&
          std::ranges::any_of(takeovers(cluster, now), [&](const Takeover& one) {
-           return one.successor.at_once && succeeds(cluster, one.successor, joiner);
+           return (one.successor.at_once || one.successor.takes_over) && succeeds(cluster, one.successor, joiner);
          });
 }
 

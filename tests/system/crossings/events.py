@@ -311,7 +311,9 @@ def replica_count(column):
     with column.cell("reports"):
         expect("kvcli cluster replicas 3" in cluster.kvcli("status", code=None).stdout, True, "the status advises")
     cluster.compare_keys(cluster.members[2], "quorum")
-    cluster.kvcli("cluster", "replicas", 3, "--wait")
+    with column.cell("quorum"):  # reads of one replica overlap all writes now, and would not with three
+        expect("miss writes" in cluster.kvcli("cluster", "replicas", 3, code=1).stderr, True, "the change is refused")
+    cluster.kvcli("cluster", "replicas", 3, "--wait", "--skip-checks")
     return cluster
 
 

@@ -247,6 +247,11 @@ TEST_CASE("a cluster grows from one to thirty, each time with no more moves than
   }
 }
 
+TEST_CASE("fewer replicas need no move") {
+  const auto members = members_in_zones(3, 1);
+  CHECK(moves_least(founded(members, 256, 3), members, 2) == 0);
+}
+
 TEST_CASE("thirty that join one at once take a change for each place of a list") {
   const auto members = members_in_zones(31, 4);
   const Ring alone = founded(first_of(members, 1), 256, 3);
