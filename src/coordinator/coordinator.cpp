@@ -102,7 +102,8 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
               .flags = flags,
               .expires = request.expires,
               .retry_age_ms = request.retry_age_ms,
-              .delay_ms = request.delay_ms};
+              .delay_ms = request.delay_ms,
+              .ttl_used_ms = request.age_by_clocks ? 0 : request.retry_age_ms.value_or(0)};
   state_->compress_new(write, write.key, request.compress, view);
   const auto start = [&](Request&& begun) {
     state_->requests.start(std::move(begun), bytes, *deadline, view, out, request.trace);
@@ -134,7 +135,8 @@ void Coordinator::on_client(port::ClientToken client, port::TouchRequest request
               .hlc = HybridClock::bounded(0, view.time),
               .flags = causal::touch_flag,
               .retry_age_ms = request.retry_age_ms,
-              .delay_ms = request.delay_ms};
+              .delay_ms = request.delay_ms,
+              .ttl_used_ms = request.retry_age_ms.value_or(0)};
   if (auto possible = resolve(write.w, {}, list_size(view.ring, write.partition)); !possible)
     return refuse(client, std::move(possible.error()), out);
   if (request.retry_age_ms && request.request_id == 0) return refuse(client, age_without_id(), out);

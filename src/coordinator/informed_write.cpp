@@ -50,7 +50,7 @@ Progress InformedWrite::begin(Step& step) {
     step.wake_after(time_poll);
     return Progress::waiting;
   }
-  if (ttl_ms_ != 0) write_.expires = latest->unix_ms + ttl_ms_;
+  if (ttl_ms_ != 0) write_.expires = latest->unix_ms - std::min(latest->unix_ms, write_.ttl_used_ms) + ttl_ms_;
   stage_ = Stage::reading;
   if (std::holds_alternative<PlainPut>(intent_) && write_id_ == 0) return on_read(causal::Object(), step);
   if (planted(Bug::overwrite_by_clock) && std::holds_alternative<Overwrite>(intent_)) return write_if(true, step);

@@ -51,10 +51,13 @@ bool is_unchanged(const causal::Object& current, const Write& write, std::uint64
                   const causal::VersionVector& seen, std::uint64_t reaped_ms) {
   const std::uint64_t now_ms = HybridClock::unix_ms(write.hlc);
   const auto is_recent = [&](std::uint64_t unix_ms) { return unix_ms + age_ms > now_ms + rounding_ms; };
-  if (causal::count_retry_records(current) == current.siblings.size()) {
-    const bool by_wrong_clock = reaped_ms > now_ms + absence_trusted_ms;
-    return age_ms <= absence_trusted_ms && (reaped_ms == 0 || by_wrong_clock || !is_recent(reaped_ms));
-  }
+  const bool by_wrong_clock = reaped_ms > now_ms + absence_trusted_ms;
+  const bool trusts_absence =
+      age_ms <= absence_trusted_ms && (reaped_ms == 0 || by_wrong_clock || !is_recent(reaped_ms));
+  if (causal::count_retry_records(current) == current.siblings.size()) return trusts_absence;
+  // A blind put replaces nothing. So the old siblings are also there if it was applied, and then removed alone.
+  const bool is_blind_put = write.context.empty() && !write.tombstone && !causal::reads_first(write.flags);
+  if (is_blind_put && !trusts_absence) return false;
   // A replacement leaves a sibling that the client cannot have read. Without a context, only its time can show that.
   return std::ranges::all_of(current.siblings, [&](const causal::Sibling& sibling) {
     if (causal::is_retry_record(sibling)) return true;

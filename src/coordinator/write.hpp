@@ -33,6 +33,7 @@ struct Write {
   bool repeat{};
   std::optional<std::uint64_t> retry_age_ms{};  ///< these two as in port::PutRequest
   std::uint64_t delay_ms{};
+  std::uint64_t ttl_used_ms{};  ///< of a retry: the part of its TTL that has passed since the first attempt was sent
 };
 
 /// Who is told how a write ended: a client of ours, a node that forwarded one of its own, or the expiry sweep.

@@ -56,6 +56,7 @@ struct PutRequest {
   std::uint64_t expires{};        ///< if not 0, the deadline itself, in place of `ttl_ms`
   std::optional<std::uint64_t> retry_age_ms{};  ///< of a retry: the time since the first attempt was sent
   std::uint64_t delay_ms{};                     ///< how long this attempt was in transit, if the client tells its time
+  bool age_by_clocks{};                         ///< `retry_age_ms` compares two nodes' clocks, so it shortens no TTL
   bool compress = true;                         ///< false overrides the bucket's setting, which a chunk does not have
 };
 /// Gives the values of a key a new deadline. Answered by a PutReply, with no siblings if the key is absent.

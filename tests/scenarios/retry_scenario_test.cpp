@@ -120,6 +120,22 @@ TEST_CASE("retries: a retry of a write that was deleted and reaped is in doubt a
   }
 }
 
+TEST_CASE("retries: a retry after a restart neither revives an expired value nor restarts its TTL") {
+  for (const Retried kind : {Retried::put, Retried::blind_put, Retried::overwrite})
+    for (const Duration pause : {1s, 20s}) {
+      CAPTURE(kind);
+      CAPTURE(pause.count());
+      RetryScene scene;
+      scene.begin(kind, 8000);
+      scene.ask<port::PutReply>(0, scene.next_attempt());
+      scene.world.run_for(pause);
+      scene.restart({0, 1, 2});
+      CHECK(scene.retry(0) != RetryScene::refused);
+      scene.world.agenda().run_to(std::max(scene.world.now(), *scene.first_sent + 8200ms));
+      CHECK_FALSE(scene.values(0).contains("retried"));
+    }
+}
+
 TEST_CASE("retries: a new owner does not vouch for the time before it had the partition") {
   RetryScene scene(4);
   scene.begin(Retried::overwrite);

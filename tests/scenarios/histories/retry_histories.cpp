@@ -38,7 +38,7 @@ std::vector<Violation> retry_after_all_restarted() {
 
 std::vector<Violation> expiring_put_at_frozen_replica() {
   RetryScene scene;
-  scene.begin(Retried::put, 60'000);
+  scene.begin(Retried::put, 100'000);
   scene.freeze_with_attempt(0);
   scene.world.run_for(40s);  // the others no longer send to it
   REQUIRE(scene.retry(1) == RetryScene::done);
