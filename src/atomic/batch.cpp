@@ -103,7 +103,8 @@ Result<redis::ProgramOutput> evaluate(const Register& state, Job& job, const Bat
                                     .time = context.view.time,
                                     .default_ttl_ms = operation.ttl_ms.value_or(0),
                                     .seed = job.fingerprint,
-                                    .may_write = is_write(operation)},
+                                    .may_write = is_write(operation),
+                                    .script_time_us = state.receipts.script_time_us()},
                                    context.scripts);
   job.steps = output ? output->steps : batch_steps_max;
   if (!output) return output;
@@ -120,6 +121,7 @@ Result<wire::AtomicResult> run_program(Register& state, Job& job, const BatchCon
   if (job.proposals == 0) job.replies.clear();
   if (job.changed == true && (job.replies.empty() || job.replies.back() != output->replies))
     job.replies.push_back(output->replies);
+  if (job.changed == true && output->script_time_us != 0) state.receipts.set_script_time(output->script_time_us);
   wire::AtomicResult result = apply(state, job, redis::take_effect(*output), context.view);
   result.value = std::move(output->replies);
   return result;

@@ -8,6 +8,7 @@ namespace starling::atomic {
 namespace {
 
 constexpr std::uint8_t receipts_format = 1;
+constexpr std::uint64_t script_time_session = 1;
 constexpr std::size_t sessions_max = 4096;
 constexpr std::size_t other_ids_max = 1024;
 constexpr std::size_t receipt_bytes_min = 12;
@@ -45,6 +46,13 @@ std::uint64_t Receipts::last_write_ms() const {
   for (const List* list : {&sessions, &others})
     for (const Receipt& receipt : list->entries) last = std::max(last, receipt.applied_ms);
   return last;
+}
+
+std::uint64_t Receipts::script_time_us() const { return last_sequence(script_time_session); }
+
+void Receipts::set_script_time(std::uint64_t time_us) {
+  std::erase_if(sessions.entries, [](const Receipt& receipt) { return receipt.session == script_time_session; });
+  add({.session = script_time_session, .sequence = time_us});
 }
 
 void Receipts::add(Receipt receipt) {

@@ -48,6 +48,11 @@ struct Receipts {
   /// Returns the time of the last write, at the latest.
   std::uint64_t last_write_ms() const;
 
+  /// The last TIME of a Redis script that changed the key, in microseconds, or 0. It is kept as the number of a
+  /// reserved session, so it has a place in the stored form and lasts for the retry window.
+  std::uint64_t script_time_us() const;
+  void set_script_time(std::uint64_t time_us);
+
   void add(Receipt receipt);
   void merge(Receipts saved);
   /// Lowers all times to the present, if that is known.

@@ -21,7 +21,11 @@ bool Call::require(bool condition, std::string_view message) {
   return !failed();
 }
 
-bool Call::require(const Result<>& check) { return check ? !failed() : require(false, check.error().message); }
+bool Call::require(const Result<>& check) {
+  if (check) return !failed();
+  if (!failed() && refusal::is_refusal(check.error())) refused = check.error();
+  return require(false, check.error().message);
+}
 
 bool Call::require_type(ValueType type) {
   if (entry.type().value_or(type) != type && !failed()) error = resp::wrong_type;
@@ -61,8 +65,9 @@ Expiry Call::expiry(std::size_t at, std::string_view unit, std::int64_t min) {
       parsed.ms > INT64_MAX - base_ms)
     require(false, fmt::format("invalid expire time in '{}' command", name()));
   else if (std::cmp_greater(parsed.ms, relative ? ring::ttl_ms_max : deadline_max))  // Redis accepts these
-    require(false, fmt::format("invalid expire time in '{}' command: {}", name(),
-                               relative ? "a TTL is at most 100 years" : "a deadline is less than 2^53 ms after 1970"));
+    require(fail(ErrorCode::unsupported,
+                 fmt::format("invalid expire time in '{}' command: {}", name(),
+                             relative ? "a TTL is at most 100 years" : "a deadline is less than 2^53 ms after 1970")));
   return parsed;
 }
 
@@ -114,7 +119,7 @@ Bytes Call::bulk(std::optional<BytesView> bytes) {
   return reply;
 }
 
-Bytes run_command(const KeyCommand& command, Call call) {
+Result<Bytes> run_command(const KeyCommand& command, Call call) {
   constexpr std::size_t bytes_max = wire::atomic_value_bytes_max;
   std::size_t word_bytes = 0;
   for (const BytesView word : call.words) word_bytes += word.size() + varint_bytes_max;
@@ -131,6 +136,11 @@ Bytes run_command(const KeyCommand& command, Call call) {
     result = std::unexpected(oversized(name_of(*call.entry.type())));
     call.entry = *std::move(before);
   }
+  if (call.refused) result = std::unexpected(*std::move(call.refused));
+  if (!result && refusal::is_refusal(result.error())) {
+    call.work.charge(3 * result.error().message.size());
+    return result;
+  }
   Bytes reply = result ? *std::move(result) : resp::error(result.error());
   if (reply.starts_with('-')) call.work.charge(3 * reply.size());
   return reply;
@@ -138,15 +148,9 @@ Bytes run_command(const KeyCommand& command, Call call) {
 
 Bytes write_denied() { return resp::error("NOPERM", "this user may not write the key: it needs write permission"); }
 
-Result<> check_not_refused(BytesView reply) {
-  constexpr BytesView prefix = "-ERR ";
-  if (!reply.starts_with(prefix) || refusal::cause_of(reply).empty()) return {};
-  return fail(ErrorCode::invalid, std::string(reply.substr(prefix.size(), reply.find('\r') - prefix.size())));
-}
-
 Error oversized(std::string_view subject) {
   static_assert(wire::atomic_value_bytes_max == 1048576, "refusal::size states the limit");
-  return {ErrorCode::invalid, fmt::format("{} {}", subject, refusal::size)};
+  return {ErrorCode::unsupported, fmt::format("{} {}", subject, refusal::size)};
 }
 
 Result<> check_string_size(std::size_t bytes) {

@@ -29,7 +29,8 @@ struct Call {
   resp::Version version{};
   Entry& entry = execution.entry;
   Workspace& work = execution.work;
-  Bytes error{};  ///< encoded
+  Bytes error{};                   ///< encoded
+  std::optional<Error> refused{};  ///< set if that error is a refusal (redis/refusals.hpp)
 
   std::string_view name() const { return words[0]; }
   std::size_t size() const { return words.size(); }
@@ -67,14 +68,12 @@ struct Call {
   Bytes bulk(std::optional<BytesView> bytes);
 };
 
-/// Runs a command whose words fit its arity, and returns the reply. Undoes a write that makes the value too large.
-Bytes run_command(const KeyCommand& command, Call call);
+/// Runs a command whose words fit its arity, and returns the reply. Fails with a refusal, after which the
+/// command has changed nothing, and the rest of its transaction or script must not apply.
+Result<Bytes> run_command(const KeyCommand& command, Call call);
 /// Returns the reply to a write without ProgramInput::may_write.
 Bytes write_denied();
 Result<> check_string_size(std::size_t bytes);
-/// Fails if the reply is a refusal. Redis would have run that command, so the rest of its transaction or script must
-/// not apply alone.
-Result<> check_not_refused(BytesView reply);
 Error oversized(std::string_view subject);
 /// Returns the number of keys of a command that has it in a word.
 Result<std::size_t> counted_keys(std::span<const BytesView> words);

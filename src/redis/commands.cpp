@@ -31,7 +31,8 @@ Bytes combine_sets(KeyCommand::Spread spread, std::span<const Bytes> replies, re
   std::size_t members = 0;
   for (BytesView reply : replies) members += take_reply_header(reply);
   if (members > members_max)
-    return resp::error("ERR", fmt::format("the sets have more than {} members together: name fewer keys", members_max));
+    return resp::error({ErrorCode::unsupported,
+                        fmt::format("the sets have more than {} members together: name fewer keys", members_max)});
   std::map<Element, std::size_t, ElementOrder> occurrences(ElementOrder{ValueType::set});
   for (const Bytes& reply : replies) {
     BytesView rest = reply;

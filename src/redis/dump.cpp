@@ -129,7 +129,7 @@ class Decoder {
 
   Result<TypedValue> run() && {
     read_value();
-    if (!in_.finished()) return fail(ErrorCode::invalid, std::move(fault_));
+    if (!in_.finished()) return std::unexpected(std::move(fault_));
     if (value_.type == ValueType::string) return std::move(value_);
     auto stored = make_collection(value_.type, decode_items(value_.bytes).value_or(Items()));
     if (!stored) return fail(ErrorCode::invalid, bad_format);
@@ -257,14 +257,14 @@ class Decoder {
   }
 
   void refuse(std::string reason) {
-    if (!in_.failed()) fault_ = std::move(reason);
+    if (!in_.failed()) fault_ = {ErrorCode::unsupported, std::move(reason)};
     in_.fail();
   }
 
   ByteReader in_;
   TypedValue value_;  ///< a collection's items are in the payload's order
   bool has_ttls_{};
-  std::string fault_ = bad_format;
+  Error fault_{ErrorCode::invalid, bad_format};
 };
 
 /// Returns the CRC-64 with Jones's polynomial, reflected.
@@ -286,7 +286,7 @@ std::uint64_t checksum_of(BytesView bytes) {
 }  // namespace
 
 Result<TypedValue> decode_dump(BytesView payload) {
-  if (payload.size() > dump_bytes_max) return fail(ErrorCode::invalid, dump_too_large);
+  if (payload.size() > dump_bytes_max) return fail(ErrorCode::unsupported, dump_too_large);
   ByteReader in(payload);
   const BytesView checked = in.bytes(payload.size() - std::min(payload.size(), rdb::checksum_bytes));
   if (checked.size() < rdb::written_version.size() || in.fixed64() != rdb::checksum_of(checked))

@@ -30,7 +30,7 @@ bool read_command(ByteReader& unit, Items& words) {
   return !words.empty() && !unit.failed();
 }
 
-Bytes check_and_run(const KeyCommand& command, Call call) {
+Result<Bytes> check_and_run(const KeyCommand& command, Call call) {
   if (!command.fits_arity(call.size())) return resp::error(resp::wrong_arity(command.name).error());
   if (command.writes && !command.is_script() && !call.execution.input.may_write) return write_denied();
   return run_command(command, std::move(call));
@@ -43,15 +43,17 @@ Result<> run_unit(Execution& execution, BytesView unit, resp::Version version, I
   for (ByteReader in(unit); !in.rest().empty();) {
     const KeyCommand* command = read_command(in, words) ? find_key_command(words[0]) : nullptr;
     if (command == nullptr || (!input.key && !command->is_script())) return malformed_program();
-    const Bytes reply = check_and_run(*command, {execution, words, version});
+    Result<Bytes> ran = check_and_run(*command, {execution, words, version});
     const bool is_alone = reply_bytes == 0 && in.rest().empty();
-    if (auto fits = check_not_refused(reply); !fits && !is_alone) return fits;
+    if (!ran && !is_alone) return std::unexpected(std::move(ran.error()));
+    execution.output.refused |= !ran;
+    const Bytes reply = ran ? *std::move(ran) : resp::error(ran.error());
     reply_bytes += reply.size();
     if (reply_bytes > unit_reply_bytes_max)
-      return fail(ErrorCode::invalid,
+      return fail(ErrorCode::unsupported,
                   fmt::format("the reply would exceed {} bytes: ask for less at a time", unit_reply_bytes_max));
     if (execution.work.exhausted())
-      return fail(ErrorCode::invalid,
+      return fail(ErrorCode::unsupported,
                   fmt::format("the command or transaction needs more than {} steps of work, and had no effect: use "
                               "fewer commands, a lower count or a simpler pattern",
                               input.unit_steps_max));
@@ -59,6 +61,16 @@ Result<> run_unit(Execution& execution, BytesView unit, resp::Version version, I
   }
   execution.output.steps += input.unit_steps_max - execution.work.steps_left;
   return {};
+}
+
+/// Returns the output of a program whose first unit is refused: each of its commands has that reply.
+Result<ProgramOutput> refuse_unit(BytesView unit, const Error& refusal, std::uint64_t steps) {
+  ProgramOutput output{.steps = steps, .refused = true};
+  const Bytes reply = resp::error(refusal);
+  Items words;
+  for (ByteReader in(unit); !in.rest().empty(); append_item(output.replies, reply))
+    if (!read_command(in, words)) return malformed_program();
+  return output;
 }
 
 }  // namespace
@@ -102,9 +114,16 @@ Result<ProgramOutput> run_program(BytesView program, const ProgramInput& input, 
   for (bool first = true; !in.rest().empty(); first = false) {
     if (output.replies.size() > program_reply_bytes || output.steps > program_steps) break;
     const BytesView earlier_units = program.substr(0, program.size() - in.rest().size());
-    const auto ran = run_unit(execution, in.sized_bytes(), version, words);
+    const BytesView unit = in.sized_bytes();
+    const auto ran = run_unit(execution, unit, version, words);
     if (ran) continue;
-    if (first || ran.error().code == ErrorCode::malformed) return std::unexpected(ran.error());
+    if (ran.error().code == ErrorCode::malformed) return std::unexpected(ran.error());
+    if (first) {
+      auto refused =
+          refuse_unit(unit, ran.error(), input.unit_steps_max - std::max<std::int64_t>(execution.work.steps_left, 0));
+      if (refused) refused->undeclared_key = std::move(output.undeclared_key);
+      return refused;
+    }
     // The earlier units were cheap. Running them again in this rare case saves a snapshot before every unit.
     return run_program(earlier_units, input, budget);
   }

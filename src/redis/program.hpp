@@ -32,6 +32,7 @@ struct ProgramInput {
   std::uint64_t seed{};            ///< of all random choices
   bool may_write{};
   std::int64_t unit_steps_max = 2 * ScriptBudget::steps_max;
+  std::uint64_t script_time_us{};  ///< the last TIME of a script that has changed the key
 };
 
 struct ProgramOutput {
@@ -45,9 +46,12 @@ struct ProgramOutput {
   bool needs_time{};                      ///< it has set a deadline or read the clock
   std::optional<Bytes> undeclared_key{};  ///< a script tried to use it, and had no effect
   std::uint64_t steps{};                  ///< the work of the units that ran
+  bool refused{};                         ///< some unit was
+  std::uint64_t script_time_us{};         ///< the last TIME that a script was given, or 0
 };
 
-/// Fails, without any effect, if the program is malformed or its first unit exceeds a limit.
+/// Fails if the program is malformed. A unit with a refused command has no effect, and the refusal is the reply to all
+/// its commands.
 Result<ProgramOutput> run_program(BytesView program, const ProgramInput& input, ScriptBudget& budget);
 
 }  // namespace starling::redis

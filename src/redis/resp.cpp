@@ -46,12 +46,17 @@ Bytes error(std::string_view prefix, std::string_view message) {
 Bytes error(const Error& fault) {
   switch (fault.code) {
     case ErrorCode::invalid:
-    case ErrorCode::malformed:
-    case ErrorCode::unsupported: return error("ERR", fault.message);
+    case ErrorCode::malformed: return error("ERR", fault.message);
     case ErrorCode::denied: return error("NOPERM", fault.message);
     case ErrorCode::unauthenticated: return error("NOAUTH", fault.message);
     default: return error(name_of(fault.code), fault.message);
   }
+}
+
+Bytes errors(BytesView error, std::size_t count) {
+  Bytes reply = count == 0 ? Bytes(error) : array(count);
+  for (; count > 0; --count) reply += error;
+  return reply;
 }
 
 std::unexpected<Error> syntax_error() { return fail(ErrorCode::invalid, "syntax error"); }

@@ -30,6 +30,9 @@ Bytes set(Version version, std::size_t members);
 Bytes error(std::string_view prefix, std::string_view message);
 /// Uses Redis's prefix for the code where there is one, and else the code's name.
 Bytes error(const Error& fault);
+/// Returns the reply of a failed EXEC: the encoded error for each command. phpredis reads as many replies as it has
+/// queued commands, and would wait for them behind a single error.
+Bytes errors(BytesView error, std::size_t count);
 
 /// Faults that several commands report, in Redis's words.
 std::unexpected<Error> syntax_error();

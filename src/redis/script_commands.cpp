@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/hash.hpp"
 #include "redis/call.hpp"
 #include "redis/lua/script.hpp"
 #include "redis/refusals.hpp"
@@ -31,9 +32,9 @@ class ScriptCalls {
     const bool on_key = command != nullptr && !command->is_script();
     auto reply = on_key ? run_on_key(*command, words, version, may_write) : run_without_key(words);
     execution_.work.charge(reply && reply->starts_with('-') ? 200 : 20);
-    if (execution_.work.exhausted()) return fail(ErrorCode::invalid, "the script has no steps left");
+    if (execution_.work.exhausted()) return fail(ErrorCode::unsupported, "the script has no steps left");
     if (reply && reply->size() > unit_reply_bytes_max)
-      return fail(ErrorCode::invalid,
+      return fail(ErrorCode::unsupported,
                   fmt::format("a reply to the script would exceed {} bytes: ask for less", unit_reply_bytes_max));
     return reply;
   }
@@ -60,9 +61,7 @@ class ScriptCalls {
     if (command.writes && !execution_.input.may_write) return write_denied();
     if (command.writes && !before_) before_ = execution_.entry.snapshot();
     views_.assign(words.begin(), words.end());
-    Bytes reply = run_command(command, {execution_, views_, version});
-    if (auto fits = check_not_refused(reply); !fits) return std::unexpected(fits.error());
-    return reply;
+    return run_command(command, {execution_, views_, version});
   }
 
   Bytes run_without_key(const Words& words) {
@@ -71,8 +70,11 @@ class ScriptCalls {
     if ((name == "ping" || name == "echo") && words.size() == 2) return resp::bulk(words[1]);
     if (name == "time" && words.size() == 1) {
       execution_.output.needs_time = true;
-      const std::uint64_t ms = execution_.input.time.earliest.unix_ms;
-      return resp::array(2) + resp::bulk(std::to_string(ms / 1000)) + resp::bulk(std::to_string(ms % 1000 * 1000));
+      if (time_us_ == 0)
+        time_us_ = execution_.budget.next_time_us(execution_.input.time.earliest, execution_.input.script_time_us);
+      execution_.output.script_time_us = time_us_;
+      return resp::array(2) + resp::bulk(std::to_string(time_us_ / 1'000'000)) +
+             resp::bulk(std::to_string(time_us_ % 1'000'000));
     }
     if (name == "ping") return resp::error(resp::wrong_arity(name).error());
     if (name == "echo" || name == "time") return wrong_arity_in_script();
@@ -87,15 +89,22 @@ class ScriptCalls {
   std::optional<Entry> before_;
   Items views_;
   bool called_unsupported_{};
+  std::uint64_t time_us_{};  ///< constant during the script; 0 until it asks
 };
 
 std::unexpected<Error> steps_exceeded(std::uint64_t allowance) {
   if (allowance < ScriptBudget::steps_max)
-    return fail(ErrorCode::overloaded, "the node is busy with long scripts, and this one had no effect: try again");
-  return fail(ErrorCode::invalid,
+    return fail(ErrorCode::overloaded, fmt::format("{}, and this one had no effect: try again", refusal::busy));
+  return fail(ErrorCode::unsupported,
               fmt::format("the script exceeded the limit of {} steps (instructions and the work of its commands), and "
-                          "had no effect: do less in one script",
-                          ScriptBudget::steps_max));
+                          "had no effect: {}",
+                          ScriptBudget::steps_max, refusal::script_limit));
+}
+
+/// Returns the message of an encoded error reply, without its code.
+std::string message_of(BytesView reply) {
+  const BytesView line = reply.substr(1, reply.find('\r') - 1);
+  return std::string(line.starts_with("ERR ") ? line.substr(4) : line);
 }
 
 Result<Bytes> eval(Call& call) {
@@ -111,19 +120,24 @@ Result<Bytes> eval(Call& call) {
                       .may_write = call.name() == "eval"};
 
   // While the script runs, the workspace counts its steps. If the unit has fewer left, it is the unit that fails.
-  const std::uint64_t allowance = execution.budget.allowance();
-  const std::int64_t granted = std::min<std::int64_t>(allowance, call.work.steps_left);
+  const auto grant = execution.budget.grant(hash64(script.source), execution.entry.value_bytes());
+  const std::int64_t granted = std::min<std::int64_t>(grant.steps, call.work.steps_left);
   const std::int64_t unit_steps = std::exchange(call.work.steps_left, granted);
   ScriptCalls calls(execution);
   Result<Bytes> reply = run_script(script, std::ref(calls), call.work.steps_left);
-  if (call.work.exhausted()) reply = steps_exceeded(allowance);
+  const bool exhausted = call.work.exhausted();
+  if (exhausted) reply = steps_exceeded(grant.steps);
   // Work that is charged ahead and then refused can overdraw by any amount.
   const auto used = std::min<std::int64_t>(granted - call.work.steps_left, granted + ScriptBudget::steps_max / 2);
-  execution.budget.spend(std::max<std::int64_t>(used, 0));
+  execution.budget.spend(grant, std::max<std::int64_t>(used, 0), exhausted);
   call.work.steps_left = unit_steps - used;
 
   // A script that Redis would have finished must not be left half done.
-  if (!reply || (calls.called_unsupported() && reply->starts_with('-'))) calls.undo();
+  if (!reply)
+    reply.error().message.append(".").append(refusal::script_label).append(script_name(script.source));
+  else if (calls.called_unsupported() && reply->starts_with('-'))
+    reply = fail(ErrorCode::unsupported, message_of(*reply));
+  if (!reply) calls.undo();
   return reply;
 }
 

@@ -1,6 +1,7 @@
 #include "gateway/redis/command_table.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
@@ -15,6 +16,10 @@
 namespace starling::gateway::redis {
 
 namespace {
+
+/// Clients send these to find out what kind of server they have, and expect Redis's own error from a simple one.
+constexpr auto probing_commands = std::to_array<std::string_view>(
+    {"acl", "cluster", "memory", "module", "readonly", "readwrite", "role", "sentinel"});
 
 std::vector<Command> all_commands() {
   using enum Command::Kind;
@@ -76,9 +81,11 @@ const Command* find_command(BytesView name) {
 Result<> check_usage(const Invocation& invocation) {
   const auto& [command, words, reply] = invocation;
   if (command == nullptr)
-    return fail(ErrorCode::unsupported, fmt::format("unknown command {}: it is {}. Pub/sub, streams, HyperLogLog, geo, "
-                                                    "blocking commands and eviction are out of scope",
-                                                    gateway::quoted(words[0]), refusal::command));
+    return fail(
+        std::ranges::count(probing_commands, lowercase(words[0])) > 0 ? ErrorCode::invalid : ErrorCode::unsupported,
+        fmt::format("unknown command {}: it is {}. Pub/sub, streams, HyperLogLog, geo, "
+                    "blocking commands and eviction are out of scope",
+                    gateway::quoted(words[0]), refusal::command));
   const bool fits = command->arity < 0 ? std::ssize(words) >= -command->arity : std::ssize(words) == command->arity;
   return fits ? Result<>() : resp::wrong_arity(command->name);
 }

@@ -27,7 +27,12 @@ struct Connection {
   int database{};
   Bytes name{};
 
-  Result<ring::Key> key(BytesView key_name) const { return ring::Key::make_atomic(bucket_of(database), key_name); }
+  /// Fails with a refusal, since Redis takes keys of any length.
+  Result<ring::Key> key(BytesView key_name) const {
+    auto made = ring::Key::make_atomic(bucket_of(database), key_name);
+    if (!made) made.error().code = ErrorCode::unsupported;
+    return made;
+  }
 };
 
 /// Returns the method whose permission a command needs.

@@ -84,8 +84,8 @@ void Job::fail_with(Error error) {
 }
 
 Error reply_too_long(const Connection& connection) {
-  return {ErrorCode::invalid, fmt::format("the command and its reply exceed {} MiB: name fewer keys, or use SCAN",
-                                          connection.channel.limits().output_bytes_max >> 20)};
+  return {ErrorCode::unsupported, fmt::format("the command and its reply exceed {} MiB: name fewer keys, or use SCAN",
+                                              connection.channel.limits().output_bytes_max >> 20)};
 }
 
 Bytes failure_reply(const Error& error, bool may_have_written) {

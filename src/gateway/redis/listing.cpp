@@ -187,7 +187,7 @@ Result<std::unique_ptr<Job>> list_keys(Connection& connection, const Words& word
   auto query = words[0] == "scan" ? parse_scan(words) : Query{.pattern = words[1]};
   if (!query) return std::unexpected(std::move(query.error()));
   if (query->pattern.size() > pattern_bytes_max)
-    return fail(ErrorCode::invalid, fmt::format("a pattern has at most {} bytes", pattern_bytes_max));
+    return fail(ErrorCode::unsupported, fmt::format("a pattern has at most {} bytes", pattern_bytes_max));
   return std::make_unique<Search>(connection, *std::move(query));
 }
 

@@ -38,8 +38,8 @@ Bytes Multi::enqueue(Invocation invocation) {
   for (const Bytes& word : invocation.words) queue_->bytes += word.size();
   if (queue_->bytes > command_bytes_max || queue_->words > command_words_max) {
     mark_failed();
-    return resp::error("ERR", fmt::format("a transaction has at most {} MiB and {} words: split it",
-                                          command_bytes_max >> 20, command_words_max));
+    return resp::error({ErrorCode::unsupported, fmt::format("a transaction has at most {} MiB and {} words: split it",
+                                                            command_bytes_max >> 20, command_words_max)});
   }
   if (const auto allowed = check_keys(invocation); !allowed) {
     mark_failed();
@@ -55,16 +55,15 @@ Multi::OrReply<> Multi::check_keys(const Invocation& invocation) {
   const auto& [command, words, reply] = invocation;
   if (command->key == nullptr || !reply.empty()) return {};
   const auto positions = key_positions(*command->key, words);
-  if (!positions) {
-    const Bytes error = resp::error(positions.error());
-    return refusal::cause_of(error).empty() ? OrReply<>() : std::unexpected(error);
-  }
+  if (!positions)
+    return refusal::is_refusal(positions.error()) ? std::unexpected(resp::error(positions.error())) : OrReply<>();
   std::string_view& cause = queue_->key_refusal;
   for (const std::size_t at : *positions) {
     if (command->key->spread == KeyCommand::Spread::refused && words[at] != words[positions->front()])
       cause = refusal::second_key;
     const auto key = connection_.key(words[at]);
-    if (!key || !cause.empty()) continue;
+    if (!key) return std::unexpected(resp::error(key.error()));
+    if (!cause.empty()) continue;
     if (!queue_->key) queue_->key = watch.key.value_or(*key);
     if (*key != *queue_->key) cause = several_keys_refusal();
   }
@@ -81,17 +80,22 @@ void Multi::mark_failed() {
 }
 
 Multi::OrReply<Transaction> Multi::take() {
-  const auto aborted = [](std::string_view reason) { return std::unexpected(exec_aborted(reason)); };
+  const std::size_t commands = queued();
+  const auto aborted = [&](std::string_view reason) { return std::unexpected(exec_aborted(reason, commands)); };
   if (!queue_->key_refusal.empty()) return aborted(queue_->key_refusal);
   if (queue_->failed)
     return std::unexpected(resp::error("EXECABORT", "Transaction discarded because of previous errors."));
   if (watch.failed) return aborted("an earlier WATCH failed");
   Transaction transaction(connection_, std::move(queue_->invocations), true);
   if (transaction.is_over_budget()) return aborted("its scripts take too many steps together: split it");
+  if (const auto& refused = transaction.refusal()) {
+    connection_.server.inspect_reply("exec", *refused);
+    return std::unexpected(resp::errors(*refused, commands));
+  }
   if (watch.key) transaction.watch(*watch.key, watch.version.value());
   // A script that declares no key shows its key only when it runs.
   if (const auto cause = several_keys_refusal(); transaction.parts().size() > 1 && !cause.empty()) {
-    connection_.server.inspect_reply("exec", exec_aborted(cause));
+    connection_.server.inspect_reply("exec", exec_aborted(cause, 0));
     return aborted(cause);
   }
   if (watch.changed) return std::unexpected(resp::null_array(connection_.version));
@@ -103,8 +107,8 @@ void Multi::reset() {
   watch = {};
 }
 
-Bytes exec_aborted(std::string_view reason) {
-  return resp::error("EXECABORT", fmt::format("Transaction discarded because of: {}", reason));
+Bytes exec_aborted(std::string_view reason, std::size_t commands) {
+  return resp::errors(resp::error("EXECABORT", fmt::format("Transaction discarded because of: {}", reason)), commands);
 }
 
 }  // namespace starling::gateway::redis

@@ -38,6 +38,9 @@ class Multi {
   void reset();
 
   bool is_open() const { return queue_.has_value(); }
+  /// Returns the number of commands whose replies the client awaits from EXEC: none after one was answered with an
+  /// error.
+  std::size_t queued() const { return queue_ ? queue_->invocations.size() : 0; }
   std::size_t held_bytes() const { return queue_ ? queue_->bytes + queue_->words * sizeof(Invocation) : 0; }
 
   Watch watch;
@@ -60,7 +63,7 @@ class Multi {
   std::optional<Queue> queue_;
 };
 
-/// Returns the reply of an EXEC that runs nothing.
-Bytes exec_aborted(std::string_view reason);
+/// Returns the reply of an EXEC that runs none of its commands.
+Bytes exec_aborted(std::string_view reason, std::size_t commands);
 
 }  // namespace starling::gateway::redis

@@ -19,6 +19,11 @@ std::unexpected<Error> protocol_error(std::string_view fault) {
   return fail(ErrorCode::malformed, fmt::format("Protocol error: {}", fault));
 }
 
+/// Redis takes larger commands. Its clients must raise this error, which they need not for ERR.
+std::unexpected<Error> command_too_large(std::string_view fault) {
+  return fail(ErrorCode::unsupported, protocol_error(fault).error().message);
+}
+
 char take_char(BytesView& text) {
   const char first = text.front();
   text.remove_prefix(1);
@@ -63,7 +68,7 @@ bool is_http(BytesView line) {
 
 Result<> split_inline(BytesView line, Words& words) {
   if (is_http(line))
-    return fail(ErrorCode::unsupported, "this is the Redis port of a Starling node: HTTP is served at listen.http");
+    return fail(ErrorCode::denied, "this is the Redis port of a Starling node: HTTP is served at listen.http");
   for (;;) {
     line.remove_prefix(std::min(line.find_first_not_of(blanks), line.size()));
     if (line.empty()) return {};
@@ -115,15 +120,19 @@ Result<> Parser::interpret(BytesView line) {
   if (missing_words_ > 0) {
     if (!line.starts_with('$')) return protocol_error(fmt::format("expected '$', got '{}'", line.substr(0, 1)));
     const auto bytes = to_integer(line.substr(1));
-    if (!bytes || *bytes < 0 || std::cmp_greater(*bytes, command_bytes_max - word_bytes_))
-      return protocol_error(fmt::format("invalid bulk length: a command has at most {} MiB", command_bytes_max >> 20));
+    if (!bytes || *bytes < 0) return protocol_error("invalid bulk length");
+    if (std::cmp_greater(*bytes, command_bytes_max - word_bytes_))
+      return command_too_large(
+          fmt::format("invalid bulk length: a command has at most {} MiB", command_bytes_max >> 20));
     bulk_bytes_ = *bytes;
     return {};
   }
   if (!line.starts_with('*')) return split_inline(line, words_);
   const auto count = to_integer(line.substr(1));
-  if (!count || std::cmp_greater(*count, command_words_max))
-    return protocol_error(fmt::format("invalid multibulk length: a command has at most {} words", command_words_max));
+  if (!count) return protocol_error("invalid multibulk length");
+  if (std::cmp_greater(*count, command_words_max))
+    return command_too_large(
+        fmt::format("invalid multibulk length: a command has at most {} words", command_words_max));
   missing_words_ = std::max<std::int64_t>(*count, 0);
   return {};
 }

@@ -22,8 +22,9 @@ inline constexpr std::size_t line_bytes_max = std::size_t{64} * 1024;
 class Parser {
  public:
   void append(BytesView bytes);
-  /// Returns the next command, or no words if it is incomplete. Fails with `unsupported` for HTTP, and with `malformed`
-  /// for other input that is not RESP or exceeds a limit; the stream cannot be resumed then.
+  /// Returns the next command, or no words if it is incomplete. Fails with `denied` for HTTP, with `unsupported` for a
+  /// command that is too large, and with `malformed` for other input that is not RESP or exceeds a limit; the stream
+  /// cannot be resumed then.
   Result<Words> next();
 
   bool empty() const { return rest().empty() && missing_words_ == 0; }

@@ -23,6 +23,11 @@ constexpr std::ptrdiff_t deep_writes = 12;
 /// After a minute, a key that was created and deleted may look untouched.
 constexpr std::uint64_t stamp_life_ms = 30'000;
 
+/// Returns whether a program's first unit is certain to have failed by its own fault, and not by the cluster's.
+bool is_own_fault(const Error& error) {
+  return error.code == ErrorCode::invalid || error.code == ErrorCode::unsupported;
+}
+
 Error earlier_write_failed() {
   return {ErrorCode::unavailable, "the command was not run, because an earlier write of its pipeline has failed"};
 }
@@ -190,8 +195,8 @@ std::optional<Bytes> Pipeline::take_reply() {
   if (empty() || !pass_.empty() || !slots_.front().ended()) return std::nullopt;
 
   Slot& slot = slots_.front();
-  Bytes reply = slot.failure ? failure_reply(*slot.failure, slot.possible_writes > 0) : slot.transaction.take_reply();
-  connection_.server.inspect_reply(slot.transaction.name(), reply);
+  Bytes reply = slot.failure ? slot.transaction.failure_reply(*slot.failure, slot.possible_writes > 0)
+                             : slot.transaction.take_reply();
   reply += slot.following;
   if (watch_.key && !watch_.version) watch_.failed = true;
   if (slot.next_on_key != nullptr) slot.next_on_key->previous_on_key = nullptr;
@@ -240,21 +245,22 @@ void Pipeline::on_failure(const Request& request, const Error& error) {
     const bool writes = slot->transaction.parts()[request.part].writes;
     --slot->running;
     if (writes && !in_doubt) --slot->possible_writes;
-    // A read runs again if it has failed only for the company that it was in.
-    const bool is_innocent = (error.code == ErrorCode::disk_full && request.writes) ||
-                             (error.code == ErrorCode::invalid && slot != request.first);
-    if (!writes && is_innocent)
+    // A transaction runs again if it has failed only for the company that it was in.
+    const bool is_innocent = (error.code == ErrorCode::disk_full && request.writes && !writes) ||
+                             (is_own_fault(error) && slot != request.first);
+    if (is_innocent)
       --slot->started;
     else
       fail_slot(*slot, writes || !in_doubt ? error : Error{ErrorCode::unavailable, error.message});
   }
 }
 
-/// A later write could overtake one that is in doubt, or announce data that was not stored.
+/// A later write could overtake one that is in doubt, or announce data that the cluster could not store. A command's
+/// own fault concerns no other, as in Redis.
 void Pipeline::fail_slot(Slot& slot, const Error& error) {
   if (slot.failure) return;
   slot.failure = error;
-  if (!slot.transaction.writes()) return;
+  if (!slot.transaction.writes() || is_own_fault(error)) return;
   refuses_writes_ = true;
   for (auto later = slots_.rbegin(); &*later != &slot; ++later)
     if (later->waits() && later->transaction.writes()) later->failure = earlier_write_failed();

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hash.hpp"
 #include "gateway/redis/listing.hpp"
 #include "redis/lua/script.hpp"
+#include "redis/refusals.hpp"
 
 namespace starling::gateway::redis {
 
@@ -29,12 +31,13 @@ wire::AtomicOperation put_script(BytesView source, bool for_good) {
 /// Fails if the script does not compile, or the node has no steps left to find out.
 Result<> check_within_budget(Server& server, BytesView source) {
   server.budget.refill(server.gateway.now());
-  const std::int64_t granted = std::min<std::int64_t>(server.budget.allowance(), compile_steps_max);
+  const auto grant = server.budget.grant(hash64(source));
+  const std::int64_t granted = std::min<std::int64_t>(grant.steps, compile_steps_max);
   std::int64_t steps_left = granted;
   auto valid = check_script(source, steps_left);
-  server.budget.spend(granted - steps_left);
+  server.budget.spend(grant, granted - steps_left, steps_left < 0);
   if (steps_left < 0 && granted < compile_steps_max)
-    return fail(ErrorCode::overloaded, "the node is busy with long scripts, and did not load this one: try again");
+    return fail(ErrorCode::overloaded, std::string(refusal::busy) + ", and did not load this one: try again");
   return valid;
 }
 

@@ -14,6 +14,16 @@ constexpr std::size_t cached_scripts_max = 4096;
 constexpr Duration refusal_log_period = 10s;
 constexpr Duration warning_life = 5min;
 
+/// Returns " with the script SHA" if a refusal names one.
+std::string script_in(BytesView reply) {
+  constexpr std::size_t name_bytes = 40;
+  constexpr std::string_view label = starling::redis::refusal::script_label;
+  const std::size_t at = reply.rfind(label);
+  const BytesView name = at == reply.npos ? "" : reply.substr(at + label.size(), name_bytes);
+  const bool is_name = name.size() == name_bytes && name.find_first_not_of("0123456789abcdef") == name.npos;
+  return is_name ? fmt::format(" with the script {}", name) : "";
+}
+
 }  // namespace
 
 const Bytes* ScriptCache::find(BytesView name) const {
@@ -32,8 +42,8 @@ void Server::inspect_reply(BytesView command, BytesView reply) {
   ++counters.unsupported;
   auto& [count, logged_at, warning] = refusals_[cause];
   // Quotes nothing else of the reply, because monitors must not learn keys or values.
-  warning = fmt::format("the Redis command {} was refused ({} of this kind so far), which some libraries hide: {}",
-                        gateway::quoted(command), ++count, cause);
+  warning = fmt::format("the Redis command {}{} was refused ({} of this kind so far), which some libraries hide: {}",
+                        gateway::quoted(command), script_in(reply), ++count, cause);
   const Instant now = gateway.now();
   if (logged_at && now - *logged_at < refusal_log_period) return;
   logged_at = now;

@@ -124,8 +124,8 @@ bool Session::read_command() {
   }
   if (!words) {
     const Error& error = words.error();
-    close_with(error.code == ErrorCode::unsupported ? wire::refusal(wire::Speaker::http, error.message)
-                                                    : resp::error(error));
+    close_with(error.code == ErrorCode::denied ? wire::refusal(wire::Speaker::http, error.message)
+                                               : resp::error(error));
   }
   if (parser_.empty()) pipeline_.on_input_drained();
   const bool may_stop = stop_began_ && parser_.empty() && !multi_.is_open() && !multi_.watch.key;
@@ -227,7 +227,7 @@ void Session::reject(const Command* command, const Error& error) {
   const Kind kind = command != nullptr ? command->kind : Kind::local;
   if (error.code == ErrorCode::overloaded && command != nullptr && command->needs != Permission::read)
     pipeline_.refuse_writes();
-  if (kind == Kind::exec) return end_multi(exec_aborted(error.message));
+  if (kind == Kind::exec) return end_multi(exec_aborted(error.message, multi_.queued()));
   if (kind == Kind::watch && error.code != ErrorCode::invalid) multi_.watch.failed = true;
   multi_.mark_failed();
   send(resp::error(error));

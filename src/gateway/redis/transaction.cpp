@@ -93,6 +93,7 @@ std::optional<Bytes> Transaction::run_without_key(Invocation& invocation, std::s
   const auto fits =
       output ? connection_.channel.admit(bytes_ + output->replies.size()) : std::unexpected(output.error());
   invocation.reply = fits ? Bytes(decode_items(output->replies).value().at(0)) : resp::error(fits.error());
+  if (!fits || output->refused) refusal_ = invocation.reply;
   return std::nullopt;
 }
 
@@ -108,17 +109,26 @@ Transaction::Place Transaction::add(ring::Key key, std::span<const BytesView> wo
 }
 
 Bytes Transaction::take_reply() {
-  if (!exec_) return take_reply(steps_.front());
   if (if_version_ && parts_.front().replies.empty()) return resp::null_array(connection_.version);
-  Bytes out = resp::array(steps_.size());
+  Bytes out = exec_ ? resp::array(steps_.size()) : Bytes();
+  Bytes last_error;
   for (Step& step : steps_) {
     if (out.size() > connection_.channel.limits().output_bytes_max)
       return failure_reply(reply_too_long(connection_), writes_);
-    const Bytes reply = take_reply(step);
-    connection_.server.inspect_reply(step.invocation.command->name, reply);
+    Bytes reply = take_reply(step);
+    // A refusal is the reply to all commands on its key. It is reported once.
+    if (reply.starts_with('-') && reply != std::exchange(last_error, reply))
+      connection_.server.inspect_reply(step.invocation.command->name, reply);
+    if (!exec_) return reply;
     out += reply;
   }
   return out;
+}
+
+Bytes Transaction::failure_reply(const Error& error, bool may_have_written) const {
+  const Bytes reply = redis::failure_reply(error, may_have_written);
+  connection_.server.inspect_reply(name(), reply);
+  return resp::errors(reply, exec_ ? steps_.size() : 0);
 }
 
 Bytes Transaction::take_reply(Step& step) {

@@ -34,11 +34,15 @@ class Transaction {
   bool may_release() const { return may_release_; }
   /// Returns whether its scripts without a key have taken too long together. It is then incomplete, and must not run.
   bool is_over_budget() const { return script_steps_ > 2 * ScriptBudget::steps_max; }
+  /// Returns the reply of a script without a key that was refused. A transaction with one must not run.
+  const std::optional<Bytes>& refusal() const { return refusal_; }
   std::string_view name() const { return exec_ ? "exec" : steps_.front().invocation.command->name; }
   std::size_t bytes() const { return bytes_; }
 
   /// Requires the replies of all parts, and takes them.
   Bytes take_reply();
+  /// Returns the reply after a failure.
+  Bytes failure_reply(const Error& error, bool may_have_written) const;
 
  private:
   /// Where a reply is among those of the parts.
@@ -63,6 +67,7 @@ class Transaction {
   std::vector<Part> parts_;
   std::map<ring::Key, std::size_t> later_parts_;  ///< the indexes of all but the first
   std::optional<std::uint64_t> if_version_;
+  std::optional<Bytes> refusal_;
   std::size_t bytes_{};
   std::uint64_t script_steps_{};
   bool exec_;

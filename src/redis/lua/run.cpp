@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "redis/refusals.hpp"
+
 namespace starling::redis::lua {
 
 namespace {
@@ -12,9 +14,8 @@ namespace {
 struct Aborted : std::exception {};
 
 Error over_limit(std::size_t limit, std::string_view unit) {
-  return {
-      ErrorCode::invalid,
-      fmt::format("the script exceeded its limit of {} {} and changed nothing; do less in one script", limit, unit)};
+  return {ErrorCode::unsupported, fmt::format("the script exceeded its limit of {} {} and changed nothing; {}", limit,
+                                              unit, refusal::script_limit)};
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "redis/lua/libraries.hpp"
 #include "redis/lua/read_only.hpp"
 #include "redis/lua/replies.hpp"
+#include "redis/refusals.hpp"
 #include "redis/script_budget.hpp"
 
 namespace starling::redis::lua {
@@ -42,7 +43,7 @@ class Sandbox {
     arena_.restore();
     busy_ = false;
     if (run.failure()) return std::unexpected(*run.failure());
-    if (status != 0) return fail(ErrorCode::invalid, "the script exhausted Lua's stack and changed nothing");
+    if (status != 0) return fail(ErrorCode::unsupported, "the script exhausted Lua's stack and changed nothing");
     return {};
   }
 
@@ -121,7 +122,7 @@ const char* read_source(lua_State* state, void* source, std::size_t* size) {
 /// Pushes the script as a function.
 Result<Shebang> compile(lua_State* state, BytesView source) {
   if (source.size() > script_bytes_max)
-    return fail(ErrorCode::invalid,
+    return fail(ErrorCode::unsupported,
                 fmt::format("a script may have at most {} bytes; pass data in ARGV", script_bytes_max));
   auto shebang = take_shebang(source);
   if (!shebang) return shebang;
@@ -172,6 +173,7 @@ Bytes evaluate(lua_State* state, Script script, const CommandRunner& runner) {
   lua_getglobal(state, "tostring");
   lua_pushcclosure(state, describe_error, 2);
   const auto shebang = compile(state, script.source);
+  if (!shebang && refusal::is_refusal(shebang.error())) Run::of(state).abort(shebang.error());
   if (!shebang) return line_reply('-', "ERR " + shebang.error().message);
   if (*shebang == Shebang::writes && !script.may_write)
     return "-ERR Can not execute a script with write flag using *_ro command.\r\n";

@@ -137,7 +137,7 @@ TEST_CASE_FIXTURE(SecuredNode, "a refusal that may pass lets no command escape i
   CHECK(client("AUTH stl_admin") == "+OK");
   SUBCASE("a limit") {
     gateway.users.limits.requests = 0;
-    CHECK(client("MULTI\nSET k v\nEXEC").starts_with("+OK +QUEUED -EXECABORT"));
+    CHECK(client("MULTI\nSET k v\nEXEC").starts_with("+OK +QUEUED *1 -EXECABORT"));
   }
   SUBCASE("an old list of users") {
     gateway.check_users = [calls = 0]() mutable {

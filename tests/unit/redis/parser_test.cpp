@@ -40,7 +40,8 @@ TEST_CASE("malformed input and exceeded limits fail before the data arrives") {
              "*2\r\n$1\r\na\r\n$16777216\r\n", "a \"b\n", "a 'b'c\n", Bytes(line_bytes_max, 'a')}) {
     const auto words = parsed(bytes);
     REQUIRE_MESSAGE(!words, bytes);
-    CHECK(words.error().code == ErrorCode::malformed);
+    const bool is_too_large = bytes.contains("100001") || bytes.contains("16777216");
+    CHECK(words.error().code == (is_too_large ? ErrorCode::unsupported : ErrorCode::malformed));
   }
   CHECK(parsed("*100000\r\n$16777216\r\n").value().empty());
 }

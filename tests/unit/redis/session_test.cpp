@@ -157,7 +157,7 @@ TEST_CASE_FIXTURE(Redis, "each kind of refusal is reported with its command and 
 
 TEST_CASE_FIXTURE(Redis, "compiling a script takes steps from the node's budget") {
   const Bytes load = "SCRIPT LOAD '" + Bytes(60'000, ' ') + "'";
-  client.server.budget.spend(3 * ScriptBudget::steps_max - 150'000);
+  client.server.budget.spend(client.server.budget.grant(0), 3 * ScriptBudget::steps_max - 150'000, false);
   CHECK(client(load).starts_with("$40"));
   CHECK(client(load).starts_with("-OVERLOADED"));
   CHECK(client("SCRIPT LOAD 'return 1'").starts_with("$40"));
@@ -241,7 +241,7 @@ TEST_CASE_FIXTURE(Redis, "exceeding a limit is an error that changes nothing") {
   CHECK(client(set_sized(wire::atomic_value_bytes_max)) == "+OK");
   CHECK(client(set_sized(wire::atomic_value_bytes_max + 1)).contains("at most 1048576 bytes"));
   CHECK(client("APPEND k v").contains("at most 1048576 bytes"));
-  CHECK(client("MSET a 1 '' 2") == "-ERR a key has 1 to 4096 bytes, not 0");
+  CHECK(client("MSET a 1 '' 2") == "-UNSUPPORTED a key has 1 to 4096 bytes, not 0");
   CHECK(client("DEL k " + Bytes(4097, 'k')).ends_with("not 4097"));
   CHECK(client("MGET" + repeated(" k", 65)).contains("would exceed"));
   CHECK(client("KEYS " + Bytes(1025, '*')).contains("at most 1024 bytes"));

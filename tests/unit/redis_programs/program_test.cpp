@@ -128,11 +128,11 @@ TEST_CASE("a write beyond 1 MiB has no effect") {
   }
   Key key;
   for (const Bytes& write : Words{"setrange k 1048576 x", "setbit k 8388608 1", "rpush k " + half + half})
-    CHECK((key(write).starts_with("-ERR") && !key.value));
+    CHECK((key(write).starts_with("-UNSUPPORTED") && !key.value));
   key("rpush k " + half + half.substr(5));
-  CHECK(key("rpush k ab").starts_with("-ERR"));
+  CHECK(key("rpush k ab").starts_with("-UNSUPPORTED"));
   CHECK(key("rpush k a") == ":2");
-  CHECK(key("del k;rpush k " + half + half).starts_with("failed: list exceeds"));
+  CHECK(key("del k;rpush k " + half + half).starts_with("-UNSUPPORTED list exceeds"));
   CHECK(key.eval("redis.call('del', 'k') redis.pcall('setrange', 'k', 1048576, 'x')").contains("exceeds"));
   CHECK(key.value->size() == wire::atomic_value_bytes_max);
 }
@@ -155,7 +155,8 @@ TEST_CASE("a unit with too much work fails if it is the first, and else does not
   key("sadd k " + Bytes(5000, 'a') + repeated(" {}", 500));
   for (const Bytes& heavy : {Bytes("srandmember k -9223372036854775807"), "sscan k 0 match *" + Bytes(500, 'a') + "b",
                              repeated("sadd k x{};spop k;", 500) + "scard k"}) {
-    CHECK(key("sadd k lost;" + heavy).starts_with("failed: the command or transaction needs more than 100000 steps"));
+    CHECK(key("sadd k lost;" + heavy)
+              .starts_with("-UNSUPPORTED the command or transaction needs more than 100000 steps"));
     CHECK(key("sadd k kept\nsadd k lost;" + heavy + "\ndel k") == ":1");
     CHECK(key("srem k kept;srem k lost") == ":1 :0");
   }
@@ -166,7 +167,7 @@ TEST_CASE("long replies end a program") {
   key("hset k f " + Bytes(200'000, 'x'));
   key("hget k f\nhget k f;hlen k\ndel k");
   CHECK(decode_items(key.last.replies)->size() == 3);
-  CHECK(key("hmget k" + repeated(" f", 10'000)).starts_with("failed: the reply would exceed"));
+  CHECK(key("hmget k" + repeated(" f", 10'000)).starts_with("-UNSUPPORTED the reply would exceed"));
 }
 
 TEST_CASE("random choices follow from the seed, and reach every member") {
@@ -189,15 +190,16 @@ TEST_CASE("a script keeps its writes only after an error of its own") {
   CHECK(key.eval(push + "redis.call('publish', 'c', 'm')").contains("not supported by Starling"));
   CHECK(key("llen k") == ":1");
   CHECK(key.eval(push + "redis.pcall('publish', 'c', 'm') return 1") == ":1");
-  CHECK(key("rpush k y;eval redis.call('del','k')redis.call('get','j') 1 k;llen k").starts_with("failed:"));
-  CHECK(key("rpush k y;eval redis.call('del','k')string.rep('x',1e9) 1 k;llen k").ends_with(" :3"));
+  CHECK(key("rpush k y;eval redis.call('del','k')redis.call('get','j') 1 k;llen k").starts_with("-UNSUPPORTED"));
+  CHECK(key("rpush k y;eval redis.call('del','k')string.rep('x',1e9) 1 k;llen k").starts_with("-UNSUPPORTED"));
+  CHECK(key("llen k") == ":2");
 }
 
 TEST_CASE("a script beyond its steps is retryable only if the node was busy") {
   Key key;
   const Bytes heavy = "redis.call('sadd', 'k', 'x') redis.pcall('srandmember', 'k', -1e9)";
-  CHECK(key.eval(heavy).starts_with("-ERR the script exceeded the limit of 10000000 steps"));
-  key.budget.spend(UINT32_MAX);
+  CHECK(key.eval(heavy).starts_with("-UNSUPPORTED the script exceeded the limit of 10000000 steps"));
+  key.budget.spend(key.budget.grant(0), UINT32_MAX, false);
   CHECK(key.eval(heavy).starts_with("-OVERLOADED"));
   CHECK(key.eval("return redis.call('exists', 'k')") == ":0");
 }
