@@ -12,6 +12,8 @@ namespace starling::atomic {
 namespace {
 
 constexpr std::size_t queue_max = 1024;
+/// Four times the longest pause between the attempts of a 0.4.0 lock.
+constexpr std::uint64_t poller_place_ms = 1000;
 
 /// Returns nothing if the value is not a counter in canonical form, or if the sum overflows.
 std::optional<std::int64_t> sum_of(const std::optional<Bytes>& value, std::int64_t addend) {
@@ -43,9 +45,26 @@ bool applies(const Register& state, const Operation& operation) {
   return false;
 }
 
+/// Returns for how long the put takes a place in the queue, or 0.
+///
+/// The locks of 0.4.0 poll with a put if absent, and use no session. They would never find a key absent that passes
+/// from waiter to waiter, so they get a place beside these. They recognise their value once it is the key's.
+std::uint64_t place_ms(const Register& state, const Operation& operation) {
+  const bool polls = operation.if_version == 0U && operation.ttl_ms > 0U && operation.session == 0 &&
+                     operation.value.size() <= wire::atomic_queued_bytes_max;
+  return operation.queue_ms == 0 && polls && !state.queue.empty() ? poller_place_ms : operation.queue_ms;
+}
+
 bool waits(const Register& state, const Operation& operation) {
-  return operation.kind == Operation::Kind::put && operation.queue_ms != 0 && state.value &&
+  return operation.kind == Operation::Kind::put && place_ms(state, operation) != 0 && state.value &&
          state.value != operation.value;
+}
+
+/// A withdrawal may overtake the put that it is to undo. It therefore ends the earlier writes of its session even if it
+/// finds nothing to remove.
+bool fences_session(const Register& state, const Operation& operation) {
+  return operation.kind == Operation::Kind::remove && operation.if_value && operation.sequence > 1 && !state.retiring &&
+         state.receipts.last_sequence(operation.session) < operation.sequence;
 }
 
 bool withdraws(const Register& state, const Operation& operation) {
@@ -59,12 +78,13 @@ void drop_expired_waiters(Register& state, const ClusterTime& time) {
 
 /// Adds the value to the queue, or renews its place.
 void enqueue(Register& state, const Operation& operation, const ClusterTime& time) {
+  const std::uint64_t expires = time.latest->unix_ms + place_ms(state, operation);
   auto place = std::ranges::find(state.queue, operation.value, &Waiter::value);
   if (place == state.queue.end()) {
     drop_expired_waiters(state, time);
     place = state.queue.insert(state.queue.end(), {operation.value});
   }
-  place->expires = time.latest->unix_ms + operation.queue_ms;
+  place->expires = expires;
 }
 
 /// The first waiter takes the value's place in the same step, so that no other client finds the key absent.
@@ -106,7 +126,8 @@ bool has_version(const Register& state, const Operation& operation) {
 }
 
 bool changes(const Register& state, const Operation& operation) {
-  return applies(state, operation) || waits(state, operation) || withdraws(state, operation);
+  return applies(state, operation) || waits(state, operation) || withdraws(state, operation) ||
+         fences_session(state, operation);
 }
 
 bool overflows_queue(const Register& state, const Operation& operation, const ClusterTime& time) {
@@ -121,6 +142,9 @@ std::optional<Receipt> change(Register& state, const Operation& operation, const
   if (withdraws(state, operation)) state.queue.erase(std::ranges::find(state.queue, operation.value, &Waiter::value));
   if (!applies(state, operation)) {
     if (waits(state, operation)) enqueue(state, operation, time);
+    // No write has the fingerprint 0, so a retry of the withdrawal is not answered as applied.
+    if (fences_session(state, operation))
+      state.receipts.add({.session = operation.session, .sequence = operation.sequence});
     return std::nullopt;
   }
   Receipt receipt;

@@ -27,7 +27,8 @@ bool expire(Register& state, const ClusterTime& time, std::uint64_t version_min)
 
 /// Returns whether the key has the version that the operation demands, if any.
 bool has_version(const Register& state, const Operation& operation);
-/// Returns whether the operation changes the value or the queue. Programs do so only through their effect.
+/// Returns whether the operation changes the value, the queue or the receipts. Programs do so only through their
+/// effect.
 bool changes(const Register& state, const Operation& operation);
 /// Returns whether the operation needs a place in a queue that has none left.
 bool overflows_queue(const Register& state, const Operation& operation, const ClusterTime& time);

@@ -1,6 +1,7 @@
 #include "starling/atomic.hpp"
 
 #include "client/implementation.hpp"
+#include "client/session_writes.hpp"
 
 namespace starling::api {
 namespace {
@@ -18,13 +19,18 @@ Callback<AtomicWritten> keeping_doubt(const Call& call, Callback<AtomicWritten> 
 /// Sends an operation to the key's first reachable replica, where the operations of all clients share rounds.
 template <class T>
 void submit_atomic(auto& impl, const protocol::Method& method, Parameters parameters, const AtomicOptions& options,
-                   Callback<T> then) {
+                   Callback<T> then, client::WriteSession* session = nullptr) {
   const bool writes = method.writes();
   if (options.retry_age && (!writes || options.request_id == 0 || options.retry_age < 0ms))
     return then(refuse(ErrorCode::invalid, "retry_age is for a write with a request_id, and is not negative"));
   auto call = impl.begin_on_key(method, parameters, options);
   call->request.add_all(options, impl.terms_of(*call, writes ? options.request_id : 0));
-  if (writes && options.request_id == 0) call->session.emplace();
+  if (session != nullptr) {
+    ++session->number;
+    call->request.add(protocol::request_id, session->request_id());
+  } else if (writes && options.request_id == 0) {
+    call->session.emplace();
+  }
   call->retry_age = options.retry_age;
   if constexpr (std::same_as<T, AtomicWritten>) {
     if (options.if_version.value_or(0) == 0) then = keeping_doubt(*call, std::move(then));
@@ -86,6 +92,18 @@ void AtomicKeys::scan(const ScanOptions& options, Callback<AtomicPage> then) {
 }
 Result<AtomicPage> AtomicKeys::scan(const ScanOptions& options) {
   return client_.impl_->wait<AtomicPage>([&](auto then) { scan(options, then); });
+}
+
+Result<AtomicWritten> SessionWrites::put(std::string_view key, std::string_view value, const AtomicOptions& options) {
+  return client_.impl_->wait<AtomicWritten>([&](Callback<AtomicWritten> then) {
+    submit_atomic(*client_.impl_, protocol::method("atomic.put"), {key, value}, options, std::move(then), &session_);
+  });
+}
+
+Result<AtomicWritten> SessionWrites::remove(std::string_view key, const AtomicOptions& options) {
+  return client_.impl_->wait<AtomicWritten>([&](Callback<AtomicWritten> then) {
+    submit_atomic(*client_.impl_, protocol::method("atomic.delete"), {key}, options, std::move(then), &session_);
+  });
 }
 
 }  // namespace starling::api

@@ -2,12 +2,14 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <cstdio>
 #include <mutex>
 #include <system_error>
 #include <thread>
 
 #include "base/base64.hpp"
 #include "client/implementation.hpp"
+#include "client/session_writes.hpp"
 #include "client/waiting.hpp"
 #include "security/random.hpp"
 #include "starling/atomic.hpp"
@@ -45,20 +47,26 @@ std::string new_owner_id() {
 class Lock::Lease {
  public:
   Lease(Client& client, std::string_view name, const LockOptions& options)
-      : keys_(client), name_(name), bucket_(options.bucket), ttl_(options.ttl), min_hold_(options.min_hold) {}
+      : keys_(client),
+        claims_(client, request_id_of({})),
+        name_(name),
+        bucket_(options.bucket),
+        ttl_(options.ttl),
+        min_hold_(options.min_hold) {}
   ~Lease() { token_ == 0 ? withdraw() : void(release()); }
 
-  /// Waits for the lock, and starts to renew it. A waiter's writes end within `step`, but are never stopped: an
-  /// abandoned put could arrive after the withdrawal.
-  Result<void> acquire(const LockOptions& options, milliseconds step) {
+  /// Waits for the lock, and starts to renew it. A waiter's writes are never stopped, because a cluster with older
+  /// nodes would apply an abandoned put after the withdrawal. They end within a few attempts instead.
+  Result<void> acquire(const LockOptions& options, const ClientOptions& limits) {
     const milliseconds wait = std::clamp(options.wait.value_or(longest_wait), 0ms, longest_wait);
     const auto deadline = LeaseClock::now() + wait;
     if (wait > 0ms) {
       place_ = std::clamp(ttl_, place_min, place_max);
-      timeout_ = step;
+      timeout_ = std::min(limits.timeout, 3 * limits.attempt_timeout);
     }
     Random jitter(request_id_of({}));
     std::optional<ErrorCode> reported;
+    auto warn_at = LeaseClock::now() + limits.timeout;
     for (std::uint32_t attempts = 1; !options.stop.stop_requested(); ++attempts) {
       const auto renew_place_at = LeaseClock::now() + place_ / 3;
       const Result<bool> taken = try_acquire();
@@ -69,6 +77,12 @@ class Lock::Lease {
       if (!taken && reason.code == ErrorCode::timed_out) reason.code = ErrorCode::unavailable;
       if (!is_outage(reason) || LeaseClock::now() >= deadline) return reason;
       if (options.on_wait && std::exchange(reported, reason.code) != reason.code) options.on_wait(reason);
+      if (taken) warn_at = renew_place_at + limits.timeout;
+      if (!taken && !options.on_wait && LeaseClock::now() >= warn_at) {
+        warn_at = LeaseClock::time_point::max();
+        std::fprintf(stderr, "starling: still waiting for the lock '%s' through an outage; `wait` limits that: %s\n",
+                     name_.c_str(), reason.message.c_str());
+      }
       if (!taken || polls() || !await_turn(std::min(renew_place_at, deadline), options.stop)) {
         const Duration pause = pause_before_retry(ErrorCode::overloaded, attempts, jitter);
         sleep_until(std::min(LeaseClock::now() + pause, deadline), options.stop);
@@ -144,7 +158,7 @@ class Lock::Lease {
   /// Leaves the queue, and frees the key if it has become this owner's.
   void withdraw() {
     if (!may_have_claim_) return;
-    const auto removed = keys_.remove(name_, {.bucket = bucket_, .timeout = timeout_, .if_value = owner_});
+    const auto removed = claims_.remove(name_, {.bucket = bucket_, .timeout = timeout_, .if_value = owner_});
     if (removed || !lacks_queues(removed.error())) return;
     const auto current = keys_.get(name_, {.bucket = bucket_, .timeout = timeout_});
     if (current && current->value == owner_)
@@ -184,7 +198,7 @@ class Lock::Lease {
       if (timeout > 0ms) options.timeout = std::max(1ms, time_until(deadline));
       const bool queues = version_ == 0 && place_ > 0ms && !polls();
       if (queues) options.queue = place_;
-      const auto written = keys_.put(name_, owner_, options);
+      const auto written = token_ == 0 ? claims_.put(name_, owner_, options) : keys_.put(name_, owner_, options);
       may_have_claim_ |= written ? written->applied || queues : written.error().outcome == Outcome::in_doubt;
       if (!written && queues && lacks_queues(written.error())) {
         polls_until_ = sent + place_max;  // the upgrade may be finished by then
@@ -256,6 +270,7 @@ class Lock::Lease {
   }
 
   AtomicKeys keys_;
+  SessionWrites claims_;  ///< the writes up to the acquisition, so that the withdrawal ends them all
   const std::string name_;
   const std::string bucket_;
   const milliseconds ttl_;
@@ -285,9 +300,8 @@ Result<Lock> Lock::acquire(Client& client, std::string_view name, const LockOpti
     return refuse(ErrorCode::invalid, "the ttl of a lock must be between 100 ms and a year");
   if (options.min_hold < 0ms || options.min_hold > longest_wait)
     return refuse(ErrorCode::invalid, "the minimum hold time of a lock must be between 0 and a year");
-  const ClientOptions& limits = client.impl_->background.options();
   auto lease = std::make_unique<Lease>(client, name, options);
-  Result<void> acquired = lease->acquire(options, std::min(limits.timeout, 3 * limits.attempt_timeout));
+  Result<void> acquired = lease->acquire(options, client.impl_->background.options());
   if (!acquired) return std::move(acquired).error();
   return Lock(std::move(lease));
 }

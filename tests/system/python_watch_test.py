@@ -78,6 +78,20 @@ class ThreeNodes(Base):
         holder.release()
         self.assertTrue(waiter.result(harness.PATIENCE))
 
+    def test_a_waiter_logs_an_outage_once_its_timeout_has_passed(self):
+        for node in self.nodes[1:]:
+            node.kill()
+        with self.assertLogs("starling", "WARNING") as log, self.assertRaises(starling.Error):
+            self.client.bucket(timeout=0.3).lock("job", wait=2).acquire()
+        self.assertEqual(sum("through an outage" in line for line in log.output), 1)
+
+    def test_an_attempt_that_arrives_after_its_withdrawal_takes_no_lock(self):
+        session = {"request_id": "starling-session:waiter:1"}
+        self.client.call("atomic.delete", "job", {"if_value": "me", "request_id": "starling-session:waiter:2"})
+        with self.assertRaises(starling.Error):
+            self.client.call("atomic.put", "job", "me", {"if_absent": True, "ttl_ms": 60_000, **session})
+        self.assertFalse(self.client.atomic_get("job").found)
+
     def test_a_hot_counter_is_exact_while_its_proposer_is_killed(self):
         counts = [self.client.atomic_add("n").value]
 

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import logging
+import math
 import os
 import time
 from contextlib import suppress
-from typing import Callable
+from typing import Callable, Optional
 
 from . import _atomic as atomic
 from ._errors import Error, InDoubt, LockError, Refused, is_outage
@@ -29,11 +31,12 @@ class Claim:
         self._min_hold = min_hold
         self._place = min(max(ttl, _PLACE_MIN), _PLACE_MAX)
         self._owner = os.urandom(16).hex().encode()
-        self._session = WriteSession.take()  # once a write applies, nodes refuse the delayed earlier ones
+        self._session = WriteSession.take()  # after a write or the withdrawal, nodes refuse delayed earlier ones
         self._may_be_stored = False  # as the key's value, or in its queue
         self._version = 0
         self._ends = 0.0  # of the lease, counted from before the request
         self._hold_until = 0.0
+        self._outage_since: Optional[float] = None  # infinite once it is logged
         self._lost = False
         self.released = False
         self.token = 0  # the version at acquisition
@@ -58,7 +61,9 @@ class Claim:
                 yield pause(_RETRY_PAUSE, deadline)
                 if time.monotonic() >= deadline:
                     raise
+                self._note_outage(began, error)
                 continue
+            self._outage_since = None
             if state.applied and time.monotonic() < began + ttl:
                 self.token = self._version = state.version
                 self._ends, self._hold_until = began + ttl, time.monotonic() + self._min_hold
@@ -70,6 +75,14 @@ class Claim:
             was_ours, version = version != 0, state.version if state.applied or state.value == self._owner else 0
             if began >= deadline and (was_ours or not version):
                 return False
+
+    def _note_outage(self, began: float, error: Error) -> None:
+        """Logs once that the wait goes on, when a request would have failed."""
+        self._outage_since = self._outage_since or began
+        if time.monotonic() >= self._outage_since + (self._ops.options.timeout or TIMEOUT):
+            self._outage_since = math.inf
+            logging.getLogger("starling").warning("still waiting for the lock %r through an outage; `wait` limits "
+                                                  "that: %s", self._name, error)
 
     def _bid(self, version: int, ttl: float, queues: bool) -> Steps[Atomic]:
         """Takes the key if it has this version, or a place in its queue. Returns the key's state."""

@@ -87,6 +87,28 @@ TEST_CASE("waiters get the key in order of arrival, unless they have withdrawn o
   CHECK_FALSE(apply_at(21'000, state, {}).found());
 }
 
+TEST_CASE("a lock of 0.4.0, which polls, gets its turn among the waiters") {
+  Register state;
+  apply_at(0, state, acquire("holder"));
+  apply_at(1, state, acquire("first"));
+  apply_at(2, state, acquire("poller", 0));
+  apply_at(3, state, acquire("second"));
+  apply_at(4, state, release_of("holder"));
+  apply_at(5, state, release_of("first"));
+  CHECK(apply_at(6, state, acquire("poller", 0)).value == "poller");
+}
+
+TEST_CASE("a withdrawal that overtakes its lock's attempt makes that attempt too old") {
+  Register state;
+  Operation withdrawal = release_of("cancelled");
+  withdrawal.session = 9;
+  withdrawal.sequence = 2;
+  CHECK(changes(state, withdrawal));
+  CHECK_FALSE(apply_at(0, state, withdrawal).applied);
+  CHECK(state.receipts.last_sequence(9) == 2);
+  CHECK_FALSE(changes(state, withdrawal));
+}
+
 TEST_CASE("a full queue takes no further waiter until a place has expired") {
   Register state;
   for (int i = 0; i <= 1024; ++i) apply_at(0, state, acquire(std::to_string(i)));

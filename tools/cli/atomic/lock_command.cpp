@@ -43,8 +43,9 @@ api::Result<api::Lock> acquire_lock(api::Client& client, const std::string& buck
       stop.request_stop();
       return;
     }
-    say(fmt::format("waiting for the lock '{}'{}", arguments.name,
-                    reason.code == api::ErrorCode::timed_out ? "" : ": " + reason.message));
+    say(fmt::format(
+        "waiting for the lock '{}'{}", arguments.name,
+        reason.code == api::ErrorCode::timed_out ? "" : ": an outage, which only --wait limits: " + reason.message));
   };
   api::Result<api::Lock> lock = api::Lock::acquire(client, arguments.name, options);
   if (unreachable) return *unreachable;
