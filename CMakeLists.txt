@@ -13,10 +13,10 @@ find_path(STARLING_XXHASH_INCLUDE xxhash.h REQUIRED)
 
 file(GLOB sources CONFIGURE_DEPENDS src/client/*.cpp src/security/*.cpp)
 list(FILTER sources EXCLUDE REGEX "/security/(gossip|file)_[a-z]*\\.cpp$")  # for the programs only; they need libsodium
-foreach(file base64 crc32 ensure error hash host_port ids random)
+foreach(file base64 crc32 duration_text ensure error hash host_port ids random)
   list(APPEND sources src/base/${file}.cpp)
 endforeach()
-list(APPEND sources src/names/look_ups.cpp src/wire/msgpack_reader.cpp src/wire/msgpack_scan.cpp)
+list(APPEND sources src/names/look_ups.cpp src/text/text_encoding.cpp src/wire/msgpack_reader.cpp src/wire/msgpack_scan.cpp)
 
 # It has a language standard, warnings and visible names of its own, whatever those of the project around it are.
 add_library(starling ${sources})

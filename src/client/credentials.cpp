@@ -4,7 +4,7 @@
 #include <filesystem>
 
 #include "security/cluster_key.hpp"
-#include "security/file.hpp"
+#include "security/secret.hpp"
 
 namespace starling::client {
 
@@ -16,7 +16,7 @@ Result<Credentials> Credentials::load(const api::ClientOptions& options, const s
   std::error_code ignored;
   if (!options.login_text.empty()) {
     credentials.directory_ = std::filesystem::current_path(ignored);
-    const Result<> adopted = credentials.adopt(security::parse_login(options.login_text));
+    const Result<> adopted = credentials.adopt(security::parse_login(security::repair_secret(options.login_text)));
     if (!adopted) return fail(ErrorCode::invalid, "login_text: " + adopted.error().message);
     return credentials;
   }
@@ -24,7 +24,9 @@ Result<Credentials> Credentials::load(const api::ClientOptions& options, const s
   credentials.is_cluster_key_ = !options.cluster_key.empty();
   credentials.path_ = from_environment != nullptr ? from_environment : options.login + options.cluster_key;
   if (credentials.path_.empty()) return credentials;
-  const std::filesystem::path absolute = std::filesystem::absolute(credentials.path_, ignored);
+  // Content has no directory, so its relative paths begin in the working directory, like those of a file there.
+  const std::filesystem::path absolute =
+      std::filesystem::absolute(security::is_content(credentials.path_) ? "." : credentials.path_, ignored);
   credentials.directory_ = absolute.parent_path();
   if (const Result<> adopted = credentials.adopt(credentials.read()); !adopted)
     return fail(ErrorCode::invalid, adopted.error().message + (given == 0 ? " (from STARLING_LOGIN)" : ""));
@@ -43,13 +45,14 @@ Result<security::Login> Credentials::read() const {
 Result<> Credentials::adopt(Result<security::Login> login) {
   if (!login) return std::unexpected(login.error());
   const auto unusable = [this](const std::string& cause) {
-    return fail(ErrorCode::invalid, (path_.empty() ? "" : "the login file " + path_ + ": ") + cause);
+    return fail(ErrorCode::invalid,
+                (path_.empty() ? "" : "the login file " + security::source_name(path_) + ": ") + cause);
   };
   std::array<std::string, 2> texts;
   for (std::size_t i = 0; i < texts.size() && !login->certificate.empty(); ++i) {
     const std::string path = std::filesystem::path(directory_) / (i == 0 ? login->certificate : login->private_key);
-    Result<std::string> text = security::read_small_file(path);
-    if (!text) return unusable(path + ' ' + text.error().message);
+    Result<std::string> text = security::read_secret(path);
+    if (!text) return unusable(security::source_name(path) + ' ' + text.error().message);
     texts[i] = *std::move(text);
   }
   if (loaded_ && loaded_->login == *login && certificate_texts_ == texts) return {};

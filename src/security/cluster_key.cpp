@@ -7,8 +7,8 @@
 #include <algorithm>
 
 #include "base/ensure.hpp"
-#include "security/file.hpp"
 #include "security/random.hpp"
+#include "security/secret.hpp"
 #include "security/x509.hpp"
 
 namespace starling::security {
@@ -118,10 +118,10 @@ Result<ClusterKeys> parse_cluster_keys(std::string_view text) {
   return keys;
 }
 
-Result<ClusterKeys> read_cluster_keys(const std::string& path) {
-  const Result<std::string> text = read_small_file(path);
+Result<ClusterKeys> read_cluster_keys(const std::string& source) {
+  const Result<std::string> text = read_secret(source);
   Result<ClusterKeys> keys = text ? parse_cluster_keys(*text) : std::unexpected(text.error());
-  if (!keys) return fail(keys.error().code, "the cluster key " + path + ": " + keys.error().message);
+  if (!keys) return fail(keys.error().code, "the cluster key " + source_name(source) + ": " + keys.error().message);
   return keys;
 }
 

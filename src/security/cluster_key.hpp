@@ -55,8 +55,8 @@ using ClusterKeys = std::vector<ClusterKey>;
 /// Parses a key file and returns at least one key, without duplicates. Errors quote nothing from the text and read well
 /// after "the cluster key FILE: ".
 Result<ClusterKeys> parse_cluster_keys(std::string_view text);
-/// Reads and parses a key file. Errors name the path.
-Result<ClusterKeys> read_cluster_keys(const std::string& path);
+/// Reads and parses a key file, given as a path or as content (security/secret.hpp). Errors name the source.
+Result<ClusterKeys> read_cluster_keys(const std::string& source);
 
 /// Returns the certificates of all keys, for a login file's `ca`.
 std::string ca_pem(const ClusterKeys& keys);

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/ids.hpp"
-#include "security/file.hpp"
+#include "security/secret.hpp"
 
 namespace starling::security {
 namespace {
@@ -150,13 +150,12 @@ Result<Login> parse_login(std::string_view text) {
   return login;
 }
 
-Result<Login> read_login(const std::string& path) {
-  if (path.starts_with("stl_") && !path.contains('.') && path.size() > 40)
-    return fail(ErrorCode::invalid, "the login is a token; give the path of the login file instead");
-  if (path.contains('\n')) return fail(ErrorCode::invalid, "the login has several lines; give the file's path instead");
-  const Result<std::string> text = read_small_file(path);
+Result<Login> read_login(const std::string& source) {
+  if (source.starts_with("stl_") && !source.contains('.') && source.size() > 40)
+    return fail(ErrorCode::invalid, "the login is a bare token; give the login file, or all of its content");
+  const Result<std::string> text = read_secret(source);
   Result<Login> login = text ? parse_login(*text) : std::unexpected(text.error());
-  if (!login) return fail(login.error().code, "the login file " + path + ": " + login.error().message);
+  if (!login) return fail(login.error().code, "the login file " + source_name(source) + ": " + login.error().message);
   return login;
 }
 

@@ -27,8 +27,8 @@ struct Login {
 
 /// Parses a login file: TOML with the strings of Login. Errors give a line number and quote no value.
 Result<Login> parse_login(std::string_view text);
-/// Reads and parses a login file. Errors name the path.
-Result<Login> read_login(const std::string& path);
+/// Reads and parses a login, given as a path or as content (security/secret.hpp). Errors name the source.
+Result<Login> read_login(const std::string& source);
 /// Returns the text of a login file.
 std::string format_login(const Login& login);
 /// Returns the administrator's login that `keys` grant.

@@ -1,6 +1,5 @@
 #include "text/text_encoding.hpp"
 
-#include <fmt/format.h>
 #include <iconv.h>
 
 #include <algorithm>
@@ -57,7 +56,7 @@ std::expected<DetectedEncoding, std::string> detect_encoding(std::string_view be
 std::expected<std::string, std::string> from_named(std::string text, const std::string& encoding) {
   const iconv_t opened = iconv_open("UTF-8", encoding.c_str());
   if (opened == reinterpret_cast<iconv_t>(-1))
-    return std::unexpected(fmt::format("there is no encoding '{}': 'iconv -l' lists them", encoding));
+    return std::unexpected("there is no encoding '" + encoding + "': 'iconv -l' lists them");
   const std::unique_ptr<void, int (*)(iconv_t)> converter(opened, iconv_close);
   std::string utf8;
   std::array<char, 16 * 1024> part{};
@@ -70,8 +69,8 @@ std::expected<std::string, std::string> from_named(std::string text, const std::
     const int problem = errno;
     utf8.append(part.data(), end);
     if (done == static_cast<std::size_t>(-1) && problem != E2BIG)
-      return std::unexpected(
-          fmt::format("line {} is not valid in the encoding '{}'", std::ranges::count(utf8, '\n') + 1, encoding));
+      return std::unexpected("line " + std::to_string(std::ranges::count(utf8, '\n') + 1) +
+                             " is not valid in the encoding '" + encoding + "'");
   }
   if (utf8.starts_with(utf8_mark)) utf8.erase(0, utf8_mark.size());
   return utf8;

@@ -139,11 +139,12 @@ class OneNode(UsersTest):
         self.assertIn("no old token", self.told("user", "drop-old-token", "ops"))
         self.assertEqual([self.logs_in(self.alone, file) for file in ("old.login", "new.login")], [False, True])
 
-    def test_a_file_saved_as_utf_16_is_named_so(self):
+    def test_a_file_saved_as_utf_16_works(self):
         self.told("user", "add", "ops", "--role", "admin", "-o", "ops.login")
         for flag, file in ("--login", self.root / "ops.login"), ("--cluster-key", self.key):
             file.write_text(file.read_text(), "utf-16")
-            self.assertIn("UTF-16", self.run_kvcli(flag, file, "security", "ca", code=None).stderr)
+            self.assertIn("BEGIN CERTIFICATE",
+                          self.run_kvcli("-n", self.alone.address, flag, file, "security", "ca").stdout)
 
     def test_revoke_says_what_remains(self):
         self.add_user(self.alone, "shop", "--read", "a")

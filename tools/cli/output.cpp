@@ -11,6 +11,7 @@
 #include "base/base64.hpp"
 #include "base/printable.hpp"
 #include "base/utf8.hpp"
+#include "security/secret.hpp"
 
 namespace starling::cli {
 namespace {
@@ -62,7 +63,11 @@ void print_json(const Json& json) {
   print_line(writes_to_terminal(stdout) ? printable_json(json.dump()) : json.dump());
 }
 
-void say(std::string_view words) { say_bytes(escape_for(stderr, words, "\n") + "\n"); }
+void say(std::string_view words) {
+  // A secret in the place of a file name or another argument must not reach a job's log.
+  const std::string safe = security::mentions_secret(words) ? security::hide_secrets(words) : std::string(words);
+  say_bytes(escape_for(stderr, safe, "\n") + "\n");
+}
 
 void say_bytes(std::string_view bytes) { std::fwrite(bytes.data(), 1, bytes.size(), stderr); }
 

@@ -12,6 +12,7 @@ from typing import Literal, Optional, Tuple, Union
 
 from ._arguments import wrong_type
 from ._errors import describe
+from ._secret import could_be_secret, is_content, reflow_pem, repair
 from ._tls import Trust
 
 _FILE_BYTES_MAX = 1 << 20
@@ -51,7 +52,7 @@ class Login:
             raise wrong_type("text", "str or bytes", text)
         fields, place = None, ""
         try:
-            fields = tomllib.loads((text if isinstance(text, str) else text.decode(errors="replace")).lstrip("\ufeff"))
+            fields = tomllib.loads(repair(text))
         except tomllib.TOMLDecodeError as error:
             place = "".join(re.findall(r" \(at line \d+, column \d+\)$", str(error)))
         if fields is None:  # raised here because the parser's exception holds the text
@@ -62,7 +63,7 @@ class Login:
         return Login(*values)
 
 
-#: A path, a Login, None for the path in STARLING_LOGIN if that is set, or False for no login.
+#: A login file's path or content, a Login, None for STARLING_LOGIN if that is set, or False for no login.
 LoginOption = Union[str, "os.PathLike[str]", Login, None, Literal[False]]
 
 
@@ -72,10 +73,12 @@ class Credentials:
     def __init__(self, login: Login, directory: str, text: bytes = b"") -> None:
         self.login = login
         self.text = text  # of its file
-        self.trust = Trust(login.ca)
+        self.trust = Trust(reflow_pem(login.ca))
         if self.trust.is_empty:
             raise InvalidLogin("the login's ca holds no valid PEM certificate; `kvcli security update-login` sets it")
         self._paths = [os.path.join(directory, path) for path in (login.certificate, login.private_key) if path]
+        if any(map(could_be_secret, self._paths)):  # an OSError would quote it
+            raise InvalidLogin("the login's certificate and private_key must be the paths of PEM files")
         self._texts = self._read_certificate()
         if self._paths:
             try:
@@ -140,8 +143,9 @@ def login_source(option: LoginOption) -> Optional[LoginSource]:
         return LoginSource(option)
     if not isinstance(option, (str, os.PathLike)):
         raise wrong_type(name, "a path or a starling.Login", option)
-    path = os.fsdecode(option)
-    if "\n" in path or re.search(r"stl_[\w-]{43}", path):  # an OSError would quote it
-        raise InvalidLogin(f"{name} must be the path of a login file, not a token or the file's text; "
-                           "starling.Login.parse() takes the text")
-    return LoginSource(path)
+    source = os.fsdecode(option)
+    if is_content(source):
+        return LoginSource(Login.parse(source))
+    if could_be_secret(source):  # an OSError would quote it
+        raise InvalidLogin(f"{name} must be the path of a login file or all of its content, not a bare token")
+    return LoginSource(source)

@@ -15,7 +15,7 @@ namespace {
 constexpr std::chrono::days expiry_notice{30};
 
 std::unexpected<Error> unusable(std::string_view setting, const WatchedFile& file, const Error& error) {
-  return fail(ErrorCode::invalid, fmt::format("{} {}: {}", setting, file.path().native(), error.message));
+  return fail(ErrorCode::invalid, fmt::format("{} {}: {}", setting, file.name(), error.message));
 }
 
 std::optional<Error> failure_of(const Result<>& result) {
@@ -93,21 +93,20 @@ std::vector<std::string> Credentials::refresh() {
     const security::ClusterKeys before = keys_;
     key_error_ = failure_of(load_keys());
     if (!key_error_)
-      messages.push_back(
-          fmt::format("read the cluster key {}: it holds {}", key_file_.path().native(), fingerprints(keys_)));
+      messages.push_back(fmt::format("read the cluster key {}: it holds {}", key_file_.name(), fingerprints(keys_)));
     if (keys_ != before) notify();
   }
   if (client_ca_file_.read()) {
     client_ca_error_ = failure_of(load_client_ca());
-    if (!client_ca_error_) messages.push_back("read the clients' authorities " + client_ca_file_.path().native());
+    if (!client_ca_error_) messages.push_back("read the clients' authorities " + client_ca_file_.name());
   }
   const bool chain_changed = certificate_file_.read();
   // A refused certificate may have become valid, or the one in use invalid.
   if (private_key_file_.read() || chain_changed || certificate_error_) {
     certificate_error_ = failure_of(load_certificate());
     if (!certificate_error_)
-      messages.push_back(fmt::format("read the certificate {}: it names {}", certificate_file_.path().native(),
-                                     certificate_->subject()));
+      messages.push_back(
+          fmt::format("read the certificate {}: it names {}", certificate_file_.name(), certificate_->subject()));
   }
   return messages;
 }
@@ -136,7 +135,7 @@ Result<> Credentials::load_keys() {
 Result<> Credentials::load_certificate() {
   std::optional<security::OperatorCertificate> certificate;
   const auto failure = [this](const Error& error) {
-    return unusable(fmt::format("security.certificate {} with security.private_key", certificate_file_.path().native()),
+    return unusable(fmt::format("security.certificate {} with security.private_key", certificate_file_.name()),
                     private_key_file_, error);
   };
   if (!certificate_file_.path().empty()) {
@@ -199,16 +198,15 @@ std::vector<port::Problem> Credentials::problems(std::chrono::sys_seconds now) c
       problems.push_back(
           {(*error)->message, "repair the file: the last good one stays in force, but only until the node restarts"});
   if (certificate_ && certificate_->expires() - expiry_notice <= now)
-    problems.push_back(
-        {fmt::format("the certificate {} ({}) {} at {:%Y-%m-%d %H:%M} UTC", certificate_file_.path().native(),
-                     certificate_->subject(), certificate_->expires() < now ? "expired" : "expires",
-                     fmt::gmtime(certificate_->expires().time_since_epoch().count())),
-         "replace the file with a renewed one; the node needs no restart"});
+    problems.push_back({fmt::format("the certificate {} ({}) {} at {:%Y-%m-%d %H:%M} UTC", certificate_file_.name(),
+                                    certificate_->subject(), certificate_->expires() < now ? "expired" : "expires",
+                                    fmt::gmtime(certificate_->expires().time_since_epoch().count())),
+                        "replace the file with a renewed one; the node needs no restart"});
   if (certificate_ && now <= certificate_->expires())
     if (const auto serves = certificate_->check_serves(now); !serves)
-      problems.push_back({fmt::format("clients may refuse the certificate {}: {}", certificate_file_.path().native(),
-                                      serves.error().message),
-                          "replace the file; the node needs no restart"});
+      problems.push_back(
+          {fmt::format("clients may refuse the certificate {}: {}", certificate_file_.name(), serves.error().message),
+           "replace the file; the node needs no restart"});
   return problems;
 }
 
@@ -216,8 +214,8 @@ std::vector<port::Problem> Credentials::warnings() const {
   std::vector<port::Problem> warnings;
   for (const WatchedFile* secret : {&key_file_, &private_key_file_})
     if (secret->world_readable())
-      warnings.push_back({fmt::format("every user of this machine can read the secret {}", secret->path().native()),
-                          fmt::format("run: chmod o-rwx {}", secret->path().native())});
+      warnings.push_back({fmt::format("every user of this machine can read the secret {}", secret->name()),
+                          fmt::format("run: chmod o-rwx {}", secret->name())});
   if (keys_.empty()) return warnings;
   for (const std::string& entry : allowed_hosts_) {
     const Result<std::string> host = security::certificate_host(entry);
@@ -226,9 +224,9 @@ std::vector<port::Problem> Credentials::warnings() const {
           {fmt::format("no certificate can list \"{}\" of http.allowed_hosts: {}", entry, host.error().message),
            "add the names that clients verify"});
     else if (certificate_ && !certificate_->lists(*host))
-      warnings.push_back({fmt::format("the certificate {} does not list {} of http.allowed_hosts",
-                                      certificate_file_.path().native(), *host),
-                          "have it issued with that name, unless a proxy ends TLS for it"});
+      warnings.push_back(
+          {fmt::format("the certificate {} does not list {} of http.allowed_hosts", certificate_file_.name(), *host),
+           "have it issued with that name, unless a proxy ends TLS for it"});
   }
   return warnings;
 }

@@ -2,9 +2,11 @@
 
 #include <utility>
 
-#include "security/file.hpp"
+#include "security/secret.hpp"
 
 namespace starling::runtime {
+
+std::string WatchedFile::name() const { return security::source_name(path_); }
 
 bool WatchedFile::read() {
   namespace fs = std::filesystem;
@@ -14,7 +16,7 @@ bool WatchedFile::read() {
   // A pipe yields its text once, and opening it again would block the loop.
   if (std::exchange(was_read_, true) && fs::is_fifo(status)) return false;
   world_readable_ = fs::is_regular_file(status) && (status.permissions() & fs::perms::others_read) != fs::perms::none;
-  const Result<std::string> before = std::exchange(text_, security::read_small_file(path_));
+  const Result<std::string> before = std::exchange(text_, security::read_secret(path_));
   if (before && text_) return *before != *text_;
   return before || text_ || before.error().message != text_.error().message;
 }

@@ -7,7 +7,8 @@
 
 namespace starling::runtime {
 
-/// A small file that is opened by its path each time, so that a swapped symbolic link is noticed.
+/// A key or certificate (security/secret.hpp). A file is opened by its path each time, so that a swapped symbolic link
+/// is noticed.
 class WatchedFile {
  public:
   /// An empty path stands for no file.
@@ -18,6 +19,8 @@ class WatchedFile {
   bool read();
 
   const std::filesystem::path& path() const { return path_; }
+  /// Returns the name for messages: path() may be the secret itself.
+  std::string name() const;
   const Result<std::string>& text() const { return text_; }
   bool world_readable() const { return world_readable_; }
 

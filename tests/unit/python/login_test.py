@@ -1,5 +1,6 @@
 """Login files, and the dispatcher's handling of nodes that reject a login."""
 
+import base64
 import os
 import pathlib
 import pickle
@@ -54,8 +55,12 @@ class Files(unittest.TestCase):
         self.failure(FileNotFoundError, login="")
         self.failure(TypeError, login=0)
         self.failure(TypeError, login=True)
-        for secret in TOKEN, self.path.read_text():
-            self.assertIn("must be the path", self.failure(ValueError, login=secret))
+        self.assertIn("must be the path", self.failure(ValueError, login=TOKEN))
+
+    def test_a_login_may_be_given_as_its_content(self):
+        text = self.path.read_text()
+        for content in text, text.replace("\n", "\r\n"), base64.b64encode(text.encode()).decode():
+            self.assertEqual(login_source(content).current().login.token, TOKEN)
 
     def test_the_environment_is_the_default(self):
         with mock.patch.dict(os.environ, STARLING_LOGIN=str(self.path)):

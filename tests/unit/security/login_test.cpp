@@ -39,7 +39,7 @@ TEST_CASE("errors about a login name the fault and no secret") {
     CHECK_FALSE(login.error().message.contains("stl_"));
   }
   CHECK_FALSE(read_login(token).error().message.contains(token));
-  CHECK_FALSE(read_login(format_login({"a", token, "", {}})).error().message.contains(token));
+  CHECK_FALSE(read_login(format_login({"a", token, "", {}}) + token).error().message.contains(token));
 }
 
 TEST_CASE("a login from several keys has a token for each") {

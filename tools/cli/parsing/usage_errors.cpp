@@ -9,6 +9,7 @@
 #include "cli/completion/position.hpp"
 #include "cli/output.hpp"
 #include "cli/parsing/suggestions.hpp"
+#include "security/secret.hpp"
 
 namespace starling::cli {
 namespace {
@@ -83,7 +84,8 @@ std::string usage_message(const CLI::App* grammar, const CLI::Error& error) {
     words = missing(at, words) + "\n" + usage_of(*grammar);
   std::erase(words, '\0');
   if (words.ends_with('\n')) words.pop_back();
-  return fmt::format("kvcli: {}\nRun with --help for more information.\n", escape_for(stderr, words, "\n"));
+  return fmt::format("kvcli: {}\nRun with --help for more information.\n",
+                     escape_for(stderr, security::hide_secrets(words), "\n"));
 }
 
 }  // namespace starling::cli

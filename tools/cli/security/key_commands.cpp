@@ -9,7 +9,7 @@
 #include "cli/security/policy_report.hpp"
 #include "client/credentials.hpp"
 #include "security/authorities.hpp"
-#include "security/file.hpp"
+#include "security/secret.hpp"
 
 /// security init, update-login and certificate-login. None of them contacts a node.
 namespace starling::cli {
@@ -30,10 +30,11 @@ backup::Outcome<LoginTrust> trust_for(const Session& session, const std::string&
     for (const auto& key : own->key_tokens) trust.name.append(trust.name.empty() ? "" : " and ").append(key.first);
     return trust;
   }
-  const auto text = security::read_small_file(path);
+  const auto text = security::read_secret(path);
   const auto certificates = text ? security::split_certificates(*text) : std::unexpected(text.error());
-  if (!certificates) return backup::local_error(fmt::format("--ca {}: {}", path, certificates.error().message));
-  LoginTrust trust{"", path};
+  if (!certificates)
+    return backup::local_error(fmt::format("--ca {}: {}", security::source_name(path), certificates.error().message));
+  LoginTrust trust{"", security::source_name(path)};
   for (const security::TrustedCertificate& certificate : *certificates) trust.ca += certificate.pem;
   return trust;
 }
@@ -46,6 +47,7 @@ bool trusts_no_cluster_key(const std::string& path) {
 
 /// Returns whether the file had another `ca`.
 backup::Outcome<bool> update_login(const std::string& path, const std::string& ca) {
+  if (security::is_content(path)) return backup::usage_error("update-login rewrites a file: give its path");
   auto login = security::read_login(path);
   if (!login) return backup::local_error(login.error().message);
   if (login->ca == ca) return false;
